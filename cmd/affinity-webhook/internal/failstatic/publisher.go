@@ -30,6 +30,9 @@ import (
 )
 
 // This file runs one worker for each namespace in deny mode, and passes new and changed Pods to it.
+//
+// A decision records how the server would admit the next Pod of an owner. A worker stores the decisions of its
+// namespace in one AffinityReplay object, and admission policies replay them while the server is down.
 
 const (
 	// writesPerSecond limits the writes of all namespaces. Each namespace has at most one write waiting,
@@ -95,8 +98,8 @@ func (p *Publisher) Run(ctx context.Context, log logr.Logger) {
 }
 
 // chooseFormat selects the compact format if both installed policies read it, and stores the choice in
-// t.compact. The choice can change while the server runs: a rollback to the chart of release f84eb808
-// brings back policies that do not read that format, and takes away the permission to read the
+// t.compact. The choice can change while the server runs: a rollback to an older chart can bring
+// back policies that do not read that format, and take away the permission to read the
 // policies. A missing or forbidden policy therefore selects the older format, and is not an error.
 func (t *term) chooseFormat(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, syncInterval)

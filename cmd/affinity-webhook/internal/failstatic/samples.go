@@ -18,6 +18,10 @@ import (
 
 // This file keeps the samples of one namespace within the limits. A sample holds the scheduling fields that the Pods
 // of one owner share, and the server's decision on it is what the admission policies replay.
+//
+// A worker adds samples from a watch of Pods, and now and then from a complete list (mergeList). Only a list
+// shows that a sample has no Pod left. The sample of a batch Pod is then removed. Any other sample gets
+// formerPriority, and a later list removes it once the retention has passed.
 
 // A priority says which samples are kept when a namespace reaches a limit. Lower values come first.
 type priority int
@@ -43,7 +47,7 @@ type entry struct {
 	firstSeen, lastSeen time.Time
 	inherited           bool // it comes from a decision of an earlier leader, not from a Pod
 
-	ownersAsOf  cluster.Ticket // an owner that was read before this is read again
+	ownersAsOf  cluster.Ticket // a point in time; a cached owner that was read before it is read again
 	ownersReset time.Time      // when ownersAsOf was set
 
 	decision     *decisions.Decision // nil if reason is set
@@ -141,7 +145,7 @@ func (s *sampleSet) merge(other *sampleSet) {
 	s.full = s.full || other.full
 }
 
-// mergeMissing adds the entries of another set for which this set has seen no existing Pod.
+// mergeMissing adds the entries of another set that this set lacks, or has only with formerPriority.
 func (s *sampleSet) mergeMissing(other *sampleSet) {
 	for id, e := range other.byID {
 		if known := s.byID[id]; known == nil || known.priority == formerPriority {
@@ -219,7 +223,7 @@ func (s *sampleSet) spec(settings policy.Namespace, compact bool) *decisions.Spe
 
 	for _, e := range entries {
 		var fits bool
-		if e.decision == nil {
+		if e.decision == nil { // publish the reason instead, for affinityctl status
 			fits = builder.Skip(e.ID, e.reason)
 		} else {
 			fits = builder.Add(e.decision)

@@ -17,7 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/decisions"
 )
 
-// This file reads, writes and deletes AffinityReplays.
+// This file reads, writes and deletes AffinityReplays. Such an object holds the decisions of one namespace, which
+// the admission policies replay while the server is down.
 
 const writeTimeout = 10 * time.Second
 
@@ -74,6 +75,7 @@ func (w *worker) store(ctx context.Context, spec *decisions.Spec) error {
 	}
 
 	switch {
+	// A namespace that is being deleted accepts no new objects and no new Pods, so there is nothing to retry.
 	case err == nil, apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		w.stored.Store(next)
 		return nil
@@ -94,7 +96,8 @@ func (w *worker) replace(ctx context.Context, spec json.RawMessage) (string, err
 
 	object := newObject(w.namespace)
 	object.Object["spec"] = spec
-	object.SetLabels(map[string]string{"velero.io/exclude-from-backup": "true"}) // only the server may create it
+	// Only the server may create the object, so a restore from a backup would be denied.
+	object.SetLabels(map[string]string{"velero.io/exclude-from-backup": "true"})
 
 	existing := &metav1.PartialObjectMetadata{}
 	existing.SetGroupVersionKind(decisions.Kind)

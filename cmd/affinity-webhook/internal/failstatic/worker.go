@@ -62,7 +62,7 @@ type worker struct {
 	// Only sync uses these.
 	set      sampleSet
 	counted  int  // this namespace's share of term.samples
-	listed   bool // set includes the result of a list
+	hasList  bool // set includes the result of a list
 	tookOver bool // this leader's decisions may replace the stored ones
 }
 
@@ -131,6 +131,7 @@ func (w *worker) addUpdatedPod(text []byte) {
 	e := newEntry(text, time.Now())
 	w.inboxMu.Lock()
 	defer w.inboxMu.Unlock()
+	// The sample of a new batch Pod waits in w.batch for the next list. An update must not publish it sooner.
 	if e != nil && w.batch.byID[e.ID] == nil {
 		w.inbox.updated.add(e)
 	}
@@ -191,7 +192,7 @@ func (w *worker) sync(ctx context.Context) error {
 
 	if in.listed != nil {
 		w.set.mergeList(in.listed, in.listBegan)
-		w.listed = true
+		w.hasList = true
 	}
 	if in.inherited != nil {
 		w.set.mergeMissing(in.inherited)
@@ -210,7 +211,7 @@ func (w *worker) sync(ctx context.Context) error {
 	decided, complete := w.decide(ctx, entries, policies)
 
 	// 3. A new leader keeps the stored decisions until its own are complete, or until the timeout.
-	hasAllDecisions := w.listed && complete
+	hasAllDecisions := w.hasList && complete
 	if hasAllDecisions || time.Since(w.started) > takeoverTimeout {
 		w.tookOver = true
 	}
@@ -221,8 +222,9 @@ func (w *worker) sync(ctx context.Context) error {
 	// 4. Write the decisions, unless nothing has happened that could change them.
 	stored := w.stored.Load()
 	compact := w.compact.Load()
-	unchanged := !decided && in.listed == nil && stored != nil && stored.compact == compact
-	if unchanged {
+	mergedList := in.listed != nil
+	isStoredInFormat := stored != nil && stored.compact == compact
+	if !decided && !mergedList && isStoredInFormat {
 		return nil
 	}
 	settings, _ := policies.Namespace(w.namespace)
@@ -242,7 +244,7 @@ func (w *worker) decide(ctx context.Context, entries []*entry, policies *policy.
 
 	ownerInterval := max(minOwnerInterval, time.Duration(w.samples.Load())*ownerIntervalPerSample)
 	now := time.Now()
-	ticket := cluster.Now()
+	ticket := cluster.Now() // the same moment, in the form that the cache of owners compares
 	complete = true
 
 	for _, e := range entries {

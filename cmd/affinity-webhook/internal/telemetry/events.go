@@ -86,9 +86,10 @@ func NewEvents(config *rest.Config, scheme *runtime.Scheme) (_ Events, stop func
 // neither, the Event names the Pod, although that was never stored. It does not block.
 func (e Events) Record(v *review.Verdict) {
 	owner := v.Facts.Top
-	subject := v.Facts.Subject
+	subject := v.Facts.Subject // the object under review
 
-	// A missing owner is usually one that was just deleted, so its Pod is no longer wanted.
+	// OwnerBroken means that an owner is missing. Usually it was just deleted, so its Pod is no longer wanted
+	// and needs no Event.
 	isDeniedPod := subject.Kind == "Pod" && v.Kind == review.Denied && v.Reason != review.OwnerBroken
 	switch {
 	case owner != nil && owner.Object.Namespace == subject.Namespace:
@@ -107,9 +108,13 @@ func (e Events) Record(v *review.Verdict) {
 const reasonWeighted = "BinaryWeighted"
 
 // RecordWeights records an Event on the HelmRelease, or else on the top owner, or else on the
-// object itself. It skips repeats that have the same Weighted.Once and message. It does not block.
+// object itself. The Event says that a binary affinity value uses deprecated weights.
+// It does not block.
 func (e Events) RecordWeights(v *review.Verdict) {
 	w := v.Facts.Weighted
+
+	// Once identifies requests that repeat, such as the identical Pods of one controller. Without it, every
+	// request gets an Event.
 	if w.Once != "" {
 		reported, _ := e.reportedWeights.ContainsOrAdd(weightsKey{w.Once, w.Message}, struct{}{})
 		if reported {

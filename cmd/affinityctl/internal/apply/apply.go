@@ -44,6 +44,7 @@ func (m *Merger) Merge(storedJSON []byte, d *manifest.Document) ([]byte, error) 
 		return nil, err
 	}
 
+	// Drop the repeated results, and collect the fields in which the others differ from the most likely one.
 	var distinct []*object
 	var fields []string
 	for _, result := range results {
@@ -105,14 +106,15 @@ func (m *Merger) possibleResults(stored, file *object) ([]*object, error) {
 	if m.Patch {
 		return []*object{byClient}, nil
 	}
-	if lastApplied == "" && len(stored.GetManagedFields()) == 0 {
+	wasAppliedClientSide := lastApplied != ""
+	if !wasAppliedClientSide && len(stored.GetManagedFields()) == 0 {
 		return resultsWithoutOwners(byClient, file), nil
 	}
 
 	// Add the result of a server-side apply by each manager that may have written the manifest.
 	managers, unrelated := findManagers(stored, file)
 	var results []*object
-	if len(managers) == 0 && lastApplied == "" {
+	if len(managers) == 0 && !wasAppliedClientSide {
 		// No manager owns any field of the manifest. Most likely nobody has applied it before, and it
 		// removes nothing. But it may also come from one of the unrelated managers, and omit every
 		// field that this manager owns.
@@ -126,7 +128,7 @@ func (m *Merger) possibleResults(stored, file *object) ([]*object, error) {
 		}
 		results = append(results, byServer)
 	}
-	if lastApplied != "" {
+	if wasAppliedClientSide {
 		results = append(results, byClient)
 	}
 	return results, nil

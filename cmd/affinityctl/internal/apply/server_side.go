@@ -15,6 +15,10 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 )
 
+// This file predicts a server-side apply. The result depends on the field manager, because an apply removes the
+// fields that the same manager set before and now omits. A manifest does not name its manager, so findManagers
+// guesses from the stored managedFields, and possibleResults calls applyServerSide for each guess.
+
 // removesOmittedFields reports whether a field manager removes the fields that its next manifest omits. Helm does
 // so without server-side apply too, because it keeps the previous manifest in its release.
 func removesOmittedFields(entry *metav1.ManagedFieldsEntry) bool {
@@ -48,7 +52,8 @@ func fieldsOf(entry *metav1.ManagedFieldsEntry) (fields map[string]any) {
 	return fields
 }
 
-// countOwned counts the scalars and lists of a value that are in a set of managed fields.
+// countOwned counts the scalars and lists of a value that are in a set of managed fields. In such a set,
+// the key "f:NAME" stands for the field NAME.
 func countOwned(fields map[string]any, value any) (count int) {
 	content, isMap := value.(map[string]any)
 	if !isMap {
@@ -121,7 +126,8 @@ func removeNullKeys(live, applied *object, section string) {
 
 // forDeducedSchema rewrites the managed fields of a custom resource, whose own schema we do not read. In a deduced
 // schema, a list is owned as a whole and a map is owned key by key. In managed fields, "f:NAME" stands for a
-// field, and "." for the map itself.
+// field, and "." for the map itself. For example, {"f:ports": {"k:{...}": {}}}, which owns one element of a
+// list, becomes {"f:ports": {}, ".": {}}, which owns the whole list.
 func forDeducedSchema(fields map[string]any, value any) map[string]any {
 	content, _ := value.(map[string]any)
 	rewritten := map[string]any{}

@@ -15,7 +15,8 @@ var settings = map[string][]string{
 }
 
 // resultsWithoutOwners returns the possible results for an object that does not record who owns its fields, as in a
-// snapshot without managedFields. kept is the result in which all omitted fields stay.
+// snapshot without managedFields. The most likely result comes first. kept is the result in which all omitted
+// fields stay.
 func resultsWithoutOwners(kept, file *object) []*object {
 	kind := file.GroupVersionKind().GroupKind()
 	if kind == state.Node { // a manifest never describes a whole Node
@@ -31,9 +32,11 @@ func resultsWithoutOwners(kept, file *object) []*object {
 		return []*object{replaced, kept}
 	}
 
-	// Without its labels a Namespace is not governed, which would hide the effect of a removed annotation.
-	withLabels := withoutOmittedSettings(replaced, file, "annotations")
-	return []*object{kept, withLabels, withoutOmittedSettings(withLabels, file, "labels")}
+	// The file may also remove the settings that it omits. Remove the annotations first, as a result of its own.
+	// A Namespace that loses its labels too is not governed, which would hide the effect of a removed annotation.
+	withoutAnnotations := withoutOmittedSettings(replaced, file, "annotations")
+	withoutBoth := withoutOmittedSettings(withoutAnnotations, file, "labels")
+	return []*object{kept, withoutAnnotations, withoutBoth}
 }
 
 // withoutOmittedSettings returns a copy of merged without the settings that the file omits. section is "labels"

@@ -17,8 +17,11 @@ import (
 //
 // A namespace goes through these steps: ungoverned, audit, warn, deny. Run works in rounds. Each round
 // assesses all namespaces, sets the labels of at most one step in each, and waits for the HelmReleases that
-// the step upgrades. In a Report, Mode is the current mode and is empty for an ungoverned namespace. Next
-// is the mode of the next step, and is empty if there is none or if it is not safe.
+// the step upgrades. In a Report, Mode is the current mode. Next is the mode of the next step, and is
+// empty if there is none or if it is not safe.
+//
+// Two changes can move Pods to other nodes. In any mode, the server passes each HelmRelease's class to its chart.
+// With injection, the server also adds the class to each new Pod.
 
 // Options say how namespaces are adopted.
 type Options struct {
@@ -142,12 +145,12 @@ func (r *Report) planInjection() {
 	case r.Injecting:
 		// The label moves no Pod now. It keeps injection on if the chart's value is turned off.
 		r.InjectNext = !r.hasInjectLabel
-	case r.Next != "":
+	case r.changesMode():
 		r.InjectNext = true
 	default:
 		// Injection moves Pods in every mode, but rejects none before deny mode.
 		wouldDeny := r.Mode == policy.Deny && hasDenials(&r.Audit.Summary)
-		r.InjectNext = r.Mode != "" && !r.mayStrandPods() && !wouldDeny
+		r.InjectNext = r.isGoverned() && !r.mayStrandPods() && !wouldDeny
 		r.injectBlocked = !r.InjectNext
 	}
 }
@@ -165,7 +168,7 @@ func (o *Options) auditOptions(mode policy.Mode) auditcmd.Options {
 func (o *Options) findDeniedInAuditMode(ctx context.Context, src *source.Source, reports []*Report) (map[string]bool, error) {
 	var candidates []string
 	for _, report := range reports {
-		if report.Mode == "" && hasDenials(&report.Audit.Summary) {
+		if !report.isGoverned() && hasDenials(&report.Audit.Summary) {
 			candidates = append(candidates, report.Audit.Namespace)
 		}
 	}
@@ -189,7 +192,7 @@ func (r *Report) nextMode(deniedInAuditMode bool) policy.Mode {
 	// Ends lists the exemptions that the first enforce label would end.
 	case len(r.Ends) > 0:
 		return ""
-	case r.Mode == "" && !deniedInAuditMode && !r.mayStrandPods():
+	case !r.isGoverned() && !deniedInAuditMode && !r.mayStrandPods():
 		return policy.Audit
 	case r.Mode == policy.Audit && !r.blocked():
 		return policy.Warn
@@ -199,18 +202,20 @@ func (r *Report) nextMode(deniedInAuditMode bool) policy.Mode {
 	return ""
 }
 
-// precedesFence reports whether the only step left is the enforce label deny, which makes the allowed classes
-// a fence. A namespace that is in deny mode only through platformNamespaces.all still lacks that label.
+// precedesFence reports whether the only step left is the enforce label deny, under which no Pod may run
+// outside the allowed classes. A namespace that is in deny mode only through the chart value
+// platformNamespaces.all still lacks that label.
 func (r *Report) precedesFence() bool {
 	return r.Mode == policy.Warn || (r.Mode == policy.Deny && r.unlabelled)
 }
 
-// postponeMoves cancels the steps that move Pods if the Pods of some namespace cannot move. The namespaces were
-// placed together, so the others may rely on the room that those Pods would leave, or take the room that they need.
+// postponeMoves cancels the steps that move Pods if the Pods of some namespace cannot move. The simulation moved
+// the Pods of all namespaces together. So the other namespaces may rely on the capacity that the stuck Pods would
+// have freed, or take the capacity that the stuck Pods need.
 func postponeMoves(reports []*Report) {
 	var stuck []string
 	for _, report := range reports {
-		staysUngoverned := report.Mode == "" && report.Next == ""
+		staysUngoverned := !report.isGoverned() && !report.changesMode()
 		if staysUngoverned || report.injectBlocked || report.mayStrandPods() {
 			stuck = append(stuck, report.Audit.Namespace)
 		}

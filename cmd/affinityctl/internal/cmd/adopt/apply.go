@@ -38,7 +38,7 @@ func takeStep(ctx context.Context, src *source.Source, cluster *source.Cluster, 
 	if step.InjectNext {
 		fmt.Fprintf(src.Stderr, "injection is on in namespace %s\n", namespace)
 	}
-	if step.Next != "" {
+	if step.changesMode() {
 		fmt.Fprintf(src.Stderr, "namespace %s is in mode %s\n", namespace, step.Next)
 	}
 	return nil
@@ -97,19 +97,21 @@ func (o *Options) waitForReleases(ctx context.Context, src *source.Source, clust
 func pendingReleases(read *state.State, namespaces ...string) (names []string, steps int) {
 	for _, release := range read.Releases().Releases(namespaces) {
 		status := release.Release
-		marks := policy.OfRelease(release)
+		derived := policy.OfRelease(release) // the class that the server has recorded on the release
 
-		// A release that no controller has reconciled is not upgrading. After a failed upgrade, Pods are still
-		// admitted under the previous class, which proves nothing.
+		// A release that no controller has reconciled is not upgrading. After a failed upgrade, the server still
+		// admits Pods of the previous class. Their verdicts then say nothing about the new class, so keep waiting.
 		isReconciled := status.ObservedGeneration > 0
 		isBehind := status.ObservedGeneration < status.Generation
-		keepsPreviousClass := !status.Ready && len(marks.Previous) > 0
+		keepsPreviousClass := !status.Ready && len(derived.Previous) > 0
 		isUpgrading := isReconciled && (isBehind || keepsPreviousClass)
+		// A release that deploys to another cluster, or is being deleted, will create no Pods here.
+		createsPodsHere := !status.Remote && !status.Terminating
 
 		switch {
 		case read.Policy().Awaits(release):
 			steps += 2 // it gets its class, and is then upgraded
-		case marks.Class != "" && isUpgrading && !status.Remote && !status.Terminating:
+		case derived.Class != "" && isUpgrading && createsPodsHere:
 			steps++
 		default:
 			continue

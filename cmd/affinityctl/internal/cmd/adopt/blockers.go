@@ -7,7 +7,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// This file determines what keeps a namespace from taking its next step.
+// This file determines what keeps a namespace from taking its next step. nextMode combines three conditions:
+//
+//   - mayStrandPods stops every step, even the first one to audit mode.
+//   - blocked also stops the steps to warn and deny mode.
+//   - mayBlockRecovery stops only the step to deny mode.
 
 // hasDenials reports whether anything is denied or could not be evaluated.
 func hasDenials(s *audit.Summary) bool { return s.Denied+s.Unknown+s.Missing > 0 || s.Unread() }
@@ -16,7 +20,9 @@ func hasDenials(s *audit.Summary) bool { return s.Denied+s.Unknown+s.Missing > 0
 // whether a class keeps a Pod from running.
 func (r *Report) blocked() bool {
 	summary := &r.Audit.Summary
-	lacksDerivedClass := r.Mode != "" && summary.Underived > 0
+	// Underived counts the releases that name a class and have not received it. That is normal until the
+	// namespace is governed.
+	lacksDerivedClass := r.isGoverned() && summary.Underived > 0
 	releasesUnsettled := len(r.Awaited) > 0 || lacksDerivedClass || summary.Problems[audit.ClassChangeStuck] > 0 || r.awaitsOtherNamespace()
 	return releasesUnsettled || hasDenials(summary) || r.hasDeniedWorkload() || r.mayStrandPods()
 }

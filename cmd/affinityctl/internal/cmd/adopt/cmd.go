@@ -86,12 +86,14 @@ With --fail-on, only the listed findings cause status 1. That flag does not chan
   # Stop governing the namespace and remove the derived values
   affinityctl adopt shop --undo --apply`,
 		Args: func(cmd *cobra.Command, args []string) error {
+			hasSelector := o.selection.selector != ""
+			hasNamespaceFlag := *o.Namespace != ""
 			switch {
 			case o.allNamespaces:
 				return errors.New("name the namespaces to adopt, or select them with -l; run affinityctl audit -A to assess all of them")
-			case o.selection.selector != "" && (len(args) > 0 || *o.Namespace != ""):
+			case hasSelector && (len(args) > 0 || hasNamespaceFlag):
 				return errors.New("specify either namespaces or --selector, not both")
-			case o.selection.selector != "" || *o.Namespace != "":
+			case hasSelector || hasNamespaceFlag:
 				return nil
 			}
 			return cmdutil.RequireArgs("the namespace to adopt", cobra.ArbitraryArgs)(cmd, args)

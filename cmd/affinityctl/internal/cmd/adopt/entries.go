@@ -49,6 +49,7 @@ func pointsOf(record *audit.WorkloadRecord) []audit.Conclusion {
 	isStuck := conclusion.Fails(record.Conclusion)
 	return slices.DeleteFunc(conclusion.Points(record), func(c audit.Conclusion) bool {
 		isQuiet := c.Result == audit.ResultRuns || c.Severity == audit.SeverityNote
+		// A Pod outside its class normally needs only a restart. Do not suggest one while it would fail.
 		cannotMoveYet := isStuck && c.Result == audit.ResultOutside
 		return isQuiet || cannotMoveYet
 	})
@@ -84,7 +85,7 @@ func underivedText(report *audit.Report, width int) string {
 	var text strings.Builder
 	for i := range report.Releases {
 		release := &report.Releases[i]
-		if release.Underived != "" {
+		if release.Underived != "" { // it says why the class has not arrived
 			heading := "HelmRelease " + path.Base(release.Release) + ": it has not received class " + release.Class
 			text.WriteString("\n" + output.Wrap(heading, width, 4) + output.Wrap("  "+release.Underived, width, 4))
 		}

@@ -30,14 +30,14 @@ func warnIfManaged(stderr io.Writer, namespace *corev1.Namespace) {
 
 // findManager names the Flux or Argo CD object that reconciles a Namespace, or returns "".
 func findManager(namespace *corev1.Namespace) string {
-	own := namespace.Labels
-	deployer := lineage.DeployerOf(own, namespace.Annotations)
+	labels := namespace.Labels
+	deployer := lineage.DeployerOf(labels, namespace.Annotations)
 	isArgo := func(entry metav1.ManagedFieldsEntry) bool { return entry.Manager == argoFieldManager }
 	switch {
-	case own[kustomizationNameLabel] != "":
-		return "Flux Kustomization " + path.Join(own[kustomizationNamespaceLabel], own[kustomizationNameLabel])
-	case own[lineage.LabelFluxName] != "":
-		return "Flux HelmRelease " + path.Join(own[lineage.LabelFluxNamespace], own[lineage.LabelFluxName])
+	case labels[kustomizationNameLabel] != "":
+		return "Flux Kustomization " + path.Join(labels[kustomizationNamespaceLabel], labels[kustomizationNameLabel])
+	case labels[lineage.LabelFluxName] != "":
+		return "Flux HelmRelease " + path.Join(labels[lineage.LabelFluxNamespace], labels[lineage.LabelFluxName])
 	case deployer != nil && deployer.Kind == lineage.DeployerArgoCD:
 		return deployer.String()
 	case slices.ContainsFunc(namespace.ManagedFields, isArgo): // managedNamespaceMetadata adds no tracking annotation

@@ -13,6 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file prints the report of an adoption, which takes a namespace through the modes audit, warn and deny.
+// The text has an answer in its first line, an entry for each workload in the way (entries.go), and the next step.
+
 // maxExemptions limits the exemptions in the text. JSON and YAML are complete.
 const maxExemptions = 3
 
@@ -59,20 +62,20 @@ func (r *Report) Text(width int) string {
 // answer returns the first line: the mode of the namespace, its readiness, and the number of workloads in the way.
 func (r *Report) answer(entries []entry) string {
 	var clauses []string
-	if r.Mode != "" {
+	if r.isGoverned() {
 		clauses = append(clauses, "in "+describeMode(r.Mode, r.Injecting))
 	}
 	switch {
 	case r.advances():
 		clauses = append(clauses, "ready for "+describeMode(cmp.Or(r.Next, r.Mode), r.InjectNext))
 	case !r.failed(): // the adoption is finished
-	case r.Mode == "" && len(r.Audit.Classes) == 1:
+	case !r.isGoverned() && len(r.Audit.Classes) == 1:
 		clauses = append(clauses, "not ready for class "+r.Audit.Classes[0])
-	case r.Mode == "":
+	case !r.isGoverned():
 		clauses = append(clauses, "not ready to be governed")
 	case r.injectBlocked:
 		clauses = append(clauses, "not ready for injection")
-	case r.Mode == policy.Deny && !r.unlabelled:
+	case r.isFenced():
 		clauses = append(clauses, "needs attention")
 	default:
 		clauses = append(clauses, "not ready for the next step")
@@ -98,12 +101,15 @@ func describeMode(mode policy.Mode, injects bool) string {
 
 // alternatives offers injection and exemptions for the Pods that deny mode would reject.
 func (r *Report) alternatives(width int) string {
-	if len(r.Awaited) > 0 || len(r.Exempt) == 0 {
+	// While releases are still being upgraded with their class, the denials may go away by themselves.
+	hasDeniedPods := len(r.Exempt) > 0
+	if len(r.Awaited) > 0 || !hasDeniedPods {
 		return ""
 	}
 
 	var b strings.Builder
-	if !r.Injecting && !r.InjectNext && !r.injectBlocked {
+	injectionRequested := r.InjectNext || r.injectBlocked
+	if !r.Injecting && !injectionRequested {
 		b.WriteString("\n" + output.Wrap("With --inject, the server adds the class to Pods that lack it.", width, 2))
 	}
 
@@ -145,7 +151,8 @@ func (r *Report) firstObstacle() string {
 	case len(r.BlockedBy) > 0:
 		return "It was placed together with namespaces whose Pods cannot move yet. First fix those, or leave them out: " + output.Some(r.BlockedBy, 5)
 
-	// Recreated Pods might not run, whatever the mode.
+	// Recreated Pods might not run, whatever the mode. If a class has no nodes, the more specific advice for
+	// that replaces the general one for Pending Pods.
 	case problems[audit.VolumeOutsideClass] > 0:
 		return "First move the volumes listed above, or name classes that contain them; their Pods would stay Pending in any mode"
 	case problems[audit.PendingInClass] > 0 && !r.hasEmptyClass(), problems[audit.RejectedByAdmission] > 0:
@@ -158,7 +165,7 @@ func (r *Report) firstObstacle() string {
 	// The namespace cannot get its first enforce label.
 	case len(r.Ends) > 0:
 		return "Exemptions do not apply to the service accounts of a namespace with the enforce label. First remove them from AffinityExemption " + output.Some(r.Ends, 5) + ", and check the effect with affinityctl impact -f FILE"
-	case r.Mode == "":
+	case !r.isGoverned():
 		return "First fix what is denied in every mode or could not be evaluated; affinityctl audit -n " + r.Audit.Namespace + " --mode audit lists it"
 
 	// Some releases do not have their class yet.

@@ -46,10 +46,19 @@ type Report struct {
 	force           bool
 }
 
+// isGoverned reports whether the namespace has a mode now.
+func (r *Report) isGoverned() bool { return r.Mode != "" }
+
+// changesMode reports whether the next step sets the enforce label.
+func (r *Report) changesMode() bool { return r.Next != "" }
+
+// isFenced reports whether the namespace has reached the last step: the enforce label with the value deny.
+func (r *Report) isFenced() bool { return r.Mode == policy.Deny && !r.unlabelled }
+
 // nextLabels returns the labels that the next step sets on the namespace.
 func (r *Report) nextLabels() map[string]*string {
 	labels := map[string]*string{}
-	if r.Next != "" {
+	if r.changesMode() {
 		labels[policy.EnforceLabel] = new(string(r.Next))
 	}
 	if r.InjectNext {
@@ -62,15 +71,14 @@ func (r *Report) nextLabels() map[string]*string {
 func (r *Report) startsInjection() bool { return r.InjectNext && !r.Injecting }
 
 // advances reports whether the next step changes how Pods are treated.
-func (r *Report) advances() bool { return r.Next != "" || r.startsInjection() }
+func (r *Report) advances() bool { return r.changesMode() || r.startsInjection() }
 
 // failed reports whether something must be fixed before adoption can go on or count as finished.
 func (r *Report) failed() bool {
 	if r.advances() {
 		return false
 	}
-	isFenced := r.Mode == policy.Deny && !r.unlabelled
-	return !isFenced || r.blocked() || r.injectBlocked
+	return !r.isFenced() || r.blocked() || r.injectBlocked
 }
 
 func (r *Report) namespace() string { return r.Audit.Namespace }

@@ -21,6 +21,11 @@ import (
 )
 
 // This file turns off enforcement in a namespace, reversing "affinityctl adopt".
+//
+// The derived fields of a HelmRelease are the label, annotations and values with which the server recorded the
+// release's class and passed it to the chart. They stay when the namespace loses its enforce label, so Undo has to
+// remove them (undo_releases.go). A namespace can also be governed without that label, through the chart value
+// platformNamespaces. Undo cannot change that value, and returns an error for such a namespace.
 
 // platformAdvice is the way to ungovern a namespace that has no enforce label.
 const platformAdvice = "add it to the chart value excludedNamespaces, or uninstall the chart first"
@@ -82,7 +87,7 @@ func Undo(ctx context.Context, src *source.Source, o Options, namespaces []*core
 	return reports, errors.Join(errs...)
 }
 
-// fork returns a source for other namespaces, because a source caches its namespace.
+// fork returns a copy of src with which to read another namespace. A Source caches its namespace.
 func fork(src *source.Source) *source.Source {
 	forked := src.Fork()
 	forked.Stderr = src.Stderr
@@ -92,18 +97,17 @@ func fork(src *source.Source) *source.Source {
 // planUngoverning plans to remove the labels, annotations and derived fields that govern a namespace. It
 // fails if the namespace would be governed even without its enforce label.
 func planUngoverning(ctx context.Context, src *source.Source, c client.Client, namespace *corev1.Namespace) (*undoPlan, error) {
-	others := maps.Clone(namespace.Labels)
-	delete(others, policy.EnforceLabel)
-	// rest has the settings that the namespace would have without its enforce label.
-	rest, governed := src.Rules.Scope.Read(namespace.Name, others)
-	if rest.Unlabelled {
+	remainingLabels := maps.Clone(namespace.Labels)
+	delete(remainingLabels, policy.EnforceLabel)
+	after, governed := src.Rules.Scope.Read(namespace.Name, remainingLabels)
+	if after.Unlabelled {
 		return nil, fmt.Errorf("platformNamespaces.all governs namespace %s in %s mode even without the label %s; to go back to that, remove the label; to stop governing it, %s",
-			namespace.Name, rest.Mode, policy.EnforceLabel, platformAdvice)
+			namespace.Name, after.Mode, policy.EnforceLabel, platformAdvice)
 	}
 	if governed {
 		return nil, fmt.Errorf("namespace %s is governed through the platform label %s; %s", namespace.Name, src.Rules.Scope.PlatformKey, platformAdvice)
 	}
-	if err := checkNoWebhookSelects(ctx, c, namespace.Name, others); err != nil {
+	if err := checkNoWebhookSelects(ctx, c, namespace.Name, remainingLabels); err != nil {
 		return nil, err
 	}
 
@@ -167,7 +171,7 @@ func (o *Options) carryOut(ctx context.Context, src *source.Source, c client.Cli
 		return nil
 	}
 
-	if o.Inject {
+	if o.Inject { // with --undo, the flag means that only injection is turned off
 		report.Applied = o.Apply && report.StopsInjection
 		if !report.Applied {
 			return nil
@@ -193,8 +197,8 @@ func (o *Options) carryOut(ctx context.Context, src *source.Source, c client.Cli
 func ungovern(ctx context.Context, c client.Client, plan *undoPlan) error {
 	name := plan.namespace.Name
 	report := plan.report
-	labelled := len(plan.labels) > 0
-	if labelled {
+	removesLabels := len(plan.labels) > 0
+	if removesLabels {
 		if err := setLabels(ctx, c, name, plan.labels); err != nil {
 			return err
 		}
@@ -209,11 +213,11 @@ func ungovern(ctx context.Context, c client.Client, plan *undoPlan) error {
 
 	for i, release := range report.Releases {
 		err := undoRelease(ctx, c, client.ObjectKey{Namespace: name, Name: release.Name})
-		if errors.Is(err, errStillGoverned) && labelled && i == 0 {
+		if errors.Is(err, errStillGoverned) && removesLabels && i == 0 {
 			// The webhook is still called without the labels, so the chart's platformNamespaces governs the
 			// namespace, in a mode that may be stricter than before. No release has been changed yet, so
 			// restoring the labels puts the namespace back as it was.
-			err = errors.Join(err, setLabels(ctx, c, name, plan.presentLabels()))
+			err = errors.Join(err, setLabels(ctx, c, name, plan.originalLabels()))
 		}
 		if err != nil {
 			return exit.Unavailable(fmt.Errorf("undo HelmRelease %s/%s, after %d of %d releases: %w", name, release.Name, i, len(report.Releases), err))
@@ -222,13 +226,13 @@ func ungovern(ctx context.Context, c client.Client, plan *undoPlan) error {
 	return removeAnnotations(ctx, c, name, report.Annotations)
 }
 
-// presentLabels returns the values that the labels of a plan had before it.
-func (p *undoPlan) presentLabels() map[string]*string {
-	present := map[string]*string{}
+// originalLabels returns the labels that the plan changes, with the values that they had before.
+func (p *undoPlan) originalLabels() map[string]*string {
+	original := map[string]*string{}
 	for key := range p.labels {
-		present[key] = new(p.namespace.Labels[key])
+		original[key] = new(p.namespace.Labels[key])
 	}
-	return present
+	return original
 }
 
 // checkNoWebhookSelects returns an error if the server's Pod webhook selects a namespace with these

@@ -24,8 +24,8 @@ import (
 // removableAnnotations returns our annotations of a namespace. Those of a tenant's namespace stay, because they
 // also restrict the namespaces of its descendants.
 func removableAnnotations(namespace *corev1.Namespace) map[string]string {
-	// Only the name of a tenant's namespace has a path in the tree of Tenants.
-	if tenantv1.Path(namespace.Name) != nil {
+	isTenantNamespace := tenantv1.Path(namespace.Name) != nil
+	if isTenantNamespace {
 		return nil
 	}
 	found := map[string]string{}
@@ -89,6 +89,7 @@ func classRemovals(record *audit.WorkloadRecord) (fixes []fix.Fix) {
 		return fix.Fix{Kind: fix.CorrectKey, Actor: fix.User, Object: object, Text: fmt.Sprintf(format, object.Kind+" "+object.Name)}
 	}
 
+	// annotated is about the workload's own metadata, and not about its Pod templates.
 	annotated := record.Owner != nil && record.Owner.Annotations[policy.ClassAnnotation] != ""
 	for _, st := range record.Standings {
 		// Look only at the workload itself, and not at the Pods or other objects that it owns.
@@ -99,7 +100,8 @@ func classRemovals(record *audit.WorkloadRecord) (fixes []fix.Fix) {
 		annotations := request.Pod.Metadata.Annotations
 		namesClass := annotations[policy.ClassAnnotation] != ""
 
-		if st.Path == "" { // the workload is a Pod, so these annotations are its own
+		isBarePod := st.Path == "" // only a template has a path
+		if isBarePod {
 			annotated = annotated || namesClass
 			continue
 		}

@@ -29,12 +29,17 @@ func (o *Options) refuseHarmfulPlans(ctx context.Context, src *source.Source, pl
 
 	for len(plans) > 0 {
 		predicted, err := predictUndo(ctx, fork(src), plans)
-		if err != nil || predicted == nil {
+		if err != nil {
 			return err
+		}
+		if predicted == nil { // the policy could not be read, and predictUndo has printed a warning
+			return nil
 		}
 
 		for _, plan := range plans {
-			plan.report.Stranded = plan.partOf(predicted).Stranded(!o.Force)
+			// Stranded returns nil if the change harms no Pod, and the plan then stays accepted.
+			includeRisks := !o.Force
+			plan.report.Stranded = plan.partOf(predicted).Stranded(includeRisks)
 		}
 
 		evaluated := len(plans)
@@ -111,8 +116,8 @@ func (p *undoPlan) changedNamespace() *corev1.Namespace {
 	return changed
 }
 
-// partOf returns the part of a report that is about the plan's namespace. It leaves out the denials if Blocking
-// lists them.
+// partOf returns the part of a report that is about the plan's namespace. It leaves out the denials if
+// planStoppingInjection has already recorded them in the plan's report, as Blocking.
 func (p *undoPlan) partOf(report *audit.ImpactReport) *audit.ImpactReport {
 	part := *report
 	part.Namespace = p.namespace.Name

@@ -19,12 +19,13 @@ import (
 
 // Text formats the report for a terminal.
 func (r *UndoReport) Text(width int) string {
+	changesLabels := r.RemovesLabel || r.StopsInjection
 	switch {
 	case r.failed():
 		return r.refusalText(width)
 	case r.injectionOnly && !r.StopsInjection:
 		return output.Wrap(fmt.Sprintf("Injection is not on in namespace %s. Nothing to undo.", r.Namespace), width, 2)
-	case !r.RemovesLabel && !r.StopsInjection && len(r.Releases)+len(r.Annotations)+len(r.Remaining) == 0:
+	case !changesLabels && len(r.Releases)+len(r.Annotations)+len(r.Remaining) == 0:
 		return output.Wrap(fmt.Sprintf("Namespace %s has no %s label and no derived fields. Nothing to undo.", r.Namespace, policy.EnforceLabel), width, 2)
 	}
 	return r.changesText(width)
@@ -126,7 +127,9 @@ func (r *UndoReport) strandedEntries() (entries []entry) {
 
 	for _, affected := range conclusion.OfChange(r.Stranded) {
 		c := affected.Conclusion
-		if !conclusion.Fails(c) { // its restart is unknown before the change too
+		// A workload whose restart is unknown both before and after the change has not become worse, so its
+		// conclusion does not fail. It still stops the undo, so report it as Unknown.
+		if !conclusion.Fails(c) {
 			c = audit.Conclusion{Result: audit.ResultUnknown, Severity: audit.SeverityProblem, Advice: audit.Advice{Problem: affected.Worst.After.Unknown}}
 		}
 		entries = append(entries, entry{object: affected.Object, points: []audit.Conclusion{c}})

@@ -21,6 +21,8 @@ import (
 )
 
 // This file removes from HelmReleases the labels, annotations and values that the server derived.
+// The server determines the class of a release, and records it in a label and in annotations. It also delivers
+// the class: it edits spec.values or spec.postRenderers, so that the chart puts the class into its Pod templates.
 
 // webhookExitTimeout is how long the API server may take to stop calling the webhooks after the
 // enforce label is removed.
@@ -106,7 +108,8 @@ func removeDerived(release *unstructured.Unstructured) (UndoneRelease, error) {
 	form := delivery.Delivery{Form: delivery.None} // leaves _scheduling alone
 	if wasDerived {
 		class, _, _ := unstructured.NestedString(spec, "values", delivery.SchedulingKey, "affinityClass")
-		chosen, _ := delivery.Config{}.For("", annotations) // a malformed annotation does not opt out
+		// For returns the delivery that the release's annotations choose. A malformed one does not opt out.
+		chosen, _ := delivery.Config{}.For("", annotations)
 		optedOut := chosen.Form == delivery.None
 		// The _scheduling value counts as the server's only if it names the derived class, and the release has
 		// not opted out of delivery.

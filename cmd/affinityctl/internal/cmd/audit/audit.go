@@ -66,10 +66,11 @@ func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (
 		return nil, err
 	}
 
+	fromCluster := len(src.Files) == 0
 	namespace := cmp.Or(o.Namespace, *src.Namespace)
 	if o.AllNamespaces {
 		namespace = ""
-	} else if namespace == "" && len(src.Files) == 0 {
+	} else if namespace == "" && fromCluster {
 		cluster, err := src.Connect()
 		if err != nil {
 			return nil, err
@@ -92,7 +93,8 @@ func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (
 		return nil, err
 	}
 
-	// An audit needs the policy from a snapshot, and the Pods from a cluster.
+	// Fail if essential input is missing. A snapshot must have the classes and the Namespaces. In a cluster,
+	// the Pods must be readable.
 	if in.Snapshot != nil {
 		// A release may take its class from valuesFrom, which is not read from a snapshot. Record that as unread.
 		in.State().SetUnread(audit.ConfigMap, namespace, in.Snapshot.UnresolvedClasses(namespace))
@@ -109,7 +111,8 @@ func (o *Options) evaluate(ctx context.Context, in *source.Inventory) (*audit.Re
 	return o.newAudit(in, in.Selected()).Report(ctx, in.Scanner, in.Selected())
 }
 
-// newAudit returns an Audit that has notes about the Nodes and Pods that were not read.
+// newAudit returns an Audit that has notes about the Nodes and Pods that were not read. Note only adds text
+// to the report. NoteUnread also records that the namespace was not evaluated in full.
 func (o *Options) newAudit(in *source.Inventory, namespace string) *audit.Audit {
 	a := audit.New(in.Evaluator, in.State())
 	a.RequireClassNodes = o.RequireClassNodes

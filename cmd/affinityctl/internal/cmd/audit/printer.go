@@ -16,6 +16,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file prints an audit: as entries (Text), as a table (Listing), or as PolicyReports. The report has two
+// views of the same scan. Workloads has one conclusion for each workload. Releases groups the details by
+// HelmRelease: a Finding is about the verdict on one Pod, and a Problem is a fault that no verdict shows.
+
 // Text formats the report for a terminal: the answer, an entry for each workload and release, and the counts.
 func (r Report) Text(width int) string {
 	sections := []string{output.Wrap(r.headline(), width, 2)}
@@ -35,8 +39,9 @@ func (r Report) headline() string {
 	others := len(r.otherProblems()) + r.Summary.Underived
 
 	text := conclusion.Headline(workloads)
+	allWouldRun := conclusion.Count(workloads) == ""
 	switch {
-	case others > 0 && conclusion.Count(workloads) == "":
+	case others > 0 && allWouldRun:
 		text = "Every workload would run, but see " + output.Plural(others, "other finding")
 	case others > 0:
 		text += "; see also " + output.Plural(others, "other finding")
@@ -72,6 +77,7 @@ func (r Report) workloadEntries(width int) string {
 			b.WriteString(output.Wrap("  "+adviceOn(&listed[0]).Problem, width, 4))
 		}
 
+		// A Pod without an owner is its own workload. Listing it again helps only if that adds its node.
 		isOnlyItself := record.Object.Kind == "Pod" && len(listed) == 1 && !listed[0].Outside
 		if len(listed) > 0 && !isOnlyItself {
 			b.WriteString(output.Wrap("  Pods: "+podNames(listed), width, 4))
@@ -125,6 +131,7 @@ func (r Report) otherNotes() []string {
 	inEntries := map[string]bool{}
 	for _, record := range r.Workloads {
 		for _, f := range record.Findings {
+			// The scan writes the note for a finding in this form.
 			inEntries[conclusion.Name(f.Objects[0])+": "+f.Message] = true
 		}
 	}

@@ -121,7 +121,8 @@ func parseValue(text string, at *field.Path) (binaryaffinity.Parsed, error) {
 // Converted returns the object with this value replaced by its form without weights.
 func (s storedValue) Converted(object []byte) ([]byte, error) {
 	at := jsontext.Pointer("/metadata/annotations").AppendToken(binaryaffinity.Annotation)
-	if s.Pod != "" {
+	isInTemplate := s.Pod != ""
+	if isInTemplate {
 		at = jsontext.Pointer("/"+strings.ReplaceAll(s.Pod, ".", "/")) + at
 	}
 	return audit.Patched(object, []review.PatchOp{{Op: "replace", Path: string(at), Value: s.Parsed.Value.String()}})

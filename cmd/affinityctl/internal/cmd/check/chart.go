@@ -15,6 +15,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file renders and evaluates charts: the one of --chart, and those of the HelmReleases in the input. Both
+// are installed on a chart.Platform, which simulates what our webhook and Flux do with a HelmRelease.
+
 // checkChart renders the chart of --chart and evaluates its objects.
 func (r *run) checkChart(ctx context.Context, in check.Input) (*check.Report, error) {
 	loaded, err := chart.Load(r.Chart)
@@ -31,13 +34,15 @@ func (r *run) checkChart(ctx context.Context, in check.Input) (*check.Report, er
 	if err != nil {
 		return nil, err
 	}
-	if class != "" {
+	hasClass := class != ""
+	if hasClass {
 		if _, err := in.Compiled(class); err != nil {
 			return nil, fmt.Errorf("%w; pass its file with --classes", err)
 		}
 	}
 
-	// Install the chart with a HelmRelease that is made from the flags.
+	// Install the chart with a HelmRelease that is made from the flags. AsContext lets the other input inform
+	// the verdicts without being reported again.
 	annotations, err := deliveryAnnotations(loaded, r.Delivery)
 	if err != nil {
 		return nil, err
@@ -47,7 +52,7 @@ func (r *run) checkChart(ctx context.Context, in check.Input) (*check.Report, er
 		return nil, err
 	}
 	report, err := r.onPlatform(in.AsContext(), func(p *chart.Platform) (*check.Report, error) { return p.Check(ctx, loaded, release) })
-	if class != "" {
+	if hasClass {
 		return report, err
 	}
 
@@ -62,17 +67,18 @@ func (r *run) checkChart(ctx context.Context, in check.Input) (*check.Report, er
 	return report, nil
 }
 
-// checkReleases renders and evaluates the charts of the HelmReleases and applications among the items.
-// Those items become context in the input. Without --charts, it renders only the charts that are in the
+// checkReleases renders and evaluates the charts of the HelmReleases and Cozystack applications in
+// in.Items. It moves those objects to in.Context. Without --charts, it renders only the charts that are in the
 // checked directories.
 func (r *run) checkReleases(ctx context.Context, in *check.Input) (*check.Report, error) {
 	lookup := flux.LookupIn(in.AsContext().Context)
 	releases, err := in.TakeReleases(func(item *check.Item) bool {
-		if len(r.ChartDirs) > 0 {
+		hasChartsFlag := len(r.ChartDirs) > 0
+		if hasChartsFlag {
 			return true
 		}
 		d := item.Document()
-		if d.Object.GroupKind != lineage.HelmRelease || d.Object.Release.Remote {
+		if d.Object.GroupKind != lineage.HelmRelease || d.Object.Release.Remote { // Remote: it deploys to another cluster
 			return false
 		}
 
@@ -98,7 +104,7 @@ func chooseClass(c *chart.Chart, requested, namespaceDefault string) (string, er
 }
 
 // onPlatform calls install with a new simulated platform, which has the lookup source and the platform
-// values of the options. It records the charts that were rendered in r.renderedCharts, for reportSources.
+// values of the options. It records the charts that were rendered in r.renderedCharts, for reportOmissions.
 func (r *run) onPlatform(in check.Input, install func(*chart.Platform) (*check.Report, error)) (report *check.Report, err error) {
 	p := &chart.Platform{
 		Input:       in,

@@ -14,6 +14,9 @@ import (
 )
 
 // This file runs "affinityctl check", which evaluates manifests as the admission server would.
+//
+// Run reads the input once (inputs.go), and evaluates it for each --class. One evaluation is checkClass: it
+// covers the manifests, the charts of their HelmReleases, and the chart of --chart (chart.go).
 
 // Options are the inputs of a check, apart from the manifests, which the source names.
 type Options struct {
@@ -35,6 +38,9 @@ type Options struct {
 	Live           bool          // let templates look up objects in the cluster
 }
 
+// hasChart reports whether --chart is set.
+func (o *Options) hasChart() bool { return o.Chart.Dir != "" }
+
 // run holds the state of one check.
 type run struct {
 	Options
@@ -54,7 +60,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 	if err != nil {
 		return nil, err
 	}
-	if in.isEmpty() && o.Chart.Dir == "" { // as after a failed render in a pipeline
+	if in.isEmpty() && !o.hasChart() { // as after a failed render in a pipeline
 		return nil, errors.New("nothing to check: the files contain no objects")
 	}
 
@@ -73,9 +79,12 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 		report.Merge(part)
 	}
 
-	in.reportSources(report, r.renderedCharts)
+	in.reportOmissions(report, r.renderedCharts)
+
+	// Finish objects to a check that proved nothing, and names the first path in that result. If the user asked
+	// about a class or a chart, the check is expected to have evaluated some Pod.
 	paths := append(slices.Concat(src.Files, o.Kustomizations), o.Chart.Dir)
-	wantsPods := len(o.Classes) > 0 || o.Chart.Dir != ""
+	wantsPods := len(o.Classes) > 0 || o.hasChart()
 	report.Finish(paths[0], wantsPods, o.Strict)
 	return report, nil
 }
@@ -120,7 +129,8 @@ func (r *run) checkClass(ctx context.Context, class string) (*check.Report, erro
 		return nil, err
 	}
 
-	for _, other := range r.inputs.OtherClusters {
+	// A repository can deploy to several clusters. Each further cluster has an Input of its own.
+	for _, other := range r.inputs.expansion.OtherClusters {
 		other.Class = class
 		other.Items = slices.Clone(other.Items)
 		part := check.NewReport()
@@ -130,7 +140,7 @@ func (r *run) checkClass(ctx context.Context, class string) (*check.Report, erro
 		report.Merge(part)
 	}
 
-	if r.Chart.Dir != "" {
+	if r.hasChart() {
 		rendered, err := r.checkChart(ctx, in)
 		if err != nil {
 			return nil, err
@@ -155,6 +165,9 @@ func (r *run) checkItems(ctx context.Context, in *check.Input, report *check.Rep
 
 	report.Append(manifests)
 	report.Append(releases)
+
+	// A pull request can annotate only its own files, so a result in a downloaded file is moved to the object
+	// in the repository that deploys that file.
 	report.PointAtDeployers(func(file string) bool {
 		return !checkout.Exists(file) || r.inputs.checkout.IsDownload(file) // a file in an archive does not exist
 	})

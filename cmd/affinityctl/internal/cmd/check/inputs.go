@@ -25,17 +25,17 @@ import (
 //  1. readInputs reads the context files and the manifests. The directory walk skips kustomizations and
 //     charts, and records them in inputs.skipped.
 //  2. expand, which readInputs calls last, renders those and whatever else the manifests deploy.
-//  3. After the evaluation, reportSources reports what was not read or rendered.
+//  3. After the evaluation, reportOmissions reports what was not read or rendered.
 //
-// In this file a "source" is a kustomization or chart (gitops.Source), or something that deploys files,
-// such as an Argo CD Application. The parameter src is unrelated: it holds the command's input flags.
+// A deployer is an object that deploys files of the repository: a Flux Kustomization or an Argo CD Application.
 
-// inputs is everything that was read for a check. The embedded Input has the objects to evaluate (Items)
-// and those that only inform the verdicts (Context). The embedded Expansion is nil until expand has run.
-// It supplies Sources, OtherClusters, Undeployed, Warnings, Notes, HasUsed and HasLeftOut.
+// inputs is everything that was read for a check.
 type inputs struct {
+	// Input has the objects to evaluate (Items), and those that only inform the verdicts (Context).
 	check.Input
-	*gitops.Expansion
+	// expansion records what expand rendered, and which files it used. It is nil until expand has run.
+	expansion *gitops.Expansion
+
 	checkout       *checkout.Checkout
 	lookups        []manifest.Document // objects that templates can look up
 	kustomizations []string            // those that the user named
@@ -44,17 +44,17 @@ type inputs struct {
 }
 
 // readInputs reads all files that the flags name, and renders what they deploy.
-func (o *Options) readInputs(ctx context.Context, src *source.Source) (*inputs, error) {
+func (o *Options) readInputs(ctx context.Context, flags *source.Source) (*inputs, error) {
 	table, err := loadCustomKinds(o.PathFiles)
 	if err != nil {
 		return nil, err
 	}
-	dirs := slices.DeleteFunc(slices.Concat(src.Files, o.Kustomizations), func(path string) bool { return !isDir(path) })
+	dirs := slices.DeleteFunc(slices.Concat(flags.Files, o.Kustomizations), func(path string) bool { return !isDir(path) })
 
 	in := &inputs{
 		Input: check.Input{
 			Kinds:   check.NewKinds(table, o.Strict),
-			Rules:   src.Rules,
+			Rules:   flags.Rules,
 			Creator: o.Creator,
 			Strict:  o.Strict,
 			Inject:  o.Inject,
@@ -67,14 +67,14 @@ func (o *Options) readInputs(ctx context.Context, src *source.Source) (*inputs, 
 	// ConfigMaps may hold the values of a HelmRelease, so keep them if there is a directory to render from.
 	in.Kinds.KeepValues = len(o.ChartDirs)+len(dirs) > 0
 
-	reader := src.FileReader(*src.Namespace)
+	reader := flags.FileReader(*flags.Namespace)
 	if err := in.readContext(reader, o); err != nil {
 		return nil, err
 	}
-	if err := in.readManifests(ctx, reader, src.Files); err != nil {
+	if err := in.readManifests(ctx, reader, flags.Files); err != nil {
 		return nil, o.explainReadError(err)
 	}
-	return in, in.expand(o, src)
+	return in, in.expand(o, flags)
 }
 
 // readContext reads the files that inform the verdicts but are not evaluated: those of --crds, --server-config,
@@ -103,7 +103,8 @@ func (in *inputs) readContext(reader files.Source, o *Options) error {
 		}
 		in.Context = append(in.Context, documents...)
 	}
-	// Given is the part of Context that describes the cluster as it is. Copy it now, because Context grows later.
+	// Given is the part of Context that describes the cluster as it is. Copy it now, because the evaluation
+	// later adds objects of the repository to Context, such as its HelmReleases.
 	in.Given = slices.Clone(in.Context)
 
 	in.lookups, err = reader.Read(o.LookupFiles)
@@ -111,7 +112,7 @@ func (in *inputs) readContext(reader files.Source, o *Options) error {
 		return err
 	}
 
-	// A CustomResourceDefinition in any of these files adds an API for the charts.
+	// A CustomResourceDefinition in any of these files adds an API that charts see in Capabilities.APIVersions.
 	for _, d := range slices.Concat(definitions, in.Given, in.lookups) {
 		in.Kinds.APIs.Add(&d)
 	}
@@ -119,18 +120,18 @@ func (in *inputs) readContext(reader files.Source, o *Options) error {
 }
 
 // expand renders the kustomizations, charts, Applications and Flux Kustomizations of the input. It sets
-// in.Expansion and edits in.Input: rendered objects replace the items that were read from the same files.
-func (in *inputs) expand(o *Options, src *source.Source) (err error) {
+// in.expansion and edits in.Input: rendered objects replace the items that were read from the same files.
+func (in *inputs) expand(o *Options, flags *source.Source) (err error) {
 	options := gitops.Options{
 		Renderer: argocd.Renderer{
 			Checkout:    in.checkout,
-			Namespace:   *src.Namespace,
+			Namespace:   *flags.Namespace,
 			KubeVersion: o.Chart.KubeVersion,
 			APIVersions: o.Chart.APIVersions,
 			CustomAPIs:  &in.Kinds.APIs,
 		},
 		Given:       slices.Concat(in.Context, in.lookups),
-		Directories: files.DirectoryOptions{Exclude: src.Exclude},
+		Directories: files.DirectoryOptions{Exclude: flags.Exclude},
 	}
 
 	for _, dir := range in.kustomizations {
@@ -151,23 +152,26 @@ func (in *inputs) expand(o *Options, src *source.Source) (err error) {
 		}
 	}
 
-	in.Expansion, err = gitops.Expand(&in.Input, options)
+	in.expansion, err = gitops.Expand(&in.Input, options)
 	return err
 }
 
 // isEmpty reports whether there is nothing to report on. A kustomization or chart with an error gets a
 // result even if it produced no objects, so the input is then not empty.
 func (in *inputs) isEmpty() bool {
-	hasFailedSource := slices.ContainsFunc(in.Sources, func(s gitops.Source) bool { return s.Err != nil })
-	return len(in.Items)+len(in.OtherClusters)+len(in.badFiles) == 0 && !hasFailedSource
+	hasRenderError := slices.ContainsFunc(in.expansion.Sources, func(s gitops.Source) bool { return s.Err != nil })
+	hasObjects := len(in.Items) > 0 || len(in.expansion.OtherClusters) > 0
+	return !hasObjects && len(in.badFiles) == 0 && !hasRenderError
 }
 
-// reportSources adds the results for the kustomizations, charts and files that were not evaluated in
-// full, and notes for the other skipped entries.
-func (in *inputs) reportSources(report *check.Report, renderedCharts []string) {
-	// expand may have found nothing that deploys a chart, and the evaluation may then have rendered that chart
-	// for a nested release. Its entry in Sources is out of date in that case, so leave it out.
-	for _, s := range in.Sources {
+// reportOmissions adds the results for the kustomizations, charts and files that were not evaluated in
+// full, and notes for the other skipped entries. renderedCharts has the charts that the evaluation rendered
+// for HelmReleases.
+func (in *inputs) reportOmissions(report *check.Report, renderedCharts []string) {
+	// Sources has the kustomizations and charts that expand handled, each with its error. A chart in that
+	// list may have been rendered again since: for example, the chart of a HelmRelease that another chart
+	// creates, which expand could not see. The report already has the results of that rendering.
+	for _, s := range in.expansion.Sources {
 		isSameChart := func(chart string) bool { return sameFile(chart, s.Object.Name) }
 		isRendered := s.Object.Kind == check.ChartKind && slices.ContainsFunc(renderedCharts, isSameChart)
 		if !isRendered {
@@ -175,32 +179,32 @@ func (in *inputs) reportSources(report *check.Report, renderedCharts []string) {
 		}
 	}
 
-	// Report the files that could not be read, with two exceptions. A file that a source deploys (HasUsed) is
-	// evaluated through that source. A file that its include, exclude or ignore rules drop (HasLeftOut) is
-	// not meant to be deployed.
+	// Report the files that could not be read, with two exceptions. A file that a deployer or a kustomization
+	// uses (HasUsed) is evaluated through that object. A file that include, exclude or ignore rules drop
+	// (HasLeftOut) is not meant to be deployed.
 	irregular, unread := in.splitSkipped()
 	for _, file := range slices.Concat(in.badFiles, irregular) {
-		if !in.HasUsed(file.path) && !in.HasLeftOut(file.path) {
+		if !in.expansion.HasUsed(file.path) && !in.expansion.HasLeftOut(file.path) {
 			report.AddBadFile(file.path, file.err)
 		}
 	}
 
-	for _, text := range in.Warnings {
+	for _, text := range in.expansion.Warnings {
 		report.Warn(text)
 	}
-	for _, file := range in.Undeployed {
+	for _, file := range in.expansion.Undeployed {
 		unread = append(unread, files.Skipped{Path: file, Reason: "files that a source's include, exclude or ignore leaves out"})
 	}
-	report.Notes = slices.Concat(report.Notes, files.DescribeSkipped(unread), in.Notes)
+	report.Notes = slices.Concat(report.Notes, files.DescribeSkipped(unread), in.expansion.Notes)
 }
 
-// splitSkipped returns the skipped entries that nothing has rendered since: the irregular files, which get a
-// result, and the others, which get a note.
+// splitSkipped returns the skipped entries that nothing has rendered since: the irregular files, such as
+// broken symbolic links, which get a result, and the others, which get a note.
 func (in *inputs) splitSkipped() (irregular []badFile, unread []files.Skipped) {
 	for _, entry := range in.skipped {
 		// Skipped kustomizations and charts were passed to expand, so they do not count as unread.
-		isSource := entry.Reason == files.SkippedKustomization || entry.Reason == files.SkippedChart
-		if isSource || in.HasUsed(entry.Path) {
+		wasExpanded := entry.Reason == files.SkippedKustomization || entry.Reason == files.SkippedChart
+		if wasExpanded || in.expansion.HasUsed(entry.Path) {
 			continue
 		}
 

@@ -56,8 +56,9 @@ func (in *inputs) readManifests(ctx context.Context, reader files.Source, paths 
 	return nil
 }
 
-// readBootstrapFiles reads the files with deployers or Flux sources that are beside a kustomization, but
-// that none lists. Someone applies such a file by hand to start the deployment.
+// readBootstrapFiles reads the files that someone applies by hand to start a deployment. Such a file has a
+// Flux Kustomization, an Argo CD Application or a Flux source. The directory walk skipped it because it is
+// beside a kustomization, but no kustomization lists it, so it would otherwise not be evaluated.
 func (in *inputs) readBootstrapFiles(reader files.Source) {
 	listed := sets.New[string]()
 	for _, entry := range in.skipped {
@@ -124,7 +125,8 @@ func (in *inputs) readDirectory(ctx context.Context, reader files.Source, dir st
 	return ctx.Err()
 }
 
-// explainReadError adds advice to an error in a file that the user named.
+// explainReadError adds advice to an error in a file that the user named. If the file's first document is not
+// a Kubernetes object, the user has probably passed a values file with -f, as one does in helm.
 func (o *Options) explainReadError(err error) error {
 	where, located := errors.AsType[*manifest.Error](err)
 	if !located || where.File == "standard input" {

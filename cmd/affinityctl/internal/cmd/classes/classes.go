@@ -33,9 +33,10 @@ type Options struct {
 // Run lists the AffinityClasses with their nodes, and with the workloads, releases and Tenants that
 // use them.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
-	var seen coverage
+	var seen coverage // the loader records in it what could not be read
 	load := seen.loadCluster
-	if len(src.Files) > 0 {
+	fromSnapshot := len(src.Files) > 0
+	if fromSnapshot {
 		load = seen.loadFiles
 	}
 	read, inventory, err := load(ctx, src, o.ForNamespace)
@@ -44,6 +45,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 
 	report := &Report{Classes: DescribeAll(read), Unread: seen.unreadKinds(), Notes: seen.notes, seen: seen}
+	// There is no inventory of workloads if the user may not read them.
 	if inventory != nil && !inventory.PodsUnread() {
 		if err := addUsage(ctx, inventory, report.Classes); err != nil {
 			return nil, exit.Unavailable(err)
@@ -101,8 +103,8 @@ func DescribeAll(s *state.State) []Class {
 	releases := s.Releases().All()
 	namespacesByClass := map[string][]string{}
 	for _, namespace := range state.Objects[*corev1.Namespace](s, state.Namespace) {
-		own, _ := s.Policy().Namespace(namespace.Name)
-		for _, class := range own.Classes() {
+		settings, _ := s.Policy().Namespace(namespace.Name)
+		for _, class := range settings.Classes() {
 			namespacesByClass[class] = append(namespacesByClass[class], namespace.Name)
 		}
 	}

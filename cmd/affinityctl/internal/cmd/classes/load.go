@@ -44,9 +44,9 @@ func (s *coverage) loadFiles(ctx context.Context, src *source.Source, forNamespa
 		{src.Rules.Tenants.Kind().GroupKind(), state.Tenant, "the files have no Tenants: the Tenants of each class are unknown"},
 	}
 	for _, each := range needed {
-		// Files without objects of a kind can mean that the cluster has none, or that they were not exported.
-		// For example, only the Namespaces can show that a cluster has no Tenants. If those are missing too,
-		// assume that the kind was left out.
+		// If the files have no object of a kind (Held is 0), the cluster may have none, or the kind may not have
+		// been exported. Other objects can settle that: for example, the Namespaces show whether there are Tenants.
+		// If the files lack the Namespaces too, assume that the kind was left out.
 		mayBeOmitted := s.unread[state.Namespace] && read.Held(each.from) == 0
 		if read.Unread("", each.from) != nil || mayBeOmitted {
 			s.markUnread(each.kind, each.note)
@@ -79,6 +79,7 @@ func (s *coverage) loadClusterState(ctx context.Context, src *source.Source, for
 	}
 
 	kinds := []schema.GroupKind{state.AffinityClass, state.Node, state.Namespace}
+	// Tentative keeps the namespaces of tenants even if they are not governed. Whole keeps complete objects.
 	options := state.Options{Extent: state.PoliciesOnly, Tentative: true, Whole: kinds, Scope: src.Rules.Scope, Tenants: src.Rules.Tenants}
 	if forNamespace {
 		if err := cluster.CheckNamespace(ctx); err != nil {

@@ -16,13 +16,17 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
+// This file prints classes in three forms: a table for the whole cluster, a table as one namespace sees them
+// (with -n), and the details of one class. In a Listing, Wide is the number of trailing columns that only -o wide shows.
+
 // Text formats the classes as a table.
 func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 
 // Listing returns one row for each class.
 func (r *Report) Listing() output.Listing {
 	var list output.Listing
-	if r.Namespace == nil {
+	forWholeCluster := r.Namespace == nil
+	if forWholeCluster {
 		list = r.clusterListing()
 	} else {
 		list = r.namespaceListing()
@@ -246,7 +250,8 @@ func (c *Detail) Text(width int) string {
 		field{"Workloads", workloads},
 		field{"Pods", pods},
 		field{"Releases", c.seen.valueOrUnknown(state.HelmRelease, countAndList(c.Releases))})
-	if c.namespace == nil {
+	forWholeCluster := c.namespace == nil
+	if forWholeCluster {
 		fields = append(fields,
 			field{"Tenants", c.seen.valueOrUnknown(state.Tenant, countAndList(c.Tenants))},
 			field{"Namespaces", c.seen.valueOrUnknown(state.Namespace, countAndList(c.Namespaces))})

@@ -90,7 +90,7 @@ func readEvents(src *source.Source, found *Report) error {
 			return nil
 		}
 		hasEvents = true
-		if d == nil { // the cache has not kept this Event
+		if d == nil { // the web UI's cache has not kept this Event
 			return nil
 		}
 		if *src.Namespace != "" && d.Object.Namespace != *src.Namespace {
@@ -99,6 +99,7 @@ func readEvents(src *source.Source, found *Report) error {
 		return source.VisitEvent(d, found.add)
 	}
 
+	// VisitFiles calls readCache instead of readDocument if the web UI has already cached the files.
 	readDocument := func(d *manifest.Document) error { return read(d.Object.GroupKind, d) }
 	readCache := func(all []*feed.CachedObject) error {
 		return source.VisitAll(all, func(cached *feed.CachedObject) error {

@@ -119,7 +119,9 @@ func (r *Report) mergeByWorkload() {
 	merged := r.Denials[:0]
 	for _, d := range r.Denials {
 		key := workloadKey{d.Namespace, strings.Join(d.Objects, ","), d.Reason, d.Verdict}
-		if at, known := index[key]; known && len(d.Objects) > 0 {
+		// A denial that only a HelmRelease has names no workload, so its key would match unrelated denials.
+		hasWorkload := len(d.Objects) > 0
+		if at, known := index[key]; known && hasWorkload {
 			merged[at].Count += d.Count
 			merged[at].First = min(merged[at].First, d.First)
 			continue

@@ -13,7 +13,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file determines whether the problem behind an Event still exists.
+// This file determines whether the problem behind an Event still exists. It scans the cluster again, which gives
+// a Standing for each Pod and Pod template, with the verdict that the object would get now. A denial is Current if
+// a Standing has the same reason. It is Resolved only if the scan could have shown that reason, and does not.
+
+// hasViolation reports whether the verdict on a Pod or template objects to something, even if it admits the Pod.
+func hasViolation(s *audit.Standing) bool { return s.Message != "" }
 
 // setStates evaluates the objects of the denials again. If that fails, their states stay unknown.
 func (r *Report) setStates(ctx context.Context, src *source.Source) error {
@@ -77,6 +82,7 @@ func (p *presentVerdicts) objectState(d *Denial, object string) State {
 	kind, name, _ := strings.Cut(object, "/")
 	group, hasGroup := d.groups[object]
 	isObject := func(o audit.Object) bool {
+		// The Event or the scan may not record the API group, and the kind and name then have to do.
 		sameGroup := !hasGroup || o.APIVersion == "" || groupOf(o.APIVersion) == group
 		return sameGroup && o.Kind == kind && o.Name == name
 	}
@@ -100,7 +106,7 @@ func (p *presentVerdicts) objectState(d *Denial, object string) State {
 		case isChild && d.Verdict == review.Denied && observed != nil && observed.Reason == d.Reason:
 			d.Advice = s.Workload.Advice()
 			return Current
-		case isSame && s.Message != "":
+		case isSame && hasViolation(s):
 			return StateUnknown // it has another problem, which may hide this one
 		}
 
@@ -145,7 +151,7 @@ func repeats(d *Denial, s *audit.Standing) bool {
 	// OwnerForbidden can also come from the RBAC permissions of the user who runs this command. That says
 	// nothing about the server, so it counts only if RefusedOwner names a kind that the server may not read.
 	onlyUserIsForbidden := s.Verdict == review.Unknown && s.Reason == review.OwnerForbidden && s.RefusedOwner() == ""
-	return s.Message != "" && string(s.Reason) == d.Reason && !onlyUserIsForbidden
+	return hasViolation(s) && string(s.Reason) == d.Reason && !onlyUserIsForbidden
 }
 
 // dependsOnCreation reports whether a reason is about the Pod that a controller sent, which its

@@ -45,14 +45,14 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 
-	all := slices.DeleteFunc(state.Objects[*corev1.Pod](in.state, state.Pod), func(p *corev1.Pod) bool { return p.Spec.NodeName == "" })
-	objectPods, err := in.podsOf(all)
+	scheduled := slices.DeleteFunc(state.Objects[*corev1.Pod](in.state, state.Pod), func(p *corev1.Pod) bool { return p.Spec.NodeName == "" })
+	objectPods, err := in.podsOf(scheduled)
 	if err != nil {
 		return nil, err
 	}
 
 	report := &Report{Object: lineagecmd.NameOf(in.object), Pods: len(objectPods), Dependents: []Dependent{}}
-	report.findDependents(in.state.Placement(), all, objectPods, scheduler)
+	report.findDependents(in.state.Placement(), scheduled, objectPods, scheduler)
 	return report, nil
 }
 
@@ -120,10 +120,12 @@ func loadSnapshot(ctx context.Context, src *source.Source, ref source.ObjectRef)
 	return in, err
 }
 
-// podsOf returns the Pods on a node, the Pod itself, or the Pods whose lineage includes the object.
+// podsOf returns the Pods on a node, the Pod itself, or the Pods whose lineage (their chain of owners)
+// includes the object.
 // It fails if a lineage cannot be determined, because that Pod might belong to the object.
 func (in *input) podsOf(all []*corev1.Pod) ([]*corev1.Pod, error) {
 	object := in.object
+	isClusterScoped := object.Namespace == ""
 	var found []*corev1.Pod
 	for _, pod := range all {
 		switch {
@@ -135,7 +137,7 @@ func (in *input) podsOf(all []*corev1.Pod) ([]*corev1.Pod, error) {
 			if pod.Namespace == object.Namespace && pod.Name == object.Name {
 				found = append(found, pod)
 			}
-		case object.Namespace == "" || slices.Contains(in.namespaces, pod.Namespace):
+		case isClusterScoped || slices.Contains(in.namespaces, pod.Namespace):
 			trace := in.trace(lineage.FromMeta(state.Pod, pod))
 			if lineagecmd.PassesThrough(trace, object) {
 				found = append(found, pod)

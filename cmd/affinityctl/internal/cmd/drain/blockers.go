@@ -34,10 +34,11 @@ type Blocker struct {
 }
 
 // ReplacementBlocker returns why the replacement of an evicted Pod blocks a drain, or nil if it
-// does not. returns is the result of surge.Returns.
+// does not. returns is true if the replacement can end up on a drained node; see surge.Returns.
 func ReplacementBlocker(pod string, replacement *placement.Request, returns bool) *Blocker {
+	isDenied := replacement.Admission.Rejected != ""
 	switch {
-	case replacement.Admission.Rejected != "":
+	case isDenied:
 		return &Blocker{pod, ReasonDenied, "its replacement would be denied: " + replacement.Admission.Rejected}
 	case !returns:
 		return nil
@@ -57,7 +58,8 @@ func PlaceholderUnreadNote(unread []string) string {
 	return "admission may change or deny the placeholder; not read: " + output.JoinShort(unread)
 }
 
-// findBlockers returns the blockers that do not depend on capacity or PodDisruptionBudgets.
+// findBlockers returns the blockers that do not depend on capacity or PodDisruptionBudgets. a is the
+// result of the simulation. Its field Elsewhere has the predicted destination of each evicted Pod.
 func findBlockers(a *surge.Report, unreplaced []Unreplaced) []Blocker {
 	found := []Blocker{}
 	for _, pod := range unreplaced {
@@ -73,6 +75,7 @@ func findBlockers(a *surge.Report, unreplaced []Unreplaced) []Blocker {
 		}
 	}
 
+	// Size returns the result for the placeholder of the selected size.
 	if denial := a.Size().Denied; denial != "" {
 		found = append(found, *PlaceholderBlocker(a.Placeholder.Namespace+"/"+a.Placeholder.Name, denial))
 	}

@@ -40,7 +40,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 
 	// 2. Read the cluster or the snapshot, and note what is missing from it.
 	node := source.TrimKind(o.Node, "node", "nodes", "no")
-	src, owners := src.CollectOwners()
+	src, owners := src.CollectOwners() // loadState then fills owners, if it reads a snapshot
 	loaded, err := loadState(ctx, src, node)
 	if err != nil {
 		return nil, err
@@ -63,8 +63,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	mode, classes, modeNotes := o.ChooseMode(loaded.State, candidate.Node)
 	var limitNotes []string
 	if limit == nil {
-		// The node belongs to a NodePool that could not be read, so its limit is unknown.
-		if candidate.Node.Labels[surge.PoolLabel] != "" && loaded.Unread("", state.NodePool) != nil {
+		isInNodePool := candidate.Node.Labels[surge.PoolLabel] != ""
+		if isInNodePool && loaded.Unread("", state.NodePool) != nil { // the pool's limit is unknown
 			inputIsComplete = false
 		}
 		limit, limitNotes, err = PoolLimit(loaded.State, candidate.Node)
@@ -79,7 +79,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	placeholder.Admit = predictor.AdmitPlaceholder
-	audit, err := surge.Audit(&surge.Question{
+	simulation, err := surge.Audit(&surge.Question{
 		Snapshot:     loaded.Placement(),
 		Survey:       loaded.Survey,
 		Mode:         mode,
@@ -95,8 +95,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 
 	// 5. Build the report.
 	notes := slices.Concat(coverageNotes, modeNotes, limitNotes, predictor.Notes())
-	report := newReport(audit, reportContext{Notes: notes, Classes: classes, Unreplaced: predictor.Unreplaced})
-	report.Suggests = Suggestions{WholeNode: modeNotes, PriorityClass: preemptionNotes(audit)}
+	report := newReport(simulation, reportContext{Notes: notes, Classes: classes, Unreplaced: predictor.Unreplaced})
+	report.Suggests = Suggestions{WholeNode: modeNotes, PriorityClass: preemptionNotes(simulation)}
 	report.Certain = report.Covered() && inputIsComplete
 	return report, nil
 }

@@ -27,7 +27,8 @@ func documentKey(d *manifest.Document) disruption.Key {
 // cannot be read is not an error here; Get reports it.
 func readOwners(ctx context.Context, src *source.Source, snapshot *source.SnapshotOwners, pods []*corev1.Pod) (*disruption.Owners, error) {
 	o := &disruption.Owners{Objects: map[disruption.Key]*manifest.Document{}, Failed: map[disruption.Key]error{}}
-	if len(src.Files) == 0 {
+	fromSnapshot := len(src.Files) > 0
+	if !fromSnapshot {
 		return o, readClusterOwners(ctx, src, o, pods)
 	}
 

@@ -47,9 +47,9 @@ func (r *PlaceholderOptions) NewPlaceholder(src *source.Source) (surge.Placehold
 	return p, nil
 }
 
-// ChooseMode returns the placeholder size for a node. --whole-node takes precedence over the node's
-// AffinityClasses. It also returns the classes that selected whole-node mode, or a note if the
-// classes disagree.
+// ChooseMode returns the placeholder size for a node: the sum of the evicted Pods' requests (DrainSized), or
+// the node's whole capacity (WholeNode). --whole-node takes precedence over the node's AffinityClasses.
+// ChooseMode also returns the classes that selected whole-node mode, or a note if the classes disagree.
 func (r *PlaceholderOptions) ChooseMode(read *state.State, node *corev1.Node) (mode surge.Mode, classes, notes []string) {
 	var whole bool
 	if r.WholeNode != nil {

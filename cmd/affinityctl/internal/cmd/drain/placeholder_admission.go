@@ -14,11 +14,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// AdmitPlaceholder returns a placeholder as admission will store it.
+// AdmitPlaceholder returns a placeholder as admission will store it. A placeholder is an idle Pod that reserves
+// capacity for the Pods that a drain evicts.
 //
 // In a governed namespace, the default class could send the placeholder to nodes that are useless to
-// the evicted Pods, and the fence could deny it. AdmitPlaceholder then tries each class, and modifies the
-// placeholder to name and satisfy the one that is admitted and keeps the most of its nodes.
+// the evicted Pods, and the namespace's allow-list could deny it. AdmitPlaceholder then tries the placeholder
+// in each class, and picks the admitted variant that can use the most of the original's nodes. It overwrites
+// *placeholder with that variant, so that the printed manifest names the class.
 func (p *Predictor) AdmitPlaceholder(placeholder *corev1.Pod) (*placement.Request, error) {
 	bestRequest, err := p.model.Request(placeholder.DeepCopy())
 	if err != nil {

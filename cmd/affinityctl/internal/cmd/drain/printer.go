@@ -15,11 +15,20 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// This file prints a drain report. Text shows the order of the sections. Two sets of results appear in it:
+// This file prints a drain report. The method Text has the order of the sections. The placeholder is an idle
+// Pod that reserves capacity for the evicted Pods, and a Machine is a Kairon virtual machine. The report has
+// two sets of results:
 // where the placeholder fits (printHosts), and where the evicted Pods fit without one (printElsewhere).
 //
 // Some sections read r.audit, the surge.Report of the simulation from which the Report was built. Its
-// method Size returns the placeholder of the selected mode, and Absorb lists the nodes that fit it.
+// method Size returns the result for the placeholder of the selected mode: drain-sized or whole-node. In that
+// result, Absorb lists the nodes that fit the placeholder, and Excluded the other nodes.
+
+// isPlaced reports whether the simulation found a node for the Pod or Machine.
+func (e *Elsewhere) isPlaced() bool { return e.Node != "" }
+
+// isRequiredByPod reports whether an evicted Pod requires the label. Otherwise only --require-same can.
+func (n *Narrowing) isRequiredByPod() bool { return n.BoundBy != "" }
 
 // Text formats the report as sentences and a table, wrapped to width.
 func (r *Report) Text(width int) string {
@@ -95,7 +104,8 @@ func (r *Report) modeReason() string {
 func (r *Report) printHosts(b *strings.Builder) {
 	size := r.audit.Size()
 	// There are no nodes to list if no placeholder can be built, or if admission would reject it.
-	if !size.Reserves() || size.Denied != "" {
+	isDenied := size.Denied != ""
+	if !size.Reserves() || isDenied {
 		return
 	}
 	if size.OverQuota != nil {
@@ -191,7 +201,7 @@ func shortTopologyKey(key string) string {
 
 // printElsewhere reports whether the evicted Pods fit on the existing nodes without a placeholder.
 func (r *Report) printElsewhere(b *strings.Builder) {
-	unplaced := slices.DeleteFunc(slices.Clone(r.Elsewhere), func(e Elsewhere) bool { return e.Node != "" })
+	unplaced := slices.DeleteFunc(slices.Clone(r.Elsewhere), func(e Elsewhere) bool { return e.isPlaced() })
 	placed := len(r.Elsewhere) - len(unplaced)
 	if len(unplaced) == 0 {
 		output.Fprintf(b, "Scheduled one at a time, %s on the existing nodes.\n", r.podsFit(placed))
@@ -275,8 +285,8 @@ func (r *Report) comparison(width int) string {
 
 func comparisonRow(mode surge.Mode, size *Size) output.Row {
 	requests, nodes, excluded := "refused", "-", "-"
-	// Requests is nil if a placeholder of this size cannot be built.
-	if size.Requests != nil {
+	canBeBuilt := size.Requests != nil
+	if canBeBuilt {
 		requests = FormatQuantities(size.Requests, "-")
 		nodes = strconv.Itoa(size.Absorb)
 		excluded = strconv.Itoa(size.Excluded)
@@ -302,7 +312,7 @@ func (r *Report) printMachines(b *strings.Builder) {
 	}
 	fmt.Fprintln(b, "\n"+title)
 	printFirst(b, r.Machines, func(e Elsewhere) string {
-		if e.Node != "" {
+		if e.isPlaced() {
 			return e.Pod + " could go to " + e.Node
 		}
 		return fmt.Sprintf("%s fits on no node%s: %s%s", e.Pod, DescribeAlternatives(e.Possible), strings.Join(e.Reasons, "; "), r.newNodeHint(&e))
@@ -404,13 +414,12 @@ func (b *Budget) Describe() string {
 }
 
 // printNarrowing reports which nodes the placeholder loses, or would lose, by requiring each label. The
-// labels that an evicted Pod itself requires have BoundBy set, and come first. The others are the user's
-// choice, through --require-same.
+// labels that an evicted Pod itself requires come first.
 func (r *Report) printNarrowing(b *strings.Builder) {
 	r.printBoundLabels(b)
 
 	for _, n := range r.Narrowing {
-		if n.BoundBy != "" {
+		if n.isRequiredByPod() {
 			continue
 		}
 		verb := "would exclude"
@@ -449,7 +458,7 @@ func (r *Report) printBlockers(b *strings.Builder) {
 // evicted Pods.
 func (r *Report) printBoundLabels(b *strings.Builder) {
 	for _, n := range r.Narrowing {
-		if n.BoundBy != "" && len(n.Excluded) > 0 {
+		if n.isRequiredByPod() && len(n.Excluded) > 0 {
 			output.Fprintf(b, "\nThe placeholder requires %s=%s because %s does: it fits on %s instead of %d, excluding %s. Use --no-require-same to lift this restriction.\n",
 				n.Label, n.Value, n.BoundBy, output.Plural(n.Hosts, "node"), n.Hosts+len(n.Excluded), output.JoinShort(n.Excluded))
 		}

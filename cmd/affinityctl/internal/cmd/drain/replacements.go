@@ -23,7 +23,9 @@ import (
 )
 
 // Predictor predicts the Pods that are created because of a drain: the replacements of the evicted
-// Pods, and the placeholders.
+// Pods, and the placeholders, which reserve capacity for them. NewPredictor builds each replacement in three
+// steps: newPod makes the Pod that the controller would send, replace passes it through admission, and
+// NewPredictor adds what may make the result wrong, such as a VerticalPodAutoscaler.
 type Predictor struct {
 	// Replacements has an entry for each evicted Pod that has a controller.
 	Replacements surge.Replacements
@@ -37,7 +39,7 @@ type Predictor struct {
 	evicted []*corev1.Pod
 	absent  sets.Set[string] // controllers that were not found
 	errors  sets.Set[string] // why some replacements could not be predicted
-	// These hold the notes of admission, for replacements with and without unread input.
+	// These hold the notes on what admission did. A note is uncertain if some input of its replacement was not read.
 	uncertainNotes, certainNotes []string
 }
 
@@ -68,7 +70,8 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 	autoscalers := readAutoscalers(ctx, src, snapshot)
 	outcomes := owners.Predict(evicted, replicas)
 	for _, pod := range evicted {
-		if outcomes[pod].Unreplaced != "" {
+		isReplaced := outcomes[pod].Unreplaced == "" // otherwise the field says why it is not
+		if !isReplaced {
 			p.Replacements[client.ObjectKeyFromObject(pod)] = nil // a nil entry means that no Pod replaces it
 			continue
 		}
@@ -113,15 +116,18 @@ func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
 		}
 	}
 
+	// Anew copies the request without its UID and node, as for a new Pod. A template may set the node, though.
 	request = request.Anew()
-	request.NodeName = pod.Spec.NodeName // Anew clears it, but the template may set it
+	request.NodeName = pod.Spec.NodeName
 
-	// An unread PriorityClass that has not changed affects only the order of the Pods, so ignore it.
+	// admission.Unread lists what admission needed and could not read, and any entry makes the result uncertain.
+	// Drop the entry for PriorityClasses if the replacement has the same class as the evicted Pod, because
+	// the priority then affects only the order of the Pods.
 	admission := &request.Admission
 	admission.Unread = slices.Clone(admission.Unread)
-	priorityClass, priorityUnread := admission.UnreadKinds[state.PriorityClass.Kind]
+	priorityEntry, priorityUnread := admission.UnreadKinds[state.PriorityClass.Kind]
 	if priorityUnread && pod.Spec.PriorityClassName == evicted.Spec.PriorityClassName {
-		admission.Unread = slices.DeleteFunc(admission.Unread, func(entry string) bool { return entry == priorityClass })
+		admission.Unread = slices.DeleteFunc(admission.Unread, func(entry string) bool { return entry == priorityEntry })
 	}
 	if unread != "" {
 		admission.Unread = append(admission.Unread, unread)

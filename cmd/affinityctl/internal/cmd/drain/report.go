@@ -6,6 +6,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
+// This file defines the report of "affinityctl drain". The placeholder is an idle Pod that is created before a
+// drain, to reserve capacity for the evicted Pods. A Machine is a Kairon virtual machine. The report answers two
+// questions: which nodes fit the placeholder (Absorb and Excluded), and where the evicted Pods would go without
+// one (Elsewhere). report_builder.go fills it in.
+
 // Report is the result of a simulated drain. Quantities are in canonical form.
 type Report struct {
 	Candidate     string            `json:"candidate"`     // the node to drain
@@ -193,7 +198,7 @@ const (
 // quota may reject the Pod or the placeholder, and there may be no Blocker. A Pod with unchecked
 // constraints does not count as fitting.
 func (r *Report) Covered() bool {
-	size := r.audit.Size()
+	size := r.audit.Size() // the simulation's result for the placeholder of the selected size
 	needsNewNode := len(size.Absorb) == 0
 	anyPod := func(matches func(surge.Place) bool) bool { return slices.ContainsFunc(r.audit.Elsewhere, matches) }
 
@@ -219,7 +224,8 @@ func (r *Report) Covered() bool {
 	}
 
 	// If no existing node fits the placeholder, the Pods must fit without it.
-	return !needsNewNode || !anyPod(func(p surge.Place) bool { return p.Node == "" })
+	isUnplaced := func(p surge.Place) bool { return p.Node == "" }
+	return !needsNewNode || !anyPod(isUnplaced)
 }
 
 // nothingToMove reports whether the node has no Pod or Machine that must move.

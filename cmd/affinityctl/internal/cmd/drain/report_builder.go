@@ -12,7 +12,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// This file converts the result of a simulated drain to a Report.
+// This file converts the result of a simulated drain to a Report. The simulation is a surge.Report. It
+// evaluates the placeholder, which reserves capacity for the evicted Pods, in two sizes: DrainSized and WholeNode.
+// Its method Size returns the selected one. Leaving lists the evicted Pods, and Elsewhere their destinations.
 
 // reportContext holds the report's inputs that do not come from the simulation.
 type reportContext struct {
@@ -136,17 +138,18 @@ func refusedPod(r surge.Refused) Pod {
 // newElsewhere converts the predicted destination of an evicted Pod or Machine.
 func newElsewhere(p surge.Place) Elsewhere {
 	e := Elsewhere{Pod: p.Pod.String(), Node: p.Node}
+	isPlaced := p.Node != ""
 	switch {
 	case p.Nowhere():
 		e.Verdict = VerdictNowhere
-	case p.Node == "": // it might fit if the other Pods were placed differently
+	case !isPlaced: // it might fit if the other Pods were placed differently
 		e.Verdict = VerdictContended
 	case p.Preview.Verdict == placement.MayFit || p.Returns: // Returns: it can end up on the drained node again
 		e.Verdict = VerdictMayBePlaced
 	default:
 		e.Verdict = VerdictPlaced
 	}
-	if p.Node != "" {
+	if isPlaced {
 		return e
 	}
 
@@ -165,6 +168,7 @@ func newElsewhere(p surge.Place) Elsewhere {
 	return e
 }
 
+// blocking returns the Pod that a filter failure blames for a conflict, or "" if it blames none.
 func blocking(reason *placement.Reason) string {
 	if reason.Blocking.Name == "" {
 		return ""
@@ -178,7 +182,8 @@ func newSize(s *surge.Size) Size {
 		return size
 	}
 	size.Requests = Quantities(s.Requests)
-	if s.Headroom != "" {
+	hasLimit := s.Headroom != ""
+	if hasLimit {
 		size.Headroom = &Headroom{s.Headroom, Quantities(s.Short)}
 	}
 	return size
@@ -201,7 +206,8 @@ func unmodelled(a *surge.Report) []Unmodelled {
 	return found
 }
 
-// newNodeResult returns the result of placing the evicted Pods on a new node.
+// newNodeResult returns the result of placing the evicted Pods on a new node. A Twin is an empty node
+// that is modelled on an existing one.
 func newNodeResult(a *surge.Report) NewNode {
 	takes := func(t *surge.Twin) int { return len(a.Leaving) - len(t.Refused) }
 	n := NewNode{Takes: takes(a.New), Refused: output.MapSlice(a.New.Refused, refusedPod)}
@@ -213,11 +219,11 @@ func newNodeResult(a *surge.Report) NewNode {
 
 // preemptionNotes returns a note if some evicted Pods cannot preempt the placeholder.
 func preemptionNotes(a *surge.Report) []string {
-	equals := a.Equals()
-	if len(equals) == 0 {
+	cannotPreempt := a.Equals() // the Pods whose priority is not above that of the placeholder
+	if len(cannotPreempt) == 0 {
 		return nil
 	}
-	return []string{"delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: " + output.JoinShort(keyStrings(equals))}
+	return []string{"delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: " + output.JoinShort(keyStrings(cannotPreempt))}
 }
 
 // assumptions returns notes about what the simulation assumed and what limits the placeholder.

@@ -31,7 +31,8 @@ resourceclaims, resourceclaimtemplates, resourceslices, deviceclasses and device
 // State. NewPredictor adds the owners and the policy.
 func Load(ctx context.Context, src *source.Source, options state.Options) (*state.State, error) {
 	kinds := append(state.Placing(), state.DisruptionBudget, state.AffinityClass, state.NodePool)
-	if len(src.Files) > 0 {
+	fromSnapshot := len(src.Files) > 0
+	if fromSnapshot {
 		kinds = append(kinds, state.HelmRelease) // from a cluster, releases are read when they are needed
 	}
 	return src.LoadPartial(ctx, options, kinds...)
@@ -40,12 +41,15 @@ func Load(ctx context.Context, src *source.Source, options state.Options) (*stat
 // drainState holds the cluster objects that a drain simulation needs.
 type drainState struct {
 	*state.State
-	Survey   *surge.Survey
+	Survey   *surge.Survey    // collects the nodes, the budgets, and what runs on the node to drain
 	coverage *source.Coverage // tracks what a snapshot lacks; nil for a live cluster
 	replicas disruption.Replicas
 
 	candidate string // the node to drain
 }
+
+// isSnapshot reports whether the objects come from files, and not from a live cluster.
+func (s *drainState) isSnapshot() bool { return s.coverage != nil }
 
 // observe records the details of an object that a state.State does not keep.
 func (s *drainState) observe(kind schema.GroupKind, object client.Object) {
@@ -79,7 +83,7 @@ var ErrNoPods = errors.New("the snapshot has no Pods, so a drain cannot be simul
 // coverageNotes returns notes about objects that are missing from a snapshot. It returns nil for a
 // live cluster.
 func (s *drainState) coverageNotes() ([]string, error) {
-	if s.coverage == nil {
+	if !s.isSnapshot() {
 		return nil, nil
 	}
 	if s.Held(state.Pod) == 0 {
@@ -88,10 +92,10 @@ func (s *drainState) coverageNotes() ([]string, error) {
 	return append(s.coverage.Notes(s.State), s.missingKindNotes()...), nil
 }
 
-// complete reports whether everything that could block a drain was read. Only a snapshot, which has a
-// coverage, can be incomplete here. For a cluster, loadState fails instead.
+// complete reports whether everything that could block a drain was read. Only a snapshot can be
+// incomplete here. For a cluster, loadState fails instead.
 func (s *drainState) complete() bool {
-	return s.coverage == nil || len(s.missingKindNotes())+len(s.coverage.NamespaceNotes(s.State)) == 0
+	return !s.isSnapshot() || len(s.missingKindNotes())+len(s.coverage.NamespaceNotes(s.State)) == 0
 }
 
 func (s *drainState) missingKindNotes() (notes []string) {

@@ -32,7 +32,8 @@ func newUnreplaced(pod *corev1.Pod, loss surge.Loss) Unreplaced {
 }
 
 // FailsByRepeating returns the Pods whose Job survives their first eviction but not a later one. moves
-// lists every eviction of a plan in order, so a Pod that moves twice is in it twice.
+// lists every eviction of a plan in order, so a Pod that moves twice is in it twice. Only the fields Pod and
+// Node of a move need to be set. A Job counts each eviction as a failure, so a repeat can exceed its backoffLimit.
 func (p *Predictor) FailsByRepeating(moves []Unreplaced) []Unreplaced {
 	// Start with the first eviction of each Job's Pods, which NewPredictor has already evaluated.
 	jobPods := map[string]*corev1.Pod{} // by namespace/name
@@ -58,6 +59,7 @@ func (p *Predictor) FailsByRepeating(moves []Unreplaced) []Unreplaced {
 
 		job, _ := disruption.ControllerKey(pod)
 		evictionsOfJob[job] = append(evictionsOfJob[job], pod)
+		// JobOutcomes returns one result for each eviction, so the last is for the one that was just added.
 		losses := p.owners.JobOutcomes(job, evictionsOfJob[job])
 		if loss := losses[len(losses)-1]; loss.Fails && !reported[job] {
 			reported[job] = true

@@ -13,6 +13,10 @@ import (
 
 // This file runs "affinityctl export", which generates a ValidatingAdmissionPolicy that enforces
 // AffinityClasses without the server.
+//
+// Such a policy cannot follow a Pod's owners to find its class. It can only compare the Pod's nodeSelector with
+// a list of selectors for the Pod's namespace, which it reads from a parameter ConfigMap. Run computes the
+// entries of that ConfigMap, and writeVAP prints them with the policy.
 
 // Options select the namespaces that the policy covers.
 type Options struct {
@@ -26,13 +30,14 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	selected, err := cluster.TargetNamespace(ctx, o.AllNamespaces)
+	selectedNamespace, err := cluster.TargetNamespace(ctx, o.AllNamespaces)
 	if err != nil {
 		return nil, err
 	}
 
-	// Read all namespaces, because a release may deploy into another one.
-	st, err := src.LoadPolicies(ctx, cluster, []string{""}, state.HelmRelease)
+	// Read all namespaces, because a HelmRelease may deploy into the selected one from another.
+	allNamespaces := []string{""}
+	st, err := src.LoadPolicies(ctx, cluster, allNamespaces, state.HelmRelease)
 	if err != nil {
 		return nil, err
 	}
@@ -43,48 +48,56 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 
 	var governed []string
 	for name, settings := range st.Policy().Governed() {
-		isSelected := selected == "" || name == selected
-		if isSelected && settings.Mode != "" {
+		isSelected := selectedNamespace == "" || name == selectedNamespace // it is empty with --all-namespaces
+		hasMode := settings.Mode != ""
+		if isSelected && hasMode {
 			governed = append(governed, name)
 		}
 	}
 
-	// Find the nodeSelector that satisfies all classes of each namespace.
+	// Find the nodeSelectors that satisfy all classes of each namespace. The Reviewer is the server's own
+	// decision logic, and it evaluates a Pod with each candidate selector.
 	reviewer := review.New(func(namespace string) review.Reads { return reader.Begin(namespace) }, state.Fixed{State: st}, cluster.ServerOptions())
 	static := reviewer.Static(ctx, governed, st.Releases().All())
-	toParameters(static, st.Policy())
 
 	report := &Report{
 		paramNamespace: o.ServerNamespace,
-		static:         static,
+		static:         withParameterEntries(static, st.Policy()),
 		mode: func(namespace string) policy.Mode {
 			settings, _ := st.Policy().Namespace(namespace)
 			return settings.Mode
 		},
 	}
 
-	// One unreadable reference must not block the whole export.
+	// Two things can make the policy weaker than the server, and neither stops the export. A release may name
+	// its class in a ConfigMap of spec.valuesFrom that could not be read. Or the server may run with stricter
+	// settings than this command has assumed.
 	if missing := st.Unread("", audit.ConfigMap); missing != nil {
 		report.Incomplete = fmt.Errorf("the policy may be missing a class, because a release's values could not be read: %w", missing)
 	} else {
-		report.Incomplete = source.RulesMismatch(st, selected)
+		report.Incomplete = source.RulesMismatch(st, selectedNamespace)
 	}
 	return report, nil
 }
 
-// toParameters edits the maps of static in place. It replaces each selector with the namespace's whole entry
-// in the parameter ConfigMap. A namespace without any selector still gets an entry if it must be kept off
-// exclusive nodes.
-func toParameters(static review.Static, policies *policy.Snapshot) {
-	for namespace := range static.Without {
-		if _, fenced := static.Fences[namespace]; !fenced && len(review.ReservedTaintKeys(policies, namespace)) > 0 {
-			static.Fences[namespace] = ""
-		}
+// withParameterEntries returns a copy of static in which each list of selectors has become the namespace's whole
+// entry in the parameter ConfigMap. An entry also has the taint keys that the namespace's Pods must not tolerate.
+//
+// static has three maps by namespace. Selectors has the namespaces in which some selector satisfies every class.
+// Without has the others. Fences has weaker selectors for some of the namespaces in Without: they keep Pods
+// only inside the namespace's default or allowed classes.
+func withParameterEntries(static review.Static, policies *policy.Snapshot) review.Static {
+	result := review.Static{Selectors: map[string]string{}, Without: static.Without, Fences: map[string]string{}}
+	for namespace, selectors := range static.Selectors {
+		result.Selectors[namespace] = review.StaticParameter(policies, namespace, selectors)
 	}
 
-	for _, entries := range []map[string]string{static.Selectors, static.Fences} {
-		for namespace, selectors := range entries {
-			entries[namespace] = review.StaticParameter(policies, namespace, selectors)
+	// A namespace without any selector still needs an entry if it must be kept off the nodes of an exclusive class.
+	for namespace := range static.Without {
+		selectors, hasFence := static.Fences[namespace]
+		if hasFence || len(review.ReservedTaintKeys(policies, namespace)) > 0 {
+			result.Fences[namespace] = review.StaticParameter(policies, namespace, selectors)
 		}
 	}
+	return result
 }

@@ -38,8 +38,11 @@ type object = map[string]any
 
 // writeVAP prints a ValidatingAdmissionPolicy, its parameter ConfigMap in paramNamespace, and one
 // binding for each mode in use. Namespaces without a common selector are listed in comments. Those
-// of restricted tenants are still bound to their fence, because otherwise a tenant could escape the
-// policy by adding one release.
+// of restricted tenants are still bound to their fence, which is the union of their allowed classes.
+// Otherwise a tenant could escape the policy by adding one release.
+//
+// The values of static.Selectors and static.Fences are entries of the ConfigMap. writeVAP adds the
+// entries of Fences to Selectors in place.
 func writeVAP(w io.Writer, paramNamespace string, static review.Static, mode func(namespace string) policy.Mode) error {
 	maps.Copy(static.Selectors, static.Fences)
 	bound := map[policy.Mode][]string{}

@@ -42,6 +42,7 @@ func findReferrers(s *state.State, class string) (names []string) {
 	}
 
 	for _, namespace := range state.Objects[*corev1.Namespace](s, state.Namespace) {
+		// Read only the annotations, because a namespace refers to a class whether or not it is governed.
 		settings, _ := policy.Scope{}.ReadMetadata(namespace.Name, nil, namespace.Annotations)
 		if slices.Contains(settings.Classes(), class) {
 			names = append(names, "Namespace "+namespace.Name)

@@ -15,8 +15,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// addCustomWorkloads adds the custom resources that seem to create Pods, and whose templates cannot be read. In a
-// cluster, it looks among the kinds that the server accepts as owners. It returns a caveat for those it cannot list.
+// addCustomWorkloads adds to the Inventory the custom resources that seem to create Pods, but whose templates cannot
+// be read. Otherwise the scan would see only their running Pods. In a cluster, it looks among the kinds that the
+// server accepts as owners. It returns a caveat for the kinds that it cannot list.
 func addCustomWorkloads(ctx context.Context, in *source.Inventory, namespace string) (caveats []string) {
 	var kinds []schema.GroupKind
 	if in.Snapshot != nil {
@@ -27,7 +28,7 @@ func addCustomWorkloads(ctx context.Context, in *source.Inventory, namespace str
 
 	add := func(d *manifest.Document) error {
 		isControlled := slices.ContainsFunc(d.Object.Owners, func(owner metav1.OwnerReference) bool { return owner.Controller != nil && *owner.Controller })
-		isNamespaced := d.Object.Namespace != "" && !d.Defaulted
+		isNamespaced := d.Object.Namespace != "" && !d.Defaulted // Defaulted: the reader supplied the namespace
 		if isNamespaced && !isControlled && check.LooksLikeWorkload(d) && !hasFinished(d) {
 			in.AddCustomWorkload(d)
 		}

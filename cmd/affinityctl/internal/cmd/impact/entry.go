@@ -16,7 +16,7 @@ import (
 
 // entry prints the changes of one workload or release. Changes has one element for each affected Pod or
 // template, and Worst is the one that the heading describes. Each compares a result before the change with
-// one after it.
+// one after it. ByPolicy is true if the change is to blame for the conclusion.
 type entry struct{ *conclusion.Affected }
 
 // isRelease reports whether the entry is about a HelmRelease. The change of a release has no Workload.
@@ -89,16 +89,20 @@ func (e *entry) describeMove() string {
 
 // describeHarmless describes a change that keeps the class and makes nothing worse.
 func describeHarmless(before, after *audit.Stand) string {
+	hadViolation := before.Message != ""
+	wasPending := before.Pending != ""
+	hasNoClass := before.Class == "" && after.Class == ""
+
 	switch {
 	case before.Verdict == review.Denied:
 		return "would no longer be denied"
-	case before.Message != "": // it had a violation, but was not denied
+	case hadViolation:
 		return "would no longer violate the policy"
-	case before.Pending != "":
+	case wasPending:
 		return "new Pods would no longer stay Pending"
 	case before.Outside && !after.Outside:
 		return "would no longer run outside its class"
-	case after.Injected != before.Injected && after.Class == "" && before.Class == "":
+	case after.Injected != before.Injected && hasNoClass:
 		return "new Pods would get other preferences or node affinity, but no class"
 	case after.Injected && !before.Injected:
 		return "new Pods get their class by injection"
@@ -118,7 +122,7 @@ func (e *entry) details() []string {
 
 	lines := []string{cause, c.Effect}
 	if e.Result == audit.ResultEvicted || e.Result == audit.ResultMismatched {
-		lines = append(lines, c.After.Unknown)
+		lines = append(lines, c.After.Unknown) // why it is not known whether the Pod's replacement would be scheduled
 	}
 	changesClass := c.Before.Class != "" && c.After.Class != "" && c.Before.Class != c.After.Class
 	if changesClass && !e.onlyMoves() { // otherwise the heading says so
@@ -149,6 +153,7 @@ func (e *entry) podLists() []string {
 }
 
 // labelOfPod returns the label of the list in which an entry names a running Pod, or "".
+// The fields Evicted, Mismatch and Reserved hold a text if they apply, and are empty otherwise.
 func labelOfPod(c *audit.ImpactChange) string {
 	switch {
 	case c.After.Evicted != "":

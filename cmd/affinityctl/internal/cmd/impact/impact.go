@@ -18,6 +18,10 @@ import (
 )
 
 // This file runs "affinityctl impact", which reports the verdicts that a policy change would alter.
+//
+// A change has three groups of documents: policies (classes, exemptions, Tenants, Namespaces and Nodes),
+// applications (HelmReleases, Cozystack applications and workloads), and others. Applying a file can have several
+// results if it is unclear whether an omitted field is removed. Run calls the most probable result "likely".
 
 // Options describe the change.
 type Options struct {
@@ -53,6 +57,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 
 	// 2. Load the cluster or the snapshot.
 	kinds := output.MapSlice(c.policies, func(d manifest.Document) schema.GroupKind { return d.Object.GroupKind })
+	// A snapshot must keep the stored version of each application, so that the change can be merged with it.
 	isApplied := func(stored *lineage.Object) bool {
 		return slices.ContainsFunc(c.applications, func(d manifest.Document) bool { return d.Object.Name == stored.Name })
 	}
@@ -89,10 +94,12 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 }
 
 // load reads the input. If one namespace is selected, but the change may move the Pods of others too, it
-// reads all that the user may, and limits only the report.
+// reads all that the user may, and limits only the report. changed has the kind of each policy document.
 func load(ctx context.Context, src *source.Source, changed []schema.GroupKind, options source.InventoryOptions) (*source.Inventory, error) {
 	namespace := *src.Namespace
-	if namespace != "" && len(src.Files) == 0 && len(changed) > 0 {
+	fromCluster := len(src.Files) == 0
+	changesPolicy := len(changed) > 0
+	if namespace != "" && fromCluster && changesPolicy {
 		cluster, err := src.Connect()
 		if err != nil {
 			return nil, err
@@ -105,7 +112,7 @@ func load(ctx context.Context, src *source.Source, changed []schema.GroupKind, o
 		// the only policy object that changes.
 		changesOnlyItsNamespace := len(changed) == 1 && slices.Equal(options.AssumeGoverned, []string{namespace})
 		if !changesOnlyItsNamespace && cluster.MayReadAllNamespaces(ctx) {
-			options.Namespace = new("")
+			options.Namespace = new("") // all namespaces
 		}
 	}
 

@@ -29,7 +29,9 @@ type merged struct {
 	caveats      []string
 }
 
-// addChange adds the applications and the alternatives of a change to the Scanner, and returns its most likely result.
+// addChange returns the most likely result of a change. It also records in the Inventory what the scan after the
+// change needs: the merged HelmReleases and workloads, and each less likely result as an alternative. The caller
+// must pass the policies of the returned result to that scan.
 func (o *Options) addChange(ctx context.Context, in *source.Inventory, c *change) (*merged, error) {
 	// Read the stored objects once. Every variant is merged with the same ones.
 	stored := make([]*manifest.Document, len(c.applications))
@@ -41,7 +43,7 @@ func (o *Options) addChange(ctx context.Context, in *source.Inventory, c *change
 		}
 	}
 
-	likely, err := o.merge(ctx, in.State(), c, stored, 0)
+	likely, err := o.merge(ctx, in.State(), c, stored, 0) // variant 0 is the most likely one
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +58,7 @@ func (o *Options) addChange(ctx context.Context, in *source.Inventory, c *change
 		}
 	}
 
-	// Variant 0 is the most likely result. The others are its alternatives.
+	// Add the other variants as alternatives.
 	variants := 1
 	for _, unclear := range likely.unclear {
 		variants = max(variants, unclear.Variants)

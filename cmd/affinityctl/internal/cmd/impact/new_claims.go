@@ -164,6 +164,8 @@ func canBind(claim *corev1.PersistentVolumeClaim, pv *corev1.PersistentVolume) b
 		return false // the claim would get the default StorageClass, if there is one
 	}
 
+	// Offer only this volume, without a node or excluded volumes. The two flags say that binding is not
+	// delayed, and that VolumeAttributesClasses are compared.
 	match, err := volume.FindMatchingVolume(claim, []*corev1.PersistentVolume{pv}, nil, nil, false, true)
 	return err == nil && match != nil && volume.CheckAccessModes(claim, pv)
 }

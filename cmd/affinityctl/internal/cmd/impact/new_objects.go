@@ -38,7 +38,9 @@ func asCreated(d *manifest.Document) client.Object {
 }
 
 // isModelled reports whether the scan covers the effect of creating an object. The scan does not simulate the
-// workloads that stay as they are, so the object may affect only those that name it, or those of a new namespace.
+// workloads that the change leaves as they are. So it covers an object that affects only the workloads which name
+// it, such as a claim. It does not cover a new default StorageClass or PriorityClass, which can affect any workload.
+// It covers a ResourceQuota or LimitRange only in a new namespace, where every workload is part of the change.
 func isModelled(object client.Object, inNewNamespace bool) bool {
 	switch o := object.(type) {
 	case *corev1.PersistentVolumeClaim, *corev1.PersistentVolume, *nodev1.RuntimeClass, *resourcev1.ResourceClaimTemplate:

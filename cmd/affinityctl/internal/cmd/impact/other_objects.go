@@ -52,7 +52,9 @@ func (o *Options) addOthers(ctx context.Context, in *source.Inventory, c *change
 // whyUnknown explains an unknown effect. An unchanged object has one too, if the snapshot leaves out its kind.
 func whyUnknown(in *source.Inventory, kind schema.GroupKind) string {
 	const notEvaluated = "this change to it is not evaluated"
-	if in.Snapshot != nil && in.Snapshot.Cached == nil && len(in.Snapshot.Objects[kind]) == 0 {
+	// The web UI's cache keeps few documents, so a kind without any proves nothing there.
+	isPlainSnapshot := in.Snapshot != nil && in.Snapshot.Cached == nil
+	if isPlainSnapshot && len(in.Snapshot.Objects[kind]) == 0 {
 		return notEvaluated + "; if it exists already, add its kind to the snapshot"
 	}
 	return notEvaluated
@@ -101,14 +103,15 @@ func mayAffectPlacement(ctx context.Context, in *source.Inventory, d *manifest.D
 	switch kind := object.GroupKind; {
 	case kind == state.DisruptionBudget:
 		return false
-	case kind == state.Pod:
+	case kind == state.Pod: // splitChange accepts only Helm hooks, and a test hook does not run on an upgrade
 		return !strings.HasPrefix(object.Annotations["helm.sh/hook"], "test")
 	case kind.Group == "" && (kind.Kind == "ConfigMap" || kind.Kind == "Secret"):
 		return slices.ContainsFunc(in.State().Releases().Releases([]string{object.Namespace}), func(release *lineage.Object) bool {
 			return mayTakeClassFrom(ctx, in, release, object)
 		})
 	}
-	return state.Lookup(object.GroupKind) != nil || check.MayPlacePods(d)
+	isReadByScan := state.Lookup(object.GroupKind) != nil
+	return isReadByScan || check.MayPlacePods(d)
 }
 
 // mayTakeClassFrom reports whether a release may read its class from a ConfigMap or Secret.
@@ -139,7 +142,8 @@ func findStored(ctx context.Context, in *source.Inventory, object *lineage.Objec
 		namespace = ""
 	}
 
-	if in.Snapshot == nil {
+	fromCluster := in.Snapshot == nil
+	if fromCluster {
 		stored, err = in.Evaluator.Objects().Get(ctx, kind, namespace, object.Name)
 		return stored, stored != nil, err
 	}
@@ -147,7 +151,7 @@ func findStored(ctx context.Context, in *source.Inventory, object *lineage.Objec
 	matches := func(otherNamespace, otherName string) bool {
 		return otherName == object.Name && (namespace == "" || otherNamespace == namespace)
 	}
-	for _, d := range slices.Backward(in.Snapshot.Objects[kind]) {
+	for _, d := range slices.Backward(in.Snapshot.Objects[kind]) { // if an object is repeated, the last one counts
 		if matches(d.Object.Namespace, d.Object.Name) {
 			return d, true, nil
 		}

@@ -18,8 +18,7 @@ func (r *Report) Text(width int) string {
 }
 
 func (r *Report) headline() string {
-	// top is set if the chain ends at an object that has no owner and refers to no release.
-	if r.top != "" {
+	if r.IsPlain() { // the chain ends at an object that has no owner and refers to no release
 		return "Top-level object: " + r.top
 	}
 

@@ -100,8 +100,9 @@ func inheritedClass(found lineage.Resolved) string {
 // newHops converts a chain. complete is false if it ends at an owner that was not read.
 func newHops(chain []lineage.Hop, complete bool) []Hop {
 	// The top-level owner is the last object below the first release, or else the end of a complete chain.
+	isRelease := func(hop lineage.Hop) bool { return hop.Object.Release != nil }
 	top := -1
-	if firstRelease := slices.IndexFunc(chain, func(hop lineage.Hop) bool { return hop.Object.Release != nil }); firstRelease >= 0 {
+	if firstRelease := slices.IndexFunc(chain, isRelease); firstRelease >= 0 {
 		top = firstRelease - 1
 	} else if complete {
 		top = len(chain) - 1
@@ -114,7 +115,7 @@ func newHops(chain []lineage.Hop, complete bool) []Hop {
 		if isPod || i == top {
 			next.Class = lineage.ClassName(hop.Object.Annotations[policy.ClassAnnotation])
 		}
-		if hop.Object.Release != nil && lineage.IsApplication(hop.Object) {
+		if isRelease(hop) && lineage.IsApplication(hop.Object) {
 			labels := hop.Object.Labels
 			next.Application = ObjectName{
 				Group:     labels[lineage.LabelApplicationGroup],

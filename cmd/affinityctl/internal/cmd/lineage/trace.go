@@ -44,9 +44,12 @@ func TargetNamespaces(ctx context.Context, c *source.Cluster, reader *lineageclu
 }
 
 // AppendTargets appends the new target namespaces of an object, and of the releases that may belong to it.
+// A target namespace is the spec.targetNamespace of a HelmRelease. A Remote release, which deploys to another
+// cluster, has none here. A release whose owners could not be read counts as belonging to the object.
 func AppendTargets(namespaces []string, releases []*lineage.Object, object *lineage.Object, trace func(*lineage.Object) *Report) []string {
 	for _, release := range append(slices.Clip(releases), object) {
-		if release.Release == nil || release.Release.Remote {
+		isHelmRelease := release.Release != nil // object may be of any kind
+		if !isHelmRelease || release.Release.Remote {
 			continue
 		}
 		target := release.Release.TargetNamespace

@@ -85,7 +85,8 @@ func (s *inventory) observePod(key types.NamespacedName, pod *corev1.Pod) {
 	delete(s.waiting, key)
 
 	finished := pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
-	if pod.Spec.NodeName == "" && !finished {
+	isPending := pod.Spec.NodeName == "" && !finished
+	if isPending {
 		// The scheduler skips invalid and deleted Pods.
 		if request, err := placement.FromPod(pod); err == nil && pod.DeletionTimestamp == nil {
 			s.waiting[key] = request
@@ -113,7 +114,7 @@ func (s *inventory) fillQuestion(q *maintenance.Question, read *state.State, nam
 
 	// The nodes to maintain, and their placeholders from an earlier run.
 	candidates := map[string]*surge.Candidate{}
-	// Standing maps each such placeholder to its node.
+	// Standing maps each such placeholder to the node that it runs on. A placeholder is recognized by its name.
 	q.Standing = map[types.NamespacedName]string{}
 	for _, name := range names {
 		node, _ := state.Object[*corev1.Node](read, state.Node, types.NamespacedName{Name: name})
@@ -186,6 +187,7 @@ func (s *inventory) unreadNotes(read *state.State) (unread, notes []string) {
 		return unread, nil
 	}
 
+	// The survey only has to show whether some node can run Machines, so it names no node to drain.
 	nodes := surge.NewSurvey("")
 	for _, node := range state.Objects[*corev1.Node](read, state.Node) {
 		nodes.AddNode(node)

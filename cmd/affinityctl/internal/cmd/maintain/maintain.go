@@ -19,7 +19,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// This file runs "affinityctl maintain", which plans the maintenance of several nodes.
+// This file runs "affinityctl maintain", which plans the maintenance of several nodes. Before each drain, the
+// plan creates a placeholder: an idle Pod that reserves capacity on another node for the evicted Pods.
 
 // Options select the nodes in exactly one way: by name, by class or by selector.
 type Options struct {
@@ -51,7 +52,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	// 2. Read the cluster or the snapshot, and select the nodes.
 	progress := output.NewProgress(src.Stderr)
 	defer progress.End()
-	src, owners := src.CollectOwners()
+	src, owners := src.CollectOwners() // load then fills owners, if it reads a snapshot
 	objects, read, err := o.load(ctx, src, progress)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,10 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
+// This file converts the result of package maintenance to the report of "affinityctl maintain". A placeholder
+// is an idle Pod that reserves capacity for the Pods of one drain. A Machine is a Kairon virtual machine. The
+// planner calls the destination of an evicted Pod or Machine a Place, which becomes a Move here.
+
 // Report is a maintenance plan for several nodes.
 type Report struct {
 	Works     bool              `json:"works"`               // true if everything is certain to fit, nothing blocks the plan, and all input was read
@@ -190,17 +194,20 @@ func newMove(p maintenance.Place) Move {
 		Unknown:  p.Preview.Unknown(),
 		EmptyDir: p.EmptyDir,
 	}
-	if p.Node == "" {
+	if !isPlaced(&p) {
 		m.Reasons = p.Preview.Reasons()
 	}
 	return m
 }
 
+// isPlaced reports whether the planner found a node for an evicted Pod or Machine.
+func isPlaced(p *maintenance.Place) bool { return p.Node != "" }
+
 func verdictOf(p *maintenance.Place) string {
 	switch {
 	case p.Sure: // some node fits wherever the other Pods go
 		return drain.VerdictPlaced
-	case p.Node != "":
+	case isPlaced(p):
 		return drain.VerdictMayBePlaced
 	case len(p.Hosts) > 0: // it would fit, but other Pods took the capacity
 		return drain.VerdictContended
@@ -271,7 +278,7 @@ func placeStops(p *maintenance.Place) []Stop {
 	// A denial or a spec.nodeName on a drained node already explains why no node fits.
 	blocker := drain.ReplacementBlocker(p.Object.String(), p.Request, p.Returns)
 	explained := blocker != nil && (blocker.Reason == drain.ReasonDenied || p.Request.NodeName != "")
-	if p.Node == "" && !explained {
+	if !isPlaced(p) && !explained {
 		why := cmp.Or(p.Preview.Aggregate(), "every node is selected for maintenance")
 		add(drain.ReasonNoPlace, "fits on no node"+drain.DescribeAlternatives(p.Hosts)+": "+why)
 	}

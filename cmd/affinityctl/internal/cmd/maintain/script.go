@@ -13,6 +13,12 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
+// This file writes a plan as a shell script, for -o script. For each step the script cordons the nodes, creates
+// the placeholders (idle Pods that reserve capacity for the evicted Pods), drains the nodes, runs the user's
+// maintenance command, and uncordons the nodes.
+
+// scriptHeader starts the script. It sets -e only in a shell that is not interactive, so that a failed command
+// does not close the terminal of a user who pastes the lines.
 const scriptHeader = `#!/bin/sh
 # %s
 #

@@ -45,7 +45,9 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	var others []string // releases that have records but do not match o.Release
 	wanted := func(r *placement.Record) bool {
 		switch {
-		case namespace != "" && r.Namespace != namespace, o.Pod != "" && r.Pod != o.Pod:
+		case namespace != "" && r.Namespace != namespace:
+			return false
+		case o.Pod != "" && r.Pod != o.Pod:
 			return false
 		case o.Release != "" && r.Release != o.Release:
 			others = append(others, cmp.Or(r.Release, "no release"))
@@ -56,14 +58,16 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 
 	found := &Report{Records: []placement.Record{}, Outcomes: map[placement.Outcome]int{}}
 	var stored int // zero if the server stores no records at all
-	if cluster == nil {
+	fromSnapshot := cluster == nil
+	if fromSnapshot {
 		stored, err = found.readFiles(src, o.ServerNamespace, wanted)
 	} else {
 		stored, err = found.readRecords(ctx, cluster, o.ServerNamespace, wanted)
 	}
 	slices.SortStableFunc(found.Records, func(a, b placement.Record) int { return strings.Compare(a.At, b.At) })
 
-	// Fall back to the reduced records. Without any, the first error says what permission is missing.
+	// Fall back to the reduced records, which are published only for a single namespace. Forbidden can come only
+	// from a cluster. If the fallback finds nothing, keep the first error, which says what permission is missing.
 	if apierrors.IsForbidden(err) && namespace != "" {
 		published, publishedErr := cluster.PlacementRecords(ctx, namespace)
 		if publishedErr == nil && len(published) > 0 {

@@ -9,15 +9,15 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// This file lets the scan of a change decide about the workloads in manifests that exist already. Only the scan
-// models a whole rollout, including the volumes that old Pods keep attached.
+// This file handles a manifest of a workload that exists already. The preview places each new Pod, but does not
+// model the whole rollout: for example, the volumes that old Pods keep attached. The scan of "affinityctl impact"
+// does. So Run calls scanStored after the preview, and addConclusions lets the scan overrule the preview's items.
 
 // asksAboutApplying reports whether the user asks what applying the manifests would do. With an override, the
 // preview is about Pods or a scheduler that applying them would not produce.
@@ -28,11 +28,11 @@ func (o *Options) asksAboutApplying() bool {
 
 // isStored reports whether a document is a built-in workload that is known to exist.
 func (s *previewState) isStored(ctx context.Context, d *manifest.Document) bool {
-	if workload.Path(d.Object.GroupKind) == "" || !impact.IsApplied(*d) {
+	if !isBuiltInWorkload(d.Object.GroupKind) || !impact.IsApplied(*d) {
 		return false
 	}
 
-	stored, _ := s.findStoredVersion(ctx, d.Object) // update reports what could not be listed
+	stored, _ := s.findStoredVersion(ctx, d.Object) // the method update reports what could not be listed
 	return len(stored) > 0
 }
 
@@ -52,8 +52,8 @@ func (s *previewState) scanStored(ctx context.Context, src *source.Source) []*au
 	if len(isStored) == 0 {
 		return nil
 	}
-	// Only a snapshot has a coverage. Held counts the loaded objects of a kind.
-	if s.coverage != nil && s.Held(state.Namespace) == 0 { // the scan would conclude nothing
+	// Without Namespaces the scan would conclude nothing. Held counts the loaded objects of a kind.
+	if s.isSnapshot() && s.Held(state.Namespace) == 0 {
 		s.unlisted = append(s.unlisted, "the snapshot has no Namespaces: the rollouts of existing workloads are not checked as in affinityctl impact")
 		return nil
 	}
@@ -97,14 +97,14 @@ func scanChange(ctx context.Context, src *source.Source, documents []manifest.Do
 // rollout cannot finish.
 func (r *Report) addConclusions(records []*audit.WorkloadRecord) {
 	for _, record := range records {
-		own := slices.DeleteFunc(slices.Clone(r.Items), func(i Item) bool { return i.workload != record.Object })
-		if len(own) == 0 { // it wants no Pods
+		items := slices.DeleteFunc(slices.Clone(r.Items), func(i Item) bool { return i.workload != record.Object })
+		if len(items) == 0 { // the workload wants no Pods
 			continue
 		}
 		r.Records = append(r.Records, record)
 
 		verdicts := verdictsFor(record)
-		if !slices.Contains(verdicts, worstOf(own)) {
+		if !slices.Contains(verdicts, worstOf(items)) {
 			r.overrule(record, verdicts[0])
 		}
 	}
@@ -115,10 +115,10 @@ func (r *Report) addConclusions(records []*audit.WorkloadRecord) {
 // their nodes help to explain the doubt. For any other verdict the nodes would mislead, so a single item with
 // the scan's advice replaces the items.
 func (r *Report) overrule(record *audit.WorkloadRecord, verdict placement.Verdict) {
-	isOwn := func(i Item) bool { return i.workload == record.Object }
+	isOfWorkload := func(i Item) bool { return i.workload == record.Object }
 	if verdict == placement.MayFit {
 		for n := range r.Items {
-			if item := &r.Items[n]; isOwn(*item) {
+			if item := &r.Items[n]; isOfWorkload(*item) {
 				item.Verdict = verdict
 				item.Code = verdict.Code()
 			}
@@ -126,11 +126,12 @@ func (r *Report) overrule(record *audit.WorkloadRecord, verdict placement.Verdic
 		return
 	}
 
-	first := slices.IndexFunc(r.Items, isOwn)
+	first := slices.IndexFunc(r.Items, isOfWorkload)
+	// Informative suppresses the remark that binary affinity has no effect.
 	item := newInterner().item(&placement.Preview{Object: placement.Ref(record.Object), Verdict: verdict, Profile: r.Items[first].Profile, Informative: true})
 	item.Advice = record.Conclusion.Advice
 	item.IsWorkload = true
-	r.Items = slices.Insert(slices.DeleteFunc(r.Items, isOwn), first, item)
+	r.Items = slices.Insert(slices.DeleteFunc(r.Items, isOfWorkload), first, item)
 }
 
 // verdictsFor returns the verdicts that agree with the conclusion about a workload, the most fitting one first.

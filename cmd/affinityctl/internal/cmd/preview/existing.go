@@ -130,7 +130,7 @@ func (e *existingObjects) requests(model *source.PodModel, seen *source.Coverage
 		if err != nil {
 			return nil, fmt.Errorf("%s/%s: %w", object.GetNamespace(), object.GetName(), err)
 		}
-		requests[i] = request.Anew()
+		requests[i] = request.Anew() // a copy without its node and UID
 		if pod, ok := object.(*corev1.Pod); ok {
 			seen.AddPod(pod)
 			if pod.Spec.NodeName != "" { // a Pod without a node is scheduled as it is
@@ -142,10 +142,12 @@ func (e *existingObjects) requests(model *source.PodModel, seen *source.Coverage
 }
 
 // recreate returns the request for a copy of a running Pod that passes admission now, when its class
-// may have changed. It returns stored for a Pod whose terms the API server no longer accepts.
+// may have changed. It first removes what our webhook injected into the Pod. stored is the request for the
+// Pod as it runs, and is the result if the API server no longer accepts the Pod's affinity terms.
 func recreate(model *source.PodModel, pod *corev1.Pod, stored *placement.Request) *placement.Request {
 	pod = pod.DeepCopy()
-	pod.UID = cmp.Or(pod.UID, "stored") // marks the Pod as admitted, also in a handwritten snapshot
+	// The model takes a Pod with a UID to have passed admission once. A handwritten snapshot may have no UIDs.
+	pod.UID = cmp.Or(pod.UID, "stored")
 	pod.Spec.NodeName = ""
 	pod.Status = corev1.PodStatus{}
 	affinityclass.RecordedInjection(pod.Annotations).Revert(pod)

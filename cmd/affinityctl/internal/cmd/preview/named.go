@@ -21,6 +21,9 @@ import (
 
 // This file finds what KIND/NAME stands for, if it is not a Pod or a Machine.
 
+// isBuiltInWorkload reports whether a kind is built into Kubernetes and has a Pod template, like a Deployment.
+func isBuiltInWorkload(kind schema.GroupKind) bool { return workload.Path(kind) != "" }
+
 // findNamed returns the named workload. For another kind, such as a HelmRelease or an operator's
 // resource, it returns the workloads and Pods that belong to the object. If it may have missed some, it
 // sets s.partial, which makes the report incomplete, and adds the reason to s.unlisted.
@@ -29,7 +32,7 @@ func (s *previewState) findNamed(ctx context.Context, ref source.ObjectRef) ([]*
 	if err != nil {
 		return nil, err
 	}
-	if kind := named.Object.GroupKind; workload.Path(kind) != "" || kind == state.MachineSet {
+	if kind := named.Object.GroupKind; isBuiltInWorkload(kind) || kind == state.MachineSet {
 		return []*manifest.Document{named}, nil
 	}
 
@@ -44,6 +47,7 @@ func (s *previewState) findNamed(ctx context.Context, ref source.ObjectRef) ([]*
 			continue
 		}
 
+		// d belongs to the named object if that object is among its owners, at any level.
 		outcome := lineage.Trace(ctx, d.Object, owners(d.Object.Namespace))
 		chain := lineagecmd.NewReport(d.Object, outcome)
 		switch {
@@ -83,10 +87,11 @@ func (s *previewState) getObject(ctx context.Context, ref source.ObjectRef) (*ma
 }
 
 // listRunning returns the workloads and Pods that may belong to an object, and a reader for their
-// owners.
+// owners. Like findNamed, it records in s what it could not list.
 func (s *previewState) listRunning(ctx context.Context, ancestor *lineage.Object) (all []*manifest.Document, owners func(string) lineage.Getter, err error) {
-	if s.cluster == nil {
-		all, err = s.model.Owners.Find(func(o *lineage.Object) bool { return workload.Path(o.GroupKind) != "" })
+	fromSnapshot := s.cluster == nil
+	if fromSnapshot {
+		all, err = s.model.Owners.Find(func(o *lineage.Object) bool { return isBuiltInWorkload(o.GroupKind) })
 		return append(all, s.pods...), func(string) lineage.Getter { return s.model.Owners }, err
 	}
 
@@ -117,10 +122,10 @@ func (s *previewState) listRunning(ctx context.Context, ancestor *lineage.Object
 // createsOwnPods reports whether an object is an unfinished Pod or built-in workload whose controller is
 // not a built-in workload. A Deployment counts, for example, but its ReplicaSets and their Pods do not.
 func createsOwnPods(d *manifest.Document) bool {
-	if workload.Path(d.Object.GroupKind) == "" && d.Object.GroupKind != state.Pod {
+	if !isBuiltInWorkload(d.Object.GroupKind) && d.Object.GroupKind != state.Pod {
 		return false
 	}
-	if owner := controllerOf(d.Object); owner != nil && workload.Path(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind()) != "" {
+	if owner := controllerOf(d.Object); owner != nil && isBuiltInWorkload(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind()) {
 		return false
 	}
 

@@ -100,21 +100,23 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 func (s *previewState) completeItem(item *Item, request *placement.Request, preview *placement.Preview, explain bool) {
 	item.workload = s.workloadOf[request]
 	item.Rejected = request.Admission.Rejected
+	isRejected := item.Rejected != ""
+	isPod := request.Pod != nil // otherwise it is a Machine
 	fitsNowhere := len(preview.Candidates) == 0
 
-	reachesScheduler := request.Pod != nil && request.NodeName == "" && item.Rejected == ""
+	reachesScheduler := isPod && request.NodeName == "" && !isRejected
 	if fitsNowhere && reachesScheduler && !isOverQuota(preview) {
 		item.NodePools = source.MatchingNodePools(s.State, request.Pod)
 	}
 
-	if explain && request.Pod != nil {
+	if explain && isPod {
 		item.omitFixes(source.ReservedForOthers(s.State, request.Pod.Namespace, s.Placement().NodeObjects()))
 	}
 
 	switch {
-	case item.Rejected != "":
+	case isRejected:
 		item.Advice = s.model.Rejection(request)
-	case fitsNowhere && !preview.Running:
+	case fitsNowhere && !preview.Running: // a Pod that keeps running where it is needs no candidate
 		item.Problem = preview.Aggregate()
 	}
 }
@@ -125,6 +127,7 @@ func (o *Options) isIncomplete(s *previewState, previewed int) bool {
 	if onlyIdle || s.partial || len(s.unevaluated) > 0 {
 		return true
 	}
+	// A snapshot may lack a Namespace that an affinity term selects, or may have no Pods at all.
 	if len(s.coverage.NamespaceNotes(s.State)) > 0 {
 		return true
 	}

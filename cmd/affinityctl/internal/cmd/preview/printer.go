@@ -13,6 +13,12 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
+// This file prints a preview. Several lines are about binary affinity, which is an annotation in which a Pod names
+// the tags of other Pods that it wants to run with, or away from.
+
+// isPlainRejection reports whether admission rejects the Pod, and --explain has not asked for details by node.
+func (i *Item) isPlainRejection() bool { return i.Rejected != "" && len(i.Matrix) == 0 }
+
 // Text formats the conclusions about existing workloads, and then the verdict, reasons and candidate nodes of each Pod.
 func (r *Report) Text(width int) string {
 	var items []string
@@ -29,8 +35,7 @@ func (r *Report) Text(width int) string {
 		}
 
 		text := item.text(width)
-		// Only --explain fills Matrix. Without it, print the cause and the fix once for each rejection.
-		if item.Rejected != "" && len(item.Matrix) == 0 && !shown[item.Rejected] {
+		if item.isPlainRejection() && !shown[item.Rejected] {
 			shown[item.Rejected] = true
 			text += output.Wrap("  "+item.Problem, width, 4) + output.Fix(item.Fixes, "  ", width)
 		}
@@ -44,7 +49,7 @@ func (i *Item) text(width int) string {
 	switch {
 	case i.Running:
 		return output.Wrap(title+"Fits, keeps running on "+i.Winner, width, 4)
-	case i.Rejected != "" && len(i.Matrix) == 0:
+	case i.isPlainRejection():
 		return output.Wrap(title+verdictText(i.Verdict)+", it would not be created", width, 4)
 	}
 
@@ -111,9 +116,9 @@ func verdictText(v placement.Verdict) string {
 // noEffectLines explains why the Pod's binary affinity preferences could not take effect.
 func (i *Item) noEffectLines() []string {
 	switch {
-	case i.Informative:
+	case i.Informative: // the preferences could take effect, or the Pod has none
 		return nil
-	case i.AffineNode != "":
+	case i.AffineNode != "": // the node that the Pod prefers most is not a candidate
 		return []string{fmt.Sprintf("binary affinity has no effect: %s (%s)", i.InformativeReason, i.AffineNode)}
 	}
 	return []string{"binary affinity has no effect: " + i.InformativeReason}
@@ -128,8 +133,8 @@ func (i *Item) firstOfGroupLines() []string {
 		strings.Join(i.FirstOfGroup, ", "))}
 }
 
-// candidateTable lists the best candidates. It shows tiers if the Pod has binary affinity
-// preferences.
+// candidateTable lists the best candidates. If the Pod has binary affinity preferences, it also
+// shows the tier of each node, which is how well the node satisfies them.
 func (i *Item) candidateTable(width int) string {
 	if len(i.Candidates) == 0 {
 		return ""

@@ -38,8 +38,8 @@ func lowercaseKind(object string) string {
 	return strings.ToLower(kind) + "/" + name
 }
 
-// apply replaces the requests of an object with copies that have its override, if there is one. An
-// override for KIND/NAME takes precedence over one for NAME.
+// apply replaces the requests of an object with copies that have its override, if there is one. It changes
+// the slice in place and returns it. An override for KIND/NAME takes precedence over one for NAME.
 func (p *priorityOverrides) apply(kind, name string, requests []*placement.Request) []*placement.Request {
 	for _, key := range []string{strings.ToLower(kind) + "/" + name, name} {
 		value, ok := p.priorities[key]

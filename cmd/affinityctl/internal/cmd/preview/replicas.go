@@ -50,6 +50,7 @@ func placementRequests(model *source.PodModel, d *manifest.Document, sample next
 
 	var all []*placement.Request
 	for _, name := range names {
+		// A copy or a new Pod loses the UID, so that it passes admission as a new object.
 		isCopy := name != d.Object.Name
 		isNewPod := isPod && !exists
 		named, err := withName(d, name, isCopy || isNewPod)
@@ -74,8 +75,8 @@ func replicaName(name string, i int) string {
 	return name + "-" + strconv.Itoa(i)
 }
 
-// withName returns the document with the given name and the default namespace in its JSON. A new
-// object has no UID.
+// withName returns the document with its namespace written into its JSON, because a manifest may omit
+// that (d.Defaulted). If isNew is set, it also sets the name and removes the UID. It does not change d.
 func withName(d *manifest.Document, name string, isNew bool) (*manifest.Document, error) {
 	if !d.Defaulted && !isNew {
 		return d, nil

@@ -44,7 +44,8 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 	}
 	// A named owner, such as a HelmRelease, can resolve to several workloads or to a bare Pod. There is then
 	// no single replica count for --replicas to override.
-	if o.Replicas != nil && o.Object != nil && (len(documents) > 1 || documents[0].Object.GroupKind == state.Pod) {
+	isNamed := o.Object != nil
+	if o.Replicas != nil && isNamed && (len(documents) > 1 || documents[0].Object.GroupKind == state.Pod) {
 		return nil, fmt.Errorf("--replicas requires -f or a workload: %s is neither", o.Object)
 	}
 	s.documents = documents
@@ -86,7 +87,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 			all = append(all, request)
 			s.workloadOf[request] = audit.ObjectOf(d)
 		}
-		if s.coverage != nil {
+		if s.isSnapshot() {
 			s.coverage.AddWorkload(d.Object.GroupKind, d.Object.Namespace, d.JSON)
 		}
 	}
@@ -126,7 +127,7 @@ func (s *previewState) recordSkipped(d *manifest.Document) {
 	case check.MakesPods(d):
 		s.unevaluated = append(s.unevaluated, d.Object.String())
 	case state.Lookup(kind) != nil, strings.HasSuffix(kind.Group, ".k8s.io"), len(scheme.Scheme.VersionsForGroupKind(kind)) > 0:
-		// This is a known kind that creates no Pods.
+		// This project or Kubernetes defines the kind, and it creates no Pods.
 	case scheme.Scheme.IsGroupRegistered(kind.Group):
 		// An unknown kind in a built-in group, such as apps, is probably a misspelled workload.
 		s.unevaluated = append(s.unevaluated, d.Object.String())

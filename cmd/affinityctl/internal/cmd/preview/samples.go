@@ -42,7 +42,8 @@ func (s podSamples) observe(object client.Object) {
 	}
 }
 
-// findSample returns a running Pod of the stored workload that has a document's name.
+// findSample returns a running Pod of the stored workload that has a document's name. SameTemplate in the result
+// is true if that Pod is known to come from the document's template.
 func (s *previewState) findSample(ctx context.Context, d *manifest.Document, update *placement.Update) nextpod.Sample {
 	object := d.Object
 	if object.GroupKind == deploymentKind {
@@ -84,7 +85,7 @@ func (s *previewState) findDeploymentSample(ctx context.Context, deployment *lin
 		isOwned := owner != nil && owner.Kind == deployment.Kind && owner.Name == deployment.Name
 		return isOwned && o.GroupKind == replicaSetKind && o.Namespace == deployment.Namespace
 	}
-	// The error is ignored, because update has reported it.
+	// The error is ignored, because the method update has already listed the ReplicaSets and reported it.
 	sets, _ := s.findStored(ctx, workloadList{replicaSetKind, deployment.Namespace}, isOwnReplicaSet)
 
 	var sample nextpod.Sample

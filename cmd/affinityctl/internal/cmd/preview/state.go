@@ -40,13 +40,16 @@ type previewState struct {
 	workloadOf map[*placement.Request]audit.Object
 
 	// What was left out, for the notes.
-	unlisted          []string // why workloads could not be listed
-	partial           bool     // some Pods of the named object may be missing
+	unlisted          []string // notes on the stored workloads that could not be read or evaluated
+	partial           bool     // one of those gaps could change the verdict, so the report is incomplete
 	skippedDaemonPods int      // Pods that the DaemonSet controller would not create
 	unknownKinds      []string // other custom kinds in the manifests
 	idle              []string // workloads that want no Pods
 	unevaluated       []string // objects in the manifests whose Pod specs are unknown
 }
+
+// isSnapshot reports whether the objects come from files, and not from a live cluster.
+func (s *previewState) isSnapshot() bool { return s.coverage != nil }
 
 func (s *previewState) notes() []string {
 	var notes []string
@@ -102,14 +105,15 @@ func loadState(ctx context.Context, src *source.Source, existing *existingObject
 			s.pods = append(s.pods, new(*d))
 		}
 	})
-	if named && src.Cache.Mirror != nil { // the observer is not called for cached files
+	// The web UI keeps the objects of a snapshot in a cache, for which the observer above is not called.
+	if named && src.Cache.Mirror != nil {
 		pods, err := cachedPods(src.Cache.Mirror, s.namespace)
 		if err != nil {
 			return nil, err
 		}
 		s.pods = pods
 	}
-	src, owners := src.CollectOwners()
+	src, owners := src.CollectOwners() // LoadPartial then fills owners, if it reads a snapshot
 
 	loaded, err := src.LoadPartial(ctx, options, kinds...)
 	if err != nil {

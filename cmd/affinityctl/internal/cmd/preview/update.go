@@ -76,7 +76,7 @@ func (s *previewState) update(ctx context.Context, d *manifest.Document) *placem
 // is usual with an autoscaler. It returns nil otherwise.
 func (s *previewState) storedReplicas(ctx context.Context, d *manifest.Document) *int {
 	kind := d.Object.GroupKind
-	hasReplicas := kind.Group == appsv1.GroupName && kind != daemonSetKind && workload.Path(kind) != ""
+	hasReplicas := kind.Group == appsv1.GroupName && kind != daemonSetKind && isBuiltInWorkload(kind)
 	if !hasReplicas || replicasOf(d) != nil {
 		return nil
 	}
@@ -119,7 +119,8 @@ func (s *previewState) findStoredVersion(ctx context.Context, object *lineage.Ob
 
 // findStored returns the stored workloads that match. From a cluster it reads each list once.
 func (s *previewState) findStored(ctx context.Context, list workloadList, match func(*lineage.Object) bool) ([]*manifest.Document, error) {
-	if s.cluster == nil {
+	fromSnapshot := s.cluster == nil
+	if fromSnapshot {
 		return s.model.Owners.Find(match)
 	}
 

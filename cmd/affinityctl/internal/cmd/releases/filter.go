@@ -13,6 +13,8 @@ import (
 )
 
 // This file selects a part of a report: by the filter flags, or by the name of a release or workload.
+// The Parts of a release are its Pods and Pod templates. They are listed only on request, so the functions here
+// build them from the release's standings, which are the scan's results for those objects.
 
 // Filter selects releases and workloads. An empty field matches all.
 type Filter struct {
@@ -69,7 +71,9 @@ func (r *Release) usesClass(class string) bool {
 // returns false if the release does not exist.
 func (r *Report) detail(namespace, name string, trace func(*audit.Standing) *lineagecmd.Report) (*Report, bool) {
 	at := slices.IndexFunc(r.Releases, func(one Release) bool { return one.Namespace == namespace && one.Name == name })
-	if at < 0 && name != "" { // it may deploy into this namespace from another one
+	// A HelmRelease may deploy into this namespace from another one. The entry without a name, which holds
+	// what belongs to no release, must come from this namespace.
+	if at < 0 && name != "" {
 		at = slices.IndexFunc(r.Releases, func(one Release) bool { return one.Name == name })
 	}
 	if at < 0 {

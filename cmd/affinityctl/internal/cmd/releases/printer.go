@@ -26,12 +26,14 @@ func (r *Report) Listing() output.Listing {
 		Notes:  r.Notes,
 	}
 
-	// A named release gets one row. The parts of the other entries are printed below their workloads.
+	// A HelmRelease gets one row for all its workloads, unless the user asked for workloads by name. Otherwise
+	// each workload gets a row, and its parts (its Pods and Pod templates) are printed below that row.
 	groups := r.workloadsByGroup()
 	parts := map[audit.Object][]string{}
 	for i := range r.Releases {
 		one := &r.Releases[i]
-		if one.Name != "" && !r.byWorkload {
+		isHelmRelease := one.Name != "" // an entry without a name holds what belongs to no release
+		if isHelmRelease && !r.byWorkload {
 			listing.Rows = append(listing.Rows, one.row(groups[groupKey{one.Namespace, one.Name}]))
 			continue
 		}
@@ -42,7 +44,8 @@ func (r *Report) Listing() output.Listing {
 
 	for i := range r.Workloads {
 		w := &r.Workloads[i]
-		if w.Release != "" && !r.byWorkload {
+		isInReleaseRow := w.Release != "" && !r.byWorkload
+		if isInReleaseRow {
 			continue
 		}
 		row := w.row(parts[w.Object])
@@ -61,7 +64,8 @@ func (r *Report) Listing() output.Listing {
 func (r *Report) headline() string {
 	all := output.MapSlice(r.Workloads, func(w Workload) audit.Conclusion { return w.Conclusion })
 	hasFindings := func(one Release) bool { return one.Underived != "" || len(one.Findings(nil)) > 0 }
-	if conclusion.Count(all) == "" && slices.ContainsFunc(r.Releases, hasFindings) {
+	allWouldRun := conclusion.Count(all) == ""
+	if allWouldRun && slices.ContainsFunc(r.Releases, hasFindings) {
 		return "Every workload would run, but see the findings about releases."
 	}
 	return conclusion.Headline(all) + "."
@@ -167,7 +171,8 @@ func (p *Part) line() string {
 	if p.Outdated {
 		line += ", created before its class applied"
 	}
-	if p.Message != "" && p.Reason != "" {
+	hasViolation := p.Message != ""
+	if hasViolation && p.Reason != "" {
 		line += " (" + string(p.Reason) + ")"
 	}
 	return line

@@ -15,6 +15,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file groups the results of a scan by HelmRelease. The scan has a Standing for each Pod and Pod template,
+// with the verdict that the object would get if it were created now.
+
 // Report lists HelmReleases and workloads with their class and the verdicts on their Pods and Pod templates.
 type Report struct {
 	Namespace string    `json:"namespace,omitempty"` // namespace that was read; empty for all
@@ -163,17 +166,18 @@ type ObjectFinding struct {
 // Findings returns the findings about the release itself, and then those of the given workloads that
 // have other reasons.
 func (r *Release) Findings(workloads []Workload) (found []ObjectFinding) {
-	own := map[review.Reason]bool{}
+	releaseReasons := map[review.Reason]bool{}
 	for _, p := range r.Problems {
-		if p.Workload == (audit.Object{}) {
+		isAboutRelease := p.Workload == audit.Object{}
+		if isAboutRelease {
 			found = append(found, ObjectFinding{Finding{p.Reason, p.Severity, p.Advice}, p.Objects[0]})
-			own[p.Reason] = true
+			releaseReasons[p.Reason] = true
 		}
 	}
 
 	for i := range workloads {
 		for _, f := range workloads[i].Findings {
-			if !own[f.Reason] {
+			if !releaseReasons[f.Reason] {
 				found = append(found, ObjectFinding{f, workloads[i].Object})
 			}
 		}
@@ -207,17 +211,22 @@ func worse(a, b review.Kind) review.Kind {
 
 // isSpared reports whether a Pod or template is admitted without a warning despite a violation.
 func isSpared(s *audit.Standing) bool {
-	return s.Verdict == review.Allowed && (s.Message != "" || s.Reason == review.Exempt)
+	hasViolation := s.Message != "" || s.Reason == review.Exempt
+	return s.Verdict == review.Allowed && hasViolation
 }
+
+// isPodStanding reports whether s is the result for a Pod. Only a Pod template has a path.
+func isPodStanding(s *audit.Standing) bool { return s.Path == "" }
 
 // add counts a Pod or template in the release.
 func (r *Release) add(s *audit.Standing) {
-	isPod := s.Path == ""
+	isPod := isPodStanding(s)
 	if isPod {
 		r.Pods++
 	}
 
-	if s.Source != "" { // its class is not the release's own
+	hasOtherClass := s.Source != "" // from an annotation or a default, and not from the release
+	if hasOtherClass {
 		at := slices.IndexFunc(r.OtherClasses, func(c OtherClass) bool { return c.Class == s.Class && c.Source == s.Source })
 		if at < 0 {
 			at = len(r.OtherClasses)
@@ -247,7 +256,7 @@ func (r *Release) add(s *audit.Standing) {
 }
 
 // isIncomplete reports whether the Pods, another input or a verdict is missing. It does not count the other resources
-// that the user may not read, because a namespace's own users never may read them all. The notes name those.
+// that the user may not read, because the users of one namespace can never read them all. The notes name those.
 func isIncomplete(scan *audit.Scan, podsUnread bool) bool {
 	isFailure := func(err error) bool { return !apierrors.IsForbidden(err) }
 	isUnknown := func(s *audit.Standing) bool {

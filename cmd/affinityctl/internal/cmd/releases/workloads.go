@@ -13,7 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file summarizes each workload of a scan.
+// This file summarizes each workload of a scan. The scan has a WorkloadRecord for each workload, and in it a
+// Standing for each Pod and Pod template, with the verdict that the object would get if it were created now.
 
 // Workload summarizes a top-level owner below its HelmRelease, if any, or a Pod that has no owner.
 type Workload struct {
@@ -109,7 +110,7 @@ func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
 		if isSpared(s) {
 			w.Spared = true
 		}
-		if s.Path == "" && s.Node == "" { // a Pod without a node
+		if isPodStanding(s) && s.Node == "" {
 			w.Pending++
 		}
 		if s.Outside {

@@ -84,7 +84,8 @@ func (o *Options) policyOverride(src *source.Source) (func(*policy.Snapshot) *po
 }
 
 // replayFile replays the reviews in one file and adds them to the report. The file has one JSON object
-// per line. A line with a basis sets the policy for the reviews from that line on.
+// per line. A line with a basis, which is the server's policy and settings, applies to the reviews from that
+// line on. The server starts each file with such a line.
 func (r *Report) replayFile(ctx context.Context, file string, override func(*policy.Snapshot) *policy.Snapshot) error {
 	opened, err := os.Open(file)
 	if err != nil {
@@ -102,14 +103,15 @@ func (r *Report) replayFile(ctx context.Context, file string, override func(*pol
 	for at := 1; ; at++ {
 		var line review.Line
 
+		hasReadPolicy := snapshot != nil
 		err := lines.Decode(&line)
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
-		case errors.Is(err, io.ErrUnexpectedEOF) && snapshot != nil: // the server was killed in the middle of a line
+		case errors.Is(err, io.ErrUnexpectedEOF) && hasReadPolicy: // the server was killed in the middle of a line
 			r.Lost++
 			return nil
-		case err != nil && snapshot == nil:
+		case err != nil && !hasReadPolicy:
 			return fmt.Errorf("not a file written by the server's --record-reviews: line %d: %w", at, err)
 		case err != nil:
 			return fmt.Errorf("line %d: %w", at, err)
@@ -119,7 +121,7 @@ func (r *Report) replayFile(ctx context.Context, file string, override func(*pol
 		if setsPolicy {
 			snapshot = override(line.Basis.Policy.Snapshot())
 			options = line.Basis.Options()
-		} else if line.Review == nil || snapshot == nil {
+		} else if line.Review == nil || !hasReadPolicy {
 			return fmt.Errorf("line %d: not a review recorded by the affinity webhook", at)
 		}
 

@@ -23,8 +23,9 @@ import (
 
 // This file checks that each class has usable nodes.
 
-// checkClasses checks that each class has usable nodes. For one namespace it checks only the classes
-// that the namespace refers to.
+// checkClasses checks that each class has usable nodes, and then runs the checks in cluster_wide.go. For one
+// namespace it checks only the nodes of the classes that the namespace refers to. standings has the scan's
+// result for each Pod and Pod template.
 func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, standings []*audit.Standing, server *settings.Settings) Check {
 	if missing := st.Unread("", state.AffinityClass); missing != nil {
 		return failedCheck("classes", Unknown, "Unread", missing.Error(), "add the AffinityClasses to the snapshot")
@@ -35,7 +36,7 @@ func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, stand
 	var counts, uncounted []string
 	for i := range r.Classes {
 		class := &r.Classes[i]
-		if r.Namespace != "" && !used[class.Name] && !allowed[class.Name] {
+		if !r.coversAllNamespaces() && !used[class.Name] && !allowed[class.Name] {
 			continue
 		}
 		// The Nodes could not be read, and the status of the class has no current counts.
@@ -79,7 +80,7 @@ func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, stand
 func (r *Report) referencedClasses(standings []*audit.Standing) (used, allowed map[string]bool) {
 	used = map[string]bool{}
 	for _, standing := range standings {
-		if standing.Reason == "" { // its namespace is not governed
+		if !isInGovernedNamespace(standing) {
 			continue
 		}
 		for class := range strings.SplitSeq(standing.Class, ",") {
@@ -132,7 +133,7 @@ func classFindings(st *state.State, class *classes.Class, used bool, pools []str
 		add(Problem, "ClassInvalid", "is invalid: "+class.Invalid, "create it again with a valid spec")
 	case nodes.Matching == 0 && len(pools) > 0:
 		add(Note, string(audit.AwaitingNodePool), "has no nodes now, but NodePool "+output.JoinShort(pools)+" can add them", "")
-	case nodes.Ready == 0 && compiled.ScalesFromZero():
+	case nodes.Ready == 0 && compiled.ScalesFromZero(): // the first case has ruled out an invalid class
 		add(Note, string(audit.AwaitingNodePool), "has no ready node now, but it has scalesFromZero, so an autoscaler may add one", "")
 	case nodes.Matching == 0:
 		add(severity, "NoNodes", "has no nodes, so its Pods stay Pending", "add or label nodes that match "+selector)

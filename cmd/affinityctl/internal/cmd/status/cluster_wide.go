@@ -20,6 +20,8 @@ import (
 )
 
 // This file checks the settings that apply to the whole cluster: reserved nodes and the default class.
+// An exclusive class reserves its nodes with taints, for the namespaces that are entitled to the class.
+// checkClasses calls the checks here, and each adds its findings to c.
 
 // addClassWarning adds a warning about a class, with a fix for an admin.
 func (c *Check) addClassWarning(class, reason, problem, advice string) {
@@ -44,16 +46,21 @@ func (r *Report) checkReservation(c *Check, st *state.State, evaluator *audit.Ev
 	var open []string
 	for _, namespace := range state.Objects[*corev1.Namespace](st, state.Namespace) {
 		name := namespace.Name
-		isSelected := r.Namespace == "" || r.Namespace == name
+		isSelected := r.coversAllNamespaces() || r.Namespace == name
 		isServerNamespace := r.Server != nil && name == r.Server.Namespace
 		hasNoPods := name == metav1.NamespacePublic || name == corev1.NamespaceNodeLease
 		if !isSelected || isServerNamespace || hasNoPods {
 			continue
 		}
 
-		// A namespace that is entitled to the class may use its nodes. Never reports an excluded namespace.
-		own, _ := st.Policy().Namespace(name)
-		if own.Mode != policy.Deny && !st.Policy().Tenancy(name).Entitles(class.Name()) && !evaluator.Never(name) {
+		// In deny mode the server keeps Pods off the reserved nodes, and an entitled namespace may use them.
+		namespacePolicy, _ := st.Policy().Namespace(name)
+		if namespacePolicy.Mode == policy.Deny || st.Policy().Tenancy(name).Entitles(class.Name()) {
+			continue
+		}
+
+		isExcluded := evaluator.Never(name) // no label can make it governed
+		if !isExcluded {
 			open = append(open, name)
 		}
 	}
@@ -67,7 +74,7 @@ func (r *Report) checkReservation(c *Check, st *state.State, evaluator *audit.Ev
 
 // checkGrants reports the namespaces that an exclusive class lists and that do not exist. It needs all Namespaces.
 func (r *Report) checkGrants(c *Check, st *state.State) {
-	if r.Namespace != "" || st.Unread("", state.Namespace) != nil {
+	if !r.coversAllNamespaces() || st.Unread("", state.Namespace) != nil {
 		return
 	}
 
@@ -89,7 +96,8 @@ func (r *Report) checkGrants(c *Check, st *state.State) {
 	}
 }
 
-// checkListedTaints reports the taints of an exclusive class that reservedNodes.taints lacks. server may be nil.
+// checkListedTaints reports the taints of an exclusive class that the chart value reservedNodes.taints lacks.
+// Only the taints in that list still keep Pods out while the server is down. server may be nil.
 func checkListedTaints(c *Check, server *settings.Settings, class *affinityclass.Class) {
 	if server == nil || server.ReservedNodes.Mode != policy.Deny {
 		return
@@ -119,7 +127,7 @@ func checkListedTaints(c *Check, server *settings.Settings, class *affinityclass
 
 // checkDefaultClass reports a default class that loses to a newer one, or that nothing adds to Pods.
 func (r *Report) checkDefaultClass(c *Check, st *state.State) {
-	defaults := st.Policy().DefaultClasses()
+	defaults := st.Policy().DefaultClasses() // newest first
 	if len(defaults) == 0 {
 		return
 	}

@@ -33,8 +33,9 @@ var controllerResources = map[schema.GroupVersionKind]string{
 
 // controller holds the fields that say which Pod a built-in controller creates next.
 type controller struct {
-	nextpod.Template
-	template    *review.Pod // nil if it is too large to decode
+	nextpod.Template // identifies the current revision, to tell which running Pods come from it
+
+	podTemplate *review.Pod // spec.template; nil if it is too large to decode
 	hostNetwork bool
 }
 
@@ -68,7 +69,7 @@ func newController(kind string, meta *metav1.ObjectMeta, text []byte) (*controll
 		} `json:"spec"`
 	}
 	if bounded.Unmarshal(text, &object, 0) == nil {
-		c.template = &object.Spec.Template
+		c.podTemplate = &object.Spec.Template
 	}
 	return c, nil
 }

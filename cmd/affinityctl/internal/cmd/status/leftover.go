@@ -12,8 +12,9 @@ import (
 	"k8s.io/client-go/kubernetes"
 )
 
-// This file finds match conditions that an earlier chart value left on a validating webhook. That
-// happens when a value and the way of applying the chart change together.
+// This file finds leftovers: match conditions that an earlier chart value left on a validating webhook.
+// That can happen if one Argo CD sync both changes a value and switches between client-side and server-side
+// apply. The API server then skips the webhook for objects that it should validate.
 
 // platformConfigurationSuffix ends the name of the configuration that the chart value platformNamespaces adds.
 const platformConfigurationSuffix = "-platform-namespaces"
@@ -43,14 +44,18 @@ func findLeftovers(ctx context.Context, clients kubernetes.Interface, configurat
 				} else if err != nil && !apierrors.IsForbidden(err) {
 					findings = append(findings, Finding{Result: Unknown, Reason: "Unread", Message: "get the fail-static policy binding: " + err.Error(), Fix: "try again"})
 				}
-			// The next two conditions count as leftovers only on a webhook whose failurePolicy is Fail.
+
+			// In warn and audit mode, the chart puts the next two conditions on a webhook that fails open, and
+			// a second webhook validates the objects that they skip. If the first webhook fails closed, the
+			// mode is now deny, which has no such second webhook.
 			case condition.Name == "no-binary-affinity" && failsClosed(&webhook):
 				cause = "another platformNamespaces.mode, so Pods with binary affinity are not denied"
 			case condition.Name == "names-no-class" && failsClosed(&webhook):
 				cause = "another platformNamespaces.mode, so it skips HelmReleases that name a class"
 			}
 
-			if cause == "" {
+			isLeftover := cause != ""
+			if !isLeftover {
 				continue
 			}
 			findings = append(findings, Finding{

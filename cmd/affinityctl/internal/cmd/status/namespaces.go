@@ -16,7 +16,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file checks that the settings of namespaces have their intended effect.
+// This file checks that the settings of namespaces have their intended effect. A namespace is governed if it
+// has a mode (audit, warn or deny), and restricted if it may use only some classes. That allow-list is
+// enforced, and then called a fence, only if the namespace has the enforce label with the value deny.
 
 // reasonUnknownMode is the reason for a namespace whose enforce label has an invalid value.
 const reasonUnknownMode = "UnknownMode"
@@ -39,7 +41,7 @@ func (r *Report) checkNamespaces(st *state.State, evaluator *audit.Evaluator, sc
 	}
 
 	isOtherNamespace := func(p audit.Problem) bool {
-		return p.Objects[0].Kind == state.Namespace.Kind && r.Namespace != "" && p.Objects[0].Name != r.Namespace
+		return p.Objects[0].Kind == state.Namespace.Kind && !r.coversAllNamespaces() && p.Objects[0].Name != r.Namespace
 	}
 	addProblems(&c, slices.DeleteFunc(source.PolicyMistakes(st), isOtherNamespace))
 
@@ -62,11 +64,14 @@ func (r *Report) checkNamespaces(st *state.State, evaluator *audit.Evaluator, sc
 	}
 	c.Summary = "none is governed, so nothing is enforced"
 	result := Warning
-	if r.Namespace != "" { // an admin may have left it out on purpose
+	if !r.coversAllNamespaces() { // an admin may have left it out on purpose
 		result = Note
 		c.Summary = r.Namespace + " is not governed, so nothing is enforced there"
 	}
-	if rank(c.Result) < rank(Warning) { // no namespace has settings that ask for enforcement
+
+	// If a namespace has settings that ask for enforcement, a warning above already says how to govern it.
+	hasWarning := rank(c.Result) >= rank(Warning)
+	if !hasWarning {
 		optional := review.Fix{Kind: fix.Govern, Actor: fix.Admin, Text: "if you want classes enforced, choose a namespace and adopt it"}
 		c.add(advisedFinding(result, "NotGoverned", "", audit.Advice{Problem: c.Summary, Fixes: []review.Fix{optional}}))
 	}
@@ -119,7 +124,9 @@ func missingClassFix(st *state.State, name string) string {
 // namespaceFindings reports the settings of a namespace that have no effect or block all its Pods.
 // excluded is true if no label can make it governed.
 func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool, scan *audit.Scan) []Finding {
-	own, _ := st.Policy().Namespace(n.Name)
+	// declared has what the namespace's labels and annotations say. tenancy has what is in effect, once the
+	// Tenants above the namespace have been applied too.
+	declared, _ := st.Policy().Namespace(n.Name)
 	tenancy := st.Policy().Tenancy(n.Name)
 
 	var found []Finding
@@ -133,7 +140,7 @@ func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool, sca
 		found = append(found, namespaceFinding(n, Problem, "TenantMissing", "may use no class, because its Tenant or an ancestor does not exist",
 			"create the Tenant again, or delete the namespace"))
 	default:
-		if result, problem := whyNotEnforced(n, own.Unlabelled); problem != "" {
+		if result, problem := whyNotEnforced(n, declared.Unlabelled); problem != "" {
 			fixes := governFix(n.Name, scan)
 			if excluded {
 				fixes = []review.Fix{{Kind: fix.Correct, Actor: fix.Admin, Text: "remove its settings, or take it out of the chart value excludedNamespaces"}}
@@ -142,16 +149,16 @@ func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool, sca
 		}
 	}
 
-	if own.Unknown {
+	if declared.Unknown {
 		found = append(found, namespaceFinding(n, Warning, reasonUnknownMode, "has an invalid mode, which counts as deny",
 			"set its label "+policy.EnforceLabel+" to audit, warn or deny"))
 	}
 
 	// The namespace names a default class, but that is not the default in effect. A missing or unread Tenant
 	// could cause that too, so leave those cases to the switch above.
-	defaultIgnored := own.DefaultClass != "" && !tenancy.DefaultByNamespace
+	defaultIgnored := declared.DefaultClass != "" && !tenancy.DefaultByNamespace
 	if defaultIgnored && !tenancy.Missing && !n.TenantsUnread {
-		found = append(found, namespaceFinding(n, Problem, "DefaultNotAllowed", "has the default class "+own.DefaultClass+", which it may not use",
+		found = append(found, namespaceFinding(n, Problem, "DefaultNotAllowed", "has the default class "+declared.DefaultClass+", which it may not use",
 			"allow the class, or change the annotation "+policy.DefaultClassAnnotation))
 	}
 
@@ -164,6 +171,7 @@ func namespaceFinding(n *tenants.Namespace, result Result, reason, problem, advi
 }
 
 // whyNotEnforced explains why the mode of a namespace does not enforce its settings. The problem is empty if it does.
+// unlabelled is true if the mode comes only from the chart value platformNamespaces.all, and not from a label.
 func whyNotEnforced(n *tenants.Namespace, unlabelled bool) (result Result, problem string) {
 	restricted := "is restricted (allowed: " + n.AllowedText() + "), but "
 	switch {

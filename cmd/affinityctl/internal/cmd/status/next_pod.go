@@ -20,19 +20,23 @@ import (
 )
 
 // This file predicts the Pods that would replace the running ones while the server is down: the
-// controller's template, after built-in admission and other webhooks.
+// controller's template, after built-in admission and other webhooks. checkOutage calls predict for each
+// workload, and tests the results against what the admission policies would admit.
+//
+// The input is the scan's Standings. A Standing is the result for one Pod or Pod template, and its method
+// Review returns the admission request that the scan evaluated.
 
 // replacement is a running Pod and the Pod that would be created in its place.
 type replacement struct {
 	running *review.Pod
-	next    *corev1.Pod // nil if it is only known to differ from the running Pod
+	next    *corev1.Pod // nil if it cannot be built; the caller then assumes that it differs from the running Pod
 	// confirmed is set if the running Pod shows what other webhooks add to next.
 	confirmed bool
-	source    replacementSource
+	group     replacementGroup
 }
 
-// replacementSource is equal for the running Pods that have the same replacement.
-type replacementSource struct {
+// replacementGroup is equal for the running Pods that have the same replacement.
+type replacementGroup struct {
 	controller types.UID
 	node       string // for a DaemonSet
 }
@@ -65,10 +69,11 @@ func newReplacementPredictor(config *rest.Config, namespace string, admission po
 func (p *replacementPredictor) predict(ctx context.Context, workload *audit.WorkloadRecord) ([]replacement, error) {
 	var all []replacement
 	var last *review.Request
-	confirmed := map[replacementSource]bool{}
+	confirmed := map[replacementGroup]bool{}
 	for _, standing := range workload.Standings {
 		request, _ := standing.Review()
-		if request.Template != nil || request == last { // similar Pods share a request
+		isTemplate := request.Template != nil
+		if isTemplate || request == last { // similar Pods share a request
 			continue
 		}
 		last = request
@@ -79,12 +84,12 @@ func (p *replacementPredictor) predict(ctx context.Context, workload *audit.Work
 		}
 		all = append(all, r)
 		if r.confirmed {
-			confirmed[r.source] = true
+			confirmed[r.group] = true
 		}
 	}
 
-	// A confirmed prediction is better than the guesses about the other Pods of the same source.
-	return slices.DeleteFunc(all, func(r replacement) bool { return !r.confirmed && confirmed[r.source] }), nil
+	// A confirmed prediction is better than the guesses about the other Pods of the same group.
+	return slices.DeleteFunc(all, func(r replacement) bool { return !r.confirmed && confirmed[r.group] }), nil
 }
 
 // predictPod returns the replacement for one running Pod. It works with three versions of the Pod:
@@ -108,26 +113,28 @@ func (p *replacementPredictor) predictPod(ctx context.Context, standing *audit.S
 		return result, err
 	}
 
-	// Without a template, the running Pod stands for the next one. The same holds for a Pod that its
-	// controller would recreate from an older revision.
-	keepsOlderRevision := owner != nil && owner.KeepsRevision(standing.Object.Name) && owner.OriginOf(running.Labels) == nextpod.Older
-	if owner == nil || keepsOlderRevision {
-		outdated := owner == nil && !followsOperator(standing.Workload, ref, original)
+	// Only a built-in controller has a template that can be read here. Without one, the running Pod stands
+	// for the next Pod, unless its operator's resource now asks for other scheduling fields. The running Pod
+	// also stands for the next one if a StatefulSet's partition keeps it at an older revision.
+	hasBuiltInController := owner != nil
+	keepsOlderRevision := hasBuiltInController && owner.KeepsRevision(standing.Object.Name) && owner.OriginOf(running.Labels) == nextpod.Older
+	if !hasBuiltInController || keepsOlderRevision {
+		outdated := !hasBuiltInController && !followsOperator(standing.Workload, ref, original)
 		if !outdated && !hidesInjection(standing, running, original) {
 			result.next = original
 		}
 		return result, nil
 	}
-	if owner.template == nil {
+	if owner.podTemplate == nil { // it is too large to decode
 		return result, nil
 	}
 
 	// Build the Pod that the controller would send to the API server.
-	sent := corePod(request.Namespace, owner.template)
+	sent := corePod(request.Namespace, owner.podTemplate)
 	sent.OwnerReferences = []metav1.OwnerReference{*ref}
-	result.source.controller = ref.UID
+	result.group.controller = ref.UID
 	if pinned := affinityclass.PinnedNodes(&running.Spec); ref.Kind == "DaemonSet" && len(pinned) > 0 {
-		result.source.node = pinned[0]
+		result.group.node = pinned[0]
 		sent.Spec.HostNetwork = owner.hostNetwork
 		nextpod.PinToNode(&sent.Spec, pinned[0])
 	}
@@ -140,7 +147,8 @@ func (p *replacementPredictor) predictPod(ctx context.Context, standing *audit.S
 		return result, nil
 	}
 
-	// The difference is the work of other webhooks only if nothing else explains it.
+	// The difference is the work of other webhooks only if nothing else explains it: a changed template,
+	// an injection that could not be removed, or an edit of the running Pod.
 	if owner.OriginOf(running.Labels) != nextpod.Current || hidesInjection(standing, running, original) {
 		return result, nil
 	}
@@ -155,7 +163,7 @@ func (p *replacementPredictor) predictPod(ctx context.Context, standing *audit.S
 	return result, nil
 }
 
-// corePod returns a Pod with the fields that replay compares. It shares memory with its argument.
+// corePod returns a Pod with the fields that the fail-static policies compare. It shares memory with its argument.
 func corePod(namespace string, from *review.Pod) *corev1.Pod {
 	pod := &corev1.Pod{Spec: from.Spec.PodSpec()}
 	pod.Namespace = namespace
@@ -202,22 +210,24 @@ func sameScheduling(a, b *corev1.Pod) bool {
 }
 
 // hidesInjection reports whether a running Pod seems to have an injection that cannot be removed, because
-// a later webhook has dropped the record or changed the injected terms.
+// a later webhook has dropped the record or changed the injected terms. The record is the annotation in which
+// our webhook lists what it injected.
 func hidesInjection(standing *audit.Standing, running, original *corev1.Pod) bool {
 	if record := affinityclass.RecordedInjection(running.Annotations); record != nil {
 		// The record lists injected node affinity, but reverting it left the required terms as they were.
 		return record.NodeAffinity != nil && equality.Semantic.DeepEqual(requiredTerms(running), requiredTerms(original))
 	}
 
-	// Without a record, an injection is likely if a template of the workload gets one.
+	// Without a record, an injection is likely if a template of the workload gets one. An Outdated Pod
+	// is the exception: it violates its class, so it cannot have that injection.
 	return !standing.Outdated && slices.ContainsFunc(standing.Workload.Standings, func(other *audit.Standing) bool {
-		isTemplate := other.Path != ""
-		return isTemplate && other.Injected
+		return isTemplateStanding(other) && other.Injected
 	})
 }
 
 // followsOperator reports whether a Pod has the scheduling fields of some role in its operator's resource.
-// It returns true if that resource has no known roles.
+// A role is one of the kinds of Pods that the resource describes, and the scan has a template for each.
+// It returns true if the resource has no known roles.
 func followsOperator(workload *audit.WorkloadRecord, controller *metav1.OwnerReference, pod *corev1.Pod) bool {
 	hasRoles := false
 	for _, standing := range workload.Standings {

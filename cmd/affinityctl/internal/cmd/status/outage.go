@@ -39,6 +39,9 @@ import (
 //
 // A workload is covered if each of its next Pods would be admitted in one of these ways. Otherwise it
 // "waits": its new Pods are rejected until the server is back.
+//
+// checkOutage works in four steps: readPolicies checks that the admission policies are installed, the
+// published data is read, next_pod.go predicts the next Pods, and whyWorkloadWaits tests them.
 
 // outageCheck is the name of the check.
 const outageCheck = "outage"
@@ -91,6 +94,8 @@ type fallback struct {
 	selectors map[string]string          // by namespace, in the format of review.StaticParameter
 }
 
+func (f *fallback) isReplayOff() bool { return f.replays == nil }
+
 // checkOutage compares the next Pods of the active workloads in deny mode with what the leader has published.
 // It also fills r.Outage with the result for each of those workloads.
 func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, server *settings.Settings, st *state.State, scan *audit.Scan) Check {
@@ -132,8 +137,9 @@ func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, serve
 		}
 
 		reason := published.whyWorkloadWaits(workload, replacements)
-		r.Outage = append(r.Outage, Coverage{Object: workload.Object, Covered: reason == "", Reason: reason})
-		if reason == "" {
+		isCovered := reason == ""
+		r.Outage = append(r.Outage, Coverage{Object: workload.Object, Covered: isCovered, Reason: reason})
+		if isCovered {
 			covered++
 		} else {
 			waiting[reason] = append(waiting[reason], workload.Object)
@@ -204,7 +210,7 @@ type installedPolicies struct {
 func readPolicies(ctx context.Context, reader client.Reader, server *settings.Settings) installedPolicies {
 	type admissionPolicy struct {
 		kind, suffix string
-		scoped       bool // it has more bindings for the platform's namespaces
+		scoped       bool // it has another binding for each way in which platformNamespaces sets deny mode
 	}
 	policies := []admissionPolicy{{kind: "ValidatingAdmissionPolicy", scoped: true}}
 	if server.FailStaticReplay {
@@ -251,10 +257,11 @@ func readPolicies(ctx context.Context, reader client.Reader, server *settings.Se
 func (f *fallback) whyWorkloadWaits(workload *audit.WorkloadRecord, replacements []replacement) decisions.Reason {
 	for _, standing := range workload.Standings {
 		request, _ := standing.Review()
+		isRunningPod := request.Template == nil
 		switch {
 		case len(request.Pod.Spec.SchedulingGates) > 0:
 			return decisions.Gated
-		case request.Template == nil: // a running Pod; its replacement is checked below
+		case isRunningPod: // its replacement is checked below
 		case request.Pod.Spec.NodeName != "":
 			return decisions.NodeName
 		case f.selectorsAdmit(corePod(request.Namespace, &request.Pod)): // it needs no replayed decision
@@ -279,6 +286,8 @@ func (f *fallback) whyWorkloadWaits(workload *audit.WorkloadRecord, replacements
 // whyPodWaits returns why the replacement of a Pod would not be admitted, or "". It first rules out the Pods
 // that cannot be covered at all, then tries the selectors, and then the replayed decisions.
 func (f *fallback) whyPodWaits(namespace string, r replacement) decisions.Reason {
+	// A sample holds the fields of a running Pod from which the leader makes a decision. A Pod that no decision
+	// can cover, such as one without an owner, has none.
 	sample, reason := decisions.NewSample(r.running)
 	if sample == nil {
 		return reason
@@ -287,7 +296,7 @@ func (f *fallback) whyPodWaits(namespace string, r replacement) decisions.Reason
 	current, _ := f.policies.Namespace(namespace)
 	spec := f.replays[namespace]
 	switch {
-	case r.next == nil:
+	case r.next == nil: // it could not be predicted
 		return nextPodDiffers
 	case r.next.Spec.NodeName != "":
 		return decisions.NodeName
@@ -297,9 +306,9 @@ func (f *fallback) whyPodWaits(namespace string, r replacement) decisions.Reason
 		return decisions.BinaryAffinity
 	case f.selectorsAdmit(r.next):
 		return ""
-	case f.replays == nil:
+	case f.isReplayOff():
 		return replayOff
-	case spec == nil || spec.Settings != decisions.SettingsOf(current):
+	case spec == nil || spec.Settings != decisions.SettingsOf(current): // the namespace's settings have changed since
 		return decisions.NotPublished
 	case spec.Replays(r.next):
 		return ""
@@ -313,7 +322,8 @@ func (f *fallback) whyPodWaits(namespace string, r replacement) decisions.Reason
 // selectorsAdmit reports whether the fail-static policy would admit a new Pod.
 func (f *fallback) selectorsAdmit(pod *corev1.Pod) bool {
 	// An entry has the form "SELECTOR|SELECTOR;TAINT KEYS;NAMESPACE ANNOTATIONS". If building it again from the
-	// current policy gives another text, the entry is out of date and covers nothing.
+	// current policy gives another text, the entry is out of date and covers nothing. Selectors do not
+	// cover a namespace with injection either, because its Pods need the mutating webhook.
 	entry, found := f.selectors[pod.Namespace]
 	selectors, _, _ := strings.Cut(entry, ";")
 	current, _ := f.policies.Namespace(pod.Namespace)
@@ -325,7 +335,8 @@ func (f *fallback) selectorsAdmit(pod *corev1.Pod) bool {
 	// uses binary affinity.
 	releaseNamespace, namesOne := pod.Labels[lineage.LabelFluxNamespace]
 	namesOtherNamespace := namesOne && releaseNamespace != pod.Namespace
-	if namesOtherNamespace || pod.Annotations[policy.ClassAnnotation] != "" || metav1.HasAnnotation(pod.ObjectMeta, binaryaffinity.Annotation) {
+	hasClassAnnotation := pod.Annotations[policy.ClassAnnotation] != ""
+	if namesOtherNamespace || hasClassAnnotation || metav1.HasAnnotation(pod.ObjectMeta, binaryaffinity.Annotation) {
 		return false
 	}
 

@@ -16,11 +16,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// This file reports the workloads that reservedNodes would block if the server stopped now. It follows the
-// selector and the match condition of the chart's webhook entry reserved-nodes-closed.
+// This file reports the workloads that the chart value reservedNodes would block if the server stopped now.
+// That value keeps Pods off the nodes of exclusive classes, even in namespaces that are not in deny mode. Its
+// webhook entry reserved-nodes-closed fails closed, so a Pod that matches the entry is rejected during an
+// outage. The functions here repeat the entry's namespace selector and match condition.
 
 // addReservedNodesOutage adds the workloads that reservedNodes would block to the outage check. It appends that
-// check if failStatic is off.
+// check if failStatic is off. It also adds those workloads to r.Outage.
 func (r *Report) addReservedNodesOutage(checks []Check, server *settings.Settings, st *state.State, scan *audit.Scan) []Check {
 	if server == nil || st.Options().Scope.ReservedNodes != policy.Deny {
 		return checks
@@ -51,6 +53,8 @@ func (r *Report) addReservedNodesOutage(checks []Check, server *settings.Setting
 }
 
 // reservationFailsClosed reports whether the API server sends the Pods of a namespace to reserved-nodes-closed.
+// A namespace in deny mode has entries of its own. One with the enforce label audit or warn goes to an entry
+// that fails open.
 func reservationFailsClosed(st *state.State, name string) bool {
 	namespace, known := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
 	if !known {
@@ -67,12 +71,15 @@ func reservationFailsClosed(st *state.State, name string) bool {
 // tolerate one of the taints. A running Pod shows the tolerations that admission plugins add to its template.
 func mayReachListedNodes(standing *audit.Standing, taints []string) bool {
 	request, _ := standing.Review()
+	// The match condition skips host Pods, such as those with hostNetwork. An Outdated Pod differs from its
+	// replacement, so it does not show what would be created.
 	if request.Pod.Spec.Host || standing.Outdated {
 		return false
 	}
 
 	pod := corePod(request.Namespace, &request.Pod)
-	if request.Template == nil {
+	isRunningPod := request.Template == nil
+	if isRunningPod {
 		pod = nextpod.WithoutInjection(pod) // nothing is injected during an outage
 		pod.Spec.NodeName = ""              // the scheduler has set it, unless the template does too
 	}

@@ -81,7 +81,7 @@ func (r *Report) checkOwners(ctx context.Context, in *source.Inventory, scan *au
 func findUnreadableKinds(ctx context.Context, in *source.Inventory, scan *audit.Scan) map[string]unreadableKind {
 	kinds := map[string]unreadableKind{}
 	for _, s := range scan.Standings {
-		name := s.RefusedOwner()
+		name := s.RefusedOwner() // the kind at which RBAC stopped the server, if any
 		if name == "" {
 			continue
 		}
@@ -116,6 +116,7 @@ func effectOfUnreadableOwner(ctx context.Context, in *source.Inventory, s *audit
 		return ownerClassIgnored
 	case isUnread && !unread.Lasting:
 		return ownerReadFailed
+	// The Pod runs outside its class, or is admitted only because its namespace is not in deny mode.
 	case s.Outside || !isAdmittedInDenyMode(ctx, in.Evaluator, *request):
 		return ownerHidesViolation
 	case isUnread:
@@ -147,6 +148,7 @@ func namesClass(outcome lineage.Outcome) bool {
 		}
 		return owner.Annotations[policy.ClassAnnotation] != ""
 	}
+	// If a hop was reached through a Flux label, Bypassed is the top-level owner that the label skipped.
 	return slices.ContainsFunc(hops, func(hop lineage.Hop) bool { return hasClass(hop.Object) || hasClass(hop.Bypassed) })
 }
 

@@ -68,7 +68,8 @@ func (r *Report) namespaceTable(width int) string {
 func (c *Check) findingsByWorkload() (groups [][]Finding) {
 	index := map[audit.Object]int{}
 	for _, f := range c.Findings {
-		if at, known := index[f.Workload]; known && f.Workload != (audit.Object{}) {
+		isAboutWorkload := f.Workload != audit.Object{}
+		if at, known := index[f.Workload]; known && isAboutWorkload {
 			groups[at] = append(groups[at], f)
 			continue
 		}
@@ -90,6 +91,7 @@ func (r *Report) writeFindings(b *strings.Builder, c *Check, width int) {
 	}
 
 	for i, group := range groups {
+		// A user who tries out a setting, as with --reserved-nodes=deny, needs to see all that it would affect.
 		if i == maxFindingsPerCheck && !r.assumesSettings {
 			fmt.Fprintf(b, "and %d more about %s; -o yaml lists all\n", len(groups)-i, c.Name)
 			break
@@ -103,7 +105,8 @@ func (r *Report) writeFindings(b *strings.Builder, c *Check, width int) {
 			continue
 		}
 
-		if f.Message == c.Summary { // a summary relies on the name of its check
+		// A summary such as "expires in 2d" makes sense only beside the name of its check.
+		if f.Message == c.Summary {
 			f.Problem = c.Name + ": " + f.Problem
 		}
 		b.WriteString(output.Wrap(fmt.Sprintf("%s: %s", f.Result, f.Problem), width, 2) + output.Fix(f.Fixes, "  ", width))
@@ -124,7 +127,7 @@ func (r *Report) answer() string {
 	if r.assumesSettings {
 		text += "; the settings in the flags were assumed"
 	}
-	if r.Namespace != "" {
+	if !r.coversAllNamespaces() {
 		text += "; only namespace " + r.Namespace + " was read"
 	}
 	if incomplete := r.Incomplete(); len(incomplete) > 0 {
@@ -139,6 +142,7 @@ func (r *Report) Headline() string {
 	workloads := output.MapSlice(r.Conclusions, func(w conclusion.Workload) audit.Conclusion { return w.Conclusion })
 	counts := conclusion.Count(workloads)
 
+	// After a count of workloads, the remaining findings are called "other" problems and warnings.
 	adjective := ""
 	parts := []string{}
 	if counts != "" {

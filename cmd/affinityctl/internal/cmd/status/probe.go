@@ -15,16 +15,22 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// This file finds out by a dry run whether the API server can call the webhook.
+// This file finds out whether the API server can call the webhook. It sends probes: dry-run creations
+// that the webhook answers in a recognizable way. There are two kinds:
+//
+//  1. A Pod that the webhook denies. This needs a governed namespace, which is one whose Pods the API server
+//     sends to the webhook, and permission to create Pods there.
+//  2. An AffinityClass that the webhook admits with a warning. It is sent only if no Pod probe was conclusive.
 
 const (
 	probeName = "affinityctl-status"
-	// maxProbes limits the dry runs of each kind. Another admission plugin may reject a probe in one
-	// namespace, and a webhook that only warns has a timeout of one second.
+	// maxProbes limits the probes of each kind. One Pod is not enough, because another admission plugin may
+	// reject it in one namespace only. One class is not enough, because the API server waits just one second
+	// for the warning, and then admits the class without it.
 	maxProbes = 3
 )
 
-// probeWebhook sends a dry run that only the webhook answers in a recognizable way. It stores nothing.
+// probeWebhook sends the probes and returns the check "webhook". r.Namespaces must be filled already.
 func (r *Report) probeWebhook(ctx context.Context, cluster *source.Cluster, in *installation) Check {
 	warnings := &probeWarnings{}
 	writer, err := cluster.DryRunClient(warnings)
@@ -33,7 +39,7 @@ func (r *Report) probeWebhook(ctx context.Context, cluster *source.Cluster, in *
 	}
 	fix := fmt.Sprintf("check the server's Pods in namespace %s, its certificate, and that the API server can reach its Service", in.namespace)
 
-	// First send a Pod that the webhook denies, to one governed namespace after another.
+	// 1. Send the Pod to one governed namespace after another, until a result is conclusive.
 	podResult := newCheck("webhook", NotChecked, "a dry run needs permission to create Pods in a governed namespace")
 	podProbes := 0
 	for i := range r.Namespaces {
@@ -44,17 +50,21 @@ func (r *Report) probeWebhook(ctx context.Context, cluster *source.Cluster, in *
 		podProbes++
 		err := writer.Create(ctx, probePod(namespace.Name))
 		podResult = podProbeResult(err, namespace.Name, fix)
-		if podResult.Result == OK || podResult.Result == Problem {
+		isConclusive := podResult.Result == OK || podResult.Result == Problem
+		if isConclusive {
 			return podResult
 		}
 	}
+	sentPod := podProbes > 0
 
-	// No Pod reached the webhook. Try an AffinityClass that selects no node instead: the webhook admits it
-	// with a warning, which the client passes to warnings.
+	// 2. Send the class. If the webhook warns about it, the client sets warnings.answered during Create.
 	for range maxProbes {
 		err := writer.Create(ctx, probeClass())
 		if err != nil {
-			if apierrors.IsForbidden(err) || podProbes > 0 {
+			// Most users may not create classes, so Forbidden is not a failure. The fix for other errors is
+			// to govern a namespace, which would not help if a Pod was sent to one already. In both cases
+			// podResult says better what is missing.
+			if apierrors.IsForbidden(err) || sentPod {
 				return podResult
 			}
 			return failedCheck("webhook", Unknown, "ProbeFailed", "the dry run of an AffinityClass failed: "+err.Error(), "govern a namespace, and try again")
@@ -64,12 +74,12 @@ func (r *Report) probeWebhook(ctx context.Context, cluster *source.Cluster, in *
 		}
 	}
 
-	// The class was admitted without the warning.
+	// 3. Every class probe was admitted without the warning.
 	switch {
 	// The server warns only if the cluster has nodes, so only then is its silence a failure.
 	case hasNodes(ctx, cluster):
 		return failedCheck("webhook", Problem, "WebhookUnreachable", "it did not answer the dry run of an AffinityClass", fix)
-	case podProbes == 0:
+	case !sentPod:
 		return newCheck("webhook", NotChecked, "a dry run needs a node or a governed namespace")
 	}
 	return podResult
@@ -102,8 +112,9 @@ func probePod(namespace string) *corev1.Pod {
 	}
 }
 
-// podProbeResult interprets the response to the dry run of probePod. The API server names the
-// webhook only in the text of its error.
+// podProbeResult interprets the response to the dry run of probePod. Our webhook denies that Pod, so a
+// denial by our webhook is the healthy result, and success is a problem. The function has to match the text
+// of the error, because the API server names the webhook or policy nowhere else.
 func podProbeResult(err error, namespace, fix string) Check {
 	const name = "webhook"
 	if err == nil {
@@ -112,15 +123,21 @@ func podProbeResult(err error, namespace, fix string) Check {
 
 	text := err.Error()
 	callFailed := strings.Contains(text, "failed calling webhook") && strings.Contains(text, webhookSuffix+`"`)
+	deniedByUs := strings.Contains(text, webhookSuffix+`" denied the request`)
+	// The chart's fail-static admission policies validate a Pod only if the webhook has not seen it.
 	deniedByFailStatic := strings.Contains(text, "-fail-static")
+	deniedByRBAC := apierrors.IsForbidden(err) && strings.Contains(text, "cannot create resource")
+	// The first wording is that of a webhook, and the second that of a ValidatingAdmissionPolicy.
+	deniedByAdmission := strings.Contains(text, "denied the request") || strings.Contains(text, "denied request")
+
 	switch {
-	case strings.Contains(text, webhookSuffix+`" denied the request`):
+	case deniedByUs:
 		return newCheck(name, OK, "it answered a dry run in namespace %s", namespace)
 	case callFailed, deniedByFailStatic:
 		return failedCheck(name, Problem, "WebhookUnreachable", "the API server cannot call it: "+text, fix)
-	case apierrors.IsForbidden(err) && strings.Contains(text, "cannot create resource"):
+	case deniedByRBAC:
 		return newCheck(name, NotChecked, "a dry run needs permission to create Pods in a governed namespace")
-	case strings.Contains(text, "denied the request"), strings.Contains(text, "denied request"):
+	case deniedByAdmission:
 		return newCheck(name, NotChecked, "another admission policy denied the dry run of a Pod")
 	default:
 		return failedCheck(name, Unknown, "ProbeFailed", "the dry run of a Pod was rejected before it reached the webhook: "+text, "select another namespace with -n")

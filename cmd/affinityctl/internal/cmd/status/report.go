@@ -70,6 +70,10 @@ func worse(a, b Result) Result {
 // Failed reports whether there is a problem, or a check that was tried and failed.
 func (r *Report) Failed() bool { return r.Result == Problem || r.Result == Unknown }
 
+// coversAllNamespaces reports whether all namespaces were read, and not only r.Namespace.
+func (r *Report) coversAllNamespaces() bool { return r.Namespace == "" }
+
+// workloadsCheck is the name of the check on the workloads.
 const workloadsCheck = "workloads"
 
 // Check is one aspect of the installation.
@@ -108,8 +112,9 @@ func advisedFinding(result Result, reason, subject string, advice audit.Advice) 
 	return f
 }
 
-// completeAdvice fills in the advice of a finding that has only a Message, and a Fix or a command. Such
-// a fix needs a person, and its kind follows from the check.
+// completeAdvice fills in the structured Advice (Problem and Fixes) of a finding that was built with plain
+// text only: a Message, and a Fix or a command. The kind of the fix follows from the finding's result and
+// from the name of its check. Run calls it on every finding.
 func (f *Finding) completeAdvice(check string) {
 	f.Problem = cmp.Or(f.Problem, f.Message)
 	f.Fix = cmp.Or(f.command, f.Fix)
@@ -117,6 +122,7 @@ func (f *Finding) completeAdvice(check string) {
 		return
 	}
 
+	// The texts here only introduce a command. Without a command, f.Fix replaces them below.
 	change := fix.Fix{Kind: fix.RepairInstallation, Actor: fix.Admin, Text: "check and repair the installation"}
 	switch {
 	case f.Result == Unknown || f.Result == NotChecked:

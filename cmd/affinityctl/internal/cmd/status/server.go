@@ -41,8 +41,8 @@ type installation struct {
 
 	deployment    *appsv1.Deployment // nil if there is none, or if deploymentErr is set
 	deploymentErr error
-	// leads is set if there is no Deployment, but a server renews the leader's Lease.
-	leads bool
+	// runsWithoutDeployment is set if there is no Deployment, but a server renews the leader's Lease.
+	runsWithoutDeployment bool
 
 	// validating and mutating report whether a webhook configuration has a webhook for Pods or
 	// HelmReleases. They are meaningful only if configurationErr is nil.
@@ -52,7 +52,7 @@ type installation struct {
 }
 
 // findInstallation reads the chart's objects. It records errors in the result, because each one fails only
-// one check. The namespace is optional.
+// one check. If namespace is empty, it looks in the namespace that the server publishes, or else in the default.
 func findInstallation(ctx context.Context, cluster *source.Cluster, src *source.Source, namespace string) *installation {
 	in := &installation{settings: src.Settings, settingsErr: src.SettingsErr, namespace: cmp.Or(namespace, DefaultServerNamespace)}
 	if in.settings != nil && namespace == "" {
@@ -83,7 +83,7 @@ func findInstallation(ctx context.Context, cluster *source.Cluster, src *source.
 
 	// A server that runs without a Deployment still holds the leader's Lease.
 	lease, err := clients.CoordinationV1().Leases(in.namespace).Get(ctx, settings.LeaseName, metav1.GetOptions{})
-	in.leads = err == nil && isHeld(&lease.Spec)
+	in.runsWithoutDeployment = err == nil && isHeld(&lease.Spec)
 	return in
 }
 
@@ -167,7 +167,7 @@ func (in *installation) checkServer(answers bool) Check {
 		c = newCheck(name, NotChecked, "only an admin can see its replicas")
 	case in.deploymentErr != nil:
 		c = failedCheck(name, Unknown, "Unread", "list Deployments: "+in.deploymentErr.Error(), "try again")
-	case in.leads: // it has no Deployment, but is the leader
+	case in.runsWithoutDeployment:
 		c = newCheck(name, OK, "it runs without a Deployment and holds its Lease in namespace %s", in.namespace)
 	case in.deployment == nil && answers:
 		c = newCheck(name, NotChecked, "it answers, but has no Deployment in namespace %s", in.namespace)

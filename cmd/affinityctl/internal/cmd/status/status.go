@@ -40,7 +40,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 
 	var err error
-	if len(src.Files) > 0 {
+	fromSnapshot := len(src.Files) > 0
+	if fromSnapshot {
 		err = r.checkSnapshot(ctx, src, namespace)
 	} else {
 		err = r.checkCluster(ctx, src, namespace, o)
@@ -87,9 +88,10 @@ func (r *Report) checkCluster(ctx context.Context, src *source.Source, namespace
 		return exit.Unavailable(err)
 	}
 
+	hasCRDs := len(served) > 0
 	found := findInstallation(ctx, cluster, src, o.ServerNamespace)
-	if len(served) == 0 || found.absent() {
-		r.Checks = append([]Check{notInstalled(found, len(served) > 0)}, checkPrerequisites(ctx, cluster)...)
+	if !hasCRDs || found.absent() {
+		r.Checks = append([]Check{notInstalled(found, hasCRDs)}, checkPrerequisites(ctx, cluster)...)
 		return nil
 	}
 
@@ -110,7 +112,7 @@ func (r *Report) checkCluster(ctx context.Context, src *source.Source, namespace
 	}
 
 	// Check the webhook before the server, because a successful dry run shows that a server is running even
-	// if its Deployment was not found. The first summary stays only with NoDryRun.
+	// if its Deployment was not found. With NoDryRun, no case below applies.
 	webhook := newCheck("webhook", NotChecked, "no dry run was sent; run affinityctl status")
 	switch {
 	case !policyRead:
@@ -138,7 +140,7 @@ func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, 
 	r.Classes = classes.DescribeAll(st)
 	for _, object := range state.Objects[*corev1.Namespace](st, state.Namespace) {
 		n := tenants.DescribeNamespace(st, object.Name)
-		isRelevant := r.Namespace == "" && (n.Governed() || n.HasRules())
+		isRelevant := r.coversAllNamespaces() && (n.Governed() || n.HasRules())
 		if n.Name == r.Namespace || isRelevant {
 			r.Namespaces = append(r.Namespaces, n)
 		}

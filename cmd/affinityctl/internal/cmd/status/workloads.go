@@ -17,7 +17,15 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file lists the scan's findings about workloads, and counts verdicts.
+// This file builds the check "workloads" from a scan, which predicts what would happen if each workload's Pods
+// were created again now. A scan has a Standing for each Pod and Pod template, with the webhook's verdict on it.
+// It also has a WorkloadRecord for each workload, with its findings and one conclusion.
+
+// isTemplateStanding reports whether s is the result for a Pod template, and not for a Pod.
+func isTemplateStanding(s *audit.Standing) bool { return s.Path != "" }
+
+// isInGovernedNamespace reports whether the webhook evaluates the Pods of the namespace that s is in.
+func isInGovernedNamespace(s *audit.Standing) bool { return s.Reason != "" }
 
 // results has the Result for each severity of the scan.
 var results = map[audit.Severity]Result{audit.SeverityNote: Note, audit.SeverityWarning: Warning, audit.SeverityProblem: Problem}
@@ -48,17 +56,16 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool) Check {
 	return workloads
 }
 
-// countVerdicts fills r.Pods and r.WorkloadsByVerdict. A Standing is the result for one Pod or Pod template.
+// countVerdicts fills r.Pods and r.WorkloadsByVerdict.
 func (r *Report) countVerdicts(scan *audit.Scan) {
 	for _, s := range scan.Standings {
-		isPod := s.Path == "" && s.Object.Kind == state.Pod.Kind // only a template has a path
+		isPod := !isTemplateStanding(s) && s.Object.Kind == state.Pod.Kind
 		if isPod {
 			r.Pods.Total++
 			r.Pods.Count(s.Verdict)
 		}
 
-		isGoverned := s.Reason != ""
-		if s.Outside && isGoverned && s.Reason != review.Exempt {
+		if s.Outside && isInGovernedNamespace(s) && s.Reason != review.Exempt {
 			r.Pods.Outside++
 		}
 	}
@@ -71,11 +78,11 @@ func (r *Report) countVerdicts(scan *audit.Scan) {
 	}
 }
 
-// newBlocked describes the workload that a verdict blocks. If the verdict is on a Pod, which has no Path,
+// newBlocked describes the workload that a verdict blocks. If the verdict is on a Pod,
 // the entry names the Pod's workload and takes the number of missing Pods from it.
 func newBlocked(s *audit.Standing) Blocked {
 	b := Blocked{Object: s.Object, Class: s.Class, Missing: s.Missing, Reason: s.Reason, Message: s.Message, Advice: s.Advice()}
-	if s.Path == "" { // the template passes, but its Pods do not
+	if !isTemplateStanding(s) { // the template passes, but its Pods do not
 		b.Object = s.Workload.Object
 		b.Missing = s.Workload.Observed.Missing
 		if s.Gated {
@@ -92,8 +99,8 @@ func newBlocked(s *audit.Standing) Blocked {
 func (r *Report) addBlocked(c *Check, scan *audit.Scan) {
 	for _, record := range scan.Workloads {
 		for _, f := range record.Findings {
-			// Only a finding about a verdict has a Standing.
-			if f.Standing == nil || f.Severity != audit.SeverityProblem {
+			isAboutVerdict := f.Standing != nil
+			if !isAboutVerdict || f.Severity != audit.SeverityProblem {
 				continue
 			}
 
@@ -117,13 +124,15 @@ func (r *Report) addBlocked(c *Check, scan *audit.Scan) {
 func addOtherConclusions(c *Check, scan *audit.Scan) {
 	for _, record := range scan.Workloads {
 		for _, f := range record.Findings {
-			if f.Standing != nil && f.Severity != audit.SeverityProblem {
+			isAboutVerdict := f.Standing != nil
+			if isAboutVerdict && f.Severity != audit.SeverityProblem {
 				c.add(workloadFinding(record, record.Object, f.Reason, f.Conclusion()))
 			}
 		}
-		if own := record.Conclusion; own.Reason == corev1.PodReasonUnschedulable {
-			own.Severity = audit.SeverityNote // its other findings are listed with their own severities
-			c.add(workloadFinding(record, record.Object, own.Reason, own))
+		if record.Conclusion.Reason == corev1.PodReasonUnschedulable {
+			note := record.Conclusion
+			note.Severity = audit.SeverityNote // the workload's other findings are listed with their own severities
+			c.add(workloadFinding(record, record.Object, note.Reason, note))
 		}
 	}
 }
@@ -178,8 +187,8 @@ func (r *Report) addUnread(c *Check, scan *audit.Scan) {
 
 	var unknown []*audit.Standing
 	for _, s := range scan.Standings {
-		isUnknown := s.Verdict == review.Unknown && s.RefusedOwner() == "" // the server denies a Pod whose owner it may not read
-		if !isUnknown {
+		// RefusedOwner names a kind of owner that the server may not read. checkOwners reports those Pods.
+		if s.Verdict != review.Unknown || s.RefusedOwner() != "" {
 			continue
 		}
 		_, verdict := s.Review()
@@ -201,14 +210,17 @@ func (r *Report) addUnread(c *Check, scan *audit.Scan) {
 
 	slices.Sort(unavailable)
 	f := Finding{Result: NotChecked, Reason: "Unread", Message: "anything that depends on " + cause + ": " + output.JoinShort(slices.Compact(unavailable))}
-	if slices.Contains(unavailable, "deployments") || r.Pods.Unknown > 0 { // the server's Events still show what it denied
+	// Without the Deployments, or without some verdicts, this check may miss a blocked workload. The server's
+	// Events still show what it denied.
+	mayMissDenials := slices.Contains(unavailable, "deployments") || r.Pods.Unknown > 0
+	if mayMissDenials {
 		f.command = "affinityctl denials " + r.namespaceFlag()
 	}
 	c.add(f)
 }
 
 func (r *Report) namespaceFlag() string {
-	if r.Namespace == "" {
+	if r.coversAllNamespaces() {
 		return "-A"
 	}
 	return "-n " + r.Namespace
