@@ -40,10 +40,13 @@ func (a Application) Release(candidates []*Object) *Object {
 // followApplicationLabels continues the walk at the release, in the object's own namespace, that has
 // the same application labels. It is the last resort for objects without an owner or a Flux label,
 // such as the worker VMs of a managed Kubernetes. The labels are as untrusted as a Flux label: if
-// there is no such release, the outcome stays as it was.
+// there is no such release, it returns unmanaged, which is the outcome of the walk so far.
 func (w *walk) followApplicationLabels(ctx context.Context, object *Object, unmanaged Outcome) Outcome {
 	application, labelled := ApplicationOf(object)
-	if !labelled || object.GroupKind == HelmRelease || object.Namespace == "" {
+
+	// On a HelmRelease, the labels describe the release itself. A cluster-scoped object has no namespace to search.
+	isClusterScoped := object.Namespace == ""
+	if !labelled || object.GroupKind == HelmRelease || isClusterScoped {
 		return unmanaged
 	}
 

@@ -10,43 +10,45 @@ import (
 // This file follows the labels that Flux puts on an object to the HelmRelease that deployed the
 // object.
 
-// followFluxLabel continues the walk at the HelmRelease named by the object's Flux labels. owners is the
-// outcome of following the object's owner references, which led to no release.
+// followFluxLabel continues the walk at the HelmRelease named by the object's Flux labels. viaOwners is the
+// outcome of following the object's owner references, which led to no release. It is nil if the object has none.
 //
 // Labels are untrusted. If the release does not exist, does not deploy into the object's
 // namespace, or the cluster has no HelmRelease CRD, the outcome is the same Unmanaged with
 // WhyFluxLabel. Only a failed read is Unknown.
-func (w *walk) followFluxLabel(ctx context.Context, object *Object, owners Outcome) Outcome {
+func (w *walk) followFluxLabel(ctx context.Context, object *Object, viaOwners Outcome) Outcome {
 	name, labelled := FluxRelease(object)
 	if !labelled {
-		return w.unmanaged(object, owners, WhyNoOwner)
+		return w.unmanaged(object, viaOwners, WhyNoOwner)
 	}
 
 	ref := Ref{GroupKind: HelmRelease, Namespace: name.Namespace, Name: name.Name}
 	hop := &Hop{Ref: ref, Via: ViaFluxLabel}
-	// Into is only for the Getter, so it is set after the hop has copied ref.
+
+	// Into tells the Getter that the release counts only if it deploys into this namespace. The outcome does not need
+	// that, so it is set after the hop has copied ref.
 	ref.Into = object.Namespace
 	read, overLimit := w.readOnce(ctx, &ref)
 	switch {
 	case overLimit:
 		return w.broken(hop, BrokenBound)
 	case isAbsent(read.err):
-		return w.unmanaged(object, owners, WhyFluxLabel)
+		return w.unmanaged(object, viaOwners, WhyFluxLabel)
 	case read.err != nil:
 		return w.unknown(hop, read.err)
 	case !read.object.DeploysInto(object.Namespace):
-		return w.unmanaged(object, owners, WhyFluxLabel)
+		return w.unmanaged(object, viaOwners, WhyFluxLabel)
 	}
 
 	hop.Object = read.object
-	hop.Bypassed = topOwnerOf(object, owners)
+	hop.Bypassed = topOwnerOf(object, viaOwners)
 	return w.visitUnlessCycle(ctx, hop)
 }
 
 // topOwnerOf returns the object at which the walk through an object's owners ended without a
 // release, or nil if it has no owners.
-func topOwnerOf(object *Object, owners Outcome) *Object {
-	if above, ok := owners.(Unmanaged); ok && above.Top != object {
+func topOwnerOf(object *Object, viaOwners Outcome) *Object {
+	if above, ok := viaOwners.(Unmanaged); ok && above.Top != object {
 		return above.Top
 	}
 	return nil
@@ -57,8 +59,8 @@ func isAbsent(err error) bool { return errors.Is(err, ErrNotFound) || errors.Is(
 
 // unmanaged returns the Unmanaged outcome for object. It prefers the outcome of the owner chain,
 // unless that is only WhyNoOwner and this object has a more specific reason.
-func (w *walk) unmanaged(object *Object, owners Outcome, why Why) Outcome {
-	above, hasOwners := owners.(Unmanaged)
+func (w *walk) unmanaged(object *Object, viaOwners Outcome, why Why) Outcome {
+	above, hasOwners := viaOwners.(Unmanaged)
 	moreSpecific := why != WhyNoOwner && above.Why == WhyNoOwner
 	if hasOwners && !moreSpecific {
 		return above

@@ -28,7 +28,7 @@ func IsApplication(release *Object) bool {
 // has none of them. It also keeps a few keys under affinity.cozystack.io/, so that a message can say
 // that they have no effect as labels.
 func OwnerLabels(labels map[string]string) map[string]string {
-	return filterKeys(labels, append(ownKeys(labels),
+	return filterKeys(labels, append(projectKeys(labels),
 		LabelFluxName, LabelFluxNamespace, LabelApplicationGroup, LabelApplicationKind, LabelApplicationName, classKey,
 		argoInstanceLabel, kustomizationLabel, managedByLabel, instanceLabel)...)
 }

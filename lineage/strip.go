@@ -78,15 +78,15 @@ func capLength[T ~string](text T) T {
 // nil if it has none of them. A few other keys under affinity.cozystack.io/ are kept to report that
 // they have no effect. Those of Helm and Argo CD are for DeployerOf.
 func OwnerAnnotations(annotations map[string]string) map[string]string {
-	kept := filterKeys(annotations, append(ownKeys(annotations), classKey, helmReleaseAnnotation, argoTrackingAnnotation)...)
+	kept := filterKeys(annotations, append(projectKeys(annotations), classKey, helmReleaseAnnotation, argoTrackingAnnotation)...)
 	for key, value := range kept {
-		kept[key] = ClassName(value)
+		kept[key] = ClassName(value) // this only replaces a value of more than 253 bytes, so it suits every key
 	}
 	return kept
 }
 
-// ownKeys returns the first few keys under affinity.cozystack.io/, in sorted order.
-func ownKeys(all map[string]string) (keys []string) {
+// projectKeys returns the first few keys under affinity.cozystack.io/, in sorted order.
+func projectKeys(all map[string]string) (keys []string) {
 	const limit = 4
 	for key := range all {
 		if strings.HasPrefix(key, "affinity.cozystack.io/") {

@@ -11,7 +11,10 @@ import (
 )
 
 // This file implements Trace, which walks an object's owners up to the HelmRelease that deployed
-// it.
+// it. The walk is a depth-first search: visit calls resolve, which follows each link of the object and calls visit
+// for the object at its end. One step along a link is a hop. A typical walk has three:
+//
+//	Pod -(controller)-> ReplicaSet -(controller)-> Deployment -(Flux label)-> HelmRelease
 
 // Limits of one walk. They are needed because the API server accepts a Pod with thousands of
 // owner references.
@@ -188,11 +191,17 @@ func (w *walk) followOwner(ctx context.Context, object *Object, i int, via Via) 
 		return w.broken(hop, BrokenDangling)
 	case read.err != nil:
 		return w.unknown(hop, read.err)
-	// Objects from files may lack a UID, so the UIDs are compared only if both are set.
-	case hop.Ref.UID != "" && read.object.UID != "" && hop.Ref.UID != read.object.UID:
+	}
+
+	// An owner from a file may lack a UID, and then any reference with its name matches. Otherwise the UIDs must be
+	// equal. A reference without a UID may reach only its own namespace, or a guessed name would reveal whether a
+	// cluster-scoped object exists.
+	ownerHasUID := read.object.UID != ""
+	refHasUID := hop.Ref.UID != ""
+	hasOtherUID := refHasUID && hop.Ref.UID != read.object.UID
+	leavesNamespaceByName := !refHasUID && read.object.Namespace != object.Namespace
+	if ownerHasUID && (hasOtherUID || leavesNamespaceByName) {
 		return w.broken(hop, BrokenDangling)
-	case hop.Ref.UID == "" && read.object.UID != "" && read.object.Namespace != object.Namespace:
-		return w.broken(hop, BrokenDangling) // otherwise a name alone would reveal objects outside the namespace
 	}
 
 	hop.Object = read.object
@@ -293,7 +302,7 @@ func (w *walk) reuseOutcome(seen *visited, hop *Hop) Outcome {
 		outcome = o
 	}
 
-	if len(longest) > maxHops+1 {
+	if len(longest) > maxHops+1 { // a chain also has the starting object
 		return w.broken(hop, BrokenBound)
 	}
 	return outcome

@@ -42,13 +42,14 @@ type podManagers struct {
 	Spec bounded.Unread `json:"spec"`
 }
 
-// isDebugCopyWithoutAnnotations recognizes "kubectl debug" by its field manager. Unlike run, create and apply,
-// it names none, so the API server records the name of the program.
+// isDebugCopyWithoutAnnotations recognizes "kubectl debug" by its field manager. Unlike kubectl run, create and apply,
+// that command sends no fieldManager option. The API server then records the name of the program in managedFields.
 func isDebugCopyWithoutAnnotations(req *request[review.Pod]) bool {
 	meta := &req.Object.Metadata
 	createsBarePod := req.Operation == opCreate && len(meta.OwnerReferences) == 0
-	debugsNode := strings.HasPrefix(meta.Name, "node-debugger-")
-	if !createsBarePod || debugsNode || req.Options.FieldManager != "" {
+	debugsNode := strings.HasPrefix(meta.Name, "node-debugger-") // "kubectl debug node" creates a Pod that is no copy
+	namesFieldManager := req.Options.FieldManager != ""
+	if !createsBarePod || debugsNode || namesFieldManager {
 		return false
 	}
 

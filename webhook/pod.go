@@ -26,7 +26,7 @@ func ValidatePod(config Config, mode review.Mode) http.Handler {
 		if !req.isFor(podResource) || req.Object == nil || lacksOldObject {
 			return review.Verdict{}, errNotPod
 		}
-		if !req.isCreateOrUpdate() {
+		if !req.isCreateOrUpdate() { // another operation cannot change where the Pod runs
 			return review.Verdict{Kind: review.NotGoverned, Reason: review.Unchanged}, nil
 		}
 
@@ -43,7 +43,8 @@ func ValidatePod(config Config, mode review.Mode) http.Handler {
 		return verdict, nil
 	}
 
-	// withReporting wraps the other two, so the log, the metrics and Events show the verdict as they leave it.
+	// The first two wrappers may change the verdict. withReporting comes last, so that the log, the metrics and Events
+	// show the final verdict.
 	decide = withoutSecondReport(&config, mode, decide)
 	decide = withDebugCopyHint(decide)
 	evaluate := withReporting(&config, podResource.Resource, decide)
@@ -111,12 +112,13 @@ func MutatePodInMode(config Config, mode review.Mode) http.Handler {
 
 		var ops []review.PatchOp
 		if config.Mark && req.Object.Metadata.Labels == nil {
-			// The derived labels and the mark would each create the map, and the second would replace the first.
+			// Two patches below add labels: the derived labels, and the mark that shows that the server has seen the
+			// Pod. Each would create the missing map, and the second would replace the first. So create it once here.
 			reviewRequest.Pod.Metadata.Labels = map[string]string{}
 			ops = append(ops, review.PatchOp{Op: "add", Path: "/metadata/labels", Value: map[string]string{}})
 		}
 
-		// The later patches apply to the Pod as the injection leaves it.
+		// The patches for binary affinity (Terms) and for the mark apply to the Pod as the injection leaves it.
 		mutation := config.Reviewer.Mutate(ctx, reviewRequest, config.Labels)
 		reviewRequest.Pod = mutation.Pod
 		ops = slices.Concat(ops, mutation.Patch, review.Terms(reviewRequest))

@@ -7,8 +7,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// withHostVolumes returns the Pod of a request, with Spec.Host also set for a hostPath volume. The fixes of a
-// denial depend on it. Only a request that mentions hostPath is decoded again.
+// withHostVolumes returns the Pod of a request with a complete Spec.Host. That field marks a Pod that uses the host's
+// network or a hostPath volume, and the fixes of a denial depend on it. The first decoding does not look for hostPath
+// volumes, so a request whose text mentions hostPath is decoded again.
 func withHostVolumes(req *request[review.Pod]) review.Pod {
 	pod := *req.Object
 	if pod.Spec.Host || !bytes.Contains(req.body, []byte(`hostPath"`)) {

@@ -39,8 +39,10 @@ func withReporting[T any](config *Config, resource string, decide func(context.C
 		logVerdict(config.Log, info, &verdict)
 
 		if verdict.Wrong() && !verdict.Facts.DryRun {
-			if verdict.Kind == review.Warned && verdict.Facts.Top == nil && verdict.Facts.Release == nil {
-				// No owner could be read, so the Event needs another object.
+			// The Event is recorded on the top-level owner or the release. If neither could be read, take the object from
+			// the request. For a denied Pod, the Recorder itself falls back on an Event that names the Pod.
+			hasEventTarget := verdict.Facts.Top != nil || verdict.Facts.Release != nil
+			if verdict.Kind == review.Warned && !hasEventTarget {
 				verdict.Facts.Top = summarize(req.body).eventTarget()
 			}
 			config.Recorder.Record(&verdict)
@@ -61,7 +63,9 @@ func recordWeights(recorder Recorder, v *review.Verdict) {
 // logVerdict logs one line per review. Violations, exemptions and tolerated errors are logged at
 // Info, and all other verdicts at V(1). The cause of a tolerated error appears only here.
 func logVerdict(log logr.Logger, info requestInfo, v *review.Verdict) {
-	if !v.Wrong() && v.Facts.Exempt == "" && v.Facts.Tolerated == "" {
+	isExempt := v.Facts.Exempt != ""
+	isTolerated := v.Facts.Tolerated != "" // admitted although its required binary affinity is unmet or unchecked
+	if !v.Wrong() && !isExempt && !isTolerated {
 		log = log.V(1)
 	}
 	if !log.Enabled() {
@@ -77,10 +81,10 @@ func logVerdict(log logr.Logger, info requestInfo, v *review.Verdict) {
 	if v.Wrong() {
 		fields = append(fields, "code", v.Code, "action", v.Facts.Action, "message", v.Message, "chain", v.Facts.Chain)
 	}
-	if v.Facts.Exempt != "" {
+	if isExempt {
 		fields = append(fields, "exempt", v.Facts.Exempt)
 	}
-	if v.Facts.Tolerated != "" {
+	if isTolerated {
 		fields = append(fields, "tolerated", v.Facts.Tolerated)
 	}
 	if v.Facts.Err != nil {

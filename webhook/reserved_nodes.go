@@ -14,6 +14,10 @@ import (
 )
 
 // This file holds the handlers that keep the Pods of every namespace off the nodes of exclusive classes.
+//
+// The API server can send one Pod to several webhook entries: ValidateReservedNodes, which fails open,
+// ValidateReservedNodesClosed, which fails closed, and ValidatePod, if the namespace is in warn or audit mode.
+// A violation must be reported only once, so the last two leave that to ValidateReservedNodes.
 
 // openEntryDeadline is shorter than the timeout of the webhook entry that fails open.
 const openEntryDeadline = 1800 * time.Millisecond
@@ -63,26 +67,30 @@ func reviewReservedNodes(ctx context.Context, reviewer *review.Reviewer, req *re
 // withoutSecondReport admits a violating Pod silently in warn and audit mode if ValidateReservedNodes reports the
 // same request. Otherwise one request would count twice, and a denied Pod would also be reported as admitted.
 func withoutSecondReport(config *Config, mode review.Mode, decide podDecider) podDecider {
-	if config.ReservedNodes == "" || lookup.Enforces(mode) {
+	// The API server does not call ValidateReservedNodes for a namespace in deny mode.
+	checksReservedNodes := config.ReservedNodes != "" && !lookup.Enforces(mode)
+	if !checksReservedNodes {
 		return decide
 	}
 
 	return func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
-		// This report is redundant if it has the same reason as the other one, or if the other handler denies the Pod.
 		v, err := decide(ctx, req)
+
+		// Reporting an admitted violation is redundant if ValidateReservedNodes reports the same reason, or denies the Pod.
 		mayBeRedundant := v.Admits() && v.Wrong() && (v.Reason == review.ClassReserved || config.ReservedNodes == policy.Deny)
 		if err != nil || !mayBeRedundant {
 			return v, err
 		}
 
-		// Find out whether the other handler reports the Pod. The API server sends it no node agents.
+		// Find out whether ValidateReservedNodes reports the Pod. The API server does not send it node agents, which
+		// are the Pods of a DaemonSet that use the host's network or files.
 		isNodeAgent := slices.Contains(review.Creators(decoded.DaemonSetKind), req.UserInfo.Username) && withHostVolumes(req).Spec.Host
 		reserved, err := reviewReservedNodes(ctx, config.Reviewer, req, policy.Warn) // warn mode reads only caches
 		if isNodeAgent || reserved.Reason != review.ClassReserved {
 			return v, err
 		}
 
-		// The other handler reports the Pod, so return a verdict that causes no warning and no Event.
+		// ValidateReservedNodes reports the Pod, so return a verdict that causes no warning and no Event.
 		return review.Verdict{Kind: review.NotGoverned, Reason: review.NoClass, Facts: review.Facts{Subject: v.Facts.Subject, DryRun: v.Facts.DryRun}}, nil
 	}
 }

@@ -22,8 +22,9 @@ func warnAboutRollback(req *request[jsontext.Value], updated *review.Request, ve
 	if owner.Kind != "Deployment" || before == after {
 		return nil
 	}
-	if len(content.IsDNS1123Label(before)) > 0 {
-		return nil // it named no valid class
+	hadValidClass := len(content.IsDNS1123Label(before)) == 0 // the function returns a list of errors
+	if !hadValidClass {
+		return nil
 	}
 
 	// The change has no effect if the template names a class, or if the Pods get the old class in another way.
@@ -33,7 +34,9 @@ func warnAboutRollback(req *request[jsontext.Value], updated *review.Request, ve
 	}
 
 	change := "removes"
-	if after != "" {
+	namesOtherClass := after != ""
+	if namesOtherClass {
+		// Naming another class is usually deliberate, so it needs a further sign of a rollback.
 		if !mayBeRollback(req, updated) {
 			return nil
 		}

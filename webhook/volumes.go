@@ -36,7 +36,8 @@ type podClaims struct {
 // warnAboutPodVolumes returns warnings for an injected Pod. A Pod without claims costs one search
 // of the request body.
 func warnAboutPodVolumes(ctx context.Context, config *Config, req *request[review.Pod], mutation *review.Mutation) []string {
-	if len(mutation.Classes) == 0 || !bytes.Contains(req.body, []byte(`"persistentVolumeClaim"`)) {
+	isInjected := len(mutation.Classes) > 0
+	if !isInjected || !bytes.Contains(req.body, []byte(`"persistentVolumeClaim"`)) {
 		return nil
 	}
 
@@ -63,7 +64,9 @@ func warnAboutPodVolumes(ctx context.Context, config *Config, req *request[revie
 // warnAboutReleaseVolumes returns warnings for an admitted update that changes a release's class.
 func warnAboutReleaseVolumes(ctx context.Context, config *Config, req *review.ReleaseRequest, verdict *review.Verdict) []string {
 	class := verdict.Facts.Class()
-	if req.Old == nil || !verdict.Admits() || class == "" || class == req.Old.Metadata.Labels[policy.ClassLabel] {
+	isUpdate := req.Old != nil
+	movesToAnotherClass := isUpdate && class != "" && class != req.Old.Metadata.Labels[policy.ClassLabel]
+	if !movesToAnotherClass || !verdict.Admits() {
 		return nil
 	}
 
@@ -86,11 +89,11 @@ func warnAboutWorkloadVolumes(ctx context.Context, config *Config, req *request[
 		return nil // neither object has the annotation, so the old one need not be decoded
 	}
 
-	named := func(r *review.Request) string {
+	annotatedClass := func(r *review.Request) string {
 		return cmp.Or(r.Pod.Metadata.Annotations[policy.ClassAnnotation], r.Template.Owner.Annotations[policy.ClassAnnotation])
 	}
 	old, err := review.NewTemplate(req.Namespace, req.Resource.Group, *req.OldObject)
-	if err != nil || named(old) == named(updated) {
+	if err != nil || annotatedClass(old) == annotatedClass(updated) {
 		return nil
 	}
 	return warnAboutOwnerVolumes(ctx, config, verdict.Facts, req.Resource, updated.Template.Owner)

@@ -59,6 +59,8 @@ func (m *ownerCache) add(ref lineage.Ref, read readResult) {
 		return
 	}
 
+	// The key must equal the owner reference with which a child will ask. That has a UID, and no Into, which only a
+	// reference from a Flux label has.
 	ref.UID = read.object.UID
 	ref.Into = ""
 	if ref.UID != "" && read.object.Size() <= maxCachedOwnerSize {

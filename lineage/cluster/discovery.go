@@ -17,7 +17,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// This file uses API discovery to find the resource through which a kind is read.
+// This file uses API discovery to find the resource through which a kind is read. Start reading at find. It first
+// looks in the latest discovery result, then among the kinds that were recently found to be unserved, and only then runs
+// discovery again. A tenant can put any kind into an owner reference, so each namespace has a rate limit for that.
 
 const (
 	maxCachedOwners = 16384
@@ -38,6 +40,8 @@ type discoveryResult struct {
 	failed    map[string]error // API groups whose discovery failed
 	complete  bool             // the API server was known to be ready
 }
+
+func (d *discoveryResult) has(kind schema.GroupKind) bool { return d.resources[kind] != resource{} }
 
 // kindResolver maps kinds to API resources. An unknown kind triggers one discovery, which is
 // shared by all callers that are waiting for any unknown kind.
@@ -102,16 +106,17 @@ func (k *kindResolver) find(ctx context.Context, requester string, kind schema.G
 // rediscover runs discovery for a kind, subject to the namespace's discovery rate limit.
 func (k *kindResolver) rediscover(ctx context.Context, requester string, kind schema.GroupKind) (resource, error) {
 	key := kindRequest{requester: requester, GroupKind: kind}
-	return k.kindCalls.Do(ctx, key, Ticket{}, func(ctx context.Context) (resource, error) {
+	var anyRunningCall Ticket // the zero Ticket joins a call that is in progress, whenever it began
+	return k.kindCalls.Do(ctx, key, anyRunningCall, func(ctx context.Context) (resource, error) {
 		// The very first discovery is not charged to the namespace.
-		isFirst := len(k.known.Load().resources) == 0
-		if !isFirst && !k.reader.shares.limiterFor(requester).discoveries.Allow() {
+		if k.hasDiscovered() && !k.reader.shares.limiterFor(requester).discoveries.Allow() {
 			return resource{}, errTooManyKinds
 		}
 
 		known, err := k.refresh(ctx)
-		if err == nil && known.resources[kind] == (resource{}) && !known.complete {
-			// The API server may not have been ready. The second discovery waits until it is.
+		if err == nil && !known.has(kind) && !known.complete {
+			// The API server may not have been ready, and may serve the kind later. The second discovery checks that
+			// it is ready.
 			known, err = k.refresh(ctx)
 		}
 		if err != nil {
@@ -120,6 +125,9 @@ func (k *kindResolver) rediscover(ctx context.Context, requester string, kind sc
 		return k.lookUp(known, kind)
 	})
 }
+
+// hasDiscovered reports whether any discovery has returned kinds so far.
+func (k *kindResolver) hasDiscovered() bool { return len(k.known.Load().resources) > 0 }
 
 // refresh returns the result of a discovery that began after this call.
 func (k *kindResolver) refresh(ctx context.Context) (*discoveryResult, error) {
@@ -141,7 +149,7 @@ func (k *kindResolver) lookUp(known *discoveryResult, kind schema.GroupKind) (re
 // discover fetches all served kinds once, without client-side retries. The first discovery does
 // not wait for the API server to be ready, because even a partial list covers most owners.
 func (k *kindResolver) discover(ctx context.Context) (*discoveryResult, error) {
-	isFirst := len(k.known.Load().resources) == 0
+	isFirst := !k.hasDiscovered()
 	if !isFirst {
 		if err := k.reader.Ready(ctx); err != nil {
 			return nil, err

@@ -17,7 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// This file reads one owner object from the API server.
+// This file reads one owner object from the API server. Start reading at readLive. It finds the API resource of the
+// kind, waits for the rate limit of the requesting namespace, fetches the object and caches it.
 
 // maxNameLength is the maximum length of a real name, kind or group. The API server does not
 // enforce it in owner references.
@@ -91,7 +92,7 @@ func (r *Reader) refetch(ctx context.Context, requester string, stale resource, 
 func (r *Reader) fetch(ctx context.Context, found resource, ref lineage.Ref) readResult {
 	read := readResult{begun: Now(), at: time.Now()}
 	switch {
-	case ref.Application != lineage.Application{}:
+	case isApplicationRef(ref):
 		read.object, read.err = r.findApplicationRelease(ctx, found, ref)
 	case ref.GroupKind == lineage.HelmRelease:
 		read.object, read.err = r.fetchRelease(ctx, found, ref)
@@ -102,6 +103,9 @@ func (r *Reader) fetch(ctx context.Context, found resource, ref lineage.Ref) rea
 	r.observer.LiveRead(ref.GroupKind, observedResult(ref, read))
 	return read
 }
+
+// isApplicationRef reports whether ref identifies a HelmRelease by its application labels, and not by its name.
+func isApplicationRef(ref lineage.Ref) bool { return ref.Application != lineage.Application{} }
 
 func (r *Reader) fetchRelease(ctx context.Context, found resource, ref lineage.Ref) (*lineage.Object, error) {
 	release, err := r.dynamic.Resource(found.GroupVersionResource).Namespace(found.namespaceOf(ref)).Get(ctx, ref.Name, metav1.GetOptions{})

@@ -15,7 +15,10 @@ import (
 )
 
 // This file looks up owner objects for one admission request, from the cache or from the API
-// server.
+// server. The evaluation of one request is called a review. Reads.Get may use the caches. The Getter from Reads.Live
+// returns only data that was read after the review began, and the review uses it before it denies a Pod.
+//
+// A Ticket is a point in time, by which reads and reviews are ordered.
 
 // objectKey identifies an object. The namespace is that of the referring object.
 type objectKey struct {
@@ -37,7 +40,7 @@ type Reads struct {
 	reader    *Reader
 	namespace string
 	began     Ticket // when the review began
-	asOf      Ticket // set by BeginAsOf
+	asOf      Ticket // the time that a report describes; zero unless BeginAsOf has set it
 
 	mu    sync.Mutex
 	fresh map[objectKey]readResult // the results of reads that began after the review did
@@ -111,8 +114,9 @@ func (r *Reads) revalidate(ctx context.Context, ref lineage.Ref, key flightKey, 
 	r.mu.Unlock()
 
 	isCurrent := func(entry readResult) bool {
-		if r.asOf != (Ticket{}) && entry.begun.After(r.asOf) {
-			return true
+		isForReport := r.asOf != Ticket{}
+		if isForReport && entry.begun.After(r.asOf) {
+			return true // the entry is newer than the time that the report describes
 		}
 		return time.Since(entry.checked) < topLevelOwnerTTL && !entry.checked.Before(newestBelow)
 	}
@@ -171,7 +175,7 @@ func (r *Reads) noteRead(read readResult) {
 // miss, because the watch may be behind. A release that does not deploy into the requesting
 // namespace is a miss too, so that it is indistinguishable from one that does not exist.
 func (r *Reader) getCached(ref lineage.Ref) (*lineage.Object, bool) {
-	if ref.Application != (lineage.Application{}) {
+	if isApplicationRef(ref) {
 		var release *lineage.Object
 		if index, ok := r.releases.(releaseLister); ok {
 			release = ref.Application.Release(index.Releases([]string{ref.Namespace}))
@@ -244,6 +248,7 @@ func (r *Reads) storeFresh(ref lineage.Ref, read readResult) {
 // readShared reads from the API server, sharing the request with concurrent callers for the same key. It also
 // saves the result for the rest of this review, and evicts a cache entry that the result shows to be obsolete.
 func (r *Reads) readShared(ctx context.Context, ref lineage.Ref, key flightKey, fn func(context.Context) (readResult, error)) (*lineage.Object, error) {
+	// A live read may share only a request that began after the review. With the zero Ticket, any running one will do.
 	var since Ticket
 	if key.live {
 		since = r.began
@@ -264,9 +269,11 @@ func (r *Reads) readShared(ctx context.Context, ref lineage.Ref, key flightKey, 
 	return read.object, read.err
 }
 
-// isForeign reports whether the release is outside the namespace ref.Into and does not deploy into it.
+// isForeign reports whether a Flux label names a release that has nothing to do with the labelled object's namespace,
+// which is ref.Into. Such a release is in another namespace, and does not deploy into that one.
 func isForeign(ref lineage.Ref, release *lineage.Object) bool {
-	return ref.Into != "" && release.Namespace != ref.Into && !release.DeploysInto(ref.Into)
+	isFromFluxLabel := ref.Into != ""
+	return isFromFluxLabel && release.Namespace != ref.Into && !release.DeploysInto(ref.Into)
 }
 
 func objectKeyOf(ref lineage.Ref) objectKey {

@@ -19,10 +19,20 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file builds the Report that "affinityctl audit" prints, and from which the server writes its PolicyReports.
+// Each of these methods calls the next:
+//
+//  1. Run and RunOn load the Pods and workloads into a Scanner.
+//  2. Report runs the scan. Its result has an Item with a verdict for each Pod and for each Pod template.
+//  3. collectReport counts those Items, and lists the ones that have a problem under their release.
+//
+// A Pod with a problem is listed as a Finding, and a template with a problem as a Workload. audit_report.go
+// defines those types.
+
 // Audit turns a Scan into a Report, which lists the problems by release. It is not safe for concurrent
 // use.
 type Audit struct {
-	// Adopting and RequireClassNodes set the fields of the Scanner.
+	// Adopting and RequireClassNodes are copied to the Scanner's fields of the same names.
 	Adopting, RequireClassNodes bool
 	// Inject, if set, assumes that injection is on or off in the audited namespaces. It changes their labels in the State.
 	Inject *bool
@@ -30,7 +40,7 @@ type Audit struct {
 	evaluator *Evaluator
 	state     *state.State
 	summary   Summary
-	groups    map[diagnose.Group]*Release
+	groups    map[diagnose.Group]*Release // one for each combination of namespace, release and class
 	notes     []string
 	exempt    map[string]int // number of admitted Pods per exemption
 }
@@ -51,7 +61,8 @@ func (a *Audit) Run(ctx context.Context, config *rest.Config, operatorResources 
 
 // RunOn is like Run for any source of objects, such as a snapshot.
 func (a *Audit) RunOn(ctx context.Context, objects Objects, namespace string, progress func(pods int)) (*Report, error) {
-	// Read claims and volumes from the same source. Copy the Evaluator, because it belongs to the caller.
+	// If the Evaluator has no source for claims and volumes, it reads them from objects too. Copy the Evaluator
+	// first, because it belongs to the caller.
 	if a.evaluator.options.Objects == nil {
 		a.evaluator = new(*a.evaluator)
 		a.evaluator.options.Objects = objects
@@ -68,28 +79,30 @@ func (a *Audit) RunOn(ctx context.Context, objects Objects, namespace string, pr
 
 // Report scans the objects that a Scanner holds of a namespace, or of all namespaces if it is empty.
 func (a *Audit) Report(ctx context.Context, scanner *Scanner, namespace string) (*Report, error) {
-	found, err := a.scan(ctx, scanner, namespace)
+	found, err := a.configureAndScan(ctx, scanner, namespace)
 	if err != nil {
 		return nil, err
 	}
 
-	report := a.reportOn(found, found.advice.Findings, scanner.Releases(), namespace)
-	if !found.admitted.Cluster.InServer { // PolicyReports list only findings
+	report := a.collectReport(found, found.advice.Findings, scanner.Releases(), namespace)
+
+	// The server only turns the report into PolicyReports, which do not use the record of each workload.
+	if !found.admitted.Cluster.InServer {
 		report.Workloads = newScan(found).Workloads
 	}
 	return report, nil
 }
 
-// scan scans the objects and releases of the namespaces. A single "" selects all namespaces. It overwrites the
-// scanner's limits from ListedIn and Only, and its fields Adopting and RequireClassNodes.
-func (a *Audit) scan(ctx context.Context, scanner *Scanner, namespaces ...string) (*stages, error) {
+// configureAndScan gives the scanner the settings of the Audit, limits it to the namespaces, and runs the scan.
+// A single "" selects all namespaces. The limits from earlier calls of ListedIn and Only are discarded.
+func (a *Audit) configureAndScan(ctx context.Context, scanner *Scanner, namespaces ...string) (*stages, error) {
 	scanner.Adopting = a.Adopting
 	scanner.RequireClassNodes = a.RequireClassNodes
-	scanner.listed = nil
+	scanner.podNamespaces = nil
 	for _, namespace := range namespaces {
 		scanner.ListedIn(namespace)
 	}
-	scanner.only = slices.Sorted(slices.Values(scanner.listed))
+	scanner.releaseNamespaces = slices.Sorted(slices.Values(scanner.podNamespaces))
 
 	scenario := scanner.scenario(a.evaluator)
 	if a.Inject != nil {
@@ -100,12 +113,13 @@ func (a *Audit) scan(ctx context.Context, scanner *Scanner, namespaces ...string
 	return scanner.run(ctx, a.evaluator, scanner.inventory, scenario)
 }
 
-// reportOn turns the scan of a namespace, or of all namespaces, into a Report. It accumulates the counts and
-// entries in a, so each report needs a new Audit.
-func (a *Audit) reportOn(found *stages, findings []*advise.Finding, releases []*lineage.Object, namespace string) *Report {
-	isReported := func(name string) bool { return namespace == "" || name == namespace }
+// collectReport turns the scan of a namespace, or of all namespaces, into a Report. It accumulates the counts and
+// groups in the Audit, so each report needs a new Audit.
+func (a *Audit) collectReport(found *stages, findings []*advise.Finding, releases []*lineage.Object, namespace string) *Report {
+	reportsAllNamespaces := namespace == ""
+	isReported := func(name string) bool { return reportsAllNamespaces || name == namespace }
 
-	// 1. The Pods.
+	// 1. Add the Pods. A Pod counts as outdated if it would be denied as it is, but its replacement is admitted.
 	hasDeniedPod := map[*admit.Workload]bool{}
 	outdated := 0
 	for _, it := range found.admitted.Items {
@@ -113,24 +127,25 @@ func (a *Audit) reportOn(found *stages, findings []*advise.Finding, releases []*
 			continue
 		}
 
-		v := a.addPod(found, it)
-		if !v.Admits() {
+		reported := a.addPod(found, it)
+		if !reported.Admits() {
 			hasDeniedPod[it.Workload] = true
 		} else if it.Review.Verdict.Kind == review.Denied && it.Outdated {
 			outdated++
 		}
 	}
 
-	// 2. The templates whose denial no Pod shows.
+	// 2. Add the templates that are not admitted, unless the report already shows their problem.
 	for _, it := range found.admitted.Items {
-		if !it.IsPod() && isReported(it.Object.Namespace) && a.needsEntry(found, it, hasDeniedPod[it.Workload]) {
-			a.addWorkload(found, it)
+		if !it.IsPod() && isReported(it.Object.Namespace) && a.shouldListTemplate(found, it, hasDeniedPod[it.Workload]) {
+			a.addTemplate(found, it)
 		}
 	}
 
-	// 3. The releases and the notes.
+	// 3. Add the notes, and the releases that name a class but have not received it.
 	for _, u := range found.unread() {
-		if u.Namespace == "" || isReported(u.Namespace) {
+		affectsAllNamespaces := u.Namespace == ""
+		if affectsAllNamespaces || isReported(u.Namespace) {
 			a.NoteUnread(u.Namespace, u.Err.Error())
 		}
 	}
@@ -140,21 +155,25 @@ func (a *Audit) reportOn(found *stages, findings []*advise.Finding, releases []*
 		a.Note(fmt.Sprintf("%d Pods were created from an older template; their replacements will satisfy their class", outdated))
 	}
 
-	// 4. The findings of the scan.
+	// 4. Add the problems that no verdict shows, such as an admitted Pod that stays Pending.
 	a.addProblems(findings)
 	return a.buildReport(namespace)
 }
 
 // addPod counts a Pod in the summary, adds a Finding if it has a problem, and returns the verdict that it reports.
 func (a *Audit) addPod(found *stages, it *admit.Item) *review.Verdict {
-	// An audit shows what governing a namespace would do, so it reports the verdict itself and not its Effect.
+	// An Item has two results. it.Review.Verdict is what the webhook would answer if it were called. it.Kind and
+	// it.Reason are what really happens, which is nothing in a namespace that is not governed. An audit shows what
+	// governing the namespace would do, so it reports the first result, with two exceptions.
 	v := it.Review.Verdict
 	outside := it.Outside
+	isExcludedNamespace := a.evaluator.Never(it.Object.Namespace)
+	replacementIsAdmitted := it.Outdated && it.Kind == review.Allowed
 	switch {
-	case a.evaluator.Never(it.Object.Namespace): // the namespace cannot be governed
+	case isExcludedNamespace: // no label can make it governed
 		v = &review.Verdict{Kind: review.NotGoverned, Reason: review.NoRelease}
 		outside = false
-	case it.Outdated && it.Kind == review.Allowed && v.Kind == review.Denied: // its replacement is admitted
+	case v.Kind == review.Denied && replacementIsAdmitted: // for example, its template was fixed after it was created
 		v = &review.Verdict{Kind: it.Kind, Reason: it.Reason, Facts: v.Facts}
 	}
 
@@ -194,39 +213,54 @@ func (a *Audit) addPod(found *stages, it *admit.Item) *review.Verdict {
 	return v
 }
 
-// needsEntry reports whether a template is not admitted, and neither its Pods nor its controller show
-// that. A denied Pod is never stored, so only its template shows the problem.
-func (a *Audit) needsEntry(found *stages, it *admit.Item, hasDeniedPod bool) bool {
+// shouldListTemplate reports whether a template is not admitted, and nothing else in the report shows that. The API
+// server never stores a Pod that was denied, so the template is often the only sign of the problem.
+// hasDeniedPod is true if the report lists an existing Pod of the same workload as not admitted.
+func (a *Audit) shouldListTemplate(found *stages, it *admit.Item, hasDeniedPod bool) bool {
 	v := it.Review.Verdict
-	if v.Admits() || a.evaluator.Never(it.Object.Namespace) {
+	isExcludedNamespace := a.evaluator.Never(it.Object.Namespace)
+	if v.Admits() || isExcludedNamespace {
 		return false
 	}
 
 	t := it.Templates
 	kind := t.Owner.GroupKind
-	// A ReplicaSet needs no entry if its controller, such as a Deployment, already has one for the missing Pods.
+
+	// A Deployment and its ReplicaSet lack the same Pods, so the ReplicaSet is left out if the Deployment is listed
+	// for them. That is so if the Deployment's template is the worst Item of the workload, and is not admitted either.
 	if kind == inventory.ReplicaSet && t.Controlled {
 		worst := found.diagnosis.Summaries[it.Workload].Worst
 		isOtherTemplate := worst != nil && worst != it && !worst.IsPod()
 		controllerShowsIt := isOtherTemplate && worst.Missing() > 0 && !worst.Review.Verdict.Admits()
 		return !controllerShowsIt
 	}
+
+	// Only the template can account for Pods that do not exist.
 	if t.Status.Missing > 0 {
 		return true
 	}
 
-	// Nothing is missing here, so a built-in workload (one with a Path) has all its Pods. A CronJob may have none.
-	// The verdicts of those Pods are unknown for the same reason as that of the template, so they show the problem.
-	hasAllPods := workload.Path(kind) != "" && kind.Kind != "CronJob"
-	if hasAllPods && v.Kind == review.Unknown && v.Reason != review.RuntimeClassUnread {
+	// No Pod is missing, so a built-in workload has all its Pods. A CronJob does not, because it has none between runs.
+	isBuiltIn := workload.Path(kind) != ""
+	hasAllPods := isBuiltIn && kind.Kind != "CronJob"
+
+	// A read that fails for the template, such as that of an owner, fails for its Pods too, and they are listed
+	// already. An unread RuntimeClass differs: existing Pods already have its constraints, so their verdicts are known.
+	podsAreUnknownToo := v.Kind == review.Unknown && v.Reason != review.RuntimeClassUnread
+	if hasAllPods && podsAreUnknownToo {
 		return false
 	}
+
+	// A finished Job creates no more Pods, so its template no longer matters.
 	return !t.Status.Finished && !hasDeniedPod
 }
 
-// addWorkload adds the entry for a template that is not admitted, and counts the Pods that it lacks.
-func (a *Audit) addWorkload(found *stages, it *admit.Item) {
-	if !it.IsIdle() || a.evaluator.options.Mode != "" { // an idle workload is only a warning, unless a change would deny it
+// addTemplate lists a template that is not admitted, and counts the Pods that its workload lacks.
+func (a *Audit) addTemplate(found *stages, it *admit.Item) {
+	// A workload that lacks no Pod now counts as lacking one, which is its next Pod. A suspended or scaled-down
+	// workload counts only if the audit assumes a mode, as it does to predict what enforcing that mode would deny.
+	assumesMode := a.evaluator.options.Mode != ""
+	if !it.IsIdle() || assumesMode {
 		a.summary.Missing += max(1, it.Missing())
 	}
 
@@ -247,7 +281,7 @@ func (a *Audit) addWorkload(found *stages, it *admit.Item) {
 	})
 }
 
-// groupFor returns an entry of the report, creating it if needed.
+// groupFor returns the part of the report that lists the problems of a group. It creates that part on first use.
 func (a *Audit) groupFor(k diagnose.Group) *Release {
 	if a.groups[k] == nil {
 		settings, _ := a.state.Policy().Namespace(k.Namespace)

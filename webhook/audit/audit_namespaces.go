@@ -11,7 +11,7 @@ import (
 // ReportEach is like Report for several namespaces, whose workloads are restarted together. It returns one
 // report for each namespace, in the same order. Each report has the notes of the Audit.
 func (a *Audit) ReportEach(ctx context.Context, scanner *Scanner, namespaces []string) ([]*Report, error) {
-	found, err := a.scan(ctx, scanner, namespaces...)
+	found, err := a.configureAndScan(ctx, scanner, namespaces...)
 	if err != nil {
 		return nil, err
 	}
@@ -19,12 +19,13 @@ func (a *Audit) ReportEach(ctx context.Context, scanner *Scanner, namespaces []s
 	workloads := newScan(found).Workloads
 	reports := make([]*Report, len(namespaces))
 	for i, namespace := range namespaces {
+		// An Audit accumulates the counts of its report, so each namespace needs a new one.
 		one := New(a.evaluator, a.state)
 		one.notes = slices.Clone(a.notes)
 		one.summary.unread = slices.Clone(a.summary.unread)
 
 		releases := a.state.Releases().Releases([]string{namespace})
-		reports[i] = one.reportOn(found, findingsIn(found, namespace), releases, namespace)
+		reports[i] = one.collectReport(found, findingsIn(found, namespace), releases, namespace)
 		reports[i].setWorkloads(workloads)
 	}
 	return reports, nil
@@ -45,7 +46,8 @@ func (r *Report) setWorkloads(all []*WorkloadRecord) {
 	r.Classes = slices.Compact(r.Classes)
 }
 
-// findingsIn returns the findings that concern one namespace.
+// findingsIn returns the findings that concern one namespace. They include the class change of a release that is
+// stored in another namespace, if that release deploys Pods into this one.
 func findingsIn(found *stages, namespace string) []*advise.Finding {
 	releases := map[string]bool{} // those that deploy into the namespace, wherever they are stored
 	for _, it := range found.admitted.Items {
@@ -56,7 +58,7 @@ func findingsIn(found *stages, namespace string) []*advise.Finding {
 
 	return slices.DeleteFunc(slices.Clone(found.advice.Findings), func(f *advise.Finding) bool {
 		changesClass := f.Kind == diagnose.ClassChanging || f.Kind == diagnose.ClassChangeStuck
-		movesOwnPods := changesClass && releases[f.Group.Release]
-		return f.Group.Namespace != namespace && !movesOwnPods
+		movesPodsHere := changesClass && releases[f.Group.Release]
+		return f.Group.Namespace != namespace && !movesPodsHere
 	})
 }

@@ -43,8 +43,8 @@ func (r *Report) PolicyReports(name, source string, now time.Time) []*policyrepo
 		report.SetGroupVersionKind(policyreport.GroupVersionKind)
 		reports = append(reports, report)
 
-		isIncomplete := slices.Contains(r.Summary.unread, "") || slices.Contains(r.Summary.unread, namespace)
-		if isIncomplete {
+		allAreIncomplete := slices.Contains(r.Summary.unread, metav1.NamespaceAll)
+		if allAreIncomplete || slices.Contains(r.Summary.unread, namespace) {
 			unread := common
 			unread.Rule = Unread
 			unread.Result = "error"
@@ -121,6 +121,8 @@ func addReleaseResults(r *policyreport.Report, release *Release, common policyre
 		}
 	}
 
+	// Underived explains why the release has not received the class that it names. Lost means that the class is
+	// missing or invalid, so that deny mode rejects the Pods of the release.
 	if release.Underived != "" {
 		result := newResult(review.ClassUnderived, "warn", "class not received: "+release.Underived)
 		if release.Lost {
@@ -177,7 +179,7 @@ func (r *Report) redact() {
 
 		for i := range release.Problems {
 			p := &release.Problems[i]
-			if p.private {
+			if p.private { // the message names objects of another namespace
 				p.Message = "run affinityctl audit for details"
 			} else if len(p.Fixes) > 0 && p.Fixes[0].Actor == fix.Admin { // the command may name nodes
 				p.Message = p.Problem + "; " + p.Fixes[0].Instruction()

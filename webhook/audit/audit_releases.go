@@ -17,7 +17,8 @@ import (
 )
 
 // This file holds the part of an audit that finds problems with HelmReleases and their
-// AffinityClasses.
+// AffinityClasses. A release receives its class when the webhook admits it. A release is "underived" if it names a
+// class but has not received it, for example because it was stored before its namespace was governed.
 
 // ConfigMap is the kind through which a release can name its class with valuesFrom.
 var ConfigMap = schema.GroupKind{Kind: "ConfigMap"}
@@ -70,7 +71,9 @@ func Underived(s *state.State, release *lineage.Object) (why string, lost bool) 
 		return why, lost
 	}
 
-	if settings, _ := s.Policy().Namespace(release.Namespace); settings.Mode == "" {
+	settings, _ := s.Policy().Namespace(release.Namespace)
+	isGoverned := settings.Mode != ""
+	if !isGoverned {
 		return "its namespace is not governed; the release receives its class once the namespace is governed", false
 	}
 	return "the affinity webhook has not processed the release yet (it handles about 100 releases per minute)", false

@@ -138,7 +138,9 @@ func (a *Audit) buildReport(namespace string) *Report {
 	}
 
 	for _, group := range a.groups {
-		if len(group.Findings)+len(group.Workloads)+len(group.Problems) == 0 && group.Underived == "" {
+		listsObjects := len(group.Findings)+len(group.Workloads)+len(group.Problems) > 0
+		awaitsClass := group.Underived != ""
+		if !listsObjects && !awaitsClass {
 			continue
 		}
 		if group.Findings == nil {

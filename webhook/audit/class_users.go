@@ -33,6 +33,7 @@ func (sc *Scanner) ClassUsers(ctx context.Context, evaluator *Evaluator) (users 
 
 	users = map[string][]ClassUser{}
 	for _, w := range admitted.Workloads {
+		// Skip a workload only if its namespace is known to be ungoverned. One whose Namespace was not read counts.
 		effect := admit.Ungoverned(admitted.Cluster, w.Object.Namespace)
 		if effect != nil && effect.Kind == review.NotGoverned {
 			continue
@@ -77,7 +78,8 @@ func (r *Replica) CountClassUsers(ctx context.Context, class string) (workloads,
 		return 0, 0, errUnsynced
 	}
 
-	// A Pod that has the class only as the cluster's default can be replaced without it.
+	// A Pod that has the class only as the cluster's default can be replaced without it, so it must not count.
+	// Evaluate the Pods in a copy of the State in which the class is not the default.
 	known := r.State.Fork()
 	if stored, ok := state.Object[*v1alpha1.AffinityClass](known, state.AffinityClass, types.NamespacedName{Name: class}); ok {
 		unmarked := stored.DeepCopy()

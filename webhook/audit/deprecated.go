@@ -149,7 +149,7 @@ func ListOwners(ctx context.Context, c feed.Cluster, namespace string) (*Owners,
 //
 // Deprecated: Use Conclusions.
 func (c *ImpactChange) Findings() (found []string) {
-	compared := c.compared()
+	compared := c.toCompareChange()
 	add := func(value string, results ...diagnose.Result) {
 		if slices.ContainsFunc(results, compared.Causes) {
 			found = append(found, value)

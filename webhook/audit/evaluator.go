@@ -20,6 +20,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file is the public form of the Evaluator in internal/evaluate. Most methods only forward to that one, which
+// is the field core.
+
 // CreatorUnknown is the reason for a verdict that would be a denial unless the Pod's creator is
 // named in an AffinityExemption. Neither files nor a cluster record who creates a Pod, and an
 // exemption that could not be read might name any user.
@@ -66,6 +69,8 @@ type Options struct {
 // binary affinity rules that s was created with. The State must not change during an evaluation.
 func NewEvaluator(s *state.State, begin review.Begin, kinds *Kinds, options Options) *Evaluator {
 	e := &Evaluator{Kinds: kinds, options: options, begin: begin, volumes: &volumes.Cache{}}
+
+	// Only the copy of options that goes to core gets this default. e.options stays as the caller passed it.
 	if options.BoundVolumes == nil && options.Objects != nil {
 		options.BoundVolumes = e.volumes.BoundVolumesFrom(volumeLister(options.Objects))
 	}

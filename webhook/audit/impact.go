@@ -22,7 +22,10 @@ import (
 )
 
 // This file predicts the effect of a change. It runs a scan before and after the change, and package compare finds
-// the differences.
+// the differences. Start reading at Foretell.
+//
+// The caller does not always know what applying a file would store. It then passes the likely version of the change
+// to Foretell, and each other version, which is called an alternative, to AddAlternative.
 
 // Change is a proposed write: the new version of an object, or its deletion if Gone is true.
 type Change struct {
@@ -57,6 +60,7 @@ func (sc *Scanner) AddAlternative(why string, changes []Change, applied []*manif
 	return nil
 }
 
+// customWorkload is a custom resource that creates Pods from a template that the scan cannot read.
 type customWorkload struct {
 	object Object
 	owner  *lineage.Object
@@ -65,16 +69,16 @@ type customWorkload struct {
 // AddCustomWorkload adds an object that creates Pods from a template that cannot be read. If it has no Pods, and
 // the change affects its policy or its nodes, Foretell reports it as unknown.
 func (sc *Scanner) AddCustomWorkload(d *manifest.Document) {
-	sc.custom = append(sc.custom, customWorkload{ObjectOf(d), d.Object})
+	sc.customWorkloads = append(sc.customWorkloads, customWorkload{ObjectOf(d), d.Object})
 }
 
 // baseline is the cluster before a change, with which each version of the change is compared.
 type baseline struct {
 	evaluator *Evaluator
 	inventory *inventory.Inventory
-	change    inventory.Change
-	accounts  []string // the candidate creators
-	side      *compare.Side
+	change    inventory.Change // the nodes and workloads that any version of the change touches
+	accounts  []string         // the users who may create the Pods; see candidateCreators
+	side      *compare.Side    // the results of the scans before the change
 }
 
 // Foretell predicts the effect of a change: it applies the changes to the State, and reports the results that
@@ -90,7 +94,7 @@ func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes .
 	}
 
 	// 2. Scan it with the change, and compare.
-	compared, after, err := sc.compareWith(ctx, before, changes, sc.applied)
+	compared, after, err := sc.applyAndCompare(ctx, before, changes, sc.applied)
 	if err != nil {
 		return nil, err
 	}
@@ -103,13 +107,15 @@ func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes .
 	// 3. Repeat that for each alternative, which overwrites the same objects in the State.
 	likely := compared.Regressed()
 	for _, other := range sc.alternatives {
-		otherwise, _, err := sc.compareWith(ctx, before, other.changes, other.applied)
+		otherwise, _, err := sc.applyAndCompare(ctx, before, other.changes, other.applied)
 		if err != nil {
 			return nil, err
 		}
 
-		// compareWith appends to sc.rejected. If the report has no rejection, this one comes from an alternative.
-		if len(report.Rejected) == 0 && len(sc.rejected) > 0 {
+		// report.Rejected has the rejections of the likely version. applyAndCompare adds those of an alternative to
+		// sc.rejected only.
+		onlyAlternativeIsRejected := len(report.Rejected) == 0 && len(sc.rejected) > 0
+		if onlyAlternativeIsRejected {
 			sc.Note(other.why + "; in the worse case, " + sc.rejected[0])
 		}
 		// If the alternative lacks a regression of the likely version, that regression is not certain.
@@ -133,9 +139,10 @@ func (sc *Scanner) scanBaseline(ctx context.Context, evaluator *Evaluator, chang
 		possible = slices.Concat(possible, other.changes)
 	}
 
+	isPodOrTopLevelTemplate := func(s *inventory.Subject) bool { return s.IsPod() || !s.Templates.Controlled }
 	b := &baseline{
 		evaluator: evaluator,
-		inventory: sc.inventory.Filter(func(s *inventory.Subject) bool { return s.IsPod() || !s.Templates.Controlled }),
+		inventory: sc.inventory.Filter(isPodOrTopLevelTemplate),
 		change:    inventory.Change{Nodes: sc.nodeChanges(possible)},
 		accounts:  sc.candidateCreators(possible),
 	}
@@ -148,9 +155,9 @@ func (sc *Scanner) scanBaseline(ctx context.Context, evaluator *Evaluator, chang
 	return b, err
 }
 
-// compareWith applies one version of the change to the State. It returns the differences from the baseline, and
+// applyAndCompare applies one version of the change to the State. It returns the differences from the baseline, and
 // the scan after the change.
-func (sc *Scanner) compareWith(ctx context.Context, before *baseline, changes []Change, applied []appliedObject) (*compare.Result, *stages, error) {
+func (sc *Scanner) applyAndCompare(ctx context.Context, before *baseline, changes []Change, applied []appliedObject) (*compare.Result, *stages, error) {
 	evaluator, err := sc.applyChanges(ctx, before.evaluator, changes, applied)
 	if err != nil {
 		return nil, nil, err
@@ -205,7 +212,7 @@ func (sc *Scanner) candidateCreators(changes []Change) []string {
 			found = append(found, exemption.Spec.Usernames...)
 		}
 	}
-	slices.Sort(found[1:])
+	slices.Sort(found[1:]) // AnyUser must stay first, because scanSide scans all subjects only with the first account
 	return slices.Compact(found)
 }
 
@@ -230,14 +237,17 @@ func (sc *Scanner) scanSide(ctx context.Context, evaluator *Evaluator, in *inven
 
 		side.AddScan(compare.Scan{Diagnosis: found.diagnosis, Advice: found.advice, Trials: found.trials, Simulator: found.trials.Simulator})
 		first = cmp.Or(first, found)
+
+		// For the next account, keep only the subjects whose creator cannot be inferred from their controller.
 		in = in.Filter(func(s *inventory.Subject) bool { return e.IsCreatorOpen(s.Request) })
 	}
 
+	// The scans cover Pods and templates. Add the releases, and the custom workloads that have no Pod to evaluate.
 	for _, release := range sc.Releases() {
 		side.AddRelease(e.Cluster, release, func() review.Verdict { return e.ReleaseVerdict(ctx, release) })
 	}
 
-	for _, w := range sc.custom {
+	for _, w := range sc.customWorkloads {
 		if sc.isListed(w.object.Namespace) && !side.HasPods(w.object) {
 			request := &review.Request{Namespace: w.object.Namespace, Template: &review.Template{Owner: w.owner}}
 			side.AddCustom(e.Cluster, w.object, func() review.Verdict { return e.Verdict(ctx, request) })

@@ -22,13 +22,17 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file predicts the effect of applying a HelmRelease or a workload.
+// This file applies a change to the input of a scan, so that Foretell (impact.go) can scan the result. Foretell
+// calls applyChanges, which modifies the State, and then applyWorkloads, which returns a new Inventory. A HelmRelease
+// or workload of the change first passes through the same webhooks as it would in a cluster.
 
 // appliedObject is a HelmRelease or workload that a change writes.
 type appliedObject struct {
 	stored, applied *manifest.Document
 	templates       *inventory.Templates // of the applied object; nil for a release
 }
+
+func (a *appliedObject) isRelease() bool { return a.templates == nil }
 
 // Apply adds a HelmRelease or workload to the change that Foretell evaluates. stored is the current
 // object, or nil if there is none. applied is the whole object as it would be sent to admission.
@@ -51,9 +55,8 @@ func newAppliedObject(kinds inventory.Kinds, stored, applied *manifest.Document)
 // applyWorkloads returns the Inventory in which the applied templates replace the current ones and their Pods.
 func (sc *Scanner) applyWorkloads(ctx context.Context, evaluator *Evaluator, in *inventory.Inventory, objects []appliedObject) (*inventory.Inventory, error) {
 	for _, a := range objects {
-		// A release has no templates. applyChanges has stored it already.
-		if a.templates == nil {
-			continue
+		if a.isRelease() {
+			continue // applyChanges has stored it already
 		}
 
 		t, err := sc.admittedTemplates(ctx, evaluator, a)
@@ -61,9 +64,10 @@ func (sc *Scanner) applyWorkloads(ctx context.Context, evaluator *Evaluator, in 
 			return nil, fmt.Errorf("%s: %w", a.applied.Object, err)
 		}
 
-		in = in.WithApplied(*t, func(pod *inventory.Subject) bool {
+		belongsToWorkload := func(pod *inventory.Subject) bool {
 			return passesThrough(evaluator.Lineage(ctx, pod.Request.Subject()), t.Owner)
-		})
+		}
+		in = in.WithApplied(*t, belongsToWorkload)
 		if in.Workloads[t.Key()].Mutated {
 			sc.caveats = append(sc.caveats, fmt.Sprintf("the Pods of %s have constraints that its template lacks; another admission plugin is assumed to add them again", t.Owner))
 		}
@@ -75,16 +79,17 @@ func (sc *Scanner) applyWorkloads(ctx context.Context, evaluator *Evaluator, in 
 // injects the class of some DaemonSets and Jobs.
 func (sc *Scanner) admittedTemplates(ctx context.Context, evaluator *Evaluator, a appliedObject) (*inventory.Templates, error) {
 	object := a.applied.Object
-	// The webhook mutates only built-in workloads, which are the kinds that have a Path.
-	if _, governed := evaluator.Mode(object.Namespace); !governed || workload.Path(object.GroupKind) == "" {
-		return a.templates, nil
+	_, governed := evaluator.Mode(object.Namespace)
+	isBuiltIn := workload.Path(object.GroupKind) != ""
+	if !governed || !isBuiltIn {
+		return a.templates, nil // the webhook does not mutate it
 	}
 
 	var old []byte
 	if a.stored != nil {
 		old = a.stored.JSON
 	}
-	reviewer := evaluator.Able(object.Namespace)
+	reviewer := evaluator.core.ReviewerFor(object.Namespace)
 	mutation, err := reviewer.MutateTemplate(ctx, object.Namespace, object.Group, a.applied.JSON, old, evaluator.options.Now)
 	if err != nil || len(mutation.Patch) == 0 {
 		return a.templates, err
@@ -132,8 +137,8 @@ func (sc *Scanner) applyChanges(ctx context.Context, evaluator *Evaluator, chang
 
 	for _, a := range objects {
 		object := a.applied.Object
-		// A workload only has to be visible to owner walks. An object without templates is a release.
-		if a.templates != nil {
+		// Here, a workload only has to become visible to owner walks. applyWorkloads replaces its templates.
+		if !a.isRelease() {
 			applied[owners.KeyOf(object)] = a.templates.Owner
 			continue
 		}
@@ -141,6 +146,7 @@ func (sc *Scanner) applyChanges(ctx context.Context, evaluator *Evaluator, chang
 		if err := sc.applyRelease(ctx, changed, a); err != nil {
 			return nil, fmt.Errorf("%s: %w", object, err)
 		}
+		// The State lacks a new release that admission has denied.
 		if release, stored := sc.state.Releases().Release(object.Namespace, object.Name); stored {
 			applied[owners.KeyOf(object)] = release
 		}
@@ -214,7 +220,7 @@ func (a *appliedObject) admitRelease(ctx context.Context, evaluator *Evaluator, 
 		return nil, review.Verdict{}, err
 	}
 
-	patch := evaluator.Able(request.Namespace).CompleteRelease(ctx, request)
+	patch := evaluator.core.ReviewerFor(request.Namespace).CompleteRelease(ctx, request)
 	if len(patch) > 0 {
 		text, err = Patched(text, patch)
 		if err != nil {
@@ -226,7 +232,7 @@ func (a *appliedObject) admitRelease(ctx context.Context, evaluator *Evaluator, 
 	if err != nil {
 		return nil, review.Verdict{}, err
 	}
-	v := evaluator.Told(request.Namespace, func(r *review.Reviewer) review.Verdict { return r.Release(ctx, request) })
+	v := evaluator.core.RunReview(request.Namespace, func(r *review.Reviewer) review.Verdict { return r.Release(ctx, request) })
 	return text, v, nil
 }
 

@@ -80,13 +80,13 @@ type Stand struct {
 	Evicted  string `json:"evicted,omitempty"`
 	Mismatch string `json:"mismatch,omitempty"`
 
-	Release  *lineage.Object  `json:"-"` // the release that the object belongs to, or nil
-	compared *compare.Details // set only for a predicted change
+	Release *lineage.Object  `json:"-"` // the release that the object belongs to, or nil
+	details *compare.Details // set only for a predicted change
 }
 
 // Conclusions returns what the change makes worse for the object, the worst first. Only the first has the Advice.
 func (c *ImpactChange) Conclusions() (found []Conclusion) {
-	for _, r := range c.compared().Regressions() {
+	for _, r := range c.toCompareChange().Regressions() {
 		found = append(found, Conclusion{Result: Result(r.Result), Reason: r.Reason, Severity: severities[r.Severity], ByPolicy: true})
 	}
 	if found != nil {
@@ -103,9 +103,12 @@ func (r *ImpactReport) Stranded(risks bool) *ImpactReport {
 	part.Summary = ImpactSummary{Judged: r.Summary.Judged}
 
 	for _, c := range r.Changes {
-		compared := c.compared()
+		compared := c.toCompareChange()
 		isStopped := compared.Causes(diagnose.ResultDenied) || compared.Causes(diagnose.ResultPending)
-		isInDoubt := compared.After.Has(diagnose.ResultUnknown) && c.Before.Pending == ""
+
+		// A Pod that found no node before the change cannot do worse, even if its new result is unknown.
+		wasPending := c.Before.Pending != ""
+		isInDoubt := compared.After.Has(diagnose.ResultUnknown) && !wasPending
 
 		switch {
 		case isStopped, risks && compared.Causes(diagnose.ResultPreempts):
@@ -143,8 +146,9 @@ func (c *ImpactChange) Sentence() string {
 	return c.Headline() + ": " + why
 }
 
+// newlyPending explains why a new Pod would stay Pending. It returns "" unless the change is the cause.
 func (c *ImpactChange) newlyPending() string {
-	if !c.compared().Causes(diagnose.ResultPending) {
+	if !c.toCompareChange().Causes(diagnose.ResultPending) {
 		return ""
 	}
 	return c.After.Pending
@@ -153,13 +157,15 @@ func (c *ImpactChange) newlyPending() string {
 // Headline names the results before and after the change.
 func (c *ImpactChange) Headline() string {
 	before, after := c.Before, c.After
-	if before.Pending != "" && after.Pending != "" { // show it only as a result of the change
+
+	// If a new Pod would stay Pending on both sides, leave that out, unless the change is a cause of it.
+	if before.Pending != "" && after.Pending != "" {
 		before.Pending = ""
 		after.Pending = c.newlyPending()
 	}
 	text := before.text() + " -> " + after.text()
 
-	compared := c.compared()
+	compared := c.toCompareChange()
 	if compared.Before.ChangesClass(&compared.After) {
 		text += ", class " + cmp.Or(c.Before.Class, "none") + " -> " + cmp.Or(c.After.Class, "none")
 	}
@@ -172,6 +178,7 @@ func (c *ImpactChange) Headline() string {
 	return text
 }
 
+// text returns the verdict, followed by a short label for each condition that has an explanation.
 func (s *Stand) text() string {
 	text := string(s.Verdict)
 	if s.Reason != "" {

@@ -7,11 +7,18 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/compare"
 )
 
-// This file copies between the results of package compare and the public types. It decides nothing.
+// This file fills an ImpactReport with the result of package compare, which finds the differences between the scans
+// before and after a proposed edit of the cluster. Each internal type has a public counterpart:
+//
+//	compare.Change      ImpactChange  one Pod, template or release whose result differs
+//	compare.Assessment  Stand         the result for that object, either before or after the edit
+//
+// newImpactChange and newStand convert to the public types. toCompareChange and toAssessment convert back, so that
+// the methods of ImpactChange can ask package compare what got worse.
 
-// setChanges sorts, counts and copies the changes.
-func (r *ImpactReport) setChanges(compared *compare.Result) {
-	slices.SortStableFunc(compared.Changes, func(a, b *compare.Change) int {
+// setChanges fills r.Changes and r.Summary, and updates the conclusions in r.After. It sorts result.Changes in place.
+func (r *ImpactReport) setChanges(result *compare.Result) {
+	slices.SortStableFunc(result.Changes, func(a, b *compare.Change) int {
 		return cmp.Or(
 			cmp.Compare(a.Release, b.Release),
 			cmp.Compare(a.Object.Namespace, b.Object.Namespace),
@@ -20,9 +27,9 @@ func (r *ImpactReport) setChanges(compared *compare.Result) {
 		)
 	})
 
-	r.Summary.Judged = compared.Compared
-	r.Changes = make([]ImpactChange, 0, len(compared.Changes))
-	for _, c := range compared.Changes {
+	r.Summary.Judged = result.Compared // all evaluated objects, including those whose result stays the same
+	r.Changes = make([]ImpactChange, 0, len(result.Changes))
+	for _, c := range result.Changes {
 		switch {
 		case c.IsUnknown():
 			r.Summary.Unknown++
@@ -34,33 +41,41 @@ func (r *ImpactReport) setChanges(compared *compare.Result) {
 		r.Changes = append(r.Changes, newImpactChange(c))
 	}
 
-	// A prediction inside the server has no After.
+	// r.After is the whole scan after the edit. The admission server omits it, because its warnings list only r.Changes.
 	if r.After != nil {
-		r.copyRegressions()
+		r.overwriteWorsenedConclusions()
 	}
 }
 
-// copyRegressions gives each workload that the change makes worse the conclusion of its worst change.
-func (r *ImpactReport) copyRegressions() {
-	worst := map[Object]Conclusion{}
+// overwriteWorsenedConclusions replaces the Conclusion of each workload in r.After that the edit makes worse. The new
+// Conclusion is the worst regression among the workload's Pods and templates. For example, if the edit leaves one Pod
+// outside its class and gets the template denied, the Conclusion of the workload is Denied.
+func (r *ImpactReport) overwriteWorsenedConclusions() {
+	worstByWorkload := map[Object]Conclusion{}
 	for i := range r.Changes {
 		c := &r.Changes[i]
-		found := c.Conclusions()
-		if found == nil {
+		regressions := c.Conclusions() // the worst first
+		if len(regressions) == 0 {
 			continue
 		}
 
-		// A template goes before a Pod that does equally badly, because it is what the user edits.
-		order := found[0].Compare(worst[c.Workload])
-		winsTie := order == 0 && c.Path != ""
-		if order < 0 || winsTie {
-			worst[c.Workload] = found[0]
+		// A workload that is not in the map yet yields the zero Conclusion. That has no severity, so any regression
+		// is worse.
+		candidate := regressions[0]
+		order := candidate.Compare(worstByWorkload[c.Workload])
+		isWorse := order < 0
+		isEquallyBad := order == 0
+
+		// A template wins a tie with a Pod, because the template is what the user has to fix.
+		isTemplate := c.Path != ""
+		if isWorse || (isEquallyBad && isTemplate) {
+			worstByWorkload[c.Workload] = candidate
 		}
 	}
 
 	for _, record := range r.After.Workloads {
-		if c, isWorse := worst[record.Object]; isWorse {
-			record.Conclusion = c
+		if conclusion, worsened := worstByWorkload[record.Object]; worsened {
+			record.Conclusion = conclusion
 		}
 	}
 }
@@ -83,21 +98,26 @@ func newImpactChange(c *compare.Change) ImpactChange {
 
 func newStand(s *compare.Assessment) Stand {
 	return Stand{
+		// The admission verdict.
 		Verdict: s.Verdict, Reason: s.Reason, Code: s.Code, Class: s.Class, Message: s.Message, Injected: s.Injected, Release: s.Release,
+		// What would happen to a new Pod.
 		Pending: s.Pending, Preempts: s.Preempts, Unknown: s.Unknown,
-		Outside: s.Outside, Reserved: s.Reserved, Evicted: s.Evicted, Mismatch: s.Mismatch, compared: s.Details,
+		// What holds for the running Pod.
+		Outside: s.Outside, Reserved: s.Reserved, Evicted: s.Evicted, Mismatch: s.Mismatch,
+		// Data that only package compare reads. It is kept for toAssessment.
+		details: s.Details,
 	}
 }
 
-// compared returns the fields that decide what the change makes worse. It copies them back, because a caller may
-// have decoded the change from JSON.
-func (c *ImpactChange) compared() *compare.Change {
-	return &compare.Change{Before: c.Before.forComparison(), After: c.After.forComparison(), InDoubt: c.inDoubt}
+// toCompareChange rebuilds the compare.Change, with only the fields that decide what got worse. An ImpactChange cannot
+// simply keep a pointer to the original, because one that a program has decoded from a JSON report would lack it.
+func (c *ImpactChange) toCompareChange() *compare.Change {
+	return &compare.Change{Before: c.Before.toAssessment(), After: c.After.toAssessment(), InDoubt: c.inDoubt}
 }
 
-func (s *Stand) forComparison() compare.Assessment {
+func (s *Stand) toAssessment() compare.Assessment {
 	return compare.Assessment{
-		Verdict: s.Verdict, Reason: s.Reason, Class: s.Class, Message: s.Message, Details: s.compared,
+		Verdict: s.Verdict, Reason: s.Reason, Class: s.Class, Message: s.Message, Details: s.details,
 		Pending: s.Pending, Preempts: s.Preempts, Unknown: s.Unknown,
 		Outside: s.Outside, Reserved: s.Reserved, Evicted: s.Evicted, Mismatch: s.Mismatch,
 	}

@@ -75,7 +75,7 @@ func (r *WorkloadRecord) Includes(object Object) bool {
 
 // Advice returns the most urgent problem of the workload and its fixes.
 func (r *WorkloadRecord) Advice() Advice {
-	// A problem of its release is not among the Findings.
+	// Search both lists: only Findings has what the verdicts show, and only Problems has the problems of the release.
 	var worst *Problem
 	for _, p := range slices.Concat(r.Findings, r.Problems) {
 		if worst == nil || p.Severity.rank() > worst.Severity.rank() {
@@ -83,7 +83,8 @@ func (r *WorkloadRecord) Advice() Advice {
 		}
 	}
 
-	// A verdict that has a message but no finding is unknown. It is more urgent than a note.
+	// A verdict has a message only if something is wrong. If that has caused no finding, the verdict is Unknown, which
+	// is more urgent than a note. The exception is Gated, which only postpones the verdict until the gates are removed.
 	if worst == nil || worst.Severity == SeverityNote {
 		for _, st := range r.Standings {
 			if st.Message != "" && st.Reason != review.Gated {

@@ -59,7 +59,7 @@ func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.
 // scenario returns what the settings of the Scanner and the Evaluator assume.
 func (sc *Scanner) scenario(evaluator *Evaluator) inventory.Scenario {
 	scenario := evaluator.core.Scenario
-	scenario.Namespaces = sc.listed
+	scenario.Namespaces = sc.podNamespaces
 	scenario.Adoption = sc.Adopting
 	scenario.RequireClassNodes = sc.RequireClassNodes
 	scenario.AssumedSettings = sc.AssumedSettings
@@ -95,7 +95,8 @@ func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *mani
 
 	scenario := sc.scenario(evaluator)
 	scenario.Namespaces = nil
-	scenario.Manifest = &inventory.Manifest{Document: d, Unsaved: d.Object.UID == ""}
+	isStored := d.Object.UID != ""
+	scenario.Manifest = &inventory.Manifest{Document: d, Unsaved: !isStored}
 
 	_ = sc.loadPlacement(ctx) // built-in admission needs it too; the restart stage reports an error
 	found, err := sc.run(ctx, evaluator, alone, scenario)
@@ -108,7 +109,8 @@ func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *mani
 // unread returns what could not be read in the scanned namespaces.
 func (s *stages) unread() (all []inventory.Unread) {
 	for _, u := range s.admitted.Inventory.Unread {
-		if u.Namespace == "" || s.admitted.Cluster.Includes(u.Namespace) {
+		affectsAllNamespaces := u.Namespace == ""
+		if affectsAllNamespaces || s.admitted.Cluster.Includes(u.Namespace) {
 			all = append(all, u)
 		}
 	}
@@ -121,7 +123,10 @@ func (s *stages) unread() (all []inventory.Unread) {
 // Lineage walks the owners of the object of s. It returns that object and the outcome of the walk.
 func (sc *Scanner) Lineage(ctx context.Context, evaluator *Evaluator, s *Standing) (*lineage.Object, lineage.Outcome) {
 	start := s.item.Request.Subject()
-	if s.item.Request.Template == nil { // the request may be shared with a sibling Pod
+
+	// Similar Pods share one request, so it may have the name and UID of another Pod.
+	isPodRequest := s.item.Request.Template == nil
+	if isPodRequest {
 		start.Name = s.Object.Name
 		start.UID = s.item.UID
 	}

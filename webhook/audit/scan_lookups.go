@@ -20,7 +20,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/volumes"
 )
 
-// lookups implements restart.Lookups and diagnose.Lookups. It makes all reads of the stages that have no client.
+// This file connects the later stages of a scan to the cluster. Those stages have no client or context, so
+// Scanner.run (scan.go) gives them two adapters. lookups reads, on first use, the input that few scans need. trials
+// lets the advise stage run the earlier stages again for an edited workload.
+
+// lookups implements restart.Lookups and diagnose.Lookups.
 type lookups struct {
 	ctx       context.Context
 	scanner   *Scanner
@@ -30,16 +34,17 @@ type lookups struct {
 
 func (l *lookups) LoadPlacement() error { return l.scanner.loadPlacement(l.ctx) }
 
-// LoadVolumes adds bound claims and their volumes to the placement snapshot, if that
-// lacks the claims of the cluster. The server reads only those of the namespace that it audits.
+// LoadVolumes adds the named claims and their bound volumes to the placement snapshot, which is the input of the
+// scheduler model. It does nothing if the snapshot already has all claims of the cluster.
 func (l *lookups) LoadVolumes(namespace string, claims []string) {
 	snapshot := l.scanner.state.Placement()
-	if l.scanner.state.Options().Extent == state.Everything && l.scanner.state.Unread("", state.PersistentVolumeClaim) == nil {
+	hasAllClaims := l.scanner.state.Options().Extent == state.Everything && l.scanner.state.Unread("", state.PersistentVolumeClaim) == nil
+	if hasAllClaims {
 		return
 	}
 
 	for _, name := range claims {
-		volume, _ := l.BoundVolume(namespace, name) // the engine reports an unread claim
+		volume, _ := l.BoundVolume(namespace, name) // the scheduler model reports a claim that was not read
 		if volume == nil {
 			continue
 		}
@@ -78,8 +83,9 @@ func (l *lookups) BoundVolume(namespace, claim string) (*corev1.PersistentVolume
 
 // RetainedClaims returns the claims that an operator's resource owns, and those of a StatefulSet at any ordinal.
 func (l *lookups) RetainedClaims(t *inventory.Templates) ([]string, error) {
-	// A built-in workload, which is a kind with a Path, retains claims only through claim templates.
-	if len(t.Status.ClaimTemplates) == 0 && workload.Path(t.Owner.GroupKind) != "" {
+	// A built-in workload retains claims only through claim templates.
+	isBuiltIn := workload.Path(t.Owner.GroupKind) != ""
+	if isBuiltIn && len(t.Status.ClaimTemplates) == 0 {
 		return nil, nil
 	}
 	return l.evaluator.volumes.Retained(l.ctx, volumeLister(l.evaluator.Objects()), t.Owner, t.Status.ClaimPrefixes(t.Owner.Name))
@@ -131,9 +137,9 @@ type trials struct {
 
 func (t trials) TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Outcome, nodelimit.Limit) {
 	w, edited := admit.Edited(t.ctx, t.evaluator, t.Admitted, source, pod)
-	// The edited Pods would violate the policy, which counts as Pending.
-	if w == nil {
-		return restart.Pending, nodelimit.Limit{}
+	violatesPolicy := w == nil
+	if violatesPolicy {
+		return restart.Pending, nodelimit.Limit{} // a denied Pod does not run either
 	}
 	return t.Simulator.TryEdited(w, edited), t.Admitted.LimitOf(edited)
 }

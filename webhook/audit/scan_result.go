@@ -9,7 +9,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 )
 
-// This file copies the results of the stages into the public types. It decides nothing.
+// This file copies the results of the stages of a scan into the public types. It decides nothing.
+//
+//	admit.Workload  WorkloadRecord  one workload
+//	admit.Item      Standing        one of its Pods or Pod templates
+//	advise.Finding  Problem         one fault, with its cause and fixes
 
 var outcomes = map[diagnose.Outcome]Outcome{
 	diagnose.OutcomeRuns:    OutcomeRuns,
@@ -132,7 +136,7 @@ func (r *WorkloadRecord) setFindings(summary *diagnose.Summary) {
 	// The sort is stable, so this order decides among findings of the same severity.
 	addVerdict(summary.Denied)
 	for _, p := range r.Problems {
-		if p.Workload == r.Object {
+		if p.Workload == r.Object { // otherwise the problem is about its release
 			r.Findings = append(r.Findings, p)
 		}
 	}
@@ -163,6 +167,8 @@ func newProblem(f *advise.Finding) Problem {
 	return p
 }
 
+// conclusionOf returns the conclusion about a workload. It comes from the one finding that the diagnose stage has
+// chosen as decisive. A workload without such a finding runs.
 func conclusionOf(found *stages, w *admit.Workload) Conclusion {
 	decided := found.diagnosis.Summaries[w].Conclusion
 	if decided.Finding == nil {

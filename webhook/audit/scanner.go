@@ -62,14 +62,17 @@ type Scanner struct {
 	placementLoaded bool
 	placementErr    error // the result of LoadPlacement
 
-	only   []string // the namespaces whose releases are reported; empty for all
-	listed []string // the namespaces to scan; empty for all
+	// The limits of the scan. An empty list selects all namespaces.
+	releaseNamespaces []string // set by Only
+	podNamespaces     []string // set by ListedIn; it limits the workloads too
 
+	// The input and the notes of Foretell.
 	applied           []appliedObject
 	alternatives      []alternative
-	custom            []customWorkload
+	customWorkloads   []customWorkload
 	rejected, caveats []string
-	problems          []Problem // of the last call to Standings
+
+	problems []Problem // of the last call to Standings
 }
 
 // NewScanner returns an empty Scanner. The State must keep complete objects for namespaces, nodes and
@@ -102,13 +105,14 @@ func (sc *Scanner) Load(ctx context.Context, objects Objects, cache *feed.Object
 		}
 
 		sc.noteUnreadObjects(kind, namespace, err)
-		if kind == state.Pod || workload.Path(kind) != "" {
+		isBuiltInWorkload := workload.Path(kind) != ""
+		if kind == state.Pod || isBuiltInWorkload {
 			forbidden = append(forbidden, err)
 		}
 	}
 
-	// There is one error more than there are built-in kinds only if all of those and Pods are forbidden.
-	if len(forbidden) > len(workload.BuiltInKinds()) {
+	builtInKinds := len(workload.BuiltInKinds()) + 1 // the workloads, and Pod
+	if len(forbidden) >= builtInKinds {
 		return errors.Join(forbidden...)
 	}
 	return nil
@@ -174,13 +178,13 @@ func (sc *Scanner) AddDenial(event *corev1.Event) { sc.inventory.AddEvent(event)
 // ListedIn limits the scan to the Pods and workloads of a namespace, and of those from earlier
 // calls. It ignores "".
 func (sc *Scanner) ListedIn(namespace string) {
-	if namespace != "" && !slices.Contains(sc.listed, namespace) {
-		sc.listed = append(sc.listed, namespace)
+	if namespace != "" && !slices.Contains(sc.podNamespaces, namespace) {
+		sc.podNamespaces = append(sc.podNamespaces, namespace)
 	}
 }
 
 func (sc *Scanner) isListed(namespace string) bool {
-	return len(sc.listed) == 0 || slices.Contains(sc.listed, namespace)
+	return len(sc.podNamespaces) == 0 || slices.Contains(sc.podNamespaces, namespace)
 }
 
 // Only limits the scan to the releases of a namespace, and replaces the limit of an earlier call. "" removes that
@@ -190,12 +194,12 @@ func (sc *Scanner) isListed(namespace string) bool {
 // to the target namespaces of its releases. The State must therefore hold the releases before the call.
 func (sc *Scanner) Only(namespace string) {
 	if namespace == "" {
-		sc.only = nil
+		sc.releaseNamespaces = nil
 		return
 	}
 
-	sc.only = []string{namespace}
-	if len(sc.listed) > 0 {
+	sc.releaseNamespaces = []string{namespace}
+	if len(sc.podNamespaces) > 0 {
 		return
 	}
 
@@ -207,10 +211,10 @@ func (sc *Scanner) Only(namespace string) {
 
 // Releases returns the releases to evaluate, sorted by namespace and name.
 func (sc *Scanner) Releases() []*lineage.Object {
-	if len(sc.only) == 0 {
+	if len(sc.releaseNamespaces) == 0 {
 		return sc.state.Releases().All()
 	}
-	return sc.state.Releases().Releases(sc.only)
+	return sc.state.Releases().Releases(sc.releaseNamespaces)
 }
 
 // Note records something that could not be read, which makes the report incomplete.
@@ -228,12 +232,15 @@ func (sc *Scanner) Unread(namespace string, kinds ...schema.GroupKind) {
 // NoteTaken adds a note for each release in an ungoverned namespace that may take its class from spec.valuesFrom.
 // Those references are resolved only once the namespace is governed, so the scan cannot know the class yet.
 func (sc *Scanner) NoteTaken(namespace string) {
-	// Only a governed namespace has a mode.
-	if known, _ := sc.state.Policy().Namespace(namespace); known.Mode != "" {
+	settings, _ := sc.state.Policy().Namespace(namespace)
+	isGoverned := settings.Mode != ""
+	if isGoverned {
 		return
 	}
+
 	for _, release := range sc.state.Releases().Releases([]string{namespace}) {
-		if len(release.Release.TakesFrom) > 0 && policy.OfRelease(release).Class == "" {
+		valuesFromMaySetClass := len(release.Release.TakesFrom) > 0
+		if valuesFromMaySetClass && policy.OfRelease(release).Class == "" {
 			sc.Note(fmt.Sprintf("%s may name a class through valuesFrom, which was not read", release))
 		}
 	}

@@ -58,7 +58,8 @@ func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactRepo
 	evaluator := r.newEvaluator(known)
 	scanner := NewScanner(known, evaluator.Kinds)
 
-	changedNamespace := "" // the change may make it governed
+	// The change may make a Namespace governed, so its Pods are evaluated even if it is not governed now.
+	changedNamespace := ""
 	if change.Kind == state.Namespace {
 		changedNamespace = change.Object.GetName()
 		scanner.NoteTaken(changedNamespace)
@@ -102,7 +103,8 @@ func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactRepo
 
 // affectedNamespaces returns the namespaces in which a verdict may change. "" means all of them.
 func (c *Change) affectedNamespaces(known *policy.Snapshot) []string {
-	// A Namespace affects itself and its descendants, unless its ServiceAccounts are exempt elsewhere.
+	// A Namespace affects itself and its descendants. If an exemption names one of its ServiceAccounts, it can affect
+	// any namespace, because the ServiceAccounts of a governed namespace lose their exemptions.
 	name := c.Object.GetName()
 	if c.Kind == state.Namespace && len(ExemptionsOf(known, name)) == 0 {
 		return append(known.Below(name), name)
@@ -111,9 +113,11 @@ func (c *Change) affectedNamespaces(known *policy.Snapshot) []string {
 	// A Tenant below the root affects its own namespace and those below that.
 	tenant := &policy.Tenant{Namespace: c.Object.GetNamespace(), Name: name}
 	top, ok := tenant.Governs()
-	if c.Kind != state.Tenant || !ok || top == tenantv1.Root {
-		return []string{""}
+	isTenantBelowRoot := c.Kind == state.Tenant && ok && top != tenantv1.Root
+	if !isTenantBelowRoot {
+		return []string{""} // any other change, such as that of a class, can affect all namespaces
 	}
+
 	var below []string
 	for namespace := range known.Governed() {
 		if slices.Contains(tenantv1.Path(namespace), top) {
@@ -132,7 +136,7 @@ func (r *ImpactReport) lines() []string {
 	var worse, others []*ImpactChange
 	for i := range r.Changes {
 		c := &r.Changes[i]
-		if c.compared().IsWorse() {
+		if c.toCompareChange().IsWorse() {
 			worse = append(worse, c)
 		} else {
 			others = append(others, c)

@@ -100,7 +100,8 @@ func (r *Replica) operatorResources(ctx context.Context, known *workload.Table, 
 	seen := map[lineage.Ref]bool{}
 	pods := feed.Resource{GroupVersionKind: state.Pod.WithVersion("v1"), Resource: "pods"}
 	err := feed.Documents(ctx, r.Config, pods, namespace, func(pod *manifest.Document) error {
-		// Look for an operator's resource directly below the release.
+		// Look for an operator's resource directly below the release, such as the Cluster in the chain
+		// Pod < Cluster < HelmRelease. A Pod that leads to no release has an empty chain.
 		resolved, _ := lineage.Trace(ctx, pod.Object, r.Lineage.Begin(namespace)).(lineage.Resolved)
 		for i := 1; i < len(resolved.Chain); i++ {
 			below, above := resolved.Chain[i-1].Object, resolved.Chain[i].Object

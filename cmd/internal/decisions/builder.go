@@ -6,7 +6,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Builder fills a Spec of either format, up to MaxBytes.
+// Builder fills the Spec of an AffinityReplay, up to MaxBytes. The inline format stores each decision whole. The compact
+// format (compact.go) splits a decision into parts, and stores equal parts only once.
 type Builder struct {
 	Spec *Spec
 

@@ -17,6 +17,10 @@ import (
 
 // This file defines the compact format. The API server encodes and parses a policy's whole parameter
 // for each Pod, so the format stores each distinct decision once.
+//
+// For example, the ReplicaSets of ten Deployments in one class get the same nodeSelector and tolerations. Their
+// decisions then become one SharedDecision and ten small OwnerEntry values. split divides a decision into those parts
+// for the Builder, and join puts it together again for a reader.
 
 // Compact holds decisions in three parts: what many owners share, what the owners of one release share,
 // and what belongs to one owner.
@@ -89,11 +93,12 @@ func split(d *Decision) parts {
 	p.shared.AddLabels = nil
 	p.shared.OwnerReferences = withFirstOwner(d.OwnerReferences, "", "")
 
-	if len(d.AddSpread) == 0 || d.AddSpread[0].LabelSelector == nil {
+	hasSpreadSelector := len(d.AddSpread) > 0 && d.AddSpread[0].LabelSelector != nil
+	if !hasSpreadSelector {
 		return p
 	}
 
-	// Use the smaller form only if it joins to the same decision.
+	// Use the smaller form only if it joins to the same decision. It does not if a selector has a third label, for example.
 	smaller := p.withoutSelectors()
 	if equality.Semantic.DeepEqual(smaller.join(owner.UID), p.join(owner.UID)) {
 		return smaller
@@ -135,7 +140,9 @@ func (p parts) join(owner types.UID) *Decision {
 	d.Labels = p.labels.Labels
 	d.AddLabels = p.labels.AddLabels
 	d.ID, _ = d.digest()
-	if p.entry.Workload == "" {
+
+	selectorsWereMoved := p.entry.Workload != ""
+	if !selectorsWereMoved {
 		return &d
 	}
 

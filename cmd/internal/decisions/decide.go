@@ -15,6 +15,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file makes the decision that the API server replays for a Pod while the admission server is down. The input is a
+// Sample, which is an existing Pod that stands for the next Pod of its owner.
+
 // Decider makes decisions with the server's own mutation and validation.
 type Decider struct {
 	Options review.Options
@@ -41,7 +44,8 @@ func (d *Decider) Decide(ctx context.Context, namespace string, s *Sample, polic
 	request.Pod.Metadata.Labels = labels
 	verdict := reviewer.Pod(ctx, request)
 
-	// An exemption matters only to a Pod that the server would change or deny.
+	// An exemption matters only to a Pod that the server would change or deny. A Pod with a broken chain of owners
+	// gets no decision even if the server would admit it.
 	affected := mutation.Injection != nil || !verdict.Admits()
 	switch {
 	case verdict.Reason == review.OwnerUnreadable:
@@ -79,7 +83,8 @@ func (s *Sample) mayBeExempt(request *review.Request, policies *policy.Snapshot)
 		creation.Controller = new(schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).GroupKind())
 		creators = review.Creators(*creation.Controller)
 	}
-	if creators == nil && !s.injected {
+	creatorIsKnown := creators != nil // only that of a built-in controller is
+	if !creatorIsKnown && !s.injected {
 		for _, exemption := range policies.Exemptions() {
 			creators = append(creators, exemption.Spec().Usernames...)
 		}

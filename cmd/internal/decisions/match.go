@@ -23,7 +23,7 @@ func (s *Spec) Replays(pod *corev1.Pod) bool {
 
 // matchesMetadata reports whether the Pod has the labels, class and owners for which the decision was made.
 func (d *Decision) matchesMetadata(pod *corev1.Pod) bool {
-	for _, key := range ownLabels {
+	for _, key := range submittedLabels {
 		if firstValue(key, pod.Labels) != firstValue(key, d.Labels) {
 			return false
 		}

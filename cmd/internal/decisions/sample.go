@@ -17,12 +17,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// The labels that can lead to a release, or change what is injected. The server adds the application
-// labels to a Pod that lacks them.
+// The labels that can lead to a release, or change what is injected. A Pod must be submitted with the same
+// submittedLabels as its decision. It may lack the applicationLabels, because the server adds those.
 var (
-	ownLabels         = []string{lineage.LabelFluxName, lineage.LabelFluxNamespace, affinityclass.WorkloadLabel}
+	submittedLabels   = []string{lineage.LabelFluxName, lineage.LabelFluxNamespace, affinityclass.WorkloadLabel}
 	applicationLabels = []string{lineage.LabelApplicationGroup, lineage.LabelApplicationKind, lineage.LabelApplicationName}
-	inputLabels       = slices.Concat(ownLabels, applicationLabels)
+	inputLabels       = slices.Concat(submittedLabels, applicationLabels)
 )
 
 // kueueManagedLabel marks a Pod that Kueue gated when it was created.
@@ -36,8 +36,9 @@ type Sample struct {
 	ID    string // equal for the samples with the same Input
 	Owner types.UID
 	Size  int // in bytes of JSON
-	// MayBeTied is set if a volume or another field may tie some Pod with this ID to a domain. The policies do not
-	// compare those fields, so the decision then has no hard spread constraint.
+	// MayBeTied is set if a volume or another field may tie some Pod with this ID to a topology domain, such as a zone.
+	// A hard spread constraint could keep such a Pod Pending. The admission policies that replay a decision do not
+	// compare those fields, so the decision then has no hard spread constraint for any Pod.
 	MayBeTied bool
 	// Devices are the extended resources that some Pod with this ID requests. The policies do not compare them
 	// either, so the decision then only prefers the cluster's default.
@@ -63,6 +64,10 @@ func NewSample(stored *review.Pod) (*Sample, Reason) {
 
 	_, binary := meta.Annotations[binaryaffinity.Annotation]
 	_, mirror := meta.Annotations[lineage.AnnotationMirrorPod]
+
+	// The record names the node to which the Pod was pinned when it was created. If its node affinity does not pin it,
+	// spec.nodeName did.
+	createdWithNodeName := record != nil && record.Node != "" && affinityclass.PinnedNodes(&pod.Spec) == nil
 	switch {
 	case len(meta.OwnerReferences) == 0 || mirror:
 		return nil, NoOwner
@@ -70,15 +75,16 @@ func NewSample(stored *review.Pod) (*Sample, Reason) {
 		return nil, BinaryAffinity
 	case len(stored.Spec.SchedulingGates) > 0 || meta.Labels[kueueManagedLabel] == "true":
 		return nil, Gated
-	case record != nil && record.Node != "" && affinityclass.PinnedNodes(&pod.Spec) == nil: // it was created with spec.nodeName
+	case createdWithNodeName:
 		return nil, NodeName
 	}
 
-	own := stored.Spec
-	own.TopologySpreadConstraints = pod.Spec.TopologySpreadConstraints
+	// Only the spread constraints that the author wrote can tie the Pod to a domain, so leave out the injected ones.
+	written := stored.Spec
+	written.TopologySpreadConstraints = pod.Spec.TopologySpreadConstraints
 	s := &Sample{
 		Owner:     meta.OwnerReferences[0].UID,
-		MayBeTied: len(own.Claims)+len(own.ResourceClaims) > 0 || own.DomainTie() != "",
+		MayBeTied: len(written.Claims)+len(written.ResourceClaims) > 0 || written.DomainTie() != "",
 		input:     inputOf(meta, pod),
 		labels:    map[string]string{},
 		injected:  record != nil,
@@ -86,7 +92,7 @@ func NewSample(stored *review.Pod) (*Sample, Reason) {
 	maps.Copy(s.labels, pod.Labels)
 	delete(s.labels, policy.ClassLabel) // it is derived again, because the class may have changed
 
-	s.identify()
+	s.setIDAndSize()
 	if s.Size > MaxDecisionBytes {
 		return nil, OverLimit
 	}
@@ -134,12 +140,12 @@ func (d *Decision) Sample() *Sample {
 	delete(s.labels, affinityclass.WorkloadLabel)
 	maps.Copy(s.labels, d.Labels)
 
-	s.identify()
+	s.setIDAndSize()
 	return s
 }
 
-// identify sets ID and Size.
-func (s *Sample) identify() {
+// setIDAndSize derives ID and Size from the input and the labels, which must be complete.
+func (s *Sample) setIDAndSize() {
 	labels, _ := json.Marshal(s.labels) // plain data cannot fail
 	s.ID, s.Size = s.input.digest()
 	s.Size += len(labels)

@@ -51,8 +51,9 @@ func readAccess(ctx context.Context, src *source.Source, o accessOptions) (*acce
 		return nil, err
 	}
 	all := &access{Namespaces: output.MapSlice(state.Objects[*corev1.Namespace](st, state.Namespace), (*corev1.Namespace).GetName)}
-	if len(src.Files) > 0 {
-		return all, nil
+	readsFiles := len(src.Files) > 0
+	if readsFiles {
+		return all, nil // RBAC does not apply to files
 	}
 
 	cluster, err := src.Connect()
@@ -69,7 +70,8 @@ func readAccess(ctx context.Context, src *source.Source, o accessOptions) (*acce
 
 	// Try the namespaces that the flags, the kubeconfig and the user's identity suggest.
 	candidates := []string{o.Preferred}
-	if *src.KubeConfig != os.DevNull { // behind a proxy, there is no context that belongs to the user
+	hasUserKubeconfig := *src.KubeConfig != os.DevNull // behind a proxy, no kubeconfig belongs to the user
+	if hasUserKubeconfig {
 		candidates = append(candidates, cluster.Namespace)
 	}
 	if user, err := identify(ctx, cluster); err == nil { // without an identity, the user is asked for a namespace
@@ -109,7 +111,9 @@ func namespacesOf(user *authenticationv1.UserInfo) (found []string) {
 		found = append(found, namespace)
 	}
 	for _, group := range user.Groups {
-		if match := tenantGroupPattern.FindStringSubmatch(group); match != nil && tenantv1.Path(match[1]) != nil {
+		match := tenantGroupPattern.FindStringSubmatch(group) // for tenant-shop-admin, match[1] is tenant-shop
+		namesTenant := match != nil && tenantv1.Path(match[1]) != nil
+		if namesTenant {
 			found = append(found, match[1])
 		}
 	}

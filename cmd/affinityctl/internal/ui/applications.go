@@ -15,7 +15,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file builds the web UI pages that list workloads, and show one workload or HelmRelease.
+// This file builds two pages of the web UI: the list of workloads (applicationsView), and the page of one workload or
+// HelmRelease (applicationView). An application is a HelmRelease with everything that it deploys. Each page has a query
+// function, which turns the URL into a command, and a fill function, which turns the report into template data.
 
 // applicationPath returns the path of a release's page. An empty name selects the workloads of the
 // namespace that have no HelmRelease.
@@ -66,7 +68,8 @@ var releaseSources = map[policy.Source]string{
 // ClassSource says where the classes come from.
 func (r workloadRow) ClassSource() string {
 	var sources []string
-	if r.Release != nil && releaseSources[r.Release.Source] != "" && slices.Contains(r.Classes(), r.Release.Class) {
+	hasClassOfRelease := r.Release != nil && slices.Contains(r.Classes(), r.Release.Class)
+	if hasClassOfRelease && releaseSources[r.Release.Source] != "" {
 		sources = append(sources, releaseSources[r.Release.Source])
 	}
 	if r.Workload != nil && r.Workload.ClassSource != "" {
@@ -114,13 +117,18 @@ func workloadRows(report *releases.Report, f releases.Filter) (rows []workloadRo
 	for i := range report.Releases {
 		r := &report.Releases[i]
 		matches := f == releases.Filter{} || f == releases.Filter{Class: r.Class}
-		if r.Name != "" && !hasWorkload[r] && matches {
+		if isHelmRelease(r) && !hasWorkload[r] && matches {
 			rows = append(rows, workloadRow{Release: r})
 		}
 	}
 	return rows
 }
 
+// isHelmRelease reports whether an entry of a report is a real HelmRelease. The report also has entries without a
+// name, which stand for the workloads that have no HelmRelease.
+func isHelmRelease(r *releases.Release) bool { return r.Name != "" }
+
+// applicationsView is the page that lists the workloads.
 type applicationsView struct {
 	pages
 	Rows            []workloadRow
@@ -188,7 +196,7 @@ type applicationView struct {
 	Rows        []workloadRow // its workloads
 	MoreRows    int
 	Findings    []releases.ObjectFinding
-	Parts       []releases.Part
+	Parts       []releases.Part // its Pods and Pod templates
 	Notes       []string
 	Graph       graph
 	Denial      *denials.Denial // the most recent one
@@ -212,8 +220,7 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 		release = &found.Releases[0]
 	}
 	v.Parts = release.Parts
-	// An entry without a name stands for the workloads that have no HelmRelease.
-	if release.Name != "" {
+	if isHelmRelease(release) {
 		v.Release = release
 	}
 
@@ -257,6 +264,7 @@ func (v *applicationView) addLatestDenial(req *viewRequest, release string) {
 // selectWorkload limits the page to the workload that is, or controls, the object KIND/NAME. It
 // reports whether there is one.
 func (v *applicationView) selectWorkload(all []releases.Workload, selected string) bool {
+	// If selected names a Pod or template, replace it with the name of its workload.
 	if at := slices.IndexFunc(v.Parts, func(p releases.Part) bool { return strings.EqualFold(kindAndName(p.Object), selected) }); at >= 0 {
 		selected = kindAndName(v.Parts[at].Workload)
 	}

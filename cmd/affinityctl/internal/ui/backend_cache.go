@@ -25,7 +25,7 @@ import (
 func (b *SourceBackend) Load(ctx context.Context) error {
 	var err error
 	switch {
-	case len(b.base.Files) > 0:
+	case b.readsFiles():
 		b.cache.Mirror = b.newObjectCache()
 		err = b.cacheFiles(ctx)
 	case !b.proxied:
@@ -44,8 +44,12 @@ func (b *SourceBackend) Load(ctx context.Context) error {
 	return nil
 }
 
-// newObjectCache returns a cache that keeps, of the kinds that a State does not hold, only what the commands
-// need: the Events about denials, the published rules of namespaces, and the Pod templates of workloads.
+// readsFiles reports whether the UI shows a snapshot in files, and not a live cluster.
+func (b *SourceBackend) readsFiles() bool { return len(b.base.Files) > 0 }
+
+// newObjectCache returns an empty cache. The cache itself decodes the kinds that a state.State holds, such as nodes
+// and classes. It passes every other object to reduce, which keeps only what the commands need: the Events about
+// denials, the published rules of namespaces, and the Pod templates of workloads.
 func (b *SourceBackend) newObjectCache() *feed.ObjectCache {
 	kinds := audit.KnownKinds()
 	reduce := func(d *manifest.Document) any {
@@ -57,8 +61,10 @@ func (b *SourceBackend) newObjectCache() *feed.ObjectCache {
 		}
 
 		templates := kinds.Templates(d)
-		if len(b.base.Files) > 0 && source.KeepsJSON(d.Object.GroupKind) {
-			templates.Owner.JSON = d.JSON // drains and previews need complete templates; from a cluster, they read them themselves
+
+		// Drains and previews need the whole workload. In a cluster they read it again, but files are read only once.
+		if b.readsFiles() && source.KeepsJSON(d.Object.GroupKind) {
+			templates.Owner.JSON = d.JSON
 		}
 		return templates
 	}
@@ -83,7 +89,7 @@ func (b *SourceBackend) cacheFiles(ctx context.Context) error {
 		}
 		return cmp.Or(ctx.Err(), b.cache.Mirror.Add(loader, d))
 	})
-	if err != nil && ctx.Err() == nil {
+	if err != nil && ctx.Err() == nil { // an interruption is not an error in the files
 		return err
 	}
 
@@ -99,7 +105,8 @@ func (b *SourceBackend) cacheCluster(ctx context.Context) error {
 		return err
 	}
 
-	// Watch the kinds that a State needs with these rules, and the kinds of running objects that no State holds.
+	// Watch two groups of kinds: those that a scan reads but a State does not hold, such as workloads, and those that
+	// a State needs under the present settings.
 	kinds := slices.DeleteFunc(source.RunningKinds(), func(kind schema.GroupKind) bool { return state.Lookup(kind) != nil })
 	for _, row := range state.Kinds(state.New(b.base.Rules).Options()) {
 		kinds = append(kinds, row.GroupKind())
@@ -109,7 +116,8 @@ func (b *SourceBackend) cacheCluster(ctx context.Context) error {
 		b.logError(err.Error())
 	}
 
-	// Leave out a kind that is served in another version than the one that the State decodes.
+	// Leave out a kind that is served in another version than the one that the State decodes. row is nil for a kind
+	// that no State holds, and row.Preferred is true if the State accepts whichever version the cluster prefers.
 	served = slices.DeleteFunc(served, func(r feed.Resource) bool {
 		row := state.Lookup(r.GroupKind())
 		return row != nil && !row.Preferred && row.Version != r.Version
@@ -122,6 +130,7 @@ func (b *SourceBackend) cacheCluster(ctx context.Context) error {
 // objects of any other kind that appears in an owner reference. It leaves out HelmReleases, of which
 // a walk needs more than the metadata.
 func cachedOwners(cache *feed.ObjectCache) (known []manifest.Document) {
+	// First pass: add the workloads, and collect the kinds that owner references name.
 	ownerKinds := map[string]bool{}
 	for _, cached := range cache.Files() {
 		var owners []metav1.OwnerReference
@@ -136,6 +145,7 @@ func cachedOwners(cache *feed.ObjectCache) (known []manifest.Document) {
 		}
 	}
 
+	// Second pass: add the other objects of those kinds.
 	for _, cached := range cache.Files() {
 		if cached.Object != nil && ownerKinds[cached.Kind.Kind] && cached.Kind != state.HelmRelease {
 			known = append(known, manifest.Document{Object: lineage.FromMeta(cached.Kind, cached.Object)})

@@ -32,7 +32,8 @@ func verdictChip(verdict review.Kind, violates bool) chip {
 
 // releaseChips returns the chips for the problems of a release itself.
 func releaseChips(r *releases.Release) (chips []chip) {
-	if r.Underived != "" {
+	awaitsClass := r.Underived != "" // Underived explains why it has not received the class that it names
+	if awaitsClass {
 		chips = append(chips, chip{"warned", "class not received"})
 	}
 	for _, f := range r.Findings(nil) {
@@ -81,7 +82,9 @@ func findingChip(f releases.Finding) chip {
 
 // standChip returns the chip for an object's verdict before or after a change.
 func standChip(s audit.Stand) chip {
-	return verdictChip(s.Verdict, s.Message != "" || s.Reason == review.Exempt)
+	// An admitted object has a message only if it violates the policy. An exempt one violates it without a message.
+	violates := s.Message != "" || s.Reason == review.Exempt
+	return verdictChip(s.Verdict, violates)
 }
 
 // partChip returns the chip for the verdict on a Pod or Pod template.

@@ -17,7 +17,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// This file builds the web UI page that simulates a node drain.
+// This file builds the web UI page that simulates a node drain. For one node, the page shows the report of
+// "affinityctl drain". For several nodes or a class, it shows the maintenance plan of "affinityctl maintain".
+//
+// Three terms come from those commands. The candidate is the node to drain. A placeholder is a Pod that reserves
+// capacity for the evicted Pods. A Machine is a virtual machine, which has to leave the node like a Pod.
 
 // placeChip returns the chip for the verdict on an evicted Pod.
 func placeChip(verdict string) chip {
@@ -31,14 +35,14 @@ func placeChip(verdict string) chip {
 }
 
 type drainView struct {
-	drain.Report
+	drain.Report // the result for one node; zero if Plan is set or the form is empty
 	links
-	Nodes, Classes []string // options for the form
-	Before, After  []bar
-	Plan           *maintain.Report
-	Problems       messageGroups // what blocks the drain or the plan
-	Advice         []advice
-	Remarks        []string // the notes that recommend no option
+	Nodes, Classes []string         // options for the form
+	Before, After  []bar            // the requested resources of the other nodes
+	Plan           *maintain.Report // the result for several nodes, or nil
+	Problems       messageGroups    // what blocks the drain or the plan
+	Advice         []advice         // the notes that recommend an option of the form
+	Remarks        []string         // the other notes
 
 	// deniedWorkloads returns the workloads whose Pods would be denied, by namespace.
 	deniedWorkloads func() map[string][]*releases.Workload
@@ -46,6 +50,7 @@ type drainView struct {
 
 // Answer says in one sentence whether the node can be drained.
 func (v *drainView) Answer() string {
+	// Elsewhere has the evicted Pods, each with the verdict on whether it fits on another node.
 	verdicts := map[string]int{}
 	for _, moved := range slices.Concat(v.Elsewhere, v.Machines) {
 		verdicts[moved.Verdict]++
@@ -102,7 +107,8 @@ func fillDrain(req *viewRequest, q query) (any, error) {
 	v := &drainView{links: req.links()}
 	v.deniedWorkloads = sync.OnceValue(func() map[string][]*releases.Workload { return readDeniedWorkloads(req) })
 
-	// This query goes first, because the node list may be served stale while it is refreshed.
+	// Run the simulation before reading the node list, because that list may be served stale while it is refreshed.
+	// With an empty form, neither case applies.
 	var err error
 	switch q.Options.(type) {
 	case maintain.Options:
@@ -139,9 +145,9 @@ func readDeniedWorkloads(req *viewRequest) map[string][]*releases.Workload {
 	return denied
 }
 
-// adviceOn returns the cause of a stop, which is an object that blocks the drain. For a denied Pod it returns the
+// explainStop returns the cause of a stop, which is an object that blocks the drain. For a denied Pod it returns the
 // problem of the Pod's workload instead, because that has a fix.
-func (v *drainView) adviceOn(stop maintain.Stop) audit.Advice {
+func (v *drainView) explainStop(stop maintain.Stop) audit.Advice {
 	if stop.Reason == drain.ReasonDenied {
 		namespace, pod, _ := strings.Cut(stop.Name, "/")
 		for _, w := range v.deniedWorkloads()[namespace] {
@@ -186,7 +192,8 @@ func (v *drainView) addDrainProblems() {
 func (v *drainView) addUnplaced(kind string, moved []drain.Elsewhere, explained map[string]bool) {
 	for i := range moved {
 		e := &moved[i]
-		if e.Node == "" && !explained[e.Pod] {
+		hasNewNode := e.Node != ""
+		if !hasNewNode && !explained[e.Pod] {
 			message := "fits on no node" + drain.DescribeAlternatives(e.Possible) + ": " + strings.Join(e.Reasons, "; ")
 			v.addProblem(maintain.Stop{Kind: kind, Name: e.Pod, Reason: drain.ReasonNoPlace, Message: message})
 		}
@@ -200,7 +207,7 @@ func (v *drainView) addProblem(stop maintain.Stop) {
 	if stop.Node != "" {
 		object += " on " + stop.Node
 	}
-	v.Problems.add(chip{"denied", stop.Reason}, v.adviceOn(stop), object)
+	v.Problems.add(chip{"denied", stop.Reason}, v.explainStop(stop), object)
 
 	offer := advice{"the placeholder may be admitted in another namespace", "Choose a namespace", "#placeholder-namespace"}
 	if stop.Reason == drain.ReasonPlaceholderDenied && !slices.Contains(v.Advice, offer) {
@@ -236,7 +243,8 @@ func (v *drainView) setNodes(all []nodes.Node) {
 	slices.Sort(v.Classes)
 	v.Classes = slices.Compact(v.Classes)
 
-	if v.Candidate != "" {
+	drainsOneNode := v.Candidate != ""
+	if drainsOneNode {
 		v.Before = resourceBars(all, func(n *nodes.Node) bool { return n.Name != v.Candidate })
 		v.After = barsAfterDrain(all, v.Candidate, v.Compare.DrainSized.Requests)
 	}

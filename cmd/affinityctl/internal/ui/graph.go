@@ -7,6 +7,10 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 )
 
+// This file lays out the ownership graph on the page of a release, such as HelmRelease, Deployment, ReplicaSet, Pod and
+// Node from left to right. Its input is the release's parts, each of which is a Pod or a Pod template. lineageGraph
+// merges their chains of owners into a tree, and place gives each box of the tree its position.
+
 // graph is the layout of an SVG ownership graph: boxes in columns, connected by lines. Sizes are in
 // pixels.
 type graph struct {
@@ -57,7 +61,7 @@ func lineageGraph(parts []releases.Part) graph {
 	drawn := 0
 	for i := range parts {
 		part := &parts[i]
-		if part.Path != "" && owners[objectKey{part.Object.Kind, part.Object.Name}] {
+		if isTemplate(part) && owners[objectKey{part.Object.Kind, part.Object.Name}] {
 			continue // the template's Pods are drawn instead
 		}
 		if drawn == maxGraphRows {
@@ -82,7 +86,7 @@ func (t *tree) addPart(part *releases.Part) {
 	}
 
 	leaf.Mark = partChip(part).Kind
-	isPendingPod := part.Path == "" && part.Node == ""
+	isPendingPod := !isTemplate(part) && part.Node == ""
 	if isPendingPod && leaf.Mark != "denied" {
 		leaf.Mark = "warned"
 	}
@@ -95,6 +99,9 @@ func (t *tree) addPart(part *releases.Part) {
 		leaf.child(node)
 	}
 }
+
+// isTemplate reports whether a part is a Pod template. Only a template has a path within its object.
+func isTemplate(p *releases.Part) bool { return p.Path != "" }
 
 func branchesOf(p *releases.Part) []lineagecmd.Branch {
 	if p.Lineage == nil {
@@ -109,7 +116,7 @@ type objectKey struct{ kind, name string }
 func podOwners(parts []releases.Part) map[objectKey]bool {
 	owners := map[objectKey]bool{}
 	for i := range parts {
-		if parts[i].Path != "" { // a template
+		if isTemplate(&parts[i]) {
 			continue
 		}
 		for _, branch := range branchesOf(&parts[i]) {

@@ -12,7 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// This file builds the web UI page that shows the effect of a policy change.
+// This file builds the web UI page that shows the effect of a policy change. The user submits a manifest, or fills in
+// a short form from which changeManifest builds one. The report has an ImpactChange for each object whose result differs.
 
 type impactView struct {
 	audit.ImpactReport
@@ -166,8 +167,14 @@ func groupChanges(changes []audit.ImpactChange) (groups [][]*audit.ImpactChange)
 		groups[index[key]] = append(groups[index[key]], c)
 	}
 
-	// Only a template has a path, so min(len(Path), 1) is 1 for a template and 0 for anything else.
-	templatesFirst := func(a, b *audit.ImpactChange) int { return cmp.Compare(min(len(b.Path), 1), min(len(a.Path), 1)) }
+	rank := func(c *audit.ImpactChange) int {
+		isTemplate := c.Path != ""
+		if isTemplate {
+			return 0
+		}
+		return 1
+	}
+	templatesFirst := func(a, b *audit.ImpactChange) int { return cmp.Compare(rank(a), rank(b)) }
 	for _, group := range groups {
 		slices.SortStableFunc(group, templatesFirst)
 	}

@@ -17,8 +17,8 @@ const (
 type limiter struct {
 	all chan struct{} // holds one token for each running command
 
-	mu  sync.Mutex
-	own map[string]*queue // by quota key, for users with pending requests
+	mu     sync.Mutex
+	queues map[string]*queue // by quota key, for users with pending requests
 }
 
 // queue holds the requests of one user.
@@ -28,7 +28,7 @@ type queue struct {
 }
 
 func newLimiter() *limiter {
-	return &limiter{all: make(chan struct{}, maxRunning), own: map[string]*queue{}}
+	return &limiter{all: make(chan struct{}, maxRunning), queues: map[string]*queue{}}
 }
 
 // enter counts a new request, or fails if the user has too many. The caller must then call either
@@ -37,39 +37,39 @@ func (l *limiter) enter(user User) (*queue, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	own := l.own[user.QuotaKey]
-	if own == nil {
-		own = &queue{slots: make(chan struct{}, maxRunningPerUser)}
-		l.own[user.QuotaKey] = own
+	userQueue := l.queues[user.QuotaKey]
+	if userQueue == nil {
+		userQueue = &queue{slots: make(chan struct{}, maxRunningPerUser)}
+		l.queues[user.QuotaKey] = userQueue
 	}
 
-	if own.open == maxPendingPerUser {
+	if userQueue.open == maxPendingPerUser {
 		return nil, &httpError{status: http.StatusTooManyRequests, why: fmt.Sprintf("You have %d requests in progress. Wait for one to finish.", maxPendingPerUser)}
 	}
-	own.open++
-	return own, nil
+	userQueue.open++
+	return userQueue, nil
 }
 
 // wait blocks until the request may run.
-func (l *limiter) wait(own *queue) {
-	own.slots <- struct{}{}
+func (l *limiter) wait(userQueue *queue) {
+	userQueue.slots <- struct{}{}
 	l.all <- struct{}{}
 }
 
 // leave frees the slots that wait took, and removes the request.
-func (l *limiter) leave(user User, own *queue) {
+func (l *limiter) leave(user User, userQueue *queue) {
 	<-l.all
-	<-own.slots
-	l.forget(user, own)
+	<-userQueue.slots
+	l.forget(user, userQueue)
 }
 
 // forget removes a request that holds no slots.
-func (l *limiter) forget(user User, own *queue) {
+func (l *limiter) forget(user User, userQueue *queue) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	own.open--
-	if own.open == 0 {
-		delete(l.own, user.QuotaKey)
+	userQueue.open--
+	if userQueue.open == 0 {
+		delete(l.queues, user.QuotaKey)
 	}
 }

@@ -13,6 +13,13 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 )
 
+// This file keeps an open page current. The browser opens a stream of server-sent events, which streamUpdates serves.
+// When a watch reports a change, refresh waits for a cooldown, renders the view again, and the stream sends the result.
+//
+// One viewRequest serves the whole stream, and its timing fields are reused. req.since is the earliest start of a query
+// whose cached result may be used. req.at is the time of the displayed data. req.began and req.took are the start and
+// the duration of the last refresh, from which the next cooldown follows.
+
 // update is a server-sent event with the new content of a view, or the reason why it could not be
 // refreshed.
 type update struct {
@@ -74,7 +81,8 @@ func (req *viewRequest) streamUpdates(w http.ResponseWriter) {
 		case <-req.Context().Done():
 			return
 		case <-heartbeat.C:
-			if last.Lost != "" { // retry a failed refresh even without a change
+			lastRefreshFailed := last.Lost != ""
+			if lastRefreshFailed { // retry even without a change, and accept no cached result
 				next = req.refresh(signal, time.Now())
 			}
 		case <-signal.pending:
@@ -113,7 +121,8 @@ func (req *viewRequest) refresh(signal *watchSignal, since time.Time) update {
 // waitForCooldown waits for a time that grows with the duration of the last refresh, even a failed
 // one. It returns an error immediately if a watch fails or the browser disconnects.
 func (req *viewRequest) waitForCooldown(signal *watchSignal) error {
-	lastRefreshEnd := cmp.Or(req.began, req.at).Add(req.took)
+	lastRefreshStart := cmp.Or(req.began, req.at) // before the first refresh, the initial rendering counts
+	lastRefreshEnd := lastRefreshStart.Add(req.took)
 	remaining := time.Until(lastRefreshEnd.Add(cooldown(req.user, req.took)))
 	cooledDown := time.After(max(debounceInterval, remaining))
 

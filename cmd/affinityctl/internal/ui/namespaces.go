@@ -47,7 +47,8 @@ func fillNamespaces(req *viewRequest, q query) (any, error) {
 	v.Rows, v.pages = paginate(req, v.Rows)
 
 	// Only a complete report shows that the other namespaces are not governed.
-	isComplete := report.Namespace == "" && evaluated(&report) && len(v.Unread) == 0
+	coversAllNamespaces := report.Namespace == ""
+	isComplete := coversAllNamespaces && evaluated(&report) && len(v.Unread) == 0
 	if isComplete {
 		for _, name := range req.access.Namespaces {
 			if !listed[name] && matches(name) {
@@ -65,11 +66,12 @@ func namespaceFindings(report *status.Report) (byNamespace map[string][]status.F
 	byNamespace = map[string][]status.Finding{}
 	for _, c := range report.Checks {
 		for _, f := range c.Findings {
+			namespacesUnread := c.Name == "namespaces" && f.Result == status.Unknown
+			explainsEmptyReport := c.Name == "server" && !evaluated(report) // such as a server that is not installed
 			switch {
 			case f.Object != nil && f.Object.Kind == state.Namespace.Kind:
 				byNamespace[f.Object.Name] = append(byNamespace[f.Object.Name], f)
-			// Either the Namespaces could not be read, or the check of the server says why nothing was evaluated.
-			case c.Name == "namespaces" && f.Result == status.Unknown, c.Name == "server" && !evaluated(report):
+			case namespacesUnread || explainsEmptyReport:
 				f.Message = c.Name + ": " + f.Message
 				unread = append(unread, f)
 			}

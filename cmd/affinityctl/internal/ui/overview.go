@@ -126,9 +126,9 @@ func (v *overviewView) setFindings() {
 	byResult := map[status.Result][]status.Finding{}
 	for _, c := range v.Checks {
 		for _, f := range c.Findings {
-			// This page does not show the checks. A finding that repeats the summary of its check, such as "none is
-			// governed", makes sense only after that name.
-			if f.Message == c.Summary { // a summary relies on the name of its check
+			// This page does not show the names of the checks. A finding that only repeats the summary of its check,
+			// such as "none is governed", makes no sense without that name, so add it.
+			if f.Message == c.Summary {
 				f.Problem = c.Name + ": " + f.Problem
 			}
 			if f.Object == nil || !blocked[key{*f.Object, f.Reason}] {
@@ -159,7 +159,8 @@ func (v *overviewView) setMap(all []nodes.Node) {
 		}
 	}
 
-	isRestricted := v.Namespace != "" && len(v.Namespaces) == 1 && v.Namespaces[0].Restricted
+	showsOneNamespace := v.Namespace != "" && len(v.Namespaces) == 1
+	isRestricted := showsOneNamespace && v.Namespaces[0].Restricted
 	for _, c := range v.Classes {
 		if isRestricted && !slices.Contains(v.Namespaces[0].Allowed, c.Name) {
 			continue

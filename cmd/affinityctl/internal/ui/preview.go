@@ -14,7 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// This file builds the web UI page that shows the nodes on which a Pod can be scheduled.
+// This file builds the web UI page that shows the nodes on which a Pod can be scheduled. The page has a card for each
+// Pod, and a table with a column for each Pod and a row for each node. In the report, an Item is one Pod. Its Matrix
+// has a row for each node, its Candidates are the nodes on which it fits, and its Winner is the node that it would get.
 
 // previewChip returns the chip for a preview's verdict.
 func previewChip(i *preview.Item) chip {
@@ -97,8 +99,9 @@ func (v *previewView) Cards() (cards []previewCard) {
 	for i := range v.Items {
 		item := &v.Items[i]
 		last := len(cards) - 1
-		isDenied := item.Rejected != "" && item.Problem != ""
-		if isDenied && last >= 0 && item.Problem == cards[last].Problem && slices.Equal(item.Fixes, cards[last].Fixes) {
+		isDenied := isRejected(item) && item.Problem != ""
+		repeatsLastCard := last >= 0 && item.Problem == cards[last].Problem && slices.Equal(item.Fixes, cards[last].Fixes)
+		if isDenied && repeatsLastCard {
 			cards[last].Others++
 		} else {
 			cards = append(cards, previewCard{Item: item})
@@ -107,9 +110,12 @@ func (v *previewView) Cards() (cards []previewCard) {
 	return cards
 }
 
+// isRejected reports whether the API server or the webhook would refuse to create the Pod.
+func isRejected(item *preview.Item) bool { return item.Rejected != "" }
+
 // AnyAdmitted reports whether some Pod would be created, so that its results differ by node.
 func (v *previewView) AnyAdmitted() bool {
-	return slices.ContainsFunc(v.Items, func(item preview.Item) bool { return item.Rejected == "" })
+	return slices.ContainsFunc(v.Items, func(item preview.Item) bool { return !isRejected(&item) })
 }
 
 // maxPreviewEvaluations limits Pods times nodes in one preview. It is far below the command's default,
@@ -162,7 +168,9 @@ func fillPreview(req *viewRequest, q query) (any, error) {
 		return nil, err
 	}
 	v.Report = report
-	v.Items = slices.DeleteFunc(slices.Clone(v.Items), func(item preview.Item) bool { return item.IsWorkload }) // their conclusions have cards
+
+	// Keep only the Pods. The page shows the conclusion about a whole workload in a separate card.
+	v.Items = slices.DeleteFunc(slices.Clone(v.Items), func(item preview.Item) bool { return item.IsWorkload })
 
 	// The table has a column for each Pod and a row for each node.
 	var columns []preview.Item

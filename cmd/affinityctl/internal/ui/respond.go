@@ -31,12 +31,12 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 	if wantsStream {
 		counted = s.streams
 	}
-	own, err := counted.enter(req.user)
+	userQueue, err := counted.enter(req.user)
 	if err != nil {
 		s.writeError(w, r, statusOf(err), err.Error())
 		return
 	}
-	defer counted.forget(req.user, own)
+	defer counted.forget(req.user, userQueue)
 
 	if err := r.ParseForm(); err != nil {
 		s.writeError(w, r, http.StatusRequestEntityTooLarge, "The request could not be read: "+err.Error())
@@ -61,7 +61,9 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 		return
 	}
 
-	if req.access.Limited && selectedNamespace(r) == "" && r.Method == http.MethodGet {
+	// A user who may read only some namespaces must choose one. A POST is not redirected, because it would lose its form.
+	wantsAllNamespaces := selectedNamespace(r) == ""
+	if req.access.Limited && wantsAllNamespaces && r.Method == http.MethodGet {
 		req.chooseNamespace(w)
 		return
 	}
@@ -95,7 +97,7 @@ func (req *viewRequest) renderContent() (form, body template.HTML, err error) {
 
 // frame is the data of the page layout that surrounds every view.
 type frame struct {
-	Title, Of, At string
+	Title, Of, At string // Of names the cluster or the files, and At is the time of the data
 	Views         []menuItem
 	Sum           string // hash of Content, to detect changes
 	Live          bool
@@ -113,8 +115,10 @@ func (req *viewRequest) frame(form, body template.HTML) frame {
 		title = name
 	}
 
+	// The menu keeps the namespace from the query string. It ignores one in the path, or opening an application would
+	// narrow all other views to its namespace. A user with limited access always needs a namespace, so either one counts.
 	namespace := strings.TrimSpace(req.FormValue("namespace"))
-	if req.access.Limited { // otherwise opening one application would narrow all other views
+	if req.access.Limited {
 		namespace = selectedNamespace(req.Request)
 	}
 
@@ -168,7 +172,8 @@ func (req *viewRequest) writeFormError(w http.ResponseWriter, failure error) {
 
 	hasForm := form != "" && formErr == nil && err == nil
 	wantsHTML := strings.Contains(req.Header.Get("Accept"), "text/html")
-	if !hasForm || !wantsHTML || len(req.Form) == 0 {
+	wasSubmitted := len(req.Form) > 0
+	if !hasForm || !wantsHTML || !wasSubmitted {
 		req.writeFault(w, req.Request, statusOf(failure), newFault(failure))
 		return
 	}

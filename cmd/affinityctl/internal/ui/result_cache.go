@@ -16,17 +16,21 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
+// This file runs the commands behind the web UI and caches their results. Views call get. It returns a cached result
+// that is fresh enough, or waits for a run that is in progress, or starts a new run. The slower a command is, the longer
+// its result stays fresh; see isStale. A live view is one that refreshes itself when the cluster changes.
+
 // resultCache caches the results of commands, so that changing a filter or page does not read the
 // cluster again. The key includes the user's token, so users never share results.
 type resultCache struct {
 	backend Backend
-	static  bool
+	static  bool // the data comes from files, so no result becomes stale
 	limiter *limiter
 
 	mu       sync.Mutex
 	inFlight map[digest]*cachedResult // commands that have not finished
 	small    *lruCache[*cachedResult]
-	large    *lruCache[*cachedResult]
+	large    *lruCache[*cachedResult] // results that can be as large as the cluster, such as previews; few are kept
 }
 
 const (
@@ -39,7 +43,7 @@ const (
 
 func newResultCache(config Config) *resultCache {
 	large := maxLargeResults
-	if config.Token == "" { // behind a proxy, there are several users
+	if config.isProxied() { // there are several users
 		large = maxRunning
 	}
 	return &resultCache{
@@ -82,13 +86,13 @@ func (c *resultCache) findOrStart(key digest, user User, q query, since time.Tim
 	result := c.find(key)
 	isFresh := result != nil && (c.static || !result.isStale(user, since, q.live))
 	if !isFresh {
-		own, err := c.limiter.enter(user)
+		userQueue, err := c.limiter.enter(user)
 		if err != nil {
 			return nil, err
 		}
 		result = &cachedResult{began: time.Now(), done: make(chan struct{}), previous: result.lastFinished()}
 		c.inFlight[key] = result
-		go c.run(key, result, own, user, q)
+		go c.run(key, result, userQueue, user, q)
 	}
 
 	// A live view refreshes itself, so it need not wait for a slow query.
@@ -102,8 +106,8 @@ func (c *resultCache) findOrStart(key digest, user User, q query, since time.Tim
 
 // run executes a query and stores its result. It continues after the requester disconnects, so that
 // the next request can use the result.
-func (c *resultCache) run(key digest, result *cachedResult, own *queue, user User, q query) {
-	c.limiter.wait(own)
+func (c *resultCache) run(key digest, result *cachedResult, userQueue *queue, user User, q query) {
+	c.limiter.wait(userQueue)
 	ctx, stop := context.WithTimeout(context.Background(), runTimeout)
 	defer stop()
 
@@ -119,7 +123,7 @@ func (c *resultCache) run(key digest, result *cachedResult, own *queue, user Use
 		c.store(key, result, user, q)
 		c.mu.Unlock()
 
-		c.limiter.leave(user, own)
+		c.limiter.leave(user, userQueue)
 	}()
 
 	result.Result = c.backend.Run(ctx, user, q.Request)
@@ -148,7 +152,8 @@ func (c *resultCache) find(key digest) *cachedResult {
 // store caches a result, unless a newer run of the query has started. A result for a bearer token is
 // removed after maxResultAge, because the number of tokens is unbounded. The caller must hold mu.
 func (c *resultCache) store(key digest, result *cachedResult, user User, q query) {
-	if c.inFlight[key] != result {
+	isSuperseded := c.inFlight[key] != result
+	if isSuperseded {
 		return
 	}
 
@@ -160,7 +165,7 @@ func (c *resultCache) store(key digest, result *cachedResult, user User, q query
 		c.small.Add(key, result)
 	}
 
-	if user.Token != "" {
+	if user.isProxied() {
 		ended := result.ended // a copy, because the timer must not keep the result alive
 		time.AfterFunc(maxResultAge, func() { c.expire(key, ended) })
 	}
@@ -237,7 +242,7 @@ func (r *cachedResult) isSlow() bool { return r.Report != nil && r.took() > 100*
 // isStale reports whether the query must run again. If since is set, a run is stale if it began earlier.
 // Otherwise a run in progress is fresh, and a finished one stays fresh for a time that grows with its duration.
 //
-// That time is longer behind a proxy (the user has a Token), where each run reads from the API server. It is also
+// That time is longer behind a proxy, where each run reads from the API server. It is also
 // longer for a live view, because its event stream refreshes it after a change, and running the query again would
 // compete for CPU with the browser.
 func (r *cachedResult) isStale(user User, since time.Time, live bool) bool {
@@ -248,7 +253,7 @@ func (r *cachedResult) isStale(user User, since time.Time, live bool) bool {
 	select {
 	case <-r.done:
 		freshFor := cooldown(user, r.took())
-		if user.Token != "" || live {
+		if user.isProxied() || live {
 			freshFor = min(freshnessFactor*r.took(), maxResultAge)
 		}
 		return time.Since(r.ended) > freshFor
@@ -257,10 +262,10 @@ func (r *cachedResult) isStale(user User, since time.Time, live bool) bool {
 	}
 }
 
-// cooldown returns how long to wait before repeating a query that ran for took. It is shorter for a single user,
-// who has no Token, because those queries read the cache and put no load on the cluster.
+// cooldown returns how long to wait before repeating a query that ran for took. It is shorter without a proxy,
+// because queries then read the shared object cache and put no load on the cluster.
 func cooldown(user User, took time.Duration) time.Duration {
-	if user.Token == "" {
+	if !user.isProxied() {
 		return max(took, min(freshnessFactor*took, time.Second/2))
 	}
 	return freshnessFactor * took

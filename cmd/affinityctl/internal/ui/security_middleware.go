@@ -92,10 +92,10 @@ func (g *guard) checkOrigin(r *http.Request) (int, string) {
 
 // authenticate returns the user of a request. If it returns false, it has already written a response.
 //
-// Behind a proxy, g.Token is empty, and each request carries its user's bearer token. Otherwise there is a single
+// Behind a proxy, each request carries its user's bearer token. Otherwise there is a single
 // user, the zero User, whose browser must present g.Token.
 func (g *guard) authenticate(w http.ResponseWriter, r *http.Request) (User, bool) {
-	if g.Token == "" {
+	if g.isProxied() {
 		user, err := g.authenticateBearer(r)
 		if err != nil {
 			g.page.writeError(w, r, statusOf(err), err.Error())
@@ -141,7 +141,8 @@ func (g *guard) authenticateBearer(r *http.Request) (User, error) {
 	if err != nil {
 		return User{}, &httpError{status: http.StatusBadGateway, why: err.Error()}
 	}
-	if quotaKey == "" {
+	isInvalidToken := quotaKey == ""
+	if isInvalidToken {
 		return User{}, &httpError{status: http.StatusUnauthorized, why: "The API server rejected your token. Log in again."}
 	}
 	g.quotaKeys.Add(sum, quotaKey)

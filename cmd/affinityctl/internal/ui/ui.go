@@ -32,6 +32,9 @@ type User struct {
 	QuotaKey string // the same for all tokens that one user or tenant can obtain
 }
 
+// isProxied reports whether the request came through a proxy, so that its commands run with the user's own token.
+func (u User) isProxied() bool { return u.Token != "" }
+
 // Result is the outcome of a command.
 type Result struct {
 	Report output.Report // nil if the command failed
@@ -59,6 +62,9 @@ type Config struct {
 	// LogError reports an internal error to the person who runs the UI.
 	LogError func(string)
 }
+
+// isProxied reports whether the UI serves several users behind a proxy, instead of the one user who started it.
+func (c *Config) isProxied() bool { return c.Token == "" }
 
 // server serves the views.
 type server struct {
@@ -92,7 +98,9 @@ func New(config Config) http.Handler {
 func Prefetch(ctx context.Context, handler http.Handler) {
 	ctx, stop := context.WithTimeout(ctx, 2*time.Second)
 	defer stop()
-	if g, ok := handler.(*guard); ok && g.Token != "" {
+
+	// Behind a proxy, there are no credentials to run the query with until a user sends a request.
+	if g, ok := handler.(*guard); ok && !g.isProxied() {
 		_, _ = g.page.results.get(ctx, User{}, statusQuery(g.Namespace), time.Time{}) // the page reports any error when it is opened
 	}
 }

@@ -85,7 +85,7 @@ func (req *viewRequest) report(q query) (output.Report, error) {
 // to the cached report and must not be modified.
 func read[T any](req *viewRequest, q query) (T, error) {
 	var zero T
-	q.live = len(req.view.watch) > 0
+	q.live = len(req.view.watch) > 0 // a view that watches resources refreshes itself
 	report, err := req.report(q)
 	if err != nil {
 		return zero, err

@@ -49,9 +49,9 @@ func (o Tenantless) Current(_ context.Context, namespace string) (*policy.Snapsh
 	}
 
 	known := o.Policy()
-	if own, ok := known.Namespace(namespace); ok {
-		own.Tenant = false
-		known = known.WithNamespace(namespace, own)
+	if settings, ok := known.Namespace(namespace); ok {
+		settings.Tenant = false
+		known = known.WithNamespace(namespace, settings)
 	}
 	for _, above := range tenantv1.Path(namespace) {
 		if tenant, ok := known.TenantOf(above); ok {
@@ -81,16 +81,18 @@ func (l Labelled) Current(ctx context.Context, namespace string) (*policy.Snapsh
 		return nil, err
 	}
 
-	own, listed := known.Namespace(namespace)
-	isLabelled := own.Mode != "" && !own.Unlabelled
+	// A namespace can have a mode without the label: Unlabelled means that only a cluster-wide setting governs it.
+	// One that the policy does not list has no settings, so the label would only give it the cluster's default class.
+	settings, listed := known.Namespace(namespace)
+	isLabelled := settings.Mode != "" && !settings.Unlabelled
 	hasNothingToApply := !listed && len(known.DefaultClasses()) == 0
 	if isLabelled || hasNothingToApply || l.Excluded(namespace) {
 		return known, nil
 	}
 
-	own.Mode = l.Mode
-	own.Unlabelled = false
-	return known.WithNamespace(namespace, own), nil
+	settings.Mode = l.Mode
+	settings.Unlabelled = false
+	return known.WithNamespace(namespace, settings), nil
 }
 
 // Live is the same as Current.

@@ -57,9 +57,10 @@ func constraintsOf(pod *corev1.Pod) podConstraints {
 }
 
 // InjectRevision applies an injection that was computed for another revision of the Pod's workload. Each
-// revision of a Deployment is spread on its own.
+// revision of a Deployment is spread separately, so the injected spread constraints must select the pod-template-hash
+// of this Pod, and not that of the other revision.
 func InjectRevision(pod *corev1.Pod, injection *affinityclass.Injection) {
-	own := len(pod.Spec.TopologySpreadConstraints)
+	firstInjected := len(pod.Spec.TopologySpreadConstraints) // Apply appends to the list
 	injection.Apply(pod)
 
 	const label = appsv1.DefaultDeploymentUniqueLabelKey
@@ -69,10 +70,12 @@ func InjectRevision(pod *corev1.Pod, injection *affinityclass.Injection) {
 	}
 
 	// Point the injected spread constraints at the Pod's own revision.
-	for i := own; i < len(pod.Spec.TopologySpreadConstraints); i++ {
+	for i := firstInjected; i < len(pod.Spec.TopologySpreadConstraints); i++ {
 		constraint := &pod.Spec.TopologySpreadConstraints[i]
 		peers := constraint.LabelSelector.MatchLabels
-		if peers[label] != "" || injection.Workload != "" {
+		selectsRevision := peers[label] != ""
+		selectsWorkload := injection.Workload != "" // it selects the workload label, and may lack the revision
+		if selectsRevision || selectsWorkload {
 			constraint.LabelSelector = &metav1.LabelSelector{MatchLabels: labels.Merge(peers, labels.Set{label: revision})}
 		}
 	}
@@ -81,7 +84,8 @@ func InjectRevision(pod *corev1.Pod, injection *affinityclass.Injection) {
 // RemoveClass edits a Pod in place. It removes the node constraints with which the Pod satisfies a class and, if
 // tolerations is true, the class's tolerations. It does nothing if the Pod does not satisfy the class.
 func RemoveClass(pod *corev1.Pod, class *affinityclass.Class, tolerations bool) {
-	if len(class.Check(affinityclass.ConstraintsOf(&pod.Spec))) > 0 {
+	violations := class.Check(affinityclass.ConstraintsOf(&pod.Spec))
+	if len(violations) > 0 {
 		return
 	}
 
@@ -97,7 +101,10 @@ func RemoveClass(pod *corev1.Pod, class *affinityclass.Class, tolerations bool) 
 		for i := range required.NodeSelectorTerms {
 			term := &required.NodeSelectorTerms[i]
 			term.MatchExpressions = slices.DeleteFunc(term.MatchExpressions, func(r corev1.NodeSelectorRequirement) bool { return keys[r.Key] })
-			if len(term.MatchExpressions)+len(term.MatchFields) == 0 { // terms are ORed, so no requirement is left
+
+			// Terms are ORed, so one that has lost all its requirements lifts the whole affinity. It cannot stay in
+			// the list, because Kubernetes matches an empty term with no node.
+			if len(term.MatchExpressions)+len(term.MatchFields) == 0 {
 				pod.Spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = nil
 			}
 		}

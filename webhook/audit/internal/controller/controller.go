@@ -50,7 +50,9 @@ type Status struct {
 // Strategy says how the Pods of a workload are replaced. Its fields are those of a placement.Restart.
 type Strategy struct {
 	MaxSurge, MaxUnavailable int
-	Paired, Ordered          bool
+	// Paired is true if each new Pod replaces one particular old Pod. Ordered is true if a Pod is created only after
+	// the previous one has a node.
+	Paired, Ordered bool
 }
 
 // OneAtATime is the strategy of a person who deletes each Pod when the previous one runs again.
@@ -82,10 +84,13 @@ func Read(owner *lineage.Object, text []byte, controlled bool) (Status, error) {
 	isArgoRolloutUnfinished := fields.Status.StableRS != fields.Status.CurrentPodHash
 	s.Halted = fields.Spec.Paused || fields.Condition("Progressing", "False") != nil || isArgoRolloutUnfinished
 	if !builtIn {
+		// An operator's resource may have a partition like a StatefulSet. Its meaning is not known, so assume that
+		// any Pod may keep its older template.
 		s.Halted = s.Halted || fields.Spec.UpdateStrategy.RollingUpdate.Partition > 0
 		return s, nil
 	}
 
+	// Each step fills in fields of s that the next one reads.
 	s.readProgress(fields)
 	if !s.Idle {
 		s.countPods(owner.Kind, fields, controlled)
@@ -139,7 +144,8 @@ func (s *Status) countPods(kind string, fields *controllerfields.Fields, control
 		}
 		s.Missing = s.Wanted - active
 
-	default:
+	default: // a StatefulSet, ReplicaSet or ReplicationController
+		// Without spec.replicas, the default of 1 is assumed only for a workload that no other one controls.
 		if spec.Replicas != nil || !controlled {
 			s.Wanted = replicas
 			s.Missing = replicas - status.Replicas

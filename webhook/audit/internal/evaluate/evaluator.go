@@ -66,8 +66,11 @@ func New(c *inventory.Cluster, begin review.Begin, options Options) *Evaluator {
 		options.Admission = c.State
 	}
 
+	// Build two Evaluators. The one that New returns falls back on the other in a namespace whose Tenants could not
+	// be read; see verdictWithoutTenants.
+	assumesMode := c.Mode != ""
 	build := func(policies review.Policies, tenantless *Evaluator) *Evaluator {
-		if c.Mode != "" {
+		if assumesMode {
 			policies = assumed.Labelled{Policies: policies, Mode: c.Mode, Excluded: c.IsExcluded}
 		}
 		return &Evaluator{
@@ -127,7 +130,9 @@ func (e *Evaluator) ReleaseVerdict(ctx context.Context, release *lineage.Object)
 	}
 
 	request := &review.ReleaseRequest{Namespace: release.Namespace, Object: written, ClassOnly: true}
-	if release.Release != nil && release.Release.Class == "" { // the class is in the values only for this evaluation
+
+	// If the stored release has no class in its values, a message must name the real origin of the class instead.
+	if release.Release != nil && release.Release.Class == "" {
 		request.ClassOrigin = describeClassOrigin(class.Source)
 	}
 
@@ -171,7 +176,9 @@ func (e *Evaluator) RunReview(namespace string, run func(*review.Reviewer) revie
 // read, or if classes or namespaces are unread too.
 func (e *Evaluator) verdictWithoutTenants(namespace string, evaluate func(*Evaluator) review.Verdict) (review.Verdict, bool) {
 	missing := inventory.UnreadTenants(e.State, namespace)
-	if e.Tenantless == nil || missing == nil || e.State.Unread(namespace, state.AffinityClass, state.Namespace) != nil {
+	ignoresTenants := e.Tenantless == nil
+	tenantsWereRead := missing == nil
+	if ignoresTenants || tenantsWereRead || e.State.Unread(namespace, state.AffinityClass, state.Namespace) != nil {
 		return review.Verdict{}, false
 	}
 

@@ -14,6 +14,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file applies AffinityExemptions to a Pod whose creator is not known. An exemption names the users who may
+// create a violating Pod. The server finds the user in the admission request, but a stored Pod or a file does not
+// record one. So the functions here infer the creator from the Pod's controller, or try each exempt user in turn.
+//
+// verdict.go calls checkExemptions for a Pod that would be denied, and checkInjectionExemptions for a Pod that would be
+// injected.
+
 // checkExemptions revises a denial that an exemption might lift. The verdict becomes Unknown if it
 // depends on an unknown creator or on exemptions that could not be read. To find out,
 // checkExemptions repeats the review with each candidate creator.
@@ -27,7 +34,7 @@ func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request
 		return withUnknownCreator(v, "cannot determine whether an AffinityExemption covers it: "+missing.Error())
 	}
 
-	if e.Options.Creator != "" { // the review has applied the exemptions of that account
+	if e.hasExplicitCreator() { // the review has already applied the exemptions of that account
 		return v
 	}
 
@@ -36,6 +43,7 @@ func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request
 		return settled
 	}
 
+	// 3. The creator is unknown, so the verdict is too if any exempt user could create the Pod.
 	for _, exemption := range e.State.Policy().Exemptions() {
 		for _, username := range exemption.Usernames() {
 			if exemptsCreator(ctx, e.Reviewer, request, ExampleUsername(username)) {
@@ -45,6 +53,9 @@ func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request
 	}
 	return v
 }
+
+// hasExplicitCreator reports whether the caller has named the account that creates the Pods.
+func (e *Evaluator) hasExplicitCreator() bool { return e.Options.Creator != "" }
 
 // withUnknownCreator turns a denial into Unknown, and adds the doubt to its text.
 func withUnknownCreator(v review.Verdict, doubt string) review.Verdict {
@@ -59,11 +70,12 @@ func withUnknownCreator(v review.Verdict, doubt string) review.Verdict {
 // the creator of a running workload. The server does not inject exempt Pods, so this function repeats the
 // review as each possible creator, and returns the first verdict that an exemption changes.
 func (e *Evaluator) checkInjectionExemptions(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
-	if !e.Options.Running || e.Options.Creator != "" || len(e.State.Policy().Exemptions()) == 0 {
+	if !e.Options.Running || e.hasExplicitCreator() || len(e.State.Policy().Exemptions()) == 0 {
 		return v
 	}
 
-	// The Reviewer takes the Creator of a template for the creator of its Pods only if Maker is set.
+	// The Reviewer applies exemptions to a template only if Maker, the kind of its Pods' controller, is set. That
+	// tells it that the request's Creator creates the Pods, and not just the workload.
 	created := *request
 	if created.Template != nil {
 		created.Maker = podrequest.ControllerKind(request)
@@ -77,7 +89,8 @@ func (e *Evaluator) checkInjectionExemptions(ctx context.Context, request *revie
 			}
 			tried = append(tried, account)
 
-			// An exempt Pod that lacks only an optional default violates nothing, so its reason is not Exempt.
+			// The reason is Exempt only if the Pod violates something. A Pod that would merely have got an optional
+			// default class violates nothing, so the only sign of its exemption is that it is no longer injected.
 			exempt := e.WithCreator(ExampleUsername(account)).evaluate(ctx, &created)
 			escapesDefault := exempt.Kind == review.NotGoverned && exempt.Facts.Injection == nil
 			if exempt.Reason == review.Exempt || escapesDefault {
@@ -124,7 +137,9 @@ func builtInCreators(request *review.Request) []string {
 func exemptsCreator(ctx context.Context, reviewer *review.Reviewer, request *review.Request, account string) bool {
 	copied := *request
 	copied.Creator.Username = account
-	if account == assumed.AnyUser && copied.Template != nil { // it stands for the workload's controller too
+
+	// AnyUser also stands for the controller that creates the Pods of a template. Maker tells the Reviewer so.
+	if account == assumed.AnyUser && copied.Template != nil {
 		copied.Maker = podrequest.ControllerKind(request)
 	}
 
@@ -152,6 +167,8 @@ func (e *Evaluator) findExemption(request *review.Request, labels map[string]str
 	for _, exemption := range e.State.Policy().Exemptions() {
 		for _, account := range e.possibleCreators(request, exemption) {
 			creation.Username = ExampleUsername(account)
+
+			// Covers alone is not enough: the policy never exempts a ServiceAccount of a governed namespace.
 			_, canBeExempt := e.State.Policy().Exempt(creation, e.Now)
 			if canBeExempt && exemption.Covers(creation, e.Now) {
 				return exemption

@@ -9,10 +9,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file reports where a manifest may differ from the Pod that the webhook will receive.
+// This file reports where a manifest may differ from the Pod that the webhook will receive. Neither check applies to
+// an existing Pod (request.Stored), because that has passed through the API server already.
 
 // findInvalidLabel returns an Unknown verdict if an admitted Pod has an invalid label whose final value
-// could change the verdict.
+// could change the verdict. Such a label is usually an unsubstituted variable, as in the nodeSelector zone=${ZONE}.
 func findInvalidLabel(s *state.State, request *review.Request, v *review.Verdict) (review.Verdict, bool) {
 	if request.Stored || !v.Admits() || v.Reason == review.Exempt {
 		return review.Verdict{}, false

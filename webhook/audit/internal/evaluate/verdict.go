@@ -60,9 +60,13 @@ func (e *Evaluator) VerdictOnCreation(ctx context.Context, request *review.Reque
 	if unknown, found := findInvalidLabel(e.State, request, &v); found {
 		return unknown
 	}
-	if e.DryRuns == nil { // otherwise the scan reports what the annotations do
+
+	// Another admission plugin may change the Pod because of a Namespace annotation. A dry run would show whether it
+	// does. Without one, only a warning is possible.
+	if e.DryRuns == nil {
 		warnOfNamespaceSelector(e.State, request, &v)
 	}
+
 	if v.Facts.Injection != nil {
 		return e.checkInjectionExemptions(ctx, request, v)
 	}
@@ -96,7 +100,8 @@ func (e *Evaluator) evaluate(ctx context.Context, request *review.Request) revie
 
 	// The inventory gives the creator a group, system:nodes, only if the Pod looks like a mirror Pod. The Reviewer
 	// then skips the Pod. In a restricted namespace, remove the group, so that the Pod is evaluated like any other.
-	if request.Creator.Groups != nil && e.State.Policy().Tenancy(request.Namespace).Restricted {
+	looksLikeMirrorPod := request.Creator.Groups != nil
+	if looksLikeMirrorPod && e.State.Policy().Tenancy(request.Namespace).Restricted {
 		request.Creator.Groups = nil // a tenant can forge everything that identifies a mirror Pod
 	}
 
@@ -106,7 +111,7 @@ func (e *Evaluator) evaluate(ctx context.Context, request *review.Request) revie
 	}
 
 	// The review had no creator, so it applied no exemption. Infer the creator from the Pod's controller.
-	if e.Options.Creator == "" {
+	if !e.hasExplicitCreator() {
 		v, _ = e.applyRunningExemption(request, v) // exempt Pods get no warning in warn or audit mode either
 	}
 	return v
@@ -120,7 +125,8 @@ func (e *Evaluator) requestSeenByServer(request *review.Request) *review.Request
 		return request
 	}
 	owner := request.Template.Owner
-	if e.Options.Refusal == nil || e.Options.Refusal(owner.GroupKind) == nil {
+	serverMayReadOwner := e.Options.Refusal == nil || e.Options.Refusal(owner.GroupKind) == nil
+	if serverMayReadOwner {
 		return request
 	}
 
@@ -192,8 +198,8 @@ func (e *Evaluator) failedLocally(v *review.Verdict) bool {
 	return false
 }
 
-// applyClusterSettings revises the verdict that a Pod has in the mode of its namespace. It models the webhook
-// entries of reservedNodes and platformNamespaces.all.
+// applyClusterSettings revises v, the verdict that a Pod has in the mode of its namespace. It models two values of
+// the Helm chart that change which Pods the API server sends to the webhook: platformNamespaces.all and reservedNodes.
 func (e *Evaluator) applyClusterSettings(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
 	isNodeAgent := podrequest.IsNodeAgent(request)
 	skipped := review.Verdict{
@@ -203,8 +209,9 @@ func (e *Evaluator) applyClusterSettings(ctx context.Context, request *review.Re
 	}
 
 	// 1. platformNamespaces.all governs the namespaces without a label, but skips their node agents, which are the
-	// host Pods of DaemonSets. If the scan assumes a mode (e.Mode), it treats the namespace as labelled.
-	if isNodeAgent && e.Settings(request.Namespace).Unlabelled && e.Mode == "" {
+	// host Pods of DaemonSets. A scan that assumes a mode treats the namespace as labelled.
+	assumesMode := e.Mode != ""
+	if isNodeAgent && e.Settings(request.Namespace).Unlabelled && !assumesMode {
 		if v.Reason == review.ContractKept && request.Template != nil {
 			return v // a class that the DaemonSet names still reaches its template
 		}
@@ -249,8 +256,9 @@ func (e *Evaluator) applyClusterSettings(ctx context.Context, request *review.Re
 
 // ReservesNodes reports whether reservedNodes is known to apply to a namespace that is not in deny mode.
 func (e *Evaluator) ReservesNodes(namespace string) bool {
-	scope := e.State.Options().Scope
-	if scope.ReservedNodes == "" || e.Options.Class != "" {
+	isEnabled := e.State.Options().Scope.ReservedNodes != ""
+	checksOneClass := e.Options.Class != "" // the caller's class replaces the classes of all Pods
+	if !isEnabled || checksOneClass {
 		return false
 	}
 	return e.Namespace(namespace) != nil && !e.IsExcluded(namespace)

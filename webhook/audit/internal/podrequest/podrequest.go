@@ -15,7 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// ForRole returns the request for the Pod that an operator would build for one role.
+// ForRole returns the request for the Pod that an operator would build for one role. A role is one group of Pods in
+// a custom resource that has its own scheduling fields, such as the replicas of a database.
 func ForRole(object *lineage.Object, role *workload.Fragments) (*review.Request, error) {
 	request := &review.Request{Namespace: object.Namespace, Template: &review.Template{
 		Owner: object, Path: role.Path, Fields: roleFieldPaths(role),

@@ -15,6 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
+// This file looks for another class in which the Pods of a workload would run.
+
 // otherClasses returns the other classes that the workload may name. A release's class also applies to its other
 // workloads, so it is left alone.
 func (f *Search) otherClasses() []*affinityclass.Class {
@@ -29,11 +31,11 @@ func (f *Search) otherClasses() []*affinityclass.Class {
 
 // OtherClass lists the other classes in which the Pods would run. The choice is left to a person, because a class
 // stands for more than its nodes show.
-func (f *Search) OtherClass() []fix.Fix { return f.chooseAmong(f.fitting(f.otherClasses()), "") }
+func (f *Search) OtherClass() []fix.Fix { return f.chooseAmong(f.keepFitting(f.otherClasses()), "") }
 
-// fitting returns those of the first maxTrials classes in which the workload's Pods would run. It overwrites the
+// keepFitting returns those of the first maxTrials classes in which the workload's Pods would run. It overwrites the
 // slice that it gets.
-func (f *Search) fitting(classes []*affinityclass.Class) []*affinityclass.Class {
+func (f *Search) keepFitting(classes []*affinityclass.Class) []*affinityclass.Class {
 	tried := classes[:min(len(classes), maxTrials)]
 	return slices.DeleteFunc(tried, func(class *affinityclass.Class) bool { return !f.runsIn(class) })
 }
@@ -55,7 +57,7 @@ func (f *Search) ClassWithResource(resource corev1.ResourceName) []fix.Fix {
 		})
 	}
 	if provides(f.Limit.Has) {
-		return nil // it needs more than a node has
+		return nil // its class has the resource, so the Pod requests more of it than one node has
 	}
 
 	classes := slices.DeleteFunc(f.otherClasses(), func(class *affinityclass.Class) bool {
@@ -80,7 +82,8 @@ func (f *Search) chooseAmong(classes []*affinityclass.Class, caveat string) []fi
 
 	podNamesClass := f.Own.Annotations[policy.ClassAnnotation] != ""
 	choice := f.Target.ChooseClass(f.Target.NameClass(classes[0].Name(), podNamesClass), names)
-	if !f.Limit.Fence {
+	hasClassToLeave := !f.Limit.Fence // with only a fence, the Pod has no class of its own
+	if hasClassToLeave {
 		choice.Text = fmt.Sprintf("if it may leave %s, %s", f.Limit, choice.Text)
 	}
 	if !f.Injects {
@@ -116,7 +119,8 @@ func (f *Search) runsIn(class *affinityclass.Class) bool {
 		written.Apply(pod)
 	}
 
-	// The old class may select the platform too, so a removed constraint on the platform may be the author's own.
+	// Reject the class if the Pod has lost a constraint on its platform. For example, if the old class selects
+	// kubernetes.io/arch=arm64, RemoveClass has removed that constraint, although the Pod's image may need it.
 	after := platformOf(pod)
 	losesPlatform := slices.ContainsFunc(platform, func(constraint string) bool { return !slices.Contains(after, constraint) })
 	return !losesPlatform && f.Runs(pod)

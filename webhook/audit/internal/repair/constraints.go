@@ -20,10 +20,16 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
+// This file has the changes that keep a workload in its class: relax a topology spread, remove a node constraint, add
+// a toleration, or uncordon a node. f.Own is the Pod as its author wrote it, and f.Pending is that Pod as the scheduler
+// sees it. A change edits a copy of f.Own and passes it to f.edit, which returns a fix only if the Pods would then run.
+
 // RelaxSpread makes the spread over a key a preference. A Pod's own constraint replaces that of its
 // class, so the other workloads keep theirs.
 func (f *Search) RelaxSpread(key string) []fix.Fix {
 	pod := f.Own.DeepCopy()
+
+	// Relax the Pod's constraint for the key. If it has none, the spread comes from its class, so add a new constraint.
 	relaxed := corev1.TopologySpreadConstraint{TopologyKey: key, MaxSkew: 1, LabelSelector: &metav1.LabelSelector{MatchLabels: pod.Labels}}
 	var others []corev1.TopologySpreadConstraint
 	for _, c := range pod.Spec.TopologySpreadConstraints {
@@ -40,8 +46,8 @@ func (f *Search) RelaxSpread(key string) []fix.Fix {
 	return f.edit(fix.RelaxSpread, "if its Pods need not be spread over "+key+", set that spread to ScheduleAnyway", pod)
 }
 
-// RelaxInjectedSpread is like RelaxSpread for a hard spread of the class. It can rule out the nodes that another
-// Pod's anti-affinity or the free volumes leave.
+// RelaxInjectedSpread is like RelaxSpread for the first hard spread that the class injects. It can help even if the
+// reported cause is an anti-affinity or a volume, because the spread may rule out the only nodes that those allow.
 func (f *Search) RelaxInjectedSpread() []fix.Fix {
 	injection := f.Injection
 	if injection == nil {
@@ -55,9 +61,9 @@ func (f *Search) RelaxInjectedSpread() []fix.Fix {
 	return nil
 }
 
-// removeConstraint removes the nodeSelector pairs that no node of the class has, or else one other
-// constraint, but none on the platform. It leaves those of a queued workload, because Kueue may have
-// written them.
+// removeConstraint tries to remove nodeSelector keys, and then the whole required node affinity. It never removes a
+// constraint on the platform, such as the CPU architecture, because the Pod's image may need it. It removes nothing
+// from a workload in a Kueue queue, because Kueue may have written the constraints.
 func (f *Search) removeConstraint() []fix.Fix {
 	if f.Owner != nil && f.Owner.Labels["kueue.x-k8s.io/queue-name"] != "" {
 		return []fix.Fix{{Kind: fix.ChangeQueue, Actor: fix.User, Text: "use a queue whose flavors have nodes in its class"}}
@@ -207,6 +213,9 @@ func (f *Search) Tolerate(taint string) []fix.Fix {
 // of that class have the taint. No other workload can run in such a class either.
 func (f *Search) tolerationBelongsInClass(taint string) bool {
 	kind := schema.GroupKind{Group: f.Target.Group, Kind: f.Target.Kind}
+
+	// An edit of the class does not reach a bare Pod, which nothing recreates, or a DaemonSet, whose template keeps
+	// the injection from when it was written.
 	followsClass := kind != state.Pod && kind != schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
 	if !f.Injects || !followsClass || len(f.ownClasses()) != 1 {
 		return false
@@ -216,8 +225,9 @@ func (f *Search) tolerationBelongsInClass(taint string) bool {
 	return !slices.ContainsFunc(f.Nodes, lacksTaint)
 }
 
-// Uncordon names a cordoned node that has no other taint against the Pod. With volumes, it is not known
-// here which node the Pod needs. It has no command, because only a person knows whether the maintenance is over.
+// Uncordon names a cordoned node that has no other taint against the Pod. It names none for a Pod with volumes,
+// because it does not know which nodes can reach them. The fix has no command, because only a person knows whether
+// the maintenance is over.
 func (f *Search) Uncordon() []fix.Fix {
 	for _, node := range f.selectedNodes() {
 		tainted := slices.ContainsFunc(f.untolerated(node), func(t corev1.Taint) bool { return t.Key != corev1.TaintNodeUnschedulable })

@@ -54,7 +54,7 @@ func (f *Search) ClassOrConstraint(isDefault bool) []fix.Fix {
 		return f.OtherClass()
 	}
 
-	choice := f.chooseAmong(f.fitting(slices.DeleteFunc(f.otherClasses(), isExclusive)), "")
+	choice := f.chooseAmong(f.keepFitting(slices.DeleteFunc(f.otherClasses(), isExclusive)), "")
 	if isDefault || f.Limit.Fence {
 		return slices.Concat(choice, removal)
 	}

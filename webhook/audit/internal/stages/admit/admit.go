@@ -47,7 +47,8 @@ func Run(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inventory) (*
 		w.PluginAnnotations = findAnnotations(r, w)
 	}
 
-	// 3. Find the class of each workload of which only the volumes are checked.
+	// 3. Some workloads get no Item in step 1, because their controller stands for them, as an operator's resource
+	// does for its StatefulSet. Their volumes are still checked against their class, so find that class.
 	for _, t := range in.Storage {
 		namespace := t.Owner.Namespace
 		if !e.Includes(namespace) || e.IsExcluded(namespace) {
@@ -118,8 +119,8 @@ func reviewAll(ctx context.Context, e *evaluate.Evaluator, r *Result) {
 				it.Effect = &Effect{Kind: review.NotGoverned}
 			}
 
-			isReplacedByChange := it.Before != nil
-			it.Outside = it.Node != "" && !isReplacedByChange && isOutside(it.Node)
+			isScheduled := it.Node != ""
+			it.Outside = isScheduled && !it.isReplacedByChange() && isOutside(it.Node)
 		}
 	})
 }
@@ -137,6 +138,8 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 		return &Review{Request: request, Verdict: s.Failure, Next: s.Failure}
 	}
 
+	// Complete the request. That of an existing Pod (Stored) is shared with its siblings, so it needs the identity of
+	// this Pod. A template needs the tolerations that built-in admission would add, if its whole spec (Needs) is known.
 	if request.Stored {
 		request.Pod.Metadata.Name = s.Object.Name
 		request.Pod.Metadata.UID = s.UID
@@ -155,15 +158,20 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 		// No exemption covers a Pod that is created with scheduling gates. An existing Pod may have lost its
 		// gates, so its template decides.
 		e = e.WithCreator(assumed.AnyUser)
-	// The scan of a change runs once for each possible creator; see Scanner.scanSide in package audit.
 	case e.Change != nil && e.IsCreatorOpen(request) && !e.Options.AssumeNoCreator:
+		// The scan of a change runs once for each possible creator; see Scanner.scanSide in package audit.
 		e = e.WithCreator(e.Change.Creator)
+
+		// Exemptions apply to a template only if Maker is set. It stays unset for a template with scheduling gates.
 		if request.Template != nil && len(request.Pod.Spec.SchedulingGates) == 0 {
 			request.Maker = podrequest.ControllerKind(request)
 		}
 	}
 
 	v := new(e.Verdict(ctx, request))
+
+	// Each Pod of a DaemonSet is pinned to one node, so its verdict can differ from that of the template. Evaluating
+	// a Pod for each node is expensive, so do that only if there is a sign of a problem.
 	isDaemonSet := !s.IsPod() && podrequest.IsDaemonTemplate(request)
 	if isDaemonSet && (v.Wrong() || s.Missing() > 0) {
 		v = verdictOfDaemonPods(ctx, e, s, v)
@@ -196,7 +204,12 @@ func hasGates(t *inventory.Templates) bool {
 // Any other subject is returned unchanged.
 func withLikelyPin(c *inventory.Cluster, in *inventory.Inventory, pod *inventory.Subject) *inventory.Subject {
 	isScheduledPod := pod.Request.Stored && pod.Request.Template == nil && pod.Node != ""
-	if !isScheduledPod || pod.Request.Pod.Spec.NodeName != "" || decoded.Required(&pod.Request.Pod) != nil {
+	if !isScheduledPod {
+		return pod
+	}
+
+	// Pinning would overwrite a required node affinity, and adds nothing to a request that names the node.
+	if pod.Request.Pod.Spec.NodeName != "" || decoded.Required(&pod.Request.Pod) != nil {
 		return pod
 	}
 

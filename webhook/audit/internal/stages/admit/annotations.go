@@ -51,8 +51,10 @@ func findAnnotations(r *Result, w *Workload) (keys []string) {
 		return nil // its verdict shows what the plugin does
 	}
 
+	// Build the next Pod from an Item that has a class. Search backwards, because the Pods follow the templates, and
+	// only a Pod shows what other webhooks add.
 	var pod *corev1.Pod
-	for _, it := range slices.Backward(w.Items) { // a Pod shows more than its template
+	for _, it := range slices.Backward(w.Items) {
 		if !it.IsFinished() && r.ReachesScheduler(it) && !r.LimitOf(it).IsEmpty() {
 			pod = r.NextPod(Replica{Of: it}, WithPolicy)
 			break
@@ -76,10 +78,13 @@ func affects(key, value string, pod *corev1.PodSpec) bool {
 	if err != nil {
 		return true // the plugin rejects every Pod
 	}
+
+	// Most annotations add constraints, so they affect a Pod that lacks those.
 	if key != allowedTolerations {
 		return !constraints.Added(pod, annotated).IsEmpty()
 	}
 
+	// The whitelist rejects a Pod that has any other toleration. An empty whitelist allows all.
 	isUnlisted := func(t corev1.Toleration) bool {
 		return !slices.ContainsFunc(annotated.Tolerations, func(listed corev1.Toleration) bool { return constraints.Covers(listed, t) })
 	}

@@ -15,8 +15,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// The controller of a DaemonSet chooses the nodes from the stored template, before any admission, and creates
-// one Pod that is pinned to each.
+// This file imitates the DaemonSet controller. That controller chooses the nodes from the stored template, before any
+// admission, and creates one Pod that is pinned to each. Run (admit.go) uses the file twice: verdictOfDaemonPods
+// refines the verdict on the template, and planDaemonPods later builds the Pods that a restart would create.
 
 // maxDaemonPodBytes limits the Pods that are built for one DaemonSet, because a tenant chooses their size.
 const maxDaemonPodBytes = 48 << 20
@@ -45,7 +46,8 @@ func reviewDaemonPod(ctx context.Context, e *evaluate.Evaluator, daemonSet *inve
 
 	// No Pod can refer to a DaemonSet that is not stored, so only the template of such a DaemonSet is evaluated.
 	v := review.Verdict{Kind: review.Allowed}
-	if owner.UID != "" {
+	isStored := owner.UID != ""
+	if isStored {
 		*pod, _ = podrequest.Completed(*pod) // the verdict reports missing terms
 		v = e.Verdict(ctx, request)
 	}
@@ -72,7 +74,9 @@ func verdictOfDaemonPods(ctx context.Context, e *evaluate.Evaluator, daemonSet *
 		}
 	}
 
-	if worst == nil || worst.Reason == review.Gated || evaluate.RankOf(worst) == evaluate.RankOf(ofTemplate) {
+	// The reason Gated says nothing about the Pods, because it postpones their verdict until the gates are removed.
+	selectsNoNode := worst == nil
+	if selectsNoNode || worst.Reason == review.Gated || evaluate.RankOf(worst) == evaluate.RankOf(ofTemplate) {
 		return ofTemplate
 	}
 	worst.Facts.InjectionPatch = ofTemplate.Facts.InjectionPatch // the Pod's patch is only for its node
@@ -85,7 +89,7 @@ func verdictOfDaemonPods(ctx context.Context, e *evaluate.Evaluator, daemonSet *
 // marked as Deleted, the Pod on b gets a Replacement, and a Pod for c is added to w.DaemonPods.
 func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Workload) {
 	// 1. Index the existing Pods by node. A Pod stands for its own replacement only if it shows the current template:
-	// it is not stale (see linkReplacements), no predicted change replaces its template (Before), and its chart is
+	// it is not stale (see linkReplacements), no predicted change replaces its template, and its chart is
 	// not about to get another class. The other Pods get a Replacement in step 3.
 	existing := map[string]*Item{}
 	for _, it := range w.Items {
@@ -93,8 +97,8 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Wo
 			continue
 		}
 
-		_, nextClasses := r.redelivery(it)
-		showsTemplate := it.Replacement == it && it.Before == nil && nextClasses == nil
+		awaitsClass := r.chartAwaitsClass(it)
+		showsTemplate := it.Replacement == it && !it.isReplacedByChange() && !awaitsClass
 		if !showsTemplate {
 			it.Replacement = nil
 		}
@@ -110,8 +114,7 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Wo
 	if len(w.Items) == 0 {
 		return
 	}
-	// Templates come before Pods.
-	template := w.Items[0]
+	template := w.Items[0] // the templates come before the Pods
 	isDaemonSet := !template.IsPod() && podrequest.IsDaemonTemplate(template.Request) && !template.Templates.Controlled
 	if !isDaemonSet || !r.ReachesScheduler(template) || len(e.Nodes()) == 0 {
 		return
@@ -119,7 +122,8 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Wo
 	pod := r.NextPod(Replica{Of: template}, WithPolicy)
 	chosen := constraints.DaemonNodes(ctx, pod, e.Nodes())
 	if len(chosen) == 0 {
-		w.DaemonPods = []*Item{template} // the scheduler's filters then show why
+		// Let the restart stage try to schedule the template itself, so that it reports why no node suits it.
+		w.DaemonPods = []*Item{template}
 	}
 
 	// 3. Build a Pod for each chosen node, unless the existing Pod stands for it. That is never so if the template

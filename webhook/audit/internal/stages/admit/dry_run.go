@@ -16,7 +16,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
-// This file asks the API server what its admission plugins do to the next Pod of a template.
+// This file asks the API server what its admission plugins do to the next Pod of a template. It works on families,
+// each of which is a template with the running Pods that were built from it. By now, assumeAdditions (plugins.go) has
+// guessed from those Pods which node constraints other plugins add. A dry run confirms or corrects that guess.
 
 // dryRunGate makes our own webhook postpone its verdict, so that the API server returns even a Pod that violates
 // its class. The scan then evaluates that Pod in its own Scenario.
@@ -29,7 +31,8 @@ func dryRunAll(ctx context.Context, e *evaluate.Evaluator, r *Result, families [
 	for _, f := range families {
 		namespace := f.template.Object.Namespace
 		if !hasPlugin[namespace] {
-			hasPlugin[namespace] = f.template.plugins != nil || len(r.Cluster.State.AdmissionNotes(namespace)) > 0
+			podsHaveAdditions := f.template.plugins != nil
+			hasPlugin[namespace] = podsHaveAdditions || len(r.Cluster.State.AdmissionNotes(namespace)) > 0
 		}
 	}
 
@@ -38,7 +41,7 @@ func dryRunAll(ctx context.Context, e *evaluate.Evaluator, r *Result, families [
 		if !hasPlugin[f.template.Object.Namespace] || f.template.IsFinished() {
 			return
 		}
-		if err := f.dryRun(ctx, e, r); err != nil {
+		if err := f.reviseByDryRun(ctx, e, r); err != nil {
 			assumed := f.template.Plugins()
 			assumed.DryRunErr = err
 			f.template.plugins = &assumed
@@ -50,17 +53,18 @@ func dryRunAll(ctx context.Context, e *evaluate.Evaluator, r *Result, families [
 	}
 }
 
-// markSuperseded marks the running Pods that no longer stand for their replacements. If only one of the two
-// violates its class, the Pod gets the verdict of its replacement.
+// markSuperseded marks each running Pod whose node constraints differ from those of the dry run. Such a Pod no longer
+// shows what its replacement would be. If either the Pod or its replacement violates the class, but not both, the Pod
+// also gets the verdict of its replacement.
 func (f *family) markSuperseded(c *inventory.Cluster) {
 	observed := f.template.Plugins().observed
 	if observed == nil {
-		return
+		return // no dry run has revised the template's verdict
 	}
 
 	next := f.template.Review.Verdict
 	for _, it := range f.pods {
-		if f.template.Templates.Controlled || !f.differs(submitted(it), observed) {
+		if f.template.Templates.Controlled || !f.differs(specWithoutInjection(it), observed) {
 			continue
 		}
 
@@ -79,9 +83,9 @@ func (f *family) differs(a, b *corev1.PodSpec) bool {
 	return !f.difference(a, b).IsEmpty() || !f.difference(b, a).IsEmpty()
 }
 
-// dryRun replaces what the running Pods suggest with what the API server does now. It updates the plugins of the
-// template, and may replace its Review.
-func (f *family) dryRun(ctx context.Context, e *evaluate.Evaluator, r *Result) error {
+// reviseByDryRun replaces what the running Pods suggest with what the API server does now. It updates the plugins of
+// the template, and may replace its Review.
+func (f *family) reviseByDryRun(ctx context.Context, e *evaluate.Evaluator, r *Result) error {
 	// 1. Send the Pod as its controller would.
 	template := f.template
 	written, err := e.DryRuns.Template(ctx, template.Object)
@@ -99,13 +103,14 @@ func (f *family) dryRun(ctx context.Context, e *evaluate.Evaluator, r *Result) e
 		return nil // the controller chooses the nodes without the additions, so only its running Pods show the result
 	}
 
-	// 2. Evaluate the result, unless it confirms the assumption of assumeAdditions. It does not if a running Pod
-	// differs from it (stale is the index of that Pod), or if there was no running Pod to learn from. Evaluate it too if
-	// the added constraints violate the class, because assumeAdditions never makes the template's verdict worse.
-	stale := slices.IndexFunc(f.pods, func(it *Item) bool { return f.differs(submitted(it), observed) })
+	// 2. Evaluate the template with the constraints of the dry run, unless the guess from the running Pods was right.
+	// Evaluate it too if the added constraints violate the class, because the guess never makes a verdict worse.
+	differingIndex := slices.IndexFunc(f.pods, func(it *Item) bool { return f.differs(specWithoutInjection(it), observed) })
+	somePodDiffers := differingIndex >= 0
+	confirmsGuess := len(f.pods) > 0 && !somePodDiffers
 	found := template.Plugins()
-	if stale >= 0 || len(f.pods) == 0 || found.Violates {
-		revised := f.bare
+	if !confirmsGuess || found.Violates {
+		revised := f.asWritten
 		if !added.IsEmpty() {
 			revised = f.reviewAs(ctx, e, r, observed)
 		}
@@ -113,11 +118,12 @@ func (f *family) dryRun(ctx context.Context, e *evaluate.Evaluator, r *Result) e
 		found = *f.describe(r, added, revised.Verdict)
 		found.observed = observed
 	}
-	if stale >= 0 {
-		found.Retired = f.difference(observed, submitted(f.pods[stale]))
+	if somePodDiffers {
+		found.Retired = f.difference(observed, specWithoutInjection(f.pods[differingIndex]))
 	}
 
-	// 3. Send the Pod with a class that it does not get yet. Another plugin may reject its selector or tolerations.
+	// 3. If the Pod would get constraints from its class that the first dry run lacked, as before an adoption, send it
+	// again with them. Another plugin may reject the selector or the tolerations of the class.
 	withClass := sent.DeepCopy()
 	r.applyClasses(withClass, template, WithPolicy, template.Governed)
 	if !found.Violates && !constraints.Added(&created.Spec, &withClass.Spec).IsEmpty() {
@@ -152,7 +158,7 @@ func (f *family) newPod(written *corev1.PodTemplateSpec) *corev1.Pod {
 	pod.GenerateName = strings.TrimSuffix(object.Name, "*") + "-"
 	pod.OwnerReferences = owners
 
-	if pod.Spec.NodeName == "" { // a Pod cannot have both
+	if pod.Spec.NodeName == "" { // the API server rejects a Pod with both a nodeName and scheduling gates
 		pod.Spec.SchedulingGates = append(pod.Spec.SchedulingGates, corev1.PodSchedulingGate{Name: dryRunGate})
 	}
 	return pod

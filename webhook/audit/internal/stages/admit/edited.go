@@ -25,7 +25,9 @@ func Edited(ctx context.Context, e *evaluate.Evaluator, r *Result, source *Item,
 	spec.NodeName = pod.Spec.NodeName
 
 	isDaemonSet := source.Workload.Kind == inventory.DaemonSet && request.Template != nil
-	if isDaemonSet { // a DaemonSet without a UID is injected, as it would be when the edit is applied
+	if isDaemonSet {
+		// The webhook injects the template of a DaemonSet only when the DaemonSet is written, as it would be for this
+		// edit. An owner without a UID stands for such a write.
 		request.Template = new(*request.Template)
 		request.Template.Owner = new(*request.Template.Owner)
 		request.Template.Owner.UID = ""

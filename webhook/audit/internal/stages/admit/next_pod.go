@@ -15,7 +15,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file applies admission to the Pod that package nextpod builds. It reads nothing.
+// This file builds the next Pod of a replica, which is the Pod that the scheduler would get if the replica were
+// created now. The restart stage then tries to place that Pod. The file makes no API request.
+//
+// Start reading at AdmitNextPod. It builds the Pod as its controller would, applies the built-in admission plugins,
+// and adds the Pod's classes. A class arrives in one of two ways: the webhook injects it into the Pod, or it is
+// delivered, which means that the chart of the Pod's HelmRelease renders it into the template.
 
 // Variant selects how much of the policy a new Pod has.
 type Variant int
@@ -38,12 +43,18 @@ type Replica struct {
 // ReachesScheduler reports whether a new Pod would be admitted, now or once its chart has the class.
 func (r *Result) ReachesScheduler(it *Item) bool {
 	from := it.Replacement
-	if from == nil || from.Failure != nil {
+	if from == nil || from.isUndecodable() {
 		return false
 	}
 
-	_, nextClasses := r.redelivery(from)
-	return from.Kind == review.NotGoverned || from.Review.Next.Admits() || nextClasses != nil
+	awaitsClass := r.chartAwaitsClass(from)
+	return from.Kind == review.NotGoverned || from.Review.Next.Admits() || awaitsClass
+}
+
+// chartAwaitsClass reports whether Flux is yet to render the chart of a Pod or template with its present class.
+func (r *Result) chartAwaitsClass(it *Item) bool {
+	_, next := r.redelivery(it)
+	return next != nil
 }
 
 // GetsOtherConstraints reports whether the replacement of a Pod of the current revision would have other node
@@ -78,6 +89,8 @@ func (r *Result) AdmitNextPod(next Replica, with Variant) (*corev1.Pod, podmodel
 	from := cmp.Or(next.Of.Replacement, next.Of)
 	request := from.Review.Request
 	reverted := from.Review.Next.Facts.Reverted // an earlier injection that the webhook would remove
+
+	// A gated Pod without a controller is never created again, so the scheduler gets it as it is.
 	if with == WithPolicy && podrequest.IsScheduledAsIs(request) {
 		return from.ExistingPod().DeepCopy(), podmodel.Result{}
 	}
@@ -125,8 +138,9 @@ func (r *Result) AdmitNextPod(next Replica, with Variant) (*corev1.Pod, podmodel
 	return pod.DeepCopy(), admission
 }
 
-// podLike returns the Pod that a controller creates in place of one of its current revision. It is a copy
-// of that Pod, unless the template is known to be its source.
+// podLike returns the Pod that a controller would create in place of an existing Pod. It builds that Pod from the
+// workload's template if a rollout would use the template. Otherwise, and for a DaemonSet, whose Pods are pinned to
+// their nodes, it copies the existing Pod.
 func (r *Result) podLike(it *Item, next Replica) *corev1.Pod {
 	template := it.Workload.Template()
 	if !it.Workload.RollsOut() || podrequest.IsDaemonTemplate(template.Request) || template.Templates.KeepsRevision(it.Object.Name) {
@@ -162,8 +176,7 @@ func (r *Result) completePod(pod *corev1.Pod, t *inventory.Templates, next Repli
 		},
 	}
 
-	// A running Pod shows what other webhooks add to the template.
-
+	// A running Pod, the sample, shows what other webhooks add to the template. It is of no use without its containers.
 	sample := next.Sample
 	if next.Of.IsPod() {
 		sample = next.Of
@@ -203,7 +216,9 @@ func (r *Result) applyClasses(pod *corev1.Pod, from *Item, with Variant, webhook
 		return
 	}
 
-	// Where injection is on, nobody has to repeat the class in a template, so no constraint was written for it.
+	// Both other variants remove a class that the chart has delivered. WithoutClass also removes the constraints that
+	// the author wrote to satisfy a class. Where injection is on, the author had no need to write any, so the Pod's
+	// constraints serve another purpose and stay.
 	removesWritten := with == WithoutClass && !r.Cluster.Settings(pod.Namespace).Inject
 	for _, class := range r.Cluster.LimitOf(pod.Namespace, v).Classes {
 		isDelivered := class == r.Cluster.ClassOfRelease(v.Facts.Release)
@@ -226,12 +241,15 @@ func (r *Result) redelivery(from *Item) (previous, next []*affinityclass.Class) 
 	}
 
 	class := r.Cluster.ClassOfRelease(release)
+
+	// A predicted change may edit or replace the class. Delivered has the class as it was before that change.
 	if change := r.Cluster.Change; change != nil {
 		if old := change.Delivered[inventory.ReleaseName(release)]; old != nil && old != class {
 			previous = append(previous, old)
 		}
 	}
 
+	// The release may also be in the middle of a real change of class.
 	if inventory.IsChangingClass(release) {
 		for _, name := range policy.OfRelease(release).Previous {
 			if old, err := r.Cluster.State.Policy().Class(name); err == nil {
@@ -243,6 +261,8 @@ func (r *Result) redelivery(from *Item) (previous, next []*affinityclass.Class) 
 	if class == nil {
 		return previous, nil
 	}
+
+	// An underived release names a class that it has not received yet, so its chart gets the class for the first time.
 	if len(previous) > 0 || inventory.IsChangingClass(release) || policy.Underived(release) {
 		next = append(next, class)
 	}

@@ -18,7 +18,11 @@ import (
 )
 
 // This file finds the node constraints that other admission plugins and webhooks add to the Pods of a template.
-// A running Pod shows what they added earlier. Only a dry run shows what they add now.
+// A running Pod shows what they added earlier. Only a dry run (dry_run.go) shows what they add now.
+//
+// For example, the template of a Deployment has no nodeSelector, but the PodNodeSelector plugin gives its Pods zone=a,
+// which their class requires. The template alone would be reported as denied. Its running Pods show that it is not.
+// Start reading at reviewWithPlugins.
 
 // Plugins describes what other admission plugins do to the next Pod of a template.
 type Plugins struct {
@@ -44,9 +48,9 @@ func (p Plugins) IsAssumed() bool { return p.Needed && !p.Confirmed }
 
 // family is a template, or a Pod in a file, with the running Pods that were built from it.
 type family struct {
-	template *Item
-	pods     []*Item
-	bare     *Review // of the template as it is written
+	template  *Item
+	pods      []*Item
+	asWritten *Review // of the template without what other plugins add
 }
 
 // reviewWithPlugins revises the verdict of each template whose Pods other admission plugins change.
@@ -65,15 +69,15 @@ func findFamilies(r *Result) []*family {
 	var all []*family
 	byTemplate := map[*inventory.Templates]*family{}
 	for _, it := range r.Items { // the templates come first
-		isIncomplete := it.Needs == nil || it.Failure != nil
-		isReplacedByChange := it.IsPod() && it.Before != nil
-		if isIncomplete || isReplacedByChange {
+		isIncomplete := !it.hasFullSpec() || it.isUndecodable()
+		isReplacedPod := it.IsPod() && it.isReplacedByChange()
+		if isIncomplete || isReplacedPod {
 			continue
 		}
 
 		// A template, or a Pod from a file, starts a family.
 		if !it.IsPod() || !it.Request.Stored {
-			f := &family{template: it, bare: it.Review}
+			f := &family{template: it, asWritten: it.Review}
 			all = append(all, f)
 			if !it.IsPod() {
 				byTemplate[it.Templates] = f
@@ -99,7 +103,8 @@ func findFamilies(r *Result) []*family {
 
 func (f *family) isDaemonSet() bool { return podrequest.IsDaemonTemplate(f.template.Request) }
 
-// difference is like constraints.Added. The controller of a DaemonSet replaces the node affinity of its Pods.
+// difference returns the node constraints that pod has and base lacks. For a DaemonSet it ignores the node affinity,
+// because the controller itself replaces that to pin each Pod to its node.
 func (f *family) difference(base, pod *corev1.PodSpec) constraints.Additions {
 	added := constraints.Added(base, pod)
 	added.Affinity = added.Affinity && !f.isDaemonSet()
@@ -108,21 +113,22 @@ func (f *family) difference(base, pod *corev1.PodSpec) constraints.Additions {
 
 // addedTo returns what a Pod without injected classes has, and neither the template nor built-in admission explains.
 func (f *family) addedTo(c *inventory.Cluster, pod *corev1.PodSpec) constraints.Additions {
-	own := podrequest.Pod(f.template.Request, f.template.Needs)
-	if f.difference(&own.Spec, pod).IsEmpty() {
+	expected := podrequest.Pod(f.template.Request, f.template.Needs)
+	if f.difference(&expected.Spec, pod).IsEmpty() {
 		return constraints.Additions{}
 	}
 
-	own = own.DeepCopy()
-	admission := podmodel.Admit(own, c.State)
+	// The Pod has more than its template. Apply built-in admission to the template, and compare again.
+	expected = expected.DeepCopy()
+	admission := podmodel.Admit(expected, c.State)
 	if _, unread := admission.UnreadKinds["RuntimeClass"]; unread { // the RuntimeClass may explain the difference
 		return constraints.Additions{}
 	}
-	return f.difference(&own.Spec, pod)
+	return f.difference(&expected.Spec, pod)
 }
 
-// submitted returns the spec of a running Pod without its injected classes. The caller must not modify it.
-func submitted(it *Item) *corev1.PodSpec {
+// specWithoutInjection returns the spec of a running Pod without its injected classes. The caller must not modify it.
+func specWithoutInjection(it *Item) *corev1.PodSpec {
 	pod := it.ExistingPod()
 	if pod.Annotations[affinityclass.InjectedAnnotation] != "" {
 		pod = nextpod.WithoutInjection(pod)
@@ -143,13 +149,13 @@ func (f *family) assumeAdditions(ctx context.Context, e *evaluate.Evaluator, r *
 			continue
 		}
 
-		pod := submitted(it)
+		pod := specWithoutInjection(it)
 		added := f.addedTo(r.Cluster, pod)
 		onlyPodPasses := !it.Review.Verdict.Wrong() && template.Review.Verdict.Wrong()
 		if onlyPodPasses && !f.isDaemonSet() {
 			revised := f.reviewAs(ctx, e, r, pod)
 			if !revised.Verdict.Wrong() {
-				revised.Request.Pod.Spec = f.bare.Request.Pod.Spec // NextPod adds the constraints itself
+				revised.Request.Pod.Spec = f.asWritten.Request.Pod.Spec // NextPod adds the constraints itself
 				template.setReview(r.Cluster, revised)
 			}
 		}
@@ -183,13 +189,13 @@ func (f *family) describe(r *Result, added constraints.Additions, v *review.Verd
 		return &Plugins{}
 	}
 
-	bareIsWrong := f.bare.Verdict.Wrong()
-	satisfiesClass := bareIsWrong && !f.template.Review.Verdict.Wrong()
+	violatesAsWritten := f.asWritten.Verdict.Wrong()
+	passesOnlyWithAdditions := violatesAsWritten && !f.template.Review.Verdict.Wrong()
 	return &Plugins{
 		Added:      added,
 		Annotation: annotationThatAdds(r.Cluster, f.template.Object.Namespace, added),
-		Needed:     !v.Wrong() && (satisfiesClass || f.gainsNodes(r, added.Tolerations)),
-		Violates:   v.Wrong() && len(v.Violations) > 0 && !bareIsWrong,
+		Needed:     !v.Wrong() && (passesOnlyWithAdditions || f.gainsNodes(r, added.Tolerations)),
+		Violates:   v.Wrong() && len(v.Violations) > 0 && !violatesAsWritten,
 	}
 }
 
@@ -200,8 +206,8 @@ func (f *family) gainsNodes(r *Result, added []corev1.Toleration) bool {
 		return false
 	}
 
-	own := f.bare.Request.Pod.Spec.Tolerations
-	if injection := f.bare.Next.Facts.Injection; injection != nil {
+	own := f.asWritten.Request.Pod.Spec.Tolerations
+	if injection := f.asWritten.Next.Facts.Injection; injection != nil {
 		own = slices.Concat(own, injection.Tolerations)
 	}
 	all := slices.Concat(own, added)

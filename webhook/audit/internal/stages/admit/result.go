@@ -89,7 +89,18 @@ type Effect struct {
 }
 
 // IsOlder reports whether a Pod comes from another template than its replacement.
-func (it *Item) IsOlder() bool { return it.older || it.Before != nil }
+func (it *Item) IsOlder() bool { return it.older || it.isReplacedByChange() }
+
+// isReplacedByChange reports whether the scan predicts a change that applies another template to the Item's workload.
+// The Item is then evaluated as that template, and Before holds it as it is stored.
+func (it *Item) isReplacedByChange() bool { return it.Before != nil }
+
+// hasFullSpec reports whether all fields that affect scheduling are known, so that a Pod can be built from the Item.
+// They are not known for the template of an operator's resource.
+func (it *Item) hasFullSpec() bool { return it.Needs != nil }
+
+// isUndecodable reports whether the Item is a Pod that could not be decoded.
+func (it *Item) isUndecodable() bool { return it.Failure != nil }
 
 // IsDenied reports whether the server denies the Pod. It does so too if it may not read the owner.
 func (it *Item) IsDenied() bool {
@@ -151,9 +162,9 @@ func (w *Workload) Plugins() Plugins {
 func (w *Workload) Template() *Item {
 	for _, it := range w.Items {
 		if it.IsPod() {
-			break
+			break // the templates come first
 		}
-		if it.Object == w.Object && it.Needs != nil {
+		if it.Object == w.Object && it.hasFullSpec() {
 			return it
 		}
 	}

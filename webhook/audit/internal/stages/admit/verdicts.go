@@ -11,7 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file interprets one verdict.
+// This file derives facts from the verdict on one Pod or template. The main one is its Effect. A verdict is what the
+// webhook would answer if it were called, and the Effect also considers whether the API server calls it.
 
 // ViolatesClass reports whether a verdict denies a Pod for its node constraints.
 func ViolatesClass(kind review.Kind, reason review.Reason) bool {
@@ -55,9 +56,11 @@ func PredatesInjection(c *inventory.Cluster, pod *review.Pod, v *review.Verdict)
 // OutsideChecker returns a function that reports whether a node is outside the verdict's class. For
 // a Pod without a class, it reports whether the node is outside every class that the tenant allows.
 func OutsideChecker(c *inventory.Cluster, namespace string, v *review.Verdict) func(node string) bool {
+	// For most Unknown verdicts, Verdict.Outside reports no node as outside. These three reasons do not put the Pod's
+	// classes in doubt, so if its Tenants were read too, ask with a verdict that has only the facts.
 	failedOnPod := v.Reason == inventory.ReasonUnread || v.Reason == review.BinaryLost || v.Reason == evaluate.CreatorUnknown
 	if failedOnPod && inventory.UnreadTenants(c.State, namespace) == nil {
-		v = &review.Verdict{Facts: v.Facts} // the allowed nodes are known even though the verdict is not
+		v = &review.Verdict{Facts: v.Facts}
 	}
 
 	isOutside := v.Outside(c.State.Policy(), namespace)
@@ -66,10 +69,12 @@ func OutsideChecker(c *inventory.Cluster, namespace string, v *review.Verdict) f
 
 // Ungoverned returns the Effect in a namespace that is not governed or was not read. Otherwise it returns nil.
 func Ungoverned(c *inventory.Cluster, namespace string) *Effect {
-	if c.Mode == "" && c.Namespace(namespace) == nil {
+	// A scan that assumes a mode does not need the labels of the Namespace.
+	assumesMode := c.Mode != ""
+	if !assumesMode && c.Namespace(namespace) == nil {
 		return &Effect{Kind: review.Unknown, Message: "cannot determine whether its namespace is governed: Namespace " + namespace + " was not read"}
 	}
-	if _, counts := c.ModeOf(namespace); !counts {
+	if _, governed := c.ModeOf(namespace); !governed {
 		return &Effect{Kind: review.NotGoverned}
 	}
 	return nil
@@ -84,11 +89,12 @@ func Governed(v *review.Verdict) *Effect {
 func effectOf(c *inventory.Cluster, namespace string, r *Review) *Effect {
 	v := r.Verdict
 	effect := Ungoverned(c, namespace)
+	isGoverned := effect == nil
 	reachesReservedNodes := v.Facts.ReservedNodesOnly && v.Wrong() // that rule applies in every namespace
 	switch {
-	case v.Reason == review.NodeAgent:
+	case v.Reason == review.NodeAgent: // the API server does not send this DaemonSet's Pod to the webhook
 		effect = cmp.Or(effect, &Effect{Kind: review.NotGoverned})
-	case effect == nil || reachesReservedNodes:
+	case isGoverned || reachesReservedNodes:
 		effect = Governed(v)
 	}
 

@@ -14,6 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file groups the Items of a scan, which are its Pods and templates, by workload. Run (admit.go) calls
+// groupByWorkload once, and then linkReplacements and admitOutdatedPods for each workload.
+
 // groupByWorkload creates the Workloads, and returns them by key.
 func groupByWorkload(r *Result) map[owners.Key]*Workload {
 	byKey := map[owners.Key]*Workload{}
@@ -56,7 +59,8 @@ func identifyWorkload(in *inventory.Inventory, it *Item) (owners.Key, inventory.
 	key := inventory.KeyOf(object)
 
 	// A Pod that a change replaces is evaluated as the applied template, so it belongs to that template's owner.
-	if it.IsPod() && it.Before != nil && object == it.Object {
+	foundNoOwner := object == it.Object
+	if it.IsPod() && it.isReplacedByChange() && foundNoOwner {
 		key = owners.KeyOf(it.Request.Template.Owner)
 	}
 
@@ -93,6 +97,8 @@ func topOf(start *lineage.Object, outcome lineage.Outcome) (inventory.Object, *l
 	var top inventory.Object // stays zero if start has no owner below its release
 	owner := start
 	for _, hop := range walk.Chain(outcome) {
+		// A walk can jump to a release through a label, past owners that lead to no release. Bypassed is then the
+		// topmost of those owners, so it is the result.
 		next := cmp.Or(hop.Bypassed, hop.Object)
 		if next == nil || next.GroupKind == lineage.HelmRelease {
 			break
@@ -141,7 +147,7 @@ func (w *Workload) topTemplate() *Item {
 // replaces the stale Pods, and linkReplacements returns them.
 func linkReplacements(in *inventory.Inventory, w *Workload) (stale []*Item) {
 	for _, it := range w.Items {
-		if it.Needs != nil {
+		if it.hasFullSpec() {
 			it.Replacement = it
 		}
 	}
@@ -153,7 +159,7 @@ func linkReplacements(in *inventory.Inventory, w *Workload) (stale []*Item) {
 	t := template.Templates
 
 	for _, it := range w.Items {
-		if !it.IsPod() || it.Before != nil || it.Failure != nil {
+		if !it.IsPod() || it.isReplacedByChange() || it.isUndecodable() {
 			continue
 		}
 
@@ -188,7 +194,8 @@ func admitOutdatedPods(w *Workload, stale []*Item) {
 	}
 
 	for _, it := range stale {
-		if it.Node != "" && ViolatesClass(it.Kind, it.Reason) {
+		isScheduled := it.Node != ""
+		if isScheduled && ViolatesClass(it.Kind, it.Reason) {
 			it.Effect = &Effect{Governed: true, Kind: review.Allowed, Reason: review.ContractKept, Outdated: true, Injected: it.Injected, Gated: it.Gated}
 		}
 	}

@@ -78,12 +78,13 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 		verdicts:   a.adviseOnVerdicts(),
 	}
 
-	// Describe each finding. One with a Cause is about Pods that find no node, so a better fix may be found by
-	// simulation. offer then removes the patches that are not known to work.
-	var last []*Finding
+	// Describe each finding. For Pods that find no node, a simulation may find a better fix. offer then removes the
+	// patches that are not known to work.
+	var aboutKueue []*Finding
 	for _, f := range d.Findings {
 		advice := a.describe(f)
-		if f.Cause != nil {
+		findsNoNode := f.Cause != nil
+		if findsNoNode {
 			advice.Fixes = a.findFixes(f.Fact, advice.Fixes)
 		}
 		advice.Fixes = a.offer(f.Item, advice.Fixes)
@@ -96,7 +97,7 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 			sentence: advice.Sentence(),
 		}
 		if f.Kind == diagnose.QueuedByKueue {
-			last = append(last, advised)
+			aboutKueue = append(aboutKueue, advised)
 		} else {
 			r.Findings = append(r.Findings, advised)
 		}
@@ -105,7 +106,7 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 	slices.SortStableFunc(r.Findings, func(a, b *Finding) int {
 		return cmp.Or(cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.sentence, b.sentence))
 	})
-	r.Findings = append(r.Findings, last...)
+	r.Findings = append(r.Findings, aboutKueue...)
 
 	r.indexByWorkload(d.Result)
 	return r

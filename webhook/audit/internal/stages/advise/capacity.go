@@ -14,12 +14,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
-// addCapacity returns the fix that adds capacity for the Pods of a workload that do not fit. It names their whole
-// requests, because the free capacity is spread over nodes on which they do not fit. failure may be nil.
+// addCapacity returns the fix that adds capacity for the Pods of a workload that do not fit, such as "add capacity
+// to the class for 2 more Pods, each with 4 cpu". It does not subtract the free capacity of the class, because that is
+// scattered over nodes on which the Pods do not fit. failure is the result of a simulated restart, or nil.
 func addCapacity(it *admit.Item, failure *restart.Failure) fix.Fix {
 	pod := podrequest.Pod(it.Request, it.Needs)
 	count := countArriving(it.Workload)
-	if failure != nil && failure.Unplaced > 0 {
+	if failure != nil && failure.Unplaced > 0 { // the simulation has counted the Pods that find no node
 		pod = failure.Pod
 		count = failure.Unplaced
 	}

@@ -23,7 +23,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file proposes the fixes whose commands change nothing, or try their own change.
+// This file builds the fixes whose commands are safe to print without a trial. Such a command only inspects the
+// cluster (previewFix), is a dry run (exemptionFix), or checks its own change before it makes it (governFix). The
+// commands that edit a cluster directly are in offer.go.
 
 // target is the workload that a fix changes.
 type target struct {
@@ -80,7 +82,7 @@ func previewFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
 
 	object := fixObject(it.Object)
 	resource := strings.ToLower(object.Kind)
-	if strings.Contains(object.Group, ".") {
+	if strings.Contains(object.Group, ".") { // built-in workloads, in groups such as apps and batch, need no group
 		resource += "." + object.Group
 	}
 	return fixbuilder.WithAffinityctl(f, "preview -n %s %s/%s --explain", object.Namespace, resource, object.Name)
@@ -115,7 +117,7 @@ func exemptionFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
 
 	f.Text = fmt.Sprintf("exempt %s %s, and with it every Pod of a %s in namespace %s that is labelled %s",
 		workload.Kind, workload.Name, controller.Kind, workload.Namespace, labels.FormatLabels(selector))
-	if reachesReservedNodes(c, it) {
+	if reachesReservedNodes(c, it) { // offer no command, because other namespaces rely on those nodes
 		return withCost(f, "this may let Pods use reserved nodes")
 	}
 
@@ -142,9 +144,9 @@ func reachesReservedNodes(c *inventory.Cluster, it *admit.Item) bool {
 	}
 
 	policies := c.State.Policy()
-	asked := affinityclass.Ask(it.Workload.Template().Request.Pod.Spec.Constraints)
+	checker := affinityclass.Ask(it.Workload.Template().Request.Pod.Spec.Constraints)
 	return slices.ContainsFunc(policies.Exclusive(), func(class *affinityclass.Class) bool {
-		_, intrudes := asked.Intrudes(class, it.Request.Pod.Spec.Tolerations)
+		_, intrudes := checker.Intrudes(class, it.Request.Pod.Spec.Tolerations)
 		return intrudes && !policies.Tenancy(it.Object.Namespace).Entitles(class.Name())
 	})
 }

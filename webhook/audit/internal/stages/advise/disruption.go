@@ -35,7 +35,8 @@ func unschedulablePods(w *admit.Workload) []*admit.Item {
 // mayNotRunAgain reports whether the new Pod of a Pod or template is not known to get a node without preemption.
 func (a *adviser) mayNotRunAgain(it *admit.Item) bool {
 	result := a.Restarts.Of(it)
-	return result.Outcome != restart.Runs || result.Victims != nil || a.UnreadVolumes[it.Object] != nil
+	preemptsOthers := result.Victims != nil
+	return result.Outcome != restart.Runs || preemptsOthers || a.UnreadVolumes[it.Object] != nil
 }
 
 // runningPods returns the Pods that have a node.
@@ -71,7 +72,10 @@ func (a *adviser) costOfRestart(w *admit.Workload) string {
 	status := &w.Template().Templates.Status
 	stopped := min(status.Strategy.MaxUnavailable, len(running))
 	stopsAll := stopped > 0 && stopped >= min(len(running), status.Wanted)
-	isPostponed := a.Cluster.AwaitsSettings(w.Object.Namespace) // forScenario then removes the command anyway
+
+	// If the scan assumes settings that the namespace does not have yet, forScenario removes the restart command in
+	// any case. The rollout then need not be simulated.
+	isPostponed := a.Cluster.AwaitsSettings(w.Object.Namespace)
 	switch {
 	case status.Partitioned:
 		return "a rollout skips the Pods below its partition, so you would have to delete those one at a time"
@@ -118,6 +122,7 @@ func costOfBudgets(trials Trials, stopped []*admit.Item) string {
 // lost. It does not consider downtime.
 func costOfDeleting(pods []*admit.Item) string {
 	for _, it := range pods {
+		// These are the rules of a drain. loss.Task is true for a Pod that runs to completion, as that of a Job does.
 		loss := surge.Losses([]*corev1.Pod{it.ExistingPod()}, nil)[0]
 		controller := podrequest.ControllerKind(it.Request)
 		switch {
@@ -127,7 +132,7 @@ func costOfDeleting(pods []*admit.Item) string {
 			return fmt.Sprintf("a deleted Pod loses its work and can make its %s fail, so prefer to let it finish", controller.Kind)
 		case loss.Task:
 			return fmt.Sprintf("a deleted Pod counts as failed, which can make its %s fail", controller.Kind)
-		case workload.Path(*controller) == "":
+		case workload.Path(*controller) == "": // the controller is not a built-in workload
 			return fmt.Sprintf("it is not known how its %s handles a deleted Pod", controller.Kind)
 		}
 	}
@@ -139,9 +144,13 @@ func costOfDeleting(pods []*admit.Item) string {
 func costOfEdit(w *admit.Workload, patch workloadPatch) string {
 	running := runningPods(w)
 	switch {
-	case w.Kind == inventory.DaemonSet: // denials delay its other Pods, which may run by the time of the edit
+	case w.Kind == inventory.DaemonSet:
+		// This cost applies even if no Pod runs yet. Denials only delay the Pods on the allowed nodes, so those may
+		// run by the time of the edit.
 		return fixbuilder.RestartsDaemonSet
-	case patch.pod == nil || len(running) == 0 || w.Kind == inventory.CronJob: // an existing Job keeps its template
+	case !patch.editsPods() || len(running) == 0:
+		return ""
+	case w.Kind == inventory.CronJob: // its existing Jobs keep their templates
 		return ""
 	case w.Kind == inventory.Job:
 		return costOfDeleting(running)

@@ -72,7 +72,7 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 
 	// A class annotation or label has no effect.
 	case diagnose.KeyIgnored, diagnose.ReleaseKeyMistake:
-		if f.Mistake == nil {
+		if f.Mistake == nil { // no fix is known, and Source already describes the ignored key
 			return newAdvice(f.Source)
 		}
 		return newAdvice(f.Mistake.Problem, f.Mistake.Fix)
@@ -148,7 +148,10 @@ func detailsOf(f *diagnose.Finding) []string {
 
 	var details []string
 	for _, fact := range f.Facts {
-		if c := fact.Cause; c != nil && slices.Contains(constraintCauses, c.Kind) {
+		c := fact.Cause
+		failsOnConstraint := c != nil && slices.Contains(constraintCauses, c.Kind)
+		if failsOnConstraint {
+			// Keep one detail for each constraint. That of a later Pod overwrites that of an earlier one.
 			key := constraint{c.Kind, c.Term, fact.Observed}
 			if at, listed := positions[key]; listed {
 				details[at] = c.Detail
@@ -218,6 +221,7 @@ func DescribeMissing(pods int) string {
 
 // jobFixes returns the fixes for a Job whose Pods are denied. The template of a Job is immutable.
 func jobFixes(job *admit.Item) []fix.Fix {
+	// The fixes of the verdict edit the top-level workload, so they suit only a Job that is that workload itself.
 	isTopLevel := job.Workload != nil && job.Workload.Object == job.Object
 	if isTopLevel && len(job.Review.Verdict.Fixes) > 0 {
 		return job.Review.Verdict.Fixes

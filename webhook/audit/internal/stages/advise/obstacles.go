@@ -7,8 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
-// This file puts the results of the restart stage into words, whether or not the policy is the cause. A comparison
-// needs that, because a change of Nodes or of a workload can stop Pods that have no class.
+// This file explains why a new Pod would find no node, whether or not the policy is the cause. Package compare needs
+// that to predict a change, because a change of Nodes or of a workload can also stop Pods that have no class.
 
 // Obstacles describes what keeps the new Pods of one workload from a node.
 type Obstacles struct {
@@ -56,7 +56,8 @@ func describeObstacle(f *diagnose.Fact) Advice {
 	// The texts of describeCause name the class, except those about rivals, quotas and rollouts.
 	advice := newAdvice("no node fits: " + f.Restart.Failure.Reason.Summary())
 	needsNoClass := len(f.Cause.Rivals) > 0 || f.Cause.Kind == restart.CauseQuota || f.Cause.Kind == restart.CauseRollout
-	if !f.Limit.IsEmpty() || needsNoClass {
+	hasClass := !f.Limit.IsEmpty()
+	if hasClass || needsNoClass {
 		advice = describeCause(f)
 	}
 	if f.Restart.Failure.NoDaemonNodes {

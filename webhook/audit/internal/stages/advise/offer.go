@@ -66,8 +66,7 @@ func (a *adviser) offer(it *admit.Item, proposed []fix.Fix) []fix.Fix {
 // offerPatch keeps the patch of a fix only if all Pods of the workload are known to run with it. The fix also gets
 // a command if that stops no running Pod, gives up nothing that somebody chose, and would not be reverted.
 //
-// A change would be reverted if the workload has a Source, such as a chart, from which it is deployed again.
-// patch.pod is nil if the patch leaves the Pod template alone, and only sets the workload's class annotation.
+// A change would be reverted if a chart or a GitOps tool deploys the workload, because that overwrites a direct edit.
 func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 	// 1. Try the patch.
 	edited := w.editable()
@@ -92,11 +91,13 @@ func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 		return f
 	}
 
-	// 2. Add what else the change requires and costs. Only a Deployment and a DaemonSet replace their Pending Pods
-	// themselves. An existing Job keeps its template.
-	isEditable := edited.Source == "" && w.Kind != inventory.Job
-	keepsPending := w.Kind != inventory.Deployment && w.Kind != inventory.DaemonSet && w.Kind != inventory.CronJob
-	deletesPending := patch.pod != nil && isEditable && keepsPending && w.Pending > 0
+	// 2. Add what else the change requires and costs. The template of a Job is immutable. A Deployment and a DaemonSet
+	// replace their Pending Pods themselves. Deleting the Pods of a CronJob would not help, because its existing Jobs
+	// keep their templates. The Pending Pods of any other workload must be deleted.
+	wouldBeReverted := edited.Source != ""
+	isEditable := !wouldBeReverted && w.Kind != inventory.Job
+	needsDeletion := w.Kind != inventory.Deployment && w.Kind != inventory.DaemonSet && w.Kind != inventory.CronJob
+	deletesPending := patch.editsPods() && isEditable && needsDeletion && w.Pending > 0
 	if deletesPending {
 		f.Text += ", and delete the Pending Pods"
 	}
@@ -108,10 +109,10 @@ func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 	if outcome != restart.Runs || !isEditable || a.overridesChoice(w, f.Kind) {
 		return f
 	}
-	if patch.pod == nil {
-		f.Command = f.Object.Kubectl("annotate --overwrite", policy.ClassAnnotation+"="+patch.class)
-	} else {
+	if patch.editsPods() {
 		f.Command = f.Object.PatchCommand(f.Patch)
+	} else {
+		f.Command = f.Object.Kubectl("annotate --overwrite", policy.ClassAnnotation+"="+patch.class)
 	}
 	if deletesPending {
 		f.Command = sequence(f.Command, deleteCommand(w, unschedulablePods(w.Workload)))

@@ -21,13 +21,16 @@ var moveData = fix.Fix{Kind: fix.MoveData, Actor: fix.User, Text: "move the data
 func describeCause(f *diagnose.Fact) Advice {
 	c := f.Cause
 	limit := f.Limit
-	if len(c.Rivals) > 0 && c.Kind != restart.CauseQuota {
+
+	// Rivals are other workloads that restart too, and compete for the same nodes or the same quota.
+	hasRivals := len(c.Rivals) > 0
+	if hasRivals && c.Kind != restart.CauseQuota {
 		problem := fmt.Sprintf("its nodes have no room both for it and for %s, which also restarts (%s); the order decides which of them stays Pending", describeObjects(c.Rivals), c.Detail)
 		return newAdvice(problem, addCapacity(f.Item, f.Restart.Failure))
 	}
 
 	raiseQuota := fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: "raise the quota"}
-	if len(c.Rivals) > 0 {
+	if hasRivals {
 		problem := fmt.Sprintf("a ResourceQuota has no room both for it and for %s, which also restarts (%s); the order decides which of them cannot create a Pod", describeObjects(c.Rivals), c.Detail)
 		return newAdvice(problem, raiseQuota)
 	}

@@ -18,6 +18,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file advises on a Pod that runs on a reserved node. An exclusive class reserves its nodes for some namespaces,
+// and its taints keep the Pods of all other namespaces away.
+
 func describeReservedNode(f *diagnose.Fact) string {
 	return fmt.Sprintf("node %s is reserved for class %q, which namespace %s may not use", f.Item.Node, f.Class.Name(), f.Item.Object.Namespace)
 }

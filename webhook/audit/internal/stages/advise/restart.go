@@ -10,7 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file holds all advice to replace Pods. forScenario postpones a restart that would not move them yet.
+// This file decides when to advise a restart, which moves the running Pods of a workload into their class. Run first
+// calls examineRestarts, which finds out what each restart would cost. explainOutside then advises one only if nothing
+// stands in its way. Last, forScenario postpones a restart that would not move the Pods yet.
 
 // restarts has the cost of restarting each workload for which that may be advised. An empty cost means that the
 // restart is known to be harmless. A workload without an entry was not examined.
@@ -37,10 +39,10 @@ func (a *adviser) examineRestarts() {
 	}
 }
 
-// isAdmittedElsewhere reports whether a Pod passes admission although it is outside its class, or may be. An
-// empty Message means that the verdict has no complaint about the Pod.
+// isAdmittedElsewhere reports whether a Pod passes admission although it is outside its class, or may be.
 func isAdmittedElsewhere(it *admit.Item) bool {
-	return it.Message == "" && it.Governed && (it.Outside || it.Outdated || it.Reason == review.Exempt)
+	mayBeOutside := it.Outside || it.Outdated || it.Reason == review.Exempt
+	return !hasComplaint(it) && it.Governed && mayBeOutside
 }
 
 // explainOutside explains why an admitted Pod is on a node outside its class, or may be. If another finding
@@ -60,7 +62,9 @@ func (r *Result) explainOutside(it *admit.Item) Advice {
 
 	// Advise a restart only if nothing stands in its way.
 	w := it.Workload
-	if t := w.Template(); t != nil && t != it && t.Message != "" && t.Reason != review.Gated {
+	t := w.Template()
+	templateNeedsFix := t != nil && t != it && hasComplaint(t) && t.Reason != review.Gated // Gated only postpones the verdict
+	if templateNeedsFix {
 		return Advice{problem + "; do not delete it yet, because its template must be fixed first", r.explain(t).Fixes}
 	}
 	pending := r.find(w, diagnose.ReasonVolumeOutsideClass, diagnose.ReasonPendingInClass, diagnose.ReasonNoNodeInClass, diagnose.ReasonMayStayPending)
@@ -70,6 +74,8 @@ func (r *Result) explainOutside(it *admit.Item) Advice {
 	if preempts := r.find(w, diagnose.ReasonWouldPreempt); preempts != nil {
 		return Advice{problem + "; do not delete it yet, because a replacement would evict other Pods", preempts.Fixes}
 	}
+
+	// A Pending Pod that is not outdated already has the class, so the other replacements would be Pending too.
 	for _, other := range w.Items {
 		if other.IsUnschedulable() && !other.Outdated {
 			problem += fmt.Sprintf("; a restart would not help, because the new Pod %s is Pending", other.Object.Name)
@@ -83,7 +89,8 @@ func (r *Result) explainOutside(it *admit.Item) Advice {
 // for an adoption, "restart it" becomes "adopt the namespace first, and only then restart it", and loses its command.
 func (r *Result) forScenario(namespace string, advice Advice) Advice {
 	turnedOn, injectionIsAssumed := r.cluster.Injection[namespace]
-	if injectionIsAssumed && !turnedOn { // it is still on, so turning it on is no fix
+	if injectionIsAssumed && !turnedOn {
+		// The scan only assumes that injection is off. In the cluster it is still on, so turning it on is no fix.
 		advice.Fixes = without(advice.Fixes, fix.EnableInjection)
 	}
 	if !r.cluster.AwaitsSettings(namespace) {

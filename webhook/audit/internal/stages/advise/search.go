@@ -24,7 +24,7 @@ func searchFixes(d *diagnose.Diagnosis, trials Trials, f *diagnose.Fact, fallbac
 }
 
 // findFixes proposes the changes for a Pod or template that finds no node, the best one first. They come from
-// three sources:
+// three lists:
 //
 //   - found has the changes that package repair finds for the cause, such as a toleration or another class.
 //   - leave has the fixes that take a default class away from the workload. It is often empty; see leaveDefault.
@@ -102,6 +102,8 @@ func hasDefaultClass(it *admit.Item) bool {
 	if facts.DefaultClass {
 		return true
 	}
+
+	// Its release may have got a default class. With a second class, somebody has named that one for the Pod.
 	return len(facts.Classes) == 1 && fixbuilder.HasDefaultClass(facts.Release)
 }
 
@@ -117,13 +119,13 @@ func (a *adviser) leaveDefault(f *diagnose.Fact) []fix.Fix {
 	// helps only if another allowed class fits. searchByCause tries those classes itself, unless the default comes
 	// from a release: package repair never changes the class of a release.
 	namespace := f.Item.Object.Namespace
-	ofRelease := !f.Item.Review.Verdict.Facts.DefaultClass
+	comesFromRelease := !f.Item.Review.Verdict.Facts.DefaultClass // the other case of hasDefaultClass
 	tenancy := a.Cluster.State.Policy().Tenancy(namespace)
-	hasUntriedClasses := ofRelease && len(tenancy.Allowed) > 1
+	hasUntriedClasses := comesFromRelease && len(tenancy.Allowed) > 1
 	if tenancy.Restricted && !hasUntriedClasses {
 		return nil
 	}
-	return fixbuilder.LeaveDefault(namespace, ofRelease)
+	return fixbuilder.LeaveDefault(namespace, comesFromRelease)
 }
 
 // newSearch returns the repair.Search for the workload of a fact. source is the template to change, or else the Pod.

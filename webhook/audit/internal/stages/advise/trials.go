@@ -84,9 +84,13 @@ func (a *adviser) claimsOf(w *admit.Workload) []string {
 func (a *adviser) tryPatch(w target, patch workloadPatch) restart.Outcome {
 	source := w.Template()
 	if w.isPod() {
-		source = cmp.Or(w.Items...)
+		source = cmp.Or(w.Items...) // the first Item, which is the Pod itself, or nil
 	}
-	if source == nil || source.Needs == nil || a.Cluster.UnreadNodes() != nil || a.Cluster.InServer {
+
+	// A trial needs the whole spec (Needs) and the nodes. The server's own reports do not cover free capacity, so they
+	// cannot show that the Pods would run.
+	canBuildPod := source != nil && source.Needs != nil
+	if !canBuildPod || a.Cluster.UnreadNodes() != nil || a.Cluster.InServer {
 		return restart.Unknown
 	}
 
@@ -103,13 +107,17 @@ type workloadPatch struct {
 	pod   jsontext.Value // the patch of its Pod template
 }
 
+// editsPods reports whether the patch changes the Pod template. Otherwise it only sets the workload's class annotation.
+func (p workloadPatch) editsPods() bool { return p.pod != nil }
+
 // triedFields are the fields of a Pod spec that admit.Edited applies.
 var triedFields = []string{"affinity", "nodeName", "nodeSelector", "tolerations", "topologySpreadConstraints"}
 
 // splitPatch splits a JSON merge patch of a workload. It returns false if the patch changes anything but the
 // workload's class and its Pod template. template is the path of that template, and is empty for a Pod.
 func splitPatch(patch, template string) (split workloadPatch, ok bool) {
-	if template == "" {
+	isBarePod := template == ""
+	if isBarePod {
 		return workloadPatch{pod: jsontext.Value(patch)}, true
 	}
 
@@ -129,7 +137,8 @@ func splitPatch(patch, template string) (split workloadPatch, ok bool) {
 		return split, false
 	}
 
-	// Descend to the template. Each level must have no other member than the next one on the path.
+	// Descend from spec, which is the first name of the path, to the template. Each level must have no other member
+	// than the next one on the path. For spec.template, {"template": X} yields X, and a patch that also sets replicas fails.
 	split.pod = top.Spec
 	if split.pod == nil {
 		return split, true
@@ -148,7 +157,7 @@ func splitPatch(patch, template string) (split workloadPatch, ok bool) {
 // applyTo returns a patched copy of the Pod. It returns nil if a trial would ignore a part of the patch.
 func (p workloadPatch) applyTo(pod *corev1.Pod) *corev1.Pod {
 	patch := []byte("{}")
-	if p.pod != nil {
+	if p.editsPods() {
 		patch = p.pod
 	}
 
@@ -180,7 +189,8 @@ func (p workloadPatch) applyTo(pod *corev1.Pod) *corev1.Pod {
 		return nil
 	}
 
-	// The annotation of a Pod overrides that of its owner, and has the same effect.
+	// A trial changes only the Pod, so put the workload's new class annotation there, where it has the same effect.
+	// If the Pod already has the annotation, that overrides the workload's, so it stays.
 	if p.class != "" && patched.Annotations[policy.ClassAnnotation] == "" {
 		metav1.SetMetaDataAnnotation(&patched.ObjectMeta, policy.ClassAnnotation, p.class)
 	}

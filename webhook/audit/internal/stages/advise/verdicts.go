@@ -9,6 +9,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file advises on admission verdicts. adviseOnVerdicts runs once during a scan, and tries the fixes of each
+// violation. The reports later call OnItem, which combines that advice with the other findings about the workload.
+
+// hasComplaint reports whether the verdict on a Pod or template reports a problem, such as a denial or a violation
+// that was tolerated.
+func hasComplaint(it *admit.Item) bool { return it.Message != "" }
+
 // OnItem explains the verdict on a Pod or template, or else why a Pod is outside its class.
 func (r *Result) OnItem(it *admit.Item) Advice {
 	return r.forScenario(it.Object.Namespace, r.explain(it))
@@ -40,14 +47,14 @@ func without(fixes []fix.Fix, kind fix.Kind) []fix.Fix {
 func (a *adviser) adviseOnVerdicts() map[*admit.Item]Advice {
 	all := map[*admit.Item]Advice{}
 	for _, it := range a.Items {
-		if it.Message == "" || !it.Governed {
+		if !hasComplaint(it) || !it.Governed {
 			continue
 		}
 
 		// A Pod gets the advice of its template if both have the same reason, so the Pods of a workload agree.
 		// The templates come first in a.Items, so that advice exists already.
 		template := targetOf(a.Cluster, it).Template()
-		sameAsTemplate := template != nil && template.Message != "" && template.Reason == it.Reason && template.Kind == it.Kind
+		sameAsTemplate := template != nil && hasComplaint(template) && template.Reason == it.Reason && template.Kind == it.Kind
 		if ofTemplate, advised := all[template]; advised && sameAsTemplate && !it.Gated {
 			all[it] = ofTemplate
 			continue
@@ -83,6 +90,8 @@ func (a *adviser) adviseOnVerdict(it *admit.Item) Advice {
 func (a *adviser) narrowChoice(it *admit.Item, choice fix.Fix) fix.Fix {
 	w := targetOf(a.Cluster, it)
 	source := w.Template()
+
+	// A trial needs the whole spec of the template (Needs) and the nodes. The workload of a release gets no trial.
 	canTry := source != nil && source.Needs != nil && w.Release == nil && a.Cluster.UnreadNodes() == nil
 	if !canTry || it.Reason != review.FenceBroken || len(a.claimsOf(w.Workload)) == 0 {
 		return choice
@@ -100,19 +109,21 @@ func (r *Result) explain(it *admit.Item) Advice {
 	switch {
 	case isAdmittedElsewhere(it):
 		return r.explainOutside(it)
-	case it.Message == "" || !it.Governed:
+	case !hasComplaint(it) || !it.Governed:
 		return newAdvice(it.Message)
 	}
 
 	advice := withPlugins(r.verdicts[it], targetOf(r.cluster, it).Plugins())
 
-	// Admission reads no volumes, so its fix would leave these Pods Pending.
+	// If a volume of the workload is outside its class, the verdict's fix would only turn denied Pods into Pending
+	// ones, because admission reads no volumes. Offer the fixes for the volume instead.
 	stranded := r.find(it.Workload, diagnose.ReasonVolumeOutsideClass)
 	if stranded != nil && (it.Reason == review.ContractBroken || it.Reason == review.FenceBroken) {
 		return Advice{advice.Problem + ", and " + stranded.Problem, stranded.Fixes}
 	}
 
-	// A denial does not take the running Pods off the reserved nodes.
+	// If Pods of the workload run on reserved nodes, a denial does not take them off, so offer the fixes of that finding.
+	// Do not do so if its best fix is just a restart, because the new Pods would be denied.
 	foreign := r.find(it.Workload, diagnose.ReasonForeignPod)
 	if foreign != nil && admit.ViolatesClass(it.Review.Verdict.Kind, it.Reason) && foreign.Fixes[0].Kind != fix.Recreate {
 		return Advice{advice.Problem, foreign.Fixes}
