@@ -324,7 +324,7 @@ func (c *cluster) uninstall(t *testing.T) {
 	}), nil)
 }
 
-// removeEverything follows docs/install/uninstall.md, so that the test can run again in a user's cluster.
+// removeEverything follows docs/install/server.md#uninstall, so that the test can run again in a user's cluster.
 func (c *cluster) removeEverything(t *testing.T) {
 	if t.Failed() {
 		state, err := output(c.command("bin/kubectl", "get", "pods,events", "--namespace", namespace, "--output=wide"))
