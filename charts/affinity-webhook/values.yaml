@@ -33,8 +33,8 @@ priorityClassName: system-cluster-critical
 resourceQuota:
   # Create that ResourceQuota when priorityClassName is one of the two. It sets no practical limit.
   enabled: true
-# Resource requests and limits of the server. The Go garbage collector aims to stay below 90% of
-# the memory limit. See docs/operations/sizing.md.
+# Resource requests and limits of the server. The Go garbage collector aims to stay below 90% of the
+# memory limit. See docs/operations/monitoring.md.
 resources:
   requests:
     cpu: 100m
@@ -191,16 +191,23 @@ crds:
   # serves tenants.apps.cozystack.io: the two cannot coexist.
   tenants: true
 
-# Keep the Pods of every namespace that is not excluded off the nodes of exclusive classes, unless
-# the namespace is granted the class. Without this, only namespaces in deny mode are kept off. See
-# docs/guides/whole-cluster.md.
+# Keep the Pods of every namespace that is not excluded off reserved nodes, unless the namespace is
+# granted their class. Without this, only namespaces in deny mode are kept off. A Pod violates the
+# reservation if it tolerates the taint of reserved nodes and its node constraints do not rule them
+# out, or if it is pinned to a reserved node or to a node that does not exist yet. Exempt Pods and
+# node agents (DaemonSet Pods with hostNetwork or a hostPath volume) are skipped. The check runs when
+# a Pod is created, gets another toleration or loses its last scheduling gate, and only if the Pod
+# sets nodeName or has a toleration that Kubernetes does not add by itself. These checks are not in
+# reviewRecords. See docs/guides/whole-cluster.md.
 reservedNodes:
-  # `off`, `warn` or `deny`. With deny, Pods are also denied in namespaces in warn or audit mode.
+  # `off`, `warn` or `deny`. With deny, Pods are also denied in namespaces in warn or audit mode, and
+  # only users with cluster-wide permission, such as a scheduler, may bind a Pod to a node.
   mode: "off"
-  # The taints of your exclusive classes, as a list of {key, effect} with an optional value. The
-  # list matters only while the server is down: with mode deny, a Pod that tolerates one of them
-  # then cannot be created in a namespace without the enforce label, unless it has hostNetwork or a
-  # hostPath volume.
+  # The taints of your reserved nodes, as a list of {key, effect} with an optional value. The list
+  # matters only while the server is down or overloaded: with mode deny, a Pod that tolerates one of
+  # them then cannot be created in a namespace without the enforce label, unless it has hostNetwork or
+  # a hostPath volume. This also blocks exempt Pods, and namespaces that are granted the class. See
+  # docs/operations/outages.md.
   taints: []
 
 # Govern all namespaces, or those with a label that your platform already sets, so that they are
@@ -287,8 +294,8 @@ certificates:
     # AffinityCertificateExpiring alert fires.
     renewBefore: 240h
 
-# Require a client certificate on the webhook port. The server trusts the content of every admission
-# request, so only the API server should be able to send one. See docs/security.md.
+# Require a client certificate on the server's admission port. The server trusts the content of every
+# admission request, so only the API server should be able to send one. See docs/security.md.
 clients:
   # Name of a ConfigMap in the release namespace whose key ca.crt holds the CA of the API server's
   # client certificate. Empty means that no client certificate is required.
@@ -299,15 +306,15 @@ clients:
   # API server that has none, such as Cozystack's. Anyone who reaches the port can then learn the
   # names of classes, child Tenants and releases.
   exemptApplications: false
-# Restrict the webhook port by source address, instead of or in addition to `clients`.
+# Restrict the server's admission port by source address, instead of or in addition to `clients`.
 networkPolicy:
   # Create a NetworkPolicy. Metrics and probes stay reachable from everywhere.
   enabled: false
   # NetworkPolicy peers from which the API server connects, such as {ipBlock: {cidr: 192.0.2.10/32}}
   # for each control-plane node. Required if enabled.
   apiServer: []
-  # More peers that may reach the webhook port: aggregated API servers that call admission webhooks,
-  # such as Cozystack's.
+  # More peers that may reach the server's admission port: aggregated API servers that call admission
+  # webhooks, such as Cozystack's.
   aggregatedAPIServers: []
 
 # Metrics scraping by the Prometheus operator.
@@ -319,7 +326,7 @@ serviceMonitor:
   # Extra labels for the ServiceMonitor.
   labels: {}
 
-# Alerts for the Prometheus operator. See docs/operations/monitoring.md.
+# Alerts for the Prometheus operator. See docs/reference/metrics.md.
 prometheusRule:
   # Create a PrometheusRule.
   enabled: false
@@ -334,7 +341,8 @@ dashboard:
   labels: {}
 
 # The web UI (`affinityctl ui`). It has no RBAC permissions of its own. Run it behind a proxy that
-# authenticates users and forwards each user's Kubernetes bearer token. See docs/guides/ui.md.
+# authenticates users and forwards each user's Kubernetes bearer token. See
+# docs/troubleshooting.md#the-web-ui.
 ui:
   # Deploy the web UI.
   enabled: false
