@@ -57,6 +57,9 @@ func TestDocs_AffinityctlCommandsRun(t *testing.T) {
 	for document, lines := range commands {
 		t.Run(document, func(t *testing.T) {
 			folder := copyOf(t, "testdata/examples")
+			if err := os.CopyFS(filepath.Join(folder, "config/samples"), os.DirFS("../../config/samples")); err != nil {
+				t.Fatal(err)
+			}
 			for _, line := range lines {
 				code, out := try(t, bin, folder, line)
 				if !slices.Contains([]int{0, exit.CodeNegative, exit.CodeNoCapacity, exit.CodeUnavailable}, code) {
