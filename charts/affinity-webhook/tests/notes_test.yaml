@@ -11,10 +11,10 @@ tests:
     asserts:
       - notMatchRegexRaw: {pattern: WARNING}
       - matchRegexRaw: {pattern: affinityctl status}
-      - matchRegexRaw: {pattern: docs/guides/rollout.md}
+      - matchRegexRaw: {pattern: docs/guides/tenants.md}
       - notMatchRegexRaw: {pattern: kubectl}
 
   - it: names the guide of the recommended profile
     values: [../values-cluster.yaml]
     asserts:
-      - matchRegexRaw: {pattern: docs/guides/whole-cluster.md}
+      - matchRegexRaw: {pattern: docs/guides/classes.md}

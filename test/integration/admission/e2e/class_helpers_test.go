@@ -84,14 +84,18 @@ func readRepoFile(t *testing.T, path string) string {
 	return string(content)
 }
 
-// guideObjects returns the objects in the YAML blocks of the class and exemption guides, keyed by
-// "Kind name".
+// guideObjects returns the sample exemptions, and the objects in the YAML blocks of the guide to
+// classes, keyed by "Kind name".
 func guideObjects(t *testing.T) map[string]*unstructured.Unstructured {
 	t.Helper()
-	objects := map[string]*unstructured.Unstructured{}
-	guides := readRepoFile(t, "docs/guides/classes.md") + readRepoFile(t, "docs/guides/exemptions.md")
-	for _, block := range strings.Split(guides, "```yaml\n")[1:] {
+	manifests := []string{readRepoFile(t, "config/samples/exemptions.yaml")}
+	for _, block := range strings.Split(readRepoFile(t, "docs/guides/classes.md"), "```yaml\n")[1:] {
 		content, _, _ := strings.Cut(block, "```")
+		manifests = append(manifests, content)
+	}
+
+	objects := map[string]*unstructured.Unstructured{}
+	for _, content := range manifests {
 		decoder := yaml.NewYAMLOrJSONDecoder(bytes.NewBufferString(content), 4096)
 		for {
 			object := &unstructured.Unstructured{}

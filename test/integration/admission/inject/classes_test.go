@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"maps"
 	"os"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -13,23 +12,21 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
-// applyFromGuide creates the class of that name from the guide, so that its example is known to work.
+// applySampleClass creates the class of a file in config/samples, so that the sample is known to work.
 // oldNew holds pairs of strings to replace in it.
-func applyFromGuide(t *testing.T, class string, oldNew ...string) {
+func applySampleClass(t *testing.T, file string, oldNew ...string) {
 	t.Helper()
-	guide, err := os.ReadFile("../../../../docs/guides/node-pools.md")
+	sample, err := os.ReadFile("../../../../config/samples/" + file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, block := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(string(guide), -1) {
-		for document := range strings.SplitSeq(block[1], "---\n") {
-			if strings.Contains(document, "kind: AffinityClass\nmetadata:\n  name: "+class+"\n") {
-				apply(t, "default", strings.NewReplacer(oldNew...).Replace(document))
-				return
-			}
+	for document := range strings.SplitSeq(string(sample), "---\n") {
+		if strings.Contains(document, "kind: AffinityClass\n") {
+			apply(t, "default", strings.NewReplacer(oldNew...).Replace(document))
+			return
 		}
 	}
-	t.Fatalf("the guide has no class %s", class)
+	t.Fatalf("%s has no class", file)
 }
 
 // applyAsPreviewed checks that the preview predicts the placement, and that the scheduler produces it.
@@ -54,7 +51,7 @@ func applyAsPreviewed(t *testing.T, namespace, name, manifest, label string, wan
 
 func TestSpread_IsEvenForEachWorkloadAndAfterRollout(t *testing.T) {
 	t.Parallel()
-	applyFromGuide(t, "zones", "[dc1, dc2]", "[z1, z2, z3]")
+	applySampleClass(t, "zones.yaml", "[dc1, dc2]", "[z1, z2, z3]")
 	namespace, even := govern(t, "spread", true), map[string]int{"z1": 3, "z2": 3, "z3": 3}
 	web := deployment("web", "zones", 9, "200m")
 	applyAsPreviewed(t, namespace, "web", web, zone, even)
@@ -68,7 +65,7 @@ func TestSpread_IsEvenForEachWorkloadAndAfterRollout(t *testing.T) {
 
 func TestPreference_FillsPreferredNodesThenFallsBack(t *testing.T) {
 	t.Parallel()
-	applyFromGuide(t, "cheap")
+	applySampleClass(t, "spot.yaml")
 	namespace := govern(t, "prefer", true)
 	applyAsPreviewed(t, namespace, "first", deployment("first", "cheap", 2, "1"), capacityType, map[string]int{"spot": 2})
 	applyAsPreviewed(t, namespace, "second", deployment("second", "cheap", 4, "1"), capacityType, map[string]int{"spot": 2, "on-demand": 2})
@@ -76,8 +73,8 @@ func TestPreference_FillsPreferredNodesThenFallsBack(t *testing.T) {
 
 func TestExclusive_AdmitsOnlyEntitledNamespaces(t *testing.T) {
 	createZoneClasses(t)
-	applyFromGuide(t, "gpu")
-	applyFromGuide(t, "team-a")
+	applySampleClass(t, "reserved-gpus.yaml")
+	applySampleClass(t, "team-pool.yaml")
 	entitled := govern(t, "entitled", true, policy.AllowedClassesAnnotation+"=dc1,gpu")
 	applyAsPreviewed(t, entitled, "train", deployment("train", "gpu", 1, "1"), "node.kubernetes.io/gpu", map[string]int{"true": 1})
 

@@ -65,7 +65,7 @@ func TestPinned_DaemonSetInsideItsClassGetsPodsWithoutInjection(t *testing.T) {
 
 func TestPinned_DaemonSetThatToleratesAllAvoidsReservedNodes(t *testing.T) {
 	t.Parallel()
-	applyFromGuide(t, "gpu")
+	applySampleClass(t, "reserved-gpus.yaml")
 	namespace := govern(t, "pinned-avoids", false)
 	apply(t, namespace, agentSet("agent", "", "tolerations: [{operator: Exists}], "+requiredTerms(
 		`matchExpressions: [{key: node.kubernetes.io/gpu, operator: NotIn, values: ["true"]}, {key: `+zone+`, operator: In, values: [dc1, dc2]}]`)))
@@ -75,7 +75,7 @@ func TestPinned_DaemonSetThatToleratesAllAvoidsReservedNodes(t *testing.T) {
 func TestPinned_PodIsAdmittedOnlyOnItsClassNodes(t *testing.T) {
 	t.Parallel()
 	createZoneClasses(t)
-	applyFromGuide(t, "gpu")
+	applySampleClass(t, "reserved-gpus.yaml")
 	namespace := govern(t, "pinned-pods", true, policy.DefaultClassAnnotation+"=dc1", policy.AllowedClassesAnnotation+"=dc1")
 	for name, pin := range map[string]string{"by-name": "nodeName: NODE", "by-term": requiredTerms("matchFields: [{key: metadata.name, operator: In, values: [NODE]}]")} {
 		denials := map[string]bool{}
@@ -228,7 +228,7 @@ func TestRecord_StaysWithinTheAnnotationLimit(t *testing.T) {
 func TestForbiddenClass_IsNeverInjected(t *testing.T) {
 	t.Parallel()
 	createZoneClasses(t)
-	applyFromGuide(t, "gpu")
+	applySampleClass(t, "reserved-gpus.yaml")
 	naming := func(namespace, class string) (string, error) {
 		return run(t, "", "kubectl", "run", "p", "--image=x", "-n", namespace, "--dry-run=server", "-o", "json", "--annotations", policy.ClassAnnotation+"="+class)
 	}

@@ -12,36 +12,25 @@ import (
 	"github.com/cozystack/affinityclass/test/integration/delivery/charts"
 )
 
-// The guides share a cluster, and each has its own namespace. choose-class counts the tainted nodes, so it
-// comes before replace-class, which taints more.
+const (
+	developersGuide = "docs/guides/developers.md"
+	tenantsGuide    = "docs/guides/tenants.md"
+)
+
+// The guides share a cluster, and each has its own namespace.
 func TestGuides_WorkOnControlPlane(t *testing.T) {
 	t.Parallel()
 	admin := newShell(t, "")
-	admin.follow(section(t, "docs/guides/auditors.md", "## 3. "))
 	apiServerFlags := []string{
 		"--enable-admission-plugins=PodNodeSelector",
-		"--audit-policy-file=" + filepath.Join(admin.dir, "audit-policy.yaml"), "--audit-log-path=" + filepath.Join(admin.dir, "audit.log"),
+		"--audit-policy-file=" + filepath.Join(admin.dir, "config/samples/tools/audit-policy.yaml"),
+		"--audit-log-path=" + filepath.Join(admin.dir, "audit.log"),
 	}
 	cp := controlplane.ForTest(t, controlplane.Options{Flags: map[string][]string{controlplane.APIServer: apiServerFlags}})
 	admin = admin.adminOf(installFromPage(t, cp, quickstartPage))
-	addNodes(t, cp, guideNodes())
+	addNodes(t, cp, guideNodes(t))
 
-	t.Run("classes", func(t *testing.T) {
-		const page = "docs/guides/classes.md"
-		requireRecommendedInstallation(t, page)
-		admin := admin.in(t)
-		admin.follow(textFrom(t, page, "## Select nodes"))
-		admin.succeed("kubectl apply -f dc12.yaml; kubectl apply --dry-run=server -f databases.yaml")
-	})
-	// The reader of this guide installs nothing. Its first step shows the policy of the namespace.
-	t.Run("choose-class", func(t *testing.T) {
-		setUpExample(admin.in(t), "choose-class")
-		kubeconfig, err := admin.server.Kubeconfig("developer", "developer", "system:authenticated")
-		if err != nil {
-			t.Fatal(err)
-		}
-		newShell(t, kubeconfig).follow(textFrom(t, "docs/guides/choose-class.md", "## 1. "))
-	})
+	t.Run("developers", func(t *testing.T) { followDevelopersGuide(admin.in(t)) })
 	for _, name := range []string{"auditors", "migrate", "policy-in-git", "replace-class"} {
 		t.Run(name, func(t *testing.T) {
 			page := "docs/guides/" + name + ".md"
@@ -53,18 +42,31 @@ func TestGuides_WorkOnControlPlane(t *testing.T) {
 	// No Pod may be denied while its class is replaced.
 	admin.expect("kubectl get events -n reports --field-selector reason=FailedCreate -o name", "")
 
-	t.Run("rollout", func(t *testing.T) {
-		const page = "docs/guides/rollout.md"
-		requireRecommendedInstallation(t, page)
-		setUpExample(admin.in(t), "rollout")
-		admin.in(t).follow(section(t, page, "## Govern a namespace"))
-	})
-
 	admin.follow(section(t, "docs/guides/charts.md", "## Render with a class without Flux"))
 }
 
-// The README's example comes first, because the guide changes the chart values.
-func TestGuides_READMEAndWholeCluster(t *testing.T) {
+// followDevelopersGuide follows the sections that need only the edit role as a user who has that role.
+// The reader installs nothing, and the first section shows the policy of the namespace.
+func followDevelopersGuide(admin clusterShell) {
+	t := admin.t
+	setUpExample(admin, "developers")
+	kubeconfig, err := admin.server.Kubeconfig("developer", "developer", "system:authenticated")
+	if err != nil {
+		t.Fatal(err)
+	}
+	developer := newShell(t, kubeconfig)
+	for _, heading := range []string{"## List the classes", "## Choose a class", "## Why a Pod is denied"} {
+		developer.follow(section(t, developersGuide, heading))
+	}
+
+	withNodeAccess, withEditRole := splitAt(t, section(t, developersGuide, "## Why a Pod is Pending"), "### With only the edit role")
+	admin.follow(withNodeAccess)
+	developer.follow(withEditRole)
+}
+
+// Each part starts without classes. The guide to the whole cluster comes last, because it changes
+// the chart values.
+func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 	t.Parallel()
 	cp := controlplane.ForTest(t, controlplane.Options{})
 	admin := newShell(t, "").adminOf(installFromPage(t, cp, "README.md"))
@@ -77,16 +79,65 @@ func TestGuides_READMEAndWholeCluster(t *testing.T) {
 	admin.succeed("affinityctl status")
 	admin.follow(section(t, "README.md", "## Example"))
 	admin.succeed("affinityctl status")
-	admin.succeed("kubectl delete --ignore-not-found namespace/orders node/node-1 node/node-2 affinityclass/standard affinityclass/fast")
+	// The namespace goes first, because a Pod on a deleted node takes a minute to disappear.
+	admin.succeed("kubectl delete --ignore-not-found namespace/orders")
+	admin.succeed("kubectl delete --ignore-not-found node/node-1 node/node-2 affinityclass/standard affinityclass/fast")
 
-	const guide = "docs/guides/whole-cluster.md"
-	requireRecommendedInstallation(t, guide)
 	if installCommand.FindString(readPage(t, "README.md")) != installCommand.FindString(readPage(t, quickstartPage)) {
 		t.Fatal("the README and the quickstart have different install commands")
 	}
-	addNodes(t, cp, guideNodes())
+	addNodes(t, cp, guideNodes(t))
+
+	t.Run("first example", func(t *testing.T) {
+		admin := admin.in(t)
+		example, _ := splitAt(t, readPage(t, "README.md"), "To install it")
+		admin.succeed("kubectl create deployment web --image=nginx --replicas=0")
+		admin.follow(example)
+		admin.succeed("kubectl scale deployment web --replicas=1")
+		admin.expect("kubectl get pods -l app=web -o 'jsonpath={.items[*].spec.nodeName}'", "dc3-arm")
+	})
+	t.Run("classes", func(t *testing.T) {
+		const page = "docs/guides/classes.md"
+		requireRecommendedInstallation(t, page)
+		admin := admin.in(t)
+		setUpExample(admin, "classes")
+		admin.follow(readPage(t, page))
+		admin.succeed("kubectl apply -f dc12.yaml")
+	})
+	t.Run("tenants", func(t *testing.T) { followTenantsGuide(admin.in(t)) })
+	t.Run("samples", func(t *testing.T) { checkSamples(admin.in(t)) })
+	admin.succeed("kubectl annotate namespaces --all affinity.cozystack.io/default-class- affinity.cozystack.io/allowed-classes-")
+	admin.succeed("kubectl delete deployments,replicasets,pods -A --all --wait=false")
+	admin.succeed("kubectl delete affinityclasses,affinityexemptions --all")
+
+	const guide = "docs/guides/whole-cluster.md"
+	requireRecommendedInstallation(t, guide)
 	setUpExample(admin, "whole-cluster")
 	admin.follow(textFrom(t, guide, "## 1. "))
+}
+
+// followTenantsGuide follows the sections whose examples are complete. The other sections name files
+// and namespaces of the reader.
+func followTenantsGuide(admin clusterShell) {
+	t := admin.t
+	requireRecommendedInstallation(t, tenantsGuide)
+	setUpExample(admin, "tenants")
+	for _, heading := range []string{"## A new namespace", "## A namespace with workloads", "## An EU-only tenant", "## Change the allowed classes"} {
+		admin.follow(section(t, tenantsGuide, heading))
+	}
+
+	// The exemption must admit the labelled Pod, only while it exists, and no other Pod.
+	const pinned = `kubectl run other -n clinic --image=nginx --dry-run=server --overrides='{"spec":{"nodeName":"dc3-a"}}'`
+	const denied = " 2>&1 | grep -o 'denied the request'"
+	exempt, cleanUp := splitAt(t, section(t, tenantsGuide, "## Let one Pod through"), "A Pod keeps running")
+	admin.follow(exempt)
+	admin.expect(pinned+denied, "denied the request\n")
+	admin.follow(cleanUp)
+	admin.expect(pinned+" --labels=app=rescue"+denied, "denied the request\n")
+
+	undo, _ := splitAt(t, section(t, tenantsGuide, "## Undo a restriction"), "### ")
+	admin.follow(undo)
+	admin.expect(strings.Replace(pinned, "clinic", "shop", 1)+" -o name 2>/dev/null", "pod/other\n")
 }
 
 func TestChartsGuide_BinaryAffinityKeepsPodAnnotations(t *testing.T) {
@@ -103,16 +154,36 @@ func TestChartsGuide_BinaryAffinityKeepsPodAnnotations(t *testing.T) {
 	}
 }
 
-// guideNodes returns the nodes that the guides name.
-func guideNodes() []controlplane.NodeSpec {
+// guideNodes returns the example cluster of config/samples/README.md, from the table on that page.
+func guideNodes(t *testing.T) []controlplane.NodeSpec {
+	t.Helper()
+	regions := map[string]string{"dc1": "eu", "dc2": "eu", "dc3": "us"}
 	var nodes []controlplane.NodeSpec
-	for _, name := range []string{"dc1-a", "dc1-b", "dc1-c", "dc2-a", "dc2-b", "dc3-a", "dc3-b"} {
-		zone, _, _ := strings.Cut(name, "-")
-		nodes = append(nodes, controlplane.NodeSpec{Name: name, Labels: map[string]string{corev1.LabelTopologyZone: zone}})
+	for row := range strings.Lines(section(t, "config/samples/README.md", "## The example cluster")) {
+		if !strings.HasPrefix(row, "| `") {
+			continue
+		}
+		cells := strings.Split(strings.NewReplacer("`", "", ",", "").Replace(row), "|")
+		names, labels, taints := strings.Fields(cells[1]), strings.Fields(cells[2]), strings.Fields(cells[3])
+
+		for _, name := range names {
+			zone, _, _ := strings.Cut(name, "-")
+			node := controlplane.NodeSpec{Name: name, Labels: map[string]string{corev1.LabelTopologyZone: zone, corev1.LabelTopologyRegion: regions[zone]}}
+			for _, label := range labels {
+				key, value, _ := strings.Cut(label, "=")
+				node.Labels[key] = value
+			}
+			for _, taint := range taints {
+				pair, effect, _ := strings.Cut(taint, ":")
+				key, value, _ := strings.Cut(pair, "=")
+				node.Taints = append(node.Taints, corev1.Taint{Key: key, Value: value, Effect: corev1.TaintEffect(effect)})
+			}
+			nodes = append(nodes, node)
+		}
 	}
-	gpu := &nodes[2]
-	gpu.Labels["node.kubernetes.io/gpu"] = "true"
-	gpu.Taints = []corev1.Taint{{Key: "gpu", Effect: corev1.TaintEffectNoSchedule}}
+	if len(nodes) == 0 {
+		t.Fatal("config/samples/README.md lists no nodes")
+	}
 	return nodes
 }
 

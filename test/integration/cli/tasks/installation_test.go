@@ -3,10 +3,13 @@ package tasks_test
 import (
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/spf13/pflag"
+	registrationv1 "k8s.io/api/admissionregistration/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/platform"
@@ -63,6 +66,34 @@ func (i *installation) upgrade(t *testing.T, command, dir string) {
 	i.options = withHelmFlags(t, i.options, args, dir)
 	if err := i.Upgrade(t.Context(), i.options); err != nil {
 		t.Fatal(err)
+	}
+	i.pruneWebhooks(t)
+}
+
+// pruneWebhooks deletes the webhook configurations that the chart no longer renders, as Helm would.
+func (i *installation) pruneWebhooks(t *testing.T) {
+	t.Helper()
+	rendered, err := i.options.Render(t.Context(), "webhook/*")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, kind := range []string{"ValidatingWebhookConfiguration", "MutatingWebhookConfiguration"} {
+		stored := &unstructured.UnstructuredList{}
+		stored.SetGroupVersionKind(registrationv1.SchemeGroupVersion.WithKind(kind + "List"))
+		if err := i.Client.List(t.Context(), stored); err != nil {
+			t.Fatal(err)
+		}
+		for _, configuration := range stored.Items {
+			isSame := func(object *unstructured.Unstructured) bool {
+				return object.GetKind() == kind && object.GetName() == configuration.GetName()
+			}
+			if slices.ContainsFunc(rendered, isSame) {
+				continue
+			}
+			if err := i.Client.Delete(t.Context(), &configuration); err != nil {
+				t.Fatal(err)
+			}
+		}
 	}
 }
 

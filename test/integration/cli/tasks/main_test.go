@@ -87,7 +87,7 @@ type task struct {
 
 func (u user) startTask(t *testing.T) *task {
 	t.Helper()
-	guide := section(t, "docs/guides/tenants.md", "## Restrict a namespace")
+	guide := section(t, tenantsGuide, "## A namespace with workloads")
 	documentation := strings.ReplaceAll(guide+u.mustRun(t, "affinityctl --help"), "\\\n", " ")
 	return &task{user: u, documentation: strings.Join(strings.Fields(documentation), " ")}
 }

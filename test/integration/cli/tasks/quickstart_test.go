@@ -8,14 +8,15 @@ import (
 	"github.com/cozystack/affinityclass/test/integration/delivery/charts"
 )
 
-const uninstallPage = "docs/install/uninstall.md"
+const uninstallPage = "docs/install/server.md"
 
 // Follows the quickstart, the pages that build on it, and the uninstall page on a real control plane.
 // fluxlike stands in for Flux, and testdata/charts/podinfo for the public chart.
 func TestQuickstart_WorksOnControlPlane(t *testing.T) {
+	t.Parallel()
 	cp := controlplane.ForTest(t, controlplane.Options{})
 	shell := newShell(t, "").adminOf(installFromPage(t, cp, quickstartPage))
-	addNodes(t, cp, guideNodes())
+	addNodes(t, cp, guideNodes(t))
 	if err := charts.Run(t.Context(), cp, "test/integration/cli/tasks/testdata/charts"); err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +26,7 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	for _, step := range []string{"## 2. ", "## 3. ", "## 4. "} {
 		shell.follow(section(t, quickstartPage, step))
 	}
-	shell.follow(section(t, "docs/guides/change-class.md", "## Move a workload"))
+	shell.follow(section(t, developersGuide, "## Move a workload"))
 
 	// The uninstall needs a release with a delivered class.
 	requireRecommendedInstallation(t, "docs/guides/charts.md")
@@ -39,8 +40,9 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	}
 	shell.succeed("kubectl delete validatingwebhookconfiguration,mutatingwebhookconfiguration --all")
 	shell.succeed("kubectl delete configmap affinity-webhook-settings -n kube-public")
-	shell.follow(section(t, uninstallPage, "**With the recommended installation"))
+	undo, cleanUp := splitAt(t, section(t, uninstallPage, "### 3. "), "### 4. ")
+	shell.follow(undo)
 	shell.expect("kubectl get deployment podinfo -n shop -o 'jsonpath={.spec.template.spec.nodeSelector}'", "")
-	shell.follow(textFrom(t, uninstallPage, "## 4. "))
+	shell.follow(cleanUp)
 	shell.expect("kubectl get crd -o name | grep cozystack.io", "")
 }

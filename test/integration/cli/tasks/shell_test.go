@@ -55,6 +55,16 @@ func section(t *testing.T, page, prefix string) string {
 	return text
 }
 
+// splitAt returns a text before and after the first line that starts with prefix.
+func splitAt(t *testing.T, text, prefix string) (before, after string) {
+	t.Helper()
+	before, after, found := strings.Cut(text, "\n"+prefix)
+	if !found {
+		t.Fatalf("no line starts with %q in:\n%s", prefix, text)
+	}
+	return before, after
+}
+
 // clusterShell runs shell commands as a user of a cluster. It retries them, because caches and
 // controllers need a moment after each step.
 type clusterShell struct {
@@ -64,7 +74,7 @@ type clusterShell struct {
 	server     *installation // nil without a cluster
 }
 
-// newShell returns a shell in a new directory, which has a link to the repository's charts.
+// newShell returns a shell in a new directory, which has links to the repository's charts and config.
 func newShell(t *testing.T, kubeconfig string) clusterShell {
 	t.Helper()
 	root, err := controlplane.Root()
@@ -72,8 +82,10 @@ func newShell(t *testing.T, kubeconfig string) clusterShell {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	if err := os.Symlink(filepath.Join(root, "charts"), filepath.Join(dir, "charts")); err != nil {
-		t.Fatal(err)
+	for _, name := range []string{"charts", "config"} {
+		if err := os.Symlink(filepath.Join(root, name), filepath.Join(dir, name)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return clusterShell{t: t, kubeconfig: kubeconfig, dir: dir}
 }

@@ -16,6 +16,7 @@ import (
 
 // The steps follow one cluster from before the install to an outage, so each needs the ones before.
 func TestTasks(t *testing.T) {
+	t.Parallel()
 	cp := controlplane.ForTest(t, controlplane.Options{})
 	admin := user{cp.Kubeconfig(), t.TempDir()}
 	admin.waitForStatus(t, 1, "server Problem NotInstalled", "kubernetes OK", "cert-manager Warning", "permissions OK")

@@ -13,7 +13,12 @@ zone_class() {
 # govern NAMESPACE DEFAULT ALLOWED
 govern() {
 	kubectl create namespace "$1"
-	kubectl annotate namespace "$1" "affinity.cozystack.io/default-class=$2" "affinity.cozystack.io/allowed-classes=$3"
+	restrict "$@"
+}
+
+# restrict NAMESPACE DEFAULT ALLOWED
+restrict() {
+	kubectl annotate --overwrite namespace "$1" "affinity.cozystack.io/default-class=$2" "affinity.cozystack.io/allowed-classes=$3"
 	kubectl label namespace "$1" affinity.cozystack.io/enforce=deny affinity.cozystack.io/inject=true
 	kubectl wait nsaff namespace -n "$1" --for=create --timeout=2m
 	kubectl wait serviceaccount default -n "$1" --for=create --timeout=2m

@@ -1,0 +1,2 @@
+kubectl create namespace team
+deploy team hello
