@@ -262,6 +262,22 @@ func TestMutate_ReadsNewClassLive(t *testing.T) {
 	}
 }
 
+func TestMutate_ReadsStatefulSetLive(t *testing.T) {
+	kind := schema.GroupKind{Group: "apps", Kind: "StatefulSet"}
+	cached, changed := object(kind, "db"), object(kind, "db")
+	cached.Annotations, changed.Annotations = classAnnotation("dc1"), classAnnotation("dc2")
+	c := newInjectionCase(t)
+	c.cached["StatefulSet/db"] = cached
+	c.live = map[string]*lineage.Object{"StatefulSet/db": changed}
+	req := podOwnedBy(cached)
+	req.Pod.Spec.NodeSelector = nil
+
+	m := c.reviewer().Mutate(t.Context(), req, nil)
+	if got := m.Pod.Spec.NodeSelector["zone"]; got != "dc2" {
+		t.Errorf("the Pod selects zone %q, want dc2 of the StatefulSet's new class", got)
+	}
+}
+
 func TestMutate_SkipsExemptPod(t *testing.T) {
 	c := newInjectionCase(t)
 	exemption := &v1alpha1.AffinityExemption{}

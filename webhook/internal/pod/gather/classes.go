@@ -167,7 +167,7 @@ func (c Classes) withRecorded(record *affinityclass.Injection) Classes {
 	return c
 }
 
-// ClassMayBeOutdated reports whether a new Pod shows that its cached owner may have another class by now.
+// ClassMayBeOutdated reports whether the cached owner of a new Pod may have another class by now.
 func (d *Description) ClassMayBeOutdated() bool {
 	if d.Kind != UnmutatedPod || d.AnnotatedClass() != "" {
 		return false
@@ -179,8 +179,14 @@ func (d *Description) ClassMayBeOutdated() bool {
 		return !maps.Equal(d.Record.Sources, d.Classes.Origins)
 	}
 
-	// A ReplicaSet has a copy of its Deployment's annotations. If the two differ, one of the cached objects may be stale.
 	return slices.ContainsFunc(d.Owners.Workloads, func(owners []*lineage.Object) bool {
+		// Nothing on the Pod of a StatefulSet shows a change of class, so the cache is never trusted for it. A Pod
+		// that got the old class could stay Pending for good: the rollout waits for it, and never replaces it.
+		if owners[0].Kind == "StatefulSet" {
+			return true
+		}
+
+		// A ReplicaSet has a copy of its Deployment's annotations. If the two differ, a cached object may be stale.
 		isDeployment := len(owners) == 2 && owners[0].Kind == "ReplicaSet" && owners[1].Kind == "Deployment"
 		return isDeployment && owners[0].Annotations[policy.ClassAnnotation] != owners[1].Annotations[policy.ClassAnnotation]
 	})
