@@ -112,12 +112,15 @@ func TestCIGuide_GitHubWorkflowRuns(t *testing.T) {
 	runPipeline(t, commands, uploaded)
 }
 
-// repositoryJob returns the script of the job that gates a repository.
+// repositoryJob returns the script of the job that gates a repository, with the job's variables.
 func repositoryJob(t *testing.T) string {
 	t.Helper()
 	var workflow struct {
 		Jobs struct {
-			Repository struct{ Steps []struct{ Run string } }
+			Repository struct {
+				Env   map[string]string
+				Steps []struct{ Run string }
+			}
 		}
 	}
 	decode(t, ciSnippets(t)[0], &workflow)
@@ -126,7 +129,12 @@ func repositoryJob(t *testing.T) string {
 	if len(steps) == 0 {
 		t.Fatal("the first snippet of docs/guides/ci.md has no job named repository")
 	}
-	return steps[len(steps)-1].Run
+
+	var variables []string
+	for name, value := range workflow.Jobs.Repository.Env {
+		variables = append(variables, name+"='"+value+"'\n")
+	}
+	return strings.Join(variables, "") + steps[len(steps)-1].Run
 }
 
 func TestCIGuide_RepositoryJobSurvivesFailedDownload(t *testing.T) {
