@@ -43,22 +43,24 @@ func formatName(kind, namespace, name string) string {
 // the reader is likely to look up.
 func ChainString(chain []Hop) string {
 	var text strings.Builder
-	namespace := ""
+	previousNamespace := ""
 	for i, hop := range chain {
 		ref := hop.Ref
 		if hop.Object != nil {
 			ref = hop.Object.ref()
 		}
 
-		if i > 0 {
+		isFirst := i == 0
+		if !isFirst {
 			text.WriteString(" < ")
 		}
-		if i > 0 && ref.Namespace == namespace && ref.GroupKind != HelmRelease {
+		repeatsNamespace := !isFirst && ref.Namespace == previousNamespace
+		if repeatsNamespace && ref.GroupKind != HelmRelease {
 			text.WriteString(formatName(ref.Kind, "", ref.Name))
 		} else {
 			text.WriteString(ref.String())
 		}
-		namespace = ref.Namespace
+		previousNamespace = ref.Namespace
 	}
 	return text.String()
 }

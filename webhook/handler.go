@@ -80,7 +80,9 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		resp = h.respondToFailure(failed, in.Body())
 	}
 
-	if resp.UID == "" { // an AdmissionReview needs the request's UID
+	// An AdmissionReview needs the request's UID. It is empty if it could not be read, or if respondToFailure
+	// leaves the decision to the API server.
+	if resp.UID == "" {
 		http.Error(w, resp.Status.Message, int(resp.Status.Code))
 		return
 	}
@@ -136,5 +138,6 @@ func (h *handler) readBody(ctx context.Context, in *inflight.Request, w http.Res
 		in.ReadPrefix(r.Body) // for the request's UID
 		return &http.MaxBytesError{Limit: limits.Body}
 	}
-	return in.ReadBody(ctx, http.MaxBytesReader(w, r.Body, limits.Body), max(0, r.ContentLength))
+	contentLength := max(0, r.ContentLength) // an unknown length is -1 in net/http, and 0 for ReadBody
+	return in.ReadBody(ctx, http.MaxBytesReader(w, r.Body, limits.Body), contentLength)
 }

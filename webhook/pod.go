@@ -55,7 +55,9 @@ func ValidatePod(config Config, mode review.Mode) http.Handler {
 func podRequest(req *request[review.Pod], mode review.Mode) *review.Request {
 	return &review.Request{
 		Namespace: req.Namespace, Pod: withHostVolumes(req), Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Size: req.size,
-		Now: req.Object.Metadata.NotBefore(time.Now()), Devices: func() []string { return requestedDevices(req.body) },
+		// Now is never before the Pod's creation timestamp, so that a slow local clock cannot extend an exemption.
+		Now:     req.Object.Metadata.NotBefore(time.Now()),
+		Devices: func() []string { return requestedDevices(req.body) },
 	}
 }
 
@@ -80,15 +82,16 @@ func (d *deviceList) UnmarshalJSON(pod []byte) error {
 }
 
 // podFailurePolicy applies in warn and audit namespaces. There, only a Pod with the binary
-// affinity annotation fails closed, because it asked for that check. The chart registers the path
-// twice, with failurePolicy Fail for those Pods and Ignore for all others, so the API server can
-// decide when the server could not read the annotations.
+// affinity annotation fails closed, because it asked for that check.
+//
+// If the annotations could not be read, the decision is left to the API server. The chart registers
+// the path twice for this: with failurePolicy Fail for annotated Pods, and with Ignore for all others.
 func podFailurePolicy(request *requestSummary) failureAction {
-	found, known := request.binaryAffinity()
+	isAnnotated, annotationsWereRead := request.binaryAffinity()
 	switch {
-	case found:
+	case isAnnotated:
 		return failClosed
-	case known:
+	case annotationsWereRead:
 		return failOpen
 	}
 	return deferToCluster

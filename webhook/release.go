@@ -58,7 +58,8 @@ func ValidateReleaseInMode(config Config, mode review.Mode) http.Handler {
 // annotation of a HelmRelease (a "touch"), but RBAC cannot restrict it to that. The chart sends any
 // other change by the server's service account to this handler.
 func RefuseTouch(config Config) http.Handler {
-	return newHandler(&config, nil, newEndpoint(func(_ context.Context, req *request[struct{}]) (response, error) {
+	var alwaysDeny failurePolicy // nil also denies the requests that cannot be evaluated
+	return newHandler(&config, alwaysDeny, newEndpoint(func(_ context.Context, req *request[struct{}]) (response, error) {
 		config.Log.Info("WARNING: denied an unexpected change to a HelmRelease by the server's own service account; its token may be compromised", "uid", req.UID, "namespace", req.Namespace)
 		return denialResponse(req.UID, http.StatusForbidden, metav1.StatusReasonForbidden,
 			"the affinity webhook's service account may change only the affinity.cozystack.io/resolve annotation of a HelmRelease"), nil
@@ -74,6 +75,7 @@ func releaseRequest(req *request[review.HelmRelease], mode review.Mode) (*review
 	object, old := req.objects()
 	reviewRequest := &review.ReleaseRequest{Namespace: req.Namespace, Object: object, Old: old, DryRun: req.DryRun, Mode: mode}
 	if old != nil {
+		// Decode the body again, for the chart name in the old object's status.history.
 		stored, err := decodeRequest[releaseHistory](req.body)
 		if err != nil {
 			return nil, err

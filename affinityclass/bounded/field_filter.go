@@ -34,7 +34,8 @@ func (s Shape) With(fields ...string) Shape {
 	return s
 }
 
-// fallbackKey is the key under which Or stores its fallback, as the only key of a Shape.
+// fallbackKey is the key under which Or stores its fallback. A Shape can hold only Shapes, so the fallback's text is
+// stored as a key: Or("0") adds "[or]": Shape{"0": nil}.
 const fallbackKey = "[or]"
 
 // Or sets a fallback, given as JSON text, and returns s. The fallback replaces a non-null value of another JSON
@@ -132,7 +133,7 @@ func (r *shapeFilter) copyFields(s Shape) error {
 		key := name.String()
 		fieldShape, selected := s[key]
 		if !selected && selectedByPrefix < maxSelected {
-			// For "example.com/team", look up "example.com/".
+			// For "example.com/team", look up "example.com/". A key without a slash has the prefix "".
 			prefix := key[:strings.IndexByte(key, '/')+1]
 			fieldShape, selected = s[prefix]
 			if selected {

@@ -34,7 +34,7 @@ const (
 
 // merger returns the merger for the value at p.Path.
 func (p *placement) merger() merger {
-	var nodeAffinity []string // the path from p.Path to a node affinity
+	var nodeAffinity []string // the path from p.Path to a node affinity; empty if p.Path is one
 	if p.Part == Affinity {
 		nodeAffinity = []string{"nodeAffinity"}
 	}
@@ -48,7 +48,7 @@ func (p *placement) merger() merger {
 		return listMerger(append(nodeAffinity, preferredKey), func(class *affinityclass.Scheduling) []corev1.PreferredSchedulingTerm {
 			return class.NodeAffinity.Preferred
 		})
-	default:
+	default: // required node affinity
 		return merger{below: append(nodeAffinity, requiredKey, "nodeSelectorTerms"), merge: mergeTerms, unmerge: unmergeTerms}
 	}
 }
@@ -172,8 +172,9 @@ func unmergeList[T any](current, original jsontext.Value, elements []T) jsontext
 
 // listElements splits a JSON list into its raw elements. An absent or null value has none.
 func listElements(value jsontext.Value) ([]jsontext.Value, error) {
+	const limitDepth = 0 // the limit on elements applies to the value as a whole
 	list := []jsontext.Value{}
-	if !isNull(value) && bounded.Unmarshal(value, &list, 0) != nil {
+	if !isNull(value) && bounded.Unmarshal(value, &list, limitDepth) != nil {
 		return nil, errors.New("the value is not a list")
 	}
 	return list, nil

@@ -30,17 +30,17 @@ const maxDiagnosedBytes = 1 << 20
 
 // diagnoseYAML returns the line index, from 0, and the cause of a YAML syntax error in text.
 func diagnoseYAML(text []byte, parseErr error) (int, error) {
-	at, err := splitYAMLError(parseErr)
-	at = min(at, lastLine(text)) // the parser may report one line past the end
+	reported, err := splitYAMLError(parseErr)
+	reported = min(reported, lastLine(text)) // the parser may report one line past the end
 	if len(text) > maxDiagnosedBytes {
-		return at, err
+		return reported, err
 	}
 	if line, cause := findToolOutput(text); cause != nil {
 		return line, cause
 	}
 
 	lines := slices.Collect(bytes.Lines(text))
-	at = firstFailingLine(lines, at, err.Error())
+	at := firstFailingLine(lines, reported, err.Error())
 	if at >= len(lines) {
 		return at, err
 	}
@@ -92,7 +92,7 @@ func firstFailingLine(lines [][]byte, reported int, message string) int {
 		_, cause := splitYAMLError(err)
 		return cause.Error() == message
 	})
-	if found == len(lines) {
+	if found == len(lines) { // no prefix fails in that way
 		return reported
 	}
 	return found
@@ -153,7 +153,8 @@ func (d *Document) WrapError(err error) error {
 		located.Line = d.origin.line + node.Line - 1
 		written = cmp.Or(node.Value, written)
 	}
-	if message := bad.explain(bounded.Shorten(written, 64)); message != "" {
+	const maxValueLength = 64
+	if message := bad.explain(bounded.Shorten(written, maxValueLength)); message != "" {
 		located.Err = explainedError{message, err}
 	}
 	return located
@@ -268,7 +269,9 @@ func formatPath(steps []string) string {
 			b.WriteString("." + step)
 		}
 	}
-	return bounded.Shorten(strings.TrimPrefix(b.String(), "."), 512)
+
+	const maxPathLength = 512
+	return bounded.Shorten(strings.TrimPrefix(b.String(), "."), maxPathLength)
 }
 
 // findNode returns the YAML node at a path in the object, or nil if it is not in the original text.

@@ -174,7 +174,8 @@ func (t *trial) run(workloads []Restart, tallies []*tally) {
 		cluster.EmptyNodes(t.overlay, t.oldPodsOf(rollouts))
 	}
 
-	// The workloads that are marked Later join once the others have gone as far as they can.
+	// The workloads that are marked Later join once the others have gone as far as they can. Idle workloads
+	// place no Pods: tryIdle only checks afterwards whether their Pods could start.
 	t.orderControllers(rollouts)
 	t.runControllers(slices.DeleteFunc(slices.Clone(rollouts), func(r *rollout) bool { return r.Idle || r.Later }))
 	t.runControllers(slices.DeleteFunc(slices.Clone(rollouts), func(r *rollout) bool { return r.Idle }))
@@ -212,7 +213,8 @@ func (t *trial) orderControllers(rollouts []*rollout) {
 	}
 }
 
-// runControllers lets the controllers act until none can make progress.
+// runControllers lets the controllers act until none can make progress. The table at the top of this file shows
+// in which trials they take and miss turns.
 func (t *trial) runControllers(rollouts []*rollout) {
 	takeTurns := t.number%2 == 1
 	missTurns := takeTurns && t.number > 1

@@ -76,8 +76,10 @@ func (d *Overlay) Place(r *Request, nodeName string) {
 	})
 }
 
+// overlay replays the recorded changes on a new cluster.Overlay, which the caller may modify.
 func (d *Overlay) overlay() *cluster.Overlay {
-	o := Options{Scheduler: d.Scheduler}.configure(d.snapshot.NewOverlay(0))
+	const noStepLimit = 0
+	o := Options{Scheduler: d.Scheduler}.configure(d.snapshot.NewOverlay(noStepLimit))
 	for _, change := range d.changes {
 		change(o)
 	}
@@ -92,9 +94,11 @@ func (d *Overlay) Preview(r *Request, options Options) *Preview {
 // Rank is like the function Rank, for requests that replace evicted Pods. It first releases their
 // quota usage.
 func (d *Overlay) Rank(requests []*Request, options Options) []*Preview {
+	const release = -1 // ClaimQuota multiplies the usage by this
 	o := d.overlay()
 	for _, r := range requests {
-		o.ClaimQuota(cmp.Or(r.Replaces, r), -1, nil)
+		evicted := cmp.Or(r.Replaces, r)
+		o.ClaimQuota(evicted, release, nil)
 	}
 	return rankInOverlay(o, requests, options)
 }
@@ -102,7 +106,7 @@ func (d *Overlay) Rank(requests []*Request, options Options) []*Preview {
 // OverQuota returns the reason why a namespace quota rejects the request, or nil. The usage of
 // evicted Pods is not released.
 func (d *Overlay) OverQuota(r *Request) *Reason {
-	return filter.OverQuota(d.overlay().NewCycle(r, ""))
+	return filter.OverQuota(d.overlay().NewCycle(r, v1.NamespaceAll))
 }
 
 // Reaching returns the selectors that a node must match to access the request's bound volumes and
@@ -110,7 +114,7 @@ func (d *Overlay) OverQuota(r *Request) *Reason {
 // exist. CSI migration is resolved as on the node named like, which must exist.
 func (d *Overlay) Reaching(r *Request, like string) []*v1.NodeSelector {
 	o := d.overlay()
-	return filter.AccessSelectors(o.NewCycle(r, ""), o.NodeOf(like))
+	return filter.AccessSelectors(o.NewCycle(r, v1.NamespaceAll), o.NodeOf(like))
 }
 
 // Possible returns the nodes that could take r under some placement of the other requests. It never
@@ -122,8 +126,8 @@ func (d *Overlay) Reaching(r *Request, like string) []*v1.NodeSelector {
 // spread constraint, so those filters assume the best case.
 func (d *Overlay) Possible(r *Request, others []*Request) []string {
 	o := d.overlay()
-	nodes := o.Considered(nil)
-	c := o.NewCycle(r, "")
+	nodes := o.Considered(nil) // all nodes that are not drained
+	c := o.NewCycle(r, v1.NamespaceAll)
 	rows := filter.RunPreFilters(c, filter.Plugins(c), nodes)
 
 	// Let each plugin that depends on other Pods assume the best case for the requests that affect it.
@@ -133,6 +137,7 @@ func (d *Overlay) Possible(r *Request, others []*Request) []string {
 	}
 	for _, row := range rows {
 		if plugin, dependsOnPods := row.Plugin.(filter.PreFilterExtensions); dependsOnPods {
+			// Knows reports whether the terms of r can match that kind: a Pod's terms match only Pods.
 			irrelevant := func(p *cluster.Placed) bool { return !c.Knows(p) || !plugin.Concerns(p) }
 			plugin.Relax(slices.DeleteFunc(slices.Clone(otherPods), irrelevant))
 		}
@@ -190,7 +195,7 @@ type simulatedPod struct {
 func prepareSimulation(o *cluster.Overlay, requests []*Request, among []*cluster.NodeInfo) []*simulatedPod {
 	pods := make([]*simulatedPod, 0, len(requests))
 	for _, i := range byPriority(o.Snapshot, requests) {
-		p := &simulatedPod{Cycle: o.NewCycle(requests[i], ""), index: i, placed: o.Assumed(requests[i])}
+		p := &simulatedPod{Cycle: o.NewCycle(requests[i], v1.NamespaceAll), index: i, placed: o.Assumed(requests[i])}
 
 		for _, row := range filter.Plugins(p.Cycle) {
 			applies := row.PreFilter(p.Cycle, among)
@@ -215,7 +220,7 @@ func prepareSimulation(o *cluster.Overlay, requests []*Request, among []*cluster
 // simulateOnNode adds the Pods to a node one at a time, then restores the overlay.
 func simulateOnNode(o *cluster.Overlay, pods []*simulatedPod, n *cluster.NodeInfo) OnNode {
 	result := OnNode{Node: n.Name}
-	storageBefore := o.Storage
+	storageBefore := o.Storage // filter.Reserve replaces o.Storage, and leaves this value unchanged
 
 	var accepted []*simulatedPod
 	for _, p := range pods {

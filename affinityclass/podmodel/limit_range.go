@@ -63,6 +63,8 @@ func containerDefaults(limitRange *corev1.LimitRange) (defaults corev1.ResourceR
 
 		limits := withDefaults(item.Default, item.Max)
 		requests := withDefaults(withDefaults(item.DefaultRequest, limits), item.Min)
+
+		// A later item overrides an earlier one.
 		defaults.Limits = withDefaults(limits, defaults.Limits)
 		defaults.Requests = withDefaults(requests, defaults.Requests)
 	}

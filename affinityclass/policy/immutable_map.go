@@ -42,6 +42,7 @@ func (t immutableMap[V]) withPrefix(prefix string) iter.Seq2[string, V] {
 		if t.tree == nil {
 			return
 		}
+		// WalkPrefix stops when its callback returns true, which is the opposite of yield.
 		t.tree.Root().WalkPrefix([]byte(prefix), func(name []byte, value V) bool { return !yield(string(name), value) })
 	}
 }

@@ -90,7 +90,7 @@ func (s *Snapshot) MayTake(release *lineage.Object, kinds []string) bool {
 	}
 
 	d := OfRelease(release)
-	// The class already depends on valuesFrom, whose objects may have changed since.
+	// The class was taken from valuesFrom, whose objects may have changed since.
 	if d.Source == Taken {
 		return true
 	}

@@ -63,7 +63,7 @@ func (c *ReleaseChecks) Changed(before, after *lineage.Object) {
 	case hasClass(after):
 		c.enqueue(debounceDelay, nameOf(after))
 	case hasClass(before):
-		c.enqueue(0, nameOf(before))
+		c.enqueue(0, nameOf(before)) // so that Reconcile forgets the last result
 	}
 }
 
@@ -74,6 +74,7 @@ func (c *ReleaseChecks) Namespace(name string) {
 	}
 }
 
+// hasClass reports whether a release exists, deploys to this cluster, is not being deleted and has a class.
 func hasClass(release *lineage.Object) bool {
 	return release != nil && !release.Release.Remote && !release.Release.Terminating && policy.OfRelease(release).Class != ""
 }
@@ -147,13 +148,14 @@ func (c *ReleaseChecks) inputsOf(release *lineage.Object) (checkInputs, bool) {
 
 	// The templates are checked only after the release is Ready at its current generation, because an
 	// upgrade in progress may still change them. A missing delivery can be reported at once.
-	return inputs, targetIsGoverned && (inputs.undelivered || release.Release.Settled())
+	due := targetIsGoverned && (inputs.undelivered || release.Release.Settled())
+	return inputs, due
 }
 
 // Reconcile records an Event if the release's class does not reach its Pods, and repeats it until
 // the problem is fixed.
 func (r *checkReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Request) (ctrlreconcile.Result, error) {
-	release, _ := r.checks.Releases.Release(req.Namespace, req.Name)
+	release, _ := r.checks.Releases.Release(req.Namespace, req.Name) // nil if it was deleted; inputsOf accepts that
 	inputs, due := r.checks.inputsOf(release)
 	if !due {
 		delete(r.last, req)
@@ -165,7 +167,9 @@ func (r *checkReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Reque
 	hadProblem := !last.repeatAt.IsZero()
 	mustRepeat := hadProblem && time.Until(last.repeatAt) <= 0
 	if last.inputs == inputs && !mustRepeat {
-		// Without a problem, repeatAt is zero. The delay is then 0, and the release is not requeued.
+		if !hadProblem {
+			return ctrlreconcile.Result{}, nil
+		}
 		return ctrlreconcile.Result{RequeueAfter: max(0, time.Until(last.repeatAt))}, nil
 	}
 

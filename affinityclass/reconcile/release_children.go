@@ -49,7 +49,7 @@ func (c *Children) Changed(before, after *lineage.Object) {
 	// Also check the parent. A child that was admitted while its parent changed has the old class,
 	// and its event arrives after the parent's.
 	parent, hasParent := lineage.FluxRelease(after)
-	previousParent, _ := lineage.FluxRelease(before)
+	previousParent, _ := lineage.FluxRelease(before) // empty if before is nil
 	if hasParent && (classChanged || parent != previousParent) {
 		c.enqueue(0, parent)
 	}
@@ -79,6 +79,7 @@ func (c *Children) start(ctx context.Context, q queue) error {
 	for _, parent := range c.releases.Parents() {
 		q.Add(request(parent))
 	}
+	// This does nothing if c.Adopt is nil.
 	c.Adopt.forEachCandidate(func(release *lineage.Object) { q.Add(request(nameOf(release))) })
 	return nil
 }

@@ -47,14 +47,14 @@ func (f Finding) String() string {
 // integers stay integers. It returns unknown fields as findings, not as an error, and applies
 // ClampQuantities to the result. Duplicate fields are reported by manifest.Document instead.
 func Decode(text []byte, into any) ([]Finding, error) {
-	strict, err := kjson.UnmarshalStrict(text, into, kjson.DisallowUnknownFields)
+	unknownFields, err := kjson.UnmarshalStrict(text, into, kjson.DisallowUnknownFields)
 	if err != nil {
 		return nil, err
 	}
 	ClampQuantities(into)
 
 	var findings []Finding
-	for _, each := range strict {
+	for _, each := range unknownFields {
 		findings = append(findings, newFinding(each, into))
 	}
 	return findings, nil
@@ -96,7 +96,8 @@ func (k *Kind) isUnstructured() bool {
 // means that the snapshot is incomplete.
 var errStatusInInput = errors.New("the input contains an API server error instead of objects")
 
-// Refusal returns an error if the object is a metav1.Status, and nil for any other kind.
+// Refusal returns an error if the object is a metav1.Status, which the API server sends when it refuses a request.
+// It returns nil for any other kind.
 func Refusal(kind schema.GroupKind, text []byte) error {
 	if kind != (schema.GroupKind{Kind: "Status"}) {
 		return nil
@@ -139,5 +140,6 @@ func decodeObject(text []byte, object client.Object) ([]Finding, error) {
 		return nil, err
 	}
 	untyped.Object = content
+	// Decode passed only the map to ClampQuantities, which ignores maps.
 	return append(findings, ClampQuantities(untyped)...), nil
 }

@@ -89,8 +89,10 @@ func (sc *Scanner) State() *state.State { return sc.state }
 func (sc *Scanner) Owners() *Owners { return &Owners{known: sc.inventory.Owners} }
 
 // Load adds the Pods and workloads of a namespace, or of all namespaces if it is empty. It also calls ListedIn
-// for the namespace. It takes the kinds that cache watches from there; cache may be nil. A kind that the caller
-// may not list is recorded as unread. Load fails if that applies to Pods and to every built-in workload.
+// for the namespace. The kinds that cache watches come from cache, which may be nil. The others come from objects.
+//
+// A kind that the caller may not list is recorded as unread. That is an error only if the caller may list neither
+// Pods nor any built-in workload.
 func (sc *Scanner) Load(ctx context.Context, objects Objects, cache *feed.ObjectCache, namespace string) error {
 	sc.ListedIn(namespace)
 

@@ -28,7 +28,8 @@ func (r *Reviewer) Pod(ctx context.Context, req *Request) Verdict {
 	return withDecision(advise.OnPod(o, nil), o)
 }
 
-// decidePod is the whole decision on a Pod. evaluate applies the placement rules to a description.
+// decidePod is the whole decision on a Pod. evaluate applies the placement rules to a gather.Description, which is
+// the Pod together with what has been read about it so far.
 func decidePod(reads *gather.Reads, req *gather.Request, evaluate evaluator) *advise.Outcome {
 	// 1. A node's mirror of a static Pod is not governed.
 	if req.IsMirrorPod() {
@@ -75,7 +76,7 @@ func afterInjection(d *gather.Description) *advise.Outcome {
 	return &advise.Outcome{Pod: injected, Plan: plan, Decision: decide.Pod(injected)}
 }
 
-// steps is decidePod or decideTemplate.
+// steps is a function that runs all steps of a decision: decidePod or decideTemplate.
 type steps func(*gather.Reads, *gather.Request, evaluator) *advise.Outcome
 
 // decideRequest runs the steps on pod, which was made from req. If req is BeforeMutation, it first applies
@@ -98,7 +99,8 @@ func decideRequest(ctx context.Context, g *gather.Gatherer, req *Request, pod *g
 		tolerant := run(g.Begin(ctx, pod.Namespace), gather.ToleratingAll(pod), afterInjection)
 		worstCase = &tolerant.Decision
 	}
-	o.Decision = decide.RuntimeClass(o.Pod, o.Decision, worstCase, o.Plan.Added != nil)
+	injected := o.Plan.Added != nil
+	o.Decision = decide.RuntimeClass(o.Pod, o.Decision, worstCase, injected)
 	return o
 }
 

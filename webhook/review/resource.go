@@ -15,7 +15,7 @@ import (
 // Deployment would get. Otherwise its Facts.Classes are those of the object's Pods.
 func (r *Reviewer) Resource(ctx context.Context, object *lineage.Object) Verdict {
 	// The constraints of the Pods are not known. Assuming injection keeps them out of the advice.
-	pods := r.pods
+	pods := r.pods // a copy, so the setting applies only to this call
 	pods.Settings.Inject = true
 	// A Fields map that is not nil marks the template as that of an operator's resource, whose Pod spec is not known.
 	req := &Request{
@@ -23,7 +23,9 @@ func (r *Reviewer) Resource(ctx context.Context, object *lineage.Object) Verdict
 		Template: &Template{Owner: object, Path: "spec", Fields: map[string]string{}},
 	}
 	o := decideRequest(ctx, &pods, req, req.as(gather.PodTemplate), decideTemplate)
-	v := withDecision(advise.OnTemplate(o, nil, false), o)
+	var firstOfGroup []string  // not looked up, so it adds no warning
+	const injectionOff = false // assumed above
+	v := withDecision(advise.OnTemplate(o, firstOfGroup, injectionOff), o)
 
 	isUnusable := o.Pod.Unusable != nil || len(o.Pod.Forbidden) > 0 || decide.Contradictory(o.Pod.Compiled)
 	if !isUnusable {
@@ -31,6 +33,7 @@ func (r *Reviewer) Resource(ctx context.Context, object *lineage.Object) Verdict
 	}
 
 	// Keep the warnings that repeat the verdict's message, and drop the notices about other keys.
+	// They are the last v.Repeated of the list.
 	warnings := v.Warnings[len(v.Warnings)-v.Repeated:]
 	return Verdict{Kind: Warned, Reason: v.Reason, Warnings: warnings, Facts: Facts{Subject: v.Facts.Subject}}
 }

@@ -38,8 +38,8 @@ func (p *Place) OverQuota() *placement.Reason {
 	return nil
 }
 
-// Class returns NodeLevel if some node rejects the Pod for a node-level reason and no quota rejects
-// it. Otherwise it returns Coarser.
+// Class returns the scope of the reasons for which the Pod is rejected; it is unrelated to AffinityClass. It is
+// NodeLevel if some node rejects the Pod for a node-level reason and no quota rejects it, and Coarser otherwise.
 func (p *Place) Class() Class {
 	if p.OverQuota() != nil {
 		return Coarser
@@ -72,6 +72,7 @@ func (a *auditor) placeEvicted() {
 		places[preview.Index] = place
 	}
 
+	// allEvicted lists the Pods first, and a.requests has one entry for each Pod.
 	a.report.Elsewhere = places[:len(a.requests)]
 	a.report.Machines = places[len(a.requests):]
 }
@@ -95,8 +96,10 @@ func (r *Report) Stranded() []Refused {
 }
 
 // strandedAmong returns the stranded Pods or the stranded Machines. places holds their destinations, and
-// refusedBy returns those of them that a Twin, which is a hypothetical new node, rejects. It starts from
-// those that a new node of the drained node's type rejects, and drops each that fits somewhere else.
+// refusedBy returns those of them that a Twin, which is a hypothetical new node, rejects.
+//
+// It starts from those that r.New, a new node of the drained node's type, rejects. It then drops each that may fit
+// on an existing node, or fits on one of the r.Types.
 func (r *Report) strandedAmong(places []Place, refusedBy func(*Twin) []Refused) []Refused {
 	return slices.DeleteFunc(slices.Clone(refusedBy(r.New)), func(refused Refused) bool {
 		fitsNoExistingNode := slices.ContainsFunc(places, func(p Place) bool { return p.Pod == refused.Pod && p.Nowhere() })

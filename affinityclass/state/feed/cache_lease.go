@@ -92,7 +92,8 @@ func (c *ObjectCache) freeze() *ObjectCache {
 	return frozen
 }
 
-// objectsOfKind returns the objects of a kind in a frozen cache, from either files or a cluster.
+// objectsOfKind returns the objects of a kind in a frozen cache, from either files or a cluster. It returns false
+// if the cache is of a cluster and does not watch the kind.
 func (c *ObjectCache) objectsOfKind(kind schema.GroupKind) ([]*CachedObject, bool) {
 	fromCluster := len(c.files) == 0
 	if fromCluster {
@@ -104,7 +105,8 @@ func (c *ObjectCache) objectsOfKind(kind schema.GroupKind) ([]*CachedObject, boo
 
 // applyDiff updates a snapshot that holds the old versions to the current objects, and returns their
 // versions. It calls remove for each deleted or replaced object, and set for each new version. It walks
-// both lists together, so they must be sorted by key, unless they are equal or old is empty.
+// both lists together, so they must be sorted by key. The order does not matter if old is empty or nothing
+// has changed, as with objects from files.
 //
 // For example, with keys as letters and serial numbers as digits, old is a1 b2 c3 and current is a1 c4 d5.
 // applyDiff skips a, removes b and c, and sets c and d.

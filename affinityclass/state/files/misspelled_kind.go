@@ -50,7 +50,7 @@ func checkKindSpelling(kind schema.GroupKind) error {
 		return fmt.Errorf("unknown kind %q: did you mean %q?", kind.Kind, near)
 	}
 
-	// The kind may be right, and the group wrong.
+	// The kind may be right, and the group wrong. This is checked only for the kinds that state.Lookup knows.
 	for _, known := range knownKinds() {
 		entry := state.Lookup(known)
 		if entry == nil || !strings.EqualFold(known.Kind, kind.Kind) {

@@ -27,8 +27,8 @@ func (f *nodePorts) Filter(n *cluster.NodeInfo) *Reason {
 		if len(holders) == 0 {
 			continue
 		}
-		if reason != nil {
-			reason.Mend = "" // with two conflicts there is no single fix
+		if reason != nil { // an earlier port is taken too
+			reason.Mend = "" // Mend names a single change that passes the filter, and now there is none
 			return reason
 		}
 

@@ -85,7 +85,7 @@ func (w *Workload) rollout(update *Update, replicas int) (*Rollout, error) {
 		}
 	}
 
-	if r.Selector == nil {
+	if r.Selector == nil { // another kind, or an invalid selector
 		return nil, nil
 	}
 	return r, nil
@@ -113,12 +113,13 @@ func (s *updateStrategy) maxUnavailable(replicas int) (int, error) {
 		return replicas, nil
 	}
 
+	const roundUp, roundDown = true, false
 	quarter := new(intstr.FromString("25%"))
-	surge, err := intstr.GetScaledValueFromIntOrPercent(cmp.Or(s.RollingUpdate.MaxSurge, quarter), replicas, true)
+	surge, err := intstr.GetScaledValueFromIntOrPercent(cmp.Or(s.RollingUpdate.MaxSurge, quarter), replicas, roundUp)
 	if err != nil {
 		return 0, fmt.Errorf("maxSurge: %w", err)
 	}
-	unavailable, err := intstr.GetScaledValueFromIntOrPercent(cmp.Or(s.RollingUpdate.MaxUnavailable, quarter), replicas, false)
+	unavailable, err := intstr.GetScaledValueFromIntOrPercent(cmp.Or(s.RollingUpdate.MaxUnavailable, quarter), replicas, roundDown)
 	if err != nil {
 		return 0, fmt.Errorf("maxUnavailable: %w", err)
 	}
@@ -137,7 +138,8 @@ func (w *Workload) surges(update *Update) bool {
 		return false
 	}
 
-	// Any positive number or percentage means a surge, so the total of 100 is arbitrary.
-	surge, err := intstr.GetScaledValueFromIntOrPercent(strategy.RollingUpdate.MaxSurge, 100, true)
+	// Any positive number or percentage means a surge, so the total is arbitrary.
+	const total, roundUp = 100, true
+	surge, err := intstr.GetScaledValueFromIntOrPercent(strategy.RollingUpdate.MaxSurge, total, roundUp)
 	return err == nil && surge > 0
 }

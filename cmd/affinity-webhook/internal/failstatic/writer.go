@@ -60,18 +60,20 @@ func (w *Writer) sync(ctx context.Context) error {
 	}
 
 	policies := w.State.Policy()
-	governed := map[string][]string{}
+	governed := map[string][]string{} // the namespaces of each top-level tenant
 	for namespace := range policies.Governed() {
 		tenant := tenantv1.Top(namespace)
 		governed[tenant] = append(governed[tenant], namespace)
 	}
 
 	selectors := w.computeSelectors(ctx, governed, w.State.Releases().All())
+
 	// Convert each selector to the format that the admission policy reads.
-	for namespace, found := range selectors {
-		selectors[namespace] = review.StaticParameter(policies, namespace, found)
+	parameters := make(map[string]string, len(selectors))
+	for namespace, selector := range selectors {
+		parameters[namespace] = review.StaticParameter(policies, namespace, selector)
 	}
-	return w.updateConfigMap(ctx, selectors)
+	return w.updateConfigMap(ctx, parameters)
 }
 
 // tenantTimeout limits the reads for one tenant, so that slow owner lookups do not delay everyone's
@@ -148,7 +150,8 @@ func (w *Writer) patch(ctx context.Context, configMap *corev1.ConfigMap, data ma
 const maxConfigMapBytes = 1 << 20
 
 // fitSelectors omits the longest selectors until the rest fit, so that a tenant with long selectors
-// does not displace others. A namespace's name counts twice, because it is also in managedFields.
+// does not displace others. A namespace's name counts twice, because it is also in managedFields,
+// as "f:NAME":{}.
 func fitSelectors(selectors map[string]string) (fitting map[string]string, omitted int) {
 	size := func(namespace string) int { return 2*len(namespace) + len(selectors[namespace]) + len(`"f:":{},`) }
 	names := slices.SortedFunc(maps.Keys(selectors), func(a, b string) int {

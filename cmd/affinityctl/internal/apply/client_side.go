@@ -54,7 +54,8 @@ func mergeThreeWay(kind schema.GroupVersionKind, original, modified, current []b
 	if err != nil {
 		return nil, err
 	}
-	patch, err := strategicpatch.CreateThreeWayMergePatch(original, modified, current, strategies, true)
+	const overwrite = true // the default of kubectl apply: the manifest wins a conflict with the stored object
+	patch, err := strategicpatch.CreateThreeWayMergePatch(original, modified, current, strategies, overwrite)
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // SnapshotOwners holds the objects of a snapshot that can own Pods, which a State does not keep.
-// Only the kinds of KeepsJSON keep their JSON. It is a lineage.Getter.
+// An object keeps its JSON only if KeepsJSON is true for its kind. It is a lineage.Getter.
 type SnapshotOwners struct {
 	source    *Source
 	collected bool // documents is filled, so the files need not be read again

@@ -51,8 +51,9 @@ type Source struct {
 // New returns a source that reads the cluster of the default kubeconfig, has no input and
 // discards warnings.
 func New() *Source {
-	s := &Source{ConfigFlags: genericclioptions.NewConfigFlags(true), Stdin: strings.NewReader(""), Stderr: io.Discard}
-	s.Timeout = new("")
+	const usePersistentConfig = true
+	s := &Source{ConfigFlags: genericclioptions.NewConfigFlags(usePersistentConfig), Stdin: strings.NewReader(""), Stderr: io.Discard}
+	s.Timeout = new("") // configureClient then applies DefaultRequestTimeout
 	s.WrapConfigFn = s.configureClient
 	return s
 }
@@ -217,7 +218,7 @@ func (s *Source) LoadPartial(ctx context.Context, options state.Options, kinds .
 // loadFiles implements LoadPartial for files.
 func (s *Source) loadFiles(st *state.State, kinds []schema.GroupKind) (*state.State, error) {
 	loader := files.NewLoader(st)
-	loader.Existing = true
+	loader.Existing = true // the files are a snapshot of a cluster, so every object must have a name
 
 	addDocument := func(d *manifest.Document) error {
 		for _, observe := range s.observers {
@@ -235,6 +236,7 @@ func (s *Source) loadFiles(st *state.State, kinds []schema.GroupKind) (*state.St
 		return nil, err
 	}
 
+	// Record the kinds of which the files have no object as unread.
 	loader.Lacking(append(kinds, state.Storage(st.Options())...)...)
 	return st, PrintWarnings(s.Stderr, loader.Findings)
 }
@@ -302,8 +304,9 @@ func (s *Source) FileReader(namespace string) files.Source {
 
 // PrintWarnings prints a warning for each unknown or duplicate field that was found in the files.
 func PrintWarnings(stderr io.Writer, findings []files.LocatedFinding) error {
+	const continuationIndent = 2
 	for i := range findings {
-		if _, err := fmt.Fprint(stderr, output.Wrap("warning: "+findings[i].String(), output.Width(stderr), 2)); err != nil {
+		if _, err := fmt.Fprint(stderr, output.Wrap("warning: "+findings[i].String(), output.Width(stderr), continuationIndent)); err != nil {
 			return err
 		}
 	}

@@ -37,15 +37,15 @@ func (r *Reviewer) defaultWarnings(ctx context.Context, class *AffinityClass) (w
 	}
 
 	// The remaining warnings are about the policy as it will be with this class.
-	policies = policies.With(class)
-	if defaults := policies.DefaultClasses(); len(defaults) > 1 {
+	withClass := policies.With(class)
+	if defaults := withClass.DefaultClasses(); len(defaults) > 1 {
 		warn("%d classes are marked as the default, and only the newest, %s, applies; remove the annotation from %s",
 			len(defaults), defaults[0], joinNames(defaults[1:]))
 	}
 
 	var uninjected []string
-	for name, namespace := range policies.Governed() {
-		tenancy := policies.Tenancy(name)
+	for name, namespace := range withClass.Governed() {
+		tenancy := withClass.Tenancy(name)
 		if tenancy.DefaultByCluster && tenancy.Default == class.Name && !namespace.Inject {
 			uninjected = append(uninjected, name)
 		}
@@ -66,7 +66,7 @@ func (r *Reviewer) warnIfDefaultIsDeleted(ctx context.Context, class *AffinityCl
 	next := "no longer get it"
 	if policies, err := sources.Watched(ctx, r.Policies, ""); err == nil {
 		if others := policies.Without(class.Name).DefaultClasses(); len(others) > 0 {
-			next = "get class " + others[0]
+			next = "get class " + others[0] // the newest default applies
 		}
 	}
 	return []string{fmt.Sprintf("AffinityClass %s: it is marked as the default; new Pods that name no class will %s", class.Name, next)}

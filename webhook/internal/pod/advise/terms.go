@@ -30,7 +30,9 @@ func setRequiredTerms(p *decoded.Pod, terms []corev1.NodeSelectorTerm) {
 }
 
 // deleteRequirements removes and returns the node affinity requirements that match. Each is passed to matches as a
-// term of its own. It edits p, but replaces the terms instead of changing them, so a copy of the Pod is unaffected.
+// term of its own, which shows whether it is about a label (MatchExpressions) or a field (MatchFields).
+//
+// It gives p new terms instead of changing the old ones, so a copy of the Pod is unaffected.
 func deleteRequirements(p *decoded.Pod, matches func(single corev1.NodeSelectorTerm) bool) []corev1.NodeSelectorRequirement {
 	var removed []corev1.NodeSelectorRequirement
 	var terms []corev1.NodeSelectorTerm
@@ -59,8 +61,8 @@ func deleteRequirements(p *decoded.Pod, matches func(single corev1.NodeSelectorT
 		}
 	}
 
-	// A term that has lost all its requirements should allow every node, but an empty term matches none. The whole
-	// affinity is removed instead.
+	// A term that has lost all its requirements should allow every node, but an empty term matches none. Terms are
+	// ORed, so removing the whole required affinity has the intended effect.
 	if allowsAll {
 		terms = nil
 	}

@@ -84,8 +84,8 @@ func (o *Options) policyOverride(src *source.Source) (func(*policy.Snapshot) *po
 }
 
 // replayFile replays the reviews in one file and adds them to the report. The file has one JSON object
-// per line. A line with a basis, which is the server's policy and settings, applies to the reviews from that
-// line on. The server starts each file with such a line.
+// per line. A line holds a review, a basis or both. A basis is the server's policy and settings, and applies to the
+// reviews from its line on. The server starts each file with a basis.
 func (r *Report) replayFile(ctx context.Context, file string, override func(*policy.Snapshot) *policy.Snapshot) error {
 	opened, err := os.Open(file)
 	if err != nil {

@@ -82,9 +82,9 @@ func checkPermissions(ctx context.Context, clients kubernetes.Interface) Check {
 	var missing []string
 	for _, text := range needed {
 		resource := schema.ParseGroupResource(text)
-		review := &authorizationv1.SelfSubjectAccessReview{}
-		review.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{Verb: "create", Group: resource.Group, Resource: resource.Resource}
-		review, err := clients.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, review, metav1.CreateOptions{})
+		request := &authorizationv1.SelfSubjectAccessReview{}
+		request.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{Verb: "create", Group: resource.Group, Resource: resource.Resource}
+		review, err := clients.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, request, metav1.CreateOptions{})
 		if err != nil {
 			return failedCheck(name, Unknown, "Unread", "review your permissions: "+err.Error(), "try again")
 		}

@@ -44,8 +44,8 @@ type installation struct {
 	// runsWithoutDeployment is set if there is no Deployment, but a server renews the leader's Lease.
 	runsWithoutDeployment bool
 
-	// validating and mutating report whether a webhook configuration has a webhook for Pods or
-	// HelmReleases. They are meaningful only if configurationErr is nil.
+	// validating reports whether the webhook that validates Pods is configured, and mutating whether the one that
+	// mutates HelmReleases is. They are meaningful only if configurationErr is nil.
 	validating, mutating bool
 	configurationErr     error
 	leftovers            []Finding
@@ -208,7 +208,8 @@ func (in *installation) checkCertificate() Check {
 		return newCheck(name, NotChecked, "the server does not publish when it expires")
 	}
 
-	switch left := time.Until(in.settings.CertificateNotAfter); {
+	left := time.Until(in.settings.CertificateNotAfter)
+	switch {
 	case left <= 0:
 		return failedCheck(name, Problem, "CertificateExpired", "expired "+duration.HumanDuration(-left)+" ago", fix+in.namespace)
 	case left < minCertificateLifetime:
@@ -225,7 +226,7 @@ func (in *installation) addConfigurationFindings(c *Check) {
 	const reason = "WebhookNotConfigured"
 	addLeftovers(c, in.leftovers)
 	switch {
-	case apierrors.IsForbidden(in.configurationErr):
+	case apierrors.IsForbidden(in.configurationErr): // keep the result of the dry run
 	case in.configurationErr != nil:
 		c.add(Finding{Result: Unknown, Reason: "Unread", Message: "list webhook configurations: " + in.configurationErr.Error(), Fix: "try again"})
 	case !in.validating:

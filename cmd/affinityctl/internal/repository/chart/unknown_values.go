@@ -88,8 +88,11 @@ func isPrinted(text string, rendered []manifest.Document) bool {
 // For the key env, {{ if eq .Values.env "prod" }} is such an action. This is a heuristic on the text of the
 // templates.
 func (c *Chart) compares(key string) bool {
-	reference := regexp.MustCompile(`[.$"]` + regexp.QuoteMeta(strings.ToValidUTF8(key, "")) + `\b`)
+	// MustCompile panics on invalid UTF-8.
+	validKey := strings.ToValidUTF8(key, "")
+	reference := regexp.MustCompile(`[.$"]` + regexp.QuoteMeta(validKey) + `\b`) // .key, $key or "key
+	comparesKey := func(action []byte) bool { return reference.Match(action) && comparison.Match(action) }
 	return slices.ContainsFunc(c.templateTexts(), func(text []byte) bool {
-		return slices.ContainsFunc(templateAction.FindAll(text, -1), func(action []byte) bool { return reference.Match(action) && comparison.Match(action) })
+		return slices.ContainsFunc(templateAction.FindAll(text, -1), comparesKey)
 	})
 }

@@ -26,7 +26,7 @@ type region struct {
 }
 
 // locate finds the value at a path in the document between two rendered lines, or its deepest
-// existing parent.
+// existing parent. If the document cannot be parsed, it returns all of those lines.
 func (t *Template) locate(from, to int, path string) region {
 	lines := strings.SplitAfter(t.Text, "\n")
 	to = min(to, len(lines))
@@ -47,9 +47,10 @@ func (t *Template) locate(from, to int, path string) region {
 
 // nodeRegion returns the region of a node in a document that starts at the line from.
 func nodeRegion(node *yaml.Node, from, missing int) region {
-	r := region{from: from - 1 + node.Line, to: from - 1 + lastLine(node), indent: node.Column - 1, missing: missing}
+	linesBefore := from - 1
+	r := region{from: linesBefore + node.Line, to: linesBefore + lastLine(node), indent: node.Column - 1, missing: missing}
 	if node.Kind == yaml.MappingNode {
-		for i := 0; i+1 < len(node.Content); i += 2 {
+		for i := 0; i+1 < len(node.Content); i += 2 { // keys and values alternate
 			r.fields = append(r.fields, node.Content[i].Value)
 		}
 	}
@@ -59,7 +60,8 @@ func nodeRegion(node *yaml.Node, from, missing int) region {
 // lastLine returns the line on which a node ends.
 func lastLine(node *yaml.Node) int {
 	last := node.Line
-	if node.Kind == yaml.ScalarNode && node.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0 {
+	isBlockScalar := node.Kind == yaml.ScalarNode && node.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0
+	if isBlockScalar { // node.Line is the line of the | or >, and the text starts below it
 		last += strings.Count(strings.TrimRight(node.Value, "\n"), "\n") + 1
 	}
 	for _, below := range node.Content {
@@ -176,14 +178,23 @@ func renderedValue(source []string, at, indent int) string {
 	}
 
 	match := wholeValue.FindStringSubmatch(strings.TrimSpace(content))
-	if match != nil && match[1] == "" && at > 0 { // the content is the dot, which the previous line sets
-		match = withValue.FindStringSubmatch(source[at-1])
-	}
-	// _scheduling is the delivered class itself, and not a value of the chart that has to be merged with it.
-	if match == nil || strings.HasPrefix(match[1], ".Values."+delivery.SchedulingKey) {
+	if match == nil {
 		return ""
 	}
-	return match[1]
+	value := match[1]
+
+	// If the content is the dot, a "with" on the previous line must set it.
+	if value == "" && at > 0 {
+		if with := withValue.FindStringSubmatch(source[at-1]); with != nil {
+			value = with[1]
+		}
+	}
+
+	// _scheduling is the delivered class itself, and not a value of the chart that has to be merged with it.
+	if strings.HasPrefix(value, ".Values."+delivery.SchedulingKey) {
+		return ""
+	}
+	return value
 }
 
 // templateSource returns the source of a template, or "" if it belongs to a subchart.

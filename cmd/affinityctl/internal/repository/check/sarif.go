@@ -110,13 +110,14 @@ func (r *sarifRun) add(f *finding) {
 		name += " " + f.field
 	}
 
+	lines := sarifRegion{StartLine: max(1, source.Line), EndLine: source.End} // SARIF does not allow line 0
 	r.Results = append(r.Results, sarifResult{
 		RuleID:    f.ruleID(),
 		RuleIndex: r.ruleIndex(f),
 		Level:     f.level(),
 		Message:   sarifText{sarifEscaper.Replace(f.text)},
 		Locations: []sarifLocation{{
-			Physical: sarifPhysical{sarifArtifact{fileURI(source.File)}, sarifRegion{max(1, source.Line), source.End}},
+			Physical: sarifPhysical{sarifArtifact{fileURI(source.File)}, lines},
 			Logical:  []sarifLogical{{FullyQualifiedName: name, Kind: "resource"}},
 		}},
 	})
@@ -133,10 +134,10 @@ func (r *sarifRun) ruleIndex(f *finding) int {
 	}
 
 	summary, detail, fix := describeRule(f.result.Reason)
-	url := sourceURL + "/blob/main/" + helpPage(f.result)
+	helpURL := sourceURL + "/blob/main/" + helpPage(f.result)
 	*rules = append(*rules, sarifRule{
 		ID: id, ShortDescription: sarifText{summary}, FullDescription: sarifText{summary + " " + detail},
-		Help: sarifText{fix + " See " + url}, HelpURI: url,
+		Help: sarifText{fix + " See " + helpURL}, HelpURI: helpURL,
 	})
 	return len(*rules) - 1
 }

@@ -40,8 +40,9 @@ func MayPlacePods(d *manifest.Document) bool {
 	kind := d.Object.GroupKind
 	switch {
 	case isBuiltIn(kind):
-		return strings.HasPrefix(kind.Kind, "Mutating")
+		return strings.HasPrefix(kind.Kind, "Mutating") // such as MutatingWebhookConfiguration
 	case isPodless(kind):
+		// The kind is listed as creating no Pods, so a merely typical field such as image is not enough.
 		return findPodField(d.JSON).certain
 	}
 	return isDeployer(kind) || LooksLikeWorkload(d)

@@ -66,19 +66,21 @@ func resolveNodePools(items []Item) {
 
 		ref := workloadRef{Group: nodePoolKind.Group, Kind: "Kafka", Name: owner.Labels[kafkaLabel]}
 		kafka := findWorkload(items, owner.Namespace, ref)
-		brokers := -1 // the index of the brokers' template in kafka.requests
+		var brokers *review.Request // the Kafka's template for its brokers
 		if kafka != nil {
 			withPools = append(withPools, kafka)
-			brokers = slices.IndexFunc(kafka.requests, isBrokers)
+			if at := slices.IndexFunc(kafka.requests, isBrokers); at >= 0 {
+				brokers = kafka.requests[at]
+			}
 		}
 
 		switch {
 		case len(pool.requests) > 0: // the pool has its own template
-		case brokers < 0:
+		case brokers == nil:
 			pool.Omit(Omit(MissingObject, "it inherits its Pod template from the Kafka that the label %s names, which is not in the input; add its manifest", kafkaLabel))
 		default:
 			pool.workloadRef = ref
-			pool.inherit(kafka.requests[brokers])
+			pool.inherit(brokers)
 		}
 	}
 
@@ -95,7 +97,7 @@ func (i *Item) inherit(from *review.Request) {
 	i.requests = []*review.Request{&request}
 }
 
-// findWorkload returns the item with Pod templates that a reference names, or nil.
+// findWorkload returns the item with Pod templates that a reference names, or nil. It does not compare the API group.
 func findWorkload(items []Item, namespace string, ref workloadRef) *Item {
 	for i := range items {
 		item := &items[i]

@@ -83,7 +83,8 @@ func (a *Artifact) nameOf(file string) (name string, inRepository bool) {
 	return filepath.ToSlash(name), err == nil && filepath.IsLocal(name) && !a.isOtherDownload(file)
 }
 
-// isOtherDownload reports whether a path was downloaded into the repository's working tree.
+// isOtherDownload reports whether a path is a download although the repository is not. Such a path is no part of
+// the repository, even if it lies in the working tree.
 func (a *Artifact) isOtherDownload(file string) bool {
 	return a.checkout.IsDownload(file) && !a.checkout.IsDownload(a.Root)
 }
@@ -108,7 +109,13 @@ func (a *Artifact) ignores(name string) bool {
 
 	// A later pattern wins, so spec.ignore overrides the .sourceignore files.
 	patterns := slices.Concat(a.patternsIn(path.Dir(name)), sourceignore.ReadPatterns(strings.NewReader(a.source.Spec.Ignore), nil))
-	return sourceignore.NewMatcher(patterns).Match(strings.Split(name, "/"), false)
+	return patternsIgnoreFile(patterns, name)
+}
+
+// patternsIgnoreFile reports whether gitignore patterns rule out the file with a slash-separated name.
+func patternsIgnoreFile(patterns []gitignore.Pattern, name string) bool {
+	const isDir = false
+	return sourceignore.NewMatcher(patterns).Match(strings.Split(name, "/"), isDir)
 }
 
 // patternsIn returns the patterns of the .sourceignore files in a directory and above it.
@@ -143,7 +150,8 @@ func (a *Artifact) leaveOutIgnored() string {
 	// A source other than flux-system may deploy the root of the repository, and use spec.ignore to pick one part of
 	// it. Other sources deploy the rest, so the files that it ignores are not recorded.
 	isPartialView := kustomize.Resolve(a.Dir) == a.resolvedRoot && a.source.Name != bootstrapName
-	patterns, _ := a.hideMissing(".", !isPartialView)
+	record := !isPartialView
+	patterns, _ := a.hideMissing(".", record)
 
 	// Always return a pattern, because the library applies its default exclusions only if it gets one.
 	return strings.Join(append(patterns, ".git/"), "\n")
@@ -200,5 +208,5 @@ func (a *Artifact) isIncludedAgain(file string) bool {
 		return false
 	}
 	name, inRepository := a.nameOf(file)
-	return inRepository && sourceignore.NewMatcher(a.patternsIn(path.Dir(name))).Match(strings.Split(name, "/"), false)
+	return inRepository && patternsIgnoreFile(a.patternsIn(path.Dir(name)), name)
 }

@@ -14,7 +14,7 @@ import (
 // calls examineRestarts, which finds out what each restart would cost. explainOutside then advises one only if nothing
 // stands in its way. Last, forScenario postpones a restart that would not move the Pods yet.
 
-// restarts has the cost of restarting each workload for which that may be advised. An empty cost means that the
+// restarts maps a workload to a text that describes the cost of restarting it. An empty text means that the
 // restart is known to be harmless. A workload without an entry was not examined.
 type restarts map[*admit.Workload]string
 
@@ -63,7 +63,8 @@ func (r *Result) explainOutside(it *admit.Item) Advice {
 	// Advise a restart only if nothing stands in its way.
 	w := it.Workload
 	t := w.Template()
-	templateNeedsFix := t != nil && t != it && hasComplaint(t) && t.Reason != review.Gated // Gated only postpones the verdict
+	hasSeparateTemplate := t != nil && t != it
+	templateNeedsFix := hasSeparateTemplate && hasComplaint(t) && t.Reason != review.Gated // Gated only postpones the verdict
 	if templateNeedsFix {
 		return Advice{problem + "; do not delete it yet, because its template must be fixed first", r.explain(t).Fixes}
 	}
@@ -88,8 +89,8 @@ func (r *Result) explainOutside(it *admit.Item) Advice {
 // forScenario adapts advice that rests on settings which a namespace does not have yet. For example, in the scan
 // for an adoption, "restart it" becomes "adopt the namespace first, and only then restart it", and loses its command.
 func (r *Result) forScenario(namespace string, advice Advice) Advice {
-	turnedOn, injectionIsAssumed := r.cluster.Injection[namespace]
-	if injectionIsAssumed && !turnedOn {
+	assumedOn, injectionIsAssumed := r.cluster.Injection[namespace]
+	if injectionIsAssumed && !assumedOn {
 		// The scan only assumes that injection is off. In the cluster it is still on, so turning it on is no fix.
 		advice.Fixes = without(advice.Fixes, fix.EnableInjection)
 	}

@@ -54,7 +54,7 @@ func (a *adviser) tryEdit(source *admit.Item, pod *corev1.Pod) restart.Outcome {
 	for _, claim := range a.claimsOf(source.Workload) {
 		bound, err := a.Lookups.BoundVolume(source.Object.Namespace, claim)
 		if err != nil {
-			outcome = restart.Unknown
+			outcome = restart.Unknown // go on, because another claim may still prove that a Pod stays Pending
 		}
 		if bound == nil {
 			continue
@@ -137,12 +137,13 @@ func splitPatch(patch, template string) (split workloadPatch, ok bool) {
 		return split, false
 	}
 
+	if top.Spec == nil {
+		return split, true
+	}
+
 	// Descend from spec, which is the first name of the path, to the template. Each level must have no other member
 	// than the next one on the path. For spec.template, {"template": X} yields X, and a patch that also sets replicas fails.
 	split.pod = top.Spec
-	if split.pod == nil {
-		return split, true
-	}
 	for _, name := range strings.Split(template, ".")[1:] {
 		var members map[string]jsontext.Value
 		err := json.Unmarshal(split.pod, &members)

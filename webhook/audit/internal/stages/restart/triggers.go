@@ -51,10 +51,10 @@ func (p planner) planAll() []*plan {
 	plans, leaders, staying := p.planEachWorkload()
 
 	// 2. Roll out the staying workloads that have a Pod affinity to a leader.
-	followers, staying := p.planFollowers(leaders, staying)
+	followers, stillStaying := p.planFollowers(leaders, staying)
 
 	// 3. Roll out the other staying workloads in the namespaces that the user restarts.
-	bystanders := p.planBystanders(leaders, staying)
+	bystanders := p.planBystanders(leaders, stillStaying)
 
 	isEmpty := func(each *plan) bool { return len(each.replicas) == 0 }
 	return slices.DeleteFunc(slices.Concat(plans, followers, bystanders), isEmpty)
@@ -167,9 +167,10 @@ func everyPod(*admit.Item) bool { return true }
 
 // planWorkload plans for the Pods that a workload has or wants now. The plan has no replicas if they all stay.
 func (p planner) planWorkload(w *admit.Workload) *plan {
-	// A rollout is due if the policy gives any current Pod other constraints, or else if some Pods are of an older
-	// template. The first reason wins, because it replaces all Pods, including the older ones.
-	var compared *admit.Review // similar Pods share a Review, so one comparison is enough
+	// A rollout is due for one of two reasons:
+	//   - Moves: the policy gives a current Pod other constraints. This one wins, because it replaces all Pods.
+	//   - HasOlderPods: some Pods are of an older template.
+	var compared *admit.Review // the last one that changed no constraints; similar Pods share it and are skipped
 	hasOlderPods := false
 	for _, it := range w.Items {
 		if !it.IsPod() || !p.ReachesScheduler(it) {
@@ -194,8 +195,8 @@ func (p planner) planWorkload(w *admit.Workload) *plan {
 	candidate := p.planReplacement(w, NeedsNodes, p.mayLoseNode, keepRevision)
 	candidate.replaceAtOnce()
 	// A step is certain to happen if it only deletes a Pod, only adds one, or replaces a Pod without a known node.
-	isRequired := func(r replica) bool { return !r.createsPod() || r.old == nil || p.Cluster.Node(r.old.Node) == nil }
-	candidate.optional = !slices.ContainsFunc(candidate.replicas, isRequired)
+	isCertain := func(r replica) bool { return !r.createsPod() || r.old == nil || p.Cluster.Node(r.old.Node) == nil }
+	candidate.optional = !slices.ContainsFunc(candidate.replicas, isCertain)
 
 	// If the change alters the nodes that the workload can use, test its next full rollout instead.
 	if p.isAfterChange() && p.rollsOutOnChangedNodes(w) {
