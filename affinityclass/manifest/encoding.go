@@ -73,9 +73,11 @@ func (r lineEndReader) Read(p []byte) (int, error) {
 			return n, err
 		}
 
+		// If the CR is the last byte read, an LF may still follow. Peek reports an error such as io.EOF only once,
+		// so it becomes the error of this Read.
 		next := rest[at+1:]
 		if len(next) == 0 && err == nil {
-			next, err = r.in.Peek(1) // the CR is the last byte read, and an LF may follow
+			next, err = r.in.Peek(1)
 		}
 		if len(next) == 0 || next[0] != '\n' {
 			rest[at] = '\n'

@@ -55,7 +55,7 @@ func (t *trial) startRollout(workload *Restart, into *tally) *rollout {
 		sortKey:  t.hash(workload.Name),
 		placed:   make([]*cluster.Placed, len(workload.Replicas)),
 		failures: make([]*Reason, len(workload.Replicas)),
-		stuckAt:  -1,
+		stuckAt:  -1, // differs from every value of trial.changes, so the rollout is not stuck
 	}
 
 	// Missing Pods are created, and surplus Pods are deleted, before any running Pod is replaced.
@@ -78,6 +78,7 @@ func (t *trial) startRollout(workload *Restart, into *tally) *rollout {
 	r.wanted = len(r.toCreate)
 
 	// Interchangeable Pods may be deleted in any order, so every trial but the first shuffles them.
+	// Those of a Paired workload, such as a StatefulSet or DaemonSet, are not interchangeable.
 	if !workload.Paired && t.number > 0 {
 		for i := len(r.toDelete) - 1; i > 0; i-- {
 			j := t.draw(i + 1)
@@ -169,7 +170,7 @@ func (t *trial) chargeQuotas(request *Request) *Reason {
 	if reason := filter.OverQuota(t.newCycle(request)); reason != nil {
 		return reason
 	}
-	t.overlay.ClaimQuota(request, 1, nil)
+	t.overlay.ClaimQuota(request, 1, nil) // charge one Pod, of which the quotas count nothing yet
 	return nil
 }
 
@@ -248,7 +249,7 @@ func (t *trial) deletePods(r *rollout) {
 }
 
 // deleteOld frees the node, the devices and the quota of an existing Pod, which may be nil. If that Pod was
-// evicted, deleteOld frees those of its interim replacement.
+// evicted earlier in the trial, deleteOld frees those of its interim replacement, the Pod created in its place.
 func (t *trial) deleteOld(old *Request) {
 	if old == nil {
 		return
@@ -264,7 +265,7 @@ func (t *trial) deleteOld(old *Request) {
 		placed = replacement.rollout.placed[replacement.index]
 	}
 
-	o.ClaimQuota(old, -1, nil)
+	o.ClaimQuota(old, -1, nil) // release the whole usage of one Pod
 	cluster.Evict(o, placed)
 	usesDevices := len(old.Claims) > 0
 	if usesDevices {
@@ -302,8 +303,9 @@ func (t *trial) tryIdle(r *rollout) {
 // recordOutcome adds the outcome of a finished trial to the workload's tally.
 func (r *rollout) recordOutcome() {
 	failed := r.available < r.wanted && firstReason(r.failures) != nil
+	failedEarlier := r.failedInSomeTrial()
 	r.failedInTrial = append(r.failedInTrial, failed)
-	if failed && !r.failedInSomeTrial() { // keep the reasons of the first trial that fails
+	if failed && !failedEarlier { // keep the reasons of the first trial that fails
 		r.reasons = r.failures
 	}
 }

@@ -24,7 +24,10 @@ type tenantQuotas map[string]*tenantQuota
 // tenantQuota limits a tenant's touches, and its share of the reconciler's time to one fifth,
 // because a tenant can make the admission of its releases slow. Checking a quota never blocks,
 // since one goroutine serves all tenants.
-type tenantQuota struct{ touches, workTime *rate.Limiter }
+type tenantQuota struct {
+	touches  *rate.Limiter // one token is one patch
+	workTime *rate.Limiter // one token is one microsecond
+}
 
 func (s tenantQuotas) forNamespace(namespace string) *tenantQuota {
 	tenant := tenantv1.Top(namespace)

@@ -29,7 +29,8 @@ type Reviewer struct {
 	previews *preview.Previewer
 }
 
-// Options configures a Reviewer. A data source that is left nil is replaced by Unread.
+// Options configures a Reviewer. If Referrers, Subtenants, Releases, Values or State is nil, it is replaced by Unread,
+// a source that has no data.
 type Options struct {
 	// Class, if set, applies to every Pod instead of the classes of its releases.
 	Class string

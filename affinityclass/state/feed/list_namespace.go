@@ -16,9 +16,11 @@ import (
 )
 
 // Path loads one namespace, its chain of Tenants and their Namespaces into a State with GET requests,
-// for users who may not list them cluster-wide. Objects that cannot be read are recorded as unread for
-// that namespace, and an unread ancestor counts as an unread Tenant. Path returns an error only if the
-// namespace does not exist or ctx ends.
+// for users who may not list them cluster-wide.
+//
+// A failed read is recorded in the State, which marks the kind as unread for that namespace. A failed read of an
+// ancestor's Namespace is recorded under the Tenant kind. Path itself returns an error only if the namespace does
+// not exist or ctx ends.
 func (c Cluster) Path(ctx context.Context, into *state.State, namespace string) error {
 	err := c.get(ctx, into, state.Lookup(state.Namespace), client.ObjectKey{Name: namespace})
 	if apierrors.IsNotFound(err) {

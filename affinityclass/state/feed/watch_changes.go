@@ -40,7 +40,7 @@ func Changes(ctx context.Context, config *rest.Config, resource Resource, change
 		if err != nil {
 			return err
 		}
-		changed(nil)
+		changed(nil) // events before this version may have been missed
 		return watchFrom(ctx, config, resource, acceptMetadata, version, func(bool, *unstructured.Unstructured) error {
 			changed(nil)
 			return nil
@@ -79,8 +79,11 @@ func currentResourceVersion(ctx context.Context, config *rest.Config, resource R
 	if err != nil {
 		return "", err
 	}
+
+	// Only the metadata of the list is needed, so ask for the smallest page.
 	request := reader.Get().Resource(resource.Resource).Param("limit", "1").SetHeader("Accept", acceptMetadataList)
-	list, err := readPage(ctx, request, func([]byte) error { return nil })
+	ignoreItem := func([]byte) error { return nil }
+	list, err := readPage(ctx, request, ignoreItem)
 	return list.ResourceVersion, err
 }
 

@@ -172,7 +172,7 @@ func (l *Loader) recordFindings(d *manifest.Document, findings []state.Finding) 
 // locateFindings adds the document's duplicate fields to findings, and attaches the document's
 // position to each. In strict mode it returns the first finding as an error.
 func locateFindings(d *manifest.Document, findings []state.Finding, strict bool) ([]LocatedFinding, error) {
-	for _, path := range d.Twice {
+	for _, path := range d.Twice { // the paths of the keys that appear more than once
 		findings = append(findings, state.Finding{Path: path, Problem: state.DuplicateField})
 	}
 

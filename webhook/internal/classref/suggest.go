@@ -41,7 +41,8 @@ func Nearest(name string, tenancy *policy.Tenancy, policies *policy.Snapshot) *a
 	for _, class := range Usable(tenancy, policies) {
 		names = append(names, class.Name())
 	}
-	class, _ := policies.Class(NearestName(message.Quoted(name), names)) // nil if no name is near
+	truncated := message.Quoted(name)                         // Quoted only limits the length of user input
+	class, _ := policies.Class(NearestName(truncated, names)) // nil if no name is near
 	return class
 }
 
@@ -77,7 +78,8 @@ func isMisspelling(name, class string) bool {
 			return true
 		}
 	}
-	return suggest.Closest(name, []string{class}, 1) != ""
+	const maxEdits = 1
+	return suggest.Closest(name, []string{class}, maxEdits) != ""
 }
 
 // useClass returns the fix for a misspelled class in the field that the problem names.
@@ -98,7 +100,8 @@ func Suggest(ctx context.Context, from sources.Policies, namespace string, d *ve
 		return d // the suggestion is optional
 	}
 	if nearest := Nearest(d.Missing, policies.Tenancy(namespace), policies); nearest != nil {
-		d.Fixes = []fix.Fix{useClass(nearest), d.Fixes[0]}
+		createClass := d.Fixes[0] // a denial for a missing class always starts with this fix
+		d.Fixes = []fix.Fix{useClass(nearest), createClass}
 	}
 	return d
 }

@@ -82,7 +82,8 @@ func (q *tenantQuotas) charge(tenant string, r *reservation) *tenantUsage {
 	defer q.mu.Unlock()
 	usage := q.usages[tenant]
 	if usage == nil {
-		usage = &tenantUsage{tenant: tenant, slots: make(chan struct{}, (cap(q.slots)+1)/2)}
+		halfOfSlots := (cap(q.slots) + 1) / 2 // rounded up, so that a single slot can be used
+		usage = &tenantUsage{tenant: tenant, slots: make(chan struct{}, halfOfSlots)}
 		q.usages[tenant] = usage
 	}
 

@@ -71,7 +71,7 @@ func (s *Snapshot) Expect(object metav1.Object) {
 	}
 	if claim, ok := object.(*v1.PersistentVolumeClaim); ok {
 		claim = claim.DeepCopy()
-		(&StorageView{objectStore: s.storage}).Complete(claim)
+		(&StorageView{objectStore: s.storage}).Complete(claim) // sets the default StorageClass
 		object = claim
 	}
 	s.Set(object)

@@ -89,10 +89,13 @@ func (s *podTopologySpread) Score(n *cluster.NodeInfo) int64 {
 		if domain == cluster.NoDomain {
 			continue
 		}
+		var matchingPods int64
 		if state.Key == v1.LabelHostname {
-			domain = n.Slot
+			matchingPods = state.counts[n.Slot]
+		} else {
+			matchingPods = state.counts[domain]
 		}
-		sum += float64(state.counts[domain])*state.weight + float64(state.MaxSkew-1)
+		sum += float64(matchingPods)*state.weight + float64(state.MaxSkew-1)
 	}
 	return int64(math.Round(sum))
 }
@@ -101,9 +104,10 @@ func (s *podTopologySpread) Score(n *cluster.NodeInfo) int64 {
 func (*podTopologySpread) NormalizeScore(scores []int64) {
 	least, most := slices.Min(scores), slices.Max(scores)
 	for i, score := range scores {
-		scores[i] = MaxNodeScore
 		if most > 0 {
 			scores[i] = MaxNodeScore * (most + least - score) / most
+		} else { // no node has a penalty
+			scores[i] = MaxNodeScore
 		}
 	}
 }

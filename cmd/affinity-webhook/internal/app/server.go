@@ -74,7 +74,7 @@ type server struct {
 	state    *state.State
 	watch    *feed.Watch
 	policies *feed.Policies
-	places   *feed.Places
+	places   *feed.Places // the nodes and the scheduled Pods
 	owners   *cluster.Reader
 	live     liveReader
 	// ownerReaders holds owners, and the readers of the background tasks.
@@ -85,11 +85,11 @@ type server struct {
 	older    olderReplicas
 
 	// Every replica keeps these current, so that it can take over as the leader.
-	usage    *reconcile.Usage
-	changes  *reconcile.Changes
-	children *reconcile.Children
-	closed   *reconcile.Closed
-	checks   *reconcile.ReleaseChecks
+	usage    *reconcile.Usage         // counts the references to each class
+	changes  *reconcile.Changes       // passes changes of the state to the class and exemption controllers
+	children *reconcile.Children      // enqueues the releases whose class, or whose children's class, may be out of date
+	closed   *reconcile.Closed        // detects the releases whose values schema rejects the _scheduling key
+	checks   *reconcile.ReleaseChecks // enqueues the releases whose class may not reach their Pods
 }
 
 func newServer(o *options, config *rest.Config) (*server, error) {
@@ -143,7 +143,7 @@ func newServer(o *options, config *rest.Config) (*server, error) {
 func (s *server) setUpReaders() (err error) {
 	s.owners, err = s.newOwnerReader(cluster.Options{
 		Observer: telemetry.NewLineageMetrics(metrics.Registry),
-		Share:    cluster.Share{Holder: tenantv1.Top},
+		Share:    cluster.Share{Holder: tenantv1.Top}, // the namespaces of a top-level tenant share one rate limit
 	})
 	if err != nil {
 		return err
@@ -161,7 +161,7 @@ func (s *server) setUpReaders() (err error) {
 // PolicyReports. It has its own owner reader, so that it does not use up the rate limit of reviews.
 func (s *server) setUpAuditor() error {
 	owners, err := s.newOwnerReader(cluster.Options{
-		MemoAge: time.Minute,
+		MemoAge: time.Minute, // how long an owner is cached
 		Share:   cluster.Share{QPS: float64(s.options.qps), Burst: s.options.burst},
 	})
 	if err != nil {

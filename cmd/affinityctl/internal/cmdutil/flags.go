@@ -53,7 +53,8 @@ func (f *Flags) SourceFor(cmd *cobra.Command) *source.Source {
 func (f *Flags) AddFlags(cmd *cobra.Command, namespaceUsage string) {
 	f.AddConnectionFlags(cmd, namespaceUsage)
 	cmd.Flags().VarP(&f.Format, "output", "o", f.Format.Usage())
-	if slices.Contains(f.Format.More, output.Wide) {
+	printsTable := slices.Contains(f.Format.More, output.Wide) // see NewListFlags
+	if printsTable {
 		cmd.Flags().BoolVar(&f.Format.NoHeaders, "no-headers", false, "print only the rows of the table, one on each line")
 	}
 }

@@ -29,8 +29,8 @@ const (
 	clearLine = "\r\x1b[K" // return to the start of the line and erase it
 )
 
-// NewProgress returns the progress line of w, the command's standard error. A command needs it only
-// to replace the default message with Say.
+// NewProgress returns the Progress that ShowProgress has attached to w, the command's standard error. If there is
+// none, it returns a Progress that prints nothing.
 func NewProgress(w io.Writer) *Progress {
 	if s, ok := w.(*stream); ok { // ShowProgress has wrapped w
 		return s.progress

@@ -87,10 +87,12 @@ func (s *Snapshot) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, e
 		return nil, missing
 	}
 
-	release, _ := s.State.Releases().Release(ref.Namespace, ref.Name)
+	var release *lineage.Object
 	refersToApplication := ref.Application != (lineage.Application{}) // a Cozystack application stands for its release
 	if refersToApplication {
 		release = ref.Application.Release(s.State.Releases().Releases([]string{ref.Namespace}))
+	} else {
+		release, _ = s.State.Releases().Release(ref.Namespace, ref.Name) // nil if it does not exist
 	}
 	if release != nil && (ref.UID == "" || ref.UID == release.UID) {
 		return release, nil
@@ -108,7 +110,8 @@ func (s *Snapshot) GetObject(ref ObjectRef, namespace string) (*manifest.Documen
 				continue
 			}
 			if found != nil && found.Object.Group != d.Object.Group {
-				return nil, fmt.Errorf("%s is ambiguous in the snapshot; add the API group, as in %s.%s/%s", ref, ref.Kind, max(found.Object.Group, d.Object.Group), ref.Name)
+				exampleGroup := max(found.Object.Group, d.Object.Group) // never the core group, whose name is empty
+				return nil, fmt.Errorf("%s is ambiguous in the snapshot; add the API group, as in %s.%s/%s", ref, ref.Kind, exampleGroup, ref.Name)
 			}
 			found = d
 		}

@@ -99,8 +99,9 @@ func firstRows[T any](all []T, limit int) ([]T, int) {
 
 // setCounts adds a chip with the number of workloads for each verdict, and sums them in Workloads.
 func (v *overviewView) setCounts() {
+	const violates = false // a count stands for all workloads with the verdict, whether or not they have a violation
 	for _, verdict := range verdicts {
-		count := verdictCount{verdictChip(verdict, false), v.WorkloadsByVerdict[verdict]}
+		count := verdictCount{verdictChip(verdict, violates), v.WorkloadsByVerdict[verdict]}
 		v.Workloads += count.Workloads
 		// The Kind of a chip is its colour. Without one, "0 Denied" does not look like an alarm.
 		if count.Workloads == 0 {
@@ -194,6 +195,7 @@ func newNodeTile(n nodes.Node) nodeTile {
 
 // resultChip returns the chip for the result of a check. Only OK is green.
 func resultChip(result status.Result) chip {
+	// The Kind of a chip is its colour, which is named after the verdict that has it.
 	kinds := map[status.Result]string{status.OK: "kept", status.Warning: "warned", status.Unknown: "denied", status.Problem: "denied"}
 	return chip{kinds[result], string(result)}
 }

@@ -17,18 +17,23 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
-// This file writes the notices: warnings that do not depend on the decision. There are three kinds: a label or
-// annotation that has no effect, a node affinity term that matches no node, and a binary-affinity annotation in the
-// deprecated form with weights. A GateRemoval is the update that removes a Pod's last scheduling gate.
+// This file writes the notices: warnings about how a Pod is written, as opposed to violations of the policy. There
+// are three kinds:
+//   - An ignored key is a label or annotation that has no effect.
+//   - An impossible term is a node affinity term that matches no node.
+//   - Weights are the deprecated form of the binary-affinity annotation.
 
 // addNotices puts the notices before the other warnings of the verdict, and records the ignored keys and any
-// deprecated weights in its Facts. For a GateRemoval, earlier holds the warnings about the rest of the update.
+// deprecated weights in its Facts. What it adds depends on the request:
+//   - A rejected request gets only the notices about ignored keys, because a misspelled key may be the cause.
+//   - An admitted GateRemoval, the update that removes a Pod's last scheduling gate, gets no notices, because the Pod
+//     got them when it was created. It gets earlier instead, the warnings about the rest of the update.
+//   - Any other request gets all notices.
 func (w *writer) addNotices(v verdict.Verdict, earlier []string) verdict.Verdict {
 	d := w.Description
 	finding := &w.decision.Finding
 	v.Facts.Ignored, v.Facts.Mistakes = w.ignoredKeys()
 
-	// A rejected request gets only the notices about ignored keys, because a misspelled key may be the cause.
 	admitted := finding.Kind == verdict.Allowed || finding.Kind == verdict.NotGoverned || w.decision.Waiver != decide.NoWaiver
 	// A violation in a workload's template only causes warnings, so its author gets all notices too.
 	storedAnyway := d.Template != nil && finding.Reason != verdict.BinaryMalformed
@@ -37,7 +42,6 @@ func (w *writer) addNotices(v verdict.Verdict, earlier []string) verdict.Verdict
 		return v
 	}
 
-	// A gated Pod got its notices when it was created.
 	if d.Kind == gather.GateRemoval {
 		v.Warnings = slices.Concat(earlier, v.Warnings)
 		return v
@@ -134,7 +138,7 @@ func (w *writer) changesClassAtOnce() bool {
 
 // impossibleTermWarnings warns about node affinity terms that can match no node.
 func impossibleTermWarnings(d *gather.Description) []string {
-	terms := d.Pod.Spec.Nevers()
+	terms := d.Pod.Spec.Nevers() // a description of each impossible term
 	if len(terms) > 0 && d.Record != nil {
 		// A term that became impossible only through injection is not the author's mistake.
 		written := d.Pod
@@ -156,8 +160,8 @@ func weightsNotice(d *gather.Description) string {
 	return inTemplate(d, decoded.BinaryField().String()) + " has weights, which are deprecated; only their sign is used"
 }
 
-// reportsWeights reports whether to warn about weights. The Pods of a workload are not reported, because its
-// author was already warned.
+// reportsWeights reports whether to warn about weights. It returns false for a Pod whose workload has a validated
+// template, because the author was warned when writing that template.
 func reportsWeights(d *gather.Description) bool {
 	if !d.Binary.Weighted {
 		return false
@@ -167,7 +171,8 @@ func reportsWeights(d *gather.Description) bool {
 	}
 
 	for i, hop := range d.Owners.Chain {
-		if i > 0 && hop.Object != nil && templateIsValidated(hop.Object.GroupKind) {
+		isOwner := i > 0 // the chain starts with the object under review
+		if isOwner && hop.Object != nil && templateIsValidated(hop.Object.GroupKind) {
 			return false
 		}
 	}
@@ -175,7 +180,7 @@ func reportsWeights(d *gather.Description) bool {
 }
 
 // templateIsValidated reports whether the webhook validates the Pod templates of a kind when they
-// are written.
+// are written. The chart's webhook rules send no ReplicationController, and a ReplicaSet only in a dry run.
 func templateIsValidated(kind schema.GroupKind) bool {
 	return kind.Kind != "ReplicaSet" && kind.Kind != "ReplicationController" && slices.Contains(workload.BuiltInKinds(), kind)
 }

@@ -59,7 +59,7 @@ func (r *Reads) readNode(name string, source nodeSource) (*corev1.Node, error) {
 	return node, nil
 }
 
-// volumeLookup returns Lookups.Volumes.
+// volumeLookup returns Lookups.Volumes. It is nil if the Pod has no claims, or if volumes cannot be read.
 func (r *Reads) volumeLookup(pod *decoded.Pod) func() ([]*corev1.PersistentVolume, error) {
 	claims := pod.Spec.Claims
 	if len(claims) == 0 || r.from.BoundVolumes == nil {
@@ -78,6 +78,7 @@ func (r *Reads) volumeLookup(pod *decoded.Pod) func() ([]*corev1.PersistentVolum
 	})
 }
 
+// cachedNode returns a node from the cache, or nil if it is not there. The only error is ErrNoNodes.
 func (g *Gatherer) cachedNode(name string) (*corev1.Node, error) {
 	if g.Node != nil {
 		return g.Node(name), nil
@@ -100,7 +101,7 @@ func (g *Gatherer) caches() Caches {
 	return Caches{
 		Nodes: g.Nodes,
 		Node: func(name string) *corev1.Node {
-			node, _ := g.cachedNode(name)
+			node, _ := g.cachedNode(name) // an empty cache counts as a miss
 			return node
 		},
 		RuntimeClass: func(name string) *nodev1.RuntimeClass {

@@ -22,7 +22,8 @@ type selection struct {
 	selector string
 }
 
-// isList reports whether the output is a List. As in kubectl, that does not depend on what a selector matches.
+// isList reports whether the output is a List. It is, unless the user gave exactly one name. As in kubectl, a
+// selector gives a List even if it matches one namespace.
 func (s selection) isList() bool { return len(s.names) != 1 }
 
 // read returns the selected Namespaces, sorted by name. It fails if there are none.
@@ -50,7 +51,7 @@ func (s selection) read(ctx context.Context, src *source.Source) ([]*corev1.Name
 func (s selection) withoutExcluded(src *source.Source, all []*corev1.Namespace) (kept []*corev1.Namespace, _ error) {
 	const excluded = "namespace %s is never governed: it is excluded by name or labelled cozystack.io/system"
 	for _, namespace := range all {
-		// Find out whether an enforce label would govern the namespace.
+		// Find out whether an enforce label would govern the namespace. Any mode will do for that.
 		labelled := labels.Merge(namespace.Labels, labels.Set{policy.EnforceLabel: string(policy.Audit)})
 		_, governed := src.Rules.Scope.ModeOf(namespace.Name, labelled)
 		switch {

@@ -60,6 +60,8 @@ func removeAnnotations(ctx context.Context, c client.Client, namespace string, a
 // not make them, because those annotations come from the authors' manifests. They have no commands or patches,
 // because removing a class can restart Pods, or get them denied while the namespace is still governed.
 func findRemaining(ctx context.Context, src *source.Source, namespace string) (fixes []fix.Fix, _ error) {
+	// Hypothetical skips the server's Events, which are not needed here. Errors of loading and of scanning are
+	// handled alike.
 	in, err := src.LoadInventory(ctx, source.InventoryOptions{Namespace: &namespace, Hypothetical: true})
 	var scan *audit.Scan
 	if err == nil {
@@ -89,8 +91,8 @@ func classRemovals(record *audit.WorkloadRecord) (fixes []fix.Fix) {
 		return fix.Fix{Kind: fix.CorrectKey, Actor: fix.User, Object: object, Text: fmt.Sprintf(format, object.Kind+" "+object.Name)}
 	}
 
-	// annotated is about the workload's own metadata, and not about its Pod templates.
-	annotated := record.Owner != nil && record.Owner.Annotations[policy.ClassAnnotation] != ""
+	// The workload can name a class in its own metadata, and in that of each Pod template.
+	inOwnMetadata := record.Owner != nil && record.Owner.Annotations[policy.ClassAnnotation] != ""
 	for _, st := range record.Standings {
 		// Look only at the workload itself, and not at the Pods or other objects that it owns.
 		if st.Object != record.Object {
@@ -102,7 +104,7 @@ func classRemovals(record *audit.WorkloadRecord) (fixes []fix.Fix) {
 
 		isBarePod := st.Path == "" // only a template has a path
 		if isBarePod {
-			annotated = annotated || namesClass
+			inOwnMetadata = inOwnMetadata || namesClass
 			continue
 		}
 		if namesClass {
@@ -113,7 +115,7 @@ func classRemovals(record *audit.WorkloadRecord) (fixes []fix.Fix) {
 		}
 	}
 
-	if annotated {
+	if inOwnMetadata {
 		fixes = append(fixes, newFix("remove the annotation "+policy.ClassAnnotation+" from %s"))
 	}
 	return fixes

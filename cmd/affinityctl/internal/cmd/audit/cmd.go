@@ -103,6 +103,7 @@ func (o *command) run(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
+		// Placed lists what no longer fits its node.
 		hasFindings := len(report.Placed) > 0 || len(report.Notes) > 0
 		return o.Print(cmd, report, hasFindings && !slices.Contains(o.failOn, "none"))
 	}

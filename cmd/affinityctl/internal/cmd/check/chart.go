@@ -71,7 +71,8 @@ func (r *run) checkChart(ctx context.Context, in check.Input) (*check.Report, er
 // in.Items. It moves those objects to in.Context. Without --charts, it renders only the charts that are in the
 // checked directories.
 func (r *run) checkReleases(ctx context.Context, in *check.Input) (*check.Report, error) {
-	lookup := flux.LookupIn(in.AsContext().Context)
+	allDocuments := in.AsContext().Context // the items and their context
+	lookup := flux.LookupIn(allDocuments)
 	releases, err := in.TakeReleases(func(item *check.Item) bool {
 		hasChartsFlag := len(r.ChartDirs) > 0
 		if hasChartsFlag {
@@ -97,7 +98,8 @@ func (r *run) checkReleases(ctx context.Context, in *check.Input) (*check.Report
 // values, which must agree, or else the namespace's default. It is empty if there is none.
 func chooseClass(c *chart.Chart, requested, namespaceDefault string) (string, error) {
 	named, err := c.ClassNamed()
-	if err == nil && requested != "" && named != "" && requested != named {
+	conflicts := requested != "" && named != "" && requested != named
+	if err == nil && conflicts {
 		err = fmt.Errorf("--class %s conflicts with affinityClass %s in the chart's values, which the platform would use", requested, named)
 	}
 	return cmp.Or(requested, named, namespaceDefault), err
@@ -124,6 +126,8 @@ func (r *run) onPlatform(in check.Input, install func(*chart.Platform) (*check.R
 		p.Lookup.Cluster = engine.NewLookupFunction(cluster.Config)
 	}
 
+	// Both reading the platform's values and installing may look up objects in the cluster, so their errors are
+	// handled together.
 	if len(r.PlatformValues) > 0 || r.Live {
 		p.Values, err = p.Lookup.PlatformValues(r.PlatformValues, r.Chart.Namespace)
 	}

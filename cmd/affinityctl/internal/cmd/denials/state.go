@@ -111,11 +111,14 @@ func (p *presentVerdicts) objectState(d *Denial, object string) State {
 		}
 
 		exists = exists || isSame
-		lacksPods = lacksPods || s.Missing+s.Workload.Observed.Gated > 0
+		missingOrGatedPods := s.Missing + s.Workload.Observed.Gated
+		lacksPods = lacksPods || missingOrGatedPods > 0
 	}
 
-	// The scan shows no problem. That proves nothing while Pods are missing, because the Pods that a
-	// controller sends may differ from its template.
+	// The scan shows no problem. That proves nothing in three cases:
+	//   - The kind is not built in, so its templates may not be known.
+	//   - A scan cannot produce the reason of the denial.
+	//   - Pods are missing or gated. The Pods that a controller sends may differ from its template.
 	at := slices.IndexFunc(workload.BuiltIn(), func(r workload.Resource) bool { return r.Kind == kind && (!hasGroup || r.Group == group) })
 	isBuiltIn := at >= 0
 	scanShowsReason := source.IsVerdictReason(d.Reason) && !dependsOnCreation(d.Reason)

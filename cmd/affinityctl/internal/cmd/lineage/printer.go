@@ -25,8 +25,9 @@ func (r *Report) headline() string {
 	var ends []string
 	for i, release := range r.Releases {
 		end := "HelmRelease " + release
-		if r.Classes[i] != "" {
-			end += fmt.Sprintf(" (AffinityClass %s)", r.Classes[i])
+		class := r.Classes[i] // Classes is parallel to Releases
+		if class != "" {
+			end += fmt.Sprintf(" (AffinityClass %s)", class)
 		} else {
 			end += " (no AffinityClass)"
 		}

@@ -36,8 +36,12 @@ func (r nodeRequests) observe(kind schema.GroupKind, object client.Object) {
 // setUsage sets the Usage of each node. nodes must be in the same order as the Nodes in s.
 func (r nodeRequests) setUsage(s *state.State, nodes []Node) {
 	for i, node := range state.Objects[*corev1.Node](s, state.Node) {
-		u := &Usage{Allocatable: map[string]string{}, Requested: map[string]string{}, allocatable: placement.Allocatable(node), requested: r[node.Name]}
-		u.allocatable[corev1.ResourcePods] = node.Status.Allocatable.Pods().Value()
+		// placement.Allocatable leaves out the number of Pods, which is not a resource that Pods request.
+		amounts := placement.Allocatable(node)
+		amounts[corev1.ResourcePods] = node.Status.Allocatable.Pods().Value()
+
+		// The exported maps hold the same amounts as text.
+		u := &Usage{Allocatable: map[string]string{}, Requested: map[string]string{}, allocatable: amounts, requested: r[node.Name]}
 		for name, amount := range u.allocatable {
 			allocatable := placement.Quantity(name, amount)
 			requested := placement.Quantity(name, u.requested[name])

@@ -15,15 +15,17 @@ func (p *Report) Text(width int) string { return p.Listing().Text(width) }
 // Listing returns one row for each record.
 func (p *Report) Listing() output.Listing {
 	list := output.Listing{
-		Header: []string{"POD", "NODE", "AFFINITY", "CANDIDATES", "ODDS", "AGE", "RELEASE", "CLASS", "BOUND"}, Wide: 3,
-		Empty: "No matching records found.",
+		Header: []string{"POD", "NODE", "AFFINITY", "CANDIDATES", "ODDS", "AGE", "RELEASE", "CLASS", "BOUND"},
+		Wide:   3, // only -o wide shows the last three columns
+		Empty:  "No matching records found.",
 	}
 
 	for i := range p.Records {
 		r := &p.Records[i]
 		candidates := fmt.Sprintf("%d of %d", r.Candidates, r.Nodes)
 		odds := fmt.Sprintf("%.0f%%", 100*r.Odds)
-		if r.Nodes == 0 { // reduced records have no node counts
+		// A user who may not read the server's ConfigMaps gets reduced records, which have no node counts.
+		if r.Nodes == 0 {
 			candidates = "-"
 			odds = "-"
 		}
@@ -47,11 +49,11 @@ func (p *Report) Listing() output.Listing {
 
 // outcomeSummary returns the percentage of each outcome among the Pods with binary affinity.
 func (p *Report) outcomeSummary() string {
-	asked := len(p.Records) - p.Outcomes[placement.NotAsked]
-	texts := []string{fmt.Sprintf("%d Pods, %d with binary affinity", len(p.Records), asked)}
+	withAffinity := len(p.Records) - p.Outcomes[placement.NotAsked] // NotAsked is the outcome of a Pod without it
+	texts := []string{fmt.Sprintf("%d Pods, %d with binary affinity", len(p.Records), withAffinity)}
 	for _, outcome := range placement.Outcomes() {
 		if count := p.Outcomes[outcome]; count > 0 && outcome != placement.NotAsked {
-			percent := (200*count + asked) / (2 * asked) // rounded to the nearest integer
+			percent := (200*count + withAffinity) / (2 * withAffinity) // rounded to the nearest integer
 			texts = append(texts, fmt.Sprintf("%s %d%%", outcome, percent))
 		}
 	}

@@ -23,7 +23,8 @@ func (i *Item) isPlainRejection() bool { return i.Rejected != "" && len(i.Matrix
 func (r *Report) Text(width int) string {
 	var items []string
 	for _, record := range r.Records {
-		items = append(items, conclusion.Entry(conclusion.Name(record.Object), record.Observed.Pods, conclusion.Points(record)[:1], width))
+		onlyConclusion := conclusion.Points(record)[:1] // the other points are the workload's further findings
+		items = append(items, conclusion.Entry(conclusion.Name(record.Object), record.Observed.Pods, onlyConclusion, width))
 	}
 
 	shown := map[string]bool{} // rejections, which the Pods of a workload share
@@ -54,7 +55,9 @@ func (i *Item) text(width int) string {
 	}
 
 	lines := append([]string{}, i.Reasons...)
-	if more := len(lines) - i.maxReasons; i.maxReasons > 0 && more > 0 {
+	isLimited := i.maxReasons > 0
+	if isLimited && len(lines) > i.maxReasons {
+		more := len(lines) - i.maxReasons
 		lines = append(lines[:i.maxReasons], fmt.Sprintf("and %d more; use --reasons all to show them", more))
 	}
 	lines = append(lines, i.unknown...)

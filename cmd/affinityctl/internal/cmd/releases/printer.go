@@ -20,7 +20,7 @@ func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 func (r *Report) Listing() output.Listing {
 	listing := output.Listing{
 		Header: []string{"NAMESPACE", "NAME", "APPLICATION", "CLASS", "VERDICT", "PODS", "STATE", "DENIED", "OUTSIDE", "PROBLEMS", "SOURCE"},
-		Wide:   4,
+		Wide:   4, // only -o wide shows the last four columns
 		Title:  r.headline(),
 		Empty:  "No workloads found.",
 		Notes:  r.Notes,
@@ -55,21 +55,27 @@ func (r *Report) Listing() output.Listing {
 		listing.Rows = append(listing.Rows, row)
 	}
 
-	// Sort by namespace.
-	slices.SortStableFunc(listing.Rows, func(a, b output.Row) int { return cmp.Compare(a.Cells[0], b.Cells[0]) })
+	const namespaceColumn = 0
+	slices.SortStableFunc(listing.Rows, func(a, b output.Row) int { return cmp.Compare(a.Cells[namespaceColumn], b.Cells[namespaceColumn]) })
 	return listing
 }
 
 // headline answers whether the listed workloads and releases are all right.
 func (r *Report) headline() string {
 	all := output.MapSlice(r.Workloads, func(w Workload) audit.Conclusion { return w.Conclusion })
-	hasFindings := func(one Release) bool { return one.Underived != "" || len(one.Findings(nil)) > 0 }
-	allWouldRun := conclusion.Count(all) == ""
+	hasFindings := func(one Release) bool {
+		classNotReceived := one.Underived != ""
+		return classNotReceived || len(one.ownFindings()) > 0
+	}
+	allWouldRun := conclusion.Count(all) == "" // Count describes only the workloads that would not
 	if allWouldRun && slices.ContainsFunc(r.Releases, hasFindings) {
 		return "Every workload would run, but see the findings about releases."
 	}
 	return conclusion.Headline(all) + "."
 }
+
+// ownFindings returns the findings about the release itself, without those about its workloads.
+func (r *Release) ownFindings() []ObjectFinding { return r.Findings(nil) }
 
 // pointRows returns the lines below a row: the conclusion about the workload, and then its other findings.
 func (w *Workload) pointRows(prefix string) []output.Row {
@@ -118,7 +124,7 @@ func (r *Release) row(workloads []Workload) output.Row {
 	}
 	lines = append(lines, r.countLines()...)
 
-	causes := output.MapSlice(r.Findings(nil), func(f ObjectFinding) output.Row {
+	causes := output.MapSlice(r.ownFindings(), func(f ObjectFinding) output.Row {
 		return output.Row{Note: fmt.Sprintf("%s: %s %s: %s", f.Reason, f.Object.Kind, f.Object.Name, f.Problem), Fixes: f.Fixes}
 	})
 	var states []string

@@ -113,14 +113,16 @@ func (p *replacementPredictor) predictPod(ctx context.Context, standing *audit.S
 		return result, err
 	}
 
-	// Only a built-in controller has a template that can be read here. Without one, the running Pod stands
-	// for the next Pod, unless its operator's resource now asks for other scheduling fields. The running Pod
-	// also stands for the next one if a StatefulSet's partition keeps it at an older revision.
+	// In two cases no template describes the next Pod, so the running Pod stands for it:
+	//   - The Pod has no built-in controller. Only such a controller has a template that can be read here.
+	//   - A StatefulSet's partition keeps the Pod at an older revision.
 	hasBuiltInController := owner != nil
 	keepsOlderRevision := hasBuiltInController && owner.KeepsRevision(standing.Object.Name) && owner.OriginOf(running.Labels) == nextpod.Older
 	if !hasBuiltInController || keepsOlderRevision {
-		outdated := !hasBuiltInController && !followsOperator(standing.Workload, ref, original)
-		if !outdated && !hidesInjection(standing, running, original) {
+		// next stays nil if the operator's resource now asks for other scheduling fields, or if original still has
+		// an injection.
+		operatorWantsChange := !hasBuiltInController && !followsOperator(standing.Workload, ref, original)
+		if !operatorWantsChange && !hidesInjection(standing, running, original) {
 			result.next = original
 		}
 		return result, nil
@@ -157,6 +159,7 @@ func (p *replacementPredictor) predictPod(ctx context.Context, standing *audit.S
 		return result, err
 	}
 
+	// Start again from sent, and this time let the running Pod show what other webhooks add.
 	result.next = sent.DeepCopy()
 	result.confirmed = true
 	nextpod.Build(result.next, nextpod.Spec{Sample: nextpod.Sample{Pod: original, SameTemplate: true}}, p.admission)

@@ -19,7 +19,8 @@ import (
 
 // This file formats a Report as text. Start at Report.Text, which prints an overview, an entry for each workload or
 // Pod, the problems that belong to no entry, and the notes. A conclusion is the scan's result for a whole workload.
-// An Item holds the admission verdict on one of its Pods or Pod templates.
+// An Item holds the admission verdict on one of its Pods or Pod templates. An audit.Problem is a finding of the scan.
+// The field Problem, which all three have, is the text that says what is wrong.
 
 // entry is the block of text about one workload or Pod.
 type entry struct {
@@ -121,6 +122,7 @@ func (p *printer) fixes(fixes []review.Fix) {
 	for i, f := range fixes {
 		switch {
 		case p.printed[f]:
+			continue
 		case i == 0:
 			p.WriteString(output.Fix(fixes, "  ", p.width))
 		default:

@@ -41,6 +41,7 @@ func (r *Renderer) NotGenerated(set *manifest.Document) error {
 	return r.NeedsDownload(check.ToolNotRun, "generators are not run, and argocd needs a login to run them", prepare+generate)
 }
 
+// urlPassword matches the "://user:password@" of a URL, which must not appear in a suggested command.
 var urlPassword = regexp.MustCompile(`://[^/"\s:@]*:[^/"\s@]*@`)
 
 // savedName returns the name of the file in --charts for the Applications of a set as it is now.
@@ -156,7 +157,7 @@ func matchScore(set, application *manifest.Document) int {
 		return 0
 	}
 
-	score := 1
+	score := 1 // a template without any literal text still matches, and 0 means no match
 	for _, path := range comparedFields {
 		pattern := textAt(object.Spec.Template, path)
 		value := textAt(generated, path)

@@ -105,8 +105,8 @@ func (p *Platform) mergeValues(c *Chart, spec *releaseSpec, namespace string) (e
 		}
 	}
 
-	// Compose the values twice: without the class that admission delivered, and with it. The chart is rendered with
-	// the latter.
+	// Compose the values twice. userValues lacks the class that admission delivered. values has it, and is what the
+	// chart is rendered with.
 	c.userValues, err = composeValues(p.Values, sources, spec.userValues, namespace)
 	if err != nil {
 		return err
@@ -137,28 +137,38 @@ func composeValues(platform map[string]any, sources []valuesSource, inline map[s
 	inline = cloneValues(inline)
 
 	for i := range sources {
-		var err error
 		from := &sources[i]
-		if from.TargetPath != "" {
-			values = loader.MergeMaps(values, inline)
-			err = from.setTargetPath(values)
-		} else {
-			var more map[string]any
-			more, err = parseValues(from.text)
-			values = loader.MergeMaps(values, more)
-		}
+		merged, err := from.mergeOver(values, inline)
 		if err != nil {
 			return nil, fmt.Errorf("values from %s %s/%s: %w", from.Kind, namespace, from.Name, redactSecretError(&from.valuesReference, err))
 		}
+		values = merged
 	}
 
 	return loader.MergeMaps(cloneValues(platform), loader.MergeMaps(values, inline)), nil
 }
 
+// mergeOver returns the values of the earlier sources with this source applied. Setting a targetPath may modify
+// inline; see composeValues.
+func (s *valuesSource) mergeOver(earlier, inline map[string]any) (map[string]any, error) {
+	if s.TargetPath != "" {
+		merged := loader.MergeMaps(earlier, inline)
+		err := s.setTargetPath(merged)
+		return merged, err
+	}
+
+	own, err := parseValues(s.text)
+	if err != nil {
+		return nil, err
+	}
+	return loader.MergeMaps(earlier, own), nil
+}
+
 // setSyntax matches the characters that have a meaning in the value of helm --set.
 var setSyntax = regexp.MustCompile(`[\\,\[\]{}]`)
 
-// setTargetPath sets the value as helm --set does. Text in quotes, and literal text, is always a string.
+// setTargetPath sets the value as helm --set does. The value is always a string if it is in quotes, or if the entry
+// has "literal: true".
 func (s *valuesSource) setTargetPath(values map[string]any) error {
 	assignment := s.TargetPath + "="
 	if s.Literal {

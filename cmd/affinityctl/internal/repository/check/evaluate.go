@@ -25,6 +25,9 @@ import (
 // A deployer is an object that deploys others: an Argo CD Application or ApplicationSet, or a Flux Kustomization. An
 // item is rendered if the objects that it deploys have been added to the input.
 
+// notEvaluated is the last argument of Report.cover for an object that was not evaluated in full.
+const notEvaluated = false
+
 // checker evaluates items. It is safe for concurrent use, because all documents are loaded before
 // the first evaluation.
 type checker struct {
@@ -66,7 +69,7 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 
 	if object.Release != nil && object.Release.Remote {
 		report.addGap(gapRemote, "HelmRelease "+object.Namespace+"/"+object.Name)
-		report.cover(audit.ObjectOf(&item.document), releases, false)
+		report.cover(audit.ObjectOf(&item.document), releases, notEvaluated)
 	}
 	if item.keepsGiven { // it got labels or annotations from its copy in the cluster's export
 		report.addGap(gapKept, object.Kind+" "+object.Name)
@@ -163,7 +166,8 @@ func (c *checker) addUnrendered(report *Report, item *Item, verdict *review.Verd
 		targetNamespace = cmp.Or(object.Release.TargetNamespace, targetNamespace)
 	}
 	target := c.state.Policy().Tenancy(targetNamespace)
-	governed := result.Class != "" || target.Restricted || target.Default != "" || c.state.Policy().Tenancy(object.Namespace).Restricted
+	targetHasPolicy := target.Restricted || target.Default != ""
+	governed := result.Class != "" || targetHasPolicy || c.state.Policy().Tenancy(object.Namespace).Restricted
 
 	strictlyGoverned := governed && c.in.Strict
 	if c.in.Class != "" || strictlyGoverned {
@@ -179,7 +183,7 @@ func (c *checker) addUnrendered(report *Report, item *Item, verdict *review.Verd
 		report.addGap(gapUnrendered, objectTitle(&result))
 	}
 	report.Add(result)
-	report.cover(result.Object, releases, false)
+	report.cover(result.Object, releases, notEvaluated)
 }
 
 // addDeployer reports what was not rendered of an Application, an ApplicationSet or a Flux Kustomization.
@@ -209,6 +213,7 @@ func (c *checker) addDeployer(report *Report, item *Item) {
 	downloadsAreOptional := !c.in.hasClassFlag() && !c.in.Strict
 	for _, omission := range mergeOmissions(omissions) {
 		if downloadsAreOptional && omission.Cause.needsDownload() {
+			// NAMES is the placeholder for the titles of the objects that have this gap.
 			report.addGap(gap("NAMES: not checked: "+omission.Error()), title)
 		} else {
 			report.Add(item.notChecked("", &omission))
@@ -229,10 +234,11 @@ func (r *Report) addOmissions(item *Item, omissions []Omission) {
 //   - It has a class annotation or tolerations that would get a Pod denied.
 func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item) {
 	object := item.document.Object
-	sign := item.podField
 	note := gapUnknownKinds
 
-	// A certain sign is a Pod field such as containers. A weak sign is a field such as image or replicas.
+	// A sign is a field which suggests that the object creates Pods. A certain sign is a Pod field such as
+	// containers. A weak sign is a field such as image or replicas.
+	sign := item.podField
 	hasSign := sign.certain || sign.path != ""
 	if hasSign {
 		blankPod := &review.Request{Namespace: object.Namespace, Template: &review.Template{Owner: object, Path: "spec"}}
@@ -251,7 +257,7 @@ func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item
 			return
 		}
 
-		report.cover(audit.ObjectOf(&item.document), workloads, false)
+		report.cover(audit.ObjectOf(&item.document), workloads, notEvaluated)
 		if injected {
 			note = gapInjectedKinds
 		}

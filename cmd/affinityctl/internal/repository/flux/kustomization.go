@@ -65,7 +65,8 @@ func (k *Kustomization) Open(c *checkout.Checkout, lookup Lookup) (*Artifact, er
 }
 
 // Build returns the objects that the Kustomization deploys, and the ConfigMaps and Secrets of substituteFrom that are
-// not in the input. Objects without a namespace get the given one. With an error, it may return some.
+// not in the input. Objects without a namespace get the given one. Build may return some objects together with an
+// error.
 func (k *Kustomization) Build(c *checkout.Checkout, lookup Lookup, namespace string) (objects []Object, missing []string, err error) {
 	artifact, err := k.Open(c, lookup)
 	if err != nil {
@@ -80,10 +81,10 @@ func (k *Kustomization) Build(c *checkout.Checkout, lookup Lookup, namespace str
 	}
 
 	// The build reads the working tree, so it can succeed with a file that Flux would not have.
-	documents, read, failed := c.BuildAndList(artifact.Dir, namespace, kustomize.Options{Generated: generated})
-	if at := slices.IndexFunc(read, artifact.Lacks); at >= 0 {
-		name, _ := artifact.nameOf(read[at])
-		failed = errors.Join(failed, fmt.Errorf("the build needs %s, which %s %s leaves out of its artifact", name, k.Spec.SourceRef.Kind, k.Spec.SourceRef.Name))
+	documents, filesRead, buildErr := c.BuildAndList(artifact.Dir, namespace, kustomize.Options{Generated: generated})
+	if at := slices.IndexFunc(filesRead, artifact.Lacks); at >= 0 {
+		name, _ := artifact.nameOf(filesRead[at])
+		buildErr = errors.Join(buildErr, fmt.Errorf("the build needs %s, which %s %s leaves out of its artifact", name, k.Spec.SourceRef.Kind, k.Spec.SourceRef.Name))
 	}
 
 	// Apply spec.postBuild and spec.commonMetadata.
@@ -99,7 +100,8 @@ func (k *Kustomization) Build(c *checkout.Checkout, lookup Lookup, namespace str
 			objects = append(objects, object)
 		}
 	}
-	return objects, slices.Concat(variables.missing, variables.absent), errors.Join(failed, artifact.Unsupported)
+	missing = slices.Concat(variables.missing, variables.absent) // the required sources, and the optional ones
+	return objects, missing, errors.Join(buildErr, artifact.Unsupported)
 }
 
 // isNeverApplied reports whether an object has a label or annotation that tells Flux to skip it. It returns false

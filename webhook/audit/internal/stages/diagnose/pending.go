@@ -24,6 +24,9 @@ import (
 // An admit.Item is an existing Pod or a Pod template. Its limit is the set of nodes that the policy allows it. An
 // empty limit means that nothing limits the Pod, and not that it has no nodes. A Doubt says why the simulation has no
 // result. Injection is the mutating webhook adding a class's constraints to a Pod.
+//
+// d.Restarts.Of returns the result of the simulation. d.RestartOf returns the same, without a Doubt that the server's
+// own reports leave out.
 
 // Obstacle returns what keeps the new Pod of a Pod or template from a node, whether or not the policy is the
 // cause. Its Kind is VolumeUnreachable, EmptyClass, AwaitsAutoscaler or NoFit, and zero if there is none.
@@ -124,6 +127,7 @@ func neededReservation(d *Diagnosis, it *admit.Item) *affinityclass.Class {
 
 // checkFailure reports a Pod or template whose new Pod finds no node.
 func checkFailure(d *Diagnosis, it *admit.Item) {
+	// Obstacle returns NoFit for any failure of the simulation that it does not explain. Choose a more specific Kind.
 	f := d.Obstacle(it)
 	if f.Kind == NoFit {
 		f.Kind = kindOfFailure(it, f.Restart.Failure)
@@ -138,7 +142,9 @@ func checkFailure(d *Diagnosis, it *admit.Item) {
 		f.Cause = nil // a Cause is about the nodes of a class
 	}
 
-	if f.Kind != 0 && f.Kind != VolumeUnreachable { // checkVolumes has reported that
+	needsFinding := f.Kind != 0
+	reportedByCheckVolumes := f.Kind == VolumeUnreachable
+	if needsFinding && !reportedByCheckVolumes {
 		d.add(f)
 	}
 }
@@ -271,13 +277,15 @@ func staysEmpty(d *Diagnosis, limit nodelimit.Limit) bool {
 		return false
 	}
 
-	return !slices.ContainsFunc(limit.Classes, func(class *affinityclass.Class) bool {
+	// Ask about a Pod that tolerates every taint, and has no constraints but those of the class.
+	mayGetNode := func(class *affinityclass.Class) bool {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}}}}
-		injection, _ := affinityclass.Inject(pod, class)
+		injection, _ := affinityclass.Inject(pod, class) // after an error it is nil, and Apply changes nothing
 		injection.Apply(pod)
 		_, scales := findAutoscaler(d, pod, limit, restart.NewCause(restart.CauseNoNode, limit))
 		return scales
-	})
+	}
+	return !slices.ContainsFunc(limit.Classes, mayGetNode)
 }
 
 // checkUnexplainedPending reports a Pod that the scheduler rejects although the model finds a node for its

@@ -71,13 +71,14 @@ func (p *Pod) readIdentity(whole *corev1.Pod) {
 		p.Ends = whole.DeletionTimestamp.Time
 	}
 
+	const maxMessageLength = 512
 	p.Unschedulable = ""
 	p.Unready = false
 	for i := range whole.Status.Conditions {
 		c := &whole.Status.Conditions[i]
 		switch {
 		case c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable:
-			p.Unschedulable = bounded.Shorten(cmp.Or(c.Message, c.Reason), 512)
+			p.Unschedulable = bounded.Shorten(cmp.Or(c.Message, c.Reason), maxMessageLength)
 		case c.Type == corev1.PodReady && c.Status != corev1.ConditionTrue:
 			p.Unready = true
 		}
@@ -131,16 +132,19 @@ func (i *podItem[Spec]) object(spec *corev1.PodSpec) *corev1.Pod {
 // ReadPod decodes a Pod from JSON and reports whether it has finished. A Pod can be too large to decode, so
 // ReadPod tries three times, each time with fewer fields.
 func ReadPod(text []byte) (Pod, bool, error) {
+	const wholeText = 0 // the depth at which bounded.Unmarshal applies its size limit
+
 	// 1. The whole spec.
 	var item podItem[corev1.PodSpec]
-	if bounded.Unmarshal(text, &item, 0) == nil {
+	if bounded.Unmarshal(text, &item, wholeText) == nil {
 		whole := item.object(&item.Spec)
+		// During a resize, the status holds the resources in use. podItem lacks them, so decode the full status.
 		if podIsResizing(whole) {
 			var rest struct {
 				Status *corev1.PodStatus `json:"status"`
 			}
 			rest.Status = &whole.Status
-			_ = bounded.Unmarshal(text, &rest, 0) // without the status, the Pod counts with its requests
+			_ = bounded.Unmarshal(text, &rest, wholeText) // without the status, the Pod counts with its requests
 		}
 		state.ClampQuantities(whole)
 		return podFromObject(whole), finished(item.Status.Phase), nil
@@ -148,12 +152,13 @@ func ReadPod(text []byte) (Pod, bool, error) {
 
 	// 2. The fields that a review needs. The Pod gets a verdict, but its restart cannot be simulated.
 	var reviewed podItem[review.Spec]
-	unread := bounded.Unmarshal(text, &reviewed, 0)
-	if unread == nil {
+	decodeErr := bounded.Unmarshal(text, &reviewed, wholeText)
+	if decodeErr == nil {
+		// podFromObject gets a spec with only the node, so replace what it derives from that spec.
 		pod := podFromObject(reviewed.object(&corev1.PodSpec{NodeName: reviewed.Spec.NodeName}))
 		pod.Needs = nil
 		pod.Spec = reviewed.Spec
-		pod.Spec.NodeName = ""
+		pod.Spec.NodeName = "" // pod.Node has it; see podFromObject
 		return pod, finished(reviewed.Status.Phase), nil
 	}
 
@@ -165,7 +170,7 @@ func ReadPod(text []byte) (Pod, bool, error) {
 	err := json.Unmarshal(text, &head, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true))
 	pod := Pod{Namespace: head.Metadata.Namespace, Node: head.Spec.NodeName}
 	pod.Metadata.Name = head.Metadata.Name
-	pod.unread = fmt.Errorf("read Pod %s/%s: %.300s", pod.Namespace, head.Metadata.Name, unread.Error())
+	pod.unread = fmt.Errorf("read Pod %s/%s: %.300s", pod.Namespace, head.Metadata.Name, decodeErr.Error())
 	return pod, false, err
 }
 
