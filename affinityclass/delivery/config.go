@@ -72,8 +72,10 @@ type Target struct {
 	Annotations    map[string]string
 	// Injected is true if injection is on in the namespace that the release deploys into.
 	Injected bool
-	// Given is true if the values contain SchedulingKey, and Closed if the chart's schema rejects it.
-	Given, Closed bool
+	// Given is true if the release's values contain SchedulingKey.
+	Given bool
+	// Closed is true if the chart's values schema rejects SchedulingKey.
+	Closed bool
 }
 
 // lookupChart returns the delivery configured for a chart. The release may refer to the chart by
@@ -204,8 +206,11 @@ func (c Config) Outdated(t Target) bool {
 	viaValues := len(have.Places) > 0
 	viaPostRenderer := recorded && !viaValues
 
-	// Each form leaves its own trace: Scheduling the value and no record, Values a record with paths,
-	// PostRenderer a record without paths, and None and Pod nothing. Any other trace is outdated.
+	// A release is outdated unless it has exactly what the wanted form leaves on it:
+	//   - Scheduling leaves the value of SchedulingKey, and no record.
+	//   - None and Pod leave nothing.
+	//   - PostRenderer leaves a record without paths.
+	//   - Values leaves a record with paths.
 	switch want.Form {
 	case Scheduling:
 		return !hasSchedulingValue || recorded

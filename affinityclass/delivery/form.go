@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// This file selects the form of delivery: the way in which an AffinityClass is passed to the chart
-// of a HelmRelease.
+// This file defines and validates the forms of delivery: the ways in which an AffinityClass is passed to
+// the chart of a HelmRelease. Config.Select in config.go chooses one.
 
 // The HelmRelease annotations that control delivery. The server writes RecordAnnotation, and users
 // write the others.

@@ -74,11 +74,15 @@ func (x *Index) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error)
 	// A reference to an Application resolves to the HelmRelease that belongs to it. Any other is looked up by name.
 	var found []*lineage.Object
 	refersToApplication := ref.Application != (lineage.Application{})
-	if !refersToApplication {
+	if refersToApplication {
+		if release := ref.Application.Release(x.releases[ref.Namespace]); release != nil {
+			return release, nil
+		}
+	} else {
 		found = x.objects[objectKey{ref.GroupKind, ref.Namespace, ref.Name}]
-	} else if release := ref.Application.Release(x.releases[ref.Namespace]); release != nil {
-		return release, nil
 	}
+
+	// The object may be cluster-scoped.
 	if len(found) == 0 && !isKnownNamespaced(ref.GroupKind) {
 		found = x.objects[objectKey{ref.GroupKind, "", ref.Name}]
 	}

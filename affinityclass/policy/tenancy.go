@@ -145,13 +145,16 @@ func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 
 	// Intersect the Tenants' lists, from the root down. Only the root Tenant is optional.
 	t := &Tenancy{Tenant: true}
-	// The path is empty if the namespace is labelled as a tenant's, but no Tenant can own its name.
+	// missing is true if a required Tenant does not exist. That includes an empty path: the namespace is labelled
+	// as a tenant's, but no Tenant can own its name.
 	missing := len(path) == 0
 	var defaults []string
 	for depth, above := range path {
 		tenant, ok := s.tenants.get(above)
 		if !ok {
-			missing = missing || above != rootNamespace
+			if above != rootNamespace {
+				missing = true
+			}
 			continue
 		}
 
@@ -172,7 +175,8 @@ func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 		return &Tenancy{Tenant: true, Restricted: true, Missing: true}
 	}
 
-	s.restrictByAncestors(t, path[:len(path)-1])
+	ancestors := path[:len(path)-1] // an empty path has returned above
+	s.restrictByAncestors(t, ancestors)
 
 	// The default is that of the nearest Tenant whose default is still allowed.
 	for _, nearest := range slices.Backward(defaults) {
@@ -195,11 +199,11 @@ func (s *Snapshot) restrictByAncestors(t *Tenancy, ancestors []string) {
 			continue
 		}
 
-		// The annotation of an ancestor other than the root grants exclusive classes, so it clears
-		// SelfRestricted. The root's annotation must list the classes of every tenant, so it grants none.
-		// It sets SelfRestricted, unless the list of a Tenant has already granted them.
+		// The root's annotation must list the classes of every tenant, so it grants no exclusive class.
+		// The annotation of any other ancestor does. An earlier grant by the list of a Tenant stays.
+		annotationGrants := above != rootNamespace
 		alreadyGranted := t.Restricted && !t.SelfRestricted
-		t.SelfRestricted = above == rootNamespace && !alreadyGranted
+		t.SelfRestricted = !annotationGrants && !alreadyGranted
 		t.RestrictedByAncestor = above
 		t.restrictTo(settings.Allowed())
 	}

@@ -120,10 +120,11 @@ func (c *Children) Namespace(name string) {
 
 	var found []types.NamespacedName
 	for _, release := range releases {
-		// The class does not reach the chart through its values if they lack the _scheduling key (Given), or
-		// the chart's schema rejects that key (Closed). Such a release depends on whether the namespace's
-		// labels turn on injection, which adds the class to each Pod instead.
-		notInValues := !release.Release.Given || release.Release.Closed
+		// If the class does not reach the chart through the value _scheduling, the release depends on whether the
+		// namespace's labels turn on injection, which adds the class to each Pod instead.
+		hasSchedulingValue := release.Release.Given
+		schemaRejectsValue := release.Release.Closed
+		notInValues := !hasSchedulingValue || schemaRejectsValue
 		needsInjection := release.Labels[policy.ClassLabel] != "" && notInValues
 		mayNameClassInValuesFrom := len(release.Release.TakesFrom) > 0
 		if policy.Underived(release) || mayNameClassInValuesFrom || needsInjection {
@@ -141,12 +142,13 @@ func (a *Adoption) derivable(release *lineage.Object) []*lineage.Object {
 	return []*lineage.Object{release}
 }
 
-// recheckDelay returns when to check a release again, or 0 if there is no need. An underived
-// release, whose class may not exist or be allowed yet, is checked no later than next.
-func (a *Adoption) recheckDelay(release *lineage.Object, next time.Duration) time.Duration {
+// recheckDelay returns when to check a release again, or 0 if there is no need. The class of an underived
+// release may not exist or be allowed yet. Such a release is checked after retryDelay, or after
+// underivedInterval if that is shorter.
+func (a *Adoption) recheckDelay(release *lineage.Object, retryDelay time.Duration) time.Duration {
 	switch {
 	case a.underived(release):
-		return min(next, underivedInterval)
+		return min(retryDelay, underivedInterval)
 	case a.mayUseValuesFrom(release) && isUnresolved(release):
 		return unresolvedInterval
 	case a.mayUseValuesFrom(release):

@@ -25,12 +25,11 @@ var errNotSingleDocument = errors.New("the file must contain exactly one " + kin
 
 // Read parses a YAML or JSON file that holds one KubeSchedulerConfiguration. Errors include the
 // file, and the line and path of the invalid value.
-//
-// The reader returns the file in chunks, each of which may hold several objects.
 func Read(from *manifest.Reader) (*placement.Scheduler, error) {
 	var scheduler *placement.Scheduler
 	documentNumber := 0
 	for {
+		// The reader returns the file in chunks, each of which may hold several objects.
 		text, err := from.NextText()
 		if errors.Is(err, io.EOF) {
 			break
@@ -126,7 +125,7 @@ func convertProfiles(config *configv1.KubeSchedulerConfiguration) (*placement.Sc
 			return nil, field.Duplicate(path.Child("schedulerName"), *raw.SchedulerName)
 		}
 
-		if raw.PercentageOfNodesToScore == nil {
+		if raw.PercentageOfNodesToScore == nil { // a profile inherits the global value
 			raw.PercentageOfNodesToScore = config.PercentageOfNodesToScore
 		}
 		p, err := convertProfile(raw, path)
@@ -186,7 +185,7 @@ func convertExtenders(all []configv1.Extender) (map[string]int64, error) {
 }
 
 // decodeStrict decodes JSON and treats unknown fields as errors, because ignoring one would
-// silently change the scores.
+// silently change the scores. path is where text lies in the configuration, or nil if it is the whole.
 func decodeStrict(text []byte, into any, path *field.Path) error {
 	findings, err := state.Decode(text, into)
 

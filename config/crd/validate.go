@@ -34,7 +34,7 @@ func Validate(ctx context.Context, object, old []byte) (field.ErrorList, error) 
 	if err != nil {
 		return nil, fmt.Errorf("the object before: %w", err)
 	}
-	if oldValidator != k {
+	if oldValidator != k { // each kind and version has one validator
 		return nil, fmt.Errorf("%s cannot become %s", oldValidator.gvk, k.gvk)
 	}
 	return k.validateUpdate(ctx, updated, previous), nil
@@ -43,6 +43,7 @@ func Validate(ctx context.Context, object, old []byte) (field.ErrorList, error) 
 // validateCreate imitates PrepareForCreate and Validate of customResourceStrategy in
 // k8s.io/apiextensions-apiserver v0.37.
 func (k *kindValidator) validateCreate(ctx context.Context, o *object) field.ErrorList {
+	// If the kind has a status subresource, a creation cannot set the status.
 	if k.status {
 		delete(o.content, "status")
 	}
@@ -56,6 +57,7 @@ func (k *kindValidator) validateCreate(ctx context.Context, o *object) field.Err
 // validateUpdate imitates PrepareForUpdate and ValidateUpdate of customResourceStrategy in
 // k8s.io/apiextensions-apiserver v0.37.
 func (k *kindValidator) validateUpdate(ctx context.Context, o, old *object) field.ErrorList {
+	// If the kind has a status subresource, an update keeps the old status.
 	if k.status {
 		o.content["status"] = old.content["status"]
 		if o.content["status"] == nil {
@@ -90,7 +92,7 @@ func (k *kindValidator) runCELRules(ctx context.Context, errs field.ErrorList, c
 	if old != nil {
 		before = old
 	}
-	found, _ := k.cel.Validate(ctx, nil, k.structural, content, before, celconfig.RuntimeCELCostBudget, options...)
+	found, _ := k.cel.Validate(ctx, nil, k.structural, content, before, celconfig.RuntimeCELCostBudget, options...) // ignore the remaining budget
 	return found
 }
 

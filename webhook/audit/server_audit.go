@@ -63,7 +63,8 @@ func (r *Replica) newEvaluator(known *state.State) *Evaluator {
 	}
 	options.Deployers = state.Fixed{State: known}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: known}}
-	return NewEvaluator(known, Once(r.Lineage, &Owners{}), KnownKinds(), options)
+	cachedOwners := Once(r.Lineage, &Owners{}) // none are listed in advance, so each is read on first use
+	return NewEvaluator(known, cachedOwners, KnownKinds(), options)
 }
 
 // PolicyReports audits each governed namespace separately and in its own mode, so that one namespace
@@ -93,8 +94,9 @@ func (r *Replica) PolicyReports(ctx context.Context, take func(*policyreport.Rep
 			report.Summary.unread = []string{namespace}
 			err = fmt.Errorf("namespace %s: %w", namespace, err)
 		}
-		reports := report.PolicyReports(policyreport.Name, policyreport.Name, time.Now())
-		take(reports[0], err)
+		const name, source = policyreport.Name, policyreport.Name
+		reports := report.PolicyReports(name, source, time.Now())
+		take(reports[0], err) // the audit of one namespace has exactly one PolicyReport
 	}
 	return ctx.Err()
 }
@@ -108,7 +110,8 @@ func (r *Replica) auditNamespace(ctx context.Context, known *state.State, operat
 	scanner := NewScanner(known, evaluator.Kinds)
 	scanner.inventory.MaxBytes = maxPodBytes
 	defer scanner.inventory.RemovePods()
-	if err := scanner.Load(ctx, ClusterObjects{Config: r.Config, Custom: operatorResources}, nil, namespace); err != nil {
+	var noCache *feed.ObjectCache // list every kind from the API server
+	if err := scanner.Load(ctx, ClusterObjects{Config: r.Config, Custom: operatorResources}, noCache, namespace); err != nil {
 		scanner.noteUnreadObjects(state.Pod, namespace, err)
 	}
 

@@ -54,10 +54,12 @@ func SourceOf(v *review.Verdict) string { return admit.SourceOf(v) }
 // are relative to the object that contains the template.
 func ViolationsOf(template *review.Template, v *review.Verdict) []affinityclass.Violation {
 	found := append([]affinityclass.Violation{}, v.Violations...)
+	if template == nil {
+		return found
+	}
+
 	for i := range found {
-		if template != nil {
-			found[i].Field = template.Field(found[i].Field)
-		}
+		found[i].Field = template.Field(found[i].Field)
 	}
 	return found
 }

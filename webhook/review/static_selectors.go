@@ -38,6 +38,8 @@ const markLabel = "webhook.affinity.cozystack.io/asked"
 func Mark(req *Request) []PatchOp {
 	meta := &req.Pod.Metadata
 	const value = "true"
+
+	// patch.Map changes only the keys in its last argument. It removes those that have no wanted value.
 	labelOps := patch.Map("labels", meta.Labels, map[string]string{markLabel: value}, LabelSet{markLabel, decoded.ReplayedLabel})
 
 	size := len(StaticMark) + len(value)
@@ -80,6 +82,7 @@ func computeStatic(ctx context.Context, g *gather.Gatherer, namespaces []string,
 	for _, namespace := range namespaces {
 		selectors, why := findSelectors(ctx, g, namespace, deployed[namespace])
 		if injectsAny(ctx, g, namespace, deployed[namespace]) {
+			// This reason takes precedence over any from findSelectors.
 			why = "injection is on, so its Pods need the mutating webhook"
 		}
 		selectorsSuffice := why == ""
@@ -111,7 +114,8 @@ func injectsAny(ctx context.Context, g *gather.Gatherer, namespace string, relea
 // NoSelector stands for a selector that no Pod satisfies.
 const NoSelector = "none"
 
-// fenceSelectors returns the selectors for a Pod of no release, as an entry of Static.Fences.
+// fenceSelectors returns the selectors for a Pod of no release, as an entry of Static.Fences. It returns "" if
+// such a Pod needs no nodeSelector.
 func fenceSelectors(ctx context.Context, g *gather.Gatherer, namespace string) string {
 	selectors, why := findSelectors(ctx, g, namespace, nil)
 	if why != "" {
@@ -131,7 +135,7 @@ func findSelectors(ctx context.Context, g *gather.Gatherer, namespace string, re
 	// Describe a Pod of no release and a Pod of each release, and merge the selectors of their classes. If two classes
 	// set one key to different values, the later one wins, and firstDenial then finds the Pod that violates the other.
 	reads := g.Begin(ctx, namespace)
-	barePod := reads.Owners(gather.PodOfRelease(namespace, nil)).WithPolicy(policies)
+	barePod := reads.Owners(gather.PodOfRelease(namespace, nil)).WithPolicy(policies) // WithPolicy adds the default class
 	pods := []*gather.Description{barePod}
 	merged := map[string]string{}
 	for _, class := range barePod.Classes.Names {
@@ -141,6 +145,7 @@ func findSelectors(ctx context.Context, g *gather.Gatherer, namespace string, re
 		if lookup.OfAnotherTenant(release, namespace, policies) {
 			continue
 		}
+		// Without the policy, the description has only the classes that come from the release, and no default.
 		pod := reads.Owners(gather.PodOfRelease(namespace, release))
 		for _, class := range pod.Classes.Names {
 			maps.Copy(merged, classSelector(policies, class))

@@ -60,7 +60,8 @@ func Holds(budgets map[types.NamespacedName]*policyv1.PodDisruptionBudget, leavi
 	for _, key := range sortKeys(slices.Collect(maps.Keys(podsOfBudget))) {
 		budget := budgets[key]
 
-		var shared, counted []types.NamespacedName
+		var shared []types.NamespacedName  // the Pods that another budget selects too
+		var counted []types.NamespacedName // the other Pods whose eviction uses the budget
 		for _, pod := range podsOfBudget[key] {
 			switch {
 			case budgetCount[pod] > 1:
@@ -126,6 +127,7 @@ func isFreeEviction(budget *policyv1.PodDisruptionBudget, pod *v1.Pod) bool {
 	if policy := budget.Spec.UnhealthyPodEvictionPolicy; policy != nil && *policy == policyv1.AlwaysAllow {
 		return true
 	}
+	// The default policy, IfHealthyBudget, allows it only while the application has all the healthy Pods that it needs.
 	return budget.Status.CurrentHealthy >= budget.Status.DesiredHealthy && budget.Status.DesiredHealthy > 0
 }
 

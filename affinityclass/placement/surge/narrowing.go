@@ -63,7 +63,8 @@ func (a *auditor) evaluateNarrowing(label string) (*Narrowing, error) {
 	without.Same = slices.DeleteFunc(slices.Clone(without.Same), func(l string) bool { return l == label })
 	without.derivedTerms = filterTerms(without.derivedTerms, func(key string) bool { return key != label })
 
-	// Build another with it. The requirement comes from the evicted Pods or the user, or is only a suggestion.
+	// Build another with it. a.placeholder already has a requirement that comes from the evicted Pods or from the
+	// user. Only a suggestion has to be added.
 	with := a.placeholder
 	requirement := []v1.NodeSelectorTerm{termForLabels(node.Labels, label)}
 	derived := filterTerms(with.derivedTerms, func(key string) bool { return key == label })
@@ -101,7 +102,7 @@ func (a *auditor) evaluateNarrowing(label string) (*Narrowing, error) {
 	return n, nil
 }
 
-// nodesThatFit returns the nodes on which a placeholder can be scheduled.
+// nodesThatFit returns the sorted names of the nodes on which a placeholder can be scheduled.
 func (a *auditor) nodesThatFit(p *Placeholder) ([]string, error) {
 	_, request, err := a.placeholderRequest(a.report.Size().Reservation, p)
 	if err != nil {

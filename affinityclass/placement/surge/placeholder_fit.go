@@ -42,7 +42,7 @@ type Exclusion struct {
 }
 
 // evaluateSize sizes the placeholder for a mode and finds the nodes that fit it.
-// If the mode is the requested one, it also stores the placeholder Pod in the report.
+// If the mode is the one in the Question (a.Mode), it also stores the placeholder Pod in the report.
 func (a *auditor) evaluateSize(mode Mode) (*Size, error) {
 	size := &Size{Reservation: Reserve(a.candidate, mode)}
 	if !size.Reserves() {
@@ -65,7 +65,7 @@ func (a *auditor) evaluateSize(mode Mode) (*Size, error) {
 	size.Unread = request.Admission.Unread
 	size.OverQuota = a.cordoned.OverQuota(request)
 
-	// The placeholder is scheduled before the drain, so the evicted Pods still run.
+	// The placeholder is scheduled before the drain. In a.cordoned the node is cordoned, but its Pods still run.
 	preview := a.cordoned.Preview(request, placement.Options{})
 	size.Absorb = sortedCandidateNames(preview)
 	size.Why = preview.Reasons()

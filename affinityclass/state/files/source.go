@@ -141,6 +141,7 @@ func ReadText(file string) ([]byte, error) {
 	}
 	defer opened.Close()
 
+	// Read one byte more than the limit, to tell a file of exactly that size from a larger one.
 	text, err := io.ReadAll(io.LimitReader(manifest.NewTextReader(opened), manifest.MaxObjectBytes+1))
 	if err == nil && len(text) > manifest.MaxObjectBytes {
 		err = manifest.ErrTooLarge

@@ -44,19 +44,22 @@ func (d *Decider) Decide(ctx context.Context, namespace string, s *Sample, polic
 	request.Pod.Metadata.Labels = labels
 	verdict := reviewer.Pod(ctx, request)
 
-	// An exemption matters only to a Pod that the server would change or deny. A Pod with a broken chain of owners
-	// gets no decision even if the server would admit it.
+	// An exemption matters only to a Pod that the server would change or deny.
 	affected := mutation.Injection != nil || !verdict.Admits()
 	switch {
 	case verdict.Reason == review.OwnerUnreadable:
 		return nil, OwnerUnreadable
 	case affected && s.mayBeExempt(request, policies):
 		return nil, Exempt
-	case !verdict.Admits() || verdict.Reason == review.OwnerBroken:
+	case !verdict.Admits():
+		return nil, Denied
+	case verdict.Reason == review.OwnerBroken: // a broken chain of owners gets no decision, even if the server admits it
 		return nil, Denied
 	}
 
-	// Record what the mutation has changed. The injected spread constraints follow the Pod's own.
+	// Record what the mutation has changed. The Pod has one spread constraint of its own for each of SpreadKeys,
+	// and the injected ones follow those.
+	injectedSpread := request.Pod.Spec.TopologySpreadConstraints[len(s.input.SpreadKeys):]
 	spec := request.Pod.Spec.PodSpec()
 	spec.Tolerations = request.Pod.Spec.Tolerations
 	maps.DeleteFunc(labels, func(key, _ string) bool {
@@ -68,7 +71,7 @@ func (d *Decider) Decide(ctx context.Context, namespace string, s *Sample, polic
 		Input:     s.input,
 		After:     placementOf(&spec),
 		AddLabels: labels,
-		AddSpread: request.Pod.Spec.TopologySpreadConstraints[len(s.input.SpreadKeys):],
+		AddSpread: injectedSpread,
 		Record:    request.Pod.Metadata.Annotations[affinityclass.InjectedAnnotation],
 	}, ""
 }
@@ -83,7 +86,7 @@ func (s *Sample) mayBeExempt(request *review.Request, policies *policy.Snapshot)
 		creation.Controller = new(schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).GroupKind())
 		creators = review.Creators(*creation.Controller)
 	}
-	creatorIsKnown := creators != nil // only that of a built-in controller is
+	creatorIsKnown := creators != nil // only the accounts of built-in controllers are known
 	if !creatorIsKnown && !s.injected {
 		for _, exemption := range policies.Exemptions() {
 			creators = append(creators, exemption.Spec().Usernames...)

@@ -41,6 +41,7 @@ func AllowListOf(namespace string, tenancy *policy.Tenancy) string {
 		lists = append(lists, AllowedField+" of its Tenants")
 	}
 
+	// Name only the nearest Namespace that has the annotation: the namespace itself, or else an ancestor.
 	annotated := tenancy.RestrictedByAncestor
 	if tenancy.RestrictedByNamespace {
 		annotated = namespace

@@ -35,7 +35,8 @@ func LastApplied(template *Template) *Manifest {
 			Template Pod `json:"template"`
 		} `json:"spec"`
 	}
-	if err := bounded.Unmarshal([]byte(text), &manifest, 0); err != nil {
+	const limitDepth = 0 // the limit on elements applies to the whole text
+	if err := bounded.Unmarshal([]byte(text), &manifest, limitDepth); err != nil {
 		return nil
 	}
 
@@ -93,11 +94,12 @@ func Applied(object []byte, manager string, submitted *Pod) *Manifest {
 		} `json:"metadata"`
 		Spec bounded.Unread `json:"spec"`
 	}
-	if manager == "" || bounded.Unmarshal(object, &workload, 0) != nil {
+	const limitDepth = 0 // the limit on elements applies to the whole text
+	if manager == "" || bounded.Unmarshal(object, &workload, limitDepth) != nil {
 		return nil
 	}
 
-	entries := map[string]managedFields{}
+	entries := map[string]managedFields{} // the manager's entries, by operation
 	for _, entry := range workload.Metadata.ManagedFields {
 		if entry.Manager == manager {
 			entries[entry.Operation] = entry
@@ -110,6 +112,7 @@ func Applied(object []byte, manager string, submitted *Pod) *Manifest {
 		return nil
 	}
 
+	// A field of owned is not nil if the manager owns it. The value is in the submitted template.
 	owned := applied.Fields.Spec.Template.Spec
 	manifest := &Manifest{MayBeInjected: true}
 	if owned.NodeSelector != nil {

@@ -35,6 +35,7 @@ const (
 
 	// A request is small if its Content-Length is at most maxSmallBodyBytes and decoding it can
 	// take at most maxSmallDecodedBytes. That is 2,048 elements, several times a typical Pod.
+	// A part of the memory is set aside for small requests; see memoryPool.
 	maxSmallBodyBytes    = 64 << 10
 	maxSmallDecodedBytes = 512 << 10
 )
@@ -50,6 +51,7 @@ type Limiter struct {
 // deadline is the time in which a request must be finished.
 func NewLimiter(maxBytes int64, maxConcurrent int, deadline time.Duration) *Limiter {
 	l := &Limiter{memory: newMemoryPool(maxBytes), quotas: newTenantQuotas(maxBytes, maxConcurrent)}
+	// A request that holds memory blocks others while it waits for more, so it may wait for only a part of its deadline.
 	l.memory.growTimeout = deadline / 6
 	l.requests.New = func() any { return &Request{limiter: l, memory: reservation{pool: l.memory}} }
 	return l
@@ -98,7 +100,8 @@ func (r *Request) ReadPrefix(body io.Reader) {
 // AcquireSlot charges the request to the tenant of the namespace and waits for a slot. It returns
 // ErrTenantQuota at once if the tenant has used its memory, and ErrNoSlot if ctx ends first.
 func (r *Request) AcquireSlot(ctx context.Context, namespace string) (err error) {
-	r.usage, err = r.limiter.quotas.acquire(ctx, tenantv1.Top(namespace), &r.memory)
+	topTenant := tenantv1.Top(namespace) // subtenants share one quota, because a tenant can create any number of them
+	r.usage, err = r.limiter.quotas.acquire(ctx, topTenant, &r.memory)
 	return err
 }
 
@@ -114,6 +117,8 @@ func (r *Request) ReleaseSlot() {
 func (r *Request) End() {
 	r.ReleaseSlot()
 	r.memory.release()
+
+	// Reuse the Request, unless that would keep a large buffer in memory.
 	if r.body.Cap() <= maxPooledBytes {
 		r.body.Reset()
 		r.limiter.requests.Put(r)

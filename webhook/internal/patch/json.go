@@ -35,14 +35,14 @@ func JSON(path string, before, after jsontext.Value) []Op {
 		return replace()
 	}
 
-	oldFields, oldOK := bounded.Fields(before)
-	newFields, newOK := bounded.Fields(after)
+	oldFields, oldIsValid := bounded.Fields(before)
+	newFields, newIsValid := bounded.Fields(after)
 	tooDeep := len(path) > maxPathLength || strings.Count(path, "/") > maxPathDepth
-	if !oldOK || !newOK || tooDeep {
+	if !oldIsValid || !newIsValid || tooDeep {
 		return replace()
 	}
 
-	// Compare the objects key by key.
+	// Compare the objects key by key. Only the keys of all are used.
 	all := maps.Clone(oldFields)
 	maps.Copy(all, newFields)
 	var ops []Op

@@ -14,8 +14,13 @@ import (
 
 // This file filters nodes by the binary affinity annotation, with which a Pod requires a node with,
 // or without, Pods that have certain tags.
-// The evaluation is in the embedded cluster.Neighbours: On lists the relevant Pods of each node, Look
-// evaluates the annotation against such a list, and At returns the stored result for a node.
+//
+// The evaluation is in the embedded cluster.Neighbours. A neighbour is a Pod that matters to the annotation.
+//
+//   - On lists the neighbours on each node, and Meet adds a Pod to that list if it is one.
+//   - Look evaluates the annotation against such a list.
+//   - Sights stores that result for each node, and At reads it.
+//   - Concern reports whether the annotation mentions any of the given tags.
 
 // nodeTags enforces the Pod's binary affinity requirements. The terms for require_with_tag use the
 // hostname label as their topology key, so a node without that label fails.
@@ -66,7 +71,7 @@ func (f *nodeTags) Filter(n *cluster.NodeInfo) *Reason {
 }
 
 // withBlockingPod returns a copy of reason that names the first Pod, by name, with the forbidden
-// tag.
+// tag. The node must have been refused for that tag, so that it has such a Pod.
 func (f *nodeTags) withBlockingPod(n *cluster.NodeInfo, tag string, reason Reason) *Reason {
 	var blocking *binaryaffinity.Placed
 	for _, p := range f.On[n.Slot] {
@@ -82,7 +87,8 @@ func (f *nodeTags) withBlockingPod(n *cluster.NodeInfo, tag string, reason Reaso
 	return &reason
 }
 
-// Concerns is also called if PreFilter returned false. Neighbours is then nil, and no Pod matters.
+// Concerns reports whether p can change the result of Filter. It is also called if PreFilter returned false.
+// Neighbours is then nil, and no Pod matters.
 func (f *nodeTags) Concerns(p *cluster.Placed) bool {
 	return f.Neighbours != nil && p.Kind == podinfo.Pod && f.Concern(p.Group.Tags)
 }

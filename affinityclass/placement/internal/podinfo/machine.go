@@ -107,7 +107,8 @@ func (m *MachineObject) Stopped() bool {
 
 // Pinned returns the number of whole CPUs that the Machine uses exclusively.
 func (m *MachineObject) Pinned() int64 {
-	if q := m.cpus(); q != nil && (m.Spec.CPUPinning || m.Spec.Resources.Pinned) {
+	isPinned := m.Spec.CPUPinning || m.Spec.Resources.Pinned // cpuPinning is accepted in spec and in spec.resources
+	if q := m.cpus(); q != nil && isPinned {
 		return q.Value()
 	}
 	return 0
@@ -122,7 +123,7 @@ func (m *MachineObject) claims() []DeviceClaim {
 	return claims
 }
 
-// toPodInfo builds a request from a Machine. A term without a topologyKey is an error, so that a
+// toPodInfo builds the PodInfo of a Machine. A term without a topologyKey is an error, so that a
 // hard constraint is never silently ignored.
 func (m *MachineObject) toPodInfo() (*PodInfo, error) {
 	p := &m.Spec.Placement
@@ -217,7 +218,7 @@ type machineSet struct {
 // machineSetLabel is the label that names a Machine's MachineSet.
 const machineSetLabel = "kairon.zyvor.dev/machineset"
 
-// fromMachineSet builds one request for each Machine of a MachineSet.
+// fromMachineSet builds one PodInfo for each Machine of a MachineSet.
 func fromMachineSet(object []byte, copies Copies) ([]*PodInfo, error) {
 	var set machineSet
 	if err := json.UnmarshalCaseSensitivePreserveInts(object, &set); err != nil {

@@ -24,8 +24,9 @@ import (
 //  2. Requests calls prepareTemplate, which applies defaults and admission to the template, once and in place.
 //  3. Requests calls buildRequest for each Pod, which adds what the controller would set on that Pod.
 //
-// FromObject runs all three steps, and also accepts Pods and Machines. AnyNode is an alternative to Requests
-// for a DaemonSet: it builds a single request instead of one for each node.
+// FromObject runs all three steps, and also accepts Pods and Machines. The method AnyNode is an alternative
+// to Requests for a DaemonSet: it builds a single request instead of one for each node. The constant AnyNode
+// is the node name of a request that is not tied to a node.
 
 // Copies controls how many Pods are generated from a workload.
 type Copies struct {
@@ -189,7 +190,8 @@ func (w *Workload) Count() (int, bool) {
 	if completions != nil {
 		count = min(count, *completions)
 	}
-	return max(count, 0), w.Kind != "DaemonSet"
+	isReplicated := w.Kind != "DaemonSet"
+	return max(count, 0), isReplicated
 }
 
 // Requests returns one request for each Pod that the workload's controller would create.
@@ -263,7 +265,7 @@ func (w *Workload) prepareTemplate(copies Copies) {
 	// The revision is a hash of the spec before admission. If the cluster already has a ReplicaSet with this
 	// template, use its revision instead, so that the new Pods get the same labels as the running ones.
 	hash := fnv.New32a()
-	text, _ := json.Marshal(w.template.Spec)
+	text, _ := json.Marshal(w.template.Spec) // plain data cannot fail
 	_, _ = hash.Write(text)
 	w.revision = strconv.FormatUint(uint64(hash.Sum32()), 36)
 	if update := copies.Update; update != nil && update.Revision != "" {

@@ -46,7 +46,8 @@ const (
 //  2. sync moves them from inbox into set, and decides what the server would do with the next Pod of each.
 //  3. sync writes the decisions, which the admission policies replay while the server is down.
 type worker struct {
-	*term
+	*term // what the workers of all namespaces share during one term of leadership
+
 	namespace string
 	started   time.Time
 	stop      context.CancelFunc
@@ -92,11 +93,13 @@ func (t *term) startWorker(ctx context.Context, namespace string) *worker {
 		}
 		lastList = time.Now()
 	}
-	go wait.JitterUntilWithContext(ctx, listIfDue, minListInterval, 0.1, true)
+	const jitterFactor = 0.1
+	const sliding = true // the interval starts when a call ends
+	go wait.JitterUntilWithContext(ctx, listIfDue, minListInterval, jitterFactor, sliding)
 
 	go func() {
 		wait.UntilWithContext(ctx, func(ctx context.Context) { w.logFailure(ctx, w.sync(ctx)) }, syncInterval)
-		t.samples.Add(int64(-w.counted))
+		t.samples.Add(int64(-w.counted)) // the worker has stopped, so its samples no longer count
 	}()
 	return w
 }
@@ -140,6 +143,7 @@ func (w *worker) addUpdatedPod(text []byte) {
 // list reads the namespace's unfinished Pods. The first list also reads the stored decisions, so that
 // a workload that has no Pods now keeps its decision through a change of leader.
 func (w *worker) list(ctx context.Context) error {
+	// Wait for a slot. w.lists limits how many namespaces are listed at once.
 	select {
 	case w.lists <- struct{}{}:
 		defer func() { <-w.lists }()
@@ -208,7 +212,7 @@ func (w *worker) sync(ctx context.Context) error {
 
 	// 2. Decide on them.
 	policies := w.Policy()
-	decided, complete := w.decide(ctx, entries, policies)
+	attemptedAny, complete := w.decide(ctx, entries, policies)
 
 	// 3. A new leader keeps the stored decisions until its own are complete, or until the timeout.
 	hasAllDecisions := w.hasList && complete
@@ -221,10 +225,10 @@ func (w *worker) sync(ctx context.Context) error {
 
 	// 4. Write the decisions, unless nothing has happened that could change them.
 	stored := w.stored.Load()
-	compact := w.compact.Load()
+	compact := w.compact.Load() // whether the installed admission policies read the compact format
 	mergedList := in.listed != nil
 	isStoredInFormat := stored != nil && stored.compact == compact
-	if !decided && !mergedList && isStoredInFormat {
+	if !attemptedAny && !mergedList && isStoredInFormat {
 		return nil
 	}
 	settings, _ := policies.Namespace(w.namespace)
@@ -236,9 +240,9 @@ func (w *worker) sync(ctx context.Context) error {
 	return w.store(ctx, spec)
 }
 
-// decide makes the decisions that are missing or old, and stores them in the entries. decided is true
-// if it attempted any, and complete is true if all owners could be read.
-func (w *worker) decide(ctx context.Context, entries []*entry, policies *policy.Snapshot) (decided, complete bool) {
+// decide makes the decisions that are missing or old, and stores them in the entries. complete is true
+// if all owners could be read.
+func (w *worker) decide(ctx context.Context, entries []*entry, policies *policy.Snapshot) (attemptedAny, complete bool) {
 	ctx, cancel := context.WithTimeout(ctx, syncInterval)
 	defer cancel()
 
@@ -259,7 +263,7 @@ func (w *worker) decide(ctx context.Context, entries []*entry, policies *policy.
 		}
 
 		decision, reason := w.Decide(ctx, w.namespace, e.Sample, policies, w.Owners.BeginAsOf(w.namespace, e.ownersAsOf))
-		decided = true
+		attemptedAny = true
 		e.decidedAt = now
 
 		// After a failed read, clearing decidedAt makes the next sync try again. Until then the last
@@ -277,5 +281,5 @@ func (w *worker) decide(ctx context.Context, entries []*entry, policies *policy.
 		e.reason = reason
 		e.decidedUnder = policies
 	}
-	return decided, complete
+	return attemptedAny, complete
 }

@@ -80,17 +80,21 @@ type Report interface{ Text(width int) string }
 // handle any other format itself.
 // For text, wide and name, Write first replaces the newlines in the report's strings, in place.
 func (c *Choice) Write(w io.Writer, report Report) error {
-	if c.Format != Text && c.Format != Wide && c.Format != Name {
+	isPlainText := c.Format == Text || c.Format == Wide || c.Format == Name
+	if !isPlainText {
 		return Object(w, c.Format, report)
 	}
 	removeNewlines(report)
 
 	list, isList := report.(List)
-	switch {
-	case !isList && c.Format == Name:
-		return errors.New("-o name is not supported for this report")
-	case !isList:
+	if !isList {
+		if c.Format == Name {
+			return errors.New("-o name is not supported for this report")
+		}
 		return writeText(w, report.Text(Width(w)))
+	}
+
+	switch {
 	case c.Format == Name || c.NoHeaders:
 		return c.writeForScript(w, list.Listing())
 	case c.Format == Wide:
@@ -124,6 +128,7 @@ func writeText(w io.Writer, text string) error {
 // Object writes value as JSON or YAML.
 func Object(w io.Writer, format Format, value any) error {
 	if format == YAML {
+		// Encode as JSON first, so that escapingWriter escapes the characters that the YAML parser would reject.
 		var written bytes.Buffer
 		if err := json.NewEncoder(escapingWriter{&written}).Encode(value); err != nil {
 			return err

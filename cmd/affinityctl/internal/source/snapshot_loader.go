@@ -58,7 +58,7 @@ func (s *Source) loadSnapshot(o InventoryOptions, use snapshotUse) (*Snapshot, e
 
 	// Read the objects.
 	l := &snapshotLoader{snapshot: snapshot, options: o, use: use, files: files.NewLoader(st)}
-	l.files.Existing = true
+	l.files.Existing = true // the files describe stored objects, so each must have a name
 	if err := s.VisitFiles(l.addDocument, l.addCached); err != nil {
 		return nil, err
 	}
@@ -71,6 +71,8 @@ func (s *Source) loadSnapshot(o InventoryOptions, use snapshotUse) (*Snapshot, e
 	snapshot.Kinds = snapshot.neededKinds(o)
 	l.files.Lacking(slices.Concat(state.Storage(st.Options()), state.Admission(), []schema.GroupKind{state.ResourceQuota})...)
 	l.files.Lacking(append(slices.Clip(snapshot.Kinds), state.RuntimeClass)...)
+
+	// Record the namespaces in which the server's published rules are stricter than those of the State.
 	l.serverRules.Compare(st)
 
 	// Index the owners. The scan of a proposed change (Hypothetical) keeps all Pods, because the change could add an
@@ -121,6 +123,7 @@ func (l *snapshotLoader) addDocument(d *manifest.Document) error {
 	if pod, ok := object.(*corev1.Pod); ok && bounded.Values(d.JSON) <= bounded.Elements {
 		return l.snapshot.scanner.AddHeld(&feed.CachedObject{Kind: state.Pod, Object: pod})
 	}
+	// All three calls run, and the first error is returned.
 	return cmp.Or(l.serverRules.Add(d), l.snapshot.scanner.Add(d), l.addEvent(d))
 }
 

@@ -46,9 +46,10 @@ func previewFixes(i *preview.Item) []string {
 		nodes[row.Fix] = append(nodes[row.Fix], row.Node)
 	}
 
+	const maxNodesPerFix = 3
 	var lines []string
 	for _, fix := range order[:min(len(order), maxFixes)] {
-		few := nodes[fix][:min(len(nodes[fix]), 3)]
+		few := nodes[fix][:min(len(nodes[fix]), maxNodesPerFix)]
 		text := fix + ": " + strings.Join(few, ", ")
 		if more := len(nodes[fix]) - len(few); more > 0 {
 			text += fmt.Sprintf(" and %d more", more)
@@ -140,7 +141,7 @@ func queryPreview(r *http.Request) (query, error) {
 		options.Manifests = []string{"-"}
 		stdin = manifest
 	default:
-		return query{}, nil
+		return query{}, nil // the form is empty
 	}
 
 	if text := r.FormValue("replicas"); text != "" {
@@ -229,7 +230,7 @@ func fillColumn(item *preview.Item, rows []nodeRow, column int) {
 		}
 		*c = cell{Pod: item.Object.Name, Kind: "no", Fix: row.Fix, Number: column + 1}
 		for _, stage := range sortedKeys(row.Reasons) {
-			c.Text = cmp.Or(c.Text, strings.ReplaceAll(stage, "_", " "))
+			c.Text = cmp.Or(c.Text, strings.ReplaceAll(stage, "_", " ")) // the cell names only the first stage
 			c.Why = append(c.Why, row.Reasons[stage])
 		}
 	}
@@ -244,7 +245,9 @@ func fillColumn(item *preview.Item, rows []nodeRow, column int) {
 		if c := cells[candidate.Node]; c != nil {
 			c.Kind = "fits"
 			c.Text = strconv.FormatInt(candidate.Score, 10)
-			c.Heat = 5 - int(4*(best-candidate.Score)/max(best-worst, 1))
+			scoreRange := max(best-worst, 1) // avoids a division by zero if all scores are equal
+			stepsBelowBest := int(4 * (best - candidate.Score) / scoreRange)
+			c.Heat = 5 - stepsBelowBest
 		}
 	}
 

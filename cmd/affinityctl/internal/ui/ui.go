@@ -101,6 +101,8 @@ func Prefetch(ctx context.Context, handler http.Handler) {
 
 	// Behind a proxy, there are no credentials to run the query with until a user sends a request.
 	if g, ok := handler.(*guard); ok && !g.isProxied() {
-		_, _ = g.page.results.get(ctx, User{}, statusQuery(g.Namespace), time.Time{}) // the page reports any error when it is opened
+		var localUser User                                                            // has no token, so the query uses the kubeconfig
+		var anyStart time.Time                                                        // any fresh result will do
+		_, _ = g.page.results.get(ctx, localUser, statusQuery(g.Namespace), anyStart) // the page reports any error when it is opened
 	}
 }

@@ -45,7 +45,7 @@ type DryRuns interface {
 	Create(context.Context, *corev1.Pod) (*corev1.Pod, error)
 }
 
-// Options has the fields of audit.Options that a Cluster lacks. That type documents them in full.
+// Options has the fields of audit.Options that a Cluster lacks. See audit.Options for their full documentation.
 type Options struct {
 	review.Options
 	Creator         string                       // the account that creates the Pods; empty if it is not known
@@ -120,7 +120,8 @@ func (e *Evaluator) ReleaseVerdict(ctx context.Context, release *lineage.Object)
 		return v
 	}
 
-	// Build the release as a user would write it. It names its class in its values, unless it inherits the class.
+	// Build the release as a user would write it: without the class label, which the server derives. It names its
+	// class in its values, unless it inherits the class.
 	class := policy.OfRelease(release)
 	written := &review.HelmRelease{}
 	written.Metadata.Metadata = review.Metadata{Name: release.Name, UID: release.UID, OwnerReferences: release.Owners, Labels: maps.Clone(release.Labels)}
@@ -178,8 +179,11 @@ func (e *Evaluator) verdictWithoutTenants(namespace string, evaluate func(*Evalu
 	missing := inventory.UnreadTenants(e.State, namespace)
 	ignoresTenants := e.Tenantless == nil
 	tenantsWereRead := missing == nil
-	if ignoresTenants || tenantsWereRead || e.State.Unread(namespace, state.AffinityClass, state.Namespace) != nil {
+	if ignoresTenants || tenantsWereRead {
 		return review.Verdict{}, false
+	}
+	if e.State.Unread(namespace, state.AffinityClass, state.Namespace) != nil {
+		return review.Verdict{}, false // the other checks need these kinds, so ignoring the Tenants would not help
 	}
 
 	v := evaluate(e.Tenantless)

@@ -23,7 +23,7 @@ import (
 // deliveryTarget returns the facts that select the delivery. injected says that injection is on in the release's
 // target namespace.
 func (req *Request) deliveryTarget(injected bool) delivery.Target {
-	values, _ := req.Object.readValues()
+	values, _ := req.Object.readValues() // deliver handles values that are not an object
 	target := delivery.Target{
 		Chart:       req.Object.chart(),
 		Annotations: map[string]string{},
@@ -81,6 +81,9 @@ func (req *Request) deliveredScheduling(config delivery.Config) jsontext.Value {
 func (d *derivation) deliver(config delivery.Config, injected bool) *verdict.Denial {
 	req := d.req
 	hasClass := d.derived.Class != ""
+
+	// Release.Given is the _scheduling value that the server set earlier. Target.Given only says whether there is such a
+	// key. Elsewhere says that the release has more values in spec.valuesFrom.
 	submitted := delivery.Release{
 		Values:        req.Object.Spec.Values,
 		PostRenderers: req.Object.Spec.PostRenderers,
@@ -93,13 +96,14 @@ func (d *derivation) deliver(config delivery.Config, injected bool) *verdict.Den
 		submitted.Chart = config.MatchedChart(target)
 	}
 
-	// A form that cannot be applied is denied only if the update introduces it. Otherwise the release keeps what it has.
+	// A form that cannot be applied is denied, with two exceptions: the release has no class to deliver, or an update
+	// changes neither its class nor its form. The release then keeps what it has.
 	how, err := req.Object.deliveryForm(config, target)
 	_, valuesAreObject := req.Object.readValues()
 	writesValues := how.Form == delivery.Scheduling || how.Form == delivery.Values
 	cannotWriteValues := writesValues && !valuesAreObject
 	if err != nil || cannotWriteValues {
-		nothingChanges := d.inputsUnchanged() && req.sameDelivery()
+		nothingChanges := d.inputsUnchanged() && req.sameDelivery() // inputsUnchanged is false for a creation
 		switch {
 		case !hasClass || nothingChanges:
 			d.delivered = submitted
@@ -136,7 +140,7 @@ func (d *derivation) deliver(config delivery.Config, injected bool) *verdict.Den
 	return nil
 }
 
-// sameDelivery reports whether an update keeps the annotations that select the delivery form.
+// sameDelivery reports whether an update keeps the annotations that select the delivery form. req.Old must not be nil.
 func (req *Request) sameDelivery() bool {
 	before, after := req.Old.Metadata.Annotations, req.Object.Metadata.Annotations
 	return before[delivery.FormAnnotation] == after[delivery.FormAnnotation] && before[delivery.ValuesAnnotation] == after[delivery.ValuesAnnotation]

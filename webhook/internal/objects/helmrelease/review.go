@@ -154,13 +154,17 @@ func (r *Reviewer) derive(ctx context.Context, req *Request, get lineage.Getter,
 	// 4. Leave a release outside a tenant alone if it has no class from us, and has never had one.
 	getsClass := d.derived.Source != "" // also true for a class in valuesFrom that is not known yet
 	d.untouched = !d.tenancy.Tenant && !getsClass && !req.hasOurAnnotations() && d.labelIsAllowed()
-	if d.untouched || req.ClassOnly {
+	if d.untouched {
+		return d
+	}
+	if req.ClassOnly { // the caller asks only whether the release may use its class
 		return d
 	}
 
 	// 5. Deliver the class to the chart.
-	target, _ := policies.Namespace(cmp.Or(req.Object.Spec.TargetNamespace, req.Namespace))
-	d.denial = d.deliver(r.Deliveries, target.Inject || r.Inject)
+	targetNamespace, _ := policies.Namespace(cmp.Or(req.Object.Spec.TargetNamespace, req.Namespace))
+	injectionIsOn := targetNamespace.Inject || r.Inject
+	d.denial = d.deliver(r.Deliveries, injectionIsOn)
 	return d
 }
 
@@ -189,8 +193,8 @@ func (d *derivation) resolveClass(parentClass string, policies *policy.Snapshot)
 
 	// Hidden means that the name comes from a Secret. The denials below would show it, which is safe only if it is
 	// the name of a class.
-	_, err := policies.Class(ref.Class)
-	if ref.Hidden && ref.Class == d.derived.Class && err != nil {
+	_, namedClassErr := policies.Class(ref.Class)
+	if ref.Hidden && ref.Class == d.derived.Class && namedClassErr != nil {
 		return hiddenClass(&ref)
 	}
 
@@ -243,6 +247,7 @@ func (d *derivation) keepStored() {
 	d.keepsStored = true
 	d.derived = d.req.Old.derived()
 
+	// The class as it was delivered is in the record. The Scheduling form leaves no record, but a value.
 	d.scheduling = delivery.Delivered(d.req.Old.Metadata.Annotations[delivery.RecordAnnotation])
 	if patch.IsEmpty(d.scheduling) {
 		stored, _ := d.req.Old.readValues()

@@ -58,5 +58,7 @@ func (o *command) run(cmd *cobra.Command, object source.ObjectRef) error {
 	if err != nil {
 		return err
 	}
-	return o.Print(cmd, report, slices.ContainsFunc(report.Dependents, func(d Dependent) bool { return d.Without != placement.Fits }))
+	// Without is the verdict on scheduling a dependent Pod again without the object's Pods.
+	failed := slices.ContainsFunc(report.Dependents, func(d Dependent) bool { return d.Without != placement.Fits })
+	return o.Print(cmd, report, failed)
 }

@@ -15,7 +15,7 @@ import (
 // This file prints the manifest of the placeholder Pod, which reserves capacity for the Pods that a
 // drain evicts.
 
-// HasManifest reports whether there is a placeholder to print.
+// HasManifest reports whether there is a placeholder to print. One that admission would deny is not printed.
 func (r *Report) HasManifest() bool { return r.audit.Placeholder != nil && r.audit.Size().Denied == "" }
 
 // WriteManifest writes the placeholder as YAML. Call it only if HasManifest returns true.

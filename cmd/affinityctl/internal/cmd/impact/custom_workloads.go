@@ -54,6 +54,7 @@ func addCustomWorkloads(ctx context.Context, in *source.Inventory, namespace str
 
 // hasFinished recognizes a completed run by the status fields that most batch operators use.
 func hasFinished(d *manifest.Document) bool {
+	// The fields need no tags, because encoding/json matches names without regard to case.
 	var object struct {
 		Status struct{ CompletionTime, FinishedAt string }
 	}

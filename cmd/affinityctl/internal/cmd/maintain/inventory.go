@@ -32,7 +32,7 @@ type inventory struct {
 	includes func(node string) bool
 	// progress is called with the number of objects read so far.
 	progress func(objects int)
-	coverage *source.Coverage // tracks what a snapshot lacks; nil for a live cluster
+	coverage *source.Coverage // tracks what a snapshot lacks; nil for a live cluster, where calls that record do nothing
 
 	objectsRead int
 	replicas    disruption.Replicas
@@ -73,7 +73,11 @@ func (s *inventory) observe(kind schema.GroupKind, object client.Object) {
 			return
 		}
 		delete(s.machines, key)
-		if machine, err := source.PlacementRequest(o); err == nil && s.includes(machine.NodeName) { // the State reports invalid Machines
+		machine, err := source.PlacementRequest(o)
+		if err != nil {
+			return // the State reports invalid Machines
+		}
+		if s.includes(machine.NodeName) {
 			s.machines[key] = machine
 		}
 	}
@@ -106,15 +110,15 @@ func (s *inventory) observePod(key types.NamespacedName, pod *corev1.Pod) {
 // hold complete Nodes and PodDisruptionBudgets.
 func (s *inventory) fillQuestion(q *maintenance.Question, read *state.State, names []string) {
 	q.Snapshot = read.Placement()
-	q.Hosts = state.Objects[*corev1.Node](read, state.Node)
+	q.Hosts = state.Objects[*corev1.Node](read, state.Node) // all nodes; q.Nodes gets those to maintain
 	q.Budgets = map[types.NamespacedName]*policyv1.PodDisruptionBudget{}
 	for _, budget := range state.Objects[*policyv1.PodDisruptionBudget](read, state.DisruptionBudget) {
 		q.Budgets[client.ObjectKeyFromObject(budget)] = budget
 	}
 
-	// The nodes to maintain, and their placeholders from an earlier run.
+	// Add the nodes to maintain. An earlier run may have left a placeholder for one, which is recognized by its name.
+	// q.Standing maps each such placeholder to the node that it runs on.
 	candidates := map[string]*surge.Candidate{}
-	// Standing maps each such placeholder to the node that it runs on. A placeholder is recognized by its name.
 	q.Standing = map[types.NamespacedName]string{}
 	for _, name := range names {
 		node, _ := state.Object[*corev1.Node](read, state.Node, types.NamespacedName{Name: name})

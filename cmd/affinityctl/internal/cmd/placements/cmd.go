@@ -61,12 +61,14 @@ invalid; 4 if the records could not be read.`,
 
 func (o *command) run(cmd *cobra.Command, pod string) error {
 	o.Pod = pod
-	if o.Settings != nil && o.Settings.PlacementRecordsNamespace != "" && !cmd.Flags().Changed("server-namespace") {
+	serverPublishesNamespace := o.Settings != nil && o.Settings.PlacementRecordsNamespace != ""
+	if serverPublishesNamespace && !cmd.Flags().Changed("server-namespace") {
 		o.ServerNamespace = o.Settings.PlacementRecordsNamespace
 	}
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
 	if err != nil {
 		return err
 	}
-	return o.Print(cmd, report, len(report.Records) == 0)
+	failed := len(report.Records) == 0
+	return o.Print(cmd, report, failed)
 }

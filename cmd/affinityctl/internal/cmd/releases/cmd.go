@@ -66,10 +66,12 @@ is invalid or the named object does not exist; 4 if the cluster could not be rea
 	o.AddSnapshotFlags(cmd)
 	o.Rules.AddRules(f)
 	o.AddFlags(cmd, "namespace to read (default: all namespaces, or \"default\" with a RELEASE)")
+	// If the arguments name a HelmRelease, -A selects the namespace that has it.
 	o.AddObjectSearchFlag(cmd, func(args []string) (source.ObjectRef, bool) {
 		object, _ := cmdutil.ObjectArg(args) // run reports invalid arguments
 		name := releaseName(object)
-		return source.ObjectRef{Kind: "helmrelease", Name: name}, name != "" && !namesWorkload(object)
+		namesRelease := name != "" && !namesWorkload(object)
+		return source.ObjectRef{Kind: "helmrelease", Name: name}, namesRelease
 	})
 	o.FallBackToContextNamespace(cmd, "Pod")
 	return cmd

@@ -33,7 +33,8 @@ func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, stand
 
 	used, allowed := r.referencedClasses(standings)
 	c := Check{Name: "classes", Result: OK}
-	var counts, uncounted []string
+	var listed []string    // the checked classes for the summary, each with its number of nodes if that is known
+	var uncounted []string // the classes whose number of nodes is not known
 	for i := range r.Classes {
 		class := &r.Classes[i]
 		if !r.coversAllNamespaces() && !used[class.Name] && !allowed[class.Name] {
@@ -41,12 +42,12 @@ func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, stand
 		}
 		// The Nodes could not be read, and the status of the class has no current counts.
 		if class.NodeCounts == nil {
-			counts = append(counts, class.Name)
+			listed = append(listed, class.Name)
 			uncounted = append(uncounted, class.Name)
 			continue
 		}
 
-		counts = append(counts, fmt.Sprintf("%s (%s)", class.Name, output.Plural(int(class.NodeCounts.Matching), "node")))
+		listed = append(listed, fmt.Sprintf("%s (%s)", class.Name, output.Plural(int(class.NodeCounts.Matching), "node")))
 		for _, f := range classFindings(st, class, used[class.Name], poolsOf(st, class.Name)) {
 			f.Object = &audit.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class.Name}
 			c.add(f)
@@ -70,7 +71,7 @@ func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, stand
 		c.add(Finding{Result: result, Reason: "Unread", Message: "the nodes of " + output.JoinShort(uncounted)})
 	}
 
-	c.Summary = cmp.Or(output.JoinShort(counts), "none in use")
+	c.Summary = cmp.Or(output.JoinShort(listed), "none in use")
 	c.leadWithFindings()
 	return c
 }
@@ -128,16 +129,17 @@ func classFindings(st *state.State, class *classes.Class, used bool, pools []str
 
 	compiled, _ := st.Policy().Class(class.Name) // nil if it is invalid
 	selector := (&v1alpha1.AffinityClassSpec{NodeSelector: class.Selector, NodeSelectorTerms: class.Terms}).Text()
-	switch nodes := class.NodeCounts; {
+	counts := class.NodeCounts
+	switch {
 	case class.Invalid != "":
 		add(Problem, "ClassInvalid", "is invalid: "+class.Invalid, "create it again with a valid spec")
-	case nodes.Matching == 0 && len(pools) > 0:
+	case counts.Matching == 0 && len(pools) > 0:
 		add(Note, string(audit.AwaitingNodePool), "has no nodes now, but NodePool "+output.JoinShort(pools)+" can add them", "")
-	case nodes.Ready == 0 && compiled.ScalesFromZero(): // the first case has ruled out an invalid class
+	case counts.Ready == 0 && compiled.ScalesFromZero(): // the first case has ruled out an invalid class
 		add(Note, string(audit.AwaitingNodePool), "has no ready node now, but it has scalesFromZero, so an autoscaler may add one", "")
-	case nodes.Matching == 0:
+	case counts.Matching == 0:
 		add(severity, "NoNodes", "has no nodes, so its Pods stay Pending", "add or label nodes that match "+selector)
-	case nodes.Ready == 0:
+	case counts.Ready == 0:
 		add(severity, "NoReadyNodes", "has no node that is ready and not cordoned", "repair or uncordon one; list them with affinityctl nodes --class "+class.Name)
 	}
 	if compiled == nil {
@@ -145,9 +147,9 @@ func classFindings(st *state.State, class *classes.Class, used bool, pools []str
 	}
 
 	nodes := state.Objects[*corev1.Node](st, state.Node)
-	if class.NodeCounts.Untainted > 0 {
+	if counts.Untainted > 0 {
 		found = append(found, advisedFinding(Problem, "NodesUntainted", "class "+class.Name+" ", audit.Advice{
-			Problem: fmt.Sprintf("is exclusive, but any Pod can run on %s without its taints", output.Plural(int(class.NodeCounts.Untainted), "node")),
+			Problem: fmt.Sprintf("is exclusive, but any Pod can run on %s without its taints", output.Plural(int(counts.Untainted), "node")),
 			Fixes:   []review.Fix{audit.TaintFix(compiled, nodes)},
 		}))
 	}

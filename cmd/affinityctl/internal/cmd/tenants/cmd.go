@@ -56,7 +56,8 @@ func (o *command) run(cmd *cobra.Command) error {
 	if apierrors.IsForbidden(err) && !cmdutil.AllNamespaces(cmd) {
 		if own := describeOwnNamespace(cmd.Context(), o.Source); own != nil {
 			cmdutil.NoteFallback(cmd, own.Namespaces[0].Name)
-			return o.Print(cmd, own, false)
+			const failed = false // the fallback exits with status 0
+			return o.Print(cmd, own, failed)
 		}
 	}
 	if err != nil {

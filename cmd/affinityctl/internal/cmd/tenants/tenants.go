@@ -48,8 +48,9 @@ func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
 	found := &Report{Tenants: describeTenants(st)}
 	for _, object := range state.Objects[*corev1.Namespace](st, state.Namespace) {
 		_, hasTenant := st.Policy().TenantOf(object.Name)
-		if n := DescribeNamespace(st, object.Name); !hasTenant && n.HasRules() {
-			found.Namespaces = append(found.Namespaces, n)
+		described := DescribeNamespace(st, object.Name)
+		if !hasTenant && described.HasRules() { // a namespace that has a Tenant is already in found.Tenants
+			found.Namespaces = append(found.Namespaces, described)
 		}
 	}
 	found.warnAboutEnforcement()
@@ -153,13 +154,13 @@ func describeTenant(st *state.State, namespace string) Tenant {
 	defaultByTenant := tenancy.Default != "" && !tenancy.DefaultByNamespace && !tenancy.DefaultByCluster
 	for _, above := range path {
 		tenant, exists := policies.TenantOf(above)
-		annotations, _ := policies.Namespace(above)
+		aboveSettings, _ := policies.Namespace(above)
 
 		tenantRestricts := exists && tenant.Allowed != nil
 		// The annotation of an ancestor counts only if that namespace is governed. The namespace's own annotation is
 		// reported as RestrictedByAnnotation.
-		isGoverned := annotations.Mode != ""
-		ancestorRestricts := above != namespace && annotations.Restricted && isGoverned
+		isGoverned := aboveSettings.Mode != ""
+		ancestorRestricts := above != namespace && aboveSettings.Restricted && isGoverned
 		if tenantRestricts || ancestorRestricts {
 			t.AllowedFrom = append(t.AllowedFrom, above)
 		}

@@ -21,12 +21,12 @@ import (
 // Lines maps the rendered lines of a template to its source lines. The zero value maps every line to
 // the whole file.
 type Lines struct {
-	sourceLines []int // for each rendered line, indexed from 0
+	sourceLines []int // element i is the source line of rendered line i+1, or 0 if that is not known
 	total       int   // number of source lines
 }
 
 // Region returns the first and last source line that produced a range of rendered lines. All lines
-// count from 1.
+// count from 1. If no line of the range has a known source, it returns the whole file.
 func (l *Lines) Region(from, to int) (first, last int) {
 	for line := from; line <= min(to, len(l.sourceLines)); line++ {
 		source := l.sourceLines[line-1]
@@ -58,7 +58,7 @@ func (c *Chart) Lines(templates []Template) map[string]*Lines {
 	found := map[string]*Lines{}
 	for _, t := range templates {
 		lines := &Lines{total: totals[t.name]}
-		if err == nil {
+		if err == nil { // if the marked chart does not render, every line maps to the whole file
 			lines.sourceLines = readMarks(normalizeSeparators(marked[t.name]), strings.Count(t.Text, "\n"))
 		}
 		found[t.File] = lines

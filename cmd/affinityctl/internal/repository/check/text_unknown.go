@@ -10,7 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file writes the Unknown results as text, grouped by cause.
+// This file writes the Unknown results as text, grouped by cause. The omission of a result describes the input
+// that the check lacked. It is empty for an Unknown result that comes from the server's rules.
 
 // maxExamples limits the lines that describe the members of one group.
 const maxExamples = 3
@@ -56,9 +57,10 @@ func groupUnknown(results []Result) (groups []*unknownGroup, others []Result) {
 // text formats the heading of the group, a few examples, the fix, and the commands that carry out the fix.
 func (g *unknownGroup) text(width int) string {
 	var details, commands []string
-	titles := map[string][]string{} // by detail
+	titles := map[string][]string{} // the titles of the objects that have each detail
 	for _, r := range g.results {
 		detail := cmp.Or(r.omission.Detail, r.Problem)
+		// NotChecked results share the fix of their group, which is printed once below. Any other result has its own.
 		if r.Reason != NotChecked && len(r.Fixes) > 0 {
 			detail += "; " + r.Fixes[0].Text
 		}

@@ -57,17 +57,20 @@ var errNotInInput = errors.New("it is not in the input")
 
 var errEncrypted = errors.New("it is encrypted; pass a decrypted copy with --classes")
 
-// readDataKey returns one entry of a ConfigMap or a Secret.
+// readDataKey returns one entry of a ConfigMap or a Secret, or review.ErrNoValues if there is none. After a
+// decoding error it also returns what it could decode, so that the caller can still recognize encrypted data.
 func readDataKey(object []byte, kind, key string) ([]byte, error) {
 	if kind == "ConfigMap" {
 		var read corev1.ConfigMap
 		err := json.UnmarshalCaseSensitivePreserveInts(object, &read)
-		if text, found := read.Data[key]; found || err != nil {
-			return []byte(text), err
+		text, found := read.Data[key]
+		if err == nil && !found {
+			return nil, review.ErrNoValues
 		}
-		return nil, review.ErrNoValues
+		return []byte(text), err
 	}
 
+	// In a Secret, stringData takes precedence over data.
 	var read corev1.Secret
 	err := json.UnmarshalCaseSensitivePreserveInts(object, &read)
 	if text, found := read.StringData[key]; found || err != nil {

@@ -94,12 +94,11 @@ func Expand(in *check.Input, o Options) (*Expansion, error) {
 		}
 		clusters = mergeTrees(trees)
 
-		// Repeat the pass if a lookup would now find another object, if a CRD appeared after a chart had listed the
-		// available APIs, or if a local chart turned out to match two repositories. Each call also resets its state
-		// for the next pass, so none may be skipped.
-		newObjects := e.lookups.update(trees, clusters, x.usage.Used)
-		newAPIs := e.CustomAPIs.EndPass()
-		ambiguousChart := e.EndPass()
+		// There are three reasons to repeat the pass. Each call also resets its state for the next pass, so none may
+		// be skipped.
+		newObjects := e.lookups.update(trees, clusters, x.usage.Used) // a lookup would now find another object
+		newAPIs := e.CustomAPIs.EndPass()                             // a CRD appeared after a chart had listed the available APIs
+		ambiguousChart := e.EndPass()                                 // a local chart of the checkout turned out to match two repositories
 		if !newObjects && !newAPIs && !ambiguousChart {
 			break
 		}
@@ -117,15 +116,15 @@ func (e *expander) resolve(file string) string {
 	return e.paths[file]
 }
 
-// renderEntries returns the trees of the entries that no other tree uses. base holds what is used in any case.
+// renderEntries returns the trees of the entries that no other tree uses. It skips the entries in alreadyUsed.
 //
 // For example, the kustomization base is rendered, and then overlay, which lists base. The tree of overlay
 // covers base, so the tree of base is dropped.
-func (e *expander) renderEntries(entries []*entry, base *checkout.Usage) ([]*tree, error) {
+func (e *expander) renderEntries(entries []*entry, alreadyUsed *checkout.Usage) ([]*tree, error) {
 	var trees []*tree
 	tried := sets.New[*entry]()
 	needsTree := func(n *entry) bool {
-		if tried.Has(n) || base.Used.Has(n.key) {
+		if tried.Has(n) || alreadyUsed.Used.Has(n.key) {
 			return false
 		}
 		return !slices.ContainsFunc(trees, func(t *tree) bool { return t.covers(n) })

@@ -56,8 +56,9 @@ func PredatesInjection(c *inventory.Cluster, pod *review.Pod, v *review.Verdict)
 // OutsideChecker returns a function that reports whether a node is outside the verdict's class. For
 // a Pod without a class, it reports whether the node is outside every class that the tenant allows.
 func OutsideChecker(c *inventory.Cluster, namespace string, v *review.Verdict) func(node string) bool {
-	// For most Unknown verdicts, Verdict.Outside reports no node as outside. These three reasons do not put the Pod's
-	// classes in doubt, so if its Tenants were read too, ask with a verdict that has only the facts.
+	// For most Unknown verdicts, Verdict.Outside reports no node as outside. That is too cautious for these three
+	// reasons, which do not put the Pod's classes in doubt. If the Tenants were read, the fence is known as well.
+	// A copy of the verdict that has only the facts is no longer Unknown, so Outside checks the nodes.
 	failedOnPod := v.Reason == inventory.ReasonUnread || v.Reason == review.BinaryLost || v.Reason == evaluate.CreatorUnknown
 	if failedOnPod && inventory.UnreadTenants(c.State, namespace) == nil {
 		v = &review.Verdict{Facts: v.Facts}
@@ -90,7 +91,8 @@ func effectOf(c *inventory.Cluster, namespace string, r *Review) *Effect {
 	v := r.Verdict
 	effect := Ungoverned(c, namespace)
 	isGoverned := effect == nil
-	reachesReservedNodes := v.Facts.ReservedNodesOnly && v.Wrong() // that rule applies in every namespace
+	hasProblem := v.Wrong()                                         // a denial, or a violation that was tolerated
+	reachesReservedNodes := v.Facts.ReservedNodesOnly && hasProblem // reserved nodes are protected in every namespace
 	switch {
 	case v.Reason == review.NodeAgent: // the API server does not send this DaemonSet's Pod to the webhook
 		effect = cmp.Or(effect, &Effect{Kind: review.NotGoverned})

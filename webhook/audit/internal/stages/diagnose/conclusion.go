@@ -39,9 +39,11 @@ func concludeAll(d *Diagnosis) {
 
 	for _, w := range d.Workloads {
 		s := d.Summaries[w]
+
+		// The order of the findings breaks ties in conclude. The prediction normally comes last. An unknown verdict is
+		// also listed before the other checks, because a Pod is admitted before it is scheduled. Listing it twice is harmless.
 		ofVerdicts := []*Finding{s.Denied, s.Tolerated, s.Outside}
 		if s.prediction != nil && s.prediction.Kind == VerdictUnknown {
-			// A Pod is admitted before it is scheduled, so this doubt comes before one about the nodes.
 			ofVerdicts = append(ofVerdicts, s.prediction)
 		}
 		s.Conclusion = conclude(slices.Concat(ofVerdicts, byObject[w.Object], ofStorage[w], []*Finding{s.prediction}))
@@ -83,7 +85,7 @@ func outranks(a, b *Finding) bool {
 }
 
 // predictWorkload returns the worst prediction for the Pods and templates of a workload, and the Item that has it.
-// The finding is nil if all of them are shown to run.
+// If all of them are shown to run, the finding is nil and the Item is the first. A workload without Items is Unverified.
 func predictWorkload(d *Diagnosis, w *admit.Workload) (worst *Finding, item *admit.Item) {
 	if len(w.Items) == 0 {
 		return d.newFinding(&Fact{Kind: Unverified}, Group{}, w.Object), nil
@@ -109,6 +111,7 @@ func predictWorkload(d *Diagnosis, w *admit.Workload) (worst *Finding, item *adm
 }
 
 // nothingInTheWay is the prediction that needs no finding: the new Pod would run, or there is none.
+// The real Kinds start at 1.
 const nothingInTheWay = 0
 
 // predict says what the earlier stages show about the new Pod of a Pod or template, whether or not the policy is
