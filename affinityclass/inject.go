@@ -91,7 +91,8 @@ type injector struct {
 }
 
 // implies reports whether every node that matches the selector and these terms is provably in the set.
-// Each call uses up some of in.allowance. False means only that there is no proof.
+// Each call uses up some of in.allowance. False means only that there is no proof: Subset returns
+// nodeset.Inside only if it has one.
 func (in *injector) implies(terms *corev1.NodeSelector, set nodeset.Set) bool {
 	return in.allowance.Subset(nodeset.Of(in.selector, terms), set) == nodeset.Inside{}
 }
@@ -130,6 +131,7 @@ func (in *injector) narrow(class *Class) error {
 		in.added.NodeSelector = withPair(in.added.NodeSelector, p.key, p.value)
 	}
 
+	// class.terms is the set of nodes that match the class's terms. The terms themselves are in class.selector.
 	if class.HasTerms() && !in.implies(in.terms, *class.terms) {
 		possible, err := in.narrowTerms(class)
 		if err != nil {
@@ -168,7 +170,7 @@ func (in *injector) narrowTerms(class *Class) (bool, error) {
 	)
 	for i, term := range own {
 		results := []corev1.NodeSelectorTerm{term}
-		matches := true
+		matches := true // a term that is kept as it is does not count as a contradiction
 		if in.needsNarrowing(term, class) {
 			results, matches = in.combine(term, class)
 			changed = true

@@ -58,7 +58,8 @@ func mergeTerms(original jsontext.Value, class *affinityclass.Scheduling) (jsont
 	return marshal(merged), nil
 }
 
-// unmergeTerms removes a class term's requirements from each term that contains all of them.
+// unmergeTerms removes a class term's requirements from each term that contains all of them. original is
+// the value before the merge. If it was absent or null and no term remains, it is returned instead of an empty list.
 func unmergeTerms(current, original jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
 	terms, err := parseTerms(current)
 	if err != nil || isNull(current) || len(terms) > maxTerms {
@@ -67,16 +68,17 @@ func unmergeTerms(current, original jsontext.Value, class *affinityclass.Schedul
 
 	remaining := []corev1.NodeSelectorTerm{}
 	for _, term := range terms {
+		userTerm := term
 		for _, classTerm := range class.NodeAffinity.Required.NodeSelectorTerms {
 			if hasAllRequirements(term.MatchExpressions, classTerm.MatchExpressions) && hasAllRequirements(term.MatchFields, classTerm.MatchFields) {
-				term = subtractTerm(term, classTerm)
+				userTerm = subtractTerm(term, classTerm)
 				break
 			}
 		}
 
 		// The combinations of one user term with several class terms are now equal.
-		if !isEmptyTerm(term) && !containsTerm(remaining, term) {
-			remaining = append(remaining, term)
+		if !isEmptyTerm(userTerm) && !containsTerm(remaining, userTerm) {
+			remaining = append(remaining, userTerm)
 		}
 	}
 	return marshalUnlessEmpty(remaining, len(remaining), original)

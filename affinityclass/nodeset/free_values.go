@@ -17,7 +17,8 @@ func findFreeInteger(low, high int64, free func(string) bool, m *meter) (string,
 		return "", false
 	}
 
-	// Count away from the bound that a requirement set: up for Gt, and down if there is only Lt.
+	// Count away from the bound that a requirement set: up for Gt, and down if there is only Lt. Without
+	// Gt, low is 0, because a label value cannot start with a minus sign. Without Lt, high is math.MaxInt64.
 	start, end := low, high
 	step := int64(1)
 	hasOnlyUpperBound := low == 0 && high != math.MaxInt64
@@ -32,6 +33,7 @@ func findFreeInteger(low, high int64, free func(string) bool, m *meter) (string,
 
 	// Every canonical form is taken, so try leading zeros.
 	for n := start; !m.exhausted(); n += step {
+		// maxValue is the maximum length of a label value.
 		for s := "0" + strconv.FormatInt(n, 10); len(s) <= maxValue && m.spend(costLookup); s = "0" + s {
 			if free(s) {
 				return s, true

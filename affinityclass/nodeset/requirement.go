@@ -12,7 +12,7 @@ import (
 
 // parseRequirements parses a term's requirements by the rules of nodeSelectorRequirementsAsSelector
 // and nodeSelectorRequirementsAsFieldSelector in package nodeaffinity of k8s.io/component-helpers v0.37.
-// It returns false if Kubernetes would reject one, or if m is exhausted.
+// It returns false if Kubernetes would reject one, if an entry of matchFields is never true, or if m is exhausted.
 func parseRequirements(from *corev1.NodeSelectorTerm, m *meter) ([]keyRequirement, bool) {
 	n := len(from.MatchExpressions) + len(from.MatchFields)
 	if !m.spend(costParse * n) {
@@ -65,7 +65,8 @@ func parseExpression(r *corev1.NodeSelectorRequirement, m *meter) (keyRequiremen
 	}
 }
 
-// parseComparison parses a Gt or Lt requirement, which must have exactly one integer value.
+// parseComparison parses a Gt or Lt requirement, which must have exactly one integer value. It returns
+// false for any other operator.
 func parseComparison(r *corev1.NodeSelectorRequirement) (keyRequirement, bool) {
 	parsed := keyRequirement{key: r.Key}
 	if len(r.Values) != 1 {
@@ -89,8 +90,10 @@ func allValuesValid(list []string) bool {
 }
 
 // parseField parses one entry of matchFields, which must be In or NotIn with exactly one value.
-// Fields other than metadata.name are empty, as in fields.Set.Get. A requirement that is always
-// true has a nil apply function. For one that is never true, parseField returns false.
+// Fields other than metadata.name are empty, as in fields.Set.Get. There are three possible results:
+//   - false, if the entry is invalid or is true for no node;
+//   - true and a nil apply function, if it is true for every node;
+//   - true and an apply function, if it depends on the node's name.
 func parseField(r *corev1.NodeSelectorRequirement) (keyRequirement, bool) {
 	parsed := keyRequirement{key: nodeName}
 	isIn := r.Operator == corev1.NodeSelectorOpIn

@@ -60,7 +60,8 @@ type Preview struct {
 	Unmodelled, Unread []string
 	// UnmodelledPoints is the most that unmodelled scoring can add to a node's score.
 	UnmodelledPoints int64
-	Matrix           []NodeReport
+	// Matrix has the result for every node that was considered. It is nil without Options.Explain.
+	Matrix []NodeReport
 }
 
 // Assumed returns the node that later requests assume this Pod to be on. It is the winner, or any
@@ -163,10 +164,12 @@ func (p *Preview) Aggregate() string {
 
 // groupReasons counts the dropped nodes by the reason of their first failing stage.
 func (p *Preview) groupReasons() []reasonGroup {
-	explained := p.Matrix != nil // with Options.Explain, a node appears in every stage that it fails
+	// With Options.Explain, a node appears in every stage that it fails, and must be counted only once.
+	// Otherwise it appears only in the first, so seen can stay empty.
+	explained := p.Matrix != nil
+	seen := map[string]bool{}
 
 	counts := map[string]int{}
-	seen := map[string]bool{}
 	texts := map[*Reason]string{} // nodes share reasons, so format each only once
 	for _, stage := range p.Stages {
 		for _, drop := range stage.Dropped {

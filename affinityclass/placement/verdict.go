@@ -27,11 +27,11 @@ const (
 func (v Verdict) Code() int {
 	switch v {
 	case MayFit:
-		return 424
+		return 424 // Failed Dependency
 	case Unsatisfiable:
-		return 409
+		return 409 // Conflict
 	case NoCapacity:
-		return 507
+		return 507 // Insufficient Storage
 	default:
 		return 0
 	}

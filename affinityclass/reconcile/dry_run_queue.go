@@ -66,8 +66,9 @@ func (q *dryRunQueue) acquire(req ctrlreconcile.Request) time.Duration {
 		return 0
 	}
 
-	// Each round serves one release of every waiting tenant.
-	rounds := issued.number - q.queues[tenant].served + 1
+	// Each round serves one release of every waiting tenant. The tenant has a queue, because this release is in it.
+	releasesAhead := issued.number - q.queues[tenant].served
+	rounds := releasesAhead + 1
 	return time.Duration(rounds*len(q.tenants)) * time.Second / dryRunsPerSecond
 }
 

@@ -46,7 +46,8 @@ func (s *State) SetUnread(kind schema.GroupKind, namespace string, reason error)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	// Record that a read was attempted, even if it failed. A failure is reported through s.unread.
+	// For the kinds that admission applies to a new Pod, such as LimitRange, record that a read was attempted, even
+	// if it failed. A failure is reported through s.unread.
 	if slices.Contains(Admission(), kind) {
 		s.admission.read[admissionScope{kind, namespace}] = true
 	}

@@ -133,9 +133,12 @@ func (t *Table) Find(kind schema.GroupKind, object []byte) ([]Fragments, bool, e
 // specPath always counts as present, because an operator applies defaults to an empty spec.
 const specPath = "spec"
 
-// maxRoleBytes limits the total size of one role's templates, each counted with 1 KiB of overhead.
-// A tenant can fit 400,000 templates into one object.
+// maxRoleBytes limits the total size of one role's templates.
 const maxRoleBytes = 1 << 20
+
+// templateOverheadBytes is added to the size of each template, so that maxRoleBytes also limits their number.
+// A tenant can fit 400,000 small templates into one object.
+const templateOverheadBytes = 1 << 10
 
 // find returns a template for each place in the object at which the role creates Pods.
 func (r *Role) find(object []byte) ([]Fragments, *PathError) {
@@ -163,7 +166,7 @@ func (r *Role) find(object []byte) ([]Fragments, *PathError) {
 		if err != nil {
 			return nil, err
 		}
-		size += 1<<10 + len(pod.JSON)
+		size += templateOverheadBytes + len(pod.JSON)
 		if size > maxRoleBytes {
 			return nil, &PathError{Path: r.At, What: "has Pod templates that are too many or too large to evaluate"}
 		}

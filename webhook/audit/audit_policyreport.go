@@ -49,10 +49,12 @@ func (r *Report) PolicyReports(name, source string, now time.Time) []*policyrepo
 			unread.Rule = Unread
 			unread.Result = "error"
 			unread.Message = "some objects could not be read, so this report may be incomplete; run affinityctl audit or see the server log for details"
-			addResult(report, &Release{}, unread, "v1", "Namespace", namespace, "")
+			noRelease := &Release{} // a Namespace is cluster-scoped, so the result names neither a release nor a namespace
+			addResult(report, noRelease, unread, "v1", "Namespace", namespace, "")
 		}
 	}
 
+	// namespaces includes the namespace of every release, and reports is in the same order.
 	for i := range r.Releases {
 		at, _ := slices.BinarySearch(namespaces, r.Releases[i].Namespace)
 		addReleaseResults(reports[at], &r.Releases[i], common)
@@ -102,7 +104,7 @@ func addReleaseResults(r *policyreport.Report, release *Release, common policyre
 	for i := range release.Workloads {
 		workload := &release.Workloads[i]
 		result := newResult(workload.Reason, resultOf(workload.Verdict), workload.Lacks()+": "+workload.Message)
-		if workload.Idle && result.Result == "fail" {
+		if workload.Idle && result.Result == "fail" { // it is suspended or scaled to zero, so no Pod is denied yet
 			result.Result = "warn"
 		}
 		addResult(r, release, result, "", workload.Kind, workload.Name, "")
@@ -128,7 +130,7 @@ func addReleaseResults(r *policyreport.Report, release *Release, common policyre
 		if release.Lost {
 			result.Result = "fail"
 		}
-		_, name, _ := strings.Cut(release.Release, "/")
+		_, name, _ := strings.Cut(release.Release, "/") // namespace/name
 		addResult(r, release, result, lineage.HelmRelease.Group+"/v2", lineage.HelmRelease.Kind, name, "")
 	}
 }

@@ -27,9 +27,9 @@ func (d dryRuns) Template(ctx context.Context, object Object) (*corev1.PodTempla
 		return templateOf(d.scenario.Manifest.Document)
 	}
 	if change := d.scenario.Change; change != nil && change.Applied {
-		for _, a := range d.scanner.applied {
-			if ObjectOf(a.applied) == object {
-				return templateOf(a.applied)
+		for _, written := range d.scanner.applied {
+			if ObjectOf(written.applied) == object {
+				return templateOf(written.applied)
 			}
 		}
 	}
@@ -51,8 +51,10 @@ func (d dryRuns) Template(ctx context.Context, object Object) (*corev1.PodTempla
 
 // templateOf returns the Pod template of a built-in workload, or the metadata and spec of a Pod.
 func templateOf(d *manifest.Document) (*corev1.PodTemplateSpec, error) {
+	// Follow a path such as spec.template. That of a Pod is empty, for which FieldsFuncSeq yields nothing.
+	path := workload.Path(d.Object.GroupKind)
 	text := json.RawMessage(d.JSON)
-	for field := range strings.FieldsFuncSeq(workload.Path(d.Object.GroupKind), func(r rune) bool { return r == '.' }) {
+	for field := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '.' }) {
 		var fields map[string]json.RawMessage
 		if err := json.Unmarshal(text, &fields); err != nil {
 			return nil, err

@@ -65,8 +65,8 @@ func (c VolumeCheck) Claims(ctx context.Context, namespace string, claims []stri
 }
 
 // Owner is like Claims for the claims that the existing Pods of a release, application or workload
-// mount. The Pods are those in the namespace whose lineage includes the owner. namespace may differ from that of
-// the owner, as a release's target namespace does. Owner returns an error if it belongs to another tenant.
+// mount. It considers the Pods in namespace whose lineage includes the owner. namespace may differ from that of
+// the owner, as a release's target namespace does. If namespace is outside the owner's tenant, Owner returns an error.
 func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.Ref, classNames []string) ([]volume.Conflict, error) {
 	policies, err := c.Reviewer.pods.Policies.Current(ctx, owner.Namespace)
 	if err != nil {
@@ -85,17 +85,19 @@ func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.
 		classes = append(classes, class)
 	}
 
-	// Collect the claims of the owner's Pods. The owners are read under the quota of the request's namespace.
+	// Collect the claims of the owner's Pods. The owners are read under the quota of owner.Namespace.
 	pods, err := c.Volumes.PodsWithClaims(ctx, namespace)
 	if err != nil {
 		return nil, err
 	}
 	var claims []string
-	var unread error
+	var ownersErr error // does not stop the check, but marks its result as incomplete
 	for _, pod := range pods {
 		outcome := lineage.Trace(ctx, lineage.FromMeta(decoded.PodKind, pod), c.Reviewer.pods.Owners(owner.Namespace))
-		if unknown, ok := outcome.(lineage.Unknown); ok && !unknown.Lasting {
-			unread = fmt.Errorf("the owners of Pod %s could not be read", pod.Name)
+		unknown, isUnknown := outcome.(lineage.Unknown)
+		failedTemporarily := isUnknown && !unknown.Lasting
+		if failedTemporarily {
+			ownersErr = fmt.Errorf("the owners of Pod %s could not be read", pod.Name)
 		}
 		if leadsTo(outcome, owner) {
 			claims = append(claims, decoded.ClaimNames(pod.Spec.Volumes)...)
@@ -103,10 +105,10 @@ func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.
 	}
 
 	conflicts, err := c.Claims(ctx, namespace, claims, classes)
-	if err == nil {
-		err = unread
+	if err != nil {
+		return conflicts, err
 	}
-	return conflicts, err
+	return conflicts, ownersErr
 }
 
 // leadsTo reports whether an owner walk passed through the object, or through the release of that application.

@@ -122,7 +122,8 @@ func (w *Watch) Silences() map[string]time.Duration {
 	return silences
 }
 
-// watchFieldSelector returns the field selector with which a kind is watched.
+// watchFieldSelector returns the field selector with which a kind is watched. It joins the kind's general
+// selector (Fields) and the one for watches only (Watched). Either may be empty.
 func watchFieldSelector(kind *state.Kind) string {
 	return strings.Trim(kind.Fields+","+kind.Watched, ",")
 }

@@ -126,6 +126,7 @@ func (p parts) withoutSelectors() parts {
 	p.labels.AddLabels = maps.Clone(p.labels.AddLabels)
 	delete(p.labels.AddLabels, affinityclass.WorkloadLabel)
 
+	// Record is the JSON of the injected annotation. With the quotes, only whole strings are replaced.
 	p.shared.Record = strings.NewReplacer(
 		`"`+p.entry.Workload+`"`, `"`+workloadPlaceholder+`"`,
 		`"`+p.entry.Revision+`"`, `"`+revisionPlaceholder+`"`,
@@ -139,6 +140,9 @@ func (p parts) join(owner types.UID) *Decision {
 	d.OwnerReferences = withFirstOwner(d.OwnerReferences, p.entry.Name, owner)
 	d.Labels = p.labels.Labels
 	d.AddLabels = p.labels.AddLabels
+
+	// The ID is a digest of d.Input alone, which is complete now: none of the fields restored below belongs to it.
+	// The second result is a size, not an error.
 	d.ID, _ = d.digest()
 
 	selectorsWereMoved := p.entry.Workload != ""

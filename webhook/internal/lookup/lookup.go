@@ -43,8 +43,11 @@ func TopmostClass(resolved lineage.Resolved) (*lineage.Object, string) {
 // Ignoring it is safe: objects belong to it only by a label that their author could omit, and the
 // fence and the namespace's own classes still apply.
 func OfAnotherTenant(release *lineage.Object, namespace string, policies *policy.Snapshot) bool {
-	return release.Namespace != namespace && policies.Tenancy(release.Namespace).Tenant &&
-		!slices.Contains(tenantv1.Path(namespace), release.Namespace)
+	if release.Namespace == namespace || !policies.Tenancy(release.Namespace).Tenant {
+		return false
+	}
+	isAncestor := slices.Contains(tenantv1.Path(namespace), release.Namespace)
+	return !isAncestor
 }
 
 // DeliversToPods reports whether a release's class is delivered by injection.

@@ -38,7 +38,8 @@ func EmptyNodes(o *Overlay, kept []*Placed) {
 	}
 }
 
-// SetSpent sets the number of steps that count against the limit, and returns the previous number.
+// SetSpent sets the number of steps that count against the Overlay's work limit (see Overlay.Spend), and returns
+// the previous number.
 func SetSpent(o *Overlay, steps int64) int64 {
 	previous := o.spent
 	o.spent = steps
@@ -71,6 +72,8 @@ func PodsByNode(s *Snapshot) map[int32][]*Placed {
 // first. scheduled is the node's entry in PodsByNode.
 func Preemptible(o *Overlay, n *NodeInfo, scheduled []*Placed, priority int64) (pods []*Placed) {
 	o.Spend(len(scheduled) + len(o.added.all))
+
+	// o.added.all has the Pods that the Overlay has added to any node, so the loop must check the node too.
 	for _, list := range [][]*Placed{scheduled, o.added.all} {
 		for _, p := range list {
 			if p.Node.Slot == n.Slot && int64(p.priority) < priority && !o.isGone(p) {

@@ -40,7 +40,8 @@ func AllMounts(s *Snapshot) iter.Seq2[string, *Placed] {
 
 // ClaimOf returns the claim for a volume of a scheduled Pod, or nil.
 func (c *Cycle) ClaimOf(p *Placed, v *podinfo.Volume) *v1.PersistentVolumeClaim {
-	return c.Storage.Claim(types.NamespacedName{Namespace: p.Group.In.Name, Name: v.Claim(p.Name)})
+	podNamespace := p.Group.In.Name
+	return c.Storage.Claim(types.NamespacedName{Namespace: podNamespace, Name: v.Claim(p.Name)})
 }
 
 // Owns reports whether p is the controller of an ephemeral claim.
@@ -59,20 +60,18 @@ func ownedBy(claim *v1.PersistentVolumeClaim, uid types.UID) bool {
 func (c *Cycle) Claim(v *podinfo.Volume) *v1.PersistentVolumeClaim {
 	key := types.NamespacedName{Namespace: c.Pod.Object.Namespace, Name: v.Claim(c.Pod.Object.Name)}
 	claim := c.Storage.Claim(key)
-	if claim != nil && v.Ephemeral && c.Pod.New && c.ownedByPreviousPod(claim) {
-		claim = nil // the claim is deleted with the old Pod
-	}
-	if claim != nil {
+	isDeletedWithOldPod := claim != nil && v.Ephemeral && c.Pod.New && c.ownedByPreviousPod(claim)
+	if claim != nil && !isDeletedWithOldPod {
 		return claim
 	}
 
-	// The claim does not exist. It is created only together with a new Pod, from an ephemeral volume or from the
+	// There is no claim to use. One is created only together with a new Pod, from an ephemeral volume or from the
 	// claim template of a StatefulSet.
 	if !c.Pod.New || v.Template == nil {
 		return nil
 	}
 	if !v.Ephemeral && !c.Storage.Read(PersistentVolumeClaims) {
-		return nil // the StatefulSet's claim may exist already
+		return nil // the claims were not loaded, so the StatefulSet's claim may exist already
 	}
 	return c.claimFromTemplate(key, v)
 }
@@ -83,14 +82,14 @@ func (c *Cycle) ownedByPreviousPod(claim *v1.PersistentVolumeClaim) bool {
 	return owner != nil && owner.Kind == "Pod" && owner.Name == c.Pod.Object.Name && owner.UID != c.Pod.UID
 }
 
-// claimFromTemplate builds the claim for a volume's template and applies the default StorageClass.
+// claimFromTemplate builds the claim for a volume's template.
 func (c *Cycle) claimFromTemplate(key types.NamespacedName, v *podinfo.Volume) *v1.PersistentVolumeClaim {
 	claim := v.Template.DeepCopy()
 	claim.Namespace, claim.Name = key.Namespace, key.Name
 	if v.Ephemeral {
 		claim.OwnerReferences = []metav1.OwnerReference{{Kind: "Pod", Name: c.Pod.Object.Name, UID: c.Pod.UID, Controller: new(true)}}
 	}
-	c.Storage.Complete(claim)
+	c.Storage.Complete(claim) // sets the default StorageClass
 	return claim
 }
 

@@ -33,7 +33,9 @@ func (f *nodeAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	f.keys = slices.Sorted(maps.Keys(c.Pod.NodeSelector))
 	f.reasonCache = reasonCache[selectorMismatch]{}
 	f.added = &Reason{Term: "addedAffinity", Rule: "addedAffinity of the scheduler profile not satisfied"}
-	return c.Pod.Selects() || c.Profile.AddedAffinity != nil
+
+	needsFilter := c.Pod.Selects() || c.Profile.AddedAffinity != nil
+	return needsFilter
 }
 
 func (f *nodeAffinity) Filter(n *cluster.NodeInfo) *Reason {
@@ -41,7 +43,7 @@ func (f *nodeAffinity) Filter(n *cluster.NodeInfo) *Reason {
 	if added := f.Profile.AddedAffinity; added != nil && !f.Pod.BypassesScheduler() && !added.Match(n.Node) {
 		return f.added
 	}
-	if f.Matches(n) {
+	if f.Matches(n) { // the Pod's own nodeSelector and required node affinity
 		return nil
 	}
 
@@ -99,6 +101,6 @@ func isKubeletLabel(key string) bool {
 		"beta.kubernetes.io/os", "beta.kubernetes.io/arch":
 		return true
 	}
-	prefix, _, named := strings.Cut(key, "/")
-	return named && (strings.HasSuffix("."+prefix, ".kubelet.kubernetes.io") || strings.HasSuffix("."+prefix, ".node.kubernetes.io"))
+	prefix, _, hasPrefix := strings.Cut(key, "/")
+	return hasPrefix && (strings.HasSuffix("."+prefix, ".kubelet.kubernetes.io") || strings.HasSuffix("."+prefix, ".node.kubernetes.io"))
 }

@@ -7,13 +7,15 @@ type resourceQuota struct{ reason *Reason }
 
 func (f *resourceQuota) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	f.reason = OverQuota(c)
-	return f.reason != nil
+	needsFilter := f.reason != nil
+	return needsFilter
 }
 
 func (f *resourceQuota) Filter(*cluster.NodeInfo) *Reason { return f.reason }
 
 // OverQuota returns a reason for the first quota limit that the request would exceed, or nil.
-// The reason has no Short if the quota rejects the Pod for not stating its resources.
+// Reason.Short has the exceeded amount. It is empty if the quota instead rejects the Pod because a container does not
+// specify a limited resource.
 // Source: CheckRequest of k8s.io/apiserver/pkg/admission/plugin/resourcequota, v0.37.2.
 func OverQuota(c *cluster.Cycle) *Reason {
 	requested := c.QuotaUsageOf(c.Pod)

@@ -33,7 +33,7 @@ const (
 // setUpWebhooks creates the Reviewer and registers the handlers.
 func (s *server) setUpWebhooks() error {
 	o := s.options
-	scheduler, err := files.Source{}.Scheduler(o.schedulerConfigFile)
+	scheduler, err := files.Source{}.Scheduler(o.schedulerConfigFile) // nil if no file is configured
 	if err != nil {
 		return err
 	}
@@ -57,12 +57,12 @@ func (s *server) setUpWebhooks() error {
 		config.Access = newAccessChecker(clients.AuthorizationV1().SubjectAccessReviews(), s.manager.GetLogger().WithName("access"))
 	}
 
-	options := s.configuredSettings().ReviewOptions()
+	reviewOptions := s.configuredSettings().ReviewOptions()
 
 	// begin returns the reader of owners for one review. For the review log, it also records what was read.
 	begin := review.Begin(func(namespace string) review.Reads { return s.owners.Begin(namespace) })
 	if o.reviewLogFile != "" {
-		reviewLog := telemetry.NewReviewLog(o.reviewLogFile, s.state.Policy, options.Basis(), config.Log)
+		reviewLog := telemetry.NewReviewLog(o.reviewLogFile, s.state.Policy, reviewOptions.Basis(), config.Log)
 		if err := s.manager.Add(reviewLog); err != nil {
 			return err
 		}
@@ -70,9 +70,9 @@ func (s *server) setUpWebhooks() error {
 		begin = review.RecordReads(begin)
 	}
 
-	options.Scheduler = scheduler
-	s.setDataSources(&options, config.Volumes)
-	s.reviewer = review.New(begin, s.policies, options)
+	reviewOptions.Scheduler = scheduler
+	s.setDataSources(&reviewOptions, config.Volumes)
+	s.reviewer = review.New(begin, s.policies, reviewOptions)
 
 	config.Reviewer = s.reviewer
 	config.CountClassUsers = s.auditor.CountClassUsers

@@ -78,11 +78,12 @@ func (c *Coverage) AddWorkload(kind schema.GroupKind, namespace string, object [
 		return
 	}
 
+	podJSON := object // an object without a Pod template is decoded as a Pod
 	if template, ok, err := workload.Find(kind, object); ok && err == nil {
-		object = template.JSON
+		podJSON = template.JSON
 	}
 	var pod corev1.Pod
-	_, _ = state.Decode(object, &pod) // the placement code reports decoding errors
+	_, _ = state.Decode(podJSON, &pod) // the placement code reports decoding errors
 	pod.Namespace = namespace
 	pod.Spec.PriorityClassName = "" // PodModel reports a missing PriorityClass
 	c.AddPod(&pod)
@@ -109,6 +110,7 @@ func (c *Coverage) Notes(snapshot *state.State) []string {
 }
 
 // AssumesEmptyNodes reports whether the snapshot has no Pods although they would affect the result.
+// They affect the placement of Machines only if machinesCountPods is set, as it is by --count-pods.
 func (c *Coverage) AssumesEmptyNodes(snapshot *state.State, machinesCountPods bool) bool {
 	return c != nil && snapshot.Held(state.Pod) == 0 && (c.placesPods || machinesCountPods)
 }

@@ -33,8 +33,9 @@ func (d *Description) DerivedLabels() map[string]string {
 	if len(d.Classes.Names) == 0 {
 		return derived
 	}
-	class := d.Classes.Names[0]
-	if policy.MalformedName(class) == "" && !slices.Contains(d.Forbidden, class) {
+	class := d.Classes.Names[0] // the classes of releases come first
+	isValidName := policy.MalformedName(class) == ""
+	if isValidName && !slices.Contains(d.Forbidden, class) {
 		derived[policy.ClassLabel] = class
 	}
 	return derived
@@ -52,6 +53,7 @@ func (d *Description) DerivedKeys() []string {
 // labels that its controller gave it, so the class and application labels may be forged. They are replaced
 // here by the values that the lineage gives.
 func (d *Description) ExemptionLabels() map[string]string {
+	// A Description for the check of reserved nodes may lack the Pod's class, so its labels are computed in advance.
 	if d.exemptionLabels != nil {
 		return d.exemptionLabels
 	}

@@ -67,7 +67,8 @@ func (r *Report) answer(entries []entry) string {
 	}
 	switch {
 	case r.advances():
-		clauses = append(clauses, "ready for "+describeMode(cmp.Or(r.Next, r.Mode), r.InjectNext))
+		nextMode := cmp.Or(r.Next, r.Mode) // Next can be empty if the step only turns on injection
+		clauses = append(clauses, "ready for "+describeMode(nextMode, r.InjectNext))
 	case !r.failed(): // the adoption is finished
 	case !r.isGoverned() && len(r.Audit.Classes) == 1:
 		clauses = append(clauses, "not ready for class "+r.Audit.Classes[0])
@@ -101,9 +102,12 @@ func describeMode(mode policy.Mode, injects bool) string {
 
 // alternatives offers injection and exemptions for the Pods that deny mode would reject.
 func (r *Report) alternatives(width int) string {
+	// r.Exempt lists the Pods that would need an exemption, not those that have one.
+	if len(r.Exempt) == 0 {
+		return ""
+	}
 	// While releases are still being upgraded with their class, the denials may go away by themselves.
-	hasDeniedPods := len(r.Exempt) > 0
-	if len(r.Awaited) > 0 || !hasDeniedPods {
+	if len(r.Awaited) > 0 {
 		return ""
 	}
 
@@ -162,7 +166,7 @@ func (r *Report) firstObstacle() string {
 	case r.hasRiskyRestart():
 		return "First make a restart of the workloads listed above safe, or go on anyway with --force"
 
-	// The namespace cannot get its first enforce label.
+	// The namespace cannot get its first enforce label. r.Ends lists the exemptions that would then stop applying.
 	case len(r.Ends) > 0:
 		return "Exemptions do not apply to the service accounts of a namespace with the enforce label. First remove them from AffinityExemption " + output.Some(r.Ends, 5) + ", and check the effect with affinityctl impact -f FILE"
 	case !r.isGoverned():

@@ -140,7 +140,8 @@ func (r *UndoReport) strandedEntries() (entries []entry) {
 // refusalText explains why nothing is undone.
 func (r *UndoReport) refusalText(width int) string {
 	entries := r.entries()
-	counts := conclusion.Count(output.MapSlice(entries, func(e entry) audit.Conclusion { return e.points[0] }))
+	conclusions := output.MapSlice(entries, func(e entry) audit.Conclusion { return e.points[0] }) // each entry has one
+	counts := conclusion.Count(conclusions)
 	answer := fmt.Sprintf("%s stays on in namespace %s: without it, %s.", r.subject(), r.Namespace, cmp.Or(counts, "a restart is not known to be safe"))
 
 	notes := ""
@@ -152,10 +153,11 @@ func (r *UndoReport) refusalText(width int) string {
 
 // nextStep tells the user what to do about a refusal.
 func (r *UndoReport) nextStep() string {
+	const includeRisks = false // count only the Pods that would be denied or stay Pending
 	switch {
 	case r.Blocking != nil:
 		return "First add the constraints of their class to their templates. Warn mode would admit their Pods without them."
-	case r.Stranded.Stranded(false) == nil: // no Pod is certain to fail; only preemption or doubt remains
+	case r.Stranded.Stranded(includeRisks) == nil: // no Pod is certain to fail; only preemption or doubt remains
 		return "Fix that first, or go on anyway with --force."
 	}
 	return "First make the workloads listed above independent of the namespace's classes, for example by adding a toleration to their templates."

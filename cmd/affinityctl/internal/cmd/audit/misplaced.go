@@ -21,6 +21,7 @@ import (
 
 // This file finds the Pods and Kairon Machines (virtual machines) that run on a node outside their
 // AffinityClass.
+//
 // It combines two checks. The scheduler model finds the objects that no longer match the labels of their
 // node, or do not tolerate one of its NoExecute taints. The ordinary audit finds the Pods whose node is not
 // in their class.
@@ -33,7 +34,8 @@ type scheduledObject struct {
 
 // FindMisplaced lists the Pods and Machines that could not be scheduled onto their current node today.
 func FindMisplaced(ctx context.Context, src *source.Source, o Options) (*MisplacedReport, error) {
-	in, err := o.load(ctx, src, true)
+	const keepPods = true // loadPlacement reads the Pods of a snapshot a second time
+	in, err := o.load(ctx, src, keepPods)
 	if err != nil {
 		return nil, err
 	}

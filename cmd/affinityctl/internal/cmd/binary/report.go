@@ -64,22 +64,24 @@ func (r *FindReport) Add(d *manifest.Document) error {
 	kind := d.Object.GroupKind
 	if kind == state.HelmRelease || workload.Operators().Has(kind) {
 		for _, each := range findInherited(d.JSON) {
-			r.add(ref, each.storedValue, true, each.err)
+			r.add(ref, each.storedValue, each.err)
 		}
 		return nil
 	}
 
 	s, found, err := findStored(kind, d.JSON)
-	r.add(ref, s, found, err)
+	if found || err != nil {
+		r.add(ref, s, err)
+	}
 	return nil
 }
 
-func (r *FindReport) add(ref placement.Ref, s storedValue, found bool, err error) {
+// add records a value, or the error that occurred while it was read.
+func (r *FindReport) add(ref placement.Ref, s storedValue, err error) {
 	switch {
 	case err != nil:
 		r.Unreadable = append(r.Unreadable, UnreadableValue{ref, err.Error()})
 		r.Summary.Unreadable++
-	case !found:
 	case s.Parsed.Weighted:
 		r.Results = append(r.Results, WeightedValue{ref, s.Path, s.Value, s.Parsed.Value.String(), s.Pod})
 		r.Summary.Weighted++

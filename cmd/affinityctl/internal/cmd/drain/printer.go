@@ -15,10 +15,10 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// This file prints a drain report. The method Text has the order of the sections. The placeholder is an idle
-// Pod that reserves capacity for the evicted Pods, and a Machine is a Kairon virtual machine. The report has
-// two sets of results:
-// where the placeholder fits (printHosts), and where the evicted Pods fit without one (printElsewhere).
+// This file prints a drain report. Start reading at Text, which prints the sections in order. The placeholder is
+// an idle Pod that reserves capacity for the evicted Pods, and a Machine is a Kairon virtual machine. The report has
+// two sets of results: where the placeholder fits (printHosts), and where the evicted Pods fit without one
+// (printElsewhere). r.Candidate is the node to drain.
 //
 // Some sections read r.audit, the surge.Report of the simulation from which the Report was built. Its
 // method Size returns the result for the placeholder of the selected mode: drain-sized or whole-node. In that
@@ -366,7 +366,8 @@ func (r *Report) printCaveats(b *strings.Builder) {
 	}
 
 	r.printNarrowing(b)
-	r.printBudgets(b, "\nPodDisruptionBudgets slow down the drain:", false)
+	slowing := slices.DeleteFunc(slices.Clone(r.Budgets), func(budget Budget) bool { return budget.Stops })
+	printBudgets(b, "\nPodDisruptionBudgets slow down the drain:", slowing)
 	if len(r.Unmanaged) > 0 {
 		output.Fprintf(b, "\nThese Pods have no controller and will not be recreated: %s\n", output.JoinShort(r.Unmanaged))
 	}
@@ -375,22 +376,17 @@ func (r *Report) printCaveats(b *strings.Builder) {
 		fmt.Fprintln(b, "\nThese Pods may not fit, because some of their constraints were not checked:")
 	}
 	for _, u := range r.Unmodelled {
-		p := placement.Preview{Unmodelled: u.What, Unread: u.Unread}
+		p := placement.Preview{Unmodelled: u.What, Unread: u.Unread} // built only for its wording of the two lists
 		output.Fprintf(b, "  %s: %s\n", u.Pod, strings.Join(p.Unknown(), "; "))
 	}
 }
 
-// printBudgets lists the budgets that block the drain if stops is set, and otherwise those that only
-// slow it down.
-func (r *Report) printBudgets(b *strings.Builder, title string, stops bool) {
-	for _, budget := range r.Budgets {
-		if budget.Stops != stops {
-			continue
-		}
-		if title != "" {
-			fmt.Fprintln(b, title)
-			title = "" // print it once, and only if a budget follows
-		}
+// printBudgets lists the budgets under a title. It prints nothing if there are none.
+func printBudgets(b *strings.Builder, title string, budgets []Budget) {
+	if len(budgets) > 0 {
+		fmt.Fprintln(b, title)
+	}
+	for _, budget := range budgets {
 		output.Fprintf(b, "  %s%s\n", budget.Budget, budget.Describe())
 	}
 }
@@ -451,7 +447,8 @@ func (r *Report) printBlockers(b *strings.Builder) {
 	}
 	printFirst(b, stranded, func(p Pod) string { return p.Pod + ": " + p.Reason })
 
-	r.printBudgets(b, "The drain is blocked by PodDisruptionBudgets:", true)
+	blocking := slices.DeleteFunc(slices.Clone(r.Budgets), func(budget Budget) bool { return !budget.Stops })
+	printBudgets(b, "The drain is blocked by PodDisruptionBudgets:", blocking)
 }
 
 // printBoundLabels lists the nodes that the placeholder loses by requiring the same labels as the

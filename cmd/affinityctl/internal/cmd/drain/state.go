@@ -95,7 +95,12 @@ func (s *drainState) coverageNotes() ([]string, error) {
 // complete reports whether everything that could block a drain was read. Only a snapshot can be
 // incomplete here. For a cluster, loadState fails instead.
 func (s *drainState) complete() bool {
-	return !s.isSnapshot() || len(s.missingKindNotes())+len(s.coverage.NamespaceNotes(s.State)) == 0
+	if !s.isSnapshot() {
+		return true
+	}
+	hasAllKinds := len(s.missingKindNotes()) == 0
+	hasAllNamespaces := len(s.coverage.NamespaceNotes(s.State)) == 0
+	return hasAllKinds && hasAllNamespaces
 }
 
 func (s *drainState) missingKindNotes() (notes []string) {

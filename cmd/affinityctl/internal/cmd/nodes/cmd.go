@@ -87,7 +87,8 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := o.Print(cmd, found, len(notes) > 0); err != nil {
+	snapshotLacksKinds := len(notes) > 0 // Print then returns the error for exit status 1
+	if err := o.Print(cmd, found, snapshotLacksKinds); err != nil {
 		return err
 	}
 	if !o.watch {
@@ -133,7 +134,7 @@ func (o *command) refresh(cmd *cobra.Command, args []string) error {
 	return o.Format.Write(cmd.OutOrStdout(), found)
 }
 
-// report returns the report for the named node or for all nodes, and its notes.
+// report returns the report for the named node or for all nodes, and a note for each kind that a snapshot lacks.
 func (o *command) report(cmd *cobra.Command, args []string) (output.Report, []string, error) {
 	if len(args) > 0 {
 		detail, err := Describe(cmd.Context(), o.SourceFor(cmd), DescribeOptions{Name: args[0], Requests: o.Requests})

@@ -112,19 +112,22 @@ func (r *Report) checkCluster(ctx context.Context, src *source.Source, namespace
 	}
 
 	// Check the webhook before the server, because a successful dry run shows that a server is running even
-	// if its Deployment was not found. With NoDryRun, no case below applies.
-	webhook := newCheck("webhook", NotChecked, "no dry run was sent; run affinityctl status")
+	// if its Deployment was not found.
+	var webhook Check
 	switch {
 	case !policyRead:
-		webhook.Summary = "a dry run needs a namespace that is known to be governed"
+		webhook = newCheck("webhook", NotChecked, "a dry run needs a namespace that is known to be governed")
 	case src.Overrides["platform-all"]:
-		webhook.Summary = "no dry run was sent, because --platform-all overrides which namespaces are governed"
-	case !o.NoDryRun:
+		webhook = newCheck("webhook", NotChecked, "no dry run was sent, because --platform-all overrides which namespaces are governed")
+	case o.NoDryRun:
+		webhook = newCheck("webhook", NotChecked, "no dry run was sent; run affinityctl status")
+	default:
 		webhook = r.probeWebhook(ctx, cluster, found)
 	}
 	found.addConfigurationFindings(&webhook)
 
-	r.Checks = append([]Check{found.checkServer(webhook.Result == OK), found.checkCertificate(), webhook}, policyChecks...)
+	dryRunSucceeded := webhook.Result == OK
+	r.Checks = append([]Check{found.checkServer(dryRunSucceeded), found.checkCertificate(), webhook}, policyChecks...)
 	return nil
 }
 

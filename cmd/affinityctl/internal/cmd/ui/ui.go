@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -44,7 +45,7 @@ func Run(ctx context.Context, src *source.Source, o Options, stdout io.Writer) e
 
 	listener, err := net.Listen("tcp", net.JoinHostPort(o.Address, strconv.Itoa(o.Port)))
 	if errors.Is(err, syscall.EADDRINUSE) {
-		err = fmt.Errorf("port %d is in use: choose another with --port, or omit the flag to use a free port", o.Port)
+		return fmt.Errorf("port %d is in use: choose another with --port, or omit the flag to use a free port", o.Port)
 	}
 	if err != nil {
 		return err
@@ -144,15 +145,17 @@ func (o *Options) describeSource(src *source.Source) (string, error) {
 }
 
 // newErrorLogger returns a function that prints errors and skips consecutive duplicates. An empty
-// message resets it.
+// message is not printed, but lets the previous error be printed again. The function is safe for concurrent use.
 func newErrorLogger(w io.Writer) func(string) {
-	previous := make(chan string, 1) // holds the last message, and also serializes the callers
-	previous <- ""
+	var mu sync.Mutex
+	var previous string
 	return func(message string) {
-		last := <-previous
-		if message != last && message != "" {
+		mu.Lock()
+		defer mu.Unlock()
+
+		if message != previous && message != "" {
 			fmt.Fprintf(w, "error: %s\n", output.Line(bounded.Shorten(message, 1<<10))) // the message can contain untrusted input
 		}
-		previous <- message
+		previous = message
 	}
 }

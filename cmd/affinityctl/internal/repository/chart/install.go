@@ -36,7 +36,7 @@ func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Docu
 
 	// 1. Render the installation. If the upgrade is rendered too, its hooks come from that rendering.
 	rendersUpgrade := c.mayChangeOnUpgrade()
-	skippedHooks := ""
+	skippedHooks := "" // the Helm action whose hooks this rendering leaves out, if any
 	if rendersUpgrade {
 		skippedHooks = "upgrade"
 	}
@@ -50,7 +50,7 @@ func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Docu
 	}
 
 	// 2. Render the upgrade. If that fails, the objects of the installation are still checked.
-	var incomplete error
+	var incomplete error // collects the reasons why the objects may differ in a cluster; see step 4
 	if rendersUpgrade {
 		var upgraded []manifest.Document
 		upgraded, incomplete = p.renderUpgrade(c, release, spec, documents)

@@ -23,7 +23,10 @@ var (
 // beta versions are off by default, or have been removed. The caller must not change the list.
 var BuiltInAPIs = sync.OnceValue(func() []string {
 	apis := sets.New[string]()
-	for _, kind := range append(builtInKinds(""), definitionKind.WithVersion("v1"), apiServiceKind.WithVersion("v1")) {
+
+	// The argument of builtInKinds affects only the order. client-go's scheme lacks the two other kinds.
+	kinds := append(builtInKinds(""), definitionKind.WithVersion("v1"), apiServiceKind.WithVersion("v1"))
+	for _, kind := range kinds {
 		if stableVersion.MatchString(kind.Version) {
 			apis.Insert(apiNames(kind)...)
 		}
@@ -41,7 +44,7 @@ func apiNames(kind schema.GroupVersionKind) []string {
 type CustomAPIs struct {
 	mu       sync.Mutex
 	names    []string
-	listed   bool // List was called in this pass
+	listed   bool // List was called since the last EndPass
 	outdated bool // a name was added after that call
 }
 

@@ -62,31 +62,44 @@ func (p *postBuild) load(lookup Lookup, namespace string) *variables {
 			v.missing = append(v.missing, from.Kind+" "+namespace+"/"+from.Name)
 			continue
 		}
-		v.add(object.Data, from.Kind == "Secret")
-		v.add(object.StringData, false)
+		if from.Kind == "Secret" {
+			v.addBase64(object.Data)
+		} else {
+			v.add(object.Data)
+		}
+		v.add(object.StringData)
 	}
 
-	v.add(p.Substitute, false)
+	v.add(p.Substitute)
 	// A missing source counts, because it probably has variables in the cluster.
 	v.enabled = len(v.values)+len(v.missing) > 0 || p.Strategy == "Always"
 	return v
 }
 
-// add sets variables, whose values are in base64 if encoded is set. A value that cannot be read becomes its
-// placeholder.
-func (v *variables) add(values map[string]string, encoded bool) {
+func (v *variables) add(values map[string]string) {
 	for name, value := range values {
-		known := !check.IsEncrypted(value)
-		if known && encoded {
-			decoded, err := base64.StdEncoding.DecodeString(value)
-			value = string(decoded)
-			known = err == nil && !check.IsEncrypted(value)
-		}
-		if !known {
-			value = placeholderOf(name)
-		}
-		v.values[name] = strings.ReplaceAll(value, "\n", "")
+		v.set(name, value)
 	}
+}
+
+// addBase64 adds the data of a Secret. A value that cannot be decoded becomes its placeholder.
+func (v *variables) addBase64(values map[string]string) {
+	for name, encoded := range values {
+		decoded, err := base64.StdEncoding.DecodeString(encoded)
+		if err != nil || check.IsEncrypted(encoded) {
+			v.set(name, placeholderOf(name))
+		} else {
+			v.set(name, string(decoded))
+		}
+	}
+}
+
+// set stores a value without its newlines. An encrypted value becomes its placeholder.
+func (v *variables) set(name, value string) {
+	if check.IsEncrypted(value) {
+		value = placeholderOf(name)
+	}
+	v.values[name] = strings.ReplaceAll(value, "\n", "")
 }
 
 func placeholderOf(name string) string { return "${" + name + "}" }
@@ -128,7 +141,8 @@ func (v *variables) expand(text []byte) (substituted string, unknown []string, e
 	substituted, err = envsubst.Eval(string(text), func(name string) (string, bool) {
 		value, found := v.values[name]
 		if !found {
-			// A default applies only if no missing source could define the variable.
+			// Leave the value empty if envsubst is to apply the default of ${NAME:=default}. A default applies only if
+			// no missing source could define the variable.
 			usesDefault := len(v.missing) == 0 && alwaysHasDefault(name, text)
 			if !usesDefault {
 				value = placeholderOf(name)
@@ -188,6 +202,7 @@ func FindConsumed(unknown []string, rendered []manifest.Document) error {
 	return noValue(consumed, ", and may change what is rendered")
 }
 
+// noValue returns an Omission that names the first of the variables. consequence is appended to its text, and may be empty.
 func noValue(names []string, consequence string) error {
 	return &check.Omission{Cause: check.MissingVariable, Detail: placeholderOf(names[0]) + " has no value" + consequence, Fix: check.VariableFix}
 }

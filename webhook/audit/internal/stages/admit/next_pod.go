@@ -79,14 +79,14 @@ func (r *Result) GetsOtherConstraints(it *Item) bool {
 
 // NextPod returns the next Pod of a replica, which the caller may modify. For the template of a DaemonSet,
 // it returns the Pod by which the controller chooses the nodes.
-func (r *Result) NextPod(next Replica, with Variant) *corev1.Pod {
-	pod, _ := r.AdmitNextPod(next, with)
+func (r *Result) NextPod(replica Replica, with Variant) *corev1.Pod {
+	pod, _ := r.AdmitNextPod(replica, with)
 	return pod
 }
 
 // AdmitNextPod is like NextPod, and also returns the result of built-in admission.
-func (r *Result) AdmitNextPod(next Replica, with Variant) (*corev1.Pod, podmodel.Result) {
-	from := cmp.Or(next.Of.Replacement, next.Of)
+func (r *Result) AdmitNextPod(replica Replica, with Variant) (*corev1.Pod, podmodel.Result) {
+	from := cmp.Or(replica.Of.Replacement, replica.Of)
 	request := from.Review.Request
 	reverted := from.Review.Next.Facts.Reverted // an earlier injection that the webhook would remove
 
@@ -102,7 +102,7 @@ func (r *Result) AdmitNextPod(next Replica, with Variant) (*corev1.Pod, podmodel
 	webhookMutates := from.Governed
 	switch {
 	case request.Stored:
-		pod = r.podLike(from, next)
+		pod = r.podLike(from, replica)
 		admission = podmodel.Admit(pod, r.Cluster.State)
 
 	case podrequest.IsDaemonTemplate(request):
@@ -126,7 +126,7 @@ func (r *Result) AdmitNextPod(next Replica, with Variant) (*corev1.Pod, podmodel
 			reverted.Revert(pod)
 		}
 		if t := templatesOf(from); t != nil {
-			r.completePod(pod, t, next)
+			r.completePod(pod, t, replica)
 		}
 		admission = podmodel.Admit(pod, r.Cluster.State)
 	}
@@ -141,14 +141,14 @@ func (r *Result) AdmitNextPod(next Replica, with Variant) (*corev1.Pod, podmodel
 // podLike returns the Pod that a controller would create in place of an existing Pod. It builds that Pod from the
 // workload's template if a rollout would use the template. Otherwise, and for a DaemonSet, whose Pods are pinned to
 // their nodes, it copies the existing Pod.
-func (r *Result) podLike(it *Item, next Replica) *corev1.Pod {
-	template := it.Workload.Template()
+func (r *Result) podLike(it *Item, replica Replica) *corev1.Pod {
+	template := it.Workload.Template() // not nil if RollsOut is true
 	if !it.Workload.RollsOut() || podrequest.IsDaemonTemplate(template.Request) || template.Templates.KeepsRevision(it.Object.Name) {
 		return asCreated(it.Subject)
 	}
 
 	pod := podrequest.Pod(template.Request, template.Needs).DeepCopy()
-	r.completePod(pod, template.Templates, next)
+	r.completePod(pod, template.Templates, replica)
 	return pod
 }
 
@@ -164,31 +164,34 @@ func asCreated(existing *inventory.Subject) *corev1.Pod {
 }
 
 // completePod turns a copy of a template into the Pod of a replica.
-func (r *Result) completePod(pod *corev1.Pod, t *inventory.Templates, next Replica) {
+func (r *Result) completePod(pod *corev1.Pod, t *inventory.Templates, replica Replica) {
 	spec := nextpod.Spec{
-		Name: cmp.Or(next.Name, next.Of.Object.Name),
+		Name: cmp.Or(replica.Name, replica.Of.Object.Name),
 		Controller: &podmodel.Controller{
 			APIVersion:     t.Object.APIVersion,
 			Kind:           t.Owner.Kind,
 			Name:           t.Owner.Name,
-			Revision:       next.Revision,
+			Revision:       replica.Revision,
 			ClaimTemplates: t.Status.ClaimTemplates,
 		},
 	}
 
 	// A running Pod, the sample, shows what other webhooks add to the template. It is of no use without its containers.
-	sample := next.Sample
-	if next.Of.IsPod() {
-		sample = next.Of
+	sample := replica.Sample
+	if replica.Of.IsPod() {
+		sample = replica.Of
 	}
 	if sample != nil && sample.ExistingPod().Spec.Containers != nil {
-		sameTemplate := !sample.IsOlder() && !next.Of.older && t.Owner.GroupKind != inventory.DaemonSet
+		// The field older is true for a Pod of an older revision. IsOlder is also true if a predicted change replaces
+		// the template.
+		sameTemplate := !sample.IsOlder() && !replica.Of.older && t.Owner.GroupKind != inventory.DaemonSet
 		if sameTemplate && t.Owner.GroupKind == inventory.CronJob { // a Job keeps the template that its CronJob had
 			sameTemplate = inventory.IsBuiltFrom(sample.Subject, r.Inventory.ControllersOf(sample.Subject))
 		}
 		spec.Sample = nextpod.Sample{Pod: asCreated(sample.Subject), SameTemplate: sameTemplate}
 		if sample.superseded {
-			constraints.CopyNodeConstraints(&spec.Sample.Pod.Spec, &pod.Spec) // the template has those of the dry run
+			// Admission gave the sample other node constraints than a dry run gets now. The template has the new ones.
+			constraints.CopyNodeConstraints(&spec.Sample.Pod.Spec, &pod.Spec)
 		}
 	}
 
@@ -198,10 +201,12 @@ func (r *Result) completePod(pod *corev1.Pod, t *inventory.Templates, next Repli
 // applyClasses adds to a Pod the classes that its chart and the webhook would add. For the variants without the
 // policy, it removes classes instead.
 func (r *Result) applyClasses(pod *corev1.Pod, from *Item, with Variant, webhookMutates bool) {
+	const removeTolerations, keepTolerations = true, false // for RemoveClass
+
 	v := from.Review.Next
 	previous, next := r.redelivery(from)
 	for _, old := range previous {
-		constraints.RemoveClass(pod, old, true)
+		constraints.RemoveClass(pod, old, removeTolerations)
 	}
 
 	if with == WithPolicy {
@@ -223,7 +228,7 @@ func (r *Result) applyClasses(pod *corev1.Pod, from *Item, with Variant, webhook
 	for _, class := range r.Cluster.LimitOf(pod.Namespace, v).Classes {
 		isDelivered := class == r.Cluster.ClassOfRelease(v.Facts.Release)
 		if isDelivered || removesWritten {
-			constraints.RemoveClass(pod, class, false)
+			constraints.RemoveClass(pod, class, keepTolerations)
 		}
 	}
 }

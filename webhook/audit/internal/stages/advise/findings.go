@@ -80,7 +80,8 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 		problem := fmt.Sprintf("annotation %s has no effect, because namespace %s is excluded from the webhook", policy.ClassAnnotation, object.Namespace)
 		return newAdvice(problem, correct("remove the annotation"))
 	case diagnose.NamespaceUngoverned:
-		return notGovernedAdvice(f.Source, object.Namespace, it.Review.Verdict.Wrong())
+		suggestInjection := it.Review.Verdict.Wrong() // the verdict has a denial or a tolerated violation
+		return notGovernedAdvice(f.Source, object.Namespace, suggestInjection)
 
 	// The result depends on another admission plugin.
 	case diagnose.NeedsAssumedConstraint, diagnose.NeedsAddedConstraint, diagnose.LimitedByAddedConstraint,
@@ -112,7 +113,8 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 	// Faults of a release.
 	case diagnose.ReleaseUngoverned:
 		source := "annotation " + policy.ClassAnnotation + " of HelmRelease " + object.Name
-		return notGovernedAdvice(source, inventory.TargetNamespace(f.Release.Object), false)
+		const suggestInjection = false
+		return notGovernedAdvice(source, inventory.TargetNamespace(f.Release.Object), suggestInjection)
 	case diagnose.ClassChanging, diagnose.ClassChangeStuck:
 		return describeClassChange(f.Release, f.Group.Class)
 	case diagnose.SchemaClosed:
@@ -195,8 +197,8 @@ func correctIn(object inventory.Object, text string) fix.Fix {
 var leaveDenyMode = fix.Fix{Kind: fix.Correct, Actor: fix.Admin,
 	Text: "run it in a namespace that is in warn mode or in the chart value excludedNamespaces; an AffinityExemption does not help during an outage"}
 
-func notGovernedAdvice(source, namespace string, inject bool) Advice {
-	return newAdvice(fmt.Sprintf("%s has no effect, because namespace %s is not governed", source, namespace), governFix(namespace, inject))
+func notGovernedAdvice(source, namespace string, suggestInjection bool) Advice {
+	return newAdvice(fmt.Sprintf("%s has no effect, because namespace %s is not governed", source, namespace), governFix(namespace, suggestInjection))
 }
 
 // describeObjects names the first few objects.

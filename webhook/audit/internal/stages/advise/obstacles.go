@@ -38,7 +38,7 @@ func (o *Obstacles) Describe(it *admit.Item) (pending *Advice, waiting string) {
 		if _, searched := o.fixes[cause]; !searched {
 			o.fixes[cause] = searchFixes(o.diagnosis, o.trials, &obstacle, advice.Fixes)
 		}
-		return &Advice{advice.Problem, o.fixes[cause]}, ""
+		return &Advice{Problem: advice.Problem, Fixes: o.fixes[cause]}, ""
 	}
 	return nil, ""
 }
@@ -54,11 +54,14 @@ func describeObstacle(f *diagnose.Fact) Advice {
 	}
 
 	// The texts of describeCause name the class, except those about rivals, quotas and rollouts.
-	advice := newAdvice("no node fits: " + f.Restart.Failure.Reason.Summary())
 	needsNoClass := len(f.Cause.Rivals) > 0 || f.Cause.Kind == restart.CauseQuota || f.Cause.Kind == restart.CauseRollout
 	hasClass := !f.Limit.IsEmpty()
+
+	var advice Advice
 	if hasClass || needsNoClass {
 		advice = describeCause(f)
+	} else {
+		advice = newAdvice("no node fits: " + f.Restart.Failure.Reason.Summary())
 	}
 	if f.Restart.Failure.NoDaemonNodes {
 		advice.Problem = "the DaemonSet would run on no node: " + advice.Problem

@@ -19,10 +19,10 @@ const recentDenial = 17 * time.Minute
 // owners whose Pod template we cannot read, and those of Pods without an owner, such as the helpers of a volume
 // provisioner.
 func checkDenialEvents(d *Diagnosis) {
-	exists := map[inventory.Object]bool{}
+	podExists := map[inventory.Object]bool{}
 	for _, w := range d.Workloads {
 		if w.Kind == state.Pod {
-			exists[w.Object] = true
+			podExists[w.Object] = true
 		}
 	}
 
@@ -35,13 +35,14 @@ func checkDenialEvents(d *Diagnosis) {
 			continue
 		}
 
+		// The keys of Denials have no API version, from which KeyOf takes the group.
 		object := key
 		object.APIVersion = event.InvolvedObject.APIVersion
 		kind := inventory.KeyOf(object).GroupKind
 		pod := inventory.PodObject(key.Namespace, key.Name)
 		switch {
 		// The Event is on the Pod itself, so it had no owner, and no Pod of that name has been created since.
-		case kind == state.Pod && !exists[pod]:
+		case kind == state.Pod && !podExists[pod]:
 			ownerless[pod.Namespace] = append(ownerless[pod.Namespace], pod)
 		// The Event is on a custom resource whose Pod template the scan cannot read.
 		case kind.Group != "" && kind != state.HelmRelease && !d.Inventory.Kinds.Has(kind):

@@ -155,8 +155,11 @@ func (in *Inventory) placePod(s *Subject) {
 	if s.Needs == nil { // the Pod was too large to decode in full, so its requests are not known
 		placed.Labels = labels.Merge(placed.Labels, labels.Set{placement.PartlyRead: ""})
 	}
+
+	// The tolerations of a Pod that requests extended resources show which admission plugins run, so the State
+	// must see such a Pod too.
 	if tolerations, _ := podmodel.Evidence(placed); tolerations != nil {
-		_ = in.state.Set(state.Pod, placed) // it shows which admission plugins run; a typed Pod is always valid
+		_ = in.state.Set(state.Pod, placed) // a typed Pod is always valid
 	}
 	in.state.Placement().SetPod(placed)
 }

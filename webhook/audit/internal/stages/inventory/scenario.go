@@ -40,7 +40,7 @@ type Scenario struct {
 type Change struct {
 	Nodes     []NodeChange
 	Workloads []owners.Key // the workloads that it applies
-	Applied   bool         // it is true in the second scan
+	Applied   bool         // false in the first scan, before the change; true in the second, after it
 	// Creator creates the Pods whose creator cannot be inferred.
 	Creator string
 	// Delivered holds the class that each release had before, by namespace/name. It is empty in the first scan.
@@ -84,7 +84,8 @@ func (s *Scenario) AssumeInjection(st *state.State, on bool) error {
 			continue
 		}
 
-		if present, _ := st.Policy().Namespace(name); present.Inject != on {
+		current, _ := st.Policy().Namespace(name) // zero, and so without injection, if the namespace is not governed
+		if current.Inject != on {
 			s.Injection[name] = on
 		}
 
