@@ -40,7 +40,8 @@ func ValidateReservedNodes(config Config, mode review.Mode) http.Handler {
 // evaluate. It logs, counts and records only those Pods, because the API server sends each request to
 // ValidateReservedNodes too, which reports the others.
 func ValidateReservedNodesClosed(config Config) http.Handler {
-	return newHandler(&config, nil, newEndpoint(func(ctx context.Context, req *request[review.Pod]) (response, error) {
+	var alwaysDeny failurePolicy // a nil policy denies every request that cannot be evaluated
+	return newHandler(&config, alwaysDeny, newEndpoint(func(ctx context.Context, req *request[review.Pod]) (response, error) {
 		v, err := reviewReservedNodes(ctx, config.Reviewer, req, policy.Deny)
 		if v.Kind != review.Unknown {
 			return verdictResponse(req.UID, &v), err
@@ -77,7 +78,8 @@ func withoutSecondReport(config *Config, mode review.Mode, decide podDecider) po
 		v, err := decide(ctx, req)
 
 		// Reporting an admitted violation is redundant if ValidateReservedNodes reports the same reason, or denies the Pod.
-		mayBeRedundant := v.Admits() && v.Wrong() && (v.Reason == review.ClassReserved || config.ReservedNodes == policy.Deny)
+		admitsViolation := v.Admits() && v.Wrong()
+		mayBeRedundant := admitsViolation && (v.Reason == review.ClassReserved || config.ReservedNodes == policy.Deny)
 		if err != nil || !mayBeRedundant {
 			return v, err
 		}
@@ -86,7 +88,8 @@ func withoutSecondReport(config *Config, mode review.Mode, decide podDecider) po
 		// are the Pods of a DaemonSet that use the host's network or files.
 		isNodeAgent := slices.Contains(review.Creators(decoded.DaemonSetKind), req.UserInfo.Username) && withHostVolumes(req).Spec.Host
 		reserved, err := reviewReservedNodes(ctx, config.Reviewer, req, policy.Warn) // warn mode reads only caches
-		if isNodeAgent || reserved.Reason != review.ClassReserved {
+		isReportedThere := !isNodeAgent && reserved.Reason == review.ClassReserved
+		if !isReportedThere {
 			return v, err
 		}
 

@@ -29,6 +29,7 @@ func Find(node *yaml.Node, path string) (found *yaml.Node, missing int) {
 func childNode(node *yaml.Node, step string) *yaml.Node {
 	switch node.Kind {
 	case yaml.MappingNode:
+		// Content alternates between keys and values. A null value counts as absent.
 		for i := 0; i+1 < len(node.Content); i += 2 {
 			if node.Content[i].Value == step && node.Content[i+1].Tag != "!!null" {
 				return node.Content[i+1]

@@ -18,7 +18,7 @@ type values struct {
 	// Otherwise it consists of all strings that are not in except.
 	except    []string // sorted
 	integer   bool     // the strings must also be integers from low to high
-	low, high int64
+	low, high int64    // inclusive; low starts at 0, because a label value cannot be negative
 }
 
 // anyLabelValue returns the values of an unconstrained label.
@@ -85,7 +85,8 @@ func (v *values) normalize() {
 	}
 }
 
-// allowsUnlisted reports whether a set that is not an explicit list contains s.
+// allowsUnlisted reports whether s is in the integer range, if there is one, and not in except. It ignores
+// the explicit list.
 func (v *values) allowsUnlisted(s string) bool {
 	if v.integer {
 		n, isInteger := parseInteger(s)
@@ -103,8 +104,7 @@ func (v *values) has(s string) bool {
 	return v.allowsUnlisted(s)
 }
 
-// isEmpty reports whether the set allows neither a string nor an absent key. A formula cannot
-// exclude every word, but it can exclude every spelling of an integer.
+// isEmpty reports whether the set allows neither a string nor an absent key. It charges its work to m.
 func (v *values) isEmpty(m *meter) bool {
 	switch {
 	case v.absent:
@@ -112,8 +112,10 @@ func (v *values) isEmpty(m *meter) bool {
 	case v.listed:
 		return len(v.only) == 0
 	case !v.integer:
-		return false
+		return false // except cannot list every string
 	}
+
+	// A small range of integers has few spellings, such as "8" and "08", and except can list them all.
 	_, ok := findFreeInteger(v.low, v.high, v.notExcluded, m)
 	return !ok
 }

@@ -18,9 +18,11 @@ func (t *trial) replaceEvicted(workloads []Restart, tallies []*tally) {
 	interims := map[*Request]interim{}
 	for i, workload := range workloads {
 		var evicted []*Request
+		// evicted[i] is the Pod that replacements.Replicas[i] replaces.
 		replacements := &Restart{Name: workload.Name + " evicted", Paired: true, Ordered: workload.Ordered}
 		for _, replica := range workload.Replicas {
-			if replica.Interim != nil && replica.Old != nil {
+			isEvicted := replica.Interim != nil && replica.Old != nil
+			if isEvicted {
 				t.deleteOld(replica.Old)
 				evicted = append(evicted, replica.Old)
 				replacements.Replicas = append(replacements.Replicas, Replica{Request: replica.Interim, Node: replica.Node})

@@ -29,8 +29,8 @@ func (t *trial) mayPreempt(request *Request) bool {
 }
 
 // findVictims returns a node on which a Pod would fit after preemption, and the Pods to evict there. It
-// returns nil if there is no such node. failed is the Pod's search without preemption. Its resolvable nodes are
-// those that failed a filter which an eviction may satisfy.
+// returns nil if there is no such node. failed is the Pod's search without preemption. failed.resolvable has the
+// nodes that it rejected for a reason that an eviction may remove.
 // Source: findCandidates of k8s.io/kubernetes/pkg/scheduler/framework/preemption, v1.37.2.
 func (t *trial) findVictims(failed *search) (best *cluster.NodeInfo, victims []*cluster.Placed) {
 	if !t.mayPreempt(failed.Pod) {
@@ -41,7 +41,7 @@ func (t *trial) findVictims(failed *search) (best *cluster.NodeInfo, victims []*
 	}
 
 	// Like the scheduler, start at a random node and compare only some of the nodes.
-	start := t.draw(max(1, len(failed.resolvable)))
+	start := t.draw(max(1, len(failed.resolvable))) // draw needs a positive bound
 	compared := 0
 	for _, node := range slices.Concat(failed.resolvable[start:], failed.resolvable[:start]) {
 		if compared == maxPreemptionNodes || t.overlay.Exhausted() {

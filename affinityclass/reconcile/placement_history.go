@@ -10,7 +10,7 @@ import (
 )
 
 // This file keeps the recent Pod placements of each namespace, which its NamespaceAffinity object
-// shows.
+// shows. If placements are not recorded, the *Placements is nil, and its methods here do nothing.
 
 // Limits on the recent placements that are shown in NamespaceAffinity objects.
 const (

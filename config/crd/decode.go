@@ -57,11 +57,14 @@ func decodeObject(text []byte) (*kindValidator, *object, error) {
 		return nil, nil, fmt.Errorf("there are no rules for %s of %s", kind, apiVersion)
 	}
 
-	meta, hasMeta, err := objectmeta.GetObjectMeta(o.content, false)
+	const dropMalformedFields = false
+	meta, hasMeta, err := objectmeta.GetObjectMeta(o.content, dropMalformedFields)
 	if err != nil {
 		return nil, nil, err
 	}
-	pruning.PruneWithOptions(o.content, k.structural, true, structural.UnknownFieldPathOptions{})
+
+	const isResourceRoot = true
+	pruning.PruneWithOptions(o.content, k.structural, isResourceRoot, structural.UnknownFieldPathOptions{})
 	defaulting.PruneNonNullableNullsWithoutDefaults(o.content, k.structural)
 	defaulting.Default(o.content, k.structural)
 

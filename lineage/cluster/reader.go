@@ -146,7 +146,7 @@ func (r *Reader) ClearCache() { r.cache.entries.Purge() }
 // withSharedRateLimiter returns a copy of config whose clients all share one rate limiter.
 func withSharedRateLimiter(config *rest.Config) *rest.Config {
 	config = rest.CopyConfig(config)
-	if config.RateLimiter == nil && config.QPS >= 0 {
+	if config.RateLimiter == nil && config.QPS >= 0 { // a negative QPS turns rate limiting off in client-go
 		qps := cmp.Or(config.QPS, 200)
 		burst := cmp.Or(config.Burst, 400)
 		config.RateLimiter = flowcontrol.NewTokenBucketRateLimiter(qps, burst)

@@ -55,12 +55,14 @@ func planInjection(reads *gather.Reads, req *gather.Request) (*gather.Descriptio
 	d := reads.Cached(reads.Owners(req))
 	plan := inject.Classes(d)
 
-	// Validation reads live data before it denies, so a plan that would end in a denial is made again from live data.
-	// So is one for a Pod whose class may have just changed, and one for a DaemonSet: it is written rarely, and a class
-	// that was missed through a stale cache would stay missing.
+	// Plan again from live data in three cases:
+	//   - The request writes a DaemonSet. That is rare, so a class that a stale cache has missed would stay missing.
+	//   - The Pod's class may have just changed.
+	//   - The plan would end in a denial. Validation also reads live data before it denies.
 	isDaemonSetWrite := req.Kind == gather.TemplateWrite && req.IsDaemonSetTemplate()
 	mayBeOutdated := d.Injects && d.ClassMayBeOutdated()
-	needsLive := d.Policy != nil && (isDaemonSetWrite || mayBeOutdated || inject.WouldBeDenied(d, &plan))
+	policyWasRead := d.Policy != nil
+	needsLive := policyWasRead && (isDaemonSetWrite || mayBeOutdated || inject.WouldBeDenied(d, &plan))
 	if needsLive {
 		live := reads.Live(d)
 		if live.Policy != nil && !live.Owners.Unresolved { // otherwise the cached plan is the best there is
@@ -112,7 +114,8 @@ func (r *Reviewer) DeriveLabels(ctx context.Context, req *Request, keep LabelSet
 
 	reads := r.pods.Begin(ctx, req.Namespace)
 	d := reads.Cached(reads.Owners(pod))
-	if d.Optional != nil { // the Pod gets the class label only if it gets the default
+	// A Pod with an optional default gets the class label only if that default is injected.
+	if d.Optional != nil {
 		d, _ = inject.Simulate(d)
 	}
 

@@ -43,7 +43,7 @@ type waiter struct {
 	reservation *reservation
 	bytes       int64
 	granted     chan struct{} // closed when the memory is granted
-	holdsMemory bool
+	holdsMemory bool          // the reservation had memory when it joined the queue
 }
 
 func newMemoryPool(bytes int64) *memoryPool {
@@ -74,7 +74,8 @@ func (r *reservation) grow(ctx context.Context, bytes int64) error {
 	return nil // the memory was granted just before the cancellation
 }
 
-// growOrEnqueue returns nil if the memory is available at once, and a queued waiter otherwise.
+// growOrEnqueue grants the memory and returns nil if it is available at once. Otherwise it returns a queued
+// waiter.
 func (r *reservation) growOrEnqueue(bytes int64) *waiter {
 	p := r.pool
 	p.mu.Lock()
@@ -92,7 +93,7 @@ func (r *reservation) growOrEnqueue(bytes int64) *waiter {
 	if w.holdsMemory {
 		p.waitingHolders++
 	}
-	p.serveQueues()
+	p.serveQueues() // every holder may be waiting now, which lets one request exceed the limit
 	return w
 }
 
@@ -106,7 +107,7 @@ func (r *reservation) cancelWait(w *waiter) bool {
 		return false
 	}
 	p.dequeue(p.queueFor(r), i)
-	p.serveQueues()
+	p.serveQueues() // w may have blocked the waiters behind it
 	return true
 }
 

@@ -61,10 +61,11 @@ func podsByNode(previews []*placement.Preview) string {
 // rejectionLines lists why nodes were rejected, with as many reasons per line as fit in a warning.
 func rejectionLines(p *placement.Preview) []string {
 	const head = "dropped: "
+	const warningPrefix = "preview: " // added later to every line
 	var texts []string
 	for _, reason := range p.Reasons() {
 		last := len(texts) - 1
-		if last >= 0 && len("preview: ")+len(texts[last])+len("; ")+len(reason) <= message.MaxWarningLength {
+		if last >= 0 && len(warningPrefix)+len(texts[last])+len("; ")+len(reason) <= message.MaxWarningLength {
 			texts[last] += "; " + reason
 			continue
 		}

@@ -54,12 +54,12 @@ type Denial struct {
 	Code    int32
 	Problem string
 	Fixes   []fix.Fix        // the best one first
-	Cause   metav1.CauseType // type of the single cause; empty if causes lists several
-	Field   string
+	Cause   metav1.CauseType // if set, Apply adds a cause of this type, with Field and Problem, after Causes
+	Field   string           // used only with Cause
 	Causes  []metav1.StatusCause
-	Broken  []affinityclass.Violation
-	Missing string // the named class, if it does not exist
-	Err     error  // the cause of an Unknown verdict, for the log
+	Broken  []affinityclass.Violation // becomes the Violations of the verdict
+	Missing string                    // the named class, if it does not exist
+	Err     error                     // the cause of an Unknown verdict, for the log
 }
 
 // Apply turns a verdict into this denial. Every message has the form "<object>: <problem>; <fix>".
@@ -100,9 +100,11 @@ func CausesOf(errs field.ErrorList) (causes []metav1.StatusCause) {
 	return causes
 }
 
-// Unread completes a denial for a failed read. d.Problem must name what was read, and becomes a sentence. The verdict
-// is Unknown, because nothing was proven. A Forbidden error gets code 403 and its own reason, because retrying does
-// not help. Unread edits d in place, and returns it. fixes are used only for an error that is not Forbidden.
+// Unread completes a denial for a failed read. It edits d in place, and returns it. The verdict is Unknown,
+// because nothing was proven. d.Problem must name what was read, and Unread appends the rest of the sentence.
+//
+// A Forbidden error gets code 403, the reason forbidden and a fix for an admin, because retrying does not help.
+// Any other error gets code 503 and the given fixes, and keeps d.Reason.
 func (d *Denial) Unread(err error, fixes []fix.Fix, forbidden Reason) *Denial {
 	d.Kind = Unknown
 	d.Err = err

@@ -89,7 +89,8 @@ func DefaultProfile() *Profile {
 // defaultScheduler has only the default profile. It must not be modified.
 var defaultScheduler = &Scheduler{Profiles: map[string]*Profile{v1.DefaultSchedulerName: DefaultProfile()}}
 
-// Ignores reports whether NodeResourcesFit skips the resource.
+// Ignores reports whether NodeResourcesFit skips the resource. Only a name with a group, such as
+// example.com/gpu, can be skipped.
 func (p *Profile) Ignores(resource string) bool {
 	group, _, extended := strings.Cut(resource, "/")
 	return extended && (slices.Contains(p.IgnoredResources, resource) || slices.Contains(p.IgnoredResources, group))

@@ -42,7 +42,7 @@ func (f *dynamicResources) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bo
 // loadClaims classifies the Pod's claims. It runs again whenever the storage view changes.
 func (f *dynamicResources) loadClaims() {
 	*f = dynamicResources{Cycle: f.Cycle, view: f.Storage}
-	f.DeviceClaims = nil
+	f.DeviceClaims = nil // a field of the Cycle, which the line above keeps
 
 	for _, ref := range f.Pod.Claims {
 		if problem := f.classifyClaim(ref); problem != "" {
@@ -97,7 +97,8 @@ func (f *dynamicResources) classifyClaim(ref podinfo.DeviceClaim) string {
 
 	hasBindingConditions := func(d resourcev1.DeviceRequestAllocationResult) bool { return len(d.BindingConditions) > 0 }
 	if slices.ContainsFunc(allocation.Devices.Results, hasBindingConditions) {
-		f.Unsure(podinfo.Allocation) // the driver has not prepared the devices yet
+		// The driver has not prepared the devices yet, so mark the result as uncertain.
+		f.Unsure(podinfo.Allocation)
 	}
 	f.bound = append(f.bound, newAccessRule("claim "+ref.String()+" has devices that are", allocation.NodeSelector))
 	return ""

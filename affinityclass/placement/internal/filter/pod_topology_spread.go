@@ -31,14 +31,14 @@ type spreadState struct {
 	*podinfo.SpreadConstraint
 	*cluster.Counts
 	scope          *podinfo.Term // selects the Pods to count
-	machine        bool
-	eligible       []bool  // by node slot; nil means all nodes
-	present        []bool  // by domain: it has an eligible node
-	domains        int64   // number of present domains
-	minimum        int64   // smallest count; 0 if there are fewer than minDomains domains
-	self           int64   // 1 if the request matches its own selector
-	pendingHelpers int64   // set by Relax: pending Pods that may fill the smallest domain
-	missingLabel   *Reason // reason for a node without the key
+	machine        bool          // the request is a Machine
+	eligible       []bool        // by node slot; nil means all nodes
+	present        []bool        // by domain: it has an eligible node
+	domains        int64         // number of present domains
+	minimum        int64         // smallest count; 0 if there are fewer than minDomains domains
+	self           int64         // 1 if the request matches its own selector
+	pendingHelpers int64         // set by Relax: pending Pods that may fill the smallest domain
+	missingLabel   *Reason       // reason for a node without the key
 	reasonCache[skew]
 }
 
@@ -48,7 +48,7 @@ type skew struct {
 	count, least int64
 }
 
-func (f *podTopologySpread) PreFilter(c *cluster.Cycle, left []*cluster.NodeInfo) bool {
+func (f *podTopologySpread) PreFilter(c *cluster.Cycle, candidates []*cluster.NodeInfo) bool {
 	hard := c.Constraints(true) // the DoNotSchedule constraints
 	var keys []*cluster.Topology
 	for _, s := range hard {
@@ -58,7 +58,7 @@ func (f *podTopologySpread) PreFilter(c *cluster.Cycle, left []*cluster.NodeInfo
 		if c.Exhausted() {
 			return false
 		}
-		f.constraints = append(f.constraints, newSpreadState(c, s, left, keys))
+		f.constraints = append(f.constraints, newSpreadState(c, s, candidates, keys))
 	}
 	c.NodeSteps += len(hard)
 	return len(hard) > 0
@@ -83,7 +83,8 @@ func newSpreadState(c *cluster.Cycle, constraint *podinfo.SpreadConstraint, cand
 	// Only the domains that have an eligible node count for the minimum.
 	state.present = make([]bool, len(state.Values))
 	for _, n := range nodes {
-		if domain := state.At(n); domain != cluster.NoDomain && state.isEligible(n) && !state.present[domain] {
+		domain := state.At(n)
+		if domain != cluster.NoDomain && state.isEligible(n) && !state.present[domain] {
 			state.present[domain] = true
 			state.domains++
 		}
@@ -104,8 +105,9 @@ func (state *spreadState) isEligible(n *cluster.NodeInfo) bool {
 // belowMinDomains reports whether there are fewer domains than minDomains.
 func (state *spreadState) belowMinDomains() bool { return state.domains < state.MinDomains }
 
-// minCount returns the smallest count among the present domains, ignoring the domain except. It
-// returns 0 if there are too few domains, and a large number if there are none to compare.
+// minCount returns the smallest count among the present domains, ignoring the domain except. Pass
+// cluster.NoDomain to ignore none. It returns 0 if there are too few domains, and a large number if there
+// are none to compare.
 func (state *spreadState) minCount(except int32) int64 {
 	if state.belowMinDomains() {
 		return 0

@@ -53,7 +53,11 @@ func (f *volumeBinding) findBindings(n *cluster.NodeInfo) ([]cluster.Binding, *R
 			return nil, nil // the step limit is exceeded, so the caller discards the result
 		}
 
-		pv, err := volume.FindMatchingVolume(claim, volumes, n.Node, taken, true, true)
+		const (
+			delayBinding               = true
+			matchVolumeAttributesClass = true
+		)
+		pv, err := volume.FindMatchingVolume(claim, volumes, n.Node, taken, delayBinding, matchVolumeAttributesClass)
 		switch {
 		case err != nil:
 			return nil, claimReason(claim, "has an invalid selector")
@@ -79,7 +83,7 @@ func (f *volumeBinding) findBindings(n *cluster.NodeInfo) ([]cluster.Binding, *R
 // node. Otherwise it returns the capacity that would be used, if the driver reports any.
 // Source: checkVolumeProvisions of kube-scheduler's plugin volumebinding, v1.37.2.
 func (f *volumeBinding) checkProvisioning(claim *v1.PersistentVolumeClaim, n *cluster.NodeInfo) (*storagev1.CSIStorageCapacity, *Reason) {
-	class := f.Storage.Class(volume.GetPersistentVolumeClaimClass(claim))
+	class := f.Storage.Class(volume.GetPersistentVolumeClaimClass(claim)) // addUnboundClaim has checked that it exists
 	if class.Provisioner == "" || class.Provisioner == volume.NotSupportedProvisioner {
 		if !f.Storage.Read(cluster.PersistentVolumes) {
 			return nil, nil // volumes were not loaded, so a matching one may exist

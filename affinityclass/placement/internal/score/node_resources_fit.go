@@ -45,8 +45,8 @@ func (s *nodeResourcesFit) Score(n *cluster.NodeInfo) int64 {
 		}
 
 		requested := r.request
-		isCPUOrMemory := r.Number < len(others.NonZero)
-		if isCPUOrMemory { // NonZero counts a container without a request as a small default
+		isCPUOrMemory := r.Number < len(others.NonZero) // cpu and memory have the numbers 0 and 1
+		if isCPUOrMemory {                              // NonZero counts a container without a request as a small default
 			requested += others.NonZero[r.Number]
 		} else {
 			requested += others.Of(r.Resource)

@@ -197,6 +197,7 @@ func (f *configMapFlag) Set(text string) error {
 	return nil
 }
 
+// String returns namespace/name, or "" if the flag is not set.
 func (f *configMapFlag) String() string { return strings.Trim(f.name.String(), "/") }
 
 // Type implements pflag.Value.

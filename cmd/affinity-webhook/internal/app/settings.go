@@ -57,10 +57,11 @@ func (s *server) publishSettings(ctx context.Context) {
 	failedBefore := false
 	for ctx.Err() == nil {
 		published.CertificateNotAfter, _ = telemetry.CertificateExpiry(s.options.https.CertDir) // zero means unknown
-		published.ReadableKinds, published.ReadableKindsComplete, err = readableKinds(ctx, authorization.SelfSubjectRulesReviews())
+		var permissionsErr error
+		published.ReadableKinds, published.ReadableKindsComplete, permissionsErr = readableKinds(ctx, authorization.SelfSubjectRulesReviews())
 		// Store the settings even if the server's permissions could not be read.
 		storeErr := storeSettings(ctx, s.live, s.manager.GetClient(), published)
-		err = errors.Join(err, storeErr)
+		err := errors.Join(permissionsErr, storeErr)
 
 		// Only the first failure in a row is logged, and retried early.
 		wait := settingsInterval
@@ -127,9 +128,10 @@ func storeSettings(ctx context.Context, reader client.Reader, writer client.Writ
 	return nil
 }
 
-// readableKinds returns the resources that the server may get, by API group. A SelfSubjectRulesReview
-// needs a namespace. In the namespace of the settings, the server has only cluster-wide rules and rules for
-// one named object, so skipping the latter leaves the cluster-wide ones.
+// readableKinds returns the resources that the server may get, by API group, in every namespace.
+//
+// A SelfSubjectRulesReview needs a namespace, so this one uses the namespace of the settings. The rules that the
+// server has only in that namespace each name one object. Skipping such rules leaves the cluster-wide ones.
 func readableKinds(ctx context.Context, reviews authorizationclient.SelfSubjectRulesReviewInterface) (kinds map[string][]string, complete bool, err error) {
 	review := &authorizationv1.SelfSubjectRulesReview{Spec: authorizationv1.SelfSubjectRulesReviewSpec{Namespace: settings.Namespace}}
 	review, err = reviews.Create(ctx, review, metav1.CreateOptions{})

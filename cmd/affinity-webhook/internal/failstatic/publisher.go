@@ -64,7 +64,7 @@ type term struct {
 	log     logr.Logger
 	writes  *rate.Limiter
 	lists   chan struct{} // one slot for each running list
-	samples atomic.Int64  // in all namespaces
+	samples atomic.Int64  // the number of samples in all namespaces; see passToWorker
 	compact atomic.Bool   // the installed policies read the compact format
 
 	mu      sync.Mutex
@@ -210,7 +210,8 @@ func (t *term) passToWorker(event watch.Event) {
 	}
 }
 
-// stripPod removes the large fields that no sample needs. The limits of the containers show the Pod's devices.
+// stripPod removes the large fields that no sample needs. It keeps the resource limits of the containers, because
+// they show the Pod's devices.
 func stripPod(pod *corev1.Pod) {
 	pod.ManagedFields = nil
 	pod.Status = corev1.PodStatus{}

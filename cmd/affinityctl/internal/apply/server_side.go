@@ -27,7 +27,7 @@ func removesOmittedFields(entry *metav1.ManagedFieldsEntry) bool {
 }
 
 // findManagers returns the field managers that may apply a manifest. The related ones own some of its fields, and
-// are sorted by how many.
+// the one that owns the most comes first. The unrelated ones own none.
 func findManagers(stored, file *object) (related, unrelated []string) {
 	owned := map[string]int{}
 	for _, entry := range stored.GetManagedFields() {
@@ -99,12 +99,14 @@ func applyServerSide(stored, file *object, manager string) (*object, error) {
 		removeNullKeys(live, applied, section)
 	}
 
+	const noSubresource = ""
 	fieldManager, err := managedfields.NewDefaultCRDFieldManager(types, sameVersion{}, unstructuredscheme.NewUnstructuredDefaulter(),
-		unstructuredscheme.NewUnstructuredCreator(), kind, kind.GroupVersion(), "", nil)
+		unstructuredscheme.NewUnstructuredCreator(), kind, kind.GroupVersion(), noSubresource, nil)
 	if err != nil {
 		return nil, err
 	}
-	merged, err := fieldManager.Apply(live, applied, manager, true)
+	const forceConflicts = true
+	merged, err := fieldManager.Apply(live, applied, manager, forceConflicts)
 	if err != nil {
 		return nil, err
 	}

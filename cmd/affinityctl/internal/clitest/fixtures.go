@@ -170,7 +170,7 @@ const (
 const KaironSnapshot = "testdata/preview/kairon.yaml"
 
 // WriteRecording writes a recording of one review, in which a Pod satisfies class dc1, and returns
-// its path.
+// its path. The recording also says that three earlier reviews were lost.
 func WriteRecording(t *testing.T) string {
 	t.Helper()
 	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "dc1"}}
@@ -181,10 +181,14 @@ func WriteRecording(t *testing.T) string {
 	pod.Spec.NodeSelector = class.Spec.NodeSelector
 	rec := &review.Recording{Namespace: "shop", Pod: pod, Mode: policy.Deny, Now: time.Unix(0, 0).UTC(), Hops: []review.Heard{{Ref: hop, Object: &lineage.Object{
 		GroupKind: lineage.HelmRelease, Namespace: "shop", Name: "web", UID: "hr", Labels: map[string]string{policy.ClassLabel: "dc1"}, Release: &lineage.Release{}}}}}
+
+	// Record the answer that the review really gets, so that a replay under the same policy finds no change.
 	verdict := rec.Replay(t.Context(), snapshot, review.Options{})
-	if rec.Answer = verdict.Answer(); rec.Answer.Reason != review.ContractKept {
+	rec.Answer = verdict.Answer()
+	if rec.Answer.Reason != review.ContractKept {
 		t.Fatalf("got %+v", rec.Answer)
 	}
+
 	var b strings.Builder
 	for _, line := range []review.Line{{Basis: &review.Basis{Policy: snapshot.Basis()}}, {Review: rec, Lost: 3}} {
 		if err := json.NewEncoder(&b).Encode(line); err != nil {

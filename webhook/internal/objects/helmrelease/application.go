@@ -77,10 +77,11 @@ func (r *Reviewer) checkClassUsable(ctx context.Context, namespace string, ref *
 		return nil
 	}
 
-	// A denial is never based on a cache.
+	// A denial is never based on a cache, so check again with the live policy.
 	policies, err = r.Policies.Live(ctx, namespace, []string{ref.Class})
 	if err != nil {
 		return verdict.PolicyUnread(err)
 	}
-	return classref.Suggest(ctx, r.Policies, namespace, classref.CheckNew(namespace, ref, policies))
+	denial := classref.CheckNew(namespace, ref, policies)
+	return classref.Suggest(ctx, r.Policies, namespace, denial) // nil if denial is nil
 }

@@ -21,7 +21,8 @@ import (
 
 // This file warns about an admitted Pod that cannot be scheduled on any node of its class.
 
-// mismatch is the first requirement of a Pod that a node does not meet. A node with a later one is a closer match.
+// mismatch is the first requirement of a Pod that a node does not meet. The values are in the order of the
+// checks, so a node with a greater value is a closer match.
 type mismatch int
 
 const (
@@ -54,7 +55,8 @@ func (m *nodeMatcher) match(node *corev1.Node) mismatch {
 	blocks := func(taint *corev1.Taint) bool {
 		return taint.Effect != corev1.TaintEffectPreferNoSchedule && !taints.IsTransient(taint.Key)
 	}
-	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, m.tolerations, blocks, true)
+	const enableComparisonOperators = true // tolerations may use Gt and Lt
+	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, m.tolerations, blocks, enableComparisonOperators)
 	if untolerated {
 		return hasTaints
 	}
@@ -83,7 +85,8 @@ func noNodeWarnings(d *gather.Description) []string {
 	closest := outsideClass
 	for _, node := range d.Caches.Nodes() {
 		lacksNode := func(class *affinityclass.Class) bool { return !class.Has(node) }
-		if !slices.ContainsFunc(d.Compiled, lacksNode) {
+		isInEveryClass := !slices.ContainsFunc(d.Compiled, lacksNode)
+		if isInEveryClass {
 			closest = max(closest, matcher.match(node))
 		}
 		if closest == noMismatch {
@@ -158,12 +161,12 @@ func missingTolerationWarnings(d *gather.Description) []string {
 		return nil
 	}
 
-	taints := blockingTaints(missing.Tolerations)
-	if len(taints) == 0 {
+	blocking := blockingTaints(missing.Tolerations)
+	if len(blocking) == 0 {
 		return nil
 	}
 	return []string{message.Clip(fmt.Sprintf("%s: it cannot run on nodes with the taint %s, which its class tolerates; add that toleration to %s",
-		title(d), strings.Join(taints, " or "), template.Field(affinityclass.TolerationsField)))}
+		title(d), strings.Join(blocking, " or "), template.Field(affinityclass.TolerationsField)))}
 }
 
 // blockingTaints describes the taints that would keep a Pod off a node without these tolerations.

@@ -25,6 +25,8 @@ func checkFence(d *gather.Description, constraints *affinityclass.Asked, violate
 		return []Violation{{Rule: MirrorAnnotation}}
 	}
 
+	// Forbidden can also have a class that the allow-list permits, if it is exclusive and was not granted to the
+	// namespace. Such a class is not an UnlistedClass.
 	for _, name := range d.Forbidden {
 		if !d.Tenancy.Allows(name) {
 			return []Violation{{Rule: UnlistedClass, Class: name}}

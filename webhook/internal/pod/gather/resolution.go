@@ -44,7 +44,9 @@ func resolveClasses(d *Description) {
 	d.Injects = injectionIsOn(d, d.Policy)
 	tenancy := d.Policy.Tenancy(d.Namespace)
 	if d.Settings.imposesClass() {
-		d.Tenancy = &policy.Tenancy{} // no allow-list is consulted
+		// The caller applies one class to every Pod, so no allow-list or reservation applies. The steps below still
+		// take the default from the namespace's real tenancy.
+		d.Tenancy = &policy.Tenancy{}
 	} else {
 		d.Tenancy = tenancy
 		d.Reserved = reservedClasses(d.Policy, tenancy)
@@ -137,8 +139,9 @@ func withClassesAtMutation(d *Description, defaultClass string) map[string][]str
 			before = append(before, name)
 		}
 	}
+
 	// If the record has none, the Pod had no such class then, and NoneBefore lets it run without one.
-	hasReleaseClass := len(classes.Names) > 0 && classes.Origins[classes.Names[0]] == FromRelease
+	hasReleaseClass := len(classes.Names) > 0 && classes.Origins[classes.Names[0]] == FromRelease // such classes come first
 	switch {
 	case len(before) > 0:
 		slices.Sort(before)

@@ -17,7 +17,9 @@ func BinaryTerms(req *gather.Request) []patch.Op {
 	}
 
 	annotations := req.Pod.Metadata.Annotations
-	parsed, errs := binaryaffinity.Of(annotations, decoded.BinaryField())
+	parsed, errs := binaryaffinity.Of(annotations, decoded.BinaryField()) // parsed is empty if there are errors
+
+	// If record stays empty, patch.Map removes any such annotation that the Pod arrived with.
 	record := map[string]string{}
 	if len(errs) == 0 && !parsed.Value.Empty() {
 		record[binaryaffinity.TranslatedAnnotation] = parsed.Value.String()
@@ -29,6 +31,7 @@ func BinaryTerms(req *gather.Request) []patch.Op {
 }
 
 // appendTerms returns the operations that append the terms, creating missing parent objects.
+// terms.Append(nil) builds such a parent: an Affinity that has only the new terms.
 func appendTerms(have *affinityclass.Affinity, terms binaryaffinity.Terms) (ops []patch.Op) {
 	if terms.Empty() {
 		return nil

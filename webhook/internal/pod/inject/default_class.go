@@ -29,8 +29,8 @@ func chooseDefault(d *gather.Description) selection {
 
 	// 1. Require the default if the Pod already selects its nodes. Also require the cluster's default of a Pod that
 	// has no constraints, or that may belong to a release with the same class.
-	// Compiled lists an optional default only if the Pod's own constraints already satisfy it.
-	safeToRequire := len(d.Compiled) > 0
+	alreadySatisfies := len(d.Compiled) > 0 // Compiled lists an optional default only in that case
+	safeToRequire := alreadySatisfies
 	if !safeToRequire && isClusterDefault {
 		safeToRequire = !hasNodeConstraints(d) || releaseMayHave(d, class.Name())
 	}
@@ -46,8 +46,8 @@ func chooseDefault(d *gather.Description) selection {
 		return preferred
 	}
 
-	// 3. Find the best choice that requires nothing. The default's own tolerations may be what reaches reserved
-	// nodes, and the Pod then does better without the default. A lower outcome is better.
+	// 3. Find the best choice that requires nothing, called loose. The default's own tolerations may be what reaches
+	// reserved nodes, and the Pod then does better without the default. A lower outcome is better.
 	loose, ifLoose := preferred, ifPreferred
 	if ifNothing := predict(d, selection{}); ifNothing < ifPreferred {
 		loose, ifLoose = selection{}, ifNothing
@@ -92,6 +92,7 @@ func hasNodeConstraints(d *gather.Description) bool {
 	mayHaveClaims := d.Template != nil && d.Template.Fields != nil
 	// A stored Pod no longer shows its scheduling gates. Its record then has preferences, but no class.
 	preferredBefore := d.Kind == gather.StoredPod && d.Record != nil && len(d.Record.Classes) == 0 && len(d.Record.Preferred) > 0
+	// constraintTie returns the field that may tie the Pod to a topology domain, or "".
 	if hasNodeAffinity || hasClaims || mayHaveClaims || preferredBefore || constraintTie(d) != "" {
 		return true
 	}

@@ -21,8 +21,9 @@ type selection struct {
 // additions returns what the selection adds to a Pod that has no earlier injection. peers may be nil.
 //
 // A Pod that would be denied for a wildcard toleration is also kept off the reserved nodes. That is so even if
-// the Pod contradicts its classes, so the result can be set beside an error.
+// the Pod contradicts its classes, so additions can return both an Injection and an error.
 func (s selection) additions(d *gather.Description, peers map[string]string) (*affinityclass.Injection, error) {
+	requiredCount := len(s.classes)
 	injected := slices.Clip(s.classes)
 	if s.preferred != nil {
 		injected = append(injected, s.preferred.AsPreference())
@@ -31,6 +32,7 @@ func (s selection) additions(d *gather.Description, peers map[string]string) (*a
 	if err != nil {
 		// The classes cannot be injected, so only the exclusions below can still be added.
 		injected = nil
+		requiredCount = 0
 	}
 
 	// Where the reservation only warns, the Pod may be running on reserved nodes, and is normally left there.
@@ -45,7 +47,7 @@ func (s selection) additions(d *gather.Description, peers map[string]string) (*a
 	if added != nil {
 		// Preferences and exclusions are injected as classes too, after the required ones. Drop their names,
 		// because the Pod does not satisfy those classes.
-		added.Classes = added.Classes[:min(len(s.classes), len(injected))]
+		added.Classes = added.Classes[:requiredCount]
 		if s.preferred != nil {
 			added.PreferredClass = s.preferred.Name()
 		}
@@ -76,13 +78,14 @@ func withExclusions(d *gather.Description, added *affinityclass.Injection, injec
 	all := slices.Clip(injected)
 	var excluded []string
 	for _, class := range d.Reserved {
-		if _, intrudes := constraints.Intrudes(class, pod.Spec.Tolerations); !intrudes {
+		_, reachesNodes := constraints.Intrudes(class, pod.Spec.Tolerations)
+		if !reachesNodes {
 			continue
 		}
 
-		_, asksForPool := constraints.Intrudes(class, byKey)
+		_, asksForNodes := constraints.Intrudes(class, byKey)
 		exclusions := class.Exclusions()
-		if asksForPool || exclusions == nil {
+		if asksForNodes || exclusions == nil {
 			return added // the Pod is denied anyway
 		}
 		all = append(all, exclusions...)

@@ -99,6 +99,8 @@ func fork(src *source.Source) *source.Source {
 func planUngoverning(ctx context.Context, src *source.Source, c client.Client, namespace *corev1.Namespace) (*undoPlan, error) {
 	remainingLabels := maps.Clone(namespace.Labels)
 	delete(remainingLabels, policy.EnforceLabel)
+	// Scope.Read returns the settings that the namespace would have. Unlabelled is set if only platformNamespaces.all
+	// governs it.
 	after, governed := src.Rules.Scope.Read(namespace.Name, remainingLabels)
 	if after.Unlabelled {
 		return nil, fmt.Errorf("platformNamespaces.all governs namespace %s in %s mode even without the label %s; to go back to that, remove the label; to stop governing it, %s",
@@ -153,7 +155,8 @@ func planStoppingInjection(ctx context.Context, src *source.Source, _ client.Cli
 	var value *string
 	others := maps.Clone(namespace.Labels)
 	delete(others, policy.InjectLabel)
-	if platform, _ := src.Rules.Scope.Read(namespace.Name, others); platform.Inject {
+	withoutLabel, _ := src.Rules.Scope.Read(namespace.Name, others)
+	if withoutLabel.Inject {
 		value = new("false") // overrides platformNamespaces.inject
 	}
 	plan.labels = map[string]*string{policy.InjectLabel: value}
@@ -213,7 +216,8 @@ func ungovern(ctx context.Context, c client.Client, plan *undoPlan) error {
 
 	for i, release := range report.Releases {
 		err := undoRelease(ctx, c, client.ObjectKey{Namespace: name, Name: release.Name})
-		if errors.Is(err, errStillGoverned) && removesLabels && i == 0 {
+		onlyLabelsChanged := removesLabels && i == 0
+		if errors.Is(err, errStillGoverned) && onlyLabelsChanged {
 			// The webhook is still called without the labels, so the chart's platformNamespaces governs the
 			// namespace, in a mode that may be stricter than before. No release has been changed yet, so
 			// restoring the labels puts the namespace back as it was.

@@ -36,7 +36,8 @@ func Convert(src *source.Source, o ConvertOptions) (*ConvertReport, error) {
 	if err != nil {
 		return nil, err
 	}
-	if bytes.Contains(text, []byte("apiVersion")) {
+	looksLikeManifests := bytes.Contains(text, []byte("apiVersion"))
+	if looksLikeManifests {
 		return convertManifests(src.Stderr, name, text)
 	}
 

@@ -14,7 +14,8 @@ import (
 
 // This file handles the new objects that come with a workload, such as its claim.
 
-// asCreated returns an object as it would be stored on creation, or nil if a State does not hold its kind.
+// asCreated returns an object as it would be stored on creation. It returns nil if a State does not hold its
+// kind, or if it cannot be decoded. The effect of such an object is reported as unknown.
 func asCreated(d *manifest.Document) client.Object {
 	entry := state.Lookup(d.Object.GroupKind)
 	if entry == nil {

@@ -58,7 +58,7 @@ func (p *priorityOverrides) apply(kind, name string, requests []*placement.Reque
 // applyAll calls apply for each request, using the request's own kind and name.
 func (p *priorityOverrides) applyAll(requests []*placement.Request) []*placement.Request {
 	for i := range requests {
-		p.apply(requests[i].Object.Kind, requests[i].Object.Name, requests[i:i+1])
+		p.apply(requests[i].Object.Kind, requests[i].Object.Name, requests[i:i+1]) // replaces requests[i] in place
 	}
 	return requests
 }

@@ -46,9 +46,11 @@ func (r *Report) addMistakes(st *state.State) {
 	anyExempt := slices.ContainsFunc(r.Items, func(i Item) bool { return i.Reason == review.Exempt })
 
 	for _, p := range source.PolicyMistakes(st) {
-		// A mistake is about either an exemption (ExemptionUnscoped) or a Namespace, which is then its only object.
-		isRelevant := anyExempt
-		if p.Reason != review.ExemptionUnscoped {
+		var isRelevant bool
+		if p.Reason == review.ExemptionUnscoped {
+			isRelevant = anyExempt
+		} else {
+			// Every other mistake is about a Namespace, which is its only object.
 			isRelevant = slices.Contains(namespaces, p.Objects[0].Name)
 		}
 		if isRelevant {
@@ -145,6 +147,7 @@ func itemFromVerdict(object lineagecmd.ObjectName, request *review.Request, v *r
 // observe records the present state of an existing Pod, or of the Pods of a workload. s is the scan's result for the
 // item's Pod or Pod template.
 func (i *Item) observe(s *audit.Standing) {
+	// The template of a top-level workload stands for all of its Pods. Anything else stands only for itself.
 	members := []*audit.Standing{s}
 	isWorkloadTemplate := isTemplate(s) && s.Object == s.Workload.Object
 	if isWorkloadTemplate {

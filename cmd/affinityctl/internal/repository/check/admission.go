@@ -81,7 +81,7 @@ func IsApplication(kind schema.GroupKind) bool {
 // releaseRequest returns the admission request for a HelmRelease, in the mode of its namespace.
 func (c *checker) releaseRequest(document *manifest.Document) (*review.ReleaseRequest, error) {
 	req := &review.ReleaseRequest{Namespace: document.Object.Namespace, Object: &review.HelmRelease{}}
-	req.Mode, _ = c.Mode(req.Namespace)
+	req.Mode, _ = c.Mode(req.Namespace) // deny mode if the namespace is not governed
 	if err := json.Unmarshal(document.JSON, req.Object); err != nil {
 		return nil, errorAt(document, fmt.Errorf("%s: %w", document.Object, err))
 	}
@@ -89,8 +89,8 @@ func (c *checker) releaseRequest(document *manifest.Document) (*review.ReleaseRe
 }
 
 // evaluateRelease returns the verdict on a HelmRelease. In warn and audit mode the server admits a
-// release that it cannot evaluate. Here that means that something is missing from the input, which
-// must not be reported as a success, so the Unknown verdict of deny mode is returned instead.
+// release that it cannot evaluate. In a check, that means that something is missing from the input, which
+// must not be reported as a success. So evaluateRelease returns the Unknown verdict of deny mode instead.
 func (c *checker) evaluateRelease(ctx context.Context, reviewer *review.Reviewer, req *review.ReleaseRequest) review.Verdict {
 	verdict := reviewer.Release(ctx, req)
 	if !verdict.Admits() && c.isExcluded(req.Namespace) { // the API server would not call the webhook

@@ -66,8 +66,10 @@ func invalidInput(err error) *Omission {
 }
 
 // RejectInvalid marks the discovered items that the State would reject as invalid, so that each becomes one Unknown
-// result. It changes in.Items in place, and first gives them the labels and annotations of their copies in Given. It
-// returns an error only for the context or for a file that the user named.
+// result. It returns an error only for an object in in.Context or in a file that the user named.
+//
+// It changes in.Items in place. A Namespace or class that also exists in the cluster (in.Given) first gets the
+// labels and annotations that applying it would keep; see keepGivenMetadata.
 func (in *Input) RejectInvalid() error {
 	in.keepGivenMetadata()
 	if !slices.ContainsFunc(in.Items, func(item Item) bool { return item.Discovered }) {

@@ -92,6 +92,7 @@ func findFamilies(r *Result) []*family {
 		}
 		controllers := r.Inventory.ControllersOf(it.Subject)
 		for i, t := range controllers {
+			// IsBuiltFrom checks the last controller of the list, which is t.
 			isCurrent := inventory.IsBuiltFrom(it.Subject, controllers[:i+1]) || t.HasCurrentDaemonPod(it.Subject)
 			if f := byTemplate[t]; f != nil && isCurrent {
 				f.pods = append(f.pods, it)
@@ -111,7 +112,8 @@ func (f *family) difference(base, pod *corev1.PodSpec) constraints.Additions {
 	return added
 }
 
-// addedTo returns what a Pod without injected classes has, and neither the template nor built-in admission explains.
+// addedTo returns the constraints of a Pod that come neither from the template nor from built-in admission.
+// The caller must have removed the injected classes from pod.
 func (f *family) addedTo(c *inventory.Cluster, pod *corev1.PodSpec) constraints.Additions {
 	expected := podrequest.Pod(f.template.Request, f.template.Needs)
 	if f.difference(&expected.Spec, pod).IsEmpty() {
@@ -152,6 +154,7 @@ func (f *family) assumeAdditions(ctx context.Context, e *evaluate.Evaluator, r *
 		pod := specWithoutInjection(it)
 		added := f.addedTo(r.Cluster, pod)
 		onlyPodPasses := !it.Review.Verdict.Wrong() && template.Review.Verdict.Wrong()
+		// The Pod of a DaemonSet is pinned to one node, so its constraints cannot stand for the template.
 		if onlyPodPasses && !f.isDaemonSet() {
 			revised := f.reviewAs(ctx, e, r, pod)
 			if !revised.Verdict.Wrong() {

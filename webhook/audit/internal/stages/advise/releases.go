@@ -41,8 +41,9 @@ func describeClassChange(release *diagnose.ReleaseFact, class string) Advice {
 		failure = "The release is suspended"
 		todo = "resume the release"
 	} else if c := upgrade.Condition; c != nil {
+		const maxFailureLength = 400
 		oneLine := strings.Join(strings.Fields(c.Message), " ")
-		failure = bounded.Shorten(fmt.Sprintf("Flux reports %s: %s", c.Reason, oneLine), 400)
+		failure = bounded.Shorten(fmt.Sprintf("Flux reports %s: %s", c.Reason, oneLine), maxFailureLength)
 	}
 	problem := fmt.Sprintf("%s is stuck, and Pods of the previous class are still admitted. %s. %s", change, pods, failure)
 	return newAdvice(problem, correctIn(inventory.ReleaseObject(release.Object), todo))
@@ -68,7 +69,8 @@ func describeClosedSchema(release *lineage.Object, class string) Advice {
 		correct("allow "+keys+" in the chart's values.schema.json"))
 }
 
-// describeUnreached describes a release to which no Pod leads. classless are the Pods that might be its own.
+// describeUnreached describes a release that is in the lineage of no Pod. classless are the Pods that have
+// neither a release nor a class, and so might belong to this release.
 func describeUnreached(classless []inventory.Object, class string) Advice {
 	problem := fmt.Sprintf("no Pod leads to this release, so class %q places nothing", class)
 	if len(classless) == 0 {

@@ -21,6 +21,7 @@ func (in *Inventory) Filter(keep func(*Subject) bool) *Inventory {
 }
 
 // WithOnly returns an Inventory whose only subjects are one Pod, or one applied workload and its existing Pods.
+// requests is used only if d is a Pod, and must then hold the request for that Pod.
 func (in *Inventory) WithOnly(d *manifest.Document, requests []*review.Request) (*Inventory, error) {
 	object := ObjectOf(d)
 	alone := *in
@@ -75,8 +76,10 @@ func (in *Inventory) WithApplied(applied Templates, owns func(*Subject) bool) *I
 		after.Subjects[at] = next
 
 		isUnchanged := reflect.DeepEqual(current.Request.Pod, request.Pod) && reflect.DeepEqual(current.Needs, t.Needs)
-		t.replacesPods = len(t.Requests) == 1 && !isUnchanged // with several roles, it is not known which Pods are replaced
+		hasOneTemplate := len(t.Requests) == 1 // with several, it is not known which Pods are replaced
+		t.replacesPods = hasOneTemplate && !isUnchanged
 	}
+
 	// The existing Pods stay. Keep the stored digest, so that IsBuiltFrom still matches them with this template.
 	if !t.replacesPods {
 		if stored := in.Workloads[t.Key()]; stored != nil {
@@ -86,6 +89,7 @@ func (in *Inventory) WithApplied(applied Templates, owns func(*Subject) bool) *I
 	}
 
 	// 2. Give the template what other webhooks add, and put it in the place of each of its Pods.
+	// replacesPods is true here, so t has exactly one request.
 	keepMutations(in, t)
 	for i, s := range after.Subjects {
 		// keepMutations may have replaced the request and the needs. This subject is new, so it can be edited in place.
