@@ -38,7 +38,8 @@ func withReporting[T any](config *Config, resource string, decide func(context.C
 		config.Metrics.observeVerdict(info, &verdict)
 		logVerdict(config.Log, info, &verdict)
 
-		if verdict.Wrong() && !verdict.Facts.DryRun {
+		hasProblem := verdict.Wrong() // a denial, or a violation that was admitted
+		if hasProblem && !verdict.Facts.DryRun {
 			// The Event is recorded on the top-level owner or the release. If neither could be read, take the object from
 			// the request. For a denied Pod, the Recorder itself falls back on an Event that names the Pod.
 			hasEventTarget := verdict.Facts.Top != nil || verdict.Facts.Release != nil
@@ -63,9 +64,10 @@ func recordWeights(recorder Recorder, v *review.Verdict) {
 // logVerdict logs one line per review. Violations, exemptions and tolerated errors are logged at
 // Info, and all other verdicts at V(1). The cause of a tolerated error appears only here.
 func logVerdict(log logr.Logger, info requestInfo, v *review.Verdict) {
+	hasProblem := v.Wrong()
 	isExempt := v.Facts.Exempt != ""
 	isTolerated := v.Facts.Tolerated != "" // admitted although its required binary affinity is unmet or unchecked
-	if !v.Wrong() && !isExempt && !isTolerated {
+	if !hasProblem && !isExempt && !isTolerated {
 		log = log.V(1)
 	}
 	if !log.Enabled() {
@@ -78,7 +80,7 @@ func logVerdict(log logr.Logger, info requestInfo, v *review.Verdict) {
 		"class", annotations.Class, "release", annotations.Release, "hops", v.Facts.Hops,
 		"user", info.user, "dryRun", v.Facts.DryRun,
 	}
-	if v.Wrong() {
+	if hasProblem {
 		fields = append(fields, "code", v.Code, "action", v.Facts.Action, "message", v.Message, "chain", v.Facts.Chain)
 	}
 	if isExempt {

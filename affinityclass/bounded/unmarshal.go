@@ -44,16 +44,16 @@ func (e *TooMany) Error() string {
 }
 
 // Unmarshal is json.Unmarshal with the Elements and Names limits. The Elements limit applies
-// separately to each value at the given depth: 0 is the whole text, and 2 is each member of its
-// members. The error is a *TooMany or a JSON error.
+// separately to each value at the given depth. With depth 0 it applies to the whole text. With depth 2 it applies
+// to request.object and request.oldObject of an AdmissionReview separately. The error is a *TooMany or a JSON error.
 func Unmarshal(text []byte, into any, depth int) error {
 	if Values(text) <= Elements {
 		return json.Unmarshal(text, into)
 	}
 
-	// To reject duplicates, the decoder stores the field names, which is why Names limits them. If there
-	// are too many, the result is an error either way. Still decode, with the duplicate check turned off,
-	// because the text may exceed Elements as well, and that error takes precedence.
+	// Names limits the field names because the decoder stores them to reject duplicates. A text with too many
+	// names is still decoded, because it may exceed Elements as well, and that error takes precedence. The
+	// duplicate check is then turned off, so that the names are not stored.
 	tooManyNames := checkNameLimit(text)
 	counter := elementCounter{depth: depth}
 	err := json.Unmarshal(text, into,
@@ -99,7 +99,7 @@ func (c *elementCounter) count(dec *jsontext.Decoder, _ any) error {
 		c.seen++
 	}
 	if c.seen > Elements {
-		return &TooMany{}
+		return &TooMany{} // Unmarshal adds the Place
 	}
 	return errors.ErrUnsupported // fall back to the default decoding
 }
@@ -114,7 +114,7 @@ func checkNameLimit(text []byte) *TooMany {
 		kind, tokensRead := dec.StackIndex(dec.StackDepth())
 		if kind == jsontext.KindBeginObject && tokensRead%2 == 0 {
 			if dec.PeekKind() == jsontext.KindEndObject {
-				openNames -= tokensRead / 2
+				openNames -= tokensRead / 2 // all names of the object that ends
 			} else {
 				openNames++
 			}

@@ -78,9 +78,10 @@ func buildPatches(class *affinityclass.Scheduling) []patch {
 
 		// A patch may create a struct in which the kind's schema requires a list. Add that list where it is missing.
 		if path := workload.RequiredList(fields.Kind); path != "" {
+			ifMissing := workload.Condition{Path: path}
 			content := map[string]any{}
 			setNested(content, path, []any{})
-			conditional = append(conditional, conditionalPatches(fields.Kind, workload.Condition{Path: path}, content)...)
+			conditional = append(conditional, conditionalPatches(fields.Kind, ifMissing, content)...)
 		}
 	}
 
@@ -132,8 +133,7 @@ func conditionalPatches(kind schema.GroupKind, condition workload.Condition, con
 }
 
 // mergePatch returns content as a strategic merge patch. Kustomize requires a kind and a name in
-// it, but uses those of the target.
-// mergePatch adds them to content in place.
+// it, but uses those of the target, so mergePatch adds placeholders to content in place.
 func mergePatch(content map[string]any) string {
 	content["apiVersion"] = "v1"
 	content["kind"] = "Any"

@@ -10,7 +10,8 @@ import (
 // of another.
 // It is the last step of the search in search.go, which defines the state. The witness is a node of the inner
 // set that is outside the outer set. An atom is a group of label values that the outer set does not
-// distinguish, so the witness needs one concrete value from an atom for each label.
+// distinguish, so the witness needs one concrete value from an atom for each label. A universe holds the atoms of
+// one key, and the state holds the atoms that are still possible for each key.
 
 // recordWitness saves a witness from the current state. The caller has established that the state's
 // node with the fewest labels is outside the outer set, so keys are absent wherever the state allows.
@@ -31,9 +32,9 @@ func (s *search) recordWitness() {
 	}
 
 	// Keys of the outer set must have a value from the state.
-	for key, u := range s.outer.keys {
-		if s.needsKey(u, s.state[key]) {
-			w.set(u.key, s.pickValue(u, s.state[key]))
+	for i, u := range s.outer.keys {
+		if s.needsKey(u, s.state[i]) {
+			w.set(u.key, s.pickValue(u, s.state[i]))
 		}
 	}
 
@@ -42,7 +43,7 @@ func (s *search) recordWitness() {
 	}
 	s.witness = w
 	s.witnessTerm = s.inner
-	s.best = s.labels
+	s.best = s.labels // the number of labels that a later witness must beat
 }
 
 // needsKey reports whether the witness must set a key of the outer set: a label that cannot be

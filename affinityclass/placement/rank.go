@@ -38,12 +38,12 @@ func rankInOverlay(o *cluster.Overlay, requests []*Request, options Options) []*
 		p := progress.preview(o, requests[i], options)
 		p.Index = i
 		previews = append(previews, p)
-		if p.Cut {
+		if p.Cut { // Options.Limit was exceeded
 			break
 		}
 
 		// Let the later requests see this Pod. A Pod that keeps running is in the snapshot already.
-		node := p.Assumed()
+		node := p.Assumed() // the best candidate, or "" if no node fits
 		if node != "" && !p.Running {
 			o.Spend(len(requests[i].Labels)) // counts against Options.Limit, because placing a Pod copies its labels
 			assumePlaced(o, requests[i], node)
@@ -55,7 +55,8 @@ func rankInOverlay(o *cluster.Overlay, requests []*Request, options Options) []*
 // assumePlaced adds a Pod to a node in the overlay, charges its quotas and binds its pending
 // claims.
 func assumePlaced(o *cluster.Overlay, r *Request, nodeName string) {
-	o.ClaimQuota(r, 1, o.OwnUsage(r))
+	const charge = 1 // -1 would release the quota
+	o.ClaimQuota(r, charge, o.OwnUsage(r))
 	filter.Reserve(o, r, o.NodeOf(nodeName))
 	o.Place(r, nodeName)
 }

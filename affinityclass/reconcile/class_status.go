@@ -85,7 +85,7 @@ func (c *classReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Reque
 // syncFinalizer adds the finalizer to a class that is in use. It removes the finalizer only after a
 // live read finds no referrer, because the cached count may be stale and a deletion is final.
 func (c *classReconciler) syncFinalizer(ctx context.Context, class *v1alpha1.AffinityClass, referrers int32) error {
-	before := client.MergeFromWithOptions(class.DeepCopy(), client.MergeFromWithOptimisticLock{})
+	patch := client.MergeFromWithOptions(class.DeepCopy(), client.MergeFromWithOptimisticLock{})
 	hasFinalizer := controllerutil.ContainsFinalizer(class, InUse)
 
 	if referrers > 0 {
@@ -93,13 +93,14 @@ func (c *classReconciler) syncFinalizer(ctx context.Context, class *v1alpha1.Aff
 			return nil
 		}
 		controllerutil.AddFinalizer(class, InUse)
-		return c.patchFinalizers(ctx, class, before)
+		return c.patchFinalizers(ctx, class, patch)
 	}
 
 	if !hasFinalizer {
 		return nil
 	}
-	_, liveReferrers, err := c.live.Referrers(ctx, class.Name, 1)
+	const maxNames = 1 // only the total is used
+	_, liveReferrers, err := c.live.Referrers(ctx, class.Name, maxNames)
 	if err != nil {
 		return err
 	}
@@ -107,11 +108,11 @@ func (c *classReconciler) syncFinalizer(ctx context.Context, class *v1alpha1.Aff
 		return nil // the cached count was stale
 	}
 	controllerutil.RemoveFinalizer(class, InUse)
-	return c.patchFinalizers(ctx, class, before)
+	return c.patchFinalizers(ctx, class, patch)
 }
 
-func (c *classReconciler) patchFinalizers(ctx context.Context, class *v1alpha1.AffinityClass, before client.Patch) error {
-	if err := c.writer.Patch(ctx, class, before); err != nil {
+func (c *classReconciler) patchFinalizers(ctx context.Context, class *v1alpha1.AffinityClass, patch client.Patch) error {
+	if err := c.writer.Patch(ctx, class, patch); err != nil {
 		return fmt.Errorf("patch the finalizers of AffinityClass %s: %w", class.Name, err)
 	}
 	return nil

@@ -27,8 +27,8 @@ var (
 )
 
 // Admission returns the kinds that admission applies to a new Pod. A State keeps their objects in
-// every Extent. It treats a kind as incomplete until a loader reports, by calling SetUnread with a nil
-// error, that it has read the kind.
+// every Extent. It treats a kind as incomplete until a loader has called SetUnread for it, and for as long as
+// the latest such call reports an error.
 func Admission() []schema.GroupKind {
 	return []schema.GroupKind{LimitRange, PriorityClass, RuntimeClass}
 }
@@ -85,7 +85,7 @@ func stripAdmissionObject(_ Options, object client.Object) {
 // admissionObjects holds the objects of the Admission kinds. State.mu guards it.
 type admissionObjects struct {
 	byScope     map[admissionScope]map[string]client.Object
-	read        map[admissionScope]bool      // the scopes that SetUnread has reported on
+	read        map[admissionScope]bool      // the scopes for which a read was attempted, even if it failed
 	annotations map[string]map[string]string // by namespace, if it has any for admission plugins
 	plugins     podmodel.Plugins
 }
@@ -179,8 +179,8 @@ func listAdmissionObjects[T client.Object](s *State, kind schema.GroupKind, name
 
 	scope := admissionScope{kind, namespace}
 	wholeCluster := admissionScope{kind: kind}
-	listed := s.admission.read[scope] || s.admission.read[wholeCluster]
-	if !listed {
+	wasAttempted := s.admission.read[scope] || s.admission.read[wholeCluster]
+	if !wasAttempted { // SetUnread was not called, so there is no read error to replace
 		err = errNotListed
 	}
 

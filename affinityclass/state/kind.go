@@ -68,6 +68,8 @@ const (
 // ignored reports whether a State with these options does not use the kind.
 // A kind is used if the Extent includes it or Options.Whole lists it. The exception is Tenant,
 // which is never used if Tenants are read from HelmReleases.
+//
+// Kinds leaves out an ignored kind. State.Set still accepts the objects of an ignored kind of admissionKinds.
 func (k *Kind) ignored(options Options) bool {
 	if k.GroupKind() == Tenant && options.Tenants == FromReleases {
 		return true

@@ -34,7 +34,7 @@ func (s *State) removeExemption(name types.NamespacedName) {
 
 // setTenant updates the policy from a Tenant object.
 func (s *State) setTenant(object *tenantv1.Tenant) error {
-	if tenant, ok := FromTenants.Read(object); ok {
+	if tenant, isTenant := FromTenants.Read(object); isTenant {
 		s.storeTenant(tenant)
 	}
 	return nil
@@ -47,14 +47,16 @@ func (s *State) removeTenant(name types.NamespacedName) {
 func (s *State) storeTenant(tenant policy.Tenant) {
 	s.swapPolicy(s.Policy().WithTenant(tenant))
 	if notify := s.options.Observe.Tenant; notify != nil {
-		notify(tenant, false)
+		const gone = false
+		notify(tenant, gone)
 	}
 }
 
 func (s *State) dropTenant(tenant policy.Tenant) {
 	s.swapPolicy(s.Policy().WithoutTenant(tenant.Namespace, tenant.Name))
 	if notify := s.options.Observe.Tenant; notify != nil {
-		notify(tenant, true)
+		const gone = true
+		notify(tenant, gone)
 	}
 }
 
@@ -96,7 +98,7 @@ func (s *State) setRelease(object *unstructured.Unstructured) error {
 	before := s.releases.set(after)
 
 	if s.options.Tenants == FromReleases {
-		if tenant, ok := FromReleases.Read(object); ok {
+		if tenant, isTenant := FromReleases.Read(object); isTenant {
 			s.storeTenant(tenant)
 		} else {
 			s.dropReleaseTenant(before)

@@ -14,7 +14,7 @@ func cozystackEntries() []Entry {
 	return slices.Concat(
 		[]Entry{
 			{Group: "controlplane.cluster.x-k8s.io", Kind: "KamajiControlPlane", Roles: []Role{podSpec("spec", "deployment")}},
-			// The role is not at spec, so that no post renderer patches it: the template is immutable.
+			// The template is immutable, so no post renderer may patch it. That is why Role.At is not "spec".
 			{Group: clusterAPIInfra, Kind: "KubevirtMachineTemplate", Roles: []Role{
 				podSpec("spec.template", "spec.virtualMachineTemplate.spec.template.spec"),
 			}},
@@ -27,6 +27,7 @@ func cozystackEntries() []Entry {
 			{Group: grafana, Kind: "Grafana", Roles: []Role{unless(podSpec("spec", "deployment.spec.template.spec"), "external")}},
 			{Group: "apps.foundationdb.org", Kind: "FoundationDBBackup", Roles: []Role{
 				podSpec("spec.podTemplateSpec", "spec"),
+				// Without podTemplateSpec, the Pods have no scheduling fields, and messages tell the user to set it.
 				{At: "spec", Bare: "podTemplateSpec", Unless: []string{"podTemplateSpec"}},
 			}},
 		},

@@ -12,9 +12,11 @@ import (
 
 // This file saves memory in the object cache by sharing identical fields between Pods.
 
-// dedupPod saves memory by making a Pod share its equal fields with the preceding Pod, and returns
-// the Pod's Kin. Pods of one template are adjacent in a list and make up most of a cluster.
-// Adjacent Pods get the same Kin if they differ only in identity, node and status.
+// dedupPod makes a Pod share its equal fields with the last object in before, if that is a Pod. Comparing with
+// one Pod is enough, because the Pods of one template are adjacent in a list.
+//
+// It returns the Pod's Kin, a pointer that identifies a group of near-identical Pods. Adjacent Pods get the same
+// Kin if they differ only in identity, node and status.
 func dedupPod(pod *corev1.Pod, before []*CachedObject) *Kin {
 	if len(before) > 0 {
 		last := before[len(before)-1]

@@ -71,6 +71,7 @@ func getStorage[T client.Object](ctx context.Context, v *Volumes, namespace stri
 		return cached, nil
 	}
 
+	// An error from the rate limit is reported like an error from the read.
 	leave, err := v.limits.Enter(ctx, namespace)
 	if err == nil {
 		defer leave()
@@ -96,6 +97,7 @@ func (v *Volumes) PodsWithClaims(ctx context.Context, namespace string) ([]*core
 	}
 	defer leave()
 
+	// The shape is an allowlist of the fields to decode. nil marks a scalar field to keep.
 	shape := bounded.Shape{
 		"metadata": state.ReleaseShape()["metadata"],
 		"spec":     {"volumes": {bounded.Each: {"persistentVolumeClaim": {"claimName": nil}}}},

@@ -78,9 +78,9 @@ func AllowedNames(tenancy *policy.Tenancy) string {
 	switch {
 	case len(names) == 0:
 		return "no class"
-	case len(names) == 1 || len(names) > message.MaxNamed:
+	case len(names) == 1 || len(names) > message.MaxNamed: // "only a", or a list that ends in "and 2 more"
 		return "only " + bounded.JoinTruncated(names, message.MaxNamed, len(names))
-	default:
+	default: // "only a, b and c"
 		return "only " + strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
 	}
 }

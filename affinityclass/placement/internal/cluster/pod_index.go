@@ -114,14 +114,14 @@ func (s *Snapshot) dropGroup(group *labelGroup) {
 	s.deleteNamespaceIfUnused(group.In)
 }
 
-// internTerm returns the indexed term that is equivalent to of, adding it if necessary.
-func (s *Snapshot) internTerm(of *podinfo.Term) *sharedTerm {
-	id := of.Identity()
+// internTerm returns the indexed term that is equivalent to term, adding it if necessary.
+func (s *Snapshot) internTerm(term *podinfo.Term) *sharedTerm {
+	id := term.Identity()
 	if shared, ok := s.terms[id]; ok {
 		return shared
 	}
 
-	t := &sharedTerm{Term: of, id: id}
+	t := &sharedTerm{Term: term, id: id}
 	s.terms[id] = t
 	if t.NamespaceSelector != nil {
 		s.namespaceSelectorTerms[t] = struct{}{}
@@ -133,7 +133,7 @@ func (s *Snapshot) internTerm(of *podinfo.Term) *sharedTerm {
 }
 
 // releaseTerm removes one occurrence of the term in p, and removes the term from the index after
-// the last one.
+// the last one. p must be a holder of the term.
 func (s *Snapshot) releaseTerm(t *sharedTerm, p *Placed) {
 	i := slices.IndexFunc(t.holders, func(h holder) bool { return h.Placed == p })
 	t.holders[i].times--

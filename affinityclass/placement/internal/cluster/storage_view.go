@@ -42,9 +42,14 @@ func (v *StorageView) with(objects ...metav1.Object) *StorageView {
 	return next
 }
 
+// kindOfType returns the kind of a pointer type such as *v1.PersistentVolume. A kind is named like its Go type.
+func kindOfType[T metav1.Object]() ObjectKind {
+	return ObjectKind(reflect.TypeFor[T]().Elem().Name())
+}
+
 // getObject returns the named object of type T, or nil.
 func getObject[T metav1.Object](v *StorageView, namespace, name string) T {
-	key := objectKey{ObjectKind(reflect.TypeFor[T]().Elem().Name()), types.NamespacedName{Namespace: namespace, Name: name}}
+	key := objectKey{kindOfType[T](), types.NamespacedName{Namespace: namespace, Name: name}}
 	object, changed := v.overrides[key]
 	if !changed {
 		object = v.objects[key.kind][key.NamespacedName]
@@ -62,7 +67,7 @@ func allObjects[T metav1.Object](v *StorageView) iter.Seq[T] {
 			}
 		}
 
-		kind := ObjectKind(reflect.TypeFor[T]().Elem().Name())
+		kind := kindOfType[T]()
 		for key, object := range v.objects[kind] {
 			if _, changed := v.overrides[objectKey{kind, key}]; changed {
 				continue
@@ -180,7 +185,7 @@ func (v *StorageView) With(claim *v1.PersistentVolumeClaim, pv *v1.PersistentVol
 // Provisioned returns the volume that would be provisioned for a claim whose Pod runs on node. The
 // volume is accessible from nodes with the same values for the driver's topology keys. If the
 // driver is not registered on the node, the topology is unknown and HasUnknownTopology is true for
-// the volume.
+// the volume. The claim's StorageClass must exist.
 func (v *StorageView) Provisioned(claim *v1.PersistentVolumeClaim, node *v1.Node) *v1.PersistentVolume {
 	pv := &v1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "(of " + claim.Namespace + "/" + claim.Name + ")"}}
 	pv.Spec.StorageClassName = volume.GetPersistentVolumeClaimClass(claim)
@@ -196,14 +201,14 @@ func (v *StorageView) Provisioned(claim *v1.PersistentVolumeClaim, node *v1.Node
 		return pv
 	}
 
-	var same []v1.NodeSelectorRequirement
+	var sameTopology []v1.NodeSelectorRequirement
 	for _, key := range nodeDriver.TopologyKeys {
 		if value, ok := node.Labels[key]; ok {
-			same = append(same, v1.NodeSelectorRequirement{Key: key, Operator: v1.NodeSelectorOpIn, Values: []string{value}})
+			sameTopology = append(sameTopology, v1.NodeSelectorRequirement{Key: key, Operator: v1.NodeSelectorOpIn, Values: []string{value}})
 		}
 	}
-	if len(same) > 0 {
-		pv.Spec.NodeAffinity = &v1.VolumeNodeAffinity{Required: &v1.NodeSelector{NodeSelectorTerms: []v1.NodeSelectorTerm{{MatchExpressions: same}}}}
+	if len(sameTopology) > 0 {
+		pv.Spec.NodeAffinity = &v1.VolumeNodeAffinity{Required: &v1.NodeSelector{NodeSelectorTerms: []v1.NodeSelectorTerm{{MatchExpressions: sameTopology}}}}
 	}
 	return pv
 }

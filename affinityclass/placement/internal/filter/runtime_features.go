@@ -38,9 +38,10 @@ func runtimeFeaturesOf(pod *v1.Pod) (f runtimeFeatures) {
 
 func (f runtimeFeatures) PreFilter(c *cluster.Cycle, nodes []*cluster.NodeInfo) bool {
 	if rejectsOnlySome(f.Filter, nodes) {
+		// Record that the prediction does not model this choice.
 		c.Unsure("whether the scheduler picks a node whose runtime lacks a feature")
 	}
-	return true
+	return true // never skip Filter
 }
 
 func (f runtimeFeatures) Filter(n *cluster.NodeInfo) *Reason {

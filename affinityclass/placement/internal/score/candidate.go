@@ -63,7 +63,7 @@ const (
 	// to that score, and 0 otherwise. Such a node needs its own row, because its NodeScore lists those
 	// neighbours.
 	neighboursColumn
-	// firstPluginColumn is followed by the scores of the other plugins.
+	// firstPluginColumn holds the score of the first plugin. Those of the other plugins follow.
 	firstPluginColumn
 )
 
@@ -84,7 +84,7 @@ func (t *scoreTable) scoreNodes(nodes []*cluster.NodeInfo) []int32 {
 
 	var row scoreRow // still holds the previous node's scores at the start of each iteration
 	for i, n := range nodes {
-		sameAsPrevious := i > 0
+		sameAsPrevious := i > 0 // the first node has no previous one
 		set := func(column int, value int64) {
 			sameAsPrevious = sameAsPrevious && row[column] == value
 			row[column] = value
@@ -150,8 +150,9 @@ func (t *scoreTable) nodeScores() []NodeScore {
 			}
 			scores[i].Score += term.Value
 
-			// List the first plugin always, and the others only if they contribute.
-			if plugin == 0 || term.Value != 0 || term.Raw != 0 {
+			// The first plugin is always listed, so that Terms is not empty if every score is 0.
+			contributes := term.Value != 0 || term.Raw != 0
+			if plugin == 0 || contributes {
 				scores[i].Terms = append(scores[i].Terms, term)
 			}
 		}

@@ -50,7 +50,7 @@ func OfChange(report *audit.ImpactReport) []*Affected {
 // asNote turns a workload's conclusion after a change into a note without fixes. It is the starting value for an
 // Affected, and stays if the change makes nothing worse.
 func asNote(c audit.Conclusion) audit.Conclusion {
-	// A release has only the zero Conclusion, so it counts as running too.
+	// A workload that runs has no Severity. Neither has a release, for which c is the zero Conclusion.
 	runs := c.Severity == ""
 	if runs {
 		return audit.Conclusion{Result: audit.ResultRuns}
@@ -64,7 +64,7 @@ func (a *Affected) add(change *audit.ImpactChange) {
 	a.Changes = append(a.Changes, change)
 
 	regressions := change.Conclusions() // what gets worse for this Pod or template, the worst first
-	hasEarlierRegression := a.ByPolicy
+	hasEarlierRegression := a.ByPolicy  // the note that a starts with does not set ByPolicy
 
 	var candidate audit.Conclusion
 	switch {

@@ -59,8 +59,8 @@ func (e escapingWriter) Write(text []byte) (int, error) {
 	}
 }
 
-// needsJSONEscape leaves out the control characters that the JSON encoder has already escaped, and the code
-// points that do not fit in \uXXXX.
+// needsJSONEscape reports whether escapingWriter escapes r. It is false for the control characters that the JSON
+// encoder has already escaped, and for the code points that do not fit in \uXXXX.
 func needsJSONEscape(r rune) bool { return r > '~' && r <= 0xFFFF && isUnprintable(r) }
 
 // Line collapses the whitespace in text into single spaces, and applies Visible.
@@ -84,7 +84,8 @@ func Fprintf(b *strings.Builder, format string, values ...any) {
 
 // Message prints a warning or a note, which may contain untrusted text, on the standard error w.
 func Message(w io.Writer, format string, values ...any) {
-	fmt.Fprint(w, Wrap(fmt.Sprintf(format, values...), Width(w), 2))
+	const continuationIndent = 2
+	fmt.Fprint(w, Wrap(fmt.Sprintf(format, values...), Width(w), continuationIndent))
 }
 
 // Error prints an error on the standard error w. Joined errors have several lines. Each gets the

@@ -32,8 +32,8 @@ func (s *Source) LoadForAdoption(ctx context.Context, mode policy.Mode, namespac
 	if err != nil {
 		return nil, err
 	}
-	othersUnread := in.loadAllNamespaces(ctx, namespaces)
-	if othersUnread == nil {
+	wholeClusterErr := in.loadAllNamespaces(ctx, namespaces)
+	if wholeClusterErr == nil {
 		return in, nil
 	}
 
@@ -43,8 +43,9 @@ func (s *Source) LoadForAdoption(ctx context.Context, mode policy.Mode, namespac
 	if err != nil {
 		return nil, err
 	}
+	var noRequiredKinds []schema.GroupKind
 	for _, namespace := range namespaces {
-		if err := in.policies.loadStrictly(ctx, namespace, nil); err != nil {
+		if err := in.policies.loadStrictly(ctx, namespace, noRequiredKinds); err != nil {
 			return nil, err
 		}
 		if err := in.LoadWorkloads(ctx, namespace); err != nil {
@@ -65,7 +66,7 @@ func (s *Source) LoadForAdoption(ctx context.Context, mode policy.Mode, namespac
 		return in.Cluster.Each(ctx, &corev1.NamespaceList{}, func(other client.Object) error {
 			_, governed := s.Rules.Scope.ModeOf(other.GetName(), other.GetLabels())
 			if governed && !slices.Contains(namespaces, other.GetName()) {
-				return fmt.Errorf("the workloads of other governed namespaces were not read: %w", othersUnread)
+				return fmt.Errorf("the workloads of other governed namespaces were not read: %w", wholeClusterErr)
 			}
 			return nil
 		})
@@ -103,7 +104,8 @@ func (in *Inventory) loadAllNamespaces(ctx context.Context, adopted []string) er
 	return cmp.Or(err, UnreadError(st, state.Pod), objects.firstError)
 }
 
-// trackedLists keeps the error of the first list that fails. A Scanner only notes a list that is forbidden.
+// trackedLists keeps the error of the first list that fails. It is needed because a Scanner returns no error for
+// a forbidden list, and only adds a note.
 type trackedLists struct {
 	audit.Objects
 	firstError error

@@ -15,8 +15,10 @@ import (
 )
 
 // This file reads which ResourceFlavors Kueue has assigned to a workload. A flavor adds its own nodeSelector to the
-// Pods, which may contradict their class, so the scan names the flavor in its finding. The members are the workload
-// and its Pods. A capitalized Workload is Kueue's own object, which records the assignment.
+// Pods, which may contradict their class, so the scan names the flavor in its finding.
+//
+// A lowercase "workload" is an object such as a Job. A capitalized Workload is Kueue's own object, which records the
+// assignment. The parameters named members hold one workload and its Pods, so they are all in one namespace.
 
 // kueueWorkload holds the fields of Kueue's Workload that name its job and its flavors.
 type kueueWorkload struct {
@@ -33,8 +35,8 @@ type kueueWorkload struct {
 // kueueFlavors returns the function for audit.Scanner.KueueFlavors, which lists Kueue's Workloads once for each
 // namespace. The cluster is nil for a snapshot. If the Workloads cannot be read, the finding names no flavor.
 //
-// The function's second result is false only if the namespace has Workloads, but none has a flavor for the members.
-// Kueue is then known not to have chosen their nodes.
+// The function returns the flavors, and whether Kueue may have chosen the nodes of the members. That is ruled out
+// only if the namespace has Workloads, and none has a flavor for the members.
 func kueueFlavors(cluster *Cluster) func(context.Context, []audit.Object) ([]string, bool) {
 	byNamespace := map[string][]kueueWorkload{}
 	return func(ctx context.Context, members []audit.Object) ([]string, bool) {

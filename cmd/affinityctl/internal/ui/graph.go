@@ -72,7 +72,7 @@ func lineageGraph(parts []releases.Part) graph {
 		root.addPart(part)
 	}
 
-	g.place(root, 0, 0)
+	g.place(root, 0, 0) // the root itself is not drawn
 	return g
 }
 
@@ -140,7 +140,9 @@ func (g *graph) place(t *tree, depth, y int) int {
 		c.Y = y
 		c.W, c.H = boxWidth, boxHeight
 
-		y = max(g.place(c, depth+1, y), y+boxHeight+gapY)
+		belowOwnRow := y + boxHeight + gapY
+		belowChildren := g.place(c, depth+1, y)
+		y = max(belowOwnRow, belowChildren)
 		if len(c.below) > 0 {
 			c.Y = (c.below[0].Y + c.below[len(c.below)-1].Y) / 2
 		}

@@ -2,6 +2,7 @@
 package podrequest
 
 import (
+	"cmp"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
@@ -35,17 +36,14 @@ const requiredAffinityPath = ".requiredDuringSchedulingIgnoredDuringExecution"
 // that the user can set. A path in role is empty if the resource lacks that field.
 func roleFieldPaths(role *workload.Fragments) map[string]string {
 	selector, affinity := role.NodeSelector, role.NodeAffinity
-	switch {
-	case selector == affinity: // the resource has neither
-	case affinity == "":
-		affinity = selector
-	default:
+	hasOwnAffinityPath := affinity != "" && affinity != selector
+	if hasOwnAffinityPath {
 		affinity += requiredAffinityPath
 	}
-	if selector == "" {
-		selector = affinity
+	return map[string]string{
+		affinityclass.NodeSelectorField: cmp.Or(selector, affinity),
+		affinityclass.NodeAffinityField: cmp.Or(affinity, selector),
 	}
-	return map[string]string{affinityclass.NodeSelectorField: selector, affinityclass.NodeAffinityField: affinity}
 }
 
 // ControllerKind returns the kind of the direct controller of the request's Pods, or nil if they
@@ -71,7 +69,7 @@ func ControllerKind(request *review.Request) *schema.GroupKind {
 }
 
 // Pod returns the Pod of a request, with the fields that affect scheduling. It shares memory with
-// its arguments. needs may be nil.
+// its arguments. needs supplies the fields that a request lacks, such as resource requests, and may be nil.
 func Pod(request *review.Request, needs *corev1.PodSpec) *corev1.Pod {
 	meta, spec := &request.Pod.Metadata, &request.Pod.Spec
 	pod := &corev1.Pod{

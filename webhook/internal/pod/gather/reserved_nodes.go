@@ -11,8 +11,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/sources"
 )
 
-// This file describes a Pod for the rule for reserved nodes alone. The description has no class, no fence
-// and no injection. Start with Reservations, which reads no owners. ReservationsWithOwners and LiveReservations
+// This file describes a Pod when only one rule applies: that it must stay off the nodes that an exclusive class
+// reserves for other namespaces. The description has no class, no fence and no injection.
+//
+// Start with Reservations, which reads no owners. ReservationsWithOwners and LiveReservations
 // each take an earlier description, and return a copy with more or fresher data.
 
 // ownerTimeout limits an owner walk for that rule. The webhook entry that applies it fails open, so a Pod's
@@ -63,6 +65,8 @@ func (r *Reads) withOwners(d *Description, get lineage.Getter) *Description {
 
 	result := *d
 	result.Owners = owned.Owners
+	// Without the real owner, the labels that derive from it are a guess. Assumed stops an exemption from
+	// matching on those labels.
 	result.Owners.Assumed = owned.Owners.Unresolved
 	result.exemptionLabels = owned.ExemptionLabels()
 	return &result
@@ -86,7 +90,7 @@ func withReservations(d *Description, policies *policy.Snapshot, err error) *Des
 	}
 
 	// An allow-list grants a class only in a governed namespace, so only the class's own grants count here.
-	// A scan also lists namespaces that are not governed yet, which the server's policy would lack.
+	// The policy of a scan may list this namespace although it is not governed. Remove it, to match the server's policy.
 	result.Policy = policies.WithoutNamespace(d.Namespace)
 	result.Reserved = slices.DeleteFunc(slices.Clone(policies.Exclusive()), func(class *affinityclass.Class) bool {
 		return class.Grants(d.Namespace)

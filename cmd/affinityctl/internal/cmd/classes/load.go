@@ -13,8 +13,8 @@ import (
 )
 
 // This file reads the cluster or the snapshot, and records which kinds could not be read.
-// Both loaders record that in their receiver. An unread kind is shown as unknown in the report, and
-// markUnread with a note also makes the command exit with status 1.
+// An unread kind is shown as unknown in the report. If markUnread is given a note, the command also exits with
+// status 1. The inventories are loaded as Hypothetical, which leaves out the server's Events.
 
 // loadFiles reads a snapshot, and marks the kinds that it lacks as unread.
 func (s *coverage) loadFiles(ctx context.Context, src *source.Source, forNamespace bool) (*state.State, *source.Inventory, error) {
@@ -78,21 +78,22 @@ func (s *coverage) loadClusterState(ctx context.Context, src *source.Source, for
 		return nil, err
 	}
 
-	kinds := []schema.GroupKind{state.AffinityClass, state.Node, state.Namespace}
+	clusterKinds := []schema.GroupKind{state.AffinityClass, state.Node, state.Namespace}
+	toList := clusterKinds
 	// Tentative keeps the namespaces of tenants even if they are not governed. Whole keeps complete objects.
-	options := state.Options{Extent: state.PoliciesOnly, Tentative: true, Whole: kinds, Scope: src.Rules.Scope, Tenants: src.Rules.Tenants}
+	options := state.Options{Extent: state.PoliciesOnly, Tentative: true, Whole: clusterKinds, Scope: src.Rules.Scope, Tenants: src.Rules.Tenants}
 	if forNamespace {
 		if err := cluster.CheckNamespace(ctx); err != nil {
 			return nil, err
 		}
 		s.namespace = cluster.Namespace
-		kinds = []schema.GroupKind{state.AffinityClass, state.Node, state.Pod} // the Pods give the free capacity
+		toList = []schema.GroupKind{state.AffinityClass, state.Node, state.Pod} // the Pods give the free capacity
 		options.Whole = append(options.Whole, state.Pod)
 		options.Extent = state.TagsOnly
 	}
 
 	read := state.New(options)
-	if err := cluster.List(ctx, read, "", kinds...); err != nil {
+	if err := cluster.List(ctx, read, "", toList...); err != nil {
 		return nil, exit.Unavailable(err)
 	}
 	if err := cluster.LoadTenancy(ctx, read, s.namespace); err != nil {

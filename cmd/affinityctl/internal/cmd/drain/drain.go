@@ -40,7 +40,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 
 	// 2. Read the cluster or the snapshot, and note what is missing from it.
 	node := source.TrimKind(o.Node, "node", "nodes", "no")
-	src, owners := src.CollectOwners() // loadState then fills owners, if it reads a snapshot
+	// From here on, src is a copy that adds the owners of Pods to owners while it reads a snapshot.
+	src, owners := src.CollectOwners()
 	loaded, err := loadState(ctx, src, node)
 	if err != nil {
 		return nil, err
@@ -53,8 +54,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err := o.CheckPriorityClass(loaded.State); err != nil {
 		return nil, err
 	}
-	candidate, err := loaded.Survey.Candidate()
-	if err != nil {
+	candidate, err := loaded.Survey.Candidate() // the node to drain, with its Pods
+	if err != nil {                             // it can only be surge.ErrNoNode
 		return nil, fmt.Errorf("node %q not found", node)
 	}
 	inputIsComplete := loaded.complete()

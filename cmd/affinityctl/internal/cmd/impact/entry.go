@@ -14,16 +14,18 @@ import (
 
 // This file describes what a change does to one workload.
 
-// entry prints the changes of one workload or release. Changes has one element for each affected Pod or
-// template, and Worst is the one that the heading describes. Each compares a result before the change with
-// one after it. ByPolicy is true if the change is to blame for the conclusion.
+// entry prints what the predicted change does to one workload or release. It uses these embedded fields:
+//
+//   - Changes has the results Before and After for each affected Pod or template.
+//   - Worst is the element of Changes that the heading describes.
+//   - ByPolicy is true if the predicted change makes something worse. Result is then the worst such thing.
 type entry struct{ *conclusion.Affected }
 
 // isRelease reports whether the entry is about a HelmRelease. The change of a release has no Workload.
 func (e *entry) isRelease() bool { return e.Worst.Workload == audit.Object{} }
 
-// onlyMoves reports whether the change does nothing worse than to leave running Pods outside their new class.
-func (e *entry) onlyMoves() bool { return !e.ByPolicy || e.Result == audit.ResultOutside }
+// isHarmful reports whether the change does something worse than to leave running Pods outside their new class.
+func (e *entry) isHarmful() bool { return e.ByPolicy && e.Result != audit.ResultOutside }
 
 func (e *entry) text(width int) string {
 	c := e.Worst
@@ -56,7 +58,7 @@ func (e *entry) heading() string {
 	switch {
 	case e.isRelease() && after.Verdict == review.Denied: // a release has no Pods of its own
 		return fmt.Sprintf("would be denied (%s)", after.Reason)
-	case !e.onlyMoves():
+	case e.isHarmful():
 		return conclusion.Phrase(e.Conclusion)
 	case remainsBad && e.Result != audit.ResultRuns:
 		return conclusion.Phrase(e.Conclusion) + ", which is no worse than before"
@@ -64,7 +66,7 @@ func (e *entry) heading() string {
 		return "is exempt"
 	case before.Class != after.Class:
 		return e.describeMove()
-	case e.ByPolicy:
+	case e.ByPolicy: // not harmful, so the result is ResultOutside
 		return "moves into its class at its next restart"
 	}
 	return describeHarmless(before, after)
@@ -125,7 +127,7 @@ func (e *entry) details() []string {
 		lines = append(lines, c.After.Unknown) // why it is not known whether the Pod's replacement would be scheduled
 	}
 	changesClass := c.Before.Class != "" && c.After.Class != "" && c.Before.Class != c.After.Class
-	if changesClass && !e.onlyMoves() { // otherwise the heading says so
+	if changesClass && e.isHarmful() { // otherwise the heading says so
 		lines = append(lines, "its class changes from "+c.Before.Class+" to "+c.After.Class)
 	}
 	lines = append(lines, e.podLists()...)

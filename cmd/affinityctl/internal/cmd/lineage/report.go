@@ -65,15 +65,15 @@ func NewReport(object *lineage.Object, outcome lineage.Outcome) *Report {
 		if o.Why == lineage.WhyNoOwner {
 			r.top = o.Top.String()
 		}
-		r.Branches = append(r.Branches, Branch{Hops: newHops(o.Chain, true)})
+		r.Branches = append(r.Branches, Branch{Hops: newHops(o.Chain, completeChain)})
 	case lineage.Broken:
 		r.Outcome = "Broken"
 		r.Why = string(o.Why)
-		r.Branches = append(r.Branches, Branch{Hops: append(newHops(o.Chain, false), unreadHop(o.Hop))})
+		r.Branches = append(r.Branches, interruptedBranch(o.Chain, o.Hop))
 	case lineage.Unknown:
 		r.Outcome = "Unknown"
 		r.Why = o.Err.Error()
-		r.Branches = append(r.Branches, Branch{Hops: append(newHops(o.Chain, false), unreadHop(o.Hop))})
+		r.Branches = append(r.Branches, interruptedBranch(o.Chain, o.Hop))
 	}
 	return r
 }
@@ -82,14 +82,14 @@ func (r *Report) addResolved(found lineage.Resolved) {
 	name := found.Release.Namespace + "/" + found.Release.Name
 	r.Releases = append(r.Releases, name)
 	r.Classes = append(r.Classes, inheritedClass(found))
-	r.Branches = append(r.Branches, Branch{Release: name, Hops: newHops(found.Chain, true)})
+	r.Branches = append(r.Branches, Branch{Release: name, Hops: newHops(found.Chain, completeChain)})
 }
 
 // inheritedClass returns the class of the topmost release that names one, which its child releases
 // inherit.
 func inheritedClass(found lineage.Resolved) string {
 	class := ""
-	for _, release := range found.Releases() {
+	for _, release := range found.Releases() { // the topmost comes last
 		if name := policy.OfRelease(release).Class; name != "" {
 			class = name
 		}
@@ -97,22 +97,28 @@ func inheritedClass(found lineage.Resolved) string {
 	return class
 }
 
-// newHops converts a chain. complete is false if it ends at an owner that was not read.
+// The values of the parameter complete of newHops.
+const (
+	completeChain    = true
+	interruptedChain = false // its last object has an owner that is missing or was not read
+)
+
+// newHops converts a chain of owners to the hops of a report.
 func newHops(chain []lineage.Hop, complete bool) []Hop {
 	// The top-level owner is the last object below the first release, or else the end of a complete chain.
 	isRelease := func(hop lineage.Hop) bool { return hop.Object.Release != nil }
-	top := -1
+	topIndex := -1 // matches no hop
 	if firstRelease := slices.IndexFunc(chain, isRelease); firstRelease >= 0 {
-		top = firstRelease - 1
+		topIndex = firstRelease - 1
 	} else if complete {
-		top = len(chain) - 1
+		topIndex = len(chain) - 1
 	}
 
 	found := make([]Hop, 0, len(chain)+1)
 	for i, hop := range chain {
 		next := Hop{ObjectName: NameOf(hop.Object), Via: string(hop.Via), Found: true}
 		isPod := i == 0 && hop.Object.GroupKind == state.Pod
-		if isPod || i == top {
+		if isPod || i == topIndex {
 			next.Class = lineage.ClassName(hop.Object.Annotations[policy.ClassAnnotation])
 		}
 		if isRelease(hop) && lineage.IsApplication(hop.Object) {
@@ -129,9 +135,11 @@ func newHops(chain []lineage.Hop, complete bool) []Hop {
 	return found
 }
 
-func unreadHop(hop lineage.Hop) Hop {
-	r := hop.Ref
-	return Hop{ObjectName: ObjectName{r.Group, r.Kind, r.Namespace, r.Name}, Via: string(hop.Via)}
+// interruptedBranch returns the branch for a chain, followed by the owner at which the walk stopped.
+func interruptedBranch(chain []lineage.Hop, stoppedAt lineage.Hop) Branch {
+	ref := stoppedAt.Ref
+	notFound := Hop{ObjectName: ObjectName{ref.Group, ref.Kind, ref.Namespace, ref.Name}, Via: string(stoppedAt.Via)}
+	return Branch{Hops: append(newHops(chain, interruptedChain), notFound)}
 }
 
 // NameOf returns the name under which reports list an object.

@@ -63,7 +63,7 @@ func (r *Report) headline() string {
 }
 
 // print writes the actions of one step and the destination of each Pod and Machine.
-func (s *Step) print(number int, line func(int, string, ...any)) {
+func (s *Step) print(number int, line func(indent int, format string, values ...any)) {
 	line(0, "%d. %s: %s", number, strings.Join(s.Nodes, ", "), s.summary())
 	if len(s.Cordon) > 0 {
 		line(3, "cordon %s until maintenance is done", strings.Join(s.Cordon, ", "))
@@ -117,7 +117,7 @@ func (p *Reservation) describeHosts() string {
 		return ", which would be denied"
 	case p.Refused != "":
 		return ", which exceeds a quota: " + p.Refused
-	case p.Stands != "":
+	case p.Stands != "": // the node of a placeholder from an earlier run
 		return ", which already exists on " + p.Stands
 	case len(p.Hosts) == 0:
 		return ", which needs a new node"
@@ -128,7 +128,7 @@ func (p *Reservation) describeHosts() string {
 // destination describes where a Pod or Machine goes, and whether that is certain.
 func (p *Move) destination() string {
 	others := ""
-	if more := p.Hosts - 1; more > 0 {
+	if more := p.Hosts - 1; more > 0 { // Hosts counts the nodes that fit, including p.Node
 		others = fmt.Sprintf(" or %s", output.Plural(more, "other node"))
 	}
 	switch p.Verdict {

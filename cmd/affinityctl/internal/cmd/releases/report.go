@@ -89,7 +89,7 @@ type Part struct {
 func newReport(scanner *audit.Scanner, scan *audit.Scan) *Report {
 	byKey := map[groupKey]*Release{}
 	var found []*Release
-	entry := func(key groupKey) *Release {
+	ensureRelease := func(key groupKey) *Release {
 		if byKey[key] == nil {
 			byKey[key] = &Release{Namespace: key.namespace, Name: key.name}
 			found = append(found, byKey[key])
@@ -98,17 +98,17 @@ func newReport(scanner *audit.Scanner, scan *audit.Scan) *Report {
 	}
 
 	for _, release := range scanner.Releases() {
-		entry(groupKey{release.Namespace, release.Name}).describe(scanner.State(), release)
+		ensureRelease(groupKey{release.Namespace, release.Name}).describe(scanner.State(), release)
 	}
 	for _, standing := range scan.Standings {
 		key := groupKey{namespace: standing.Object.Namespace}
 		if standing.Release != nil {
 			key = groupKey{standing.Release.Namespace, standing.Release.Name}
 		}
-		entry(key).add(standing)
+		ensureRelease(key).add(standing)
 	}
 	for _, problem := range scan.Problems {
-		release := entry(groupOf(problem.Release(), problem.Objects[0].Namespace))
+		release := ensureRelease(groupOf(problem.Release(), problem.Objects[0].Namespace))
 		release.Problems = append(release.Problems, problem)
 	}
 
@@ -141,8 +141,8 @@ type groupKey struct{ namespace, name string }
 // groupOf returns the key of a release, given as namespace/name, or else that of the namespace's
 // entry without a name.
 func groupOf(release, namespace string) groupKey {
-	if namespace, name, ok := strings.Cut(release, "/"); ok {
-		return groupKey{namespace, name}
+	if releaseNamespace, name, ok := strings.Cut(release, "/"); ok {
+		return groupKey{releaseNamespace, name}
 	}
 	return groupKey{namespace: namespace}
 }
@@ -196,8 +196,9 @@ func (r *Release) describe(s *state.State, release *lineage.Object) {
 	if kind != "" && name != "" {
 		r.Application = kind + " " + name
 	}
-	if policy.Underived(release) {
-		r.Underived, _ = audit.Underived(s, release)
+	if policy.Underived(release) { // it names a class, but has not received it
+		whyNotReceived, _ := audit.Underived(s, release)
+		r.Underived = whyNotReceived
 	}
 }
 
@@ -260,8 +261,8 @@ func (r *Release) add(s *audit.Standing) {
 func isIncomplete(scan *audit.Scan, podsUnread bool) bool {
 	isFailure := func(err error) bool { return !apierrors.IsForbidden(err) }
 	isUnknown := func(s *audit.Standing) bool {
-		_, v := s.Review()
-		return s.Verdict == review.Unknown && isFailure(v.Facts.Err)
+		_, verdict := s.Review()
+		return s.Verdict == review.Unknown && isFailure(verdict.Facts.Err)
 	}
 	return podsUnread || slices.ContainsFunc(scan.Unread, isFailure) || slices.ContainsFunc(scan.Standings, isUnknown)
 }

@@ -105,17 +105,23 @@ func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, serve
 	}
 
 	// Read what the leader has published. The replay decisions are useful even without the selectors.
+	const publishedData = "what the leader publishes for failStatic"
 	configMap := &corev1.ConfigMap{}
 	err := cluster.Reader.Get(ctx, client.ObjectKey{Namespace: server.Namespace, Name: server.Name + "-fail-static"}, configMap)
 	selectorsForbidden := apierrors.IsForbidden(err)
+	canUseReplayAlone := selectorsForbidden && server.FailStaticReplay
+	if err != nil && !canUseReplayAlone {
+		return outageUnread(publishedData, err)
+	}
+
 	published := fallback{policies: st.Policy(), selectors: configMap.Data}
-	// List overwrites err, so a forbidden ConfigMap ends the check only if replay is off.
-	if server.FailStaticReplay && (err == nil || selectorsForbidden) {
+	if server.FailStaticReplay {
 		published.replays, err = decisions.List(ctx, cluster.Reader, r.Namespace)
+		if err != nil {
+			return outageUnread(publishedData, err)
+		}
 	}
-	if err != nil {
-		return outageUnread("what the leader publishes for failStatic", err)
-	}
+
 	// The installed policies cannot read the compact format, so treat such decisions as not published.
 	if installed.inlineOnly {
 		maps.DeleteFunc(published.replays, func(_ string, spec *decisions.Spec) bool { return spec.Compact != nil })
@@ -237,6 +243,7 @@ func readPolicies(ctx context.Context, reader client.Reader, server *settings.Se
 			object.SetGroupVersionKind(admissionv1.SchemeGroupVersion.WithKind(want.Kind))
 			err := reader.Get(ctx, client.ObjectKey{Name: want.Name}, object)
 
+			// Only the binding of a validating policy has validationActions. After a failed Get, the object has none.
 			actions, hasActions, _ := unstructured.NestedStringSlice(object.Object, "spec", "validationActions")
 			isDisabled := hasActions && !slices.Contains(actions, string(admissionv1.Deny))
 			if apierrors.IsNotFound(err) || isDisabled {

@@ -106,12 +106,11 @@ func (i *Item) enforcementNote() string {
 }
 
 // summary explains the verdict in one sentence.
-// A verdict has a Message only if it has a problem to report, so the cases after that one describe admitted Pods.
 func (i *Item) summary() string {
 	switch {
 	case i.Verdict == review.Unknown:
 		return "the verdict is unknown: " + i.Problem
-	case i.Message != "":
+	case i.Message != "": // a denial or a violation; the cases below describe admitted Pods
 		return i.Problem
 	case i.Reason == review.NodeAgent:
 		return "it is a node agent, which the webhook checks only where a label governs the namespace"

@@ -108,6 +108,7 @@ func (e *explainer) scanApplied(report *Report, documents []manifest.Document) (
 func (e *explainer) loadSubjects(report *Report, documents []manifest.Document) (subjects []*manifest.Document, err error) {
 	for i := range documents {
 		d := &documents[i]
+		// The switch below handles the error from either Asked or loadNamespace.
 		_, err := e.inventory.Evaluator.Asked(d)
 		if err == nil {
 			subjects = append(subjects, d)
@@ -119,7 +120,7 @@ func (e *explainer) loadSubjects(report *Report, documents []manifest.Document) 
 			report.noteUnevaluated(fmt.Sprintf("%s, which may create Pods; use affinityctl check -f FILE", d.Object))
 		case errors.Is(err, audit.ErrNoPod):
 			report.Notes = append(report.Notes, fmt.Sprintf("%s is not listed: %s", d.Object, audit.ErrNoPod))
-		case exit.HasCode(err):
+		case exit.HasCode(err): // it already has an exit status
 			return nil, err
 		case err != nil:
 			return nil, d.WrapError(err)

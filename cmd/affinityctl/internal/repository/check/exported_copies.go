@@ -50,8 +50,10 @@ func hasSameSpec(a, b []byte) bool {
 // cannot be applied, it returns the spec as written, or nil if the text is not valid JSON.
 func storedSpec(text []byte) any {
 	content, err := crd.Default(text)
-	if err != nil && json.Unmarshal(text, &content) != nil {
-		return nil
+	if err != nil {
+		if err := json.Unmarshal(text, &content); err != nil {
+			return nil
+		}
 	}
 	return content["spec"]
 }

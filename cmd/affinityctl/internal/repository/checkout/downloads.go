@@ -49,7 +49,7 @@ func DownloadName(label string, identity ...string) string {
 
 var specialCharacters = regexp.MustCompile(`[^\w.-]+`)
 
-// plainName turns any text into a part of a file name.
+// plainName turns any text into a part of a file name. Of a long text, it keeps the end.
 func plainName(text string) string {
 	const maxLength = 150
 	text = specialCharacters.ReplaceAllString(text, "+")
@@ -81,7 +81,7 @@ func (c *Checkout) ListByPrefix(dir, prefix string) (paths []string) {
 		c.listings[dir] = names
 	}
 
-	first, _ := slices.BinarySearch(names, prefix)
+	first, _ := slices.BinarySearch(names, prefix) // os.ReadDir sorts by name
 	for _, name := range names[first:] {
 		if !strings.HasPrefix(name, prefix) {
 			break
@@ -91,8 +91,8 @@ func (c *Checkout) ListByPrefix(dir, prefix string) (paths []string) {
 	return paths
 }
 
-// IsDownload reports whether a path is in a directory of --charts, and not a part of the repository. Such
-// a directory may also hold the repository's own charts.
+// IsDownload reports whether a path was downloaded into a directory of --charts. Such a directory may also
+// hold the repository's own charts, for which the result is false.
 func (c *Checkout) IsDownload(path string) bool {
 	return slices.ContainsFunc(c.ChartDirs, func(dir string) bool {
 		relative, err := filepath.Rel(absolute(dir), absolute(path))

@@ -42,6 +42,7 @@ func dryRunAll(ctx context.Context, e *evaluate.Evaluator, r *Result, families [
 			return
 		}
 		if err := f.reviseByDryRun(ctx, e, r); err != nil {
+			// Keep the guess, and record why it could not be confirmed.
 			assumed := f.template.Plugins()
 			assumed.DryRunErr = err
 			f.template.plugins = &assumed
@@ -69,7 +70,8 @@ func (f *family) markSuperseded(c *inventory.Cluster) {
 		}
 
 		it.superseded = true
-		if next.Wrong() != it.Review.Verdict.Wrong() && !f.isDaemonSet() {
+		onlyOneViolates := next.Wrong() != it.Review.Verdict.Wrong()
+		if onlyOneViolates && !f.isDaemonSet() {
 			revised := *it.Review
 			revised.Verdict = next
 			revised.Next = next
@@ -90,7 +92,7 @@ func (f *family) reviseByDryRun(ctx context.Context, e *evaluate.Evaluator, r *R
 	template := f.template
 	written, err := e.DryRuns.Template(ctx, template.Object)
 	if written == nil {
-		return err
+		return err // err is nil if the workload is to get no dry run
 	}
 	sent := f.newPod(written)
 	created, err := e.DryRuns.Create(ctx, sent)
@@ -108,7 +110,7 @@ func (f *family) reviseByDryRun(ctx context.Context, e *evaluate.Evaluator, r *R
 	differingIndex := slices.IndexFunc(f.pods, func(it *Item) bool { return f.differs(specWithoutInjection(it), observed) })
 	somePodDiffers := differingIndex >= 0
 	confirmsGuess := len(f.pods) > 0 && !somePodDiffers
-	found := template.Plugins()
+	found := template.Plugins() // the guess, until the dry run replaces it below
 	if !confirmsGuess || found.Violates {
 		revised := f.asWritten
 		if !added.IsEmpty() {
@@ -155,7 +157,7 @@ func (f *family) newPod(written *corev1.PodTemplateSpec) *corev1.Pod {
 		owners[i].BlockOwnerDeletion = nil // it can need a permission that the user lacks
 	}
 	pod.Name = ""
-	pod.GenerateName = strings.TrimSuffix(object.Name, "*") + "-"
+	pod.GenerateName = strings.TrimSuffix(object.Name, "*") + "-" // "*" marks a name that is itself yet to be generated
 	pod.OwnerReferences = owners
 
 	if pod.Spec.NodeName == "" { // the API server rejects a Pod with both a nodeName and scheduling gates

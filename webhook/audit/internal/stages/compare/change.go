@@ -49,7 +49,8 @@ var regressions = []Regression{
 
 // Regressions returns what the change makes worse for the object, the worst first.
 func (c *Change) Regressions() (found []Regression) {
-	failure := c.After.details().failure
+	// The scan after the change may have its own conclusion on why the workload's Pods are not scheduled.
+	schedulingFailure := c.After.details().failure
 	for _, r := range regressions {
 		if !c.Causes(r.Result) {
 			continue
@@ -58,17 +59,19 @@ func (c *Change) Regressions() (found []Regression) {
 		switch {
 		case r.Result == diagnose.ResultDenied || r.Result == diagnose.ResultTolerated:
 			r.Reason = c.After.Reason
-		case r.Result == diagnose.ResultPending && failure.Result != "":
-			r = failure // say what the scan after the change says
+		case r.Result == diagnose.ResultPending && schedulingFailure.Result != "":
+			r = schedulingFailure // report that conclusion instead of a plain Pending
 		}
 		found = append(found, r)
 	}
 	return found
 }
 
-// Causes reports whether a result holds after the change, and did not before. ResultUnknown is the exception: it
-// also counts if the object could not be evaluated before the change, because the two sides cannot be compared then.
-// If the change starts an idle workload, it causes every failure of the new Pods, because no Pod was affected before.
+// Causes reports whether a result holds after the change, and did not before. The main exceptions are:
+//
+//   - ResultUnknown also counts if the object could not be evaluated before the change, because the two sides cannot
+//     be compared then.
+//   - A change that starts an idle workload causes every failure of the new Pods, because no Pod was affected before.
 func (c *Change) Causes(result diagnose.Result) bool {
 	switch result {
 	case diagnose.ResultUnknown:
@@ -108,8 +111,7 @@ func (c *Change) isUnevaluated() bool {
 	return c.InDoubt || c.Before.Verdict == review.Unknown || c.After.Verdict == review.Unknown
 }
 
-// addsDoubt reports whether it is not known if a new Pod is scheduled after the change, and the change
-// may be what decides that.
+// addsDoubt reports whether the change may decide a result that is unknown: whether a new Pod is scheduled.
 func (c *Change) addsDoubt() bool {
 	hasDoubt := c.After.Unknown != ""
 	if c.startsWorkload() {
@@ -156,13 +158,15 @@ func (c *Change) explain(hintsEffect string) {
 
 	// Choose the advice in this order: a Pod that becomes Pending; a running Pod that loses its node, unless the
 	// change also gets it denied; the verdict; preemption; an unknown result.
-	advice := cmp.Or(after.verdict, after.preempts, after.unknown, &advise.Advice{})
+	var advice *advise.Advice
 	loss := cmp.Or(c.After.Evicted, c.After.Mismatch)
 	switch {
 	case c.Causes(diagnose.ResultPending):
 		advice = after.pending
 	case loss != "" && !c.Causes(diagnose.ResultDenied):
 		advice = &advise.Advice{Problem: loss}
+	default:
+		advice = cmp.Or(after.verdict, after.preempts, after.unknown, &advise.Advice{})
 	}
 
 	c.Advice = advise.Advice{Problem: advice.Problem, Fixes: slices.Clone(advice.Fixes)}

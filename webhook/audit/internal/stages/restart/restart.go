@@ -95,14 +95,15 @@ func (r *run) resultOf(it *admit.Item) *Result {
 
 // setDoubt records why the Outcome of the items cannot be determined. It keeps an earlier doubt.
 func (r *run) setDoubt(doubt string, items ...*admit.Item) {
+	const maxDoubtLength = 512
 	for _, it := range items {
 		result := r.resultOf(it)
-		result.Doubt = cmp.Or(result.Doubt, bounded.Shorten(doubt, 512))
+		result.Doubt = cmp.Or(result.Doubt, bounded.Shorten(doubt, maxDoubtLength))
 	}
 }
 
-// doubtMoves marks the workloads that an adoption may move, if there are no nodes to place them on. Other
-// scans report the unread nodes once.
+// doubtMoves handles Nodes that could not be read. In an adoption, it marks each workload that may move as
+// unknown. Any other scan reports the unread Nodes only once, so no workload is marked.
 func (r *run) doubtMoves(unread error) {
 	if !r.cluster.Adoption {
 		return
@@ -158,19 +159,19 @@ func (r *run) buildInputs(plans []*plan) (valid []*plan, inputs []placement.Rest
 // the joint restart, where their replacements could make another workload fail. Such a false failure in the scan
 // before a change would hide a real one in the scan after it.
 func (r *run) checkOwnConstraints(plans []*plan) {
-	plans, inputs := r.buildInputs(plans)
+	valid, inputs := r.buildInputs(plans)
 	for i, result := range r.simulate(inputs...) {
-		if result.Displaced { // it fails only because of the others
+		if result.Displaced { // it fails only because of the others, so simulate it alone
 			result = r.simulate(inputs[i])[0]
 		}
-		r.record(plans[i], &result)
+		r.record(valid[i], &result)
 	}
 }
 
 // restartTogether simulates the plans in one cluster, so that they compete for capacity, and records the results.
 func (r *run) restartTogether(plans []*plan) {
 	r.plans, r.inputs = r.buildInputs(plans)
-	scanned := len(r.plans) // any later plans belong to namespaces that are not scanned
+	scanned := len(r.plans) // addMovesElsewhere appends the plans of namespaces that are not scanned
 	if r.cluster.Adoption && scanned > 0 {
 		r.addMovesElsewhere()
 	}
@@ -232,9 +233,10 @@ func (r *run) checkWithout(omit func(*plan) bool, results []placement.RestartRes
 			continue
 		}
 
-		// The two simulations disagree, so the result is unknown, unless the workload already has Pending Pods. Those
-		// confirm the failure, but say nothing about Pods that get other constraints or are created later.
-		confirmedByPendingPods := p.workload.Pending > 0 && p.trigger != Moves && p.trigger != Idle
+		// The two simulations disagree, so the result is unknown, unless Pods that are Pending now confirm the failure.
+		// They say nothing about Pods that get other constraints (Moves) or are created later (Idle).
+		nextPodsDiffer := p.trigger == Moves || p.trigger == Idle
+		confirmedByPendingPods := p.workload.Pending > 0 && !nextPodsDiffer
 		if !confirmedByPendingPods {
 			result.Unknown = []string{"it may fit only if running Pods of other workloads are replaced too"}
 			continue
