@@ -41,7 +41,7 @@ var unreplicatedKinds = []string{
 const defaultHostSkew = 3
 
 // spread adds a constraint for each of the classes' topology keys that the Pod has none for. It must
-// run after all classes have narrowed the Pod.
+// run after the node constraints of all classes were injected, because allowsWholeClass reads them.
 func (in *injector) spread(classes []*Class) {
 	hasSpread := slices.ContainsFunc(classes, func(class *Class) bool { return len(class.scheduling.TopologySpread) > 0 })
 	if !hasSpread || in.isPinned() {
@@ -104,7 +104,8 @@ func (in *injector) isPinned() bool {
 // A constraint on any label, such as that of a node pool, may leave fewer domains than minDomains. The
 // scheduler would then admit only maxSkew Pods to each.
 func (in *injector) allowsWholeClass(class *Class) bool {
-	return in.allowance.Subset(class.nodes, nodeset.Of(in.selector, in.terms)) == nodeset.Inside{}
+	allowedNodes := nodeset.Of(in.selector, in.terms)
+	return in.allowance.Subset(class.nodes, allowedNodes) == nodeset.Inside{}
 }
 
 // isRecordedSpread reports whether a constraint of a Pod still equals a recorded one.
@@ -169,7 +170,7 @@ func workloadOf(pod *corev1.Pod) (workload, revisionLabel string) {
 
 	workload = strings.ToLower(kind) + "-" + name
 	isValidLabel := len(workload) <= content.LabelValueMaxLength && len(content.IsLabelValue(workload)) == 0
-	if !isValidLabel {
+	if !isValidLabel { // use 20 hexadecimal digits of its hash instead
 		digest := sha256.Sum256([]byte(workload))
 		workload = hex.EncodeToString(digest[:10])
 	}

@@ -85,7 +85,8 @@ func (v Value) countTags() int {
 	return len(v.RequireWith) + len(v.RequireWithout) + len(v.PreferWith) + len(v.PreferWithout)
 }
 
-// normalize sorts the lists in place and removes duplicates.
+// normalize returns v with sorted lists that have no duplicates, and nil for an empty list. It reuses the lists of
+// v, so the caller must use only the result.
 func (v Value) normalize() Value {
 	for _, word := range Words() {
 		list := v.list(word)

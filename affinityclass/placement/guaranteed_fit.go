@@ -28,11 +28,17 @@ import (
 // candidates than that.
 func (d *Overlay) Assured(r *Request, others []*Request) bool {
 	o := d.overlay()
-	o.ClaimQuota(cmp.Or(r.Replaces, r), -1, nil) // release the quota of the Pod that r replaces
+	const release = -1
+	o.ClaimQuota(cmp.Or(r.Replaces, r), release, nil) // the quota of the Pod that r replaces, or else that of r
 
-	c := o.NewCycle(r, "")
+	// Find the candidates among all nodes.
+	const (
+		allNamespaces = "" // of the existing Pods whose terms apply to r
+		explain       = false
+	)
+	c := o.NewCycle(r, allNamespaces)
 	rows := filter.WithQuotas(c)
-	_, candidates := filter.Run(c, rows, o.Considered(nil), false)
+	_, candidates := filter.Run(c, rows, o.Considered(nil), explain)
 
 	var rivals []*Request // requests that compete with r for a node
 	conflicts := 0        // number of rivals that can exclude r from a node regardless of resources
@@ -75,9 +81,12 @@ func mayConflictAcrossNodes(c *cluster.Cycle, other *Request) bool {
 	spreadSpansNodes := func(s *podinfo.SpreadConstraint) bool { return s.Key != v1.LabelHostname }
 	usesSharedCapacity := func(v podinfo.Volume) bool { return v.Ephemeral }
 
-	// A device may be reachable from many nodes. A Pod that matches a required affinity term can end the exception
-	// for the first Pod of a group, which then rules out every other domain.
+	const hard = true // the spread constraints with DoNotSchedule
+
+	// A device may be reachable from many nodes.
 	usesDevices := len(c.Pod.Claims) > 0
+	// The scheduler waives a Pod's required affinity to its own group while no Pod matches it. If other matches, the
+	// request must join it, which rules out every other domain.
 	hasRequiredAffinity := len(c.Pod.RequiredAffinity) > 0
 
 	return hasRequiredAffinity ||
@@ -85,11 +94,12 @@ func mayConflictAcrossNodes(c *cluster.Cycle, other *Request) bool {
 		slices.ContainsFunc(c.Pod.Volumes, usesSharedCapacity) ||
 		slices.ContainsFunc(c.Pod.RequiredAntiAffinity, termSpansNodes) ||
 		slices.ContainsFunc(other.RequiredAntiAffinity, termSpansNodes) ||
-		slices.ContainsFunc(c.Constraints(true), spreadSpansNodes)
+		slices.ContainsFunc(c.Constraints(hard), spreadSpansNodes)
 }
 
 // hasRoomInWorstCase reports whether some node has room for the request however the others are
-// distributed, even if each of the conflicts also excludes it from one of the nodes with the most room.
+// distributed. conflicts is the number of nodes from which they can also exclude the request regardless of
+// resources. It must not exceed len(nodes).
 //
 // To fill a node, the others must spend some fraction of their total demand for one resource there. They
 // can spend at most 1 for each resource, so the request fits if the fractions add up to more than that.
@@ -138,7 +148,7 @@ func fractionToFill(c *cluster.Cycle, n *cluster.NodeInfo, totals map[podinfo.Re
 
 	used := c.Others(n)
 	if c.Pod.Kind == podinfo.Pod {
-		consider(n.MaxPods-used.Count-1, pods)
+		consider(n.MaxPods-used.Count-1, pods) // the request takes one Pod slot
 	}
 	for _, need := range c.Pod.Requests {
 		free := n.Allocatable.Of(need.Resource) - used.Of(need.Resource)

@@ -31,20 +31,23 @@ func inspectMachine(kind schema.GroupKind, text []byte) []Finding {
 		return nil
 	}
 
-	// Narrow text to the JSON at specPath.
+	// Descend to the JSON at specPath.
+	specText := text
 	for field := range strings.SplitSeq(specPath, ".") {
 		var fields map[string]json.RawMessage
-		if json.Unmarshal(text, &fields) != nil {
+		if json.Unmarshal(specText, &fields) != nil {
 			return nil // the code that decodes the Machine reports this error
 		}
-		text = fields[field]
+		specText = fields[field]
 	}
 
 	spec := &placement.MachineSpec{}
-	findings, err := Decode(text, spec)
+	findings, err := Decode(specText, spec)
 	if err != nil {
 		return nil
 	}
+
+	// Keep only the unknown fields that are in spec.placement or resemble a known field.
 	findings = slices.DeleteFunc(findings, func(f Finding) bool {
 		resemblesKnownField := f.Near != ""
 		mayBeUnmodelled := !resemblesKnownField && !strings.HasPrefix(f.Path, "placement.")

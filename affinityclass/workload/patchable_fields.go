@@ -82,7 +82,8 @@ func fieldsOfPodSpec(kind schema.GroupKind, path string) Fields {
 
 // settable returns the role's fields if they have the same path in every object of the kind.
 func (r *Role) settable() (Fields, bool) {
-	podsAlwaysExist := r.At == specPath && r.Enabled == "" && len(r.Unless) == 0
+	hasCondition := r.Enabled != "" || len(r.Unless) > 0 // other fields can turn the role's Pods on or off
+	podsAlwaysExist := r.At == specPath && !hasCondition
 	hasNoSchedulingFields := r.Bare != ""
 	if !podsAlwaysExist || hasNoSchedulingFields {
 		return Fields{}, false
@@ -114,5 +115,5 @@ func (r *Role) settable() (Fields, bool) {
 	return fields, arePlainPaths
 }
 
-// parentPath returns the path without its last segment.
+// parentPath returns the path without its last segment, or "" if it has only one.
 func parentPath(path string) string { return path[:max(0, strings.LastIndex(path, "."))] }

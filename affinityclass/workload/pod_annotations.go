@@ -29,13 +29,16 @@ func addClassAnnotations(templates []Fragments, object []byte) {
 	for i := range templates {
 		t := &templates[i]
 		class := t.findClass(content)
+		if class == "" {
+			continue
+		}
 		var pod map[string]any
-		if class == "" || json.Unmarshal(t.JSON, &pod) != nil {
+		if json.Unmarshal(t.JSON, &pod) != nil {
 			continue
 		}
 
 		pod["metadata"] = map[string]any{"annotations": map[string]string{classAnnotation: class}}
-		t.JSON, _ = json.Marshal(pod, json.Deterministic(true)) // it was decoded from JSON
+		t.JSON, _ = json.Marshal(pod, json.Deterministic(true)) // cannot fail: pod was decoded from JSON
 	}
 }
 
@@ -65,6 +68,7 @@ func (f *Fragments) findClass(content any) string {
 // valueAt returns the value at a path such as spec.pools[0].template, or nil.
 func valueAt(value any, path string) any {
 	for _, step := range strings.FieldsFunc(path, func(r rune) bool { return strings.ContainsRune(".[]", r) }) {
+		// A step is an index if the value is a list that has it, and otherwise a field name.
 		list, _ := value.([]any)
 		if index, err := strconv.Atoi(step); err == nil && index >= 0 && index < len(list) {
 			value = list[index]

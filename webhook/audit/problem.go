@@ -87,8 +87,10 @@ const (
 	SeverityProblem Severity = "problem" // the policy keeps Pods from running
 )
 
+// severities is indexed by the severity of package diagnose, so it is in ascending order.
 var severities = []Severity{diagnose.Note: SeverityNote, diagnose.Warning: SeverityWarning, diagnose.Problem: SeverityProblem}
 
+// rank is higher for a severity that needs more attention. It is -1 for the empty Severity.
 func (s Severity) rank() int { return slices.Index(severities, s) }
 
 // Problem is a fault that a verdict does not show, such as a Pod that is admitted but cannot be

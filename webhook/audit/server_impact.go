@@ -62,6 +62,7 @@ func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactRepo
 	changedNamespace := ""
 	if change.Kind == state.Namespace {
 		changedNamespace = change.Object.GetName()
+		// Note the releases whose class cannot be known yet, because it may come from spec.valuesFrom.
 		scanner.NoteTaken(changedNamespace)
 	}
 
@@ -110,17 +111,21 @@ func (c *Change) affectedNamespaces(known *policy.Snapshot) []string {
 		return append(known.Below(name), name)
 	}
 
+	// Any other change, such as that of a class, can affect all namespaces, unless it is that of a Tenant.
+	if c.Kind != state.Tenant {
+		return []string{""}
+	}
+
 	// A Tenant below the root affects its own namespace and those below that.
 	tenant := &policy.Tenant{Namespace: c.Object.GetNamespace(), Name: name}
-	top, ok := tenant.Governs()
-	isTenantBelowRoot := c.Kind == state.Tenant && ok && top != tenantv1.Root
-	if !isTenantBelowRoot {
-		return []string{""} // any other change, such as that of a class, can affect all namespaces
+	tenantNamespace, isValid := tenant.Governs()
+	if !isValid || tenantNamespace == tenantv1.Root {
+		return []string{""}
 	}
 
 	var below []string
 	for namespace := range known.Governed() {
-		if slices.Contains(tenantv1.Path(namespace), top) {
+		if slices.Contains(tenantv1.Path(namespace), tenantNamespace) {
 			below = append(below, namespace)
 		}
 	}
@@ -157,9 +162,10 @@ func summarizeChanges(changes []*ImpactChange) []string {
 		names[headline] = append(names[headline], c.Object.Kind+" "+c.Object.Name)
 	}
 
+	const maxNamedObjects = 3
 	var lines []string
 	for _, headline := range headlines {
-		lines = append(lines, headline+": "+bounded.JoinTruncated(names[headline], 3, len(names[headline])))
+		lines = append(lines, headline+": "+bounded.JoinTruncated(names[headline], maxNamedObjects, len(names[headline])))
 	}
 	return lines
 }

@@ -12,8 +12,9 @@ import (
 
 // Marks returns the keys of the taints that appear to mark nodes for maintenance. Such a taint is
 // on all the maintained nodes and on no other, and no evicted Pod tolerates it by key. A taint that
-// Pods tolerate by key marks a dedicated pool instead.
+// Pods tolerate by key marks a dedicated pool instead. maintained must not be empty.
 func Marks(maintained, others []*v1.Node, leaving []*v1.Pod) []string {
+	// A mark is on every maintained node, so the taints of the first one are the only candidates.
 	var marks []string
 	for _, taint := range maintained[0].Spec.Taints {
 		if slices.Contains(marks, taint.Key) {
@@ -51,8 +52,9 @@ func tolerationsFor(list []v1.Taint) []v1.Toleration {
 	return all
 }
 
-// Lasting returns the taints that a new node of the same type would also have. A placeholder that
-// tolerated a transient one could be scheduled on another node that is about to be removed.
+// Lasting returns the taints that a new node of the same type would also have. It leaves out transient taints,
+// such as that of a cordon, and the maintenance taints. A placeholder that tolerated one of those could be
+// scheduled on another node that is about to be removed.
 func (p *Placeholder) Lasting(all []v1.Taint) []v1.Taint {
 	return slices.DeleteFunc(slices.Clone(all), func(taint v1.Taint) bool {
 		return taints.IsTransient(taint.Key) || slices.Contains(p.Maintenance, taint.Key)

@@ -45,8 +45,9 @@ func (c *ObjectCache) Follow(ctx context.Context, config *rest.Config, resources
 // listAndWatch lists a kind, calls listed, and then applies the kind's watch events. When it returns,
 // events may have been missed, so it removes the kind from the cache.
 func (c *ObjectCache) listAndWatch(ctx context.Context, config *rest.Config, resource Resource, listed func()) error {
+	const allNamespaces = ""
 	var list []*CachedObject
-	version, err := Items(ctx, config, resource, "", resource.decodeFor(func(d *manifest.Document) error {
+	version, err := Items(ctx, config, resource, allNamespaces, resource.decodeFor(func(d *manifest.Document) error {
 		object, err := decodeKnownKind(d)
 		if err != nil {
 			return err
@@ -104,10 +105,11 @@ func decodeKnownKind(d *manifest.Document) (client.Object, error) {
 }
 
 // upsert adds an object to a sorted list, or replaces the one with its key.
-// newCachedObject gets the entries up to that position, so that a Pod can share memory with its
-// earlier version or else with the preceding Pod.
 func (c *ObjectCache) upsert(list []*CachedObject, d *manifest.Document, object client.Object) []*CachedObject {
 	i, found := searchKey(list, keyOf(d))
+
+	// Pass newCachedObject the entries up to that position, so that a Pod can share memory with its earlier
+	// version or else with the preceding Pod.
 	if found {
 		list[i] = c.newCachedObject(d, object, list[:i+1])
 		return list

@@ -22,8 +22,12 @@ import (
 // the API server before a denial.
 //
 // The reviews need them for binary affinity, with which a Pod requires a node with, or without, Pods that
-// have a certain label (a tag). A Group lets concurrent reviews share one API call, provided that it began
-// after the time that each passes to Do. Shares are the quotas of the tenants.
+// have a certain label (a tag).
+//
+// Two types of package lineagecluster limit the load:
+//   - A Group lets concurrent reviews share one API call. A review uses the result only if the call began after
+//     the time that the review passed to Do.
+//   - Shares holds a quota for each tenant.
 
 // Places gives reviews access to nodes and scheduled Pods: from the watched State, or from live
 // lists when a review is about to deny.
@@ -60,6 +64,7 @@ const (
 // NewPlaces returns a Places that uses reader, which must not be cached, for live lists.
 func NewPlaces(s *state.State, watch *Watch, reader client.Reader) *Places {
 	sharing := lineagecluster.Sharing{Pace: liveListInterval, PaceFactor: liveListBackoffFactor}
+	const versionReadInterval = 20 * time.Millisecond // the minimum between two reads of a kind's resourceVersion
 	return &Places{
 		state:      s,
 		watch:      watch,
@@ -69,14 +74,15 @@ func NewPlaces(s *state.State, watch *Watch, reader client.Reader) *Places {
 		nodes:      lineagecluster.NewGroup[struct{}, []*corev1.Node](sharing),
 		taggedPods: lineagecluster.NewGroup[string, []*corev1.Pod](sharing),
 		live:       lineagecluster.NewGroup[string, *placement.Snapshot](lineagecluster.Sharing{}), // the lists that it combines are rate limited
-		versions:   lineagecluster.NewGroup[schema.GroupKind, string](lineagecluster.Sharing{Pace: 20 * time.Millisecond}),
+		versions:   lineagecluster.NewGroup[schema.GroupKind, string](lineagecluster.Sharing{Pace: versionReadInterval}),
 	}
 }
 
 // Read calls use with the watched snapshot, and blocks updates until use returns. It returns false
 // without calling use if the watches have not synced. use must not retain the snapshot or call Read.
 func (p *Places) Read(use func(*placement.Snapshot)) bool {
-	if !p.watch.HasSynced(Placed()...) {
+	snapshotKinds := Placed()
+	if !p.watch.HasSynced(snapshotKinds...) {
 		return false
 	}
 	p.state.Placed(use)
@@ -165,7 +171,8 @@ func recordDuration(took *atomic.Int64) func() {
 // Age returns Watch.Age.
 func (p *Places) Age() time.Duration { return p.watch.Age() }
 
-// newSnapshotLimits allows each tenant one snapshot read at a time, at any rate.
+// newSnapshotLimits allows each tenant one snapshot read at a time, at any rate. Subtenants share the quota of
+// their top-level tenant.
 func newSnapshotLimits() *lineagecluster.Shares {
 	const unlimitedQPS = 1e9
 	return lineagecluster.NewShares(lineagecluster.Share{Holder: tenantv1.Top, Concurrency: 1, QPS: unlimitedQPS})

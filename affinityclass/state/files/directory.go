@@ -108,6 +108,7 @@ func (s Source) listManifests(dir string) ([]string, error) {
 		w.DirectoryOptions = *s.Directories
 	}
 	for _, pattern := range w.Exclude {
+		// Match against an empty name, only to check the pattern's syntax.
 		if _, err := path.Match(filepath.ToSlash(pattern), ""); err != nil {
 			return nil, fmt.Errorf("--exclude %q: %w", pattern, err)
 		}
@@ -220,7 +221,7 @@ func (w *directoryWalk) addFile(file string, entry os.DirEntry) {
 	if foreign && err == nil {
 		w.skip(file, SkippedForeign)
 	} else {
-		w.files = append(w.files, file) // reading it reports an error with its position
+		w.files = append(w.files, file)
 	}
 }
 
@@ -265,7 +266,8 @@ func hasManifestExtension(file string) bool {
 func (o *DirectoryOptions) Excludes(name string) bool {
 	split := func(name string) []string { return strings.Split(path.Clean(filepath.ToSlash(name)), "/") }
 	return slices.ContainsFunc(o.Exclude, func(pattern string) bool {
-		return matchSegments(append([]string{"**"}, split(pattern)...), split(name))
+		atAnyDepth := append([]string{"**"}, split(pattern)...)
+		return matchSegments(atAnyDepth, split(name))
 	})
 }
 

@@ -32,7 +32,9 @@ func (d *Decision) matchesMetadata(pod *corev1.Pod) bool {
 	// The Pod may lack an application label that the decision adds. Compare the value that the Pod would have after
 	// the decision with the value that the decision expects.
 	for _, key := range applicationLabels {
-		if firstValue(key, pod.Labels, d.AddLabels) != firstValue(key, d.AddLabels, d.Labels) {
+		actual := firstValue(key, pod.Labels, d.AddLabels) // AddLabels does not overwrite a label of the Pod
+		expected := firstValue(key, d.AddLabels, d.Labels)
+		if actual != expected {
 			return false
 		}
 	}
@@ -40,6 +42,7 @@ func (d *Decision) matchesMetadata(pod *corev1.Pod) bool {
 	return pod.Annotations[policy.ClassAnnotation] == d.Class && equality.Semantic.DeepEqual(pod.OwnerReferences, d.OwnerReferences)
 }
 
+// labelValue distinguishes a missing label from one with an empty value.
 type labelValue struct {
 	value string
 	found bool

@@ -36,14 +36,16 @@ func Devices(pod []byte) (names []string) {
 			InitContainers []container `json:"initContainers"`
 		} `json:"spec"`
 	}
-	if !MayHaveDevices(pod) || bounded.Unmarshal(pod, &decoded, 0) != nil {
+	const limitDepth = 0 // the limit on elements applies to the whole text
+	if !MayHaveDevices(pod) || bounded.Unmarshal(pod, &decoded, limitDepth) != nil {
 		return nil
 	}
 
 	for _, c := range slices.Concat(decoded.Spec.Containers, decoded.Spec.InitContainers) {
 		for name, amount := range c.Resources.Limits {
 			isExtended := strings.Contains(name, "/")
-			if isExtended && strings.Trim(string(amount), `"`) != "0" {
+			isZero := strings.Trim(string(amount), `"`) == "0" // a quantity is a JSON string or a number
+			if isExtended && !isZero {
 				names = append(names, name)
 			}
 		}
@@ -56,6 +58,6 @@ func Devices(pod []byte) (names []string) {
 
 // DevicesOf is like Devices for a decoded Pod.
 func DevicesOf(spec *corev1.PodSpec) []string {
-	text, _ := json.Marshal(corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: spec.Containers, InitContainers: spec.InitContainers}}) // plain data
+	text, _ := json.Marshal(corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: spec.Containers, InitContainers: spec.InitContainers}}) // these types always encode
 	return Devices(text)
 }

@@ -31,8 +31,10 @@ func (f *taintToleration) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) boo
 	f.reasonCache = reasonCache[untolerated]{}
 	f.effects = []v1.TaintEffect{v1.TaintEffectNoExecute, v1.TaintEffectNoSchedule}
 	if c.Pod.BypassesScheduler() {
-		f.effects = f.effects[:1] // the kubelet ignores NoSchedule
+		f.effects = f.effects[:1] // only NoExecute, because the kubelet ignores NoSchedule
 	}
+
+	// The filter is needed only if some node has a taint.
 	return slices.ContainsFunc(c.Order, func(n *cluster.NodeInfo) bool { return n.Tainted })
 }
 
@@ -46,6 +48,7 @@ func (f *taintToleration) Filter(n *cluster.NodeInfo) *Reason {
 	}
 
 	first := untolerated{key: taints[0].Key, value: taints[0].Value, effect: taints[0].Effect, more: len(taints) > 1}
+	// The reasonCache lets nodes with the same taint share one Reason.
 	return f.get(first, first.newReason)
 }
 
@@ -56,6 +59,7 @@ func (u untolerated) newReason() *Reason {
 	}
 
 	reason := &Reason{Term: text + ":" + string(u.effect), Rule: fmt.Sprintf("untolerated %s taint %s", u.effect, text)}
+	// Mend is the single change that would pass this filter, so there is none if further taints remain.
 	if !u.more {
 		reason.Mend = "tolerate " + reason.Term
 	}

@@ -21,6 +21,7 @@ func (r *PodInfo) isBinaryTranslation(t rawTerm) bool {
 		required, preferred = binaryaffinity.RequireWithout, binaryaffinity.PreferWithout
 	}
 
+	// Own and OwnPreferred report whether the term is the translation of one of the tags under that keyword.
 	isRequired := t.weight == 0
 	if isRequired {
 		return r.Binary.Own(required, t.PodAffinityTerm)
@@ -36,7 +37,7 @@ func (r *PodInfo) binaryTerms(object *v1.Pod) []*Term {
 		return nil
 	}
 
-	translated := binaryaffinity.Translate(r.Binary, nil)
+	translated := binaryaffinity.Translate(r.Binary, nil) // with no existing affinity, it returns all terms
 	terms, _ := PodTerms(&v1.Affinity{
 		PodAffinity: &v1.PodAffinity{
 			RequiredDuringSchedulingIgnoredDuringExecution:  translated.RequiredAffinity,

@@ -5,7 +5,8 @@ import "github.com/cozystack/affinityclass/affinityclass/placement/internal/clus
 // This file scores nodes as the scheduler of Kairon, a virtual machine manager, does. It prefers
 // the least loaded node. A neighbour is another Machine (a virtual machine) or Pod that is already placed.
 //
-// A PreScore method that finds c.Exhausted() gives up, because the preview has exceeded its work limit.
+// A PreScore method returns false if its plugin has nothing to score. It also does so if c.Exhausted() is true,
+// which means that the preview has exceeded its work limit.
 
 // leastLoadedPlugins returns Kairon's score plugins. Each has weight 1 because its score is already
 // weighted.
@@ -88,7 +89,7 @@ func (s *matchingPods) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 		if c.Exhausted() {
 			return false
 		}
-		s.counts = append(s.counts, c.CountMatching(&c.Pod.Spread[i], nil))
+		s.counts = append(s.counts, c.CountMatching(&c.Pod.Spread[i], nil)) // nil: on all nodes
 	}
 	return len(s.counts) > 0
 }
@@ -105,7 +106,11 @@ func (s *matchingPods) Score(n *cluster.NodeInfo) int64 {
 type softTaints struct{ taintToleration }
 
 func (s *softTaints) Score(n *cluster.NodeInfo) int64 {
-	return -preferNoSchedulePenalty * min(s.taintToleration.Score(n), 1)
+	untolerated := s.taintToleration.Score(n) // the number of such taints
+	if untolerated > 0 {
+		return -preferNoSchedulePenalty
+	}
+	return 0
 }
 
 // NormalizeScore leaves the scores as they are.

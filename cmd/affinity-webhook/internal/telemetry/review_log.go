@@ -26,11 +26,11 @@ const (
 type ReviewLog struct {
 	out         *lumberjack.Logger
 	policy      func() *policy.Snapshot
-	basis       review.Basis // without the policy
+	basis       review.Basis // the server settings that a replay needs; prepareFile adds the policy to a copy
 	log         logr.Logger
 	queue       chan queuedRecording
 	queuedBytes atomic.Int64
-	lost        atomic.Int64
+	lost        atomic.Int64 // recordings that were dropped, and that no queued line reports yet
 
 	writtenPolicy *policy.Snapshot // the last policy written to the current file
 	writtenBytes  int              // size of the current file
@@ -48,8 +48,9 @@ type queuedRecording struct {
 func NewReviewLog(file string, policy func() *policy.Snapshot, basis review.Basis, log logr.Logger) *ReviewLog {
 	// MaxSize is twice our own limit, so that lumberjack does not rotate first. prepareFile must do that,
 	// because each file has to start with the policy.
+	const maxSizeMiB = (2 * maxFileBytes) >> 20
 	return &ReviewLog{
-		out:    &lumberjack.Logger{Filename: file, MaxSize: 2 * maxFileBytes >> 20, MaxBackups: maxBackups, Compress: true},
+		out:    &lumberjack.Logger{Filename: file, MaxSize: maxSizeMiB, MaxBackups: maxBackups, Compress: true},
 		policy: policy, basis: basis, log: log, queue: make(chan queuedRecording, maxQueuedRecordings), mustRotate: true,
 	}
 }
@@ -102,6 +103,7 @@ func (r *ReviewLog) write(next queuedRecording) {
 		err = r.writeLine(next.Line)
 	}
 	if err != nil {
+		// Count this recording, and the earlier losses that its line would have reported.
 		r.lost.Add(int64(next.Lost) + 1)
 		r.log.Info("could not write a review to the review log", "file", r.out.Filename, "error", err.Error())
 	}

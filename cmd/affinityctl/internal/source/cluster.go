@@ -49,16 +49,16 @@ type Cluster struct {
 // user that is not in the kubeconfig is a usage error.
 func (s *Source) Connect() (*Cluster, error) {
 	loader := s.ToRawKubeConfigLoader()
-	config, err := s.ToRESTConfig()
+	config, configErr := s.ToRESTConfig()
 
-	// Report a wrong name in a flag before err, which would call the cluster unavailable.
+	// Report a wrong name in a flag before configErr, which would call the cluster unavailable.
 	if raw, rawErr := loader.RawConfig(); rawErr == nil {
 		if nameErr := s.checkKubeconfigNames(&raw); nameErr != nil {
 			return nil, nameErr
 		}
 	}
-	if err != nil {
-		return nil, exit.Unavailable(err)
+	if configErr != nil {
+		return nil, exit.Unavailable(configErr)
 	}
 
 	// A credential plugin may prompt the user, so hide the progress line until the first request is sent.
@@ -147,7 +147,7 @@ func (c *Cluster) TargetNamespace(ctx context.Context, allNamespaces bool) (stri
 func (c *Cluster) CheckNamespace(ctx context.Context) error {
 	err := c.Reader.Get(ctx, client.ObjectKey{Name: c.Namespace}, &corev1.Namespace{})
 	switch {
-	case feed.Absent(err):
+	case feed.Absent(err): // a 404 for the object itself
 		return fmt.Errorf("namespace %s not found", c.Namespace)
 	case err == nil, apierrors.IsForbidden(err):
 		return nil
@@ -162,6 +162,7 @@ func (c *Cluster) ResolveKind(name string) (kinds []schema.GroupVersionKind, err
 	resource, group, _ := strings.Cut(strings.ToLower(name), ".")
 	ref := schema.GroupVersionResource{Group: group, Resource: resource}
 
+	// KindFor returns kubectl's choice, and KindsFor returns every match.
 	first, err := c.Kinds.KindFor(ref)
 	if meta.IsNoMatchError(err) {
 		return nil, exit.Error{Code: exit.CodeUsage, Err: fmt.Errorf("the cluster serves no such kind: %s", name)}
@@ -242,7 +243,7 @@ func RequireKinds(s *state.State, namespace string, kinds ...schema.GroupKind) e
 func IgnoreUnserved(s *state.State, kinds ...schema.GroupKind) {
 	for _, kind := range kinds {
 		if missing := s.Unread("", kind); missing != nil && meta.IsNoMatchError(missing.Reason) {
-			s.SetUnread(kind, "", nil)
+			s.SetUnread(kind, "", nil) // mark it as read in all namespaces
 		}
 	}
 }

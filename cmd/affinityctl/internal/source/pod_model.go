@@ -110,8 +110,8 @@ func (m *PodModel) Apply(kind schema.GroupKind, object client.Object) error {
 	return m.state.Set(kind, object)
 }
 
-// Requests is like placement.FromObject for a document. A Pod that has a UID exists already, so
-// admission does not apply to it.
+// Requests is like placement.FromObject for a document. The bool reports whether the document has a Pod spec.
+// A Pod that has a UID exists already, so admission does not apply to it.
 func (m *PodModel) Requests(d *manifest.Document, sample nextpod.Sample, copies placement.Copies) ([]*placement.Request, bool, error) {
 	var template *review.Template
 	if path := workload.Path(d.Object.GroupKind); path != "" {
@@ -177,7 +177,8 @@ func (m *PodModel) note(text string) {
 	}
 }
 
-// admit modifies a new Pod as admission would. denial is nil unless the webhook denies the Pod.
+// admit modifies a new Pod as admission would. template is the one from which the Pod was built, or nil for a bare
+// Pod. denial is nil unless the webhook denies the Pod.
 func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) (result podmodel.Result, denial *audit.Advice) {
 	namespace, _ := m.state.Policy().Namespace(pod.Namespace)
 	isGoverned := namespace.Mode != ""
@@ -192,8 +193,8 @@ func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) (result pod
 			verdict = m.evaluate(request)
 			return verdict
 		}
-	// Whether the namespace is governed is unknown. That is assumed to matter only for a Pod that names a class.
 	case m.lacksNamespace(pod.Namespace):
+		// Whether the namespace is governed is unknown. That is assumed to matter only for a Pod that names a class.
 		if namesClass(pod, template) {
 			webhook = func(*review.Request) review.Verdict {
 				return unknownVerdict(fmt.Errorf("the snapshot lacks Namespace %s, whose labels decide whether a class applies", pod.Namespace))
@@ -289,7 +290,8 @@ func (m *PodModel) evaluate(request *review.Request) review.Verdict {
 	// may only reflect the missing classes, so it is Unknown.
 	noClasses := notInSnapshot(m.state, state.AffinityClass)
 	if m.isSnapshot() && noClasses != nil {
-		if len(verdict.Facts.Classes) > 0 || verdict.Wrong() {
+		hasProblem := verdict.Wrong() // a denial, or a tolerated violation
+		if len(verdict.Facts.Classes) > 0 || hasProblem {
 			return unknownVerdict(noClasses)
 		}
 		m.note("the snapshot has no AffinityClasses: none is assumed to be exclusive")
@@ -305,6 +307,7 @@ func (m *PodModel) loadPolicy(namespace string) error {
 		}
 	}
 
+	// A snapshot is already loaded. A tenant's namespace cannot be evaluated if the snapshot has no Tenants.
 	if m.isSnapshot() {
 		if settings, _ := m.state.Policy().Namespace(namespace); settings.Tenant {
 			return notInSnapshot(m.state, m.state.Options().Tenants.Kind().GroupKind())

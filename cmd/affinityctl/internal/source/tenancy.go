@@ -26,8 +26,7 @@ import (
 // build equivalent ones from the NamespaceAffinity, a summary that the server publishes in each governed namespace.
 
 // LoadTenancy reads the HelmReleases of a namespace and the Tenants that apply to it, or all of both
-// if namespace is "". When Tenants are read from HelmReleases and that read fails, it does not list
-// the namespace's releases, because a successful list would clear the recorded failure.
+// if namespace is "".
 func (c *Cluster) LoadTenancy(ctx context.Context, into *state.State, namespace string) error {
 	if namespace == "" {
 		tenants := into.Options().Tenants.Kind().GroupKind()
@@ -41,6 +40,8 @@ func (c *Cluster) LoadTenancy(ctx context.Context, into *state.State, namespace 
 	if err := c.LoadNamespace(ctx, into, namespace); err != nil {
 		return err
 	}
+	// If Tenants are read from HelmReleases, that read may have failed. Do not list the namespace's releases then,
+	// because a successful list would clear the recorded failure.
 	if into.Unread(namespace, state.HelmRelease) != nil {
 		return nil
 	}
@@ -77,7 +78,9 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 	if err != nil {
 		return nil //nolint:nilerr // the State already records why each kind is unread
 	}
-	// Only a governed namespace has a NamespaceAffinity.
+
+	// Only a governed namespace has a NamespaceAffinity, so the server governs this one. It is stricter if the State
+	// has no mode for the namespace, or if the server has an allow-list that the State lacks.
 	serverIsStricter := serverMayBeStricter && (ungoverned || published.Status.Restricted)
 	// If the Tenants are forbidden, synthesizeTenants below adopts the server's rules, which removes the difference.
 	if serverIsStricter && !tenantsForbidden {
@@ -202,7 +205,7 @@ func tenantSpecFromStatus(published *v1alpha1.NamespaceAffinityStatus) tenantv1.
 }
 
 // PlacementRecords returns the placement records in the NamespaceAffinity of a namespace. They do
-// not list the other candidate nodes.
+// not list the other candidate nodes, so Best is empty.
 func (c *Cluster) PlacementRecords(ctx context.Context, namespace string) ([]placement.Record, error) {
 	published, err := c.getNamespaceAffinity(ctx, namespace)
 	if err != nil {

@@ -38,7 +38,7 @@ func (c *Cluster) ListKinds(wanted []schema.GroupKind, list func(feed.Resource) 
 	for _, kind := range kinds {
 		err := list(kind)
 		switch {
-		case exit.HasCode(err):
+		case exit.HasCode(err): // list has already chosen the exit status
 			return nil, err
 		case apierrors.IsForbidden(err):
 			unlisted = append(unlisted, err)
@@ -47,8 +47,9 @@ func (c *Cluster) ListKinds(wanted []schema.GroupKind, list func(feed.Resource) 
 		}
 	}
 
-	if len(unlisted) == len(kinds) {
-		err = exit.Unavailable(errors.Join(unlisted...))
+	allForbidden := len(unlisted) == len(kinds)
+	if allForbidden {
+		return unlisted, exit.Unavailable(errors.Join(unlisted...))
 	}
-	return unlisted, err
+	return unlisted, nil
 }

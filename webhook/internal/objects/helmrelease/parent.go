@@ -21,8 +21,8 @@ type parentage struct {
 	denial *verdict.Denial
 }
 
-// findParent walks from a release to the release that deployed it. A release that represents an
-// application has no parent.
+// findParent walks from a release to the release that deployed it. A release has no parent if it
+// represents an application, or if it deploys to another cluster (Remote).
 func findParent(ctx context.Context, req *Request, get lineage.Getter) parentage {
 	self := req.Object.object(req.Namespace)
 	mayHaveParent := len(self.Owners) > 0 || self.Labels[lineage.LabelFluxName] != ""
@@ -50,7 +50,7 @@ func parentIn(self *lineage.Object, outcome lineage.Outcome) parentage {
 		}
 
 		parent.child = true
-		branch.Chain = branch.Chain[1:] // the release's own labels are not evidence
+		branch.Chain = branch.Chain[1:] // drop the release itself: its own labels do not show its parent's class
 		_, class := lookup.TopmostClass(branch)
 		if class != "" && !slices.Contains(classes, class) {
 			classes = append(classes, class)
@@ -61,7 +61,7 @@ func parentIn(self *lineage.Object, outcome lineage.Outcome) parentage {
 	case len(classes) == 1:
 		parent.class = classes[0]
 	case len(classes) > 1:
-		parent.denial = parentsDiffer(classes)
+		parent.denial = conflictingParents(classes)
 	}
 	return parent
 }
@@ -73,8 +73,8 @@ func parentDiffers(r *classref.Ref, parent string) *verdict.Denial {
 		Fixes:   verdict.ByUser("remove the name: a child release inherits its parent's class")}
 }
 
-// parentsDiffer is the denial for a child of several releases that have different classes.
-func parentsDiffer(classes []string) *verdict.Denial {
+// conflictingParents is the denial for a child of several releases that have different classes.
+func conflictingParents(classes []string) *verdict.Denial {
 	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassOfParent, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: verdict.OwnersField,
 		Problem: fmt.Sprintf("its parent releases have different AffinityClasses (%s)", strings.Join(classes, ", ")),
 		Fixes:   verdict.ByUser("give the parents the same class, or keep only one owner reference")}
@@ -83,7 +83,7 @@ func parentsDiffer(classes []string) *verdict.Denial {
 // parentUnread is the verdict for a release whose owner could not be read.
 func parentUnread(outcome lineage.Unknown) *verdict.Denial {
 	d := verdict.UnreadOwner(outcome)
-	if outcome.Lasting {
+	if outcome.Lasting { // the read is forbidden or the kind is not served, so a retry would not help
 		d.Reason = verdict.OwnerForbidden
 		d.Code = http.StatusForbidden
 		d.Problem = fmt.Sprintf("its owner's kind %s cannot be read by the affinity webhook", verdict.OwnerKind(outcome))

@@ -99,6 +99,7 @@ With --fail-on, only the listed findings cause status 1. That flag does not chan
 			return cmdutil.RequireArgs("the namespace to adopt", cobra.ArbitraryArgs)(cmd, args)
 		},
 		ValidArgsFunction: func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			// CompleteNames offers nothing once there is an argument. Hide the arguments, because adopt takes several.
 			return o.CompleteNames(state.Namespace)(cmd, nil, prefix)
 		},
 		RunE: o.run,
@@ -175,7 +176,7 @@ func printReports[R namespaceReport](cmd *cobra.Command, o *command, reports []R
 		}
 		return report.matches(&o.failOn)
 	})
-	if !o.selection.isList() {
+	if !o.selection.isList() { // the user named exactly one namespace
 		return o.Print(cmd, reports[0], failed)
 	}
 	return o.Print(cmd, List[R]{Items: reports}, failed)

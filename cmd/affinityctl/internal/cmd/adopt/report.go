@@ -78,6 +78,7 @@ func (r *Report) failed() bool {
 	if r.advances() {
 		return false
 	}
+	// There is no next step. That is a success only if the last one was reached and nothing is blocked.
 	return !r.isFenced() || r.blocked() || r.injectBlocked
 }
 
@@ -167,7 +168,7 @@ func exemptionCandidates(report *audit.Report) (found []ExemptionCandidate) {
 				at = len(found)
 				found = append(found, ExemptionCandidate{Controller: f.Controller})
 				if accounts := review.Creators(schema.ParseGroupKind(f.Controller)); len(accounts) > 0 {
-					found[at].Creator = accounts[0]
+					found[at].Creator = accounts[0] // the controller's own ServiceAccount
 				}
 			}
 			found[at].Pods = append(found[at].Pods, f.Pod)

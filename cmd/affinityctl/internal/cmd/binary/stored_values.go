@@ -23,7 +23,7 @@ import (
 
 // storedValue is a binary affinity value found in an object.
 type storedValue struct {
-	Pod    string // path of the Pod template, such as spec.template; empty for a Pod
+	Pod    string // path of the Pod template, such as spec.template; empty for a Pod; in an inheritedValue, of the enclosing map
 	Path   string // path of the annotation
 	Value  string // original text
 	Parsed binaryaffinity.Parsed
@@ -85,22 +85,19 @@ type inheritedValue struct {
 	err error
 }
 
-// collectValues searches decoded JSON recursively for keys that have the name of the annotation.
+// collectValues searches decoded JSON recursively for keys that have the name of the annotation. path
+// is nil for the root of the object.
 func collectValues(content any, path *field.Path) (found []inheritedValue) {
 	switch content := content.(type) {
 	case map[string]any:
 		for _, key := range slices.Sorted(maps.Keys(content)) {
-			at := path.Child(key)
-			if path == nil {
-				at = field.NewPath(key)
-			}
-			text, ok := content[key].(string)
-			if key != binaryaffinity.Annotation || !ok {
-				found = append(found, collectValues(content[key], at)...)
+			text, isString := content[key].(string)
+			if key != binaryaffinity.Annotation || !isString {
+				found = append(found, collectValues(content[key], path.Child(key))...)
 				continue
 			}
 
-			at = path.Key(key)
+			at := path.Key(key)
 			parsed, err := parseValue(text, at)
 			found = append(found, inheritedValue{storedValue{Pod: path.String(), Path: at.String(), Value: text, Parsed: parsed}, err})
 		}

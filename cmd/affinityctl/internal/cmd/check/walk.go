@@ -40,7 +40,7 @@ func (in *inputs) readManifests(ctx context.Context, reader files.Source, paths 
 		switch {
 		case checkout.IsChart(path) && !reader.Recursive:
 			err = fmt.Errorf("%s is a chart: use --chart %s", path, path)
-		case path != "-" && isDir(path):
+		case path != "-" && isDir(path): // "-" is standard input, even if a directory has that name
 			err = in.readDirectory(ctx, reader, path)
 		case checkout.Exists(path) && files.IsKustomizationFile(path):
 			in.kustomizations = append(in.kustomizations, path)
@@ -76,6 +76,7 @@ func (in *inputs) readBootstrapFiles(reader files.Source) {
 			return false
 		}
 
+		// A read error is reported only if the objects before it show that the file starts a deployment.
 		var items []check.Item
 		err := in.readFile(reader, entry.Path, check.Origin{Discovered: true}, &items)
 		if !slices.ContainsFunc(items, startsDeployment) {

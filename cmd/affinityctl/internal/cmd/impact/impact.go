@@ -56,14 +56,14 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 
 	// 2. Load the cluster or the snapshot.
-	kinds := output.MapSlice(c.policies, func(d manifest.Document) schema.GroupKind { return d.Object.GroupKind })
+	policyKinds := output.MapSlice(c.policies, func(d manifest.Document) schema.GroupKind { return d.Object.GroupKind })
 	// A snapshot must keep the stored version of each application, so that the change can be merged with it.
 	isApplied := func(stored *lineage.Object) bool {
 		return slices.ContainsFunc(c.applications, func(d manifest.Document) bool { return d.Object.Name == stored.Name })
 	}
-	in, err := load(ctx, src, kinds, source.InventoryOptions{
-		Needed:         kinds,
-		Whole:          kinds,
+	in, err := load(ctx, src, policyKinds, source.InventoryOptions{
+		Needed:         policyKinds,
+		Whole:          policyKinds,
 		FromTenants:    changesTenant,
 		AssumeGoverned: namespaceNames(c.policies),
 		Hypothetical:   true,
@@ -93,8 +93,10 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	return newReport(report), nil
 }
 
-// load reads the input. If one namespace is selected, but the change may move the Pods of others too, it
-// reads all that the user may, and limits only the report. changed has the kind of each policy document.
+// load reads the cluster or the snapshot. changed has the kind of each policy document.
+//
+// A policy change may also move the Pods of other namespaces than the selected one. load then reads all namespaces,
+// if the user has the permissions, and limits only the report to the selected one.
 func load(ctx context.Context, src *source.Source, changed []schema.GroupKind, options source.InventoryOptions) (*source.Inventory, error) {
 	namespace := *src.Namespace
 	fromCluster := len(src.Files) == 0

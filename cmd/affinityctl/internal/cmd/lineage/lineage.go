@@ -50,6 +50,7 @@ func findInFiles(src *source.Source, ref source.ObjectRef) (*lineage.Object, lin
 		return nil, nil, err
 	}
 
+	// If several documents match, the last one is used. A cluster-scoped object has no namespace.
 	var found *lineage.Object
 	for i := range documents {
 		object := documents[i].Object
@@ -69,7 +70,7 @@ func findInCluster(ctx context.Context, src *source.Source, ref source.ObjectRef
 	if err != nil {
 		return nil, nil, err
 	}
-	reader, err := cluster.NewLineageReader(nil)
+	reader, err := cluster.NewLineageReader(nil) // no cache of releases, so each is read from the API server
 	if err != nil {
 		return nil, nil, err
 	}
@@ -77,5 +78,6 @@ func findInCluster(ctx context.Context, src *source.Source, ref source.ObjectRef
 	if err != nil {
 		return nil, nil, err
 	}
-	return found.Object, reader.Begin(cluster.Namespace).Live(), nil
+	uncachedGetter := reader.Begin(cluster.Namespace).Live()
+	return found.Object, uncachedGetter, nil
 }

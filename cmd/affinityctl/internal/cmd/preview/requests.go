@@ -33,7 +33,7 @@ import (
 // records in s the documents, the workload of each request and everything that it left out. The report's
 // notes and scanStored read those records, so they must run afterwards.
 func (o *Options) requests(ctx context.Context, src *source.Source, s *previewState, overrides *priorityOverrides) ([]*placement.Request, error) {
-	copies := placement.Copies{Nodes: s.Placement().NodeNames(), Replicas: o.Replicas}
+	nodeNames := s.Placement().NodeNames()
 	if o.Replicas != nil && *o.Replicas < 0 {
 		return nil, fmt.Errorf("--replicas %d must not be negative", *o.Replicas)
 	}
@@ -54,9 +54,10 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 	var all []*placement.Request
 	anyPodSpec := false
 	for _, d := range documents {
-		// Decide how many Pods to build, and how they relate to the running ones. copies is reused for
-		// every document. Without --replicas, a manifest that sets no count keeps the stored one.
-		copies.Most = maxPods(o.MaxEvaluations, len(copies.Nodes), d.JSON)
+		// Decide how many Pods to build, and how they relate to the running ones. Without --replicas, a manifest
+		// that sets no count keeps the stored one.
+		copies := placement.Copies{Nodes: nodeNames, Replicas: o.Replicas}
+		copies.Most = maxPods(o.MaxEvaluations, len(nodeNames), d.JSON)
 		copies.Update = s.update(ctx, d)
 		if o.Replicas == nil {
 			copies.Replicas = s.storedReplicas(ctx, d)
@@ -202,7 +203,8 @@ func (s *previewState) apply(d *manifest.Document) error {
 func (s *previewState) dropSkippedDaemonPods(all []*placement.Request) []*placement.Request {
 	var kept []*placement.Request
 	for _, r := range all {
-		if s.Placement().Expected(r) {
+		wouldBeCreated := s.Placement().Expected(r)
+		if wouldBeCreated {
 			kept = append(kept, r)
 		}
 	}

@@ -34,7 +34,8 @@ func (r *Report) checkNamespaces(st *state.State, evaluator *audit.Evaluator, sc
 	for i := range r.Namespaces {
 		n := &r.Namespaces[i]
 		byMode[n.Mode]++
-		for _, f := range namespaceFindings(st, n, evaluator.Never(n.Name), scan) {
+		isExcluded := evaluator.Never(n.Name)
+		for _, f := range namespaceFindings(st, n, isExcluded, scan) {
 			f.Object = &audit.Object{APIVersion: "v1", Kind: "Namespace", Name: n.Name}
 			c.add(f)
 		}
@@ -149,7 +150,8 @@ func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool, sca
 		}
 	}
 
-	if declared.Unknown {
+	hasInvalidMode := declared.Unknown
+	if hasInvalidMode {
 		found = append(found, namespaceFinding(n, Warning, reasonUnknownMode, "has an invalid mode, which counts as deny",
 			"set its label "+policy.EnforceLabel+" to audit, warn or deny"))
 	}
@@ -195,6 +197,7 @@ func classReferenceFindings(st *state.State, n *tenants.Namespace) []Finding {
 
 	var found []Finding
 	for _, name := range slices.Compact(names) {
+		// The name is empty if there is no default. If the classes were not read, each would appear to be missing.
 		if name == "" || st.Unread("", state.AffinityClass) != nil {
 			continue
 		}

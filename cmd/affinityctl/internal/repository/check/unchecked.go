@@ -26,7 +26,7 @@ func PodFields() []string {
 // podField is a sign that an object creates Pods.
 type podField struct {
 	path         string // the field, if there is one
-	certain      bool   // it is one of the PodFields or the kind creates Pods, not merely typical of a workload
+	certain      bool   // the sign proves that the object creates Pods, which a field such as image does not
 	selectsNodes bool   // the object constrains the nodes of its Pods, which injection cannot override
 	why          string // explains a sign that is not a field
 }
@@ -44,24 +44,22 @@ func findPodField(object []byte) podField {
 	delete(fields, "metadata")
 	delete(fields, "status")
 
-	found := podField{selectsNodes: findField(fields, selectsNodes) != ""}
+	constrainsNodes := findField(fields, selectsNodes) != ""
 
 	podFields := PodFields()
-	found.path = findField(fields, func(name string, value any) bool {
+	isPodField := func(name string, value any) bool {
 		if name == "nodeSelector" && isLabelSelector(value) {
 			return false
 		}
 		return slices.Contains(podFields, name) && isObjectOrList(value)
-	})
-	if found.path == "" {
-		found.path = findField(fields, selectsPodNodes)
 	}
-
-	found.certain = found.path != ""
-	if !found.certain {
-		found.path = findField(fields, suggestsWorkload)
+	if path := findField(fields, isPodField); path != "" {
+		return podField{path: path, certain: true, selectsNodes: constrainsNodes}
 	}
-	return found
+	if path := findField(fields, selectsPodNodes); path != "" {
+		return podField{path: path, certain: true, selectsNodes: constrainsNodes}
+	}
+	return podField{path: findField(fields, suggestsWorkload), selectsNodes: constrainsNodes}
 }
 
 // isLabelSelector reports whether a value is a label selector. A Pod's nodeSelector is not, so such a
@@ -118,6 +116,7 @@ func isConstraintText(text string) bool {
 // selectsPodNodes is like selectsNodes, without the fields that also occur in objects that create no
 // Pods: node names and label selectors.
 func selectsPodNodes(name string, value any) bool {
+	// Unlike selectsNodes, ignore a nodeName, whether it is this field or inside its text.
 	if text, ok := value.(string); ok && !constraintName.MatchString(name) {
 		return embeddedConstraint.MatchString(text)
 	}

@@ -40,9 +40,10 @@ func (e *expander) distribute(x *Expansion, clusters []*cluster) error {
 			return err
 		}
 
-		inputs[i] = shared
 		if i == 0 {
 			inputs[i] = *in
+		} else {
+			inputs[i] = shared
 		}
 		inputs[i].Items = slices.Concat(inputs[i].Items, deployed, managed)
 		if err := inputs[i].RejectInvalid(); err != nil {
@@ -58,13 +59,15 @@ func (e *expander) distribute(x *Expansion, clusters []*cluster) error {
 	return nil
 }
 
-// removeReplacedItems removes the items that a cluster has in their deployed form. It also removes the items of the
-// files that a source's include, exclude or ignore rules leave out and that nothing else deploys, and lists those
-// files in x.Undeployed.
+// removeReplacedItems removes two groups of items:
+//   - those that a cluster has in their deployed form;
+//   - those of a file that nothing deploys, because a source's include, exclude or ignore rules leave it out. It
+//     lists these files in x.Undeployed.
 func (e *expander) removeReplacedItems(x *Expansion) {
 	e.in.Items = slices.DeleteFunc(e.in.Items, func(item check.Item) bool {
 		d := item.Document()
-		if IsDeployer(d) || x.usage.Used.Has(e.resolve(d.File)) {
+		isReplaced := IsDeployer(d) || x.usage.Used.Has(e.resolve(d.File))
+		if isReplaced {
 			return true
 		}
 

@@ -29,6 +29,11 @@ func unusedChart(detail string) error {
 
 // render returns the tree of an entry. It fails only if a kustomization that the user named does not build.
 func (e *expander) render(n *entry) (*tree, error) {
+	// The entry's own objects go to the default cluster, and have no deployer above them.
+	const (
+		defaultDestination = ""
+		topDepth           = 0
+	)
 	t := newTree(n)
 
 	// Render the entry itself. The checkout records the files that this uses in t.entryFiles.
@@ -37,7 +42,7 @@ func (e *expander) render(n *entry) (*tree, error) {
 	switch n.kind {
 	case deployerFile:
 		for _, item := range n.deployers {
-			t.add(&object{Document: *item.Document(), origin: item.Origin}, "", 0)
+			t.add(&object{Document: *item.Document(), origin: item.Origin}, defaultDestination, topDepth)
 		}
 	case namedKustomization:
 		allowAnyFile := func(string) error { return nil }
@@ -60,12 +65,13 @@ func (e *expander) render(n *entry) (*tree, error) {
 
 	// Add the objects, and follow the deployers among them.
 	e.Usage = t.deployed
+	entryFile := n.source(nil).File // the kustomization file or Chart.yaml
 	origin := check.Origin{
 		Discovered: n.kind != namedKustomization,
-		Deployers:  []check.Source{{File: n.source(nil).File, Document: 1, Line: 1}},
+		Deployers:  []check.Source{{File: entryFile, Document: 1, Line: 1}},
 	}
 	for i := range documents {
-		e.deploy(t, &object{Document: documents[i], origin: origin}, "", 0)
+		e.deploy(t, &object{Document: documents[i], origin: origin}, defaultDestination, topDepth)
 	}
 	e.follow(t)
 	return t, nil

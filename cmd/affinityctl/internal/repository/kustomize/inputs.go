@@ -44,9 +44,12 @@ func ReadInputs(dir string, allow func(file string) error) (Inputs, error) {
 
 // add reads a path that the kustomization in dir lists, and the files that it lists in turn.
 func (r *inputReader) add(dir, listed string) error {
+	// For a directory with a kustomization, read that kustomization, whose paths are relative to its own directory.
+	// The paths in any other file are relative to dir.
 	file := listed
+	base := dir
 	if kustomization := FindFile(listed); kustomization != "" {
-		dir = Resolve(listed)
+		base = Resolve(listed)
 		file = kustomization
 	}
 	text, err := r.readOnce(file)
@@ -58,13 +61,14 @@ func (r *inputReader) add(dir, listed string) error {
 	if files.IsKustomizationFile(file) {
 		settings, _ := decodeSettings(text) // building it reports the error
 		paths = pathsIn(settings, "")
-		err = r.addCharts(dir, text)
+		err = r.addCharts(base, text)
 	} else {
 		paths = pathsInPlugins(text)
 	}
 
+	// Go on after an error, and return the first one.
 	for _, path := range paths {
-		err = cmp.Or(err, r.add(dir, joinUnlessAbsolute(dir, path)))
+		err = cmp.Or(err, r.add(base, joinUnlessAbsolute(base, path)))
 	}
 	return err
 }

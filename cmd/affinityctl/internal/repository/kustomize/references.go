@@ -52,7 +52,8 @@ var pathFields = []string{
 	"path", "paths", "resources", "targetfilepath", "transformers", "validators",
 }
 
-// firstRemote returns a remote reference among the paths, or "".
+// firstRemote returns a remote reference among the paths, or "". It sorts paths in place, because pathsIn
+// returns them in random order.
 func firstRemote(paths []string) string {
 	slices.Sort(paths)
 	if at := slices.IndexFunc(paths, remoteReference.MatchString); at >= 0 {
@@ -61,7 +62,8 @@ func firstRemote(paths []string) string {
 	return ""
 }
 
-// pathsIn returns the paths and URLs in the decoded value of a field.
+// pathsIn returns the paths and URLs in a decoded value. field is the lower-case name of the field that has the
+// value, or "" for a whole document.
 func pathsIn(value any, field string) (found []string) {
 	switch value := value.(type) {
 	case map[string]any:

@@ -25,7 +25,7 @@ func groupByWorkload(r *Result) map[owners.Key]*Workload {
 		key, object, owner := identifyWorkload(r.Inventory, it)
 		w := byKey[key]
 		if w == nil {
-			// Idle stays true only if every Item that add gets is idle.
+			// Idle starts as true, and w.add clears it at the first Item that is not idle.
 			w = &Workload{Object: object, Kind: inventory.KeyOf(object).GroupKind, Owner: owner, Idle: true}
 			byKey[key] = w
 			r.Workloads = append(r.Workloads, w)
@@ -42,7 +42,8 @@ func groupByWorkload(r *Result) map[owners.Key]*Workload {
 			if !v.Admits() {
 				hasDeniedTemplate[t.Key()] = true
 			}
-			repeatsDenial := t.Owner.GroupKind != inventory.Job && hasDeniedTemplate[TopKey(v)]
+			topOwnerIsDenied := hasDeniedTemplate[TopKey(v)]
+			repeatsDenial := t.Owner.GroupKind != inventory.Job && topOwnerIsDenied
 			it.Redundant = t.Controlled && (v.Admits() || repeatsDenial)
 			w.Controllers = append(w.Controllers, t)
 		}
@@ -54,6 +55,7 @@ func groupByWorkload(r *Result) map[owners.Key]*Workload {
 }
 
 // identifyWorkload returns the workload to which an Item belongs: its top-level owner, or else the Item itself.
+// The results are the workload's key, and the values for its fields Object and Owner.
 func identifyWorkload(in *inventory.Inventory, it *Item) (owners.Key, inventory.Object, *lineage.Object) {
 	object := cmp.Or(it.Review.top, it.Object)
 	key := inventory.KeyOf(object)
@@ -187,7 +189,7 @@ func admitOutdatedPods(w *Workload, stale []*Item) {
 		return
 	}
 
-	t := w.topTemplate().Templates
+	t := w.topTemplate().Templates // linkReplacements finds stale Pods only if there is such a template
 	isDeniedTemplate := func(it *Item) bool { return it.Templates == t && !it.Review.Verdict.Admits() }
 	if slices.ContainsFunc(w.Items, isDeniedTemplate) {
 		return

@@ -45,7 +45,8 @@ func addCapacity(it *admit.Item, failure *restart.Failure) fix.Fix {
 	return fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: text}
 }
 
-// countArriving returns the number of Pods that a workload, which may be nil, has yet to start in its class.
+// countArriving returns the number of Pods that a workload has yet to start in its class: those that are missing,
+// unscheduled or outside the class. It returns at least 1, also for a nil workload.
 func countArriving(w *admit.Workload) int {
 	if w == nil {
 		return 1

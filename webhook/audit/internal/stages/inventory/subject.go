@@ -1,8 +1,6 @@
 package inventory
 
 import (
-	"cmp"
-
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -30,12 +28,13 @@ const ReasonUnread review.Reason = "Unread"
 
 // PodSubject returns the subject that evaluates a Pod as if it were created again.
 func PodSubject(pod *Pod) *Subject {
+	// Add the affinity terms that the server derives from the binary affinity annotation.
 	completed, err := podrequest.Completed(pod.Pod)
 	s := newPodSubject(pod, &review.Request{Namespace: pod.Namespace, Creator: pod.creator(), Stored: true, Pod: completed})
 	switch {
 	case pod.unread != nil:
 		s.Failure = &review.Verdict{Kind: review.Unknown, Reason: ReasonUnread, Message: pod.unread.Error()}
-	case err != nil:
+	case err != nil: // the terms for its binary affinity could not be added
 		s.Failure = &review.Verdict{Kind: review.Unknown, Reason: review.BinaryLost, Message: err.Error()}
 	}
 	return s
@@ -90,7 +89,9 @@ func (s *Subject) Path() string {
 // ExistingPod returns the fields of a Pod that affect scheduling. It shares memory with the subject. If a change
 // applies another template, the result is still the Pod as it is stored.
 func (s *Subject) ExistingPod() *corev1.Pod {
-	s = cmp.Or(s.Before, s)
+	if s.Before != nil {
+		s = s.Before
+	}
 	pod := podrequest.Pod(s.Request, s.Needs)
 	pod.Name = s.Object.Name
 	pod.UID = s.UID
@@ -100,7 +101,7 @@ func (s *Subject) ExistingPod() *corev1.Pod {
 	if !s.Ends.IsZero() {
 		pod.DeletionTimestamp = &metav1.Time{Time: s.Ends}
 	}
-	if s.autoscaled {
+	if s.autoscaled { // restore the annotation of the Vertical Pod Autoscaler; only its presence was stored
 		pod.Annotations = labels.Merge(pod.Annotations, labels.Set{autoscalerAnnotation: ""})
 	}
 	return pod

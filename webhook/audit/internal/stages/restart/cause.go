@@ -19,7 +19,7 @@ type Cause struct {
 	Term        string // the resource, taint, topology key or node constraint that the Kind is about
 	Detail      string // the scheduler's summary
 	Classes     []string
-	Fence       bool
+	Fence       bool // the Pod may use the nodes that are in any of the Classes, instead of in all
 	Rivals      []inventory.Object
 	VolumeInUse bool // another Pod holds one of its volumes, so more nodes would not help
 }
@@ -86,9 +86,9 @@ func causeKindOf(c *inventory.Cluster, limit nodelimit.Limit, reason *placement.
 		return CauseQuota
 	case fitsWithoutOldPods:
 		return CauseRollout
-	case result.Full:
+	case result.Full: // only free resources are lacking
 		return CauseCapacity
-	case reason.Stage == placement.StageResources && len(reason.Short) > 0:
+	case reason.Stage == placement.StageResources && len(reason.Short) > 0: // Short lists the insufficient resources
 		return CauseResource
 	}
 	return cmp.Or(causeByStage[reason.Stage], CauseOther)
@@ -99,7 +99,8 @@ func causeOf(admitted *admit.Result, next admit.Replica, limit nodelimit.Limit, 
 	c := NewCause(causeKindOf(admitted.Cluster, limit, reason, result), limit)
 	c.VolumeInUse = reason.Stage == "volume_restrictions"
 	if c.Kind != CauseNoNode && c.Kind != CauseSelector {
-		c.Detail = bounded.Shorten(reason.Summary(), 256)
+		const maxDetailBytes = 256
+		c.Detail = bounded.Shorten(reason.Summary(), maxDetailBytes)
 	}
 
 	switch c.Kind {
@@ -112,7 +113,7 @@ func causeOf(admitted *admit.Result, next admit.Replica, limit nodelimit.Limit, 
 	case CauseTaint:
 		c.Term = reason.Term
 	case CauseSpread:
-		c.Term = cmp.Or(reason.TopologyKey, reason.Lacks)
+		c.Term = cmp.Or(reason.TopologyKey, reason.Lacks) // Lacks is a label that the node does not have
 	case CauseAntiAffinity, CauseAffinity:
 		c.Term = reason.TopologyKey
 	}
