@@ -56,14 +56,14 @@ func (a *Asked) Leaves(f *Fence) (Violation, bool) {
 		return Violation{}, false
 	case nodeset.Outside:
 		v.Message = fmt.Sprintf("a node with %s would be accepted by the Pod but is in none of the allowed classes: %s", answer.Witness, f.names)
-	default:
+	default: // neither could be proven
 		v.Message = fmt.Sprintf("a node of one of the allowed classes is required (%s), %s", f.names, unprovenText)
 	}
 	return v, true
 }
 
 // fieldToSet returns the Pod field to name in a violation. A nodeSelector is enough if some class
-// has no terms.
+// has no node affinity terms.
 func (f Fence) fieldToSet() string {
 	if slices.ContainsFunc(f.classes, func(c *Class) bool { return !c.HasTerms() }) {
 		return NodeSelectorField

@@ -78,10 +78,13 @@ func installedChartName(status map[string]any) string {
 }
 
 // classFromValue converts spec.values.affinityClass to a class name. It returns "" for an
-// absent value and NoClassName for an invalid one.
+// absent value, and NoClassName for one that is not a string or is too long.
 func classFromValue(value any) string {
-	name, ok := value.(string)
-	if value != nil && !ok {
+	if value == nil {
+		return ""
+	}
+	name, isString := value.(string)
+	if !isString {
 		return NoClassName
 	}
 	return ClassName(name)

@@ -42,6 +42,7 @@ func (c *Constraint) Broken() bool { return c.Before > 0 && c.Left == 0 }
 
 // Refused returns the nodes that the binary affinity requirements dropped, sorted by name.
 func (c *Constraint) Refused() []Drop {
+	// The stage for binary affinity is the last one, unless an earlier stage left no node.
 	if last := len(c.Stages) - 1; last >= 0 && c.Stages[last].Name == filter.StageTags {
 		return c.Stages[last].Dropped
 	}
@@ -56,19 +57,22 @@ func (c *Constraint) Reasons() []string { return (&Preview{Stages: c.Stages}).Re
 // affinity_constraints. It ignores capacity, because a shortage is not a conflict, and does not
 // score.
 //
-// Constrain returns nil without reading the snapshot if the value has no requirements. It reads
+// Constrain returns nil without reading the snapshot if the annotation has no requirements. It reads
 // only nodes and tagged Pods, so a snapshot of those is enough.
 func (s *Snapshot) Constrain(request *Request) *Constraint {
 	if !request.Binary.Requires() {
 		return nil
 	}
 
-	c := s.NewOverlay(maxConstrainSteps).NewCycle(request, "")
-	stages, left := filter.Run(c, filter.BinaryAffinityPlugins(), s.Order, false)
+	const allNamespaces = ""
+	const explain = false // stop evaluating a node at its first failure
+	c := s.NewOverlay(maxConstrainSteps).NewCycle(request, allNamespaces)
+	stages, left := filter.Run(c, filter.BinaryAffinityPlugins(), s.Order, explain)
 
 	found := &Constraint{Total: len(s.Order), Left: len(left), Stages: stages, Neighbours: c.NeighboursRead()}
 	found.Before = found.Left + len(found.Refused())
 	found.FirstOfGroup = c.FirstOfGroup()
+
 	if c.Exhausted() {
 		return &Constraint{Cut: true}
 	}
@@ -88,7 +92,8 @@ func (s *Snapshot) Requires(r *Request, of *v1.Pod) []string {
 		}
 	}
 
-	namespace := s.NewOverlay(0).NamespaceOf(of.Namespace)
+	const noStepLimit = 0
+	namespace := s.NewOverlay(noStepLimit).NamespaceOf(of.Namespace)
 	for _, t := range r.RequiredAffinity {
 		if t.Reaches(&namespace.Namespace) && t.Selector.Matches(labels.Set(of.Labels)) {
 			met = append(met, t.Text)
@@ -101,10 +106,12 @@ func (s *Snapshot) Requires(r *Request, of *v1.Pod) []string {
 // untolerated NoExecute taints. It ignores resources and NoSchedule taints. It returns nil if the
 // request fits or the node is unknown.
 func (s *Snapshot) Unfit(r *Request) []*Reason {
-	o := s.NewOverlay(0)
+	const noStepLimit = 0
+	const allNamespaces = ""
+	o := s.NewOverlay(noStepLimit)
 	n := o.NodeOf(r.NodeName)
 	if !isExistingNode(n) {
 		return nil
 	}
-	return filter.Unfit(o.NewCycle(r, ""), n)
+	return filter.Unfit(o.NewCycle(r, allNamespaces), n)
 }

@@ -49,7 +49,7 @@ func (tracker rolloutTracker) preview(o *cluster.Overlay, r *Request, options Op
 		return previewRunning(o, r, running, options)
 	}
 
-	// Delete old Pods while at least MinAvailable Pods remain.
+	// Delete old Pods, but keep the number of old and available Pods at MinAvailable or above.
 	for len(progress.old) > 0 && len(progress.old)+progress.available > r.Rollout.MinAvailable {
 		o.Retire(progress.old[0], r)
 		progress.old = progress.old[1:]
@@ -59,12 +59,13 @@ func (tracker rolloutTracker) preview(o *cluster.Overlay, r *Request, options Op
 	if len(p.Candidates) > 0 {
 		progress.available++
 	} else {
-		p.OldPods = len(progress.old)
+		p.OldPods = len(progress.old) // they keep running, because the new Pod finds no node
 	}
 	return p
 }
 
-// previewRunning returns the preview of a Pod that keeps running.
+// previewRunning returns the preview of a Pod that keeps running. Its own node is the only candidate, and is
+// not scored.
 func previewRunning(o *cluster.Overlay, r *Request, running *cluster.Placed, options Options) *Preview {
 	p := &Preview{
 		Object: r.Object, Verdict: Fits, Running: true, Winner: running.Node.Name, Tied: 1, Informative: true,

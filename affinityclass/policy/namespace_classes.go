@@ -103,12 +103,13 @@ func (s *Snapshot) Tenancy(namespace string) *Tenancy {
 		return cached.tenancy
 	}
 
-	// Start from what the Tenants allow, and narrow it to the namespace's own allow-list.
+	// Start from a copy of what the Tenants allow, and narrow it to the namespace's own allow-list.
 	t := *s.withGrants(s.tenantsTenancy(namespace), namespace)
 	if entry.Restricted {
 		t.Allowed = slices.Clone(t.Allowed) // restrictTo modifies it
 		t.RestrictedByNamespace = true
-		// A tenant cannot write this annotation, so it grants the exclusive classes that it lists.
+		// An allow-list that a tenant wrote for itself (SelfRestricted) grants no exclusive class. A tenant cannot
+		// write this annotation, so the annotation does grant the exclusive classes that it lists.
 		t.SelfRestricted = false
 		t.restrictTo(entry.Allowed())
 		t.Fence = s.buildFence(t.Allowed)

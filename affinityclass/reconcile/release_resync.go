@@ -75,7 +75,7 @@ func newBackoff() workqueue.TypedRateLimiter[ctrlreconcile.Request] {
 // its class. It requeues until all are current. Deeper descendants follow when their parents
 // change.
 func (r *resyncReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Request) (ctrlreconcile.Result, error) {
-	parent, found := r.releases.Release(req.Namespace, req.Name)
+	release, found := r.releases.Release(req.Namespace, req.Name)
 	if !found {
 		r.backoff.Forget(req)
 		r.dryRuns.forget(req)
@@ -89,21 +89,23 @@ func (r *resyncReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Requ
 
 	// Find the releases that need a touch: this one, and its children.
 	began := time.Now()
-	changedByDryRun, dryRunDelay, dryRunErr := r.dryRunTouch(ctx, req, parent)
+	changedByDryRun, dryRunDelay, dryRunErr := r.dryRunTouch(ctx, req, release)
 	quota.chargeSince(began)
-	nowDerivable := r.adopt.derivable(parent) // like changedByDryRun, it holds this release or nothing
-	children := staleChildren(parent, r.releases.Children(req.Namespace, req.Name))
+	nowDerivable := r.adopt.derivable(release) // like changedByDryRun, it holds this release or nothing
+	children := staleChildren(release, r.releases.Children(req.Namespace, req.Name))
 	stale := slices.Concat(changedByDryRun, nowDerivable, children)
 
 	if len(stale) == 0 && dryRunErr == nil {
 		// Come back when a postponed dry run is due, or else at the next periodic check, if there is one.
 		r.backoff.Forget(req)
-		return ctrlreconcile.Result{RequeueAfter: cmp.Or(dryRunDelay, r.adopt.recheckDelay(parent, underivedInterval))}, nil
+		periodicDelay := r.adopt.recheckDelay(release, underivedInterval) // 0 if there is no periodic check
+		return ctrlreconcile.Result{RequeueAfter: cmp.Or(dryRunDelay, periodicDelay)}, nil
 	}
 
 	// Touch only one batch, so that other releases are not starved.
-	failures := []error{dryRunErr}
-	for _, release := range stale[:min(touchBurst, len(stale))] {
+	batch := stale[:min(touchBurst, len(stale))]
+	failures := []error{dryRunErr} // errors.Join skips the nil entries
+	for _, outdated := range batch {
 		if quota.exhausted() || !quota.touches.Allow() {
 			return ctrlreconcile.Result{RequeueAfter: minBackoff}, errors.Join(failures...)
 		}
@@ -112,7 +114,7 @@ func (r *resyncReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Requ
 		}
 
 		began := time.Now()
-		_, err := r.touch(ctx, release)
+		_, err := r.touch(ctx, outdated)
 		quota.chargeSince(began)
 		failures = append(failures, err)
 	}
@@ -120,7 +122,7 @@ func (r *resyncReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Requ
 		return ctrlreconcile.Result{}, err
 	}
 
-	return ctrlreconcile.Result{RequeueAfter: r.delayAfterTouches(req, parent, len(stale))}, nil
+	return ctrlreconcile.Result{RequeueAfter: r.delayAfterTouches(req, release, len(stale))}, nil
 }
 
 // delayAfterTouches returns when to check that the touches worked, and to touch the next batch. That is

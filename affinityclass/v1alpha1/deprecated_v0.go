@@ -50,21 +50,24 @@ func ValidateExemption(exemption *AffinityExemption) field.ErrorList {
 
 // validateWithCRD sets the kind on both objects and validates them. old is nil for a creation.
 func validateWithCRD(kind string, object, old runtime.Object) field.ErrorList {
-	var encoded [2][]byte
-	for i, o := range []runtime.Object{object, old} {
+	encode := func(o runtime.Object) ([]byte, error) {
 		if o == nil {
-			continue
+			return nil, nil
 		}
 		o.GetObjectKind().SetGroupVersionKind(GroupVersion.WithKind(kind))
-		var err error
-
-		encoded[i], err = json.Marshal(o)
-		if err != nil {
-			return field.ErrorList{field.InternalError(nil, err)}
-		}
+		return json.Marshal(o)
 	}
 
-	errs, err := crd.Validate(context.Background(), encoded[0], encoded[1])
+	objectJSON, err := encode(object)
+	if err != nil {
+		return field.ErrorList{field.InternalError(nil, err)}
+	}
+	oldJSON, err := encode(old)
+	if err != nil {
+		return field.ErrorList{field.InternalError(nil, err)}
+	}
+
+	errs, err := crd.Validate(context.Background(), objectJSON, oldJSON)
 	if err != nil {
 		return field.ErrorList{field.InternalError(nil, err)}
 	}

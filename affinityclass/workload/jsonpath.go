@@ -67,13 +67,13 @@ func (p location) findAll(path string) ([]location, *PathError) {
 		return places, nil
 	}
 
-	for step := range strings.SplitSeq(path, ".") {
+	for segment := range strings.SplitSeq(path, ".") {
 		var next []location
 		for _, each := range places {
 			if each.value == nil {
 				continue
 			}
-			found, err := each.step(step)
+			found, err := each.step(segment)
 			if err != nil {
 				return nil, err
 			}
@@ -85,8 +85,8 @@ func (p location) findAll(path string) ([]location, *PathError) {
 }
 
 // step returns the values that match one path segment.
-func (p location) step(step string) ([]location, *PathError) {
-	name, isList := strings.CutSuffix(step, "[]")
+func (p location) step(segment string) ([]location, *PathError) {
+	name, isList := strings.CutSuffix(segment, "[]")
 	var fields map[string]jsontext.Value
 	if err := json.Unmarshal(p.value, &fields); err != nil {
 		return nil, &PathError{Path: p.path, What: "is not an object"}
@@ -94,8 +94,8 @@ func (p location) step(step string) ([]location, *PathError) {
 
 	if name == "*" {
 		var all []location
-		for _, name := range slices.Sorted(maps.Keys(fields)) {
-			all = append(all, ifPresent(p.child(name).path, fields[name])...)
+		for _, field := range slices.Sorted(maps.Keys(fields)) {
+			all = append(all, ifPresent(p.child(field).path, fields[field])...)
 		}
 		return all, nil
 	}
@@ -122,7 +122,8 @@ func (p location) elements() ([]location, *PathError) {
 
 // ifPresent returns the location as a one-element slice, or nil if the value is absent or null.
 func ifPresent(path string, value jsontext.Value) []location {
-	if value == nil || value.Kind() == 'n' {
+	const nullKind = 'n'
+	if value == nil || value.Kind() == nullKind {
 		return nil
 	}
 	return []location{{path: path, value: value}}

@@ -76,7 +76,8 @@ func compileVersion(gvk schema.GroupVersionKind, namespaced bool, version *apiex
 	must(err)
 	k.schema, _, err = validation.NewSchemaValidator(internal.OpenAPIV3Schema)
 	must(err)
-	k.cel = cel.NewValidator(k.structural, true, celconfig.PerCallLimit)
+	const isResourceRoot = true
+	k.cel = cel.NewValidator(k.structural, isResourceRoot, celconfig.PerCallLimit)
 	return k
 }
 

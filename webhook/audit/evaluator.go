@@ -70,14 +70,14 @@ type Options struct {
 func NewEvaluator(s *state.State, begin review.Begin, kinds *Kinds, options Options) *Evaluator {
 	e := &Evaluator{Kinds: kinds, options: options, begin: begin, volumes: &volumes.Cache{}}
 
-	// Only the copy of options that goes to core gets this default. e.options stays as the caller passed it.
-	if options.BoundVolumes == nil && options.Objects != nil {
-		options.BoundVolumes = e.volumes.BoundVolumesFrom(volumeLister(options.Objects))
+	reviewOptions := options.Options
+	if reviewOptions.BoundVolumes == nil && options.Objects != nil {
+		reviewOptions.BoundVolumes = e.volumes.BoundVolumesFrom(volumeLister(options.Objects))
 	}
 
 	scenario := inventory.Scenario{Mode: options.Mode, InServer: options.serverCredentials}
 	e.core = evaluate.New(inventory.NewCluster(s, scenario, options.Now), begin, evaluate.Options{
-		Options:         options.Options,
+		Options:         reviewOptions,
 		Creator:         options.Creator,
 		Running:         options.Running,
 		AssumeNoCreator: options.AssumeNoCreator,

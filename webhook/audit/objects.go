@@ -56,7 +56,7 @@ func (c ClusterObjects) resources(kind schema.GroupKind) ([]feed.Resource, error
 // List implements Objects.
 func (c ClusterObjects) List(ctx context.Context, kind schema.GroupKind, namespace string, visit func(*manifest.Document) error) error {
 	served, err := c.resources(kind)
-	if len(served) == 0 {
+	if err != nil || len(served) == 0 {
 		return err
 	}
 	return feed.Documents(ctx, c.Config, served[0], namespace, visit)
@@ -65,7 +65,7 @@ func (c ClusterObjects) List(ctx context.Context, kind schema.GroupKind, namespa
 // Get implements Objects.
 func (c ClusterObjects) Get(ctx context.Context, kind schema.GroupKind, namespace, name string) (*manifest.Document, error) {
 	served, err := c.resources(kind)
-	if len(served) == 0 {
+	if err != nil || len(served) == 0 {
 		return nil, err
 	}
 

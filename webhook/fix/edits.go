@@ -17,13 +17,14 @@ var shellWord = regexp.MustCompile(`^[A-Za-z0-9][-A-Za-z0-9_.,=/:]*$`)
 // paste the command.
 func (o Object) Kubectl(verb string, args ...string) string {
 	resource := strings.ToLower(o.Kind)
-	if !slices.Contains([]string{"", "apps", "batch"}, o.Group) && o.Kind != "HelmRelease" {
+	isWellKnown := slices.Contains([]string{"", "apps", "batch"}, o.Group) || o.Kind == "HelmRelease"
+	if !isWellKnown { // another group may have a kind with the same name
 		resource += "." + o.Group
 	}
 
 	words := append([]string{resource, o.Name}, args...)
 	if o.Namespace != "" {
-		verb += " -n"
+		verb += " -n" // not in words, because shellWord rejects a leading "-"
 		words = append([]string{o.Namespace}, words...)
 	}
 

@@ -22,9 +22,10 @@ func (rec *Recording) Replay(ctx context.Context, by *policy.Snapshot, options O
 		options.Deployers = recordedDeployers(rec.Deployers)
 	}
 	options.ReadNode = rec.readNode
-	options.Node = nil
+	options.Node = nil // only a shortcut for searching Nodes
 	options.Nodes = nil
-	if rec.Node != nil && rec.Node.Name != "" {
+	nodeExisted := rec.Node != nil && rec.Node.Name != "" // a missing node is recorded without a name
+	if nodeExisted {
 		options.Nodes = func() []*corev1.Node { return []*corev1.Node{{ObjectMeta: *rec.Node}} }
 	}
 
@@ -59,7 +60,8 @@ type recordedReads struct {
 func (r recordedReads) Live() lineage.Getter { return recordedReads{hops: r.hops, live: true} }
 
 func (r recordedReads) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	// Take the last read of the same kind, live or cached, or else the first read of the other kind.
+	// A live getter takes the last live read of the object, and a cached getter the last cached read. If there is no
+	// such read, either one takes the first read of the object.
 	var found *Heard
 	for i := range r.hops {
 		hop := &r.hops[i]

@@ -22,7 +22,7 @@ type planner struct {
 	replacements    surge.Replacements // of the Pods on all of those nodes
 	unreplaced      [][]*v1.Pod        // parallel to Nodes; see surge.Candidate.Unreplaced
 	allocatable     placement.Amounts  // total allocatable of the nodes to maintain
-	drainsSimulated int                // drains simulated so far
+	drainsSimulated int
 }
 
 // evicted is a Pod or Machine on one of the nodes to maintain.
@@ -49,6 +49,7 @@ func Make(q *Question) (*Plan, error) {
 	undo := p.assumeNodesRestored()
 	defer undo()
 
+	// An order lists indexes into q.Nodes. A group holds the nodes that one step drains together.
 	userOrder := make([]int, len(q.Nodes))
 	for i := range userOrder {
 		userOrder[i] = i
@@ -57,12 +58,15 @@ func Make(q *Question) (*Plan, error) {
 	sortedGroups := p.groupNodes(p.sortByRequests(userOrder))
 
 	cordonAllFirst := openNodes{}
-	best := p.simulate(sortedGroups, cordonAllFirst)
+	smallestFirst := p.simulate(sortedGroups, cordonAllFirst)
 	alternative := p.simulate(userGroups, cordonAllFirst)
-	if q.Rolling && best.cost.Unplaced > 0 {
-		alternative = p.findRollingPlan(sortedGroups)
+	needsRolling := q.Rolling && smallestFirst.cost.Unplaced > 0
+	if needsRolling {
+		alternative = p.findRollingPlan(sortedGroups) // the user's order drops out of the comparison
 	}
-	if p.compareCosts(&alternative.cost, &best.cost) < 0 {
+
+	best := smallestFirst
+	if p.compareCosts(&alternative.cost, &smallestFirst.cost) < 0 {
 		best = alternative
 	}
 

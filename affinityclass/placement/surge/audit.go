@@ -129,7 +129,7 @@ func Audit(q *Question) (*Report, error) {
 	// Find where the evicted Pods go without a placeholder.
 	a.placeEvicted()
 
-	// Find the existing nodes that fit the placeholder, in both sizes.
+	// Find the existing nodes that fit the placeholder, in both sizes: that of the evicted Pods, and a whole node.
 	a.constrainPlaceholder()
 	if report.DrainSized, err = a.evaluateSize(DrainSized); err != nil {
 		return nil, err
@@ -156,7 +156,8 @@ func Audit(q *Question) (*Report, error) {
 	report.Residuals = a.findResiduals()
 	report.Holds = Holds(a.Survey.budgets, slices.Concat(a.leaving, a.candidate.Unreplaced()))
 	a.collectCaveats()
-	return report, a.evaluateNarrowings()
+	err = a.evaluateNarrowings()
+	return report, err
 }
 
 func newAuditor(q *Question) (*auditor, error) {
@@ -184,8 +185,9 @@ func newAuditor(q *Question) (*auditor, error) {
 	a.cordoned.Scheduler = q.Scheduler
 	a.drained = a.newDrainedOverlay()
 
-	// Add the maintenance taints that the user did not list. A transient taint, such as that of a cordon,
-	// needs no entry, because the placeholder never tolerates one.
+	// The placeholder must not tolerate the taints that mark the node for maintenance. Marks guesses them, and this
+	// adds those that the user did not list. A transient taint, such as that of a cordon, needs no entry, because the
+	// placeholder never tolerates one.
 	for _, key := range Marks([]*v1.Node{candidate.Node}, a.otherNodes(), a.leaving) {
 		if !taints.IsTransient(key) && !slices.Contains(q.Placeholder.Maintenance, key) {
 			a.report.Marks = append(a.report.Marks, key)
@@ -237,7 +239,7 @@ func (a *auditor) evaluateHosts() []Host {
 
 	var hosts []Host
 	for _, onNode := range a.drained.Together(a.requests, slices.Compact(all)) {
-		refused, _ := a.splitRefusals(onNode)
+		refused, _ := a.splitRefusals(onNode) // a.requests has no Machines
 		hosts = append(hosts, Host{Node: onNode.Node, Refused: refused})
 	}
 	return hosts

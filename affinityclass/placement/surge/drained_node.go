@@ -22,22 +22,27 @@ type Candidate struct {
 
 // Reschedulable returns the Pods that must move, sorted by namespace and name. It excludes per-node
 // Pods, mirror Pods, finished Pods and Pods that are not replaced.
-func (c *Candidate) Reschedulable() []*v1.Pod { return c.evicted(true) }
+func (c *Candidate) Reschedulable() []*v1.Pod { return c.evicted(c.needsAnotherNode) }
 
 // Unreplaced returns the Pods that a drain evicts and that need no place on another node, sorted by
 // namespace and name. They include the per-node Pods of controllers other than apps DaemonSets.
-func (c *Candidate) Unreplaced() []*v1.Pod { return c.evicted(false) }
+func (c *Candidate) Unreplaced() []*v1.Pod {
+	return c.evicted(func(pod *v1.Pod) bool { return !c.needsAnotherNode(pod) })
+}
 
-// evicted returns the Pods that kubectl drain evicts. If moving is true, it returns those whose
-// replacement needs another node, and otherwise the rest.
-func (c *Candidate) evicted(moving bool) []*v1.Pod {
+// needsAnotherNode reports whether an evicted Pod gets a replacement that must be scheduled elsewhere.
+func (c *Candidate) needsAnotherNode(pod *v1.Pod) bool {
+	return !isPerNodePod(pod) && !c.Replacements.isNotReplaced(pod)
+}
+
+// evicted returns the Pods that kubectl drain evicts and that include selects, sorted by namespace and name.
+func (c *Candidate) evicted(include func(*v1.Pod) bool) []*v1.Pod {
 	var pods []*v1.Pod
 	for _, pod := range c.Pods {
 		if isFinished(pod) || isMirrorPod(pod) || isDaemonSetPod(pod) {
 			continue
 		}
-		moves := !isPerNodePod(pod) && !c.Replacements.isNotReplaced(pod)
-		if moves == moving {
+		if include(pod) {
 			pods = append(pods, pod)
 		}
 	}
@@ -90,7 +95,8 @@ func isDaemonSetPod(pod *v1.Pod) bool {
 // names the node is not such a Pod: its workload would lack it after a drain.
 func isPerNodePod(pod *v1.Pod) bool {
 	owner := metav1.GetControllerOfNoCopy(pod)
-	if owner == nil || slices.Contains([]string{"ReplicaSet", "ReplicationController", "StatefulSet", "CloneSet", "Job"}, owner.Kind) {
+	replicaControllers := []string{"ReplicaSet", "ReplicationController", "StatefulSet", "CloneSet", "Job"}
+	if owner == nil || slices.Contains(replicaControllers, owner.Kind) {
 		return false
 	}
 

@@ -75,7 +75,8 @@ func (s *watchStore) Add(object any) error {
 	}
 
 	key := client.ObjectKeyFromObject(typed)
-	if !s.kind.Counts(s.options, typed) {
+	isRelevant := s.kind.Counts(s.options, typed)
+	if !isRelevant {
 		s.drop(key)
 		return nil
 	}
@@ -94,7 +95,7 @@ func (s *watchStore) Add(object any) error {
 	}
 
 	s.known[key] = current
-	defer s.owner.recordPolicyChange()
+	defer s.owner.recordPolicyChange() // it checks whether Set has changed the policy, so it must run afterwards
 	return s.owner.state.Set(s.kind.GroupKind(), typed)
 }
 
@@ -243,8 +244,8 @@ func (s *watchStore) drop(key types.NamespacedName) {
 		return
 	}
 	delete(s.known, key)
-	defer s.owner.recordPolicyChange()
 	s.owner.state.Gone(s.kind.GroupKind(), key)
+	s.owner.recordPolicyChange()
 }
 
 func (s *watchStore) checkType(object any) (client.Object, error) {

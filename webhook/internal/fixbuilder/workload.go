@@ -40,13 +40,13 @@ func SourceOf(object, release *lineage.Object) string {
 		return ", in Git (Flux manages it)"
 	}
 
-	// Helm manages the object. Its HelmRelease may in turn come from Git, which is then named too. If Helm also manages
-	// the HelmRelease, the clause is not repeated.
+	// Helm manages the object. Its HelmRelease may in turn come from Git, which is then named too.
 	const chart = ", through its Helm chart"
-	if ofRelease := SourceOf(release, nil); ofRelease != chart {
-		return chart + ofRelease
+	ofRelease := SourceOf(release, nil)
+	if ofRelease == chart {
+		return chart // Helm also manages the HelmRelease, so do not repeat the clause
 	}
-	return chart
+	return chart + ofRelease
 }
 
 // RestartsDaemonSet is the cost of any change to a DaemonSet's template or class.

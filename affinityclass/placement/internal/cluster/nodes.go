@@ -163,7 +163,8 @@ type nodeIndex struct {
 	topologies *sync.Map        // caches *Topology by label key; cleared when node labels change
 }
 
-// NodeOf returns the named node, or nil.
+// NodeOf returns the entry of the named node, or nil. A missing node has an entry while Pods or Machines are
+// assigned to it.
 func (s *nodeIndex) NodeOf(name string) *NodeInfo {
 	if slot, ok := s.slots[name]; ok {
 		return s.Slots[slot]
@@ -171,7 +172,7 @@ func (s *nodeIndex) NodeOf(name string) *NodeInfo {
 	return nil
 }
 
-// find returns a node's index in Order and whether the node exists.
+// find returns a node's index in Order, or where it would be inserted, and reports whether the node exists.
 func (s *nodeIndex) find(name string) (int, bool) {
 	return slices.BinarySearchFunc(s.Order, name, func(n *NodeInfo, name string) int {
 		return cmp.Compare(n.Name, name)
@@ -202,7 +203,9 @@ func (s *nodeIndex) ensureNode(name string) *NodeInfo {
 // grow adds free slots. It allocates their entries contiguously so that a pass over all nodes reads
 // memory in order.
 func (s *nodeIndex) grow() {
-	count := min(len(s.Slots)+1, 256)
+	// Roughly double the number of slots, so that a small snapshot stays small.
+	const maxNewSlots = 256
+	count := min(len(s.Slots)+1, maxNewSlots)
 	infos := make([]NodeInfo, count)
 	resources := make([]nodeResources, count)
 
@@ -217,11 +220,12 @@ func (s *nodeIndex) grow() {
 // set adds or updates a node and returns its entry.
 func (s *nodeIndex) set(object *v1.Node) *NodeInfo {
 	n := s.ensureNode(object.Name)
-	if !n.exists() {
+	isNew := !n.exists() // until copyFrom sets n.Node
+	if isNew {
 		i, _ := s.find(n.Name)
 		s.Order = slices.Insert(s.Order, i, n)
 	}
-	if !n.exists() || !maps.Equal(n.Node.Labels, object.Labels) {
+	if isNew || !maps.Equal(n.Node.Labels, object.Labels) {
 		s.topologies.Clear()
 	}
 	n.copyFrom(object)
@@ -245,7 +249,7 @@ func (s *Snapshot) RemoveNode(name string) {
 
 	n := s.Order[i]
 	s.Order = slices.Delete(s.Order, i, i+1)
-	n.Node = nil
+	n.Node = nil // marks the node as missing
 	n.Allocatable = Resources{}
 	n.MaxPods = 0
 

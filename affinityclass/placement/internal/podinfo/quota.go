@@ -56,6 +56,7 @@ func (r *PodInfo) UnstatedFor(quotaName string) string {
 		return ""
 	}
 
+	// For example, "cpu", "requests.cpu" and "limits.cpu" all have the name "cpu".
 	name, isLimit := strings.CutPrefix(strings.TrimPrefix(quotaName, "requests."), "limits.")
 	if !ResourceOf(name).isCPUOrMemory() || resource.IsPodLevelResourcesSet(r.Pod) {
 		return ""
@@ -80,8 +81,16 @@ func (r *PodInfo) InScopes(quota *v1.ResourceQuotaSpec) bool {
 			return false
 		}
 	}
-	return quota.ScopeSelector == nil || !slices.ContainsFunc(quota.ScopeSelector.MatchExpressions,
-		func(scope v1.ScopedResourceSelectorRequirement) bool { return !r.inScope(&scope) })
+
+	if quota.ScopeSelector == nil {
+		return true
+	}
+	for i := range quota.ScopeSelector.MatchExpressions {
+		if !r.inScope(&quota.ScopeSelector.MatchExpressions[i]) {
+			return false
+		}
+	}
+	return true
 }
 
 // inScope reports whether the Pod matches one scope.

@@ -10,14 +10,14 @@ import (
 
 // row says how the commands treat one result.
 type row struct {
-	phrase string   // about one workload; "{pods}" stands for the Pods that it affects
-	count  string   // follows a number of workloads
+	phrase string   // describes one workload; "{pods}" stands for the affected Pods
+	count  string   // follows a number of workloads, as in "3 workloads would be denied"
 	failOn []string // the values of --fail-on that select it
-	// isFailure is true if it keeps Pods from running. --fail-on then selects it only if it is a problem.
+	// isFailure is true if the result keeps Pods from running.
 	isFailure bool
 }
 
-// table has a row for each result.
+// table has a row for each result. The columns are phrase, count, failOn and isFailure.
 var table = map[audit.Result]row{
 	audit.ResultDenied:         {"new Pods would be denied", "would be denied", []string{"denied"}, true},
 	audit.ResultPending:        {"{pods} would stay Pending", "could not restart", []string{"pending"}, true},
@@ -61,8 +61,10 @@ func Fails(all ...audit.Conclusion) bool {
 }
 
 // FailOn returns the values of --fail-on that select a conclusion.
-// A conclusion that is not a problem is selected only if the policy causes it and it does not keep Pods from
-// running, such as a tolerated violation.
+// Only two kinds of conclusion can be selected:
+//
+//   - one with SeverityProblem
+//   - one that the policy causes and that does not keep Pods from running, such as a tolerated violation
 func FailOn(c audit.Conclusion) []string {
 	found := rowOf(c)
 	isPolicyWarning := c.ByPolicy && !found.isFailure

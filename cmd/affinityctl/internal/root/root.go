@@ -147,6 +147,7 @@ func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 	}
 	root.SetFlagErrorFunc(flagError)
 
+	// The command writes to out and errs, which erase the progress line first.
 	out, errs, stopProgress := output.ShowProgress(root.OutOrStdout(), root.ErrOrStderr(), time.Now())
 	cancelStop := context.AfterFunc(ctx, stopProgress) // after a signal, the process may exit before the command returns
 	defer cancelStop()
@@ -164,7 +165,8 @@ func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 	if !errors.As(err, &exitErr) {
 		exitErr = exit.Error{Code: exit.CodeUsage, Err: err}
 	}
-	if exitErr.Err != nil && !errors.Is(err, context.Canceled) { // the user knows of the interruption
+	wasInterrupted := errors.Is(err, context.Canceled) // the user knows that, so it needs no message
+	if exitErr.Err != nil && !wasInterrupted {
 		output.Error(stderr, exitErr.Err)
 	}
 	return exitErr.Code

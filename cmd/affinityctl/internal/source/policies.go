@@ -41,12 +41,13 @@ type policyLoader struct {
 func (s *Source) newPolicyLoader(ctx context.Context, cluster *Cluster, extent state.Extent) (*policyLoader, error) {
 	l := &policyLoader{cluster: cluster, valuesFrom: &ValuesFromResolver{Cluster: cluster}}
 
-	// Tentative also keeps the tenant namespaces that are not governed, and Whole keeps complete objects of those
-	// kinds. The observer collects the releases that may name their class in spec.valuesFrom.
 	rules := s.Rules
 	rules.Extent = extent
+	// Also keep the tenant namespaces that are not governed.
 	rules.Tentative = true
+	// Collect the releases that may name their class in spec.valuesFrom.
 	rules.Observe.Object = l.valuesFrom.Observe
+	// Keep the complete objects of these kinds. Clip makes append copy the slice, which s.Rules shares.
 	rules.Whole = append(slices.Clip(rules.Whole), state.Namespace, state.Node, state.AffinityClass)
 	l.state = state.New(rules)
 

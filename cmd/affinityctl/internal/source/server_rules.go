@@ -30,8 +30,9 @@ import (
 // used to detect that affinityctl runs with weaker settings than the server, for example without
 // --platform-label.
 type NamespaceRules struct {
-	namespace          string
-	restricted, closed bool
+	namespace  string
+	restricted bool // the namespace has a fence
+	closed     bool // its fence allows no class, because a Tenant is missing
 }
 
 // NamespaceRulesOf returns the rules in d, or nil if d is not the server's NamespaceAffinity.
@@ -71,12 +72,12 @@ func (r *ServerRules) AddCached(cached *feed.CachedObject) error {
 func (r ServerRules) Compare(st *state.State) {
 	var differing stricterServerError
 	for _, published := range r {
-		_, known := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: published.namespace})
+		_, namespaceWasRead := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: published.namespace})
 		ungoverned, unfenced := unrestricted(st, published.namespace)
-		missesMode := ungoverned && known
-		// A closed fence allows no class, because a Tenant is missing. If the Namespace was not read, its labels may
-		// explain that, so the difference does not show that the settings differ.
-		canCompareFence := known || !published.closed
+		missesMode := ungoverned && namespaceWasRead
+		// The labels of a Namespace that was not read may explain a closed fence. The difference then does not
+		// show that the settings differ.
+		canCompareFence := namespaceWasRead || !published.closed
 		missesFence := unfenced && published.restricted && canCompareFence
 		if missesMode || missesFence {
 			differing = append(differing, published.namespace)
@@ -124,7 +125,7 @@ func (c *Cluster) compareServerRules(ctx context.Context, st *state.State) error
 	}
 
 	kinds, err := feed.Served(c.Kinds, audit.NamespaceAffinity)
-	if len(kinds) > 0 {
+	if err == nil && len(kinds) > 0 {
 		err = feed.Documents(ctx, c.Config, kinds[0], "", rules.Add)
 	}
 	if apierrors.IsForbidden(err) {

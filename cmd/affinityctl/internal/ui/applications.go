@@ -116,7 +116,9 @@ func workloadRows(report *releases.Report, f releases.Filter) (rows []workloadRo
 	// A release without workloads has no verdict and no node, so it can match only by its class.
 	for i := range report.Releases {
 		r := &report.Releases[i]
-		matches := f == releases.Filter{} || f == releases.Filter{Class: r.Class}
+		isUnfiltered := f == releases.Filter{}
+		selectsOnlyItsClass := f == releases.Filter{Class: r.Class}
+		matches := isUnfiltered || selectsOnlyItsClass
 		if isHelmRelease(r) && !hasWorkload[r] && matches {
 			rows = append(rows, workloadRow{Release: r})
 		}
@@ -215,6 +217,7 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 	}
 
 	v := applicationView{Namespace: q.Namespace, Notes: slices.Clone(found.Notes)}
+	// The query names one release, so the report has at most one.
 	release := &releases.Release{}
 	if len(found.Releases) > 0 {
 		release = &found.Releases[0]
@@ -224,6 +227,7 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 		v.Release = release
 	}
 
+	// Narrow found, which is a copy of the cached report, to the workloads that the page shows.
 	if selected := req.FormValue("workload"); selected != "" {
 		if !v.selectWorkload(found.Workloads, selected) {
 			return nil, &httpError{status: http.StatusNotFound, why: fmt.Sprintf("%s not found in namespace %s", selected, v.Namespace)}

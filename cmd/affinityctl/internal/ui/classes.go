@@ -48,7 +48,7 @@ func (c *class) SelectorLines() []string {
 		all = append(all, strings.Join(clauses, " and "))
 	}
 
-	if len(all) == 0 && len(selector) > 0 {
+	if len(c.Terms) == 0 && len(selector) > 0 {
 		all = []string{strings.Join(selector, " and ")}
 	}
 	return all
@@ -198,11 +198,12 @@ func fillClass(req *viewRequest, q query) (any, error) {
 	v := &classView{class: newClass(found.Class, all), unreadKinds: found.Unread, Problems: slices.Concat(found.Notes, notes)}
 	v.Map = zoneMap(all, func(n *nodes.Node) bool { return slices.Contains(n.Classes, found.Name) })
 
-	running, err := read[releases.Report](req, releasesQuery(q.Namespace))
+	// The page works without its workloads. After an error, workloads is an empty report.
+	workloads, err := read[releases.Report](req, releasesQuery(q.Namespace))
 	if err != nil {
 		v.Problems = append(v.Problems, "Could not read the workloads in this class: "+err.Error())
 	}
-	v.Problems = append(v.Problems, running.Notes...)
-	v.Rows, v.pages = paginate(req, workloadRows(&running, releases.Filter{Class: found.Name}))
+	v.Problems = append(v.Problems, workloads.Notes...)
+	v.Rows, v.pages = paginate(req, workloadRows(&workloads, releases.Filter{Class: found.Name}))
 	return v, nil
 }

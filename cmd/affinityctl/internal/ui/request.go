@@ -23,7 +23,7 @@ func newRequest[O any, R output.Report](command string, run func(context.Context
 	return Request{Command: command, Options: options, run: func(ctx context.Context, src *source.Source) (output.Report, error) {
 		report, err := run(ctx, src, options)
 		if err != nil {
-			return nil, err
+			return nil, err // a nil pointer of type R would be a non-nil Report
 		}
 		return report, nil
 	}}

@@ -22,9 +22,13 @@ import (
 // explain, explainPinned or explainAddedToleration. Each explain function returns the text of the cause, and the
 // fixes with the best one first.
 //
-// a.Compiled are the Pod's classes. a.Tenancy has the allow-list of its namespace, whose classes form the fence. An
-// intrusion is a toleration that could take the Pod to nodes which are reserved for other namespaces. A per-node
-// workload, such as a DaemonSet, runs one Pod on each node that it selects.
+// The file uses these terms:
+//
+//   - a.Compiled are the Pod's classes.
+//   - a.Tenancy has the allow-list of its namespace, whose classes form the fence.
+//   - a.written is the Pod as its author wrote it. a.unpinned is the same, until explainPinned removes its node's name.
+//   - An intrusion is a toleration that could take the Pod to nodes which are reserved for other namespaces.
+//   - A per-node workload, such as a DaemonSet, runs one Pod on each node that it selects.
 
 // explain returns the cause of a Pod's violations, and the fixes. first is the most important violation,
 // and rule is its rule.
@@ -57,6 +61,8 @@ func (a *adviser) explain(rule decide.Rule, first affinityclass.Violation) (stri
 	case a.Tenancy.Restricted:
 		return a.explainFence()
 	}
+
+	// The Pod has neither a class nor a fence, so the edit adds no selector and only avoids reserved nodes.
 	return violationText(first), a.editFixes(a.planEdit(nil, withoutInjection), "")
 }
 
@@ -107,11 +113,12 @@ func (a *adviser) explainUnusable(name string) (string, []fix.Fix) {
 	// Otherwise an admin allows the class, or the user chooses another. Allowing it comes first if the Pod's own
 	// constraints rule out the best other class, because they show that the author means the named one.
 	allow := classref.Allow(a.Namespace, name, a.Tenancy)
-	suitable, fits := a.suitableClasses()
-	if !fits {
+	suitable, someClassFits := a.suitableClasses()
+	if !someClassFits {
 		return problem, []fix.Fix{allow}
 	}
-	if !a.isLarge() && avoidsAny(a.unpinned.Spec.Constraints, suitable[:1]) {
+	rulesOutBestClass := !a.isLarge() && avoidsAny(a.unpinned.Spec.Constraints, suitable[:1])
+	if rulesOutBestClass {
 		return problem, append([]fix.Fix{allow}, a.classFixes(suitable, name)...)
 	}
 	return problem, append(a.classFixes(suitable, name), allow)
@@ -231,15 +238,18 @@ func (a *adviser) explainMissedInjection(class *affinityclass.Class, edits []fix
 	case templateGetsClass, a.Kind == gather.GateRemoval:
 		return fmt.Sprintf("it was created before %s applied to it", a.className(class.Name())), []fix.Fix{a.recreate()}
 	case a.isDaemonSet(): // it gets only a class that it names
-		return a.describeMissing(), append([]fix.Fix{a.workload.NameClass(class.Name(), false)}, edits...)
+		const onPodTemplate = false
+		return a.describeMissing(), append([]fix.Fix{a.workload.NameClass(class.Name(), onPodTemplate)}, edits...)
 	}
 	return a.describeMissing() + ", because injection failed or another webhook undid it", append(verdict.Retry(), edits...)
 }
 
 // withAutomaticFix adds delivery or injection to the edits of a Pod in a namespace where injection is off.
 func (a *adviser) withAutomaticFix(edits []fix.Fix) []fix.Fix {
-	// Turning on injection alone may not help these: a DaemonSet gets only a class that it names, an existing Pod is not
-	// injected again, and Settings.Class is a class that the caller imposes on every Pod.
+	// Turning on injection alone may not help in three cases:
+	//   - A DaemonSet gets only a class that it names.
+	//   - A Pod that loses its last gate already exists, and is not injected again.
+	//   - Settings.Class is a class that the caller imposes on every Pod.
 	if a.isDaemonSet() || a.Kind == gather.GateRemoval || a.Settings.Class != "" {
 		return edits
 	}
@@ -285,7 +295,8 @@ func (a *adviser) explainConflict(e *podEdit, with string, fixes []fix.Fix) (str
 
 	// If the class is injected into a built-in workload, Kueue sees it and chooses a flavor inside it. Otherwise
 	// Kueue's flavor may have added the conflicting constraint, which the author cannot remove from the template.
-	kueueSawClass := a.Injects && len(a.Compiled) > 0 && slices.Contains([]string{"", "apps", "batch"}, a.workload.Group)
+	isBuiltIn := slices.Contains([]string{"", "apps", "batch"}, a.workload.Group)
+	kueueSawClass := a.Injects && len(a.Compiled) > 0 && isBuiltIn
 	if a.admittedByKueue() && !kueueSawClass {
 		return fmt.Sprintf("Kueue admitted it with %s, which conflicts with %s", conflict, with), []fix.Fix{changeQueue("select nodes that it may use")}
 	}
@@ -313,7 +324,8 @@ func (a *adviser) explainFence() (string, []fix.Fix) {
 
 	// A single class would take a per-node workload off the nodes of the other classes.
 	usable := a.usableClasses()
-	if a.isPerNode() && len(usable) > 1 && decoded.Required(&a.written) == nil {
+	hasNodeAffinity := decoded.Required(&a.written) != nil
+	if a.isPerNode() && len(usable) > 1 && !hasNodeAffinity {
 		fixes = append(a.selectAllFixes(usable), fixes...)
 	}
 	return problem, fixes

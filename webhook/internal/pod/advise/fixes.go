@@ -46,7 +46,7 @@ func editedWorkload(d *gather.Description) fixbuilder.Workload {
 	return w
 }
 
-// firstRelease returns the first release that the caller may see, or nil.
+// firstRelease returns the first release that the caller may see, or nil if the Pod belongs to none.
 func firstRelease(d *gather.Description) *lineage.Object { return cmp.Or(visibleReleases(d)...) }
 
 // moveFixes returns the fixes that put the Pod into a class. old is the class that it replaces, if any. The user
@@ -64,11 +64,11 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 	}
 
 	// The Pod's constraints need an edit too. Decide whether to offer the naming, the edit, either one, or both.
-	// Naming a first class has no effect on the constraints if injection would not apply it.
-	edit := a.editFixes(e, class.String())[0]
+	edit := a.editFixes(e, class.String())[0] // editFixes returns exactly one fix
 	isFirstClass := old == ""
+	// Naming a first class has no effect on the constraints if injection would not apply it.
 	namingHasNoEffect := isFirstClass && !injects
-	onlyAdds := e.conflict() == "" && !a.isPinned()
+	onlyAdds := e.conflict() == "" && !a.isPinned() // the edit removes neither a constraint nor the name of a node
 	switch {
 	case namingHasNoEffect && a.isOfApplication() && onlyAdds:
 		return []fix.Fix{naming, edit} // the application's chart applies a named class, so either will do
@@ -77,7 +77,7 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 	case edit.Actor == fix.Admin, edit.Kind == fix.ChooseClass:
 		return []fix.Fix{edit} // no edit gets the Pod into this class, and this fix is the alternative
 	case naming.Object != edit.Object && onlyAdds:
-		return []fix.Fix{naming}
+		return []fix.Fix{naming} // the class is named on another object, such as the release, and nothing conflicts
 	case a.Classes.Origins[old] == gather.FromRelease:
 		return []fix.Fix{naming} // the release's chart writes the constraints
 	}
@@ -113,40 +113,49 @@ func (a *adviser) nameClass(class *affinityclass.Class, old string) fix.Fix {
 	case origin == gather.FromRelease: // the class comes from Settings.Class, and there is no release
 		return fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: fmt.Sprintf("use class %q", class.Name())}
 	default:
-		return a.workload.NameClass(class.Name(), a.AnnotatedClass() != "")
+		onPodTemplate := a.AnnotatedClass() != ""
+		return a.workload.NameClass(class.Name(), onPodTemplate)
 	}
 }
 
-// nameClassOfRelease returns the fix that names a class for the Pod's release: in its application if it has one, else
-// in its values if they already name a class, and else in its annotation.
+// nameClassOfRelease returns the fix that names a class for the Pod's release. It uses the first place that applies:
+//
+//   - the application, if the release belongs to one
+//   - the release's values, if they already name a class
+//   - the release's annotation
 func (a *adviser) nameClassOfRelease(class string) fix.Fix {
 	release := firstRelease(a.Description)
-	edited := fixbuilder.Workload{Object: verdict.FixObject(release), Source: fixbuilder.SourceOf(release, nil)}
-	field := classref.ValuesField
+	setField := func(edited fixbuilder.Workload, field string) fix.Fix {
+		return fix.Fix{
+			Kind:   fix.NameClass,
+			Actor:  a.editorOf(release),
+			Text:   fmt.Sprintf("set %s: %s in %s %s%s", field, class, edited.Kind, edited.Name, edited.Source),
+			Object: edited.Object,
+			Field:  field,
+			Patch:  fix.MergePatch(map[string]any{field: class}),
+		}
+	}
 
-	switch {
-	case lineage.IsApplication(release):
-		edited = fixbuilder.Workload{Object: fix.Object{
+	if lineage.IsApplication(release) {
+		application := fixbuilder.Workload{Object: fix.Object{
 			Group:     release.Labels[lineage.LabelApplicationGroup],
 			Kind:      release.Labels[lineage.LabelApplicationKind],
 			Namespace: release.Namespace,
 			Name:      release.Labels[lineage.LabelApplicationName],
 		}}
-		field = classref.ApplicationField
-	case release.Release == nil || release.Release.Class == "":
-		f := edited.NameClass(class, false)
-		f.Actor = a.editorOf(release)
-		return f
+		return setField(application, classref.ApplicationField)
 	}
 
-	return fix.Fix{
-		Kind:   fix.NameClass,
-		Actor:  a.editorOf(release),
-		Text:   fmt.Sprintf("set %s: %s in %s %s%s", field, class, edited.Kind, edited.Name, edited.Source),
-		Object: edited.Object,
-		Field:  field,
-		Patch:  fix.MergePatch(map[string]any{field: class}),
+	helmRelease := fixbuilder.Workload{Object: verdict.FixObject(release), Source: fixbuilder.SourceOf(release, nil)}
+	valuesNameClass := release.Release != nil && release.Release.Class != ""
+	if valuesNameClass {
+		return setField(helmRelease, classref.ValuesField)
 	}
+
+	const onPodTemplate = false
+	f := helmRelease.NameClass(class, onPodTemplate)
+	f.Actor = a.editorOf(release)
+	return f
 }
 
 // editorOf returns who can edit a release.
@@ -165,7 +174,7 @@ func (a *adviser) deliverToPods() (fix.Fix, bool) {
 		return fix.Fix{}, false
 	}
 
-	release := a.Owners.Branches[0].Releases()[0]
+	release := a.Owners.Branches[0].Releases()[0] // the nearest to the Pod; every branch ends in a release
 	pair := delivery.FormAnnotation + "=" + string(delivery.Pod)
 	f := fix.Fix{
 		Kind:   fix.DeliverToPods,

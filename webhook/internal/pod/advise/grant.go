@@ -14,16 +14,18 @@ import (
 
 // This file writes the fix that lets a Pod use the nodes of an exclusive class.
 
-// grant returns the fix that grants an exclusive class to the Pod's namespace. It prefers to list the namespace in the
-// class, which is the narrower grant. That does not widen an allow-list, so if no node of the class is inside the
-// fence, the fix adds the class to the allow-list instead.
+// grant returns the fix that grants an exclusive class to the Pod's namespace. There are two ways:
+//
+//   - classref.Grant lists the namespace in the class. This is the narrower grant, so it is preferred. It does not
+//     widen the namespace's fence, so it helps only if the fence already has nodes of the class.
+//   - classref.Allow adds the class to the namespace's allow-list.
 func (a *adviser) grant(class string) fix.Fix {
 	if a.Tenancy.Allows(class) || a.fenceHasNodeOf(class) {
 		return classref.Grant(a.Namespace, class)
 	}
 
 	allow := classref.Allow(a.Namespace, class, a.Tenancy)
-	if a.Tenancy.SelfRestricted { // its allow-list grants nothing
+	if a.Tenancy.SelfRestricted { // an allow-list that a tenant wrote for itself grants nothing, so both are needed
 		allow.Text += ", and " + a.Namespace + " to the class's " + classref.GrantField
 	}
 	return allow

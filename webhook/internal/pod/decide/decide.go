@@ -30,40 +30,46 @@ func check(d *gather.Description) Finding {
 	// work limit, and a proof that exceeds it is a violation.
 	constraints := affinityclass.Ask(d.Pod.Spec.Constraints)
 	class := checkClasses(d, &constraints)
-	fence := checkFence(d, &constraints, class.violated)
-	reserved := checkEntitlement(d, class.violated)
+	brokenClasses := class.violated
+	fence := checkFence(d, &constraints, brokenClasses)
+	reserved := checkEntitlement(d, brokenClasses)
 	reserved = append(reserved, checkTolerations(d, &constraints, d.Pod.Spec.Tolerations)...)
 	violations := slices.Concat(fence, reserved, class.violations)
-	proven := len(violations) == 0
+	constraintsPass := len(violations) == 0
 
 	// A class sets the action for its own violations only. Leaving the fence or reaching reserved nodes is
 	// always Deny.
 	violatesOnlyClasses := len(fence) == 0 && len(reserved) == 0
 
 	// If the Pod is pinned to a node that it may not use, that is the only violation reported.
-	if pinned := checkPinnedNode(d, proven); pinned != nil {
+	if pinned := checkPinnedNode(d, constraintsPass); pinned != nil {
+		namespaceMayUseNode := pinned.fit.Open // it is inside the fence, and not reserved for other namespaces
+		classesWithoutNode := pinned.fit.Outside
+
 		action := v1alpha1.Deny
-		if violatesOnlyClasses && pinned.fit.Open {
-			action = strictestAction(slices.Concat(class.violated, pinned.fit.Outside))
+		if violatesOnlyClasses && namespaceMayUseNode {
+			action = strictestAction(slices.Concat(brokenClasses, classesWithoutNode))
 		}
 		return pinned.finding(d, action)
 	}
 
-	// provenByNode excuses a pinned Pod whose node is usable, where the mutating webhook adds no constraints.
-	if proven || provenByNode(d) {
+	// In warn and audit mode without injection, the mutating webhook adds no constraints to a pinned Pod.
+	// provenByNode accepts such a Pod if it may use its node.
+	if constraintsPass || provenByNode(d) {
 		return satisfied(d, class.changing)
 	}
 
 	f := Finding{Kind: verdict.Denied, Reason: denialReason(d, fence, reserved), Action: v1alpha1.Deny, Violations: violations}
 	if violatesOnlyClasses {
-		f.Action = strictestAction(class.violated)
+		f.Action = strictestAction(brokenClasses)
 	}
 	return f
 }
 
 // denialReason returns the reason for a Pod with violations. The fence comes first, then reserved nodes, then classes.
 func denialReason(d *gather.Description, fence, reserved []Violation) verdict.Reason {
-	// A Pod that names a reserved class is not injected, so it leaves the fence too. The name is the cause.
+	// A Pod that names a reserved class is not injected, so it violates the fence too. That violation is only a
+	// consequence, so the reason is ClassReserved.
 	namesReserved := len(reserved) > 0 && reserved[0].Rule == ReservedClass
 
 	switch {
@@ -77,7 +83,8 @@ func denialReason(d *gather.Description, fence, reserved []Violation) verdict.Re
 	return verdict.ContractBroken
 }
 
-// satisfied is the finding for a Pod without violations.
+// satisfied is the finding for a Pod without violations. changing is true if a class change is in progress, and the
+// Pod satisfies only the previous class.
 func satisfied(d *gather.Description, changing bool) Finding {
 	switch {
 	case changing:

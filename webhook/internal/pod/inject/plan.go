@@ -50,10 +50,12 @@ func Classes(d *gather.Description) Plan {
 	earlier := earlierInjection(d)
 	plan := reinject(d, earlier)
 
-	// d.Manifest has the fields that a template's author sets. A constraint that is both in the record and in the
-	// manifest belongs to the author, so plan again without removing it. A manifest that MayBeInjected can also include
+	// d.Manifest has the fields that a template's author sets. A manifest that MayBeInjected can also include
 	// what an earlier call of the webhook has put back, so it is ignored as long as the plan keeps the same record.
-	if d.Manifest != nil && (!d.Manifest.MayBeInjected || !sameRecord(&d.Pod, &plan.Pod)) {
+	useManifest := d.Manifest != nil && (!d.Manifest.MayBeInjected || !sameRecord(&d.Pod, &plan.Pod))
+	if useManifest {
+		// A constraint that is both in the record and in the manifest belongs to the author, so plan again without
+		// removing it.
 		earlier = keepManifestFields(earlier, &d.Pod, d.Manifest)
 		plan = reinject(d, earlier)
 	}
@@ -82,8 +84,9 @@ func reinject(d *gather.Description, earlier *affinityclass.Injection) Plan {
 		selected = chooseDefault(original)
 	}
 
-	// 3. Compute what they add.
+	// 3. Compute what they add. Most errors do not end the plan: they become Plan.Err in step 4.
 	added, err := additions(original, selected, recordedPeers(&d.Pod, earlier))
+
 	// Leave the Pod alone if the node that it is pinned to could not be read, or if injection is off and adds nothing.
 	_, nodeUnread := errors.AsType[*policy.Unread](err)
 	nothingToRecord := !d.Injects && added == nil
@@ -143,7 +146,7 @@ func releaseMayReplaceDefault(d *gather.Description) bool {
 
 	releases, err := d.Lookups.Deployers()
 	if err != nil {
-		return true
+		return true // any release could own the Pod
 	}
 	return slices.ContainsFunc(releases, func(release *lineage.Object) bool {
 		derived := policy.OfRelease(release)

@@ -54,7 +54,9 @@ func findDerivedReleases(ctx context.Context, c client.Client, namespace string)
 // undoRelease removes the derived fields of one release. It first repeats the update as a dry run
 // until the mutating webhook no longer adds them again.
 func undoRelease(ctx context.Context, c client.Client, key client.ObjectKey) error {
-	err := wait.PollUntilContextTimeout(ctx, 500*time.Millisecond, webhookExitTimeout, true, func(context.Context) (bool, error) {
+	const pollInterval = 500 * time.Millisecond
+	const startImmediately = true
+	err := wait.PollUntilContextTimeout(ctx, pollInterval, webhookExitTimeout, startImmediately, func(context.Context) (bool, error) {
 		release := &unstructured.Unstructured{}
 		release.SetGroupVersionKind(state.HelmRelease.WithVersion("v2"))
 
@@ -86,7 +88,8 @@ func undoRelease(ctx context.Context, c client.Client, key client.ObjectKey) err
 		return updated, err
 	})
 
-	if wait.Interrupted(err) && ctx.Err() == nil {
+	timedOut := wait.Interrupted(err) && ctx.Err() == nil
+	if timedOut {
 		return errStillGoverned
 	}
 	return client.IgnoreNotFound(err)
@@ -105,16 +108,17 @@ func removeDerived(release *unstructured.Unstructured) (UndoneRelease, error) {
 
 	// 1. Work out how the class was delivered, before the metadata that shows it is removed.
 	record := annotations[delivery.RecordAnnotation]
-	form := delivery.Delivery{Form: delivery.None} // leaves _scheduling alone
+	delivered := delivery.Delivery{Form: delivery.None} // with None, step 3 leaves _scheduling alone
 	if wasDerived {
 		class, _, _ := unstructured.NestedString(spec, "values", delivery.SchedulingKey, "affinityClass")
-		// For returns the delivery that the release's annotations choose. A malformed one does not opt out.
+		// For returns the delivery that the release's annotations choose. Its error can be ignored, because a malformed
+		// annotation does not choose None.
 		chosen, _ := delivery.Config{}.For("", annotations)
 		optedOut := chosen.Form == delivery.None
 		// The _scheduling value counts as the server's only if it names the derived class, and the release has
 		// not opted out of delivery.
 		if class != "" && class == labels[policy.ClassLabel] && !optedOut {
-			form.Form = delivery.Scheduling
+			delivered.Form = delivery.Scheduling
 		}
 	}
 
@@ -133,7 +137,7 @@ func removeDerived(release *unstructured.Unstructured) (UndoneRelease, error) {
 	release.SetAnnotations(annotations)
 
 	// 3. Take the class out of the spec.
-	changed, err := removeDelivery(spec, form, record)
+	changed, err := removeDelivery(spec, delivered, record)
 	for _, key := range changed {
 		undone.Fields = append(undone.Fields, "the class in spec."+key)
 		undone.Upgrades = true
@@ -143,7 +147,7 @@ func removeDerived(release *unstructured.Unstructured) (UndoneRelease, error) {
 
 // removeDelivery restores the values and post-renderers in the spec of a release, and returns the
 // names of the fields that it has changed. record is the annotation in which the delivery was recorded.
-func removeDelivery(spec map[string]any, form delivery.Delivery, record string) ([]string, error) {
+func removeDelivery(spec map[string]any, delivered delivery.Delivery, record string) ([]string, error) {
 	values, err := marshalField(spec, "values")
 	if err != nil {
 		return nil, err
@@ -153,8 +157,8 @@ func removeDelivery(spec map[string]any, form delivery.Delivery, record string) 
 		return nil, err
 	}
 
-	// Delivering no class reverts the recorded delivery.
-	restored, _ := form.Deliver(delivery.Release{Record: record, Values: values, PostRenderers: postRenderers}, nil)
+	// Delivering no class (nil) reverts the recorded delivery. The second result is only a list of warnings.
+	restored, _ := delivered.Deliver(delivery.Release{Record: record, Values: values, PostRenderers: postRenderers}, nil)
 	fields := []struct {
 		key  string
 		text []byte

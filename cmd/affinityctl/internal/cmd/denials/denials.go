@@ -45,7 +45,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 
-	slices.SortStableFunc(found.Denials, func(a, b Denial) int { return cmp.Compare(b.Last, a.Last) })
+	newestFirst := func(a, b Denial) int { return cmp.Compare(b.Last, a.Last) }
+	slices.SortStableFunc(found.Denials, newestFirst)
 	found.mergeByWorkload()
 	if o.Evaluate && len(found.Denials) > 0 {
 		again := src.WithStreams(&stdin, io.Discard) // the first read has printed the notes about skipped files
@@ -56,7 +57,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	return found, nil
 }
 
-// maxTextLength bounds memory use. It is the same limit as for the server's messages.
+// maxTextLength limits each text that is kept from an Event, to bound memory use. It is the same
+// limit as for the server's messages.
 const maxTextLength = 1 << 10
 
 // listEvents adds the server's Events in the cluster to the report.

@@ -49,20 +49,19 @@ type autoscalerSet struct {
 // in the result, because it only makes some predictions uncertain.
 func readAutoscalers(ctx context.Context, src *source.Source, snapshot *source.SnapshotOwners) *autoscalerSet {
 	set := &autoscalerSet{byNamespace: map[string][]autoscaler{}}
-	add := func(d *manifest.Document) error {
+	add := func(d *manifest.Document) {
 		var a autoscaler
 		if err := kjson.UnmarshalCaseSensitivePreserveInts(d.JSON, &a); err != nil {
 			set.err = err
 		} else if a.Spec.UpdatePolicy.UpdateMode != "Off" {
 			set.byNamespace[d.Object.Namespace] = append(set.byNamespace[d.Object.Namespace], a)
 		}
-		return nil
 	}
 
 	if len(src.Files) > 0 {
 		documents, err := snapshot.Find(func(o *lineage.Object) bool { return o.GroupKind == source.VerticalAutoscaler })
 		for _, d := range documents {
-			err = cmp.Or(err, add(d))
+			add(d)
 		}
 		set.err = cmp.Or(err, set.err)
 		return set
@@ -70,7 +69,10 @@ func readAutoscalers(ctx context.Context, src *source.Source, snapshot *source.S
 
 	cluster, err := src.Connect()
 	if err == nil {
-		err = cluster.Objects().List(ctx, source.VerticalAutoscaler, "", add)
+		err = cluster.Objects().List(ctx, source.VerticalAutoscaler, "", func(d *manifest.Document) error {
+			add(d)
+			return nil // a malformed autoscaler does not end the list
+		})
 	}
 	set.err = cmp.Or(err, set.err)
 	return set
@@ -83,6 +85,7 @@ func (s *autoscalerSet) doubtAbout(evicted, replacement *corev1.Pod) string {
 		return "the requests that its VerticalPodAutoscaler would set, which could not be read"
 	}
 
+	// An autoscaler targets the Pod's controller, or the Deployment above it. A key is zero if there is no such owner.
 	direct, _ := disruption.ControllerKey(evicted)
 	deployment, _ := disruption.DeploymentOf(direct)
 	for _, a := range s.byNamespace[evicted.Namespace] {

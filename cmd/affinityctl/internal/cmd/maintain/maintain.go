@@ -73,7 +73,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		Placeholder: placeholder,
 		ClassOf:     drain.ClassSelectors(read),
 		Mode: func(node *corev1.Node) surge.Mode {
-			mode, _, _ := o.ChooseMode(read, node)
+			mode, _, _ := o.ChooseMode(read, node) // the other results only explain the choice
 			return mode
 		},
 		// Told is the planner's progress callback.
@@ -171,13 +171,15 @@ func (o *Options) load(ctx context.Context, src *source.Source, progress *output
 	// A snapshot is read in a single pass, before the nodes are selected, so keep the Pods of every node.
 	var objects *inventory
 	if fromSnapshot {
-		objects = newInventory(func(string) bool { return true }, reportProgress, source.NewCoverage())
+		everyNode := func(string) bool { return true }
+		objects = newInventory(everyNode, reportProgress, source.NewCoverage())
 	} else {
 		nodes, err := o.readSelectedNodes(ctx, src)
 		if err != nil {
 			return nil, nil, err
 		}
-		objects = newInventory(func(node string) bool { return slices.Contains(nodes.names, node) }, reportProgress, nil)
+		isSelected := func(node string) bool { return slices.Contains(nodes.names, node) }
+		objects = newInventory(isSelected, reportProgress, nil) // a Coverage only tracks what a snapshot lacks
 	}
 
 	read, err := drain.Load(ctx, src, state.Options{
@@ -187,7 +189,8 @@ func (o *Options) load(ctx context.Context, src *source.Source, progress *output
 	if err != nil {
 		return nil, nil, err
 	}
-	if fromSnapshot && read.Held(state.Pod) == 0 {
+	podsRead := read.Held(state.Pod)
+	if fromSnapshot && podsRead == 0 {
 		return nil, nil, drain.ErrNoPods
 	}
 	return objects, read, source.RequireKinds(read, "", state.Node, state.Pod)

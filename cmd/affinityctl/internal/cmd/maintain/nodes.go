@@ -79,11 +79,12 @@ func nodeNames(nodes []*corev1.Node) []string {
 }
 
 func (o *Options) nodesInClass(src *source.Source, read *state.State, nodes []*corev1.Node) ([]*corev1.Node, error) {
-	if missing := source.UnreadError(read, state.AffinityClass); missing != nil {
-		if len(src.Files) == 0 {
-			missing = exit.Unavailable(missing)
+	if err := source.UnreadError(read, state.AffinityClass); err != nil {
+		fromCluster := len(src.Files) == 0
+		if fromCluster {
+			return nil, exit.Unavailable(err)
 		}
-		return nil, missing
+		return nil, err // a snapshot without classes is invalid input
 	}
 
 	class, err := read.Policy().Class(o.Class)
@@ -116,7 +117,7 @@ func emptiedClassNotes(read *state.State, names []string) []string {
 	for _, name := range read.Policy().Names() {
 		class, err := read.Policy().Class(name)
 		if err != nil {
-			continue
+			continue // the nodes of an invalid class are not known
 		}
 
 		members := slices.DeleteFunc(slices.Clone(nodes), func(n *corev1.Node) bool { return !class.Has(n) })

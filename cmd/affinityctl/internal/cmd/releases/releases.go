@@ -31,7 +31,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 
-	// A workload is looked for in all namespaces, but a release only in one.
+	// If no namespace is selected, a workload is looked for in all namespaces, but a release only in "default".
 	name := releaseName(o.Name)
 	namespace := *src.Namespace
 	var workload source.ObjectRef
@@ -63,8 +63,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return all.workloadDetail(workload, trace)
 	}
 
-	// The entry for NoRelease has an empty name.
-	found, ok := all.detail(all.Namespace, strings.TrimPrefix(name, NoRelease), trace)
+	entryName := strings.TrimPrefix(name, NoRelease) // the report's entry for NoRelease has an empty name
+	found, ok := all.detail(all.Namespace, entryName, trace)
 	if !ok && name == NoRelease {
 		return nil, fmt.Errorf("namespace %s has no Pods or workloads without a HelmRelease", all.Namespace)
 	}

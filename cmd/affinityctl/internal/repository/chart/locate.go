@@ -43,8 +43,8 @@ func Locate(c *checkout.Checkout, lookup flux.Lookup, release *manifest.Document
 
 	o.FindDependency = DependenciesIn(c)
 	c.Use(o.Dir)
-	// Symbolic links must not lead a chart of the checked directory outside it. Any other chart is one that the user
-	// named, or is next to one, so its links are not checked.
+	// If the chart is inside the checked directory, its symbolic links must not lead out of that directory. A chart
+	// elsewhere is one that the user named, or is next to one, so its links are not checked.
 	if c.Contains(o.Dir) {
 		err = c.ConfineTree(o.Dir)
 	}
@@ -63,7 +63,7 @@ func (l locator) byReference(ref flux.Reference, namespace string) (Options, err
 		return Options{}, source.Unsupported
 	}
 
-	_, isNamed := l.NamedChart[ref.Name]
+	_, hasChartsEntry := l.NamedChart[ref.Name]
 	switch {
 	case source.Found && ref.Kind == "HelmChart":
 		return l.bySpec(&source.Spec.ChartSpec, source.Namespace)
@@ -74,7 +74,7 @@ func (l locator) byReference(ref flux.Reference, namespace string) (Options, err
 		dir, err := Find(l.Checkout, wanted, l.fallbacks...)
 		return Options{Dir: dir}, err
 
-	case isNamed || ref.Kind == "":
+	case hasChartsEntry || ref.Kind == "":
 		dir, err := Find(l.Checkout, Reference{Name: ref.Name}, l.fallbacks...)
 		return Options{Dir: dir}, err
 
@@ -110,8 +110,8 @@ func (l locator) bySpec(spec *flux.ChartSpec, namespace string) (Options, error)
 
 	// The chart and its values files are paths in the source, and Flux ignores the version.
 	artifact, openErr := source.Open(l.Checkout, l.lookup, spec.Chart, l.file)
-	_, isNamed := l.NamedChart[spec.Chart]
-	if openErr == nil && !isNamed {
+	_, hasChartsEntry := l.NamedChart[spec.Chart] // --charts NAME=DIR takes precedence over the source
+	if openErr == nil && !hasChartsEntry {
 		options.Dir = artifact.Dir
 		options.isIgnored = artifact.Lacks
 		options.defaults.read = func(name string) ([]byte, error) { return l.ReadFile(filepath.Join(artifact.Root, name)) }
@@ -122,7 +122,9 @@ func (l locator) bySpec(spec *flux.ChartSpec, namespace string) (Options, error)
 	options.defaults.chartPath = spec.Chart
 	options.Dir, err = Find(l.Checkout, Reference{Name: spec.Chart}, l.fallbacks...)
 	if err != nil && source.Found {
-		return options, openErr // it says how to download the source
+		// Find accepts a --charts entry of any version here, so there is no entry, and Open has failed too.
+		// The error of Open is the better one, because it says how to download the source.
+		return options, openErr
 	}
 	return options, err
 }

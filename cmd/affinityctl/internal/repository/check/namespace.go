@@ -52,6 +52,7 @@ func validateNamespaceMetadata(path *field.Path, object *lineage.Object) (broken
 		broken = append(broken, field.Invalid(labels.Key(policy.InjectLabel), inject, "it must be true or false"))
 	}
 
+	// The annotations are validated whether or not the namespace is governed, so the Scope does not matter.
 	settings, _ := policy.Scope{}.ReadMetadata(object.Name, object.Labels, object.Annotations)
 	allowed := settings.Allowed()
 	annotations := path.Child("annotations")
@@ -159,8 +160,8 @@ func (c *checker) checkNamespaces(ctx context.Context, report *Report, documents
 		}
 
 		if invalid := validateNamespace(object); invalid != nil {
-			// The documents start with the context; see allDocuments. A context document gets no result, so it needs
-			// a warning, but only in the first run that has this context.
+			// The documents start with those of the context, which are not checked themselves; see allDocuments.
+			// Such a Namespace gets no denial, so warn about it, unless an earlier run has done so.
 			isContext := i < len(c.in.Context)
 			if isContext && !c.in.repeated {
 				report.Warn(invalid.Message)
@@ -169,8 +170,8 @@ func (c *checker) checkNamespaces(ctx context.Context, report *Report, documents
 		}
 
 		namespace := &review.Namespace{Metadata: review.Metadata{Name: object.Name, Labels: object.Labels, Annotations: object.Annotations}}
-		// Able returns the Reviewer for the namespace.
-		for _, text := range c.Able(object.Name).NamespaceWarnings(ctx, c.in.Rules.Scope, namespace) {
+		reviewer := c.Able(object.Name)
+		for _, text := range reviewer.NamespaceWarnings(ctx, c.in.Rules.Scope, namespace) {
 			report.Warn(text)
 		}
 	}

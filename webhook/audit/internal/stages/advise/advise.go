@@ -27,7 +27,8 @@ func newAdvice(problem string, fixes ...fix.Fix) Advice { return Advice{problem,
 
 // OfVerdict returns the cause and the fixes of a verdict, without their patches.
 func OfVerdict(v *review.Verdict) Advice {
-	if !v.Wrong() {
+	hasProblem := v.Wrong() // a denial, or a tolerated violation
+	if !hasProblem {
 		return Advice{}
 	}
 	return Advice{cmp.Or(v.Problem, v.Message), withoutPatches(v.Fixes)}
@@ -114,7 +115,7 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 
 // indexByWorkload fills ByWorkload and Owners.
 func (r *Result) indexByWorkload(admitted *admit.Result) {
-	// Index the findings by the objects that they name, with the notes last.
+	// Index the findings by the objects that they name. The two passes put the findings of severity Note last.
 	named := map[inventory.Object][]*Finding{}
 	index := func(f *Finding) {
 		for _, object := range f.Objects {

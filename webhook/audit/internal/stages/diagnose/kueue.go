@@ -42,9 +42,9 @@ func checkKueue(d *Diagnosis) {
 			}
 		}
 
-		flavors, ok := d.Lookups.KueueFlavors(members)
-		if !ok {
-			continue
+		flavors, chosen := d.Lookups.KueueFlavors(members)
+		if !chosen {
+			continue // Kueue has chosen no flavor, or this scan does not read them
 		}
 		fact := Fact{Kind: QueuedByKueue, Queue: &Queue{Name: queueOf(w), Flavors: flavors}}
 		finding := d.addFinding(fact, Group{Namespace: w.Object.Namespace}, members...)
@@ -52,8 +52,9 @@ func checkKueue(d *Diagnosis) {
 	}
 }
 
-// queueOf returns the workload's LocalQueue, or "". The scan does not keep the labels of an owner
-// of unknown kind, but Kueue also labels the Pod templates when it admits one.
+// queueOf returns the workload's LocalQueue, or "". It prefers the label with which the user submitted the
+// workload. The scan does not keep the labels of an owner of unknown kind, so the fallback is a different label,
+// which Kueue adds to the Pod templates when it admits the workload.
 func queueOf(w *admit.Workload) (queue string) {
 	if w.Owner != nil {
 		queue = w.Owner.Labels[decoded.KueueQueueLabel]

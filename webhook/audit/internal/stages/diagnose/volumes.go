@@ -46,12 +46,12 @@ func CheckUnmountedClaims(d *Diagnosis, it *admit.Item) {
 func checkVolumes(d *Diagnosis, it *admit.Item, limit nodelimit.Limit, claims []string) {
 	// If a node pool can add a node that reaches the volumes of the new Pod, those volumes are not a fault.
 	var reachable []string
-	failure := d.Restarts.Of(it).Failure
+	failure := d.Restarts.Of(it).Failure // set if the simulated restart fails
 	if len(claims) > 0 && failure != nil && len(poolsAtVolumes(d, failure.Pod)) > 0 {
 		reachable = controller.ClaimsOf(&failure.Pod.Spec)
 	}
 
-	var unread error
+	var unread error // the last read that failed; the other claims are still checked
 	for _, claim := range claims {
 		bound, err := d.Lookups.BoundVolume(it.Object.Namespace, claim)
 		if err != nil {
@@ -80,13 +80,14 @@ func hasPinnedVolume(d *Diagnosis, pod *corev1.Pod) bool {
 	})
 }
 
-// maxTerms limits the product of node affinities, because a tenant chooses the number of volumes.
+// maxTerms limits the node affinity that poolsAtVolumes builds. Each volume multiplies the number of its terms,
+// and a tenant chooses the number of volumes.
 const maxTerms = 64
 
 // poolsAtVolumes returns the node pools that could add a node which suits a Pod and reaches all its volumes. It
 // returns nil if no volume is tied to certain nodes, or if the location of some volume is not known.
 func poolsAtVolumes(d *Diagnosis, pod *corev1.Pod) []string {
-	terms := []corev1.NodeSelectorTerm{{}}
+	terms := []corev1.NodeSelectorTerm{{}} // intersectTerms treats one empty term as all nodes
 	if required := constraints.RequiredNodeAffinity(&pod.Spec); required != nil {
 		terms = required.NodeSelectorTerms
 	}
@@ -96,7 +97,7 @@ func poolsAtVolumes(d *Diagnosis, pod *corev1.Pod) []string {
 	for _, claim := range controller.ClaimsOf(&pod.Spec) {
 		bound, _ := d.Lookups.BoundVolume(pod.Namespace, claim) // checkVolumes reports the error
 		if bound == nil {
-			return nil
+			return nil // the location of its volume is not known
 		}
 		if !volumes.IsPinned(bound) {
 			continue

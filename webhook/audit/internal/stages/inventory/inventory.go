@@ -48,7 +48,7 @@ type Events map[Object]*corev1.Event
 
 // Of returns the Event of an object in any API version, or nil.
 func (e Events) Of(o Object) *corev1.Event {
-	o.APIVersion = ""
+	o.APIVersion = "" // the keys have none
 	return e[o]
 }
 
@@ -89,12 +89,12 @@ func (in *Inventory) ControllersAbove(namespace string, refs []metav1.OwnerRefer
 
 // PodsOf returns the Pods that an object controls, or the object itself if it is a Pod.
 func (in *Inventory) PodsOf(object Object) (pods []*Subject) {
-	t := in.Workloads[KeyOf(object)]
+	workload := in.Workloads[KeyOf(object)] // nil if the object is a Pod
 	for _, s := range in.Subjects {
 		if !s.IsPod() || s.Object.Namespace != object.Namespace {
 			continue
 		}
-		if s.Object == object || slices.Contains(in.ControllersOf(s), t) {
+		if s.Object == object || slices.Contains(in.ControllersOf(s), workload) {
 			pods = append(pods, s)
 		}
 	}
