@@ -10,7 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// This file checks that a Pod stays off the nodes of an exclusive class.
+// This file checks that a Pod stays off the nodes of an exclusive class. An Asked is the Pod under check, together
+// with the work limit that its proofs share.
 
 // TolerationsField is the Pod field that a violation of an exclusive class names.
 const TolerationsField = "spec.tolerations"
@@ -36,7 +37,7 @@ func (a *Asked) Intrudes(c *Class, tolerations []corev1.Toleration) (Violation, 
 			continue
 		}
 		if a.Avoids(c) {
-			return Violation{}, false
+			return Violation{}, false // whichever other taints it tolerates
 		}
 
 		message := fmt.Sprintf("its nodes are reserved, and the Pod tolerates their taint %s", taint)
@@ -75,13 +76,15 @@ func (a *Asked) Avoids(c *Class) bool {
 	noNodes := nodeset.Union()
 	isDisjoint := func(own *corev1.NodeSelector) bool {
 		both := nodeset.Of(a.pod.NodeSelector, intersectSelectors(own, classTerms))
-		return a.allowance.Subset(both, noNodes) == nodeset.Inside{}
+		_, proven := a.allowance.Subset(both, noNodes).(nodeset.Inside) // false also if the work limit is reached
+		return proven
 	}
 	if a.pod.required() == nil {
 		return isDisjoint(nil)
 	}
 
-	// One term at a time, so that the work limit ends the check before a large product is built.
+	// Intersect one term at a time, so that the work limit ends the check before a large product of terms is built.
+	// An empty term matches no node.
 	for _, term := range a.pod.required().NodeSelectorTerms {
 		if !isEmptyTerm(term) && !isDisjoint(selectorOf(term)) {
 			return false

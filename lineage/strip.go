@@ -56,7 +56,7 @@ func reachableOwners(owners []metav1.OwnerReference) []metav1.OwnerReference {
 		case !hasController && isController(owner):
 			hasController = true
 		case len(others) > maxOtherOwners || isDuplicateOwner(kept, others, last):
-			kept = kept[:last]
+			kept = kept[:last] // undo the append
 		default:
 			others = append(others, last)
 		}
@@ -79,8 +79,9 @@ func capLength[T ~string](text T) T {
 // they have no effect. Those of Helm and Argo CD are for DeployerOf.
 func OwnerAnnotations(annotations map[string]string) map[string]string {
 	kept := filterKeys(annotations, append(projectKeys(annotations), classKey, helmReleaseAnnotation, argoTrackingAnnotation)...)
+	// Bound the length of every value. Despite its name, ClassName only replaces text of more than 253 bytes.
 	for key, value := range kept {
-		kept[key] = ClassName(value) // this only replaces a value of more than 253 bytes, so it suits every key
+		kept[key] = ClassName(value)
 	}
 	return kept
 }

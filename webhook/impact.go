@@ -17,8 +17,10 @@ import (
 )
 
 // An ImpactPredictor describes, in human-readable lines, which Pods would get a different verdict
-// if the JSON object were stored or, if gone is true, deleted. It must return when ctx ends.
+// after a change.
 type ImpactPredictor interface {
+	// Foretell predicts the effect of storing the JSON object, or of deleting it if gone is true. It must return
+	// when ctx ends.
 	Foretell(ctx context.Context, kind schema.GroupKind, object []byte, gone bool) ([]string, error)
 }
 
@@ -27,7 +29,7 @@ type ImpactPredictor interface {
 const impactDeadline = 9 * time.Second
 
 // maxImpactBytes limits the length of one warning. If a request's warnings exceed 4,096 characters
-// in total, the API server truncates each to 256.
+// in total, the API server truncates each to 256. Below that total, it passes longer ones unchanged.
 const maxImpactBytes = 400
 
 var (

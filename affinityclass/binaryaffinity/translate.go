@@ -13,8 +13,11 @@ import (
 //
 // Each tag becomes one term. For example, require_with_tag db becomes a required Pod affinity term on the
 // hostname that selects the Pods with the label tag.affinity.cozystack.io/db. A Pod may already have some of
-// the terms. Translate returns all that it lacks. Missing and Bound ignore preferences, and split the
-// requirements into those without a term and those with one.
+// the terms. Three functions compare the annotation with them:
+//
+//   - Translate returns the terms that the Pod lacks.
+//   - Missing returns the requirements that have no term yet.
+//   - Bound returns the requirements that already have one.
 
 // Terms holds the Pod affinity terms to append to a Pod, grouped by the list they belong in.
 type Terms struct {
@@ -52,6 +55,7 @@ func Missing(v Value, affinity *v1.Affinity) Value {
 // enforces those terms even if the annotation changes later.
 func Bound(v Value, affinity *v1.Affinity) Value {
 	translated := translatedPart(v, affinity)
+	// translated follows the Pod's terms, which may be in any order and may repeat a tag.
 	return Value{RequireWith: translated.RequireWith, RequireWithout: translated.RequireWithout}.normalize()
 }
 

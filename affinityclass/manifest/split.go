@@ -78,6 +78,7 @@ func (s *splitter) next() (chunk, error) {
 		return s.nextItem()
 	}
 
+	// Expect a document like the previous one, with an eighth to spare.
 	doc := partialDocument{text: make([]byte, 0, s.size+s.size/8)}
 	defer func() { s.size = len(doc.text) }()
 
@@ -99,7 +100,8 @@ func (s *splitter) next() (chunk, error) {
 		if len(doc.text)+len(row) > MaxObjectBytes {
 			return chunk{line: cmp.Or(doc.line, s.line)}, ErrTooLarge
 		}
-		// A last line without a line end comes together with io.EOF. It is handled first, and the next read fails again.
+		// A last line without a line ending comes together with io.EOF. Ignore an error that comes with text,
+		// because the next read returns it again.
 		if err != nil && len(row) == 0 {
 			if doc.hasContent && errors.Is(err, io.EOF) {
 				return s.finish(&doc), nil
@@ -156,7 +158,8 @@ func (s *splitter) endsDocument(text, row []byte) bool {
 	return s.concatenated && startsNextObject(text, row)
 }
 
-// appendLine adds a line to the document. The line is a marker only if the document has no content yet.
+// appendLine adds a line to the document. A marker gets here only while the document has no content, because
+// otherwise it ends the document.
 func (s *splitter) appendLine(doc *partialDocument, row []byte) {
 	switch {
 	case isMarker(row, "..."):
@@ -207,7 +210,8 @@ func (s *splitter) splitJSONValues(text []byte, line int) (chunk, bool) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	var end int64
 	for startsObject(end) {
-		if err := decoder.Decode(&bounded.Unread{}); err != nil || !startsObject(decoder.InputOffset()) {
+		err := decoder.Decode(&bounded.Unread{}) // checks the syntax and discards the value
+		if err != nil || !startsObject(decoder.InputOffset()) {
 			break
 		}
 		end = decoder.InputOffset()

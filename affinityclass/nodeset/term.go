@@ -83,7 +83,7 @@ func mergeRequirements(pairs term, requirements []keyRequirement, m *meter) (ter
 		// Intersect the pair and all requirements that have this key.
 		allowed := unconstrained(key)
 		if len(pairs) > 0 && pairs[0].key == key {
-			allowed.applyIn(pairs[0].only)
+			allowed.applyIn(pairs[0].only) // a pair allows a list of exactly one value
 			pairs = pairs[1:]
 		}
 		for len(requirements) > 0 && requirements[0].key == key {
@@ -97,7 +97,8 @@ func mergeRequirements(pairs term, requirements []keyRequirement, m *meter) (ter
 		}
 		merged = append(merged, *allowed)
 	}
-	return append(merged, pairs...), !m.exhausted()
+	merged = append(merged, pairs...) // those with keys after the last requirement
+	return merged, !m.exhausted()
 }
 
 // unconstrained returns the constraint for a key that a term does not mention.

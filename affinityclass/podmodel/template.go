@@ -8,8 +8,8 @@ import (
 )
 
 // defaulted holds the JSON keys that the API server or kubectl add to a stored Pod template. The
-// value of each is its default, or nil if that depends on other fields.
-// A key matches at any depth of the template. Numbers are float64, as in decoded JSON.
+// value of each is its default, or nil if any value may be a default, as for imagePullPolicy.
+// A key matches at any depth of the template. Numbers are float64, as in decoded JSON, so the file mode 0644 is 420.0.
 var defaulted = map[string]any{
 	"restartPolicy": "Always", "dnsPolicy": "ClusterFirst", "schedulerName": corev1.DefaultSchedulerName, "terminationGracePeriodSeconds": 30.0,
 	"terminationMessagePath": corev1.TerminationMessagePathDefault, "terminationMessagePolicy": "File", "protocol": "TCP", "scheme": "HTTP", "path": "/",
@@ -53,6 +53,7 @@ func isDefault(key string, value any) bool {
 func equalButForDefaults(applied, stored any) bool {
 	switch stored := stored.(type) {
 	case map[string]any:
+		// If applied lacks this object, fields is nil. They are then equal if stored has only defaults in it.
 		fields, _ := applied.(map[string]any)
 		for key := range fields {
 			if _, kept := stored[key]; !kept {

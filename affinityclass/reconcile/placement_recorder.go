@@ -32,8 +32,8 @@ type Placements struct {
 	Namespace string               // where the ConfigMaps are stored
 	Keep      time.Duration        // how long records are retained
 	Every     time.Duration        // the interval between writes
-	// Labels returns the class and application labels that a Pod would have, where the server does
-	// not label Pods. If it is nil, the Pod's own labels are used.
+	// Labels is for a server that does not label Pods. It returns the class and application labels that a Pod
+	// would otherwise have. If it is nil, the Pod's own labels are used.
 	Labels func(context.Context, *corev1.Pod) map[string]string
 
 	mu       sync.Mutex
@@ -81,12 +81,14 @@ func (p *Placements) Bound(pod *corev1.Pod) {
 		return
 	}
 
-	if text, err := p.record(pod, began); err != nil {
+	text, err := p.record(pod, began)
+	if err != nil {
 		p.lost++
 	} else {
 		p.pending = append(p.pending, text)
 	}
 
+	// ReserveN would charge nothing for an amount above the burst.
 	spent := min(time.Since(began).Microseconds(), workMicrosBurst)
 	p.workTime.ReserveN(began, int(spent))
 }
@@ -123,7 +125,7 @@ func (p *Placements) record(pod *corev1.Pod, now time.Time) (string, error) {
 	r.At = now.UTC().Format(time.RFC3339)
 	r.Release = p.releaseName(pod.Namespace, labels)
 	r.Class = labels[policy.ClassLabel]
-	if class, err := p.State.Policy().Class(r.Class); err == nil {
+	if class, err := p.State.Policy().Class(r.Class); err == nil { // without a usable class, the Pod is not outside one
 		node, known := state.Object[*corev1.Node](p.State, state.Node, types.NamespacedName{Name: r.Node})
 		r.Outside = known && !class.Has(node)
 	}

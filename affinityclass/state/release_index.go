@@ -95,7 +95,7 @@ func (r *Releases) set(release *lineage.Object) (before *lineage.Object) {
 	r.byName[name] = release
 	addToIndex(r.byNamespace, name.Namespace, name, release)
 
-	// The target namespace and the parent may have changed.
+	// The target namespace and the parent may have changed, so remove the entries of the previous version first.
 	r.unindex(before)
 	for _, namespace := range deployNamespaces(release) {
 		addToIndex(r.deploying, namespace, name, release)

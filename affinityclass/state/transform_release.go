@@ -20,7 +20,7 @@ import (
 // ReleaseShape returns the fields of a HelmRelease that are decoded and cached. Values can be large
 // or secret, so it includes only those that name a class or configure a Tenant's classes.
 func ReleaseShape() bounded.Shape {
-	// listOf keeps the given fields of a list's items.
+	// listOf keeps the given fields of a list's items. Without fields, it keeps a list of scalars.
 	listOf := func(fields ...string) bounded.Shape {
 		return bounded.Shape{bounded.First: bounded.Shape{}.With(fields...)}
 	}
@@ -84,6 +84,7 @@ func stripRelease(options Options, object client.Object) {
 	}
 
 	// Of the status, keep a minimal Ready condition and the name of the installed chart.
+	// status may be nil, but it is written only if the release had conditions or a history.
 	status, _ := release.Object["status"].(map[string]any)
 	if status["conditions"] != nil {
 		status["conditions"] = []any{readyCondition(extracted.Release)}
@@ -91,7 +92,7 @@ func stripRelease(options Options, object client.Object) {
 	delete(status, "history")
 	if chart := extracted.Release.InstalledChart; chart != "" {
 		history := []any{map[string]any{"chartName": chart}}
-		status["history"] = applyShape(releaseShape["status"]["history"], history)
+		status["history"] = applyShape(releaseShape["status"]["history"], history) // truncates the name
 	}
 }
 
@@ -127,6 +128,7 @@ func applyShape(shape bounded.Shape, value any) any {
 		if itemShape == nil {
 			return kept // the shape selects no items
 		}
+		// The limit for the allowed classes of a Tenant is applied to every list.
 		for _, item := range value[:min(len(value), tenantv1.MaxAllowedClasses+1)] {
 			kept = append(kept, applyShape(itemShape, item))
 		}

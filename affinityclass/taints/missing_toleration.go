@@ -19,15 +19,19 @@ type MissingToleration struct {
 	Fix     string
 }
 
-// FindMissingToleration reports a class that does not tolerate its exclusive taints, any of its nodes, or any
-// of the nodes that one of its terms prefers. It returns nil if there is no such mistake.
+// FindMissingToleration returns the first of these mistakes in a class, or nil:
+//
+//   - It does not tolerate one of its own exclusive taints.
+//   - It tolerates none of its nodes.
+//   - It tolerates none of the nodes that one of its preferred terms selects.
 func FindMissingToleration(class *affinityclass.Class, nodes []*corev1.Node) *MissingToleration {
 	const staysPending = "so a Pod without its own toleration will stay Pending"
 
 	for _, taint := range class.ExclusiveTaints() {
 		tolerates := func(t corev1.Toleration) bool {
-			value := cmp.Or(taint.Value, t.Value) // an exclusive taint without a value stands for any
-			return t.ToleratesTaint(logr.Discard(), &corev1.Taint{Key: taint.Key, Value: value, Effect: taint.Effect}, true)
+			value := cmp.Or(taint.Value, t.Value)  // an exclusive taint without a value stands for any
+			const enableComparisonOperators = true // Lt and Gt
+			return t.ToleratesTaint(logr.Discard(), &corev1.Taint{Key: taint.Key, Value: value, Effect: taint.Effect}, enableComparisonOperators)
 		}
 		if !slices.ContainsFunc(tolerationsOf(class), tolerates) {
 			return &MissingToleration{

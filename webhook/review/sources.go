@@ -72,12 +72,13 @@ type fileReads struct{ lineage.Getter }
 
 func (s fileReads) Live() lineage.Getter { return s.Getter }
 
-// Unread is a data source that has no data. Verdicts that depend on it are Unknown.
+// Unread is a data source that has no data. Verdicts that depend on it are Unknown. It can stand
+// in for State, Referrers, Subtenants, Releases and ValuesSource.
 type Unread struct{}
 
 var errUnread = errors.New("it was not read")
 
-// Read returns false.
+// Read reports that there is no snapshot, and does not call its argument.
 func (Unread) Read(func(*placement.Snapshot)) bool { return false }
 
 // Live fails.
@@ -106,7 +107,7 @@ func (Unread) Values(context.Context, string, ValuesReference) ([]byte, error) {
 type NotAsked struct{ Unread }
 
 // noAdmissionObjects is the default of Options.Admission. It assumes that there are no LimitRanges,
-// and knows no class.
+// and fails to read PriorityClasses and RuntimeClasses.
 type noAdmissionObjects struct{}
 
 func (noAdmissionObjects) LimitRanges(string) ([]*corev1.LimitRange, error) { return nil, nil }

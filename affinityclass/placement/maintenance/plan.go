@@ -22,15 +22,15 @@ type Question struct {
 	Waiting  []*placement.Request // pending Pods, which may take capacity before the evicted Pods do
 	Budgets  map[types.NamespacedName]*policyv1.PodDisruptionBudget
 	Parallel int // number of nodes per step, at least 1
-	// Rolling lets some nodes accept Pods before their own step, if the evicted Pods would
-	// otherwise not fit. Those Pods move twice.
+	// Rolling lets some nodes stay uncordoned and accept evicted Pods before their own step, if those Pods
+	// would otherwise not fit. Such Pods move twice. Without it, the first step cordons all the nodes.
 	Rolling bool
 	Hosts   []*v1.Node // all nodes of the cluster
 	// Standing maps the placeholders left by an earlier run to their nodes.
 	Standing    map[types.NamespacedName]string
 	Placeholder surge.Placeholder
 	Mode        func(*v1.Node) surge.Mode      // returns the reservation mode for a node
-	ClassOf     func(*v1.Pod) *v1.NodeSelector // see surge.Question
+	ClassOf     func(*v1.Pod) *v1.NodeSelector // returns the node selector of a Pod's class; may be nil
 	Scheduler   *placement.Scheduler           // nil for the default configuration
 	// Told, if not nil, is called with the number of drains simulated so far.
 	Told func(drains int)
@@ -76,22 +76,22 @@ type Placeholder struct {
 	Sure  bool // the placeholder is certain to fit on one of Hosts
 	// OverQuota is the reason why a quota rejects the placeholder, or nil.
 	OverQuota *placement.Reason
-	// Denied is the reason why admission would reject the placeholder, or "". Unread lists what
-	// could not be read to find that out.
+	// Denied is the reason why admission would reject the placeholder, or "".
 	Denied string
+	// Unread lists what could not be read to determine Denied.
 	Unread []string
 	// Yields is true if every evicted Pod can preempt the placeholder. Otherwise it must be deleted
 	// before the drain.
 	Yields bool
-	// Stands is the node of this placeholder if an earlier run created it.
+	// Stands is the node of this placeholder if an earlier run created it, and otherwise empty.
 	Stands string
 }
 
 // Place is the predicted destination of an evicted Pod or Machine.
 type Place struct {
 	Object  types.NamespacedName
-	Machine bool
-	From    string
+	Machine bool   // Object is a Machine, not a Pod
+	From    string // the node that it is evicted from
 	// Node is the destination if all other predictions hold. It is empty if no node fits in that
 	// case.
 	Node string

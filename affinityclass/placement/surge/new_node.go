@@ -18,7 +18,7 @@ import (
 // candidate's DaemonSet and static Pods.
 type Twin struct {
 	Like, Type string    // the existing node, and its instance type if it has one
-	Refused    []Refused // rejected Pods in priority order; all others fit together
+	Refused    []Refused // rejected Pods in priority order, then those over quota; all others fit together
 	Machines   []Refused // rejected Machines, which are placed together with the Pods
 }
 
@@ -96,7 +96,7 @@ func identifiesNode(node *v1.Node, key string) bool {
 func (a *auditor) evaluateTwin(like *v1.Node) (*Twin, error) {
 	node := a.newNodeLike(like)
 	overlay := a.newDrainedOverlay()
-	overlay.SetNode(node, like.Name)
+	overlay.SetNode(node, like.Name) // copies the CSI drivers and devices of like
 
 	for _, pod := range a.candidate.Pods {
 		if !isNodeLocal(pod) || isFinished(pod) {
@@ -115,7 +115,7 @@ func (a *auditor) evaluateTwin(like *v1.Node) (*Twin, error) {
 	}
 
 	_, evicted := a.allEvicted()
-	onNode := overlay.Together(evicted, []string{node.Name})[0]
+	onNode := overlay.Together(evicted, []string{node.Name})[0] // one result for each node
 	twin := &Twin{Like: like.Name, Type: like.Labels[v1.LabelInstanceTypeStable]}
 	twin.Refused, twin.Machines = a.splitRefusals(onNode)
 

@@ -21,8 +21,8 @@ type Placeholder struct {
 	Namespace     string
 	Image         string
 	PriorityClass string // empty for the cluster's default
-	// Same lists labels for which the placeholder's node must have the candidate's value. They add
-	// to the constraints derived from the evicted Pods, and do not depend on the mode.
+	// Same lists labels for which the placeholder's node must have the candidate's value. They apply
+	// in every reservation Mode, in addition to the constraints derived from the evicted Pods.
 	Same []string
 	// Free omits the constraints derived from the evicted Pods.
 	Free bool
@@ -63,9 +63,10 @@ func (p *Placeholder) Pod(c *Candidate, r *Reservation) (*v1.Pod, error) {
 			Annotations: map[string]string{"cluster-autoscaler.kubernetes.io/safe-to-evict": "false", "karpenter.sh/do-not-disrupt": "true"},
 		},
 	}
+	permanentTaints := p.Lasting(slices.Concat(c.Node.Spec.Taints, p.derivedTaints))
 	pod.Spec = v1.PodSpec{
 		Affinity:                      required,
-		Tolerations:                   tolerationsFor(p.Lasting(slices.Concat(c.Node.Spec.Taints, p.derivedTaints))),
+		Tolerations:                   tolerationsFor(permanentTaints),
 		PriorityClassName:             p.PriorityClass,
 		AutomountServiceAccountToken:  new(false),
 		EnableServiceLinks:            new(false),
@@ -81,8 +82,8 @@ func (p *Placeholder) Pod(c *Candidate, r *Reservation) (*v1.Pod, error) {
 	return pod, nil
 }
 
-// Request returns the placement request for a Pod that the method Pod returned. Call it before the
-// Pod is printed, because Admit may modify the Pod.
+// Request returns the placement request for a placeholder that was built by Placeholder.Pod. Call it before the
+// placeholder is printed, because Admit may modify it.
 func (p *Placeholder) Request(pod *v1.Pod) (*placement.Request, error) {
 	if p.Admit == nil {
 		return placement.FromPod(pod)
@@ -94,6 +95,7 @@ func (p *Placeholder) Request(pod *v1.Pod) (*placement.Request, error) {
 func placeholderName(node string) string {
 	const maxNameLength = 253
 	name := "surge-" + node
+	// A name must not end with "-" or ".", which the truncation may leave.
 	return strings.TrimRight(name[:min(len(name), maxNameLength)], "-.")
 }
 

@@ -65,6 +65,7 @@ func newTenantLimits() *lineagecluster.Shares {
 
 // NewPolicies returns a Policies that uses reader, which must not be cached, for live reads.
 func NewPolicies(s *state.State, reader client.Reader) *Policies {
+	// Two reads of one object start at least 20 ms apart, or twice the duration of the first if that is longer.
 	sharing := lineagecluster.Sharing{Pace: 20 * time.Millisecond, PaceFactor: 2}
 	return &Policies{
 		state:           s,
@@ -79,10 +80,13 @@ func NewPolicies(s *state.State, reader client.Reader) *Policies {
 	}
 }
 
-// Current returns the watched policy. It reads the namespace and its Tenants live in two cases: if
-// the policy does not list the namespace, which may be a new tenant's, and if the Tenant watch has
-// not synced, because a replica can get requests before it is ready. Until the class watch has
-// synced it also reads the exclusive and default classes, which apply to Pods that name no class.
+// Current returns the watched policy. It reads the namespace and its Tenants live in two cases:
+//
+//   - The policy does not list the namespace, which may be a new tenant's.
+//   - The Tenant watch has not synced. A replica can get requests before it is ready.
+//
+// Until the class watch has synced, it also reads the exclusive and default classes, which apply to Pods that
+// name no class.
 func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
 	// Check this before taking the snapshot, because one from before the sync may be incomplete.
 	tenantsSynced := p.hasSynced(p.tenantSource().Kind().GroupKind())
@@ -99,6 +103,8 @@ func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snaps
 	if err != nil {
 		return nil, err
 	}
+
+	// If this read fails, there are no tenants, and the error is returned with the policy as it is.
 	tenants, err := p.liveTenants(ctx, since, namespace)
 	for _, tenant := range tenants {
 		fresh = fresh.WithTenant(tenant)
@@ -136,7 +142,8 @@ func (p *Policies) policyWithClusterWideClasses(ctx context.Context) (*policy.Sn
 		return known, err
 	}
 
-	classes, err := p.liveClasses(ctx, lineagecluster.Now(), nil)
+	var noNames []string
+	classes, err := p.liveClasses(ctx, lineagecluster.Now(), noNames)
 	crdIsMissing := Absent(err) || meta.IsNoMatchError(err) // there are no classes then
 	if err != nil && !crdIsMissing {
 		return nil, err
@@ -166,8 +173,8 @@ func (p *Policies) hasSynced(kind schema.GroupKind) bool {
 // Only the settings of namespaces other than this one and its ancestors come from the watch. An object
 // that does not exist is left out of the snapshot; any other API error is returned.
 //
-// The lower-case live methods take a time, since. They may share the result of another review's
-// request, but only of one that began after that time.
+// The lower-case live methods take a point in time, named since. They may share the result of another
+// review's request, but only of one that began after that point.
 func (p *Policies) Live(ctx context.Context, namespace string, names []string) (*policy.Snapshot, error) {
 	since := lineagecluster.Now()
 
@@ -261,8 +268,7 @@ func (p *Policies) listClasses(ctx context.Context) ([]v1alpha1.AffinityClass, e
 }
 
 // ReadNode reads the name and labels of a node, within the quota of the namespace that asks. It
-// returns nil if the node does not exist.
-// That includes a name that is not valid for a node, for which it makes no request.
+// returns nil if the node does not exist. For an invalid name, it returns nil without a request.
 func (p *Policies) ReadNode(ctx context.Context, namespace, name string) (*corev1.Node, error) {
 	if nameErrors := content.IsDNS1123Subdomain(name); len(nameErrors) > 0 {
 		return nil, nil

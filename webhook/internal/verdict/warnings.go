@@ -16,20 +16,21 @@ func NotEnforced(mode policy.Mode) string {
 // The problem, the fix and the explanation become separate warnings if they do not fit into one.
 func AdmitWithWarning(v Verdict, explanation string) Verdict {
 	v.Kind = Warned
-	v.Warnings = append(MessageWarnings(&v), explanation)
-	v.Message += "; " + explanation
-	v.Problem += "; " + explanation
-
-	// The separate warnings above are the fallback. One is enough if the extended message fits.
-	if len(v.Message) <= message.MaxWarningLength {
-		v.Warnings = []string{message.Printable(v.Message)}
+	extended := v.Message + "; " + explanation
+	if len(extended) <= message.MaxWarningLength {
+		v.Warnings = []string{message.Printable(extended)}
+	} else {
+		v.Warnings = append(MessageWarnings(&v), explanation)
 	}
-	v.Repeated = len(v.Warnings)
+
+	v.Message = extended
+	v.Problem += "; " + explanation
+	v.Repeated = len(v.Warnings) // every warning repeats a part of the Message
 	return v
 }
 
 // MessageWarnings returns the message as one warning or, if it is too long, as the problem and the fix.
-// A command is never truncated, because the rest of it could still run.
+// A command that does not fit is left out, because a truncated command could still run.
 func MessageWarnings(v *Verdict) []string {
 	if len(v.Message) <= message.MaxWarningLength || len(v.Fixes) == 0 {
 		return []string{message.Clip(message.Printable(v.Message))}
@@ -38,7 +39,7 @@ func MessageWarnings(v *Verdict) []string {
 	problem := message.Quoted(Title(v.Facts.Subject)) + ": " + v.Problem
 	advice := v.Fixes[0].String()
 	if len(advice) > message.MaxWarningLength {
-		advice = v.Fixes[0].Instruction()
+		advice = v.Fixes[0].Instruction() // the fix in words, without its command
 	}
 	return []string{message.Clip(message.Printable(problem)), message.Clip(message.Printable(advice))}
 }

@@ -78,7 +78,7 @@ func (o *Overlay) currentUsage(q objectKey, reported v1.ResourceList) map[string
 	if q.kind == MachineQuotas {
 		for key, p := range o.machines {
 			if key.Namespace == q.Namespace {
-				add(p.quotaUsage(nil))
+				add(p.quotaUsage(nil)) // a MachineQuota does not count limits
 			}
 		}
 	}
@@ -110,10 +110,13 @@ func (o *Overlay) QuotaUsageOf(r *podinfo.PodInfo) map[string]int64 {
 	usage := r.QuotaUsage()
 	for i := range r.Volumes {
 		v := &r.Volumes[i]
-		// If the claims were not loaded, this one may exist and be counted already.
 		fromStatefulSet := v.Template != nil && !v.Ephemeral
-		if !fromStatefulSet || !o.Storage.Read(PersistentVolumeClaims) {
+		if !fromStatefulSet {
 			continue
+		}
+		claimsWereLoaded := o.Storage.Read(PersistentVolumeClaims)
+		if !claimsWereLoaded {
+			continue // the claim may exist and be counted already
 		}
 		key := types.NamespacedName{Namespace: r.Object.Namespace, Name: v.Claim(r.Object.Name)}
 		if o.Storage.Claim(key) != nil {
@@ -122,7 +125,7 @@ func (o *Overlay) QuotaUsageOf(r *podinfo.PodInfo) map[string]int64 {
 
 		// A claim counts towards the totals, and again towards those of its StorageClass.
 		claim := v.Template.DeepCopy()
-		o.Storage.Complete(claim)
+		o.Storage.Complete(claim) // sets the default StorageClass
 		prefixes := []string{""}
 		if class := claim.Spec.StorageClassName; class != nil {
 			prefixes = append(prefixes, *class+".storageclass.storage.k8s.io/")
@@ -137,9 +140,9 @@ func (o *Overlay) QuotaUsageOf(r *podinfo.PodInfo) map[string]int64 {
 	return usage
 }
 
-// ClaimQuota charges the request's usage, minus own, to its quotas. Pass 1 for times to charge and
-// -1 to release.
-// own is what the quotas already count for the request, such as the result of OwnUsage, or nil.
+// ClaimQuota charges the request's usage to its quotas if times is 1, and releases it if times is -1.
+// It leaves out own, which is what the quotas already count for the request, such as the result of OwnUsage.
+// own may be nil.
 func (o *Overlay) ClaimQuota(r *podinfo.PodInfo, times int64, own map[string]int64) {
 	for _, q := range o.QuotasOf(r) {
 		if o.claimed[q.objectKey] == nil {

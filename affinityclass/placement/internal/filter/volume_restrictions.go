@@ -14,9 +14,9 @@ import (
 // Source: satisfyReadWriteOncePod and satisfyVolumeConflicts of its plugin volumerestrictions, v1.37.2.
 type volumeRestrictions struct {
 	*cluster.Cycle
-	exclusiveClaims []string // names of ReadWriteOncePod claims
-	disks           []*v1.Volume
-	claimInUse      *Reason // if set, applies to every node
+	exclusiveClaims []string     // names of ReadWriteOncePod claims
+	disks           []*v1.Volume // inline disks
+	claimInUse      *Reason      // if set, applies to every node
 }
 
 func (f *volumeRestrictions) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -27,6 +27,7 @@ func (f *volumeRestrictions) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) 
 			f.disks = append(f.disks, v.Disk)
 			continue
 		}
+		// An ephemeral claim belongs to one Pod, so it is not checked.
 		claim := c.Claim(v)
 		if claim != nil && !v.Ephemeral && slices.Contains(claim.Spec.AccessModes, v1.ReadWriteOncePod) {
 			f.exclusiveClaims = append(f.exclusiveClaims, claim.Name)
@@ -48,7 +49,7 @@ func (f *volumeRestrictions) findClaimInUse() *Reason {
 		if n == nil || !f.Spend(1) {
 			continue
 		}
-		conflict := f.findConflict(n, nil)
+		conflict := f.findConflict(n, nil) // no disks, because they conflict only on the same node
 		if conflict == nil {
 			continue
 		}
@@ -63,7 +64,8 @@ func (f *volumeRestrictions) Filter(n *cluster.NodeInfo) *Reason {
 	if f.claimInUse != nil {
 		return f.claimInUse
 	}
-	return f.findConflict(n, f.disks) // a Pod may have been added since PreFilter
+	// This checks the claims again, because a Pod may have been added to the node since PreFilter.
+	return f.findConflict(n, f.disks)
 }
 
 // findConflict returns a reason if a Pod on the node uses one of the request's ReadWriteOncePod
@@ -82,7 +84,8 @@ func (f *volumeRestrictions) findConflict(n *cluster.NodeInfo, disks []*v1.Volum
 					continue // the caller has excluded p's namespace, so that a preview reveals nothing about it
 				}
 				for _, disk := range disks {
-					withinLimit := f.Spend(countMonitors(disk) * countMonitors(mounted.Disk) / 16)
+					const comparisonsPerStep = 16
+					withinLimit := f.Spend(countMonitors(disk) * countMonitors(mounted.Disk) / comparisonsPerStep)
 					if withinLimit && isVolumeConflict(disk, mounted.Disk) {
 						return &Reason{Rule: "volume " + disk.Name + " is already mounted by a Pod on the node", Blocking: p.Key()}
 					}
@@ -95,7 +98,7 @@ func (f *volumeRestrictions) findConflict(n *cluster.NodeInfo, disks []*v1.Volum
 				return &Reason{
 					Rule:     "claim " + namespace + "/" + claim + " is ReadWriteOncePod and already in use",
 					Blocking: p.Key(),
-					Alone:    len(f.exclusiveClaims) == 1,
+					Alone:    len(f.exclusiveClaims) == 1, // with more claims, p may not be the only obstacle
 				}
 			}
 		}

@@ -12,7 +12,7 @@ import (
 // This file extracts the properties of a Pod that are used to score nodes.
 
 // NonZero holds a Pod's cpu (in millicores) and memory as kube-scheduler counts them for scoring. A
-// container without a request counts as a small default.
+// container without a request counts as a small default. The constants CPU and memory are its indexes.
 type NonZero [2]int64
 
 // The defaults for a container without a request.
@@ -53,7 +53,8 @@ func NonZeroRequests(pod *v1.Pod, options helper.PodResourcesOptions) NonZero {
 }
 
 // InUseOf returns a scheduled Pod's requests for filtering and for scoring. If every container
-// requests cpu and memory, the second follows from the first, which halves the cost of SetPod.
+// requests cpu and memory, no default applies. The requests for scoring are then copied from those for filtering,
+// which halves the cost of the snapshot's SetPod.
 func InUseOf(pod *v1.Pod) ([]ResourceAmount, NonZero) {
 	needs := PodRequests(pod, InUse())
 	lacksRequest := func(c v1.Container) bool {
@@ -104,26 +105,28 @@ func largerOfEach(a, b NonZero) NonZero {
 	return NonZero{max(a[CPU], b[CPU]), max(a[memory], b[memory])}
 }
 
-// Plus returns n plus other multiplied by times.
+// Plus returns n + times*other. A times of 1 adds other, and -1 subtracts it.
 func (n NonZero) Plus(other NonZero, times int64) NonZero {
-	return NonZero{n[0] + times*other[0], n[1] + times*other[1]}
+	return NonZero{n[CPU] + times*other[CPU], n[memory] + times*other[memory]}
 }
 
 func requestsWithDefaults(c *v1.Container) NonZero {
 	return cpuAndMemory(c.Resources.Requests, NonZero{defaultCPU, defaultMemory})
 }
 
-// cpuAndMemory returns the cpu and memory in list, using missing for those that are not set.
-func cpuAndMemory(list v1.ResourceList, missing NonZero) NonZero {
+// cpuAndMemory returns the cpu and memory in list, using defaults for those that are not set.
+func cpuAndMemory(list v1.ResourceList, defaults NonZero) NonZero {
+	amounts := defaults
 	for i, name := range []v1.ResourceName{v1.ResourceCPU, v1.ResourceMemory} {
 		if quantity, ok := list[name]; ok {
-			missing[i] = AmountOf(name, quantity)
+			amounts[i] = AmountOf(name, quantity)
 		}
 	}
-	return missing
+	return amounts
 }
 
-// OtherRequests returns the containers' requests for all resources, ignoring Pod-level requests.
+// OtherRequests returns the containers' requests for all resources, ignoring Pod-level requests. It
+// applies no defaults, so use it for the resources other than cpu and memory, and ContainerRequests for those two.
 func OtherRequests(pod *v1.Pod) map[string]int64 {
 	all := map[string]int64{}
 	for name, quantity := range helper.PodRequests(pod, helper.PodResourcesOptions{SkipPodLevelResources: true}) {

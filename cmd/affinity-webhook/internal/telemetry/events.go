@@ -82,8 +82,9 @@ func NewEvents(config *rest.Config, scheme *runtime.Scheme) (_ Events, stop func
 	}, stop, nil
 }
 
-// Record records the verdict on the HelmRelease and on the Pod's top owner. If a denied Pod has
-// neither, the Event names the Pod, although that was never stored. It does not block.
+// Record records the verdict on the HelmRelease and on the Pod's top owner. An owner counts only if it is in
+// the Pod's namespace. If a denied Pod has neither, the Event names the Pod, although that was never stored.
+// Record does not block.
 func (e Events) Record(v *review.Verdict) {
 	owner := v.Facts.Top
 	subject := v.Facts.Subject // the object under review
@@ -122,14 +123,15 @@ func (e Events) RecordWeights(v *review.Verdict) {
 		}
 	}
 
-	target := &w.Self
-	if owner := v.Facts.Top; owner != nil && owner.Object.Namespace == v.Facts.Subject.Namespace {
-		target = owner
+	owner := v.Facts.Top
+	switch {
+	case v.Facts.Release != nil:
+		e.warn(&review.Owner{APIVersion: releaseAPIVersion, Object: v.Facts.Release}, reasonWeighted, w.Message)
+	case owner != nil && owner.Object.Namespace == v.Facts.Subject.Namespace:
+		e.warn(owner, reasonWeighted, w.Message)
+	default:
+		e.warn(&w.Self, reasonWeighted, w.Message)
 	}
-	if release := v.Facts.Release; release != nil {
-		target = &review.Owner{APIVersion: releaseAPIVersion, Object: release}
-	}
-	e.warn(target, reasonWeighted, w.Message)
 }
 
 func (e Events) warn(target *review.Owner, reason, message string) {

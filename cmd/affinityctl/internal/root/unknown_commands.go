@@ -58,14 +58,18 @@ func flagError(cmd *cobra.Command, err error) error {
 	}
 
 	var unknown *pflag.NotExistError
-	if !errors.As(err, &unknown) || unknown.GetSpecifiedShortnames() != "" {
+	if !errors.As(err, &unknown) {
 		return err
+	}
+	if unknown.GetSpecifiedShortnames() != "" {
+		return err // a one-letter flag such as -x is too short for a suggestion
 	}
 
 	var names []string
 	cmd.Flags().VisitAll(func(flag *pflag.Flag) { names = append(names, flag.Name) })
 	name := unknown.GetSpecifiedName()
-	if closest := suggest.Closest(name, names, len(name)/2); closest != "" {
+	maxEdits := len(name) / 2
+	if closest := suggest.Closest(name, names, maxEdits); closest != "" {
 		return fmt.Errorf("%w; did you mean --%s?", err, closest)
 	}
 	return err

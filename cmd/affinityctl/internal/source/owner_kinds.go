@@ -32,7 +32,7 @@ const ownerKindsSelector = "affinity.cozystack.io/owner-kinds=true"
 func (c *Cluster) OwnerKindChecker(ctx context.Context) func(schema.GroupKind) error {
 	rules := sync.OnceValues(func() ([]rbacv1.PolicyRule, error) { return c.listOwnerRules(ctx) })
 	alwaysReadable := []schema.GroupKind{state.HelmRelease, state.Tenant, state.Namespace, audit.ConfigMap} // the server reads these anyway
-	var cache sync.Map
+	var cache sync.Map                                                                                      // the result of checkOwnerKind for each kind
 
 	return func(kind schema.GroupKind) error {
 		// The common kinds need no request for the ClusterRoles.
@@ -45,7 +45,7 @@ func (c *Cluster) OwnerKindChecker(ctx context.Context) func(schema.GroupKind) e
 			found = c.checkOwnerKind(kind, rules)
 			cache.Store(kind, found)
 		}
-		err, _ := found.(error)
+		err, _ := found.(error) // the assertion fails for a cached nil, which leaves err nil
 		return err
 	}
 }
@@ -71,8 +71,8 @@ func (c *Cluster) listOwnerRules(ctx context.Context) (rules []rbacv1.PolicyRule
 }
 
 // checkOwnerKind returns an error if the server may not get objects of a kind. The kind passes if either the
-// ClusterRoles or the published settings allow it. If neither has any information, the result is the error from
-// listing the roles, which is nil if the user may not list them.
+// ClusterRoles or the published settings allow it. If neither has any information, the kind passes too, unless
+// listing the roles has failed with an error.
 func (c *Cluster) checkOwnerKind(kind schema.GroupKind, rules func() ([]rbacv1.PolicyRule, error)) error {
 	granted, rulesErr := rules()
 	if len(granted) == 0 && c.settings == nil {
@@ -91,11 +91,11 @@ func (c *Cluster) checkOwnerKind(kind schema.GroupKind, rules func() ([]rbacv1.P
 	// The published settings also reflect other bindings. They come second, because they lag behind the roles.
 	isKnownToBeForbidden := len(granted) > 0
 	if c.settings != nil {
-		canGet, published := c.settings.CanGet(served.Resource.GroupResource())
+		canGet, known := c.settings.CanGet(served.Resource.GroupResource())
 		if canGet {
 			return nil
 		}
-		isKnownToBeForbidden = isKnownToBeForbidden || published
+		isKnownToBeForbidden = isKnownToBeForbidden || known
 	}
 
 	if !isKnownToBeForbidden {
@@ -114,7 +114,7 @@ func (c *Cluster) OwnerKinds() (kinds []schema.GroupKind) {
 		return nil
 	}
 
-	lists, _ := client.ServerPreferredNamespacedResources() // it returns the groups that responded
+	lists, _ := client.ServerPreferredNamespacedResources() // despite an error, it returns the groups that responded
 	for _, list := range lists {
 		for _, resource := range list.APIResources {
 			kind := schema.FromAPIVersionAndKind(list.GroupVersion, resource.Kind).GroupKind()

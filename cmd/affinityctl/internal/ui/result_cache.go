@@ -56,9 +56,11 @@ func newResultCache(config Config) *resultCache {
 	}
 }
 
-// get returns the result of a query that started after since. If since is zero, any fresh result
-// will do, so that one user keeps a large cluster busy for at most a tenth of the time. While a slow
-// query is being repeated, a live view gets the previous result if it is newer than maxResultAge.
+// get returns the result of a run of the query that started after since.
+//
+// If since is zero, any fresh result will do, which limits the load that one user puts on a large cluster. A live
+// view then does not wait while a slow query is repeated. It gets the previous result, if that is newer than
+// maxResultAge.
 func (c *resultCache) get(ctx context.Context, user User, q query, since time.Time) (*cachedResult, error) {
 	text, err := json.Marshal([]any{user.Token, q.Request})
 	if err != nil {
@@ -90,7 +92,8 @@ func (c *resultCache) findOrStart(key digest, user User, q query, since time.Tim
 		if err != nil {
 			return nil, err
 		}
-		result = &cachedResult{began: time.Now(), done: make(chan struct{}), previous: result.lastFinished()}
+		previous := result.lastFinished() // nil for the first run
+		result = &cachedResult{began: time.Now(), done: make(chan struct{}), previous: previous}
 		c.inFlight[key] = result
 		go c.run(key, result, userQueue, user, q)
 	}
@@ -252,18 +255,19 @@ func (r *cachedResult) isStale(user User, since time.Time, live bool) bool {
 
 	select {
 	case <-r.done:
-		freshFor := cooldown(user, r.took())
+		age := time.Since(r.ended)
 		if user.isProxied() || live {
-			freshFor = min(freshnessFactor*r.took(), maxResultAge)
+			return age > min(freshnessFactor*r.took(), maxResultAge)
 		}
-		return time.Since(r.ended) > freshFor
+		return age > cooldown(user, r.took())
 	default:
 		return false
 	}
 }
 
 // cooldown returns how long to wait before repeating a query that ran for took. It is shorter without a proxy,
-// because queries then read the shared object cache and put no load on the cluster.
+// because queries then read the shared object cache and put no load on the cluster. It is also the pause between
+// two refreshes of a live view.
 func cooldown(user User, took time.Duration) time.Duration {
 	if !user.isProxied() {
 		return max(took, min(freshnessFactor*took, time.Second/2))

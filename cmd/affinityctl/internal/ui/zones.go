@@ -27,7 +27,10 @@ type tile struct {
 }
 
 // NameLine returns the baseline of the tile's text.
-func (t tile) NameLine() int { return t.Y + 16 }
+func (t tile) NameLine() int {
+	const baseline = 16 // from the top of the tile
+	return t.Y + baseline
+}
 
 const (
 	zoneLabel = "topology.kubernetes.io/zone"
@@ -61,10 +64,11 @@ func zoneMap(all []nodes.Node, highlight func(*nodes.Node) bool) zones {
 	}
 	perRow := (mapWidth + tileGap) / (tileWidth + tileGap)
 
-	found := zones{Width: mapWidth}
+	layout := zones{Width: mapWidth}
 	for _, name := range sortedKeys(byZone) {
-		top := found.Height
-		z := zone{Name: name, Y: top + 14, All: len(byZone[name])}
+		const labelBaseline = 14 // from the top of the zone
+		top := layout.Height
+		z := zone{Name: name, Y: top + labelBaseline, All: len(byZone[name])}
 		for i, n := range byZone[name] {
 			row, column := i/perRow, i%perRow
 			t := tile{box: box{
@@ -88,10 +92,10 @@ func zoneMap(all []nodes.Node, highlight func(*nodes.Node) bool) zones {
 		}
 
 		rows := (len(z.Tiles) + perRow - 1) / perRow
-		found.Height += zoneHead + rows*(tileHeight+tileGap) + 2*tileGap
-		found.Zones = append(found.Zones, z)
+		layout.Height += zoneHead + rows*(tileHeight+tileGap) + 2*tileGap
+		layout.Zones = append(layout.Zones, z)
 	}
 
-	found.Height -= 3 * tileGap // the gaps below the last row and the last zone
-	return found
+	layout.Height -= 3 * tileGap // the gaps below the last row and the last zone
+	return layout
 }

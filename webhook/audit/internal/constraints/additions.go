@@ -15,7 +15,7 @@ import (
 // Additions are the node constraints that one Pod has and another lacks.
 type Additions struct {
 	Selector    labels.Set
-	Affinity    bool // it has another required node affinity
+	Affinity    bool // its required node affinity is set, and differs from that of the other Pod
 	Tolerations []corev1.Toleration
 }
 
@@ -90,7 +90,8 @@ func (a Additions) String() string {
 	for _, t := range a.Tolerations {
 		parts = append(parts, "a toleration of "+cmp.Or(t.Key, "every taint"))
 	}
-	return bounded.Shorten(strings.Join(parts, " and "), 256)
+	const maxLength = 256
+	return bounded.Shorten(strings.Join(parts, " and "), maxLength)
 }
 
 // CopyNodeConstraints gives a Pod the node selector, node affinity and tolerations of another.
@@ -99,11 +100,19 @@ func CopyNodeConstraints(to, from *corev1.PodSpec) {
 	to.NodeSelector = from.NodeSelector
 	to.Tolerations = from.Tolerations
 
-	// Keep the Pod affinity and anti-affinity.
-	affinity := *cmp.Or(to.Affinity, &corev1.Affinity{})
-	affinity.NodeAffinity = cmp.Or(from.Affinity, &corev1.Affinity{}).NodeAffinity
-	to.Affinity = nil
-	if affinity != (corev1.Affinity{}) {
+	// Combine the Pod affinity and anti-affinity of to with the node affinity of from.
+	var affinity corev1.Affinity
+	if to.Affinity != nil {
+		affinity.PodAffinity = to.Affinity.PodAffinity
+		affinity.PodAntiAffinity = to.Affinity.PodAntiAffinity
+	}
+	if from.Affinity != nil {
+		affinity.NodeAffinity = from.Affinity.NodeAffinity
+	}
+
+	if affinity == (corev1.Affinity{}) {
+		to.Affinity = nil
+	} else {
 		to.Affinity = &affinity
 	}
 }

@@ -66,6 +66,7 @@ func (h *HelmRelease) object(namespace string) *lineage.Object {
 	for _, condition := range h.Status.Conditions {
 		if condition.Type == "Ready" {
 			release.Ready = condition.Status == "True"
+			// Closed means that the chart's values schema has rejected the key _scheduling.
 			release.Closed = !release.Ready && lineage.IsClosedSchemaMessage(condition.Message)
 		}
 	}
@@ -137,8 +138,8 @@ func (h *HelmRelease) deliveryForm(config delivery.Config, target delivery.Targe
 	return config.Select(target)
 }
 
-// deliveredByEarlierConfig reports whether the release got _scheduling under an earlier deliveries
-// configuration: no annotation selects its form, and that value names its class.
+// deliveredByEarlierConfig reports whether the release got its value _scheduling under an earlier deliveries
+// configuration. That is the case if no annotation selects a delivery form, and _scheduling names the release's class.
 func (h *HelmRelease) deliveredByEarlierConfig(scheduling jsontext.Value) bool {
 	annotations := h.Metadata.Annotations
 	selectsForm := annotations[delivery.FormAnnotation] != "" || annotations[delivery.InjectAnnotation] != ""
@@ -155,9 +156,11 @@ func (h *HelmRelease) deliveredByEarlierConfig(scheduling jsontext.Value) bool {
 	return delivered.AffinityClass != "" && delivered.AffinityClass == h.derived().Class
 }
 
-// storedClass returns the derived class of a stored release. A release that names a class but has no
-// label was stored without admission. Deriving its class then does not count as a class change,
-// which would admit Pods without a class in the meantime.
+// storedClass returns the class of a release before an update. Normally its label records that class.
+//
+// A release that was stored without admission may name a class and have no label. It counts as having the named
+// class already. Otherwise adding the label would look like a change from no class, and Pods without a class
+// would be admitted until that change completes.
 func (h *HelmRelease) storedClass() policy.Derived {
 	derived := h.derived()
 	values, _ := h.readValues()

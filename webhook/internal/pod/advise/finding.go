@@ -45,6 +45,7 @@ func describeUnreadPolicy(d *gather.Description, err error) *verdict.Denial {
 			Problem: "it is pinned to a node by " + field + ", and no Nodes were read", Fixes: verdict.ByUser("add that Node to the input")}
 	}
 
+	// Unread completes the Problem. It uses ClassForbidden if RBAC forbade the read, and otherwise advises a retry.
 	denied := &verdict.Denial{Cause: verdict.CauseClass, Problem: verdict.UnreadSubject(err, "its AffinityClass or Tenant")}
 	return denied.Unread(err, verdict.Retry(), verdict.ClassForbidden)
 }
@@ -61,16 +62,19 @@ func describeOwner(d *gather.Description) *verdict.Denial {
 		return denied
 	}
 
-	// A retry does not help. The usual cause is that the webhook lacks RBAC permissions for the owner's kind.
+	// A retry does not help, so replace the code, the problem and the fixes of a temporary failure.
 	denied.Code = http.StatusForbidden
-	denied.Problem = fmt.Sprintf("its owner's kind %s may not be read by the affinity webhook", verdict.OwnerKind(unknown))
-	denied.Fixes = verdict.ByAdmin(fmt.Sprintf("add it to the chart value extraOwnerKinds (ClusterRole %s)", d.Settings.OwnerKindsRole))
+	forbidden := fmt.Sprintf("its owner's kind %s may not be read by the affinity webhook", verdict.OwnerKind(unknown))
 	switch {
 	case unknown.Hop.Ref.GroupKind == schema.GroupKind{Kind: "Secret"}:
+		denied.Problem = forbidden
 		denied.Fixes = verdict.ByUser("remove the owner reference: Secrets are never read")
 	case errors.Is(unknown.Err, lineage.ErrNoKind):
 		denied.Problem = fmt.Sprintf("its owner's kind %s is not served by this cluster", verdict.OwnerKind(unknown))
 		denied.Fixes = append(verdict.ByUser("remove the owner reference"), verdict.ByAdmin("install its CRD")...)
+	default: // the webhook lacks RBAC permissions for the kind
+		denied.Problem = forbidden
+		denied.Fixes = verdict.ByAdmin(fmt.Sprintf("add it to the chart value extraOwnerKinds (ClusterRole %s)", d.Settings.OwnerKindsRole))
 	}
 	return denied
 }
@@ -79,10 +83,12 @@ func describeOwner(d *gather.Description) *verdict.Denial {
 func describeUnusableClass(d *gather.Description, reason verdict.Reason) *verdict.Denial {
 	name := d.Unusable.Name
 	ref := &classref.Ref{Class: name, Source: d.Classes.Sources[name]}
-	denied := classref.Unavailable(ref, d.Unusable.Err)
+	var denied *verdict.Denial
 	if reason == verdict.ClassMalformed {
 		denied = &verdict.Denial{Code: http.StatusBadRequest, Cause: verdict.CauseClass,
 			Problem: fmt.Sprintf("its class %q is not a valid name", message.Quoted(name)), Fixes: verdict.ByUser(ref.Another())}
+	} else {
+		denied = classref.Unavailable(ref, d.Unusable.Err)
 	}
 
 	// The rest looks for a better class to name. That does not apply to an invalid class, which exists. Nor does it
@@ -97,13 +103,15 @@ func describeUnusableClass(d *gather.Description, reason verdict.Reason) *verdic
 		return denied
 	}
 
-	// An admin chose a default or a name in the allow-list, so the user is not asked to choose another.
+	// If the name is a default or is in the allow-list, an admin chose it. The user is not asked to choose another.
 	isListed := d.Tenancy.Restricted && d.Tenancy.Allows(name)
-	if d.Classes.Origins[name] != gather.FromDefault && !isListed {
-		a := newAdviser(d)
-		if suitable, fits := a.suitableClasses(); fits {
-			denied.Fixes = []fix.Fix{a.chooseFix(suitable, name), denied.Fixes[0]}
-		}
+	if d.Classes.Origins[name] == gather.FromDefault || isListed {
+		return denied
+	}
+
+	a := newAdviser(d)
+	if suitable, fits := a.suitableClasses(); fits {
+		denied.Fixes = []fix.Fix{a.chooseFix(suitable, name), denied.Fixes[0]}
 	}
 	return denied
 }

@@ -15,21 +15,24 @@ import (
 // granted. Those nodes are tainted, so it can reach them only with a toleration, or by naming one of them,
 // which pinned.go covers.
 
-// checkEntitlement returns a violation for each exclusive class that the Pod has without a grant. A class that
-// comes from the Pod's release is then not injected, and counts only if the Pod does not satisfy it by itself.
+// checkEntitlement returns a violation for each exclusive class that the Pod has without a grant. violated
+// lists the classes that the Pod does not satisfy.
+//
+// A class that the Pod gets from an annotation or a default always counts. A class that it gets from its release is
+// not injected without a grant, and counts only if the Pod's own constraints do not satisfy it.
 func checkEntitlement(d *gather.Description, violated []*affinityclass.Class) (violations []Violation) {
 	for _, name := range d.Classes.Names {
 		if !d.Tenancy.Allows(name) {
 			continue // the fence rule reports it
 		}
 
-		// The allow-list permits the name, so only the missing grant can have made the class Forbidden. A release's
-		// class is never Forbidden, and shows up among the violated classes instead.
-		requested := slices.Contains(d.Forbidden, name)
+		// d.Forbidden lists the annotated and default classes that the namespace may not use. The allow-list
+		// permits this name, so the cause can only be a missing grant.
+		annotatedOrDefault := slices.Contains(d.Forbidden, name)
 		ofRelease := slices.ContainsFunc(violated, func(class *affinityclass.Class) bool {
 			return class.Name() == name && !d.MayUse(class)
 		})
-		if requested || ofRelease {
+		if annotatedOrDefault || ofRelease {
 			violations = append(violations, Violation{Rule: ReservedClass, Class: name})
 		}
 	}

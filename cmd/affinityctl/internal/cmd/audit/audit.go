@@ -35,7 +35,8 @@ type Options struct {
 
 // Run evaluates the running Pods and their workloads as if they were created now.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
-	in, err := o.load(ctx, src, false)
+	const keepPods = false
+	in, err := o.load(ctx, src, keepPods)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +54,7 @@ func EvaluateAdoption(ctx context.Context, src *source.Source, o Options, namesp
 	if err != nil {
 		return nil, nil, err
 	}
-	a := o.newAudit(in, "")
+	a := o.newAudit(in, "") // the notes are not about one namespace
 	a.Adopting = true
 	reports, err := a.ReportEach(ctx, in.Scanner, namespaces)
 	return reports, in.State(), err
@@ -81,7 +82,7 @@ func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (
 	options := source.InventoryOptions{
 		Namespace:    &namespace,
 		Mode:         o.Mode,
-		Hypothetical: o.Inject != nil,
+		Hypothetical: o.Inject != nil, // leaves out the server's Events, which describe the present policy
 		DryRun:       o.DryRun,
 		Keep:         func(*lineage.Object) bool { return keepPods },
 	}
@@ -102,7 +103,7 @@ func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (
 			return nil, missing
 		}
 	} else if in.PodsUnread() {
-		return nil, exit.Unavailable(errors.New(in.Notes()[0]))
+		return nil, exit.Unavailable(errors.New(in.Notes()[0])) // the notes say what could not be read
 	}
 	return in, nil
 }

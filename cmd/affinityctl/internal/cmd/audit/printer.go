@@ -17,8 +17,14 @@ import (
 )
 
 // This file prints an audit: as entries (Text), as a table (Listing), or as PolicyReports. The report has two
-// views of the same scan. Workloads has one conclusion for each workload. Releases groups the details by
-// HelmRelease: a Finding is about the verdict on one Pod, and a Problem is a fault that no verdict shows.
+// views of the same scan:
+//
+//   - Workloads has a record for each workload, with its conclusion and the findings about the workload.
+//   - Releases groups the details by HelmRelease. There, an audit.Finding is about the verdict on one Pod, and an
+//     audit.Problem is a fault that no verdict shows.
+//
+// A release is "underived" if it names a class but has not received it. The output calls such releases, and the
+// problems that no workload's entry covers, "other findings".
 
 // Text formats the report for a terminal: the answer, an entry for each workload and release, and the counts.
 func (r Report) Text(width int) string {
@@ -54,10 +60,10 @@ func (r Report) headline() string {
 
 // workloadEntries has an entry for each workload that needs attention, the worst first.
 func (r Report) workloadEntries(width int) string {
-	pods := map[audit.Object][]audit.Finding{}
+	podFindings := map[audit.Object][]audit.Finding{} // by workload
 	for i := range r.Releases {
 		for _, f := range r.Releases[i].Findings {
-			pods[f.Workload] = append(pods[f.Workload], f)
+			podFindings[f.Workload] = append(podFindings[f.Workload], f)
 		}
 	}
 
@@ -67,13 +73,16 @@ func (r Report) workloadEntries(width int) string {
 
 	var b strings.Builder
 	for _, record := range worstFirst {
-		listed := pods[record.Object]
-		if !conclusion.NeedsEntry(record) && len(listed) == 0 {
+		// A workload that is fine in itself gets an entry only if one of its Pods has a finding. For example, an
+		// exemption may allow that Pod outside its class.
+		listed := podFindings[record.Object]
+		isFine := !conclusion.NeedsEntry(record)
+		if isFine && len(listed) == 0 {
 			continue
 		}
 
 		b.WriteString(conclusion.Entry(conclusion.Title(record), record.Observed.Pods, conclusion.Points(record), width))
-		if !conclusion.NeedsEntry(record) { // for example, an exemption allows its Pods outside their class
+		if isFine { // the conclusion does not explain the entry, so the first Pod's finding does
 			b.WriteString(output.Wrap("  "+adviceOn(&listed[0]).Problem, width, 4))
 		}
 
@@ -110,7 +119,7 @@ func (r Report) otherProblems() (others []audit.Problem) {
 func (r Report) otherEntries(width int) string {
 	var b strings.Builder
 	for _, p := range r.otherProblems() {
-		subject := cmp.Or(p.Workload, p.Objects[0])
+		subject := cmp.Or(p.Workload, p.Objects[0]) // a problem of a release has no Workload
 		b.WriteString(output.Wrap(fmt.Sprintf("%s: %s: %s", conclusion.Name(subject), p.Reason, p.Problem), width, 2))
 		if affected := AffectedObjects(&p, subject); affected != "" {
 			b.WriteString(output.Wrap("  affects: "+affected, width, 4))
@@ -190,18 +199,20 @@ func (r Report) Listing() output.Listing {
 			listing.Rows = append(listing.Rows, row)
 		}
 
+		// Only a Pod has a node, and only a Pod or a workload has a verdict.
+		const noNode, noVerdict = "", ""
 		for _, f := range release.Findings {
 			add(release.Namespace, "Pod", f.Pod, f.Verdict, f.Reason, f.Node, adviceOn(&f))
 		}
 		for _, w := range release.Workloads {
-			add(release.Namespace, w.Kind, w.Name, w.Verdict, w.Reason, "", audit.Advice{Problem: w.Lacks() + ": " + w.Problem, Fixes: w.Fixes})
+			add(release.Namespace, w.Kind, w.Name, w.Verdict, w.Reason, noNode, audit.Advice{Problem: w.Lacks() + ": " + w.Problem, Fixes: w.Fixes})
 		}
 		if release.Underived != "" {
-			add(release.Namespace, "HelmRelease", path.Base(release.Release), "", review.ClassUnderived, "", audit.Advice{Problem: release.Underived})
+			add(release.Namespace, "HelmRelease", path.Base(release.Release), noVerdict, review.ClassUnderived, noNode, audit.Advice{Problem: release.Underived})
 		}
 		for _, p := range release.Problems {
 			for _, object := range p.Objects {
-				add(object.Namespace, object.Kind, object.Name, "", p.Reason, "", p.Advice)
+				add(object.Namespace, object.Kind, object.Name, noVerdict, p.Reason, noNode, p.Advice)
 			}
 		}
 	}

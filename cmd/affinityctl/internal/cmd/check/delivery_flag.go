@@ -32,7 +32,7 @@ func deliveryAnnotations(c *chart.Chart, requested string) (map[string]string, e
 	return readDeliveryFile(requested)
 }
 
-// proposeValuesDelivery returns the annotations for the form values, with the paths that the deliver command
+// proposeValuesDelivery returns the annotations for --delivery values, with the paths that the deliver command
 // would suggest.
 func proposeValuesDelivery(c *chart.Chart) (map[string]string, error) {
 	proposal, _, err := c.Propose()
@@ -60,7 +60,10 @@ func readDeliveryFile(file string) (map[string]string, error) {
 	if !hasDeliveryAnnotation(annotations) {
 		return nil, fmt.Errorf("--delivery %s: the file has none of the annotations that affinityctl deliver writes; to pass a values file, use --values", file)
 	}
-	if _, err := (delivery.Config{}).For("", annotations); err != nil {
+
+	// Validate the annotations by selecting a delivery from them alone.
+	const noChart = ""
+	if _, err := (delivery.Config{}).For(noChart, annotations); err != nil {
 		return nil, fmt.Errorf("--delivery %s: %w", file, err)
 	}
 	return annotations, nil

@@ -60,5 +60,6 @@ func (o *command) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	return o.Print(cmd, report, len(report.Notes) > 0)
+	failed := len(report.Notes) > 0 // the only note is that the files contain no Events
+	return o.Print(cmd, report, failed)
 }

@@ -22,11 +22,13 @@ import (
 
 // merged is one possible result of a change.
 type merged struct {
-	policies     []audit.Change // in the result of addChange, also the new claims and similar objects
-	applications []*manifest.Document
-	unclear      []apply.Unclear
+	// policies are the changed classes, exemptions, Namespaces, Nodes and Tenants. addChange appends other new
+	// objects that the scan models, such as claims.
+	policies     []audit.Change
+	applications []*manifest.Document // HelmReleases and workloads, merged with their stored versions
+	unclear      []apply.Unclear      // the objects that have several possible results
 	warnings     []string
-	caveats      []string
+	caveats      []string // set only by addChange
 }
 
 // addChange returns the most likely result of a change. It also records in the Inventory what the scan after the
@@ -43,7 +45,8 @@ func (o *Options) addChange(ctx context.Context, in *source.Inventory, c *change
 		}
 	}
 
-	likely, err := o.merge(ctx, in.State(), c, stored, 0) // variant 0 is the most likely one
+	const likelyVariant = 0
+	likely, err := o.merge(ctx, in.State(), c, stored, likelyVariant)
 	if err != nil {
 		return nil, err
 	}
@@ -95,11 +98,11 @@ func (o *Options) merge(ctx context.Context, s *state.State, c *change, stored [
 
 	var applications []*manifest.Document
 	for i, d := range c.applications {
-		merge := mergeStored
-		if check.IsApplication(d.Object.GroupKind) {
-			merge = mergeIntoRelease
+		mergeDocument := mergeStored
+		if check.IsApplication(d.Object.GroupKind) { // a Cozystack application is stored as a HelmRelease
+			mergeDocument = mergeIntoRelease
 		}
-		applied, err := merge(merger, stored[i], &d)
+		applied, err := mergeDocument(merger, stored[i], &d)
 		if err != nil {
 			return nil, d.WrapError(err)
 		}

@@ -65,10 +65,12 @@ func (o *command) run(cmd *cobra.Command, object source.ObjectRef) error {
 		return err
 	}
 
+	endsAtRelease := report.Outcome == "Resolved"
+	endsAtWorkload := report.IsPlain() // one that belongs to no release
 	switch {
 	case report.Outcome == "Unknown":
 		return exit.Unavailable(errors.New("could not determine the lineage: " + report.Why))
-	case report.Outcome != "Resolved" && !report.IsPlain():
+	case !endsAtRelease && !endsAtWorkload:
 		return exit.Error{Code: exit.CodeNegative}
 	}
 	return nil

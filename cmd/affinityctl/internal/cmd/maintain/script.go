@@ -92,7 +92,7 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 	}
 
 	// Drain the nodes.
-	s.release(plan, false) // these would keep the evicted Pods from using the reserved capacity
+	s.deletePlaceholders(plan, notPreemptible) // these would keep the evicted Pods from using the reserved capacity
 	for _, move := range report.Pods {
 		s.note("%s %s", move.Name, move.destination())
 	}
@@ -107,7 +107,7 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 	for _, machine := range report.Machines {
 		s.note("Machine %s %s: move it yourself before you continue, because kubectl drain does not move Machines", machine.Name, machine.destination())
 	}
-	s.release(plan, true) // these could stay during the drain, because the evicted Pods can preempt them
+	s.deletePlaceholders(plan, preemptible) // these could stay during the drain, because the evicted Pods can preempt them
 
 	// Maintain the nodes, and return them to service.
 	for _, node := range plan.Nodes {
@@ -153,11 +153,15 @@ func (s *script) checkNotCordoned(p *maintenance.Placeholder, cordoned []string)
 		s.kubectl, quote("--namespace="+p.Pod.Namespace), quote(selector), message)
 }
 
-// release appends commands that delete the placeholders that the evicted Pods can preempt if yielding is
-// true, and the other placeholders otherwise.
-func (s *script) release(plan *maintenance.Step, yielding bool) {
+// preemptible reports whether the evicted Pods can preempt a placeholder.
+func preemptible(p *maintenance.Placeholder) bool { return p.Yields }
+
+func notPreemptible(p *maintenance.Placeholder) bool { return !p.Yields }
+
+// deletePlaceholders appends commands that delete the selected placeholders of a step.
+func (s *script) deletePlaceholders(plan *maintenance.Step, selects func(*maintenance.Placeholder) bool) {
 	for i := range plan.Placeholders {
-		if p := &plan.Placeholders[i]; p.Yields == yielding {
+		if p := &plan.Placeholders[i]; selects(p) {
 			s.delete(p)
 		}
 	}

@@ -53,11 +53,11 @@ func (r *Report) Filter(f Filter) (*Report, error) {
 
 // taintMatches reports whether a taint matches a filter of the form key[=value][:Effect].
 func taintMatches(taint, filter string) bool {
-	key, effect, _ := strings.Cut(taint, ":")
-	wantKey, wantEffect, _ := strings.Cut(filter, ":")
-	matchesKey := key == wantKey || strings.HasPrefix(key, wantKey+"=")
+	pair, effect, _ := strings.Cut(taint, ":") // pair is key or key=value
+	wantPair, wantEffect, _ := strings.Cut(filter, ":")
+	matchesPair := pair == wantPair || strings.HasPrefix(pair, wantPair+"=") // a key alone matches any value
 	matchesEffect := wantEffect == "" || wantEffect == effect
-	return matchesKey && matchesEffect
+	return matchesPair && matchesEffect
 }
 
 // sort orders the nodes by name, or by the utilization of a resource in descending order.
@@ -65,7 +65,7 @@ func (r *Report) sort(by string) error {
 	if by == "name" || len(r.Nodes) == 0 {
 		return nil // already sorted by name
 	}
-	if r.Nodes[0].Usage == nil {
+	if r.Nodes[0].Usage == nil { // either every node has a Usage, or none has
 		return fmt.Errorf("--sort-by %s requires --requests and Pods to read", by)
 	}
 	if !slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Usage.Allocatable[by] != "" }) {

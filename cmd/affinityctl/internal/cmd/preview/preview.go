@@ -63,7 +63,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 			return nil, err
 		}
 	}
-	loaded, err := loadState(ctx, src, existing, o.Object != nil)
+	namesObject := o.Object != nil
+	loaded, err := loadState(ctx, src, existing, namesObject)
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +86,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		loaded.completeItem(&report.Items[i], requests[preview.Index], preview, o.Explain)
 	}
 
-	// 5. Let the scan decide about the workloads that exist already.
+	// 5. If the manifests change existing workloads, add what an audit scan concludes about them.
 	if o.asksAboutApplying() {
 		report.addConclusions(loaded.scanStored(ctx, src))
 	}
@@ -123,7 +124,7 @@ func (s *previewState) completeItem(item *Item, request *placement.Request, prev
 
 // isIncomplete reports whether something that could change the verdict was not evaluated.
 func (o *Options) isIncomplete(s *previewState, previewed int) bool {
-	onlyIdle := previewed == 0 && len(s.idle) > 0
+	onlyIdle := previewed == 0 && len(s.idle) > 0 // there are workloads, but none wants a Pod now
 	if onlyIdle || s.partial || len(s.unevaluated) > 0 {
 		return true
 	}
@@ -153,6 +154,7 @@ func (o *Options) rank(ctx context.Context, src *source.Source, s *previewState,
 		return nil, nil, err
 	}
 
+	// Take the existing Pods and Machines off their nodes, so that they do not compete with themselves.
 	remaining := s.existing.removeFrom(s.Placement())
 	remaining.Scheduler = options.Scheduler
 	ranked := remaining.Rank(overrides.applyAll(wanted), options)

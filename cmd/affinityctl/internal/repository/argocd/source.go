@@ -125,6 +125,7 @@ func (r *Renderer) readDirectory(o *directoryOptions, dir, namespace string) ([]
 		}
 
 		file := filepath.Join(dir, name)
+		// The directory of --charts may be inside the repository. Argo CD would not see what was downloaded there.
 		isOutsideGit := r.IsDownload(file) && !r.IsDownload(dir)
 		if isOutsideGit || !slices.Contains(manifestExtensions, filepath.Ext(name)) {
 			return nil
@@ -157,6 +158,7 @@ func (r *Renderer) readManifest(file, namespace string) ([]manifest.Document, er
 	if strings.Contains(text, "+argocd:skip-file-rendering") {
 		return nil, nil
 	}
+	// A foreign file, such as a CI workflow or Helm values, has nothing that looks like a Kubernetes object.
 	if foreign, err := manifest.IsForeign(strings.NewReader(text)); foreign && err == nil {
 		return nil, nil
 	}

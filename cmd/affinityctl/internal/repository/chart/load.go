@@ -52,11 +52,13 @@ func (o *Options) loadWithDependencies(dir string, parents []string) (*helmchart
 	if err != nil {
 		return nil, err
 	}
+
+	var dependencyErrors error
 	for _, d := range c.Metadata.Dependencies {
 		wanted := Reference{Name: d.Name, Version: d.Version, Repository: d.Repository}
-		err = errors.Join(err, o.addDependency(c, wanted, append(slices.Clone(parents), dir)))
+		dependencyErrors = errors.Join(dependencyErrors, o.addDependency(c, wanted, append(slices.Clone(parents), dir)))
 	}
-	return c, err
+	return c, dependencyErrors
 }
 
 // addDependency adds a dependency to c, unless its charts/ directory has it. parents are the directories of the
@@ -64,8 +66,8 @@ func (o *Options) loadWithDependencies(dir string, parents []string) (*helmchart
 func (o *Options) addDependency(c *helmchart.Chart, wanted Reference, parents []string) error {
 	dir := parents[len(parents)-1]
 
-	// Look in charts/. The version of the subchart is not checked if dir is an archive, or if there is no
-	// FindDependency, as for the chart that the user names. Those charts are installed as they are.
+	// Look in charts/. Two kinds of charts are installed as they are, whatever the versions of their subcharts:
+	// the chart that the user names, which has no FindDependency, and an archive.
 	acceptsAnyVersion := o.FindDependency == nil || !checkout.IsChart(dir)
 	var stale []*helmchart.Chart
 	for _, subchart := range c.Dependencies() {

@@ -57,7 +57,8 @@ func (p *Platform) Check(ctx context.Context, c *Chart, release *manifest.Docume
 		return nil, err
 	}
 	if verdict.Admits() {
-		if err := p.install(ctx, c, release, nil); err != nil {
+		var noAncestors []string
+		if err := p.install(ctx, c, release, noAncestors); err != nil {
 			return nil, err
 		}
 	}
@@ -66,7 +67,7 @@ func (p *Platform) Check(ctx context.Context, c *Chart, release *manifest.Docume
 	// becomes context, which informs the verdicts on its Pods but is not evaluated itself.
 	if verdict.Admits() && len(verdict.Warnings) == 0 {
 		p.Input.Context = append(slices.Clone(p.Input.Context), *release)
-	} else if item, err := p.Input.Kinds.Item(release); err == nil {
+	} else if item, err := p.Input.Kinds.Item(release); err == nil { // if the release is not a valid item, it gets no result
 		item.MarkRendered()
 		p.items = slices.Insert(p.items, 0, item)
 	}
@@ -75,6 +76,7 @@ func (p *Platform) Check(ctx context.Context, c *Chart, release *manifest.Docume
 
 // CheckReleases installs the charts of HelmReleases and applications from files, and evaluates all
 // resulting objects. If class is set, a release that has another class is reported as not checked.
+// releases must not be empty.
 func (p *Platform) CheckReleases(ctx context.Context, releases []check.Item, class string) (*check.Report, error) {
 	// Let spec.valuesFrom find the ConfigMaps and Secrets of the input. A document without JSON has only its metadata.
 	withContent := slices.DeleteFunc(slices.Clone(p.Input.Context), func(d manifest.Document) bool { return d.JSON == nil })
@@ -93,7 +95,8 @@ func (p *Platform) CheckReleases(ctx context.Context, releases []check.Item, cla
 		p.origin.FromRelease = true
 		p.origin.Discovered = true // an invalid object of one chart does not end the check
 
-		if err := p.addObject(ctx, &release, []string{release.File}); err != nil {
+		ancestors := []string{release.File}
+		if err := p.addObject(ctx, &release, ancestors); err != nil {
 			return nil, p.withTemplateLine(err)
 		}
 	}
@@ -154,7 +157,9 @@ func (p *Platform) withTemplateLine(err error) error {
 	for i := range p.rendered {
 		r := p.rendered[i]
 		if slices.ContainsFunc(r.templates, func(t Template) bool { return t.File == where.File }) {
-			where.Line, _ = r.chart.Lines(r.templates)[where.File].Region(where.Line, where.Line)
+			sourceMap := r.chart.Lines(r.templates)[where.File]
+			firstSourceLine, _ := sourceMap.Region(where.Line, where.Line)
+			where.Line = firstSourceLine
 			break
 		}
 	}

@@ -64,7 +64,7 @@ func (c *checker) podVerdict(ctx context.Context, report *Report, item *Item, re
 		report.addGap(gapExcluded, request.Namespace)
 		return notGoverned(&verdict)
 	}
-	if c.granted[request.Namespace] {
+	if c.granted[request.Namespace] { // the check only assumes that the namespace may use ChartClass
 		report.addGap(gapGranted, request.Namespace)
 	}
 
@@ -84,18 +84,21 @@ func (c *checker) podVerdict(ctx context.Context, report *Report, item *Item, re
 // something that the input does not show. Otherwise it returns nil.
 func (c *checker) findUncertainty(ctx context.Context, report *Report, item *Item, request *review.Request, verdict *review.Verdict, result *Result) *Result {
 	if verdict.Admits() {
-		// An admitted Pod may still be denied in a cluster: for tolerations that the request does not carry, or by
-		// the rules of a namespace whose name is a variable, such as ${TEAM}. With --class, the user has chosen the
-		// class, so the namespace need not be known.
-		unknown := c.findDeniedTolerations(ctx, report, item, request)
-		if !c.in.hasClassFlag() && strings.ContainsAny(request.Namespace, "${") {
-			unknown = new(item.notChecked("metadata.namespace", &Omission{
+		// An admitted Pod may still be denied in a cluster, for tolerations that the request does not carry. This
+		// check also adds notes to the report, so it runs even if its result is not used.
+		forTolerations := c.findDeniedTolerations(ctx, report, item, request)
+
+		// The Pod may also be denied by the rules of a namespace whose name is a variable, such as ${TEAM}. With
+		// --class, the user has chosen the class, so the namespace need not be known.
+		namespaceIsVariable := strings.ContainsAny(request.Namespace, "${") // a valid name has neither character
+		if !c.in.hasClassFlag() && namespaceIsVariable {
+			return new(item.notChecked("metadata.namespace", &Omission{
 				Cause:  MissingVariable,
 				Detail: "metadata.namespace is a placeholder, so the rules of its namespace are unknown",
 				Fix:    VariableFix,
 			}))
 		}
-		return unknown
+		return forTolerations
 	}
 
 	// The verdict is Denied or Unknown. The Pod may be admitted once a variable in it has its value. An Unknown

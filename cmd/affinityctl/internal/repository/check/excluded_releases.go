@@ -9,7 +9,8 @@ import (
 // This file keeps a release that could not be checked from failing the check, if the server would not check it either.
 
 // waiveExcluded turns the Unknown results of a release into a note, if the release installs its chart into an excluded
-// namespace. The results keep their downloads, because a chart may also put Pods into other namespaces.
+// namespace. Each result keeps its omission, which has the commands that download the chart, because a chart may also
+// put Pods into other namespaces.
 func (c *checker) waiveExcluded(report *Report, item *Item) {
 	for i := range report.Results {
 		result := &report.Results[i]
@@ -18,7 +19,8 @@ func (c *checker) waiveExcluded(report *Report, item *Item) {
 		}
 
 		report.addGap(gapExcludedReleases, objectTitle(result))
-		report.cover(result.Object, releases, false)
+		const evaluated = false // the coverage still counts the release as not checked
+		report.cover(result.Object, releases, evaluated)
 		*result = Result{
 			Object:        result.Object,
 			Verdict:       review.NotGoverned,

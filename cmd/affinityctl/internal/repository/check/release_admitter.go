@@ -47,6 +47,7 @@ func (a *ReleaseAdmitter) Admit(ctx context.Context, release *manifest.Document)
 	}
 	c.owners.add(release.Object)
 
+	// mutateReleases changes the copy in documents.
 	if err := c.mutateReleases(ctx, documents); err != nil {
 		return review.Verdict{}, err
 	}
@@ -56,7 +57,8 @@ func (a *ReleaseAdmitter) Admit(ctx context.Context, release *manifest.Document)
 	if err != nil {
 		return review.Verdict{}, err
 	}
-	return c.evaluateRelease(ctx, c.Able(req.Namespace), req), nil
+	reviewer := c.Able(req.Namespace) // it ignores the namespace's Tenants if they could not be read
+	return c.evaluateRelease(ctx, reviewer, req), nil
 }
 
 // Injects reports whether injection is on in the namespace.
@@ -73,7 +75,9 @@ func (a *ReleaseAdmitter) Injects(namespace string) bool {
 
 // ownerIndex finds owners among the documents of the input, and among the releases that are added later.
 type ownerIndex struct {
-	input       *manifest.Index
+	input *manifest.Index
+
+	// The releases that were added later. They take precedence over the input.
 	byKey       map[Key]*lineage.Object
 	byNamespace map[string][]*lineage.Object
 }

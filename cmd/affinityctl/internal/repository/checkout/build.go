@@ -39,12 +39,13 @@ func (c *Checkout) BuildAndList(dir, namespace string, o kustomize.Options) ([]m
 	}
 
 	// A build with an Edit function is not cached, because functions cannot be compared.
+	isCacheable := o.Edit == nil
 	key := buildKey{dir, namespace, string(o.Generated)}
 	b := c.builds[key]
-	if b == nil || o.Edit != nil {
+	if b == nil || !isCacheable {
 		b = c.runBuild(dir, namespace, o)
 	}
-	if o.Edit == nil {
+	if isCacheable {
 		c.builds[key] = b
 	}
 
@@ -126,7 +127,9 @@ func (c *Checkout) findSavedBuild(b *build, dir string, allow func(string) error
 func (c *Checkout) hasSavedBuild(dir string) bool {
 	return slices.ContainsFunc(c.ChartDirs, func(charts string) bool {
 		prefix := savedBuildPrefix(dir)
-		return len(c.ListByPrefix(charts, prefix+"@"))+len(c.ListByPrefix(charts, prefix+".yaml")) > 0
+		withDigest := c.ListByPrefix(charts, prefix+"@")
+		withoutDigest := c.ListByPrefix(charts, prefix+".yaml") // always stale, because no savedBuildName matches it
+		return len(withDigest)+len(withoutDigest) > 0
 	})
 }
 

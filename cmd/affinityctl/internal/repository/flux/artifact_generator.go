@@ -99,6 +99,7 @@ func (a *Artifact) followGenerator(lookup Lookup, wanted string) (string, error)
 		}
 	}
 
+	// Find the source that has the alias. A chain of generators is not followed.
 	alias, original, isMapped := findOriginal(a.copies, wanted)
 	for _, origin := range spec.Sources {
 		isGeneratedToo := origin.Kind == externalArtifact
@@ -122,7 +123,7 @@ func findOriginal(copies []copyOperation, wanted string) (alias, original string
 	if len(moves) != 1 {
 		return "", "", false
 	}
-	only, _ := moves.PopAny()
+	only, _ := moves.PopAny() // if it is the zero move, its empty alias matches no source
 
 	relative, err := filepath.Rel(only.to, path.Join(".", wanted))
 	if err != nil || !filepath.IsLocal(relative) {

@@ -23,7 +23,8 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 	}
 
 	if deciding.Item == nil { // it comes from an Event, so it has no fix to try
-		return newAdviser(d, nil).describe(deciding)
+		var noTrials Trials
+		return newAdviser(d, noTrials).describe(deciding)
 	}
 	return r.OnItem(deciding.Item)
 }
@@ -31,9 +32,9 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 // describeUnschedulable explains a Pod that finds no node, if the policy is not known to be the cause.
 func describeUnschedulable(d *diagnose.Diagnosis, it *admit.Item) Advice {
 	obstacle := d.Obstacle(it)
-	// The Kind is 0 if the scan has found no obstacle. Only the Pod's status then explains why it is Pending.
+	const noObstacle = 0
 	switch obstacle.Kind {
-	case 0:
+	case noObstacle: // only the Pod's status explains why it is Pending
 		return newAdvice("the scheduler reports: " + it.Unschedulable)
 	case diagnose.AwaitsAutoscaler:
 		return newAdvice(describeScaling(&obstacle))

@@ -30,7 +30,9 @@ func describeReservedNode(f *diagnose.Fact) string {
 func reservedNodeFixes(c *inventory.Cluster, restarts restarts, f *diagnose.Fact) []fix.Fix {
 	w := targetOf(c, f.Item)
 	fixes := f.Item.Review.Verdict.Fixes
-	if t := w.Template(); t != nil && t.Review.Verdict.Wrong() {
+	t := w.Template()
+	templateHasProblem := t != nil && t.Review.Verdict.Wrong()
+	if templateHasProblem {
 		fixes = t.Review.Verdict.Fixes // a running Pod does not show which field pins it to its node
 	}
 
@@ -50,13 +52,14 @@ func reservedNodeFixes(c *inventory.Cluster, restarts restarts, f *diagnose.Fact
 }
 
 // intruderFixes returns the fixes for a workload that runs on nodes which are reserved for others, and whose
-// new Pods could too. fixes are those of its verdict.
+// new Pods could too. fixes are those of its verdict, and must not be empty. They are not modified.
 func (w target) intruderFixes(fixes []fix.Fix) []fix.Fix {
 	staysOnNodes := slices.Contains([]fix.Kind{fix.Exempt, fix.GrantClass, fix.AllowClass}, fixes[0].Kind)
 	if staysOnNodes {
 		return fixes
 	}
 
+	// The fix changes the workload. A Pod without a controller must also be recreated by hand.
 	first := fixes[0]
 	if w.isPod() {
 		first.Text += ", and create the Pod again"
@@ -65,7 +68,7 @@ func (w target) intruderFixes(fixes []fix.Fix) []fix.Fix {
 }
 
 // TaintFix returns the fix that adds the taints of an exclusive class to those of its nodes that lack them. A taint
-// affects the Pods of every namespace, so the command only predicts its effect.
+// affects the Pods of every namespace, so the fix's command is a dry run.
 func TaintFix(class *affinityclass.Class, nodes []*corev1.Node) review.Fix {
 	var taints []string
 	for _, taint := range class.ExclusiveTaints() {

@@ -22,6 +22,9 @@ import (
 // methods let package advise try a fix before it offers that fix.
 //
 // The engine's result has Reasons only if some new Pod finds no node, and Victims only if Pods would be preempted.
+//
+// Every plan records a Trigger, such as HasOlderPods or Moves, which says why the workload restarts. inputOf tells
+// the engine only whether it is Idle or Follows.
 
 // maxSchedulingSteps bounds the work for one workload, because tenants choose the number and size of replicas.
 const maxSchedulingSteps = 200_000_000
@@ -44,10 +47,11 @@ type Simulator struct {
 	Done      <-chan struct{}      // ends a simulation early
 }
 
-// TryEdited predicts the restart of a workload that admit.Edited has returned. Preemption counts as Pending.
+// TryEdited predicts the restart of a workload that admit.Edited has returned. If the workload wants no Pods now,
+// one Pod of the template in source is placed instead. Preemption counts as Pending.
 func (s Simulator) TryEdited(w *admit.Workload, source *admit.Item) Outcome {
 	p := planner{s.Admitted}.planRollout(w, HasOlderPods, everyPod)
-	if len(p.replicas) == 0 { // an idle workload
+	if len(p.replicas) == 0 {
 		p = planIdle(source)
 	}
 
@@ -109,7 +113,7 @@ func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, erro
 	_ = s.Lookups.LoadPlacement() // unreadNeighbours reports the error
 
 	input := placement.Restart{
-		Name:           fmt.Sprint(p.workload.Object, p.trigger == Idle), // a CronJob has an idle plan and another one
+		Name:           fmt.Sprint(p.workload.Object, p.trigger == Idle), // tells the two plans of a CronJob apart
 		Replicas:       make([]placement.Replica, len(p.replicas)),
 		Idle:           p.trigger == Idle,
 		Later:          p.trigger == Follows,
@@ -124,7 +128,7 @@ func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, erro
 		built := &input.Replicas[i]
 		switch {
 		case !r.createsPod(): // the old Pod is only deleted
-		case i > 0 && sharesPod(r, p.replicas[i-1], input.Replicas[i-1].Request):
+		case i > 0 && sharesPod(r, p.replicas[i-1], input.Replicas[i-1].Request): // like the previous replica
 			built.Request = input.Replicas[i-1].Request
 		default:
 			built.Request, err = s.newRequest(r, with)
@@ -171,7 +175,7 @@ func sharesPod(r, other replica, request *placement.Request) bool {
 // the Pod's bound volumes into the placement snapshot.
 func (s Simulator) newRequest(r replica, with admit.Variant) (*placement.Request, error) {
 	pod, admission := s.Admitted.AdmitNextPod(r.Replica, with)
-	if r.isInterim {
+	if r.isInterim { // a later Pod of the same name must not reuse its claims
 		renameEphemeralVolumes(&pod.Spec)
 	}
 
@@ -179,8 +183,8 @@ func (s Simulator) newRequest(r replica, with admit.Variant) (*placement.Request
 	if err != nil {
 		return nil, err
 	}
-	request.Generated = true
-	request.UID = "" // the engine deletes the old Pod of the same name itself
+	request.Generated = true // it is not the existing Pod that has the same name
+	request.UID = ""         // the engine deletes the old Pod of the same name itself
 
 	// Link each volume to its claim template, from which the controller creates a claim that does not exist.
 	if t := r.Of.Workload.Template(); t != nil {
@@ -242,7 +246,7 @@ func (s Simulator) unreadNeighbours(namespace string) error {
 		return unread
 	}
 	if unread := read.Unread(namespace, state.ResourceQuota); unread != nil && !errors.Is(unread, state.ErrNotInFiles) {
-		return cmp.Or(s.Lookups.LoadPlacement(), error(unread))
+		return cmp.Or(s.Lookups.LoadPlacement(), error(unread)) // a failed load takes precedence
 	}
 	return s.Lookups.LoadPlacement()
 }
