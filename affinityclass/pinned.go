@@ -50,6 +50,7 @@ func namesOneNode(r corev1.NodeSelectorRequirement) bool {
 func (c *Class) Complement(node *corev1.Node) *Class {
 	// A node is outside c if it fails every term. So take one requirement that this node fails from each term,
 	// and AND their opposites. For the terms "pool=gpu" or "zone=a", that gives "pool!=gpu and zone!=a".
+	// These terms include the labels of the class's nodeSelector.
 	var outside corev1.NodeSelectorTerm
 	for _, term := range c.scheduling.NodeAffinity.Required.NodeSelectorTerms {
 		if isEmptyTerm(term) {
@@ -84,7 +85,7 @@ func classOfTerms(name string, selector *corev1.NodeSelector) *Class {
 }
 
 // negateUnmet finds a requirement of the term that the node does not meet, and returns a term with
-// its opposite.
+// its opposite. It returns false if the node meets every requirement.
 func negateUnmet(term corev1.NodeSelectorTerm, node *corev1.Node) (corev1.NodeSelectorTerm, bool) {
 	meets := func(part corev1.NodeSelectorTerm) bool {
 		matches, _ := nodeaffinity.NewLazyErrorNodeSelector(selectorOf(part)).Match(node) // an invalid requirement matches nothing
@@ -104,8 +105,8 @@ func negateUnmet(term corev1.NodeSelectorTerm, node *corev1.Node) (corev1.NodeSe
 	return corev1.NodeSelectorTerm{}, false
 }
 
-// negate returns a requirement that the node meets and that no node meets together with r. Gt and Lt
-// have no opposite, so they give the node's own value.
+// negate returns a requirement that the node meets and that no node meets together with r. The node must
+// fail r. Gt and Lt have no opposite, so for them the result requires the node's own value of the label.
 func negate(r corev1.NodeSelectorRequirement, node *corev1.Node) corev1.NodeSelectorRequirement {
 	switch r.Operator {
 	case corev1.NodeSelectorOpIn:
@@ -116,7 +117,7 @@ func negate(r corev1.NodeSelectorRequirement, node *corev1.Node) corev1.NodeSele
 		r.Operator = corev1.NodeSelectorOpDoesNotExist
 	case corev1.NodeSelectorOpDoesNotExist:
 		r.Operator = corev1.NodeSelectorOpExists
-	default:
+	default: // Gt or Lt
 		if value, ok := node.Labels[r.Key]; ok {
 			return corev1.NodeSelectorRequirement{Key: r.Key, Operator: corev1.NodeSelectorOpIn, Values: []string{value}}
 		}

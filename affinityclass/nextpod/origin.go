@@ -31,7 +31,8 @@ type Template struct {
 
 // KeepsRevision reports whether a StatefulSet would create the named Pod again from an older template.
 func (t Template) KeepsRevision(pod string) bool {
-	// The name of a StatefulSet's Pod ends in its ordinal. For other kinds, Partition is 0, so the result is false.
+	// The name of a StatefulSet's Pod ends in its ordinal. For other kinds the parse may fail, which does not matter:
+	// their Partition is 0, so the result is false.
 	ordinal, _ := strconv.Atoi(pod[strings.LastIndex(pod, "-")+1:])
 	return ordinal < t.Partition
 }

@@ -16,6 +16,7 @@ import (
 func applyRuntimeClass(pod *corev1.Pod, from Source) error {
 	spec := &pod.Spec
 	class, err := from.RuntimeClass(*spec.RuntimeClassName)
+	// A Source can return the class together with an error about other objects. The class is then used.
 	switch {
 	case class == nil && err != nil:
 		return errUnread
@@ -27,7 +28,8 @@ func applyRuntimeClass(pod *corev1.Pod, from Source) error {
 	if class.Overhead != nil {
 		overhead = class.Overhead.PodFixed.DeepCopy()
 	}
-	// An admitted Pod got its overhead from the earlier admission, so a different value is simply replaced.
+	// An author may not set another overhead than that of the class. A Pod that was admitted before got its value
+	// from that admission, and not from its author, so the value is simply replaced.
 	setByAuthor := !wasAdmitted(pod) && len(spec.Overhead) > 0
 	if setByAuthor && !equality.Semantic.DeepEqual(spec.Overhead, overhead) {
 		return errors.New("spec.overhead differs from that of RuntimeClass " + class.Name + "; remove it")
@@ -60,7 +62,7 @@ func MergeScheduling(selector map[string]string, tolerations []corev1.Toleration
 
 	for _, added := range scheduling.Tolerations {
 		if !slices.ContainsFunc(tolerations, func(own corev1.Toleration) bool { return equality.Semantic.DeepEqual(own, added) }) {
-			tolerations = append(slices.Clip(tolerations), added)
+			tolerations = append(slices.Clip(tolerations), added) // Clip keeps append out of the caller's array
 		}
 	}
 	return selector, tolerations, nil

@@ -28,6 +28,7 @@ func applyPluginConfigs(p *placement.SchedulerProfile, all []configv1.PluginConf
 		}
 		seen[name] = true
 
+		// Check only that the name is that of a known plugin. A pluginConfig entry belongs to no extension point.
 		if err := validatePlugin(configv1.Plugin{Name: name}, anyPlugin, at); err != nil {
 			return err
 		}
@@ -93,6 +94,7 @@ func applyInterPodAffinityArgs(p *placement.SchedulerProfile, args *configv1.Int
 	return nil
 }
 
+// applyNodeAffinityArgs compiles the node affinity that the profile adds to every Pod.
 func applyNodeAffinityArgs(p *placement.SchedulerProfile, args *configv1.NodeAffinityArgs, path *field.Path) (err error) {
 	if args.AddedAffinity == nil {
 		return nil
@@ -112,6 +114,7 @@ func applyNodeAffinityArgs(p *placement.SchedulerProfile, args *configv1.NodeAff
 }
 
 func applyFitArgs(p *placement.SchedulerProfile, args *configv1.NodeResourcesFitArgs, path *field.Path) error {
+	// The profile keeps names and groups in one list, and looks a resource up under both.
 	p.IgnoredResources = slices.Concat(args.IgnoredResources, args.IgnoredResourceGroups)
 	if args.ScoringStrategy == nil {
 		return nil
@@ -165,7 +168,8 @@ func applyBalancedAllocationArgs(p *placement.SchedulerProfile, args *configv1.N
 	return nil
 }
 
-// convertResources validates and converts the resources to score. A weight of 0 defaults to 1.
+// convertResources validates and converts the resources to score. A weight of 0 defaults to 1. It returns nil
+// if there are no resources.
 func convertResources(raw []configv1.ResourceSpec, maxWeight int64, path *field.Path) ([]placement.WeightedResource, error) {
 	var found []placement.WeightedResource
 	for i, r := range raw {
@@ -226,6 +230,7 @@ func applyTopologySpreadArgs(p *placement.SchedulerProfile, args *configv1.PodTo
 		return field.NotSupported(path.Child("defaultingType"), args.DefaultingType, []string{string(configv1.SystemDefaulting), string(configv1.ListDefaulting)})
 	}
 
+	// The listed constraints replace the built-in ones. An empty list leaves no defaults.
 	p.SystemDefaults = false
 	p.DefaultConstraints = nil
 

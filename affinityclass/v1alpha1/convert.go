@@ -88,7 +88,7 @@ func formatRequirement(key string, operator corev1.NodeSelectorOperator, values 
 		return "!" + key
 	case corev1.NodeSelectorOpGt:
 		return key + ">" + strings.Join(values, ",")
-	default:
+	default: // Lt
 		return key + "<" + strings.Join(values, ",")
 	}
 }

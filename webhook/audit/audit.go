@@ -54,7 +54,7 @@ func New(evaluator *Evaluator, s *state.State) *Audit {
 func (a *Audit) Note(note string) { a.notes = append(a.notes, note) }
 
 // Run audits the Pods, built-in workloads and operator resources in a namespace, or in all
-// namespaces if it is empty. It calls progress with the number of Pods when they are evaluated.
+// namespaces if it is empty. It calls progress once, after the scan, with the number of Pods.
 func (a *Audit) Run(ctx context.Context, config *rest.Config, operatorResources []feed.Resource, namespace string, progress func(pods int)) (*Report, error) {
 	return a.RunOn(ctx, ClusterObjects{Config: config, Custom: operatorResources}, namespace, progress)
 }
@@ -69,7 +69,8 @@ func (a *Audit) RunOn(ctx context.Context, objects Objects, namespace string, pr
 	}
 
 	scanner := NewScanner(a.state, a.evaluator.Kinds)
-	if err := scanner.Load(ctx, objects, nil, namespace); err != nil {
+	var noCache *feed.ObjectCache
+	if err := scanner.Load(ctx, objects, noCache, namespace); err != nil {
 		return nil, err
 	}
 
@@ -100,7 +101,7 @@ func (a *Audit) configureAndScan(ctx context.Context, scanner *Scanner, namespac
 	scanner.RequireClassNodes = a.RequireClassNodes
 	scanner.podNamespaces = nil
 	for _, namespace := range namespaces {
-		scanner.ListedIn(namespace)
+		scanner.ListedIn(namespace) // appends to podNamespaces, unless it is ""
 	}
 	scanner.releaseNamespaces = slices.Sorted(slices.Values(scanner.podNamespaces))
 
@@ -226,8 +227,8 @@ func (a *Audit) shouldListTemplate(found *stages, it *admit.Item, hasDeniedPod b
 	t := it.Templates
 	kind := t.Owner.GroupKind
 
-	// A Deployment and its ReplicaSet lack the same Pods, so the ReplicaSet is left out if the Deployment is listed
-	// for them. That is so if the Deployment's template is the worst Item of the workload, and is not admitted either.
+	// A Deployment and its ReplicaSet lack the same Pods, so leave the ReplicaSet out if the Deployment is listed for
+	// them. worst is the Item with the workload's worst result, which is then the Deployment's template.
 	if kind == inventory.ReplicaSet && t.Controlled {
 		worst := found.diagnosis.Summaries[it.Workload].Worst
 		isOtherTemplate := worst != nil && worst != it && !worst.IsPod()
@@ -240,7 +241,8 @@ func (a *Audit) shouldListTemplate(found *stages, it *admit.Item, hasDeniedPod b
 		return true
 	}
 
-	// No Pod is missing, so a built-in workload has all its Pods. A CronJob does not, because it has none between runs.
+	// No Pod is missing, so a built-in workload has all its Pods. The exception is a CronJob, which has none between
+	// runs.
 	isBuiltIn := workload.Path(kind) != ""
 	hasAllPods := isBuiltIn && kind.Kind != "CronJob"
 
@@ -252,7 +254,10 @@ func (a *Audit) shouldListTemplate(found *stages, it *admit.Item, hasDeniedPod b
 	}
 
 	// A finished Job creates no more Pods, so its template no longer matters.
-	return !t.Status.Finished && !hasDeniedPod
+	if t.Status.Finished {
+		return false
+	}
+	return !hasDeniedPod
 }
 
 // addTemplate lists a template that is not admitted, and counts the Pods that its workload lacks.

@@ -109,7 +109,9 @@ type Finding struct {
 	Advice
 }
 
-// addProblems adds each finding of a scan to the entry of its release, or else to the notes.
+// addProblems converts the findings of a scan to Problems, and adds each to the entry of its release. One with the
+// severity Note becomes a note instead. An advise.Finding is a fault that verdicts do not show, unlike the Finding
+// of this package.
 func (a *Audit) addProblems(findings []*advise.Finding) {
 	for _, f := range findings {
 		problem := newProblem(f)
@@ -128,12 +130,13 @@ func (a *Audit) addProblems(findings []*advise.Finding) {
 	}
 }
 
-// buildReport returns the entries that have any problem, sorted.
+// buildReport returns the Report, with the releases that have anything to show, sorted. namespace is empty if the
+// audit covered the whole cluster.
 func (a *Audit) buildReport(namespace string) *Report {
 	r := &Report{Summary: a.summary, Namespace: namespace, Releases: []Release{}, Notes: a.notes, ProblemCounts: a.summary.Problems}
 	if namespace == "" {
-		for _, namespace := range state.Objects[*corev1.Namespace](a.state, state.Namespace) {
-			r.Namespaces = append(r.Namespaces, namespace.Name)
+		for _, object := range state.Objects[*corev1.Namespace](a.state, state.Namespace) {
+			r.Namespaces = append(r.Namespaces, object.Name)
 		}
 	}
 

@@ -96,8 +96,9 @@ func (c *ImpactChange) Conclusions() (found []Conclusion) {
 }
 
 // Stranded returns the part of the report that is about Pods which would be denied or could no longer be scheduled,
-// or nil if there are none. With risks, it includes those that would preempt others or could not be predicted.
-func (r *ImpactReport) Stranded(risks bool) *ImpactReport {
+// or nil if there are none. If includeRisks is set, it also includes the Pods that would preempt others or whose
+// result could not be predicted.
+func (r *ImpactReport) Stranded(includeRisks bool) *ImpactReport {
 	part := *r
 	part.Changes = nil
 	part.Summary = ImpactSummary{Judged: r.Summary.Judged}
@@ -111,9 +112,9 @@ func (r *ImpactReport) Stranded(risks bool) *ImpactReport {
 		isInDoubt := compared.After.Has(diagnose.ResultUnknown) && !wasPending
 
 		switch {
-		case isStopped, risks && compared.Causes(diagnose.ResultPreempts):
+		case isStopped || (includeRisks && compared.Causes(diagnose.ResultPreempts)):
 			part.Summary.Worse++
-		case risks && isInDoubt:
+		case includeRisks && isInDoubt:
 			part.Summary.Unknown++
 		default:
 			continue
@@ -135,8 +136,8 @@ func (r *ImpactReport) OK() bool {
 // Shown is the maximum number of names that a message lists before it is truncated.
 const Shown = advise.MaxNames
 
-// Sentence describes the change. It ends with the message of the new verdict, or of the old one if
-// the new verdict has none.
+// Sentence describes the change. It adds one explanation to the Headline. It prefers one about the result after the
+// change, and falls back to the message of the old verdict and then to the Effect.
 func (c *ImpactChange) Sentence() string {
 	after := &c.After
 	why := cmp.Or(c.newlyPending(), after.Message, after.Evicted, after.Mismatch, after.Preempts, after.Unknown, c.Before.Message, c.Effect)
@@ -158,7 +159,8 @@ func (c *ImpactChange) newlyPending() string {
 func (c *ImpactChange) Headline() string {
 	before, after := c.Before, c.After
 
-	// If a new Pod would stay Pending on both sides, leave that out, unless the change is a cause of it.
+	// If a new Pod would stay Pending on both sides, the old result does not mention that. The new result mentions
+	// it only if the change is a cause.
 	if before.Pending != "" && after.Pending != "" {
 		before.Pending = ""
 		after.Pending = c.newlyPending()

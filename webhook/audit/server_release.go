@@ -43,6 +43,7 @@ func (r *Replica) ReleaseViolations(ctx context.Context, release *lineage.Object
 		return nil, err
 	}
 
+	// Evaluate on a copy of the State, which watch events do not change meanwhile.
 	evaluator := r.newEvaluator(r.State.Fork())
 	namespace := cmp.Or(release.Release.TargetNamespace, release.Namespace)
 	var failures []error // errors.Join drops the nil ones
@@ -65,7 +66,7 @@ func (r *Replica) ReleaseViolations(ctx context.Context, release *lineage.Object
 		pages := pager.New(func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 			return objects.Resource(kind.GroupVersion().WithResource(kind.Plural)).Namespace(namespace).List(ctx, options)
 		})
-		pages.PageBufferSize = 0
+		pages.PageBufferSize = 0 // do not queue pages in memory
 		err := pages.EachListItem(ctx, deployed, func(item runtime.Object) error {
 			if object, ok := item.(*unstructured.Unstructured); ok && metav1.GetControllerOf(object) == nil {
 				evaluate(kind.Plural, object)
@@ -105,7 +106,8 @@ func (r *Replica) operatorResources(ctx context.Context, known *workload.Table, 
 		resolved, _ := lineage.Trace(ctx, pod.Object, r.Lineage.Begin(namespace)).(lineage.Resolved)
 		for i := 1; i < len(resolved.Chain); i++ {
 			below, above := resolved.Chain[i-1].Object, resolved.Chain[i].Object
-			if below == nil || above == nil || above.UID != release.UID || !known.Has(below.GroupKind) {
+			isBelowRelease := below != nil && above != nil && above.UID == release.UID
+			if !isBelowRelease || !known.Has(below.GroupKind) {
 				continue
 			}
 
@@ -120,7 +122,8 @@ func (r *Replica) operatorResources(ctx context.Context, known *workload.Table, 
 	return owners, err
 }
 
-// templateViolations returns the messages of an object's Pod templates that violate their class.
+// templateViolations returns the messages of an object's Pod templates that violate their class. If some templates
+// cannot be evaluated, it still evaluates the others, and also returns the last error.
 func templateViolations(ctx context.Context, evaluator *Evaluator, resource string, object *unstructured.Unstructured) (messages []string, _ error) {
 	text, err := object.MarshalJSON()
 	if err != nil {

@@ -20,7 +20,8 @@ func (r *Reviewer) MutateTemplate(ctx context.Context, namespace, group string, 
 	submitted.Now = now
 	req := submitted.as(gather.TemplateWrite)
 
-	// before and stored are nil for a create.
+	// before is the request for the old version of the workload, and stored is its Pod template. Both are nil for a
+	// create.
 	var before *gather.Request
 	var stored *Pod
 	if old != nil {
@@ -40,12 +41,14 @@ func (r *Reviewer) MutateTemplate(ctx context.Context, namespace, group string, 
 		m.Patch = inject.Remove(&req.Pod)
 
 	case stored != nil && (managedElsewhere || !inject.TemplateCanChange(req, before, old)):
-		// The injection must stay as it is stored.
+		// The injection must stay as it is stored. Put back whatever the update drops of it, and of its record, which
+		// is the annotation that lists what was injected.
 		m.Patch = inject.RecoverRecord(&req.Pod, stored)
 		m.Patch = append(m.Patch, inject.Restore(&req.Pod, stored)...)
 
 	default:
-		// Inject the current classes. The earlier injection is removed first, which needs its record.
+		// Inject the current classes. The earlier injection is removed first, which needs its record. The
+		// stored record is of no use if the update replaces the whole template.
 		manager := decoded.FieldManager(ctx)
 		if stored != nil && !inject.ReplacesTemplate(req, before, manager) {
 			m.Patch = inject.RecoverRecord(&req.Pod, stored)

@@ -36,8 +36,8 @@ type Request struct {
 	// Template is set if Pod is the template of another object. The owner walk starts at that
 	// object.
 	Template *Template
-	// Maker is set if Creator is the user that creates the template's Pods. It is the kind of their
-	// controller.
+	// Maker is the kind of the controller that creates the template's Pods. It is set only if Creator is
+	// the user that this controller acts as.
 	Maker *schema.GroupKind
 	// BeforeMutation is set if the Pod has not passed the mutating webhook. It is then evaluated as
 	// it would be after injection.
@@ -55,7 +55,8 @@ type Request struct {
 // Subject returns the object at which the owner walk starts.
 func (r *Request) Subject() *lineage.Object { return r.as(r.kind()).Subject() }
 
-// kind returns the kind of a request that is not an update.
+// kind returns the kind of a request that is not an update. It ignores BeforeMutation and returns UnmutatedPod for
+// every new Pod. A caller that validates a mutated Pod replaces that with MutatedPod.
 func (r *Request) kind() gather.Kind {
 	switch {
 	case r.Template != nil:
@@ -66,7 +67,7 @@ func (r *Request) kind() gather.Kind {
 	return gather.UnmutatedPod
 }
 
-// as returns a copy of the request for the stages.
+// as converts the request to the type that the stages in webhook/internal/pod use, with the given kind.
 func (r *Request) as(kind gather.Kind) *gather.Request {
 	return &gather.Request{
 		Kind: kind, Namespace: r.Namespace, Pod: r.Pod, Template: r.Template, Creator: r.Creator, Maker: r.Maker,

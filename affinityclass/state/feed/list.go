@@ -1,7 +1,6 @@
 package feed
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -39,12 +38,12 @@ const Page = 500
 func (c Cluster) List(ctx context.Context, into *state.State, namespace string, kinds ...schema.GroupKind) error {
 	for _, kind := range kinds {
 		entry := state.Lookup(kind)
-		if entry == nil {
+		if entry == nil { // a State does not hold this kind
 			continue
 		}
 
 		scope := namespace
-		if entry.Cluster {
+		if entry.Cluster { // the kind is cluster-scoped
 			scope = ""
 		}
 		err := c.loadKind(ctx, into, entry, scope)
@@ -61,7 +60,7 @@ func (c Cluster) List(ctx context.Context, into *state.State, namespace string, 
 // loadKind loads one kind into a State, from the cache if that watches it and otherwise from the cluster.
 func (c Cluster) loadKind(ctx context.Context, into *state.State, entry *state.Kind, namespace string) error {
 	kind := entry.GroupKind()
-	if cached, watched := c.Mirror.List(kind, namespace); watched {
+	if cached, watched := c.Mirror.List(kind, namespace); watched { // a nil Mirror watches nothing
 		return wrapListError(entry.Resource, Set(into, cached))
 	}
 
@@ -72,7 +71,7 @@ func (c Cluster) loadKind(ctx context.Context, into *state.State, entry *state.K
 // withReleaseShape limits the decoding of HelmReleases to the fields that a State reads and their
 // valuesFrom references. A tenant can write a release that decodes to sixty times its JSON size.
 func withReleaseShape(ctx context.Context, into *state.State, kind schema.GroupKind) context.Context {
-	if kind != state.HelmRelease || slices.Contains(into.Options().Whole, kind) {
+	if kind != state.HelmRelease || slices.Contains(into.Options().Whole, kind) { // Whole kinds keep all fields
 		return ctx
 	}
 
@@ -101,12 +100,13 @@ func (c Cluster) list(ctx context.Context, entry *state.Kind, namespace string, 
 		}, options...)
 	}
 
-	// Confirm that an optional kind is missing, and not just that its discovery failed.
+	// A missing optional kind is not an error. But a failed discovery also gives NoMatch, so rule that out first.
 	if entry.Optional && meta.IsNoMatchError(err) {
-		err = cmp.Or(checkMapping(c.Mapper, entry), err) // a discovery error replaces the NoMatch error
-		if meta.IsNoMatchError(err) {
-			return nil
+		discoveryErr := checkMapping(c.Mapper, entry)
+		if discoveryErr != nil && !meta.IsNoMatchError(discoveryErr) {
+			return wrapListError(entry.Resource, discoveryErr)
 		}
+		return nil
 	}
 	return wrapListError(entry.Resource, err)
 }

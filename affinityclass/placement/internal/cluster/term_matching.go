@@ -17,6 +17,9 @@ import (
 // Topology spread uses the first direction, through EachSpread. The calls of Spend charge the work to the
 // step limit. Once that is exceeded, the functions may skip Pods, and the caller must discard the result.
 
+// stepsPerNeighbour is the charge for visiting one scheduled Pod that is known to match.
+const stepsPerNeighbour = 2
+
 // EachMatching calls f for every scheduled Pod that matches one of the request's terms. It skips
 // the request itself, Pods on missing nodes, and those for which Knows is false.
 func (c *Cycle) EachMatching(t *podinfo.Term, f func(*Placed)) {
@@ -34,6 +37,7 @@ func (c *Cycle) EachMatching(t *podinfo.Term, f func(*Placed)) {
 		}
 	}
 
+	// c.namespaces holds only the Pods of the snapshot. Those that the simulation has placed since are in c.added.
 	added := c.added.reachedBy(t)
 	c.Spend(len(added) * t.Steps)
 	for _, p := range added {
@@ -43,6 +47,8 @@ func (c *Cycle) EachMatching(t *podinfo.Term, f func(*Placed)) {
 	}
 }
 
+// eachMatchingIn is EachMatching for one namespace of the snapshot. The Pods of a group share their labels, so the
+// selector is tested once for each group.
 func (c *Cycle) eachMatchingIn(ns *namespace, t *podinfo.Term, f func(*Placed)) {
 	for _, group := range ns.groups {
 		if !c.Spend(t.Steps * group.Labels.LookSteps()) {
@@ -51,7 +57,7 @@ func (c *Cycle) eachMatchingIn(ns *namespace, t *podinfo.Term, f func(*Placed)) 
 		if !t.Selector.Matches(&group.Labels) {
 			continue
 		}
-		c.Spend(2 * len(group.members))
+		c.Spend(stepsPerNeighbour * len(group.members))
 		for _, p := range group.members {
 			if c.isNeighbour(p) {
 				f(p)
@@ -78,10 +84,12 @@ func (c *Cycle) Knows(p *Placed) bool {
 func (c *Cycle) EachExisting(antiAffinity bool, f func(*Placed, *podinfo.Term)) {
 	ns := c.NamespaceOf(c.Pod.Object.Namespace)
 	matchesRequest := func(t *sharedTerm) bool {
-		return t.Refuses() == antiAffinity && c.Spend(t.Steps) && t.Matches(&ns.Namespace, c.Pod.Labels)
+		isRequiredAntiAffinity := t.Refuses()
+		return isRequiredAntiAffinity == antiAffinity && c.Spend(t.Steps) && t.Matches(&ns.Namespace, c.Pod.Labels)
 	}
+	// The holders of a term are the scheduled Pods that have it.
 	visitHolders := func(t *sharedTerm) {
-		if !matchesRequest(t) || !c.Spend(2*t.occurrences) {
+		if !matchesRequest(t) || !c.Spend(stepsPerNeighbour*t.occurrences) {
 			return
 		}
 		for _, h := range t.holders {
@@ -105,7 +113,7 @@ func (c *Cycle) EachExisting(antiAffinity bool, f func(*Placed, *podinfo.Term)) 
 		}
 	}
 
-	// The terms of Pods that were placed in the overlay are not indexed.
+	// The terms of Pods that the simulation has placed are not indexed.
 	for _, p := range c.added.withTerms {
 		for _, t := range p.Extra.Terms {
 			if matchesRequest(t) && !c.isGone(p) {

@@ -26,7 +26,8 @@ func anyNodeHas(c *cluster.Cycle, label string) bool {
 	return slices.ContainsFunc(c.Order, func(n *cluster.NodeInfo) bool { _, has := n.Node.Labels[label]; return has })
 }
 
-// capable drops the nodes that are not labelled as able to run Machines.
+// capable drops the nodes that are not labelled as able to run Machines. It is among the filters only if some node
+// has the label.
 type capable struct{ reason Reason }
 
 func (f *capable) PreFilter(*cluster.Cycle, []*cluster.NodeInfo) bool {
@@ -95,13 +96,14 @@ func (f *cpuPinning) Filter(n *cluster.NodeInfo) *Reason {
 		pinnable = countCPUs(n.Node.Labels[pinnableLabel])
 	}
 
-	free := pinnable - f.Others(n).Pinned
+	free := pinnable - f.Others(n).Pinned // Others is the load on the node without this Machine
 	if f.Pod.Pinned <= free {
 		return nil
 	}
 	return &Reason{
 		Rule:  fmt.Sprintf("cpuPinning requests %d vCPU(s), only %d free", f.Pod.Pinned, max(free, 0)),
-		Short: []Amount{{"vCPU", f.Pod.Pinned, free}}, Alone: true,
+		Short: []Amount{{"vCPU", f.Pod.Pinned, free}},
+		Alone: true, // the shortage is the only obstacle in this filter
 	}
 }
 

@@ -13,29 +13,6 @@ import (
 // This file lists the scheduling features of a Pod that placement predictions do not take into
 // account.
 
-// unmodelledFeatures returns the features that the Pod uses and no stage evaluates.
-func unmodelledFeatures(object *v1.Pod) []string {
-	spec := &object.Spec
-	hasPositivePriority := spec.Priority != nil && *spec.Priority > 0
-	isNew := object.UID == "" // a stored Pod already has the overhead of its RuntimeClass
-	uses := map[string]bool{
-		Allocation:         slices.ContainsFunc(PodRequests(object, Requested()), isDeviceClassResource),
-		"scheduling gates": len(spec.SchedulingGates) > 0,
-		Preemption:         spec.PriorityClassName != "" || hasPositivePriority,
-		runtimeOverhead:    spec.RuntimeClassName != nil && spec.Overhead == nil && isNew,
-		Eviction:           slices.ContainsFunc(spec.Tolerations, Expires),
-	}
-
-	names := podmodel.Unmodelled(spec)
-	for name, used := range uses {
-		if used {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names
-}
-
 // The names of unmodelled features that other code refers to.
 const (
 	// Allocation is device allocation for extended resources, which only kube-scheduler performs.
@@ -47,6 +24,31 @@ const (
 	// runtimeOverhead applies to a new Pod whose admission was not modelled.
 	runtimeOverhead = "overhead of runtime class"
 )
+
+// unmodelledFeatures returns the features that the Pod uses and no stage evaluates.
+func unmodelledFeatures(object *v1.Pod) []string {
+	spec := &object.Spec
+	hasPositivePriority := spec.Priority != nil && *spec.Priority > 0
+	isNew := object.UID == "" // a stored Pod already has the overhead of its RuntimeClass
+	requests := PodRequests(object, Requested())
+	uses := map[string]bool{
+		Allocation:         slices.ContainsFunc(requests, isDeviceClassResource),
+		"scheduling gates": len(spec.SchedulingGates) > 0,
+		Preemption:         spec.PriorityClassName != "" || hasPositivePriority,
+		runtimeOverhead:    spec.RuntimeClassName != nil && spec.Overhead == nil && isNew,
+		Eviction:           slices.ContainsFunc(spec.Tolerations, Expires),
+	}
+
+	// Start with the features that package podmodel reports.
+	names := podmodel.Unmodelled(spec)
+	for name, used := range uses {
+		if used {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
 
 // isDeviceClassResource reports whether a resource name refers to a DeviceClass.
 func isDeviceClassResource(n ResourceAmount) bool {

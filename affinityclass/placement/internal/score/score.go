@@ -68,24 +68,26 @@ func activePlugins(c *cluster.Cycle, nodes []*cluster.NodeInfo, profile Profile)
 	switch {
 	case profile != KubeScheduler:
 		all = leastLoadedPlugins()
-	case c.Elsewhere:
-		return nil // the other scheduler's plugins are unknown
+	case c.Elsewhere: // another scheduler places the Pod, and its plugins are unknown
+		return nil
 	default:
 		all = kubeSchedulerPlugins(c.Profile)
 	}
 
 	var active []Row
-	for _, row := range all {
-		if row.Weight != 0 && row.PreScore(c, nodes) {
-			active = append(active, row)
+	for _, plugin := range all {
+		if plugin.Weight != 0 && plugin.PreScore(c, nodes) {
+			active = append(active, plugin)
 		}
 	}
 	return active
 }
 
-// Rank returns the nodes best first, and the number that tie for first place. A hash of the Pod's
-// name picks one of the tied nodes to swap into first position, so that no node is favoured for its
-// name. Other ties stay in name order. Rank returns nil if the step limit is exceeded.
+// Rank returns the nodes best first, and the number that tie for first place. nodes must not be empty.
+// Rank returns nil if the step limit is exceeded.
+//
+// A hash of the Pod's name picks one of the tied nodes to swap into first position, so that no node is
+// favoured for its name. Other ties stay in name order.
 // Source: prioritizeNodes of k8s.io/kubernetes/pkg/scheduler, v1.37.2.
 func Rank(c *cluster.Cycle, nodes []*cluster.NodeInfo, profile Profile) ([]Candidate, int) {
 	plugins := activePlugins(c, nodes, profile)
@@ -93,12 +95,13 @@ func Rank(c *cluster.Cycle, nodes []*cluster.NodeInfo, profile Profile) ([]Candi
 		return nil, 0
 	}
 
-	// Nodes with equal raw scores share a row of the table. Scores and ranks are computed by row.
+	// Nodes with equal raw scores share a row of the table. scores and ranks are indexed by row, and rank 0 is
+	// the best.
 	table := &scoreTable{Cycle: c, plugins: plugins}
 	rowOfNode := table.scoreNodes(nodes)
 	scores := table.nodeScores()
-	// Only LeastLoaded ranks by the binary affinity score first.
-	ranks := computeRanks(scores, profile == LeastLoaded)
+	binaryAffinityFirst := profile == LeastLoaded
+	ranks := computeRanks(scores, binaryAffinityFirst)
 
 	nodesPerRank := make([]int32, slices.Max(ranks)+1)
 	for _, row := range rowOfNode {

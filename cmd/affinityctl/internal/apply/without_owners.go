@@ -15,8 +15,8 @@ var settings = map[string][]string{
 }
 
 // resultsWithoutOwners returns the possible results for an object that does not record who owns its fields, as in a
-// snapshot without managedFields. The most likely result comes first. kept is the result in which all omitted
-// fields stay.
+// snapshot without managedFields. The most likely result comes first. file is the manifest that is applied. kept is
+// the result of applying it if every field that the file omits stays.
 func resultsWithoutOwners(kept, file *object) []*object {
 	kind := file.GroupVersionKind().GroupKind()
 	if kind == state.Node { // a manifest never describes a whole Node
@@ -32,8 +32,9 @@ func resultsWithoutOwners(kept, file *object) []*object {
 		return []*object{replaced, kept}
 	}
 
-	// The file may also remove the settings that it omits. Remove the annotations first, as a result of its own.
-	// A Namespace that loses its labels too is not governed, which would hide the effect of a removed annotation.
+	// The file may also remove the settings that it omits. One result loses only the annotations, and another
+	// loses the labels too. Both are needed: a Namespace without its labels is not governed, which would hide the
+	// effect of a removed annotation.
 	withoutAnnotations := withoutOmittedSettings(replaced, file, "annotations")
 	withoutBoth := withoutOmittedSettings(withoutAnnotations, file, "labels")
 	return []*object{kept, withoutAnnotations, withoutBoth}

@@ -11,9 +11,12 @@ import (
 )
 
 // FallBackToContextNamespace makes a command that reads all namespaces by default read only the namespace
-// of the current context, for a user without cluster-wide permissions. That happens if the user may list
-// kind in that namespace, but may list neither kind nor any of the alternatives in the whole cluster. All of
-// them are kinds of the core API group. -n and -A turn the fallback off.
+// of the current context, for a user without cluster-wide permissions. It falls back if all of these hold:
+//   - The command reads a cluster, and has neither -n nor -A.
+//   - The user may list neither kind nor any of the alternatives in the whole cluster.
+//   - The user may list kind in the namespace of the context.
+//
+// kind and the alternatives are kinds of the core API group, such as "Pod".
 func (f *Flags) FallBackToContextNamespace(cmd *cobra.Command, kind string, alternatives ...string) {
 	runBefore(cmd, func([]string) error {
 		if len(f.Files) > 0 || *f.Namespace != "" || AllNamespaces(cmd) {
@@ -31,6 +34,7 @@ func (f *Flags) FallBackToContextNamespace(cmd *cobra.Command, kind string, alte
 		}
 
 		for _, clusterWide := range append([]string{kind}, alternatives...) {
+			// Only Forbidden calls for the fallback. Any other error is left to the command's own reads.
 			if !apierrors.IsForbidden(list(clusterWide, "")) {
 				return nil
 			}

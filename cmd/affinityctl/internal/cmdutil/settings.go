@@ -17,12 +17,12 @@ import (
 // reference list separately.
 const OverrideAnnotation = "override"
 
-// ruleFlags returns the flags that override the server's settings, with the values of published if it
-// is not nil.
+// ruleFlags returns a new set of the flags that override the server's settings. They have the values of published,
+// or their defaults if it is nil.
 func ruleFlags(published *settings.Settings) *pflag.FlagSet {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	rules := &state.Options{}
-	rules.AddRules(flags)
+	rules.AddRules(flags) // binds the flags to the fields of rules, which Apply sets below
 	if published != nil {
 		isSetByUser := func(string) bool { return false } // so that every published value applies
 		published.Apply(rules, isSetByUser)
@@ -68,6 +68,7 @@ func (f *Flags) loadSettings(cmd *cobra.Command) error {
 		}
 	})
 
+	// Unless the user has chosen a namespace, use the one that the server publishes.
 	if flag := flags.Lookup("server-namespace"); flag != nil && !flag.Changed {
 		return flag.Value.Set(cmp.Or(f.Settings.Namespace, flag.DefValue))
 	}

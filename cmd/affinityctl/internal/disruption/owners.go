@@ -68,13 +68,14 @@ type Owner struct {
 // ReplicaSet, it returns the Deployment, provided that all of its Pods have its current template.
 func (o *Owners) Get(key Key, pod *corev1.Pod) (*Owner, error) {
 	controller, err := o.decode(key)
-	if !errors.Is(err, ErrOwnerAbsent) || key.GroupKind != replicaSetKind {
+	isAbsentReplicaSet := errors.Is(err, ErrOwnerAbsent) && key.GroupKind == replicaSetKind
+	if !isAbsentReplicaSet {
 		return controller, err
 	}
 
 	// A Deployment names its ReplicaSets after itself and the template hash.
 	name, hasHash := strings.CutSuffix(key.Name, "-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey])
-	if !hasHash {
+	if !hasHash { // the absent ReplicaSet does not belong to a Deployment
 		return nil, err
 	}
 	deployment, err := o.decode(Key{deploymentKind, types.NamespacedName{Namespace: key.Namespace, Name: name}})
@@ -89,6 +90,7 @@ func (o *Owners) Get(key Key, pod *corev1.Pod) (*Owner, error) {
 	return deployment, nil
 }
 
+// decode returns the workload with the key, or ErrOwnerAbsent if the source has no such workload or no template for it.
 func (o *Owners) decode(key Key) (*Owner, error) {
 	if err := o.Failed[key]; err != nil {
 		return nil, err

@@ -51,8 +51,8 @@ func isPluralOf(word, singular string) bool {
 
 func (n ObjectRef) String() string { return n.Kind + "/" + n.Name }
 
-// TrimKind removes a leading "KIND/" from name if KIND is one of kinds, in any case and with or
-// without its API group.
+// TrimKind removes a leading "KIND/" from name if KIND is one of kinds. The comparison ignores case and the API
+// group, so "HelmRelease.helm.toolkit.fluxcd.io/web" becomes "web" for the kind "helmrelease".
 func TrimKind(name string, kinds ...string) string {
 	for _, kind := range kinds {
 		if prefix, trimmed, ok := strings.Cut(name, "/"); ok && isKind(prefix, kind) {

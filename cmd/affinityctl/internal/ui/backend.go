@@ -157,7 +157,7 @@ func (b *SourceBackend) Watch(ctx context.Context, user User, resources []string
 		kind, err := cluster.Kinds.KindFor(groupResource.WithVersion(""))
 
 		// List is called only to find out whether the cache has the kind, so any namespace will do. It returns
-		// false if there is no cache.
+		// false if there is no cache. If KindFor failed, the switch ignores the result.
 		_, cached := b.cache.Mirror.List(kind.GroupKind(), metav1.NamespaceDefault)
 		switch {
 		case meta.IsNoMatchError(err): // the kind is not served, so there is nothing to watch
@@ -201,7 +201,8 @@ func (b *SourceBackend) listenToCache(ctx context.Context, pageKinds map[schema.
 		// A change of any kind refreshes the page, because verdicts depend on more kinds than it shows. For example, a
 		// new AffinityExemption changes the verdicts of Pods. A failed watch is reported only for one of pageKinds.
 		isChange := err == nil
-		if pageKinds[kind] || (isChange && pageUsesCache) {
+		refreshesPage := isChange && pageUsesCache
+		if refreshesPage || pageKinds[kind] {
 			notify(kind.String(), time.Now(), err)
 		}
 	})
@@ -234,9 +235,11 @@ func mergeWatches(changed func(time.Time, error)) watchNotifier {
 		}
 
 		// Always report the same one of several errors, so that the message does not flicker.
+		var reported error
 		if len(failing) > 0 {
-			err = failing[slices.Min(slices.Collect(maps.Keys(failing)))]
+			firstWatch := slices.Min(slices.Collect(maps.Keys(failing)))
+			reported = failing[firstWatch]
 		}
-		changed(last, err)
+		changed(last, reported)
 	}
 }

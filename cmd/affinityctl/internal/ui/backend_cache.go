@@ -80,8 +80,9 @@ func mayReportDenial(event []byte) bool {
 // cacheFiles reads the snapshot into the cache, and indexes its owners.
 func (b *SourceBackend) cacheFiles(ctx context.Context) error {
 	loader := files.NewLoader(state.New(b.base.Rules))
-	loader.Existing = true
+	loader.Existing = true // the files are a snapshot of a cluster
 
+	// cachedOwners leaves out the HelmReleases, so collect them here.
 	var releases []manifest.Document
 	err := b.base.FileReader(metav1.NamespaceDefault).Each(b.base.Files, func(d *manifest.Document) error {
 		if d.Object.GroupKind == state.HelmRelease {
@@ -105,14 +106,14 @@ func (b *SourceBackend) cacheCluster(ctx context.Context) error {
 		return err
 	}
 
-	// Watch two groups of kinds: those that a scan reads but a State does not hold, such as workloads, and those that
-	// a State needs under the present settings.
+	// Watch the kinds that a scan reads but a State does not hold, such as workloads.
 	kinds := slices.DeleteFunc(source.RunningKinds(), func(kind schema.GroupKind) bool { return state.Lookup(kind) != nil })
+	// Also watch the kinds that a State needs under the present settings.
 	for _, row := range state.Kinds(state.New(b.base.Rules).Options()) {
 		kinds = append(kinds, row.GroupKind())
 	}
 	served, err := feed.Served(cluster.Kinds, append(kinds, audit.NamespaceAffinity)...)
-	if err != nil {
+	if err != nil { // served is empty, so nothing is cached, and commands read the cluster themselves
 		b.logError(err.Error())
 	}
 

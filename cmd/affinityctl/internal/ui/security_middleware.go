@@ -16,16 +16,18 @@ import (
 // headers and recovers from panics.
 type guard struct {
 	Config
-	page      *server
+	page      *server // writes the error pages
 	next      http.Handler
-	quotaKeys *lruCache[string]
+	quotaKeys *lruCache[string] // by token hash, the key under which that user's requests are limited
 }
 
+// maxCachedTokens limits the size of guard.quotaKeys.
 const maxCachedTokens = 4096
 
 // maxFormBytes limits the size of a request body.
 const maxFormBytes = 1 << 20
 
+// userKey is the context key of the authenticated User.
 type userKey struct{}
 
 // contentPolicy is the Content-Security-Policy. It allows only the UI's own files, and no inline
@@ -66,6 +68,7 @@ func (g *guard) recoverPanic(w http.ResponseWriter, r *http.Request) {
 	if panicValue == nil {
 		return
 	}
+	// ErrAbortHandler aborts a response on purpose, so it gets no log entry and no error page.
 	if err, isError := panicValue.(error); isError && errors.Is(err, http.ErrAbortHandler) {
 		return
 	}
@@ -75,7 +78,7 @@ func (g *guard) recoverPanic(w http.ResponseWriter, r *http.Request) {
 }
 
 // checkOrigin returns a status and a message if a request has an unexpected Host header, as in DNS
-// rebinding, or comes from another site's script or form.
+// rebinding, or comes from another site's script or form. The message is empty if the request is allowed.
 func (g *guard) checkOrigin(r *http.Request) (int, string) {
 	if len(g.Hosts) > 0 && !slices.Contains(g.Hosts, r.Host) {
 		return http.StatusMisdirectedRequest, "This host name is not allowed. Use the address that affinityctl ui printed."

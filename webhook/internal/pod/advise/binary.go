@@ -22,6 +22,7 @@ import (
 // describeBinaryErrors describes an invalid binary-affinity annotation, with one cause for each error.
 func describeBinaryErrors(d *gather.Description) *verdict.Denial {
 	advice := "correct the annotation"
+	// A Pod usually gets the annotation from its owner, so name that. For a template, the title names the workload.
 	if owner := topOwner(d.Owners.Chain); owner != nil && d.Template == nil {
 		advice += fmt.Sprintf(" of the Pods of %s %s", owner.Object.Kind, owner.Object.Name)
 	}
@@ -32,7 +33,7 @@ func describeBinaryErrors(d *gather.Description) *verdict.Denial {
 		violation := affinityclass.Violation{Field: err.Field, Message: err.ErrorBody()}
 		denied.Broken = append(denied.Broken, violation)
 		texts = append(texts, binaryText(d, violation))
-		denied.Causes[i].Field = inTemplate(d, err.Field)
+		denied.Causes[i].Field = inTemplate(d, err.Field) // CausesOf gave the path within a Pod
 	}
 	denied.Problem = strings.Join(texts, "; ")
 	return denied
@@ -43,13 +44,16 @@ func binaryText(d *gather.Description, v affinityclass.Violation) string {
 	return message.Printable(inTemplate(d, v.Field)) + ": " + v.Message
 }
 
-// binaryWarnings returns one warning for each error in the annotation, and at most limit.
+// binaryWarnings returns one warning for each error in the annotation, and at most limit. If there are more errors,
+// the last warning counts the remaining ones. limit must be at least 1.
 func binaryWarnings(d *gather.Description, violations []affinityclass.Violation, limit int) (warnings []string) {
 	for _, violation := range violations {
 		warnings = append(warnings, message.Clip(title(d)+": "+binaryText(d, violation)))
 	}
-	if more := len(warnings) - limit; more > 0 {
-		warnings = append(warnings[:limit-1], fmt.Sprintf("and %d more", more+1))
+	if len(warnings) > limit {
+		shown := limit - 1
+		omitted := len(warnings) - shown
+		warnings = append(warnings[:shown], fmt.Sprintf("and %d more", omitted))
 	}
 	return warnings
 }
@@ -63,8 +67,8 @@ func describeLostTerms(d *gather.Description) *verdict.Denial {
 	}
 }
 
-// describeUnmet describes required tags that leave the Pod no node. It gives counts and reasons, but no
-// node names.
+// describeUnmet describes required binary affinity tags that leave the Pod no node, or that could not be
+// checked. It gives counts and reasons, but no node names.
 func describeUnmet(d *gather.Description, unmet *decide.UnmetRequirement) *verdict.Denial {
 	denied := &verdict.Denial{Code: http.StatusConflict, Cause: verdict.CauseBinary, Field: decoded.BinaryField().String()}
 	switch {
@@ -73,6 +77,7 @@ func describeUnmet(d *gather.Description, unmet *decide.UnmetRequirement) *verdi
 		if errors.Is(unmet.Err, placement.ErrTooMuch) {
 			fixes = verdict.ByUser("give it fewer terms, requirements and tolerations: " + unmet.Err.Error())
 		}
+		// Unread completes this sentence, for example with "could not be read now".
 		denied.Problem = "the nodes and Pods needed to check its binary affinity"
 		return denied.Unread(unmet.Err, fixes, verdict.NeighboursForbidden)
 	case len(unmet.Neighbours.FirstOfGroup) > 0:

@@ -36,7 +36,7 @@ type podEdit struct {
 	removedAffinity []corev1.NodeSelectorRequirement // required node affinity that conflicts with a class
 	removedTaints   []string                         // keys of the tolerations that reach reserved nodes
 	added           affinityclass.Injection          // the constraints and tolerations of the classes
-	excluded        []*affinityclass.Class           // the complements of reserved classes
+	excluded        []*affinityclass.Class           // for each reserved class to avoid, a class of other nodes
 	// blockedBy is a reserved class that the Pod cannot avoid.
 	blockedBy *affinityclass.Class
 	// err says why the classes cannot be added.
@@ -75,7 +75,8 @@ func planEdit(pod decoded.Pod, target editTarget, reserved []*affinityclass.Clas
 	e := &podEdit{before: pod, after: pod}
 	injection, err := affinityclass.Inject(decoded.Core(&e.after), target.classes...)
 
-	// Remove more and more of the Pod's own constraints, until the classes can be added.
+	// Remove more and more of the Pod's own constraints, until the classes can be added. Only a contradiction starts
+	// the removal. Once started, it also goes on while the remaining constraints match none of the target's nodes.
 	needsRemoval := isContradiction(err)
 	for _, remove := range []func(editTarget){e.removePairs, e.removeRequirements, e.removeAffinity} {
 		if !needsRemoval {
@@ -87,7 +88,7 @@ func planEdit(pod decoded.Pod, target editTarget, reserved []*affinityclass.Clas
 	}
 	e.err = err
 
-	// Without injection, the author must add the classes.
+	// Without injection, the author must add the classes. They become part of the edit, and nothing is left to inject.
 	if injection != nil && !assumeInjection {
 		e.added = *inject.ForTemplate(injection)
 		decoded.Edit(&e.after, e.added.Apply)
@@ -151,7 +152,8 @@ func (e *podEdit) avoid(reserved []*affinityclass.Class, injection *affinityclas
 		}
 
 		// No edit helps a Pod that selects only nodes of the class.
-		if len(asked.Breaks(class)) == 0 {
+		selectsOnlyClass := len(asked.Breaks(class)) == 0
+		if selectsOnlyClass {
 			e.blockedBy = class
 			return
 		}
@@ -167,7 +169,8 @@ func (e *podEdit) avoid(reserved []*affinityclass.Class, injection *affinityclas
 		}
 
 		// What remains is a wildcard, or a toleration from the Pod's own class. The Pod needs it for other nodes
-		// too, so a node affinity excludes the reserved ones.
+		// too, so a node affinity excludes the reserved ones. Complement needs an example of a node outside the class,
+		// and gets one without labels. It returns nil if even that node is in the class.
 		others := class.Complement(&corev1.Node{})
 		if others == nil || len(e.excluded) == maxAvoidedClasses {
 			e.blockedBy = class
@@ -176,6 +179,7 @@ func (e *podEdit) avoid(reserved []*affinityclass.Class, injection *affinityclas
 		e.excluded = append(e.excluded, others)
 	}
 
+	// Add the node affinity for those exclusions. If there are none, exclusion is nil and changes nothing.
 	exclusion, err := affinityclass.Inject(decoded.Core(&e.after), e.excluded...)
 	e.err = cmp.Or(e.err, err)
 	decoded.Edit(&e.after, exclusion.Apply)
@@ -248,7 +252,8 @@ func (e *podEdit) conflict() string {
 }
 
 // planEdit returns the edit after which the Pod satisfies the classes and avoids reserved nodes. It plans from
-// a.unpinned, but compares the result with a.written, so that the edit includes the removal of a node's name.
+// a.unpinned, which lacks the name of a node that the Pod may not use. It then replaces the edit's starting point
+// with a.written, which still has that name, so that the edit includes the removal of the name.
 func (a *adviser) planEdit(classes []*affinityclass.Class, assumeInjection bool) *podEdit {
 	e := planEdit(a.unpinned, editTarget{classes: classes}, a.Reserved, assumeInjection)
 	e.before = a.written

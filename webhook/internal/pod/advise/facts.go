@@ -38,9 +38,10 @@ func factsOf(d *gather.Description) verdict.Facts {
 	return facts
 }
 
+// facts adds the decision and the injection to the result of factsOf.
 func (w *writer) facts() verdict.Facts {
 	facts := factsOf(w.Description)
-	facts.Classes = w.classes
+	facts.Classes = w.classes // it may omit classes that do not exist; see newWriter
 	facts.Action = string(w.decision.Action)
 	facts.Reverted = w.plan.Reverted
 	facts.Injection = w.plan.Added
@@ -54,7 +55,7 @@ func (w *writer) permittedClasses() []string {
 	return slices.DeleteFunc(slices.Clone(w.classes), func(name string) bool { return slices.Contains(w.Forbidden, name) })
 }
 
-// deny returns the text of a denial, with the class, release and lineage that it is based on.
+// deny returns the verdict for a denial, with the class, release and lineage that it is based on.
 func (w *writer) deny(denied *verdict.Denial) verdict.Verdict {
 	d := w.Description
 	v := denied.Apply(verdict.Verdict{Facts: w.facts()}, title(d))
@@ -112,8 +113,8 @@ func inTemplate(d *gather.Description, path string) string {
 	return path
 }
 
-// visibleChain returns the part of the chain that the caller may see. It ends at the first object in
-// another namespace.
+// visibleChain returns the part of the chain that the caller may see. The first object in another namespace
+// is its last element.
 func visibleChain(d *gather.Description, chain []lineage.Hop) []lineage.Hop {
 	for i, hop := range chain {
 		if hop.Object != nil && hop.Object.Namespace != "" && hop.Object.Namespace != d.Namespace {
@@ -135,21 +136,22 @@ func visibleReleases(d *gather.Description) (releases []*lineage.Object) {
 	return releases
 }
 
-// topOwner returns the last owner below the chain's first release, such as the Deployment.
+// topOwner returns the last owner below the chain's first release, such as the Deployment. It returns nil if
+// there is none.
 func topOwner(chain []lineage.Hop) *verdict.Owner {
 	var last *verdict.Owner
 	for i, hop := range chain {
 		if hop.Object == nil || hop.Object.GroupKind == lineage.HelmRelease {
 			break
 		}
-		if i > 0 {
+		if i > 0 { // the first hop is the submitted object itself
 			last = &verdict.Owner{APIVersion: ownerAPIVersion(chain[i-1].Object, hop.Object), Object: hop.Object}
 		}
 	}
 	return last
 }
 
-// maxAPIVersionLength limits the apiVersion of an owner reference, which the API server does not.
+// maxAPIVersionLength limits the apiVersion that is copied from an owner reference. The API server accepts any length.
 const maxAPIVersionLength = 253
 
 // ownerAPIVersion returns the apiVersion in the child's reference to its owner.

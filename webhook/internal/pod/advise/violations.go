@@ -39,7 +39,8 @@ func describeViolated(d *gather.Description, finding *decide.Finding) *verdict.D
 		denied.Code = http.StatusConflict
 	}
 
-	// The first violation determines the cause and the fixes.
+	// The first violation determines the cause and the fixes. The reason was derived from the violations, so at
+	// least one is listed.
 	a := newAdviser(d)
 	rule := listed[0].Rule
 	switch {
@@ -59,6 +60,7 @@ func describeViolated(d *gather.Description, finding *decide.Finding) *verdict.D
 	}
 
 	denied.Fixes = a.withExemption(denied.Fixes)
+	// "kubectl debug node" works in kube-system, which is always excluded, so that replaces every other fix.
 	if a.isNodeDebugger() {
 		denied.Fixes = verdict.ByAdmin("run kubectl debug with -n kube-system")
 	}
@@ -76,12 +78,13 @@ func belongsToReason(rule decide.Rule, reason verdict.Reason) bool {
 	return reason != verdict.ClassReserved
 }
 
-// stallsRollouts reports whether a template that reaches reserved nodes belongs to a DaemonSet whose Pods are denied
-// there. A rolling update counts those Pods as unavailable. The chart value reservedNodes does not apply to node agents.
+// stallsRollouts reports whether reaching reserved nodes would stall the rollouts of a template. That happens to a
+// DaemonSet whose Pods are denied on those nodes, because a rolling update counts such Pods as unavailable.
 func stallsRollouts(d *gather.Description) bool {
 	if !d.IsDaemonSetTemplate() {
 		return false
 	}
+	// The chart value reservedNodes does not apply to host Pods, such as those with hostNetwork.
 	deniedByReservedNodes := d.EnforcesReservations() && !d.Pod.Spec.Host
 	return lookup.Enforces(d.Mode) || deniedByReservedNodes
 }
@@ -89,7 +92,7 @@ func stallsRollouts(d *gather.Description) bool {
 // describeViolations gives each violation its field and message.
 func describeViolations(d *gather.Description, violations []decide.Violation) (described []affinityclass.Violation) {
 	for _, v := range violations {
-		text := v.Proof
+		text := v.Proof // the other rules come with a description
 		switch v.Rule {
 		case decide.MirrorAnnotation:
 			text = affinityclass.Violation{Fence: true, Field: mirrorField, Message: "the kubelet does not check a mirror Pod's node constraints"}
@@ -134,7 +137,7 @@ func describeUnusableNodes(d *gather.Description) string {
 	if len(ways) == 0 && d.Tenancy.Restricted {
 		ways = append(ways, "outside the allowed classes")
 	}
-	if len(ways) == 0 {
+	if len(ways) == 0 { // no class limits the Pod, but its node may be missing or unreadable
 		ways = append(ways, "unknown")
 	}
 	if len(d.Reserved) > 0 {
@@ -155,7 +158,9 @@ func untaintedReservation(d *gather.Description) *affinityclass.Class {
 	evaluated, _ := d.Lookups.Node(d.PinnedNode) // it was read for the decision
 	fit := decide.FitNode(d, evaluated, d.Compiled)
 	outsideFence := d.Tenancy.Restricted && fit.FenceClass == nil
-	node := d.Caches.Node(d.PinnedNode) // a live read has no taints
+
+	// The evaluated node may come from a live read, which has no taints. Take the taints from the cache.
+	node := d.Caches.Node(d.PinnedNode)
 	if node == nil || len(fit.Outside) > 0 || outsideFence {
 		return nil
 	}

@@ -55,12 +55,13 @@ func (s *OwnerSearch) All() iter.Seq2[PossibleOwner, error] {
 	}
 }
 
-// Cached describes the Pod in deny mode under a possible owner, from cached owners and without the policy.
+// Cached describes the Pod as if it were in deny mode and belonged to owner. It reads owners from the cache, and does
+// not add the policy to the result.
 func (s *OwnerSearch) Cached(owner PossibleOwner) (*Description, error) {
 	return s.assume(owner, s.reads.cachedOwners())
 }
 
-// Live is like Cached, with live reads and with the policy.
+// Live is like Cached, but reads the owners from the API server and adds the live policy.
 func (s *OwnerSearch) Live(owner PossibleOwner) (*Description, error) {
 	d, err := s.assume(owner, s.reads.liveOwners())
 	if err != nil {
@@ -90,6 +91,7 @@ func (s *OwnerSearch) assume(owner PossibleOwner, get lineage.Getter) (*Descript
 
 	req := *s.pod.Request
 	req.Mode = policy.Deny
+	// The walk started at a Pod, so describeOwners gets no template.
 	d := &Description{
 		Request: &req, Settings: s.pod.Settings, Record: s.pod.Record, PinnedNode: s.pod.PinnedNode,
 		Owners: describeOwners(outcome, nil), Lookups: Lookups{Node: s.pod.Lookups.Node},
@@ -99,7 +101,8 @@ func (s *OwnerSearch) assume(owner PossibleOwner, get lineage.Getter) (*Descript
 	return d, nil
 }
 
-// lastRelease returns an unresolved walk up to the last release that it reached.
+// lastRelease converts an unresolved walk to one that is resolved at the last release that it reached. It returns an
+// error if the walk reached none.
 func lastRelease(outcome lineage.Outcome) (lineage.Resolved, error) {
 	reached := lineage.Resolved{Chain: walk.Chain(outcome)}
 	if releases := reached.Releases(); len(releases) > 0 {
@@ -125,6 +128,7 @@ func (s *OwnerSearch) releasesFor(namespace string) ([]*lineage.Object, error) {
 	if recorder := RecorderOf(s.reads.ctx); recorder != nil {
 		recorder.Deployers(namespace, releases)
 	}
+	// Another tenant must not be able to block the namespace by naming it as the target of a release.
 	releases = slices.DeleteFunc(releases, func(release *lineage.Object) bool { return lookup.OfAnotherTenant(release, namespace, s.Policy) })
 
 	// Add the releases that are on the Pod's chain, or that a Flux label there names. They may be too new for the cache.
@@ -132,7 +136,8 @@ func (s *OwnerSearch) releasesFor(namespace string) ([]*lineage.Object, error) {
 		if hop.Object == nil || hop.Object.Namespace != namespace {
 			continue
 		}
-		if hop.Object.Release != nil {
+		isRelease := hop.Object.Release != nil
+		if isRelease {
 			releases = append(releases, hop.Object)
 		}
 		if name, ok := lineage.FluxRelease(hop.Object); ok {
@@ -150,6 +155,7 @@ func mayHaveClass(release *lineage.Object) bool {
 
 	derived := policy.OfRelease(release)
 	_, labelled := lineage.FluxRelease(release)
+	// Awaited and TakesFrom concern a class that comes from an object in spec.valuesFrom.
 	mayName := derived.Class != "" || derived.Awaited() || len(release.Release.TakesFrom) > 0
 	mayInherit := labelled || len(release.Owners) > 0
 	return mayName || mayInherit

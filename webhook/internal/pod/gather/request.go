@@ -45,7 +45,7 @@ type Request struct {
 	Pod       decoded.Pod
 	Template  *decoded.Template // set for PodTemplate and TemplateWrite
 	Creator   decoded.Creator
-	Maker     *schema.GroupKind
+	Maker     *schema.GroupKind // the kind of the controller that creates a template's Pods, or nil
 	Mode      policy.Mode
 	Now       time.Time
 	DryRun    bool
@@ -68,7 +68,8 @@ func (r *Request) MarkedAsMirror() bool {
 	return marked
 }
 
-// IsMirrorPod reports whether a node is creating the mirror of a static Pod. An update never counts.
+// IsMirrorPod reports whether a node is creating the mirror of a static Pod. The update that removes a
+// scheduling gate never counts.
 func (r *Request) IsMirrorPod() bool {
 	return r.Kind != GateRemoval && r.MarkedAsMirror() && slices.Contains(r.Creator.Groups, "system:nodes")
 }
@@ -106,7 +107,8 @@ func (r *Request) IsPerNodeTemplate() bool {
 // AnnotatedClass returns the class in the annotation of the Pod or template, or "".
 func (r *Request) AnnotatedClass() string { return r.Pod.Metadata.Annotations[policy.ClassAnnotation] }
 
-// WorkloadClass returns the class that a workload names in its template or its own metadata.
+// WorkloadClass returns the class that a workload names in its template or its own metadata. The request
+// must have a Template.
 func (r *Request) WorkloadClass() string {
 	return cmp.Or(r.AnnotatedClass(), r.Template.Owner.Annotations[policy.ClassAnnotation])
 }
@@ -133,20 +135,21 @@ func (r *Request) Subject() *lineage.Object {
 	}
 }
 
-// Additions returns what the classes would add to the Pod, or an error if the Pod contradicts them. A
-// template stands for a Pod that its owner controls.
+// Additions returns what the classes would add to the Pod, or an error if the Pod contradicts them.
 func (r *Request) Additions(classes []*affinityclass.Class) (*affinityclass.Injection, error) {
 	if len(classes) == 0 {
 		return nil, nil
 	}
 	pod := decoded.Core(&r.Pod)
 	if r.Template != nil {
+		// Inject needs a controller reference, which a template lacks. Its Pods belong to the object that holds it.
 		pod.OwnerReferences = []metav1.OwnerReference{{Kind: r.Template.Owner.Kind, Name: r.Template.Owner.Name, Controller: new(true)}}
 	}
 	return affinityclass.Inject(pod, classes...)
 }
 
-// PodOfRelease returns a request for an unconstrained Pod of a release, or of no release.
+// PodOfRelease returns a request in deny mode for an imaginary Pod without constraints. Its Flux labels link it to
+// release. If that is nil, the Pod belongs to no release.
 func PodOfRelease(namespace string, release *lineage.Object) *Request {
 	req := &Request{Namespace: namespace, Mode: policy.Deny}
 	req.Pod.Metadata.Name = "any"

@@ -12,14 +12,14 @@ import (
 // JSON pointers and field names of the affinity term lists.
 const (
 	affinityPath   = "/spec/affinity"
-	withPath       = affinityPath + "/podAffinity"
-	withoutPath    = affinityPath + "/podAntiAffinity"
+	withPath       = affinityPath + "/podAffinity"     // for the "with" tags of binary affinity
+	withoutPath    = affinityPath + "/podAntiAffinity" // for its "without" tags
 	requiredField  = "requiredDuringSchedulingIgnoredDuringExecution"
 	preferredField = "preferredDuringSchedulingIgnoredDuringExecution"
 )
 
-// schedulingPatch returns the operations that turn the Pod from into the Pod to. It compares only the fields that
-// an injection can change.
+// schedulingPatch returns the operations that turn one Pod into another. It compares only the fields that an
+// injection can change.
 func schedulingPatch(from, to *decoded.Pod) []patch.Op {
 	before, after := &from.Spec, &to.Spec
 	ops := patchNodeSelector(before.NodeSelector, after.NodeSelector)
@@ -27,6 +27,7 @@ func schedulingPatch(from, to *decoded.Pod) []patch.Op {
 	ops = patch.List(ops, "/spec/tolerations", before.Tolerations, after.Tolerations)
 	ops = patch.List(ops, "/spec/topologySpreadConstraints", before.TopologySpreadConstraints, after.TopologySpreadConstraints)
 
+	// An injection writes one label and one annotation. patch.Map compares only the keys that it is given.
 	ops = append(ops, patch.Map("labels", from.Metadata.Labels, to.Metadata.Labels, decoded.LabelSet{affinityclass.WorkloadLabel})...)
 	return append(ops, patch.Map("annotations", from.Metadata.Annotations, to.Metadata.Annotations, decoded.LabelSet{affinityclass.InjectedAnnotation})...)
 }
@@ -34,6 +35,7 @@ func schedulingPatch(from, to *decoded.Pod) []patch.Op {
 // patchNodeSelector returns the operations that change one nodeSelector into another.
 func patchNodeSelector(before, after map[string]string) []patch.Op {
 	const path = "/spec/nodeSelector"
+	// A JSON patch cannot add a key to a map that does not exist.
 	if len(before) == 0 && len(after) > 0 {
 		return []patch.Op{{Op: "add", Path: path, Value: after}}
 	}

@@ -44,7 +44,7 @@ func Run(ctx context.Context, src *source.Source, o Options, namespaces []string
 	}
 
 	progressing := true           // false once the wait for releases has timed out
-	labelled := map[string]bool{} // by namespace
+	labelled := map[string]bool{} // the namespaces that some round has changed
 	for {
 		reports, err := o.assess(ctx, src, cluster, namespaces)
 		if err != nil || !o.Apply {
@@ -86,14 +86,15 @@ func Run(ctx context.Context, src *source.Source, o Options, namespaces []string
 func (o *Options) assess(ctx context.Context, src *source.Source, cluster *source.Cluster, namespaces []string) ([]*Report, error) {
 	options := o.auditOptions(policy.Deny)
 	options.RequireClassNodes = !o.AllowEmptyClass
-	audits, read, err := auditcmd.EvaluateAdoption(ctx, src, options, namespaces)
+	audits, clusterState, err := auditcmd.EvaluateAdoption(ctx, src, options, namespaces)
 	if err != nil {
 		return nil, err
 	}
 
 	reports := make([]*Report, len(namespaces))
 	for i, namespace := range namespaces {
-		object, err := getNamespace(ctx, cluster, namespace) // the State's copy has the assumed inject label
+		// Read the real labels. With Inject, the audit has set the inject label on the copy in clusterState.
+		object, err := getNamespace(ctx, cluster, namespace)
 		if err != nil {
 			return nil, err
 		}
@@ -110,17 +111,17 @@ func (o *Options) assess(ctx context.Context, src *source.Source, cluster *sourc
 		if governed {
 			report.Mode = settings.Mode
 			report.Injecting = settings.Inject
-			report.unlabelled = settings.Unlabelled
+			report.unlabelled = settings.Unlabelled // governed through a chart value, without an enforce label
 			report.hasInjectLabel = object.Labels[policy.InjectLabel] == "true"
-			report.Awaited, _ = pendingReleases(read, namespace)
+			report.Awaited, _ = pendingReleases(clusterState, namespace)
 		}
 
 		// The first enforce label ends the exemptions of the namespace's ServiceAccounts.
 		if !governed || report.unlabelled {
-			if err := source.RequireKinds(read, "", state.AffinityExemption); err != nil {
+			if err := source.RequireKinds(clusterState, "", state.AffinityExemption); err != nil {
 				return nil, err
 			}
-			report.Ends = audit.ExemptionsOf(read.Policy(), namespace)
+			report.Ends = audit.ExemptionsOf(clusterState.Policy(), namespace)
 		}
 	}
 
@@ -128,8 +129,9 @@ func (o *Options) assess(ctx context.Context, src *source.Source, cluster *sourc
 	if err != nil {
 		return nil, err
 	}
+
+	// The order matters: planInjection reads Next, and postponeMoves may cancel both decisions.
 	for _, report := range reports {
-		// The order matters: planInjection reads Next, and postponeMoves may cancel both decisions.
 		report.Next = report.nextMode(deniedInAuditMode[report.namespace()])
 		if o.Inject {
 			report.planInjection()
@@ -143,12 +145,13 @@ func (o *Options) assess(ctx context.Context, src *source.Source, cluster *sourc
 func (r *Report) planInjection() {
 	switch {
 	case r.Injecting:
-		// The label moves no Pod now. It keeps injection on if the chart's value is turned off.
+		// Injection is on already, perhaps only through the chart's value. The label then moves no Pod, but keeps
+		// injection on if that value is turned off.
 		r.InjectNext = !r.hasInjectLabel
 	case r.changesMode():
 		r.InjectNext = true
 	default:
-		// Injection moves Pods in every mode, but rejects none before deny mode.
+		// The mode stays as it is. Injection moves Pods in every mode, but rejects none before deny mode.
 		wouldDeny := r.Mode == policy.Deny && hasDenials(&r.Audit.Summary)
 		r.InjectNext = r.isGoverned() && !r.mayStrandPods() && !wouldDeny
 		r.injectBlocked = !r.InjectNext
@@ -177,11 +180,14 @@ func (o *Options) findDeniedInAuditMode(ctx context.Context, src *source.Source,
 	}
 
 	audits, _, err := auditcmd.EvaluateAdoption(ctx, src, o.auditOptions(policy.Audit), candidates)
+	if err != nil {
+		return nil, err
+	}
 	denied := map[string]bool{}
 	for _, report := range audits {
 		denied[report.Namespace] = hasDenials(&report.Summary)
 	}
-	return denied, err
+	return denied, nil
 }
 
 // nextMode returns the mode that the namespace can take now, or "". Even audit mode can do harm: it ends the

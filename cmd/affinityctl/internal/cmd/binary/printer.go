@@ -16,6 +16,8 @@ import (
 
 // This file formats the reports of "affinityctl binary" as text.
 
+// print writes the converted value if the report has one. Otherwise it writes the converted objects: as YAML
+// documents, or in JSON as one object or a List.
 func (r *ConvertReport) print(w io.Writer, format output.Format) error {
 	switch {
 	case r.Value != nil && format == output.Text:
@@ -53,9 +55,9 @@ func (r *FindReport) Text(width int) string {
 	return list.Text(width)
 }
 
-// Listing returns one row for each weighted value.
+// Listing returns one row for each value that still has weights, with the binary value that it becomes.
 func (r *FindReport) Listing() output.Listing {
-	list := output.Listing{Header: []string{"OBJECT", "TEMPLATE", "VALUE", "BECOMES", "PATH"}, Wide: 1}
+	list := output.Listing{Header: []string{"OBJECT", "TEMPLATE", "VALUE", "BECOMES", "PATH"}, Wide: 1} // PATH needs -o wide
 	for _, found := range r.Results {
 		group := schema.FromAPIVersionAndKind(found.Object.APIVersion, found.Object.Kind).Group
 		list.Rows = append(list.Rows, output.Row{Names: output.Names(group, found.Object.Kind, found.Object.Name), Cells: []string{

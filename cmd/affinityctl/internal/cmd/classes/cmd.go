@@ -66,11 +66,14 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 		if err != nil {
 			return err
 		}
-		return o.Print(cmd, detail, len(detail.Notes) > 0)
+		isIncomplete := len(detail.Notes) > 0 // makes the command exit with status 1
+		return o.Print(cmd, detail, isIncomplete)
 	}
+
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
 	if err != nil {
 		return err
 	}
-	return o.Print(cmd, report, len(report.Notes) > 0)
+	isIncomplete := len(report.Notes) > 0
+	return o.Print(cmd, report, isIncomplete)
 }

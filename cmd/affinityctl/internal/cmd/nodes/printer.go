@@ -19,6 +19,7 @@ func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 
 // Listing returns one row for each node.
 func (r *Report) Listing() output.Listing {
+	// Wide hides the last column, LABELS, unless the output is -o wide.
 	list := output.Listing{Header: []string{"NAME", "READY", "SCHEDULABLE", "TAINTS", "ADDRESSES", "CLASSES"}, Wide: 1, Empty: "No nodes found.", Notes: r.Notes}
 	if len(r.Nodes) > 0 && r.Nodes[0].Usage != nil {
 		list.Header = append(list.Header, usageHeader()...)
@@ -53,7 +54,7 @@ func (n *Detail) Text(width int) string {
 		{"Labels", apilabels.Set(n.Labels).String()},
 	}
 
-	const column = 13
+	const column = 13 // where the values start: the longest name, its colon and a space
 	var b strings.Builder
 	for _, field := range fields {
 		b.WriteString(output.Wrap(fmt.Sprintf("%-*s%s", column, field.name+":", cmp.Or(field.text, "-")), width, column))

@@ -64,15 +64,18 @@ func (r *Report) Filter(f Filter) (*Report, error) {
 
 // usesClass reports whether the release, or one of its Pods or templates, has a class.
 func (r *Release) usesClass(class string) bool {
-	return r.Class == class || slices.ContainsFunc(r.OtherClasses, func(c OtherClass) bool { return slices.Contains(strings.Split(c.Class, ","), class) })
+	listsClass := func(other OtherClass) bool {
+		return slices.Contains(strings.Split(other.Class, ","), class) // a Pod can have several classes
+	}
+	return r.Class == class || slices.ContainsFunc(r.OtherClasses, listsClass)
 }
 
 // detail returns a report for one release, listing each part with the lineage that trace returns. It
 // returns false if the release does not exist.
 func (r *Report) detail(namespace, name string, trace func(*audit.Standing) *lineagecmd.Report) (*Report, bool) {
 	at := slices.IndexFunc(r.Releases, func(one Release) bool { return one.Namespace == namespace && one.Name == name })
-	// A HelmRelease may deploy into this namespace from another one. The entry without a name, which holds
-	// what belongs to no release, must come from this namespace.
+	// A HelmRelease may deploy into this namespace from another one, so fall back to the name alone. An empty name
+	// stands for the objects of a namespace that belong to no release, and has no such fallback.
 	if at < 0 && name != "" {
 		at = slices.IndexFunc(r.Releases, func(one Release) bool { return one.Name == name })
 	}

@@ -31,13 +31,16 @@ func findLeftovers(ctx context.Context, clients kubernetes.Interface, configurat
 		}
 
 		for _, condition := range webhook.MatchConditions {
-			var cause string
+			var cause string // what the condition is left over from; empty if it is not a leftover
 			switch {
 			// The chart turns a condition off by setting its expression to "true".
 			case condition.Expression == "true":
 			case condition.Name == "asked-when-it-was-created":
-				// This condition is safe only while the fail-static policy validates the Pods that it skips.
-				binding := mainName + "-fail-static" + strings.TrimPrefix(name, "validate-pod")
+				// This condition is safe only while the fail-static policy validates the Pods that it skips. The
+				// webhook "validate-pod<suffix>" has the policy binding "<mainName>-fail-static<suffix>". If the
+				// user may not read that binding, nothing is reported.
+				suffix := strings.TrimPrefix(name, "validate-pod")
+				binding := mainName + "-fail-static" + suffix
 				_, err := clients.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Get(ctx, binding, metav1.GetOptions{})
 				if apierrors.IsNotFound(err) {
 					cause = "failStatic, which is off, so new Pods are not validated"

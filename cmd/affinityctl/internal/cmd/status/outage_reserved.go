@@ -21,8 +21,8 @@ import (
 // webhook entry reserved-nodes-closed fails closed, so a Pod that matches the entry is rejected during an
 // outage. The functions here repeat the entry's namespace selector and match condition.
 
-// addReservedNodesOutage adds the workloads that reservedNodes would block to the outage check. It appends that
-// check if failStatic is off. It also adds those workloads to r.Outage.
+// addReservedNodesOutage adds the workloads that reservedNodes would block to the outage check and to r.Outage.
+// If the chart value failStatic is off, checks has no outage check yet, and one is appended.
 func (r *Report) addReservedNodesOutage(checks []Check, server *settings.Settings, st *state.State, scan *audit.Scan) []Check {
 	if server == nil || st.Options().Scope.ReservedNodes != policy.Deny {
 		return checks
@@ -53,8 +53,10 @@ func (r *Report) addReservedNodesOutage(checks []Check, server *settings.Setting
 }
 
 // reservationFailsClosed reports whether the API server sends the Pods of a namespace to reserved-nodes-closed.
-// A namespace in deny mode has entries of its own. One with the enforce label audit or warn goes to an entry
-// that fails open.
+// It does not in these cases:
+//   - The namespace is in deny mode, which has webhook entries of its own.
+//   - It has the enforce label audit or warn. Its Pods then go to an entry that fails open.
+//   - It is excluded.
 func reservationFailsClosed(st *state.State, name string) bool {
 	namespace, known := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
 	if !known {
@@ -81,7 +83,8 @@ func mayReachListedNodes(standing *audit.Standing, taints []string) bool {
 	isRunningPod := request.Template == nil
 	if isRunningPod {
 		pod = nextpod.WithoutInjection(pod) // nothing is injected during an outage
-		pod.Spec.NodeName = ""              // the scheduler has set it, unless the template does too
+		// The scheduler has probably set the name. A template that sets it is caught by its own standing.
+		pod.Spec.NodeName = ""
 	}
 
 	return pod.Spec.NodeName != "" || slices.ContainsFunc(pod.Spec.Tolerations, func(t corev1.Toleration) bool {

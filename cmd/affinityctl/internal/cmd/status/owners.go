@@ -33,6 +33,7 @@ const (
 	ownerBlocksPods
 )
 
+// ownerEffects gives the result of the finding for each effect, and the end of its message.
 var ownerEffects = map[ownerEffect]struct {
 	result Result
 	text   string
@@ -109,12 +110,13 @@ func effectOfUnreadableOwner(ctx context.Context, in *source.Inventory, s *audit
 	}
 
 	outcome := lineage.Trace(ctx, request.Subject(), in.Reads(request.Namespace))
-	// The cases go from the worst effect to the mildest. Lasting means that a retry would fail too.
 	unread, isUnread := outcome.(lineage.Unknown)
+
+	// The cases go from the worst effect to the mildest.
 	switch {
 	case namesClass(outcome):
 		return ownerClassIgnored
-	case isUnread && !unread.Lasting:
+	case isUnread && !unread.Lasting: // a retry may succeed
 		return ownerReadFailed
 	// The Pod runs outside its class, or is admitted only because its namespace is not in deny mode.
 	case s.Outside || !isAdmittedInDenyMode(ctx, in.Evaluator, *request):
@@ -155,8 +157,9 @@ func namesClass(outcome lineage.Outcome) bool {
 // isAdmittedInDenyMode reports whether a Pod satisfies its classes whatever its owner is. The other modes admit every
 // Pod whose owner is unreadable, so their verdict does not show that.
 func isAdmittedInDenyMode(ctx context.Context, evaluator *audit.Evaluator, request review.Request) bool {
-	request.Mode, request.BeforeMutation = policy.Deny, true
-	// Able returns the Reviewer for the namespace. BeforeMutation makes it evaluate the Pod after injection.
-	verdict := evaluator.Able(request.Namespace).Pod(ctx, &request)
+	request.Mode = policy.Deny
+	request.BeforeMutation = true // the Reviewer then injects the classes before it evaluates the Pod
+	reviewer := evaluator.Able(request.Namespace)
+	verdict := reviewer.Pod(ctx, &request)
 	return verdict.Admits()
 }

@@ -18,11 +18,11 @@ func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 func (r *Report) Listing() output.Listing {
 	list := output.Listing{
 		Header: []string{"NAMESPACE", "MODE", "CLASSES", "DECIDED BY", "DEFAULT", "INJECT", "TENANT"},
-		Wide:   1,
+		Wide:   1, // TENANT needs -o wide
 		Empty:  "No Tenants found, and no namespace has an allow-list, a default class or injection.",
 		Notes:  slices.Concat(r.Warnings, r.Notes),
 	}
-	if len(r.Notes) > 0 { // something was not read
+	if len(r.Notes) > 0 { // something was not read, so make no claim about the namespaces
 		list.Empty = "No Tenants found."
 	}
 
@@ -49,6 +49,7 @@ func (t *Tenant) row() output.Row {
 		defaultClass += " (from " + t.DefaultFrom + ")"
 	}
 
+	// Build a Namespace only to reuse its formatting methods.
 	n := &Namespace{Mode: t.Mode, Inject: t.Inject, Restricted: t.Restricted, Allowed: t.Allowed}
 	indent := strings.Repeat("  ", t.Depth)
 	return output.Row{
@@ -59,7 +60,7 @@ func (t *Tenant) row() output.Row {
 
 // namespaceRow returns the row of a namespace that has no Tenant of its own.
 func (r *Report) namespaceRow(n *Namespace) output.Row {
-	// The namespace of a tenant has no Tenant only if that is missing, and then no class is allowed.
+	// n.Tenant means that the namespace should have a Tenant object. If that object is missing, no class is allowed.
 	isTenantMissing := n.Tenant && len(n.Allowed) == 0
 
 	var decidedBy string

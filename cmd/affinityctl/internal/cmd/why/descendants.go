@@ -54,6 +54,7 @@ func (e *explainer) explainNamed(report *Report, d *manifest.Document) error {
 		if s.Object.Kind != d.Object.Kind || s.Object.Name != d.Object.Name {
 			continue
 		}
+		// Two API groups can have kinds of the same name.
 		if schema.FromAPIVersionAndKind(s.Object.APIVersion, s.Object.Kind).Group != d.Object.Group {
 			continue
 		}
@@ -78,7 +79,8 @@ func (e *explainer) explainNamed(report *Report, d *manifest.Document) error {
 		e.addDescendants(report, scan, d.Object, explained)
 	}
 	report.addUnread(scan)
-	report.addProblems(scan, explained, "")
+	const noRelease = ""
+	report.addProblems(scan, explained, noRelease)
 	return nil
 }
 
@@ -120,7 +122,8 @@ func (e *explainer) scan() (*audit.Scan, error) {
 	return scan, nil
 }
 
-// addUnread adds a note for each input that a scan could not read, except those that are noted already.
+// addUnread adds a note for each input that a scan could not read, except those that are in r.Notes or in
+// noted. For a Forbidden error it also records the resource, whether or not it adds a note.
 func (r *Report) addUnread(scan *audit.Scan, noted ...string) {
 	for _, err := range scan.Unread {
 		if !slices.Contains(noted, err.Error()) && !slices.Contains(r.Notes, err.Error()) {
@@ -190,11 +193,11 @@ func (e *explainer) explainDescendants(report *Report, ancestor *lineage.Object)
 	return nil
 }
 
-// addDescendants adds the objects whose lineage passes through ancestor to explained. An object with a
-// controller gets an item only if it has a problem that its controller's item does not show.
+// addDescendants adds the objects whose lineage passes through ancestor to explained, and their items to the report.
+// An object with a controller gets an item only if it has a problem that its controller's item does not show.
 func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *lineage.Object, explained map[audit.Object]bool) {
 	hadItem := maps.Clone(explained)
-	// explainDescendants starts without items, and explainNamed with that of the named object.
+	// explained starts empty for explainDescendants. For explainNamed it holds the named object.
 	hasOnlyDescendants := len(hadItem) == 0
 
 	for _, s := range scan.Standings {
@@ -204,9 +207,9 @@ func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *l
 			continue
 		}
 
-		// An object is controlled if it is not the top-level owner, and that owner has a Pod template. Standings
-		// lists templates before Pods, so testing the first one is enough.
-		controlled := s.Workload.Object != s.Object && isTemplate(s.Workload.Standings[0])
+		// Standings lists templates before Pods, so its first entry shows whether the top-level owner has a template.
+		isTopLevel := s.Workload.Object == s.Object
+		controlled := !isTopLevel && isTemplate(s.Workload.Standings[0])
 		switch {
 		case lineagecmd.PassesThrough(chain, ancestor):
 			explained[s.Object] = true

@@ -24,7 +24,8 @@ func (c *Chart) Propose() (proposal delivery.Delivery, notes []string, err error
 		return delivery.Delivery{Form: delivery.Scheduling}, nil, nil
 	}
 
-	// Compute all values, including the defaults of the subcharts.
+	// Compute all values, including the defaults of the subcharts. ProcessDependencies modifies the chart, so
+	// load it again.
 	fresh, err := loader.Load(c.options.Dir)
 	if err != nil {
 		return proposal, nil, err
@@ -59,6 +60,7 @@ type pathCollector struct {
 func (p *pathCollector) collect(values map[string]any, path []string) {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		isCopyOfGlobal := len(path) > 0 && key == "global" // Helm copies the global values to every subchart
+		// A delivery path can escape a dot, but cannot express an empty key or one with brackets.
 		fitsInPath := key != "" && !strings.ContainsAny(key, "[]")
 		if isCopyOfGlobal || !fitsInPath {
 			continue
@@ -69,6 +71,7 @@ func (p *pathCollector) collect(values map[string]any, path []string) {
 		if part := delivery.Part(key); acceptsPart(part, value) {
 			name := strings.Join(keyPath, ".")
 			p.paths[name] = part
+			// acceptsPart accepts a list only for tolerations. Helm replaces lists instead of merging them.
 			if list, ok := value.([]any); ok && len(list) > 0 {
 				p.notes = append(p.notes, fmt.Sprintf("%s: a class with tolerations replaces the chart's default ones; copy them to the values of the release", name))
 			}

@@ -29,7 +29,8 @@ func (p *Platform) renderUpgrade(c *Chart, release *manifest.Document, spec *rel
 	upgrade.capabilities = c.capabilities.Copy()
 	upgrade.lookup = findInstalled(installed, c.lookup)
 
-	documents, err := p.render(&upgrade, release, spec, "install")
+	const skippedHooks = "install" // the rendering of the installation already has those hooks
+	documents, err := p.render(&upgrade, release, spec, skippedHooks)
 	if err != nil {
 		return nil, fmt.Errorf("as an upgrade: %w", err)
 	}
@@ -46,10 +47,11 @@ func (p *Platform) renderUpgrade(c *Chart, release *manifest.Document, spec *rel
 // unless they find the passwords that they generated.
 func findInstalled(installed []manifest.Document, others Finder) Finder {
 	var own Lookup
-	own.Give(installed)
+	own.Give(installed) // the objects that own.find searches
 	return func(apiVersion, kind, namespace, name string) (map[string]any, error) {
 		found, err := own.find(apiVersion, kind, namespace, name)
 		isList := name == "" // a list may also match objects outside the release
+		// A failure of own.find only means that the other Finder must answer.
 		if err != nil || len(found) == 0 || isList {
 			return others(apiVersion, kind, namespace, name)
 		}

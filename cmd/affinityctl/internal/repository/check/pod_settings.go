@@ -16,7 +16,8 @@ import (
 // This file evaluates the settings of a custom resource that can get its Pods denied even with injection:
 // class annotations and tolerations.
 
-// podSetting is a class annotation or a list of tolerations in the spec of a custom resource.
+// podSetting is a class annotation or a list of tolerations in the spec of a custom resource. Either class or
+// tolerations is set.
 type podSetting struct {
 	path        string
 	class       string
@@ -32,6 +33,7 @@ func findPodSettings(object []byte) (settings []podSetting) {
 	delete(fields, "metadata")
 	delete(fields, "status")
 
+	const keepWalking = false // walkFields stops at the first true
 	walkFields(fields, "", func(path, name string, value any) bool {
 		setting := podSetting{path: path}
 		if name == policy.ClassAnnotation {
@@ -39,19 +41,19 @@ func findPodSettings(object []byte) (settings []podSetting) {
 		} else if strings.HasSuffix(strings.ToLower(name), "tolerations") {
 			text, _ := json.Marshal(value) // it was decoded from JSON
 			if json.Unmarshal(text, &setting.tolerations) != nil {
-				return false
+				return keepWalking // despite its name, the field is not a list of tolerations
 			}
 		}
 		if setting.class != "" || len(setting.tolerations) > 0 {
 			settings = append(settings, setting)
 		}
-		return false
+		return keepWalking
 	})
 	return settings
 }
 
-// findDeniedSetting returns an Unknown result if a Pod with one of the settings of an unknown kind would
-// be denied, or nil.
+// findDeniedSetting checks an object of an unknown kind. It tries each of the object's settings on an otherwise empty
+// Pod, and returns an Unknown result for the first one that is not admitted. It returns nil if all are admitted.
 func (c *checker) findDeniedSetting(ctx context.Context, report *Report, item *Item) *Result {
 	object := item.document.Object
 	settings := item.podSettings
@@ -101,7 +103,8 @@ func (i *Item) isInRole(field string, role *review.Request) bool {
 	})
 }
 
-// denied returns the Unknown result for an object whose setting would get a Pod denied.
+// denied returns the Unknown result for an object whose setting would get a Pod denied. The result is not Denied,
+// because the setting was found only by its name, and the operator may not pass it to any Pod.
 func (s *podSetting) denied(item *Item, verdict *review.Verdict) *Result {
 	return new(item.notChecked(s.path, &Omission{
 		Cause: UnknownKind, Detail: "a Pod that gets " + s.path + " would be denied: " + cmp.Or(verdict.Problem, verdict.Message),

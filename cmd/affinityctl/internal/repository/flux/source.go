@@ -133,16 +133,19 @@ func (s *Source) Revision() string {
 // bootstrapName is the name that Flux gives the source from which it manages a cluster.
 const bootstrapName = "flux-system"
 
-// findRoot returns the directory that stands for the source's artifact, in which a path exists. file is
-// the file of the object that refers to the source. A source that is not in the input is taken for the
-// checked repository, because Flux's installer usually creates that one.
+// findRoot returns the local directory that stands for the source's artifact. path must exist in that directory.
+// file is the file of the object that refers to the source.
+//
+// A source that is not in the input is taken for the checked repository, because Flux's installer usually creates
+// that one.
 func (s *Source) findRoot(c *checkout.Checkout, lookup Lookup, path, file string) (string, error) {
 	if strings.Contains(path+s.Spec.URL+s.Revision(), "${") {
 		return "", &check.Omission{Cause: check.MissingVariable, Detail: "the path " + path + " or its source has a variable without a value", Fix: check.VariableFix}
 	}
 
-	// The bootstrap source is the checked repository, which identifies the checkout for the other sources. Mention
-	// does the same for a source that matches a Git remote of the checkout.
+	// The checkout collects the URLs under which it is known, in order to recognize the other sources that refer to
+	// it. Claim adds the URL of the bootstrap source, which is always the checked repository. Mention adds a URL
+	// only if it is one of the checkout's Git remotes.
 	repository := s.repository()
 	isBootstrap := s.Name == bootstrapName
 	if isBootstrap {
@@ -174,7 +177,8 @@ func (s *Source) isOtherRevisionOfBootstrap(lookup Lookup) bool {
 	if err != nil || s.Name == bootstrapName || !s.repository().IsSame(bootstrap.repository()) {
 		return false
 	}
-	return s.Revision() != "" && bootstrap.Revision() != "" && s.Revision() != bootstrap.Revision()
+	bothAreKnown := s.Revision() != "" && bootstrap.Revision() != ""
+	return bothAreKnown && s.Revision() != bootstrap.Revision()
 }
 
 func (s *Source) repository() checkout.Repository {

@@ -55,8 +55,8 @@ func (a *adviser) costOfRestart(w *admit.Workload) string {
 		return cost
 	}
 	isUncertain := func(it *admit.Item) bool {
-		createsPods := it.IsPod() || it == w.Template()
-		return createsPods && a.mayNotRunAgain(it)
+		getsNewPod := it.IsPod() || it == w.Template() // the workload's other templates are not restarted
+		return getsNewPod && a.mayNotRunAgain(it)
 	}
 	switch {
 	case w.Kind == inventory.DaemonSet:
@@ -73,8 +73,8 @@ func (a *adviser) costOfRestart(w *admit.Workload) string {
 	stopped := min(status.Strategy.MaxUnavailable, len(running))
 	stopsAll := stopped > 0 && stopped >= min(len(running), status.Wanted)
 
-	// If the scan assumes settings that the namespace does not have yet, forScenario removes the restart command in
-	// any case. The rollout then need not be simulated.
+	// If the scan assumes settings that the namespace does not have yet, the advice is to restart only later, and
+	// has no command (see Result.forScenario). The rollout then need not be simulated.
 	isPostponed := a.Cluster.AwaitsSettings(w.Object.Namespace)
 	switch {
 	case status.Partitioned:
@@ -112,8 +112,9 @@ func costOfBudgets(trials Trials, stopped []*admit.Item) string {
 		pods = append(pods, pod)
 	}
 
-	if holds := surge.Holds(budgets, pods); len(holds) > 0 {
-		return fmt.Sprintf("this stops more Pods than PodDisruptionBudget %s allows", holds[0].Budget.Name)
+	blocking := surge.Holds(budgets, pods) // the budgets that would block or slow the eviction of these Pods
+	if len(blocking) > 0 {
+		return fmt.Sprintf("this stops more Pods than PodDisruptionBudget %s allows", blocking[0].Budget.Name)
 	}
 	return ""
 }
@@ -123,6 +124,7 @@ func costOfBudgets(trials Trials, stopped []*admit.Item) string {
 func costOfDeleting(pods []*admit.Item) string {
 	for _, it := range pods {
 		// These are the rules of a drain. loss.Task is true for a Pod that runs to completion, as that of a Job does.
+		// Neither Task nor Unmanaged depends on the Job object, so Losses gets none.
 		loss := surge.Losses([]*corev1.Pod{it.ExistingPod()}, nil)[0]
 		controller := podrequest.ControllerKind(it.Request)
 		switch {

@@ -45,13 +45,13 @@ type Details struct {
 	// The advice on the Message, Pending, Preempts and Unknown of the Assessment. Each may be nil.
 	verdict, pending, preempts, unknown *advise.Advice
 
-	waiting string     // for which autoscaler its new Pod would wait
+	waiting string     // the autoscaler that its new Pod would wait for, if any
 	hints   classHints // the tolerations, preferred nodes and topology spread of its classes
-	doubted doubtedPod // set with unknown
+	doubted doubtedPod // set only together with the field unknown
 	absent  bool       // the object is new, or is a release without a class
 	idle    bool       // it is the template of a workload that wants no Pods
-	// stall is why the rollout of its workload fails if Nodes change. In the scan before the change, it is set if the
-	// rollout fails already. That scan does not report such a rollout as Pending.
+	// stall is why the rollout of its workload fails, and is set only for a change of Nodes. The scan before the change
+	// sets it too if the rollout fails already, but does not report that rollout as Pending.
 	stall restart.CauseKind
 }
 
@@ -91,9 +91,9 @@ func (a *Assessment) Has(result diagnose.Result) bool {
 		return a.Mismatch != ""
 	case diagnose.ResultUnknown:
 		return a.Verdict == review.Unknown || a.Unknown != ""
-	case diagnose.ResultTolerated:
+	case diagnose.ResultTolerated: // a violation that is admitted, with or without a warning
 		return a.rank() == review.OnlyRecorded || a.rank() == review.WarnedOf
-	case diagnose.ResultForeign:
+	case diagnose.ResultForeign: // the Pod runs on a reserved node that it may not use
 		return a.Reserved != ""
 	case diagnose.ResultOutside:
 		return a.Outside
@@ -132,7 +132,8 @@ func (a *Assessment) ChangesClass(after *Assessment) bool {
 func (a *Assessment) changedHints(after *Assessment) string {
 	was, is := a.details().hints, after.details().hints
 	keepsClass := a.Class != "" && a.Class == after.Class
-	if !keepsClass || was == (classHints{}) || is == (classHints{}) {
+	bothHaveHints := was != classHints{} && is != classHints{}
+	if !keepsClass || !bothHaveHints {
 		return ""
 	}
 	return was.diff(is)

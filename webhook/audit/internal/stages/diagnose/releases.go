@@ -19,8 +19,12 @@ import (
 // ReleaseFact describes the release of a finding.
 type ReleaseFact struct {
 	*lineage.Object
-	// Pods are outside the class that it is changing to or, if no Pod leads to it, might be its own.
+	// Pods depends on the kind of finding. For a class change, it lists the Pods that are outside the new class. For
+	// ReleaseUnreached, it lists the Pods without a class, which might belong to the release.
 	Pods []inventory.Object
+
+	// The remaining fields are set only for a class change.
+
 	// TargetUnscanned and PodsUnknown say why Pods may be incomplete.
 	TargetUnscanned, PodsUnknown bool
 	Previous                     []string // its classes before a class change
@@ -29,7 +33,7 @@ type ReleaseFact struct {
 
 // releaseUsage records which releases the Pods and templates lead to. Releases are keyed by namespace/name.
 type releaseUsage struct {
-	reached  map[string]bool
+	reached  map[string]bool               // the releases that a Pod or template leads to
 	changing map[string]*admit.Item        // an object of each release that is changing its class
 	outside  map[string][]inventory.Object // the Pods outside the class that it is changing to
 	strays   map[string]*strayPods         // by namespace
@@ -112,14 +116,16 @@ func (u releaseUsage) addOutside(pod *admit.Item) {
 func checkReleases(d *Diagnosis) {
 	others := maps.Clone(d.releases.changing)
 	for _, release := range d.Releases {
-		CheckRelease(d, release, d.Cluster.Includes(inventory.TargetNamespace(release)))
+		targetScanned := d.Cluster.Includes(inventory.TargetNamespace(release))
+		CheckRelease(d, release, targetScanned)
 		delete(others, inventory.ReleaseName(release))
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(others)) {
 		release := others[name].Review.Verdict.Facts.Release
 		namespace := others[name].Object.Namespace
-		addClassChange(d, release, namespace, namespace == inventory.TargetNamespace(release))
+		targetScanned := namespace == inventory.TargetNamespace(release)
+		addClassChange(d, release, namespace, targetScanned)
 	}
 }
 
@@ -148,6 +154,7 @@ func CheckRelease(d *Diagnosis, release *lineage.Object, targetScanned bool) {
 	target := inventory.TargetNamespace(release)
 	switch {
 	case !c.IsGoverned(release.Namespace) && !c.IsGoverned(target):
+		// If the Namespaces were not read, either of the two may be governed after all.
 		if release.Annotations[policy.ClassAnnotation] != "" && !namespacesUnread(c) {
 			add(ReleaseUngoverned, nil)
 		}
@@ -157,7 +164,7 @@ func CheckRelease(d *Diagnosis, release *lineage.Object, targetScanned bool) {
 		add(SchemaClosed, nil)
 	case targetScanned && isUnreached(d, release):
 		finding := add(ReleaseUnreached, d.releases.straysOf(target).classless)
-		finding.Private = target != release.Namespace
+		finding.Private = target != release.Namespace // it names Pods of another namespace
 	}
 }
 
@@ -186,7 +193,7 @@ func addClassChange(d *Diagnosis, release *lineage.Object, namespace string, tar
 
 	objects := append([]inventory.Object{inventory.ReleaseObject(release)}, change.Pods...)
 	finding := d.addFinding(Fact{Kind: kind, Release: change}, group, objects...)
-	finding.Private = namespace != release.Namespace
+	finding.Private = namespace != release.Namespace // it names a release of another namespace
 }
 
 // isUnreached reports whether no Pod leads to a release although one should. Many charts have no Pods, so a release
@@ -195,10 +202,12 @@ func isUnreached(d *Diagnosis, release *lineage.Object) bool {
 	strays := d.releases.straysOf(inventory.TargetNamespace(release))
 	derived := policy.OfRelease(release)
 
-	mayHavePods := d.releases.reached[inventory.ReleaseName(release)] || mayLackPods(d) || strays.unknown
+	mayBeReached := d.releases.reached[inventory.ReleaseName(release)] || mayLackPods(d) || strays.unknown
 	// Underived means that the server has not processed the release yet.
 	isDeployed := release.Release.Ready && !policy.Underived(release)
-	// No Pod in the namespace lacks a class, and either some have this release's class or that is only a default.
-	needsNoPods := len(strays.classless) == 0 && (strays.classes[derived.Class] || derived.Source == policy.Default)
-	return !mayHavePods && isDeployed && !needsNoPods && !d.Lookups.HasParent(release) // a child's Pods count for its parent
+
+	hasClasslessPods := len(strays.classless) > 0
+	namedClassIsUnused := derived.Source != policy.Default && !strays.classes[derived.Class]
+	shouldBeReached := hasClasslessPods || namedClassIsUnused
+	return !mayBeReached && isDeployed && shouldBeReached && !d.Lookups.HasParent(release) // a child's Pods count for its parent
 }

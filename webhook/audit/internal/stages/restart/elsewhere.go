@@ -10,6 +10,7 @@ import (
 
 // addMovesElsewhere adds a plan for each workload of another namespace that has a Pod outside its class.
 func (r *run) addMovesElsewhere() {
+	// others is a copy of the Simulator that sees the workloads of the other namespaces.
 	others := r.Simulator
 	others.Admitted = r.Lookups.OtherNamespaces()
 
@@ -21,7 +22,7 @@ func (r *run) addMovesElsewhere() {
 		p := planner{others.Admitted}.planWorkload(w)
 		input, err := others.inputOf(p, admit.WithPolicy)
 		if err != nil || len(p.replicas) == 0 {
-			continue // it gets no new Pods, so the running ones stay where they are
+			continue // it has no new Pods to simulate, so the running ones stay where they are
 		}
 
 		p.optional = true // the adoption must not rely on the capacity that this workload frees
@@ -31,7 +32,8 @@ func (r *run) addMovesElsewhere() {
 }
 
 // findDisplaced returns the workloads that could move alone, but not together with the others. They are
-// indexed by the names of the nodes that they may use, with one workload for each node.
+// indexed by the names of the nodes that they may use. If several may use a node, the last one is kept.
+// results has one entry for each plan.
 func (r *run) findDisplaced(plans []*plan, results []placement.RestartResult) map[string]*admit.Workload {
 	byNode := map[string]*admit.Workload{}
 	for i, p := range plans {
@@ -39,6 +41,7 @@ func (r *run) findDisplaced(plans []*plan, results []placement.RestartResult) ma
 			continue
 		}
 
+		// The first item stands for the workload. It is a template if the workload has one.
 		limit := r.Admitted.LimitOf(p.workload.Items[0])
 		for _, node := range r.cluster.Nodes() {
 			if limit.Has(node) {
@@ -49,8 +52,8 @@ func (r *run) findDisplaced(plans []*plan, results []placement.RestartResult) ma
 	return byNode
 }
 
-// recordDisplacing marks a workload that moves to the nodes of a displaced one. Its own result does not show the
-// conflict if its Pods are placed first.
+// recordDisplacing marks the workload of p if it moves to nodes that a displaced workload may use. The simulation
+// may have placed the Pods of p first, and then only the result of the displaced workload shows the conflict.
 func (r *run) recordDisplacing(p *plan, displaced map[string]*admit.Workload) {
 	if len(displaced) == 0 || p.trigger == Idle || !p.workload.HasPodOutside() {
 		return

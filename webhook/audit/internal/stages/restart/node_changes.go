@@ -20,8 +20,8 @@ func (p planner) changesNodes() bool {
 	return p.Cluster.Change != nil && len(p.Cluster.Change.Nodes) > 0
 }
 
-// isUnaffected reports whether a change of Nodes gives the Pods of a plan no reason to move, either because it has
-// not happened yet or because it concerns other nodes.
+// isUnaffected reports whether a change of Nodes gives the Pods of a plan no reason to move. That is so in the scan
+// before the change, and if the change concerns only other nodes.
 func (p planner) isUnaffected(own *plan) bool {
 	// Any other trigger, and any Pod that is certain to be replaced, is a reason to move whatever the change does.
 	if !p.changesNodes() || own.trigger != NeedsNodes || !p.isOptional(own) {
@@ -37,7 +37,7 @@ func (p planner) nodesChangeFor(w *admit.Workload) bool {
 		return false
 	}
 
-	pod := sampleOf(w).ExistingPod()
+	pod := sampleOf(w).ExistingPod() // the workload has a Pod, so sampleOf is not nil
 	required := nodeaffinity.GetRequiredNodeAffinity(pod)
 	keys := topologyKeys(&pod.Spec)
 	accepts := func(node *corev1.Node) bool {
@@ -45,6 +45,7 @@ func (p planner) nodesChangeFor(w *admit.Workload) bool {
 	}
 
 	return slices.ContainsFunc(p.Cluster.Change.Nodes, func(node inventory.NodeChange) bool {
+		// Before is nil for an added node, and After for a removed one.
 		before := cmp.Or(node.Before, &corev1.Node{})
 		after := cmp.Or(node.After, &corev1.Node{})
 		changesDomain := slices.ContainsFunc(keys, func(key string) bool { return before.Labels[key] != after.Labels[key] })
@@ -72,13 +73,14 @@ func topologyKeys(spec *corev1.PodSpec) (keys []string) {
 }
 
 // rollsOutOnChangedNodes reports whether a change of Nodes calls for simulating the whole rollout of a workload.
-// Each Pod of a DaemonSet depends on one node only.
+// It does not for a DaemonSet, each of whose Pods depends on one node only, or for a workload that already has
+// unschedulable Pods.
 func (p planner) rollsOutOnChangedNodes(w *admit.Workload) bool {
 	return w.RollsOut() && w.Kind != inventory.DaemonSet && w.Pending == 0 && p.nodesChangeFor(w)
 }
 
 // StallBeforeChange returns CauseRollout or CauseQuota if the rollout of a workload stalls even before its nodes
-// change, so that the change is not blamed for it. Otherwise it returns "".
+// change, so that the change is not blamed for it. It returns "" otherwise, and if the simulation fails.
 func (s Simulator) StallBeforeChange(w *admit.Workload) CauseKind {
 	p := planner{s.Admitted}
 	if p.isAfterChange() || !p.rollsOutOnChangedNodes(w) {
@@ -91,6 +93,7 @@ func (s Simulator) StallBeforeChange(w *admit.Workload) CauseKind {
 		return ""
 	}
 
+	// Reasons has an entry for each replica of the plan.
 	for i, reason := range result.Reasons {
 		if reason == nil {
 			continue
