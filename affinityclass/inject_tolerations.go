@@ -42,10 +42,12 @@ func (in *injector) tolerate(class *Class) {
 // a Pod is evicted. A wildcard without tolerationSeconds replaces nothing, so that its Pods still leave
 // a failed node.
 func (in *injector) replaceDefaults(wanted corev1.Toleration) {
-	// A toleration that already has the default tolerationSeconds would change nothing.
 	isUnlimitedWildcard := wanted.Key == "" && wanted.TolerationSeconds == nil
-	if isUnlimitedWildcard || hasDefaultSeconds(wanted) {
+	if isUnlimitedWildcard {
 		return
+	}
+	if hasDefaultSeconds(wanted) {
+		return // the replacement would equal the default toleration
 	}
 
 	for i, old := range in.pod.Spec.Tolerations {
@@ -88,6 +90,7 @@ func isDefaultToleration(all []corev1.Toleration, i int) bool {
 
 	switch {
 	case hasDefaultForm(all[i], unreachable):
+		// A toleration for not-ready must come before it: either the Pod's own, or the one that the plugin added first.
 		return toleratedEarlier(notReady) && !toleratedEarlier(unreachable)
 	case hasDefaultForm(all[i], notReady):
 		if toleratedEarlier(notReady) {
@@ -120,8 +123,9 @@ func coversToleration(own, wanted corev1.Toleration) bool {
 		return own.Key == "" || own.Key == wanted.Key
 	}
 
-	bothEqual := comparesValue(own.Operator) && comparesValue(wanted.Operator)
-	sameOperator := own.Operator == wanted.Operator || bothEqual
+	// An empty operator means Equal.
+	bothUseEqual := comparesValue(own.Operator) && comparesValue(wanted.Operator)
+	sameOperator := own.Operator == wanted.Operator || bothUseEqual
 	return sameOperator && own.Key == wanted.Key && own.Value == wanted.Value
 }
 

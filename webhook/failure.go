@@ -26,8 +26,11 @@ type failure struct {
 	uid types.UID
 }
 
-// A failurePolicy decides what a path does with a request that could not be evaluated. A nil
+// A failurePolicy decides what an HTTP path of the server does with a request that could not be evaluated. A nil
 // failurePolicy denies every such request.
+//
+// In this file, "the webhook's failurePolicy" is not this type, but the field of the webhook configuration that the
+// API server applies after an HTTP error.
 type failurePolicy func(*requestSummary) failureAction
 
 type failureAction int
@@ -86,12 +89,14 @@ func readFailure(uid types.UID, err error) *failure {
 	var maxBytes *http.MaxBytesError
 	switch {
 	case errors.Is(err, inflight.ErrNoMemory):
+		// Other requests hold the memory, so the message says that too many are in progress.
 		return overloaded(uid, inflight.ErrNoSlot)
 	case errors.As(err, &maxBytes):
 		return tooLarge(uid, "the request is larger than the affinity webhook's --max-review-bytes")
 	}
 
-	// The connection failed or timed out. The object is not at fault, so it is not denied.
+	// The connection failed or timed out. The object is not at fault, so leave out the UID: the response is then
+	// an HTTP error instead of a denial.
 	return &failure{why: failMalformed, code: http.StatusBadRequest, message: "the request body could not be read"}
 }
 
@@ -131,8 +136,8 @@ func (h *handler) admitUnevaluated(f *failure, request *requestSummary) response
 	}
 	h.config.Log.Info("request admitted without evaluation", "uid", request.UID, "object", subject, "why", f.why, "error", f.message)
 
-	// dryRun follows the objects in a request, so a partly read request may be a dry run,
-	// which must have no side effects.
+	// A dry run must have no side effects, such as an Event. The field dryRun comes after the objects in the JSON
+	// of a request, so a partly read request may be a dry run too.
 	if request.complete && !request.DryRun && verdict.Facts.Top != nil {
 		h.config.Recorder.Record(verdict)
 	}

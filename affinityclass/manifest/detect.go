@@ -18,8 +18,10 @@ import (
 //
 // A document looks like an object if it has two of the top-level fields of an object or a List, in
 // any case. A manifest with a misspelled field or a syntax error is therefore not foreign, and
-// reading it reports the mistake. The exception is the configuration of a tool such as Talos or
-// Skaffold, which has an apiVersion that Kubernetes cannot have, and neither spec nor items.
+// reading it reports the mistake.
+//
+// The configuration of a tool such as Talos or Skaffold is foreign although it has two such fields. It is
+// recognized by an apiVersion that Kubernetes cannot have, together with the lack of both spec and items.
 func IsForeign(in io.Reader) (bool, error) {
 	text := bufio.NewReaderSize(NewTextReader(in), sniffBytes)
 	start, err := text.Peek(sniffBytes)
@@ -41,7 +43,7 @@ func IsForeign(in io.Reader) (bool, error) {
 			return hasDocument, nil
 		case errors.Is(err, ErrTooLarge): // it cannot be parsed, so decide by the field names at its start
 			return countObjectFields(anyField, start) < minObjectFields, nil
-		case piece.list != nil: // a large List
+		case piece.list != nil: // an item of a large List, which the splitter streams
 			return false, nil
 		case err != nil && split.list != nil: // a mistake in a large List, which reading it reports
 			return false, nil
@@ -72,8 +74,9 @@ var (
 
 // countObjectFields returns the number of different field names that the pattern finds in text.
 func countObjectFields(pattern *regexp.Regexp, text []byte) int {
+	const maxMatches = 1000 // limits the work on a large document
 	names := map[string]bool{}
-	for _, match := range pattern.FindAllSubmatch(text, 1000) {
+	for _, match := range pattern.FindAllSubmatch(text, maxMatches) {
 		names[strings.ToLower(string(match[1]))] = true
 	}
 	return len(names)
@@ -81,13 +84,14 @@ func countObjectFields(pattern *regexp.Regexp, text []byte) int {
 
 // looksLikeObject reports whether a document has minObjectFields of the top-level fields of an object.
 func looksLikeObject(text []byte) bool {
-	values, _, err := parseValues(text, 1)
-	if err != nil {
+	const firstLine = 1
+	values, _, err := parseValues(text, firstLine)
+	if err != nil { // a manifest with a syntax error still has the field names
 		return countObjectFields(anyField, text) >= minObjectFields
 	}
 
 	for _, value := range values {
-		fields, _ := bounded.Fields(value.json)
+		fields, _ := bounded.Fields(value.json) // a value that is not an object has no fields
 		isToolConfig := fields["spec"] == nil && fields["items"] == nil && toolVersionValue.Match(fields["apiVersion"])
 		if isToolConfig {
 			continue

@@ -18,7 +18,7 @@ type jsonItems struct {
 	decoder *jsontext.Decoder
 	lines   *lineCounter
 	rest    map[string]json.RawMessage // the other fields of the List
-	inside  bool                       // items may follow
+	inside  bool                       // open has found the start of the items array
 }
 
 // lineCounter is a reader that records the offsets of newlines, to map offsets to lines.
@@ -26,7 +26,7 @@ type lineCounter struct {
 	in      io.Reader
 	offset  int64
 	pending []int64 // offsets of the newlines not yet counted in passed
-	passed  int     // number of newlines before the offset that before was last called with
+	passed  int     // the result of the last call of the method before
 	limit   int64   // reading beyond this offset fails with ErrTooLarge
 }
 
@@ -120,7 +120,7 @@ func (j *jsonItems) stringField(field string) (text string) {
 }
 
 // next returns the next item and the number of lines before it, or io.EOF after the last item.
-func (j *jsonItems) next() (item json.RawMessage, line int, err error) {
+func (j *jsonItems) next() (item json.RawMessage, linesBefore int, err error) {
 	// Move the read limit forward, so that MaxObjectBytes applies to each item and not to the whole List.
 	j.lines.limit = j.decoder.InputOffset() + MaxObjectBytes
 	if !j.inside || j.decoder.PeekKind() == ']' {
@@ -137,9 +137,9 @@ func (j *jsonItems) next() (item json.RawMessage, line int, err error) {
 
 // nextJSON returns the next item or, after the last one, the List's envelope.
 func (s *splitter) nextJSON() (chunk, error) {
-	item, line, err := s.list.json.next()
+	item, linesBefore, err := s.list.json.next()
 	if err == nil {
-		return chunk{text: item, line: s.list.line + line, list: s.list}, nil
+		return chunk{text: item, line: s.list.line + linesBefore, list: s.list}, nil
 	}
 	if !errors.Is(err, io.EOF) {
 		return s.failJSON(err)
@@ -185,7 +185,7 @@ func (s *splitter) failJSON(err error) (chunk, error) {
 		err = syntax.Err
 	case errors.Is(err, ErrTooLarge):
 		offset += int64(skipSeparators(items.decoder.UnreadBuffer(), 0)) // where the large item starts
-		err = ErrTooLarge
+		err = ErrTooLarge                                                // without the decoder's wrapping
 	}
 	return chunk{line: s.list.line + items.lines.before(offset)}, err
 }

@@ -14,8 +14,9 @@ import (
 // This file detects HelmReleases whose chart has a values schema that rejects the injected
 // AffinityClass.
 
-// Closed detects releases that fail to install because the chart's values schema rejects the
-// injected _scheduling key. The server calls Changed for every change of a release.
+// Closed detects releases that fail to install because the chart's values schema is closed, and so rejects the
+// injected _scheduling key. It queues them for closedSchemaReconciler. The server calls Changed for every change of
+// a release.
 type Closed struct {
 	enqueuer
 	Releases interface {
@@ -27,7 +28,8 @@ type Closed struct {
 // Changed handles a change of a release. before is nil on creation, and after on deletion.
 func (c *Closed) Changed(before, after *lineage.Object) {
 	if hasClosedSchema(after) && !hasClosedSchema(before) {
-		c.enqueue(0, nameOf(after))
+		const noDelay = 0
+		c.enqueue(noDelay, nameOf(after))
 	}
 }
 
@@ -37,6 +39,8 @@ func hasClosedSchema(release *lineage.Object) bool {
 	return release != nil && release.Release.Closed && release.Labels[policy.ClassLabel] != ""
 }
 
+// start connects c to the controller's queue, and adds the releases that fail already. Changed drops its releases
+// until then.
 func (c *Closed) start(ctx context.Context, q queue) error {
 	c.attach(ctx, q)
 	for _, release := range c.Releases.All() {

@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// The kinds that a State can hold. More are in registry_storage.go and admission.go.
+// The kinds that a State can hold, and MachineSet. More are in registry_storage.go and admission.go.
 var (
 	AffinityClass     = schema.GroupKind{Group: v1alpha1.GroupVersion.Group, Kind: "AffinityClass"}
 	AffinityExemption = schema.GroupKind{Group: v1alpha1.GroupVersion.Group, Kind: "AffinityExemption"}
@@ -57,7 +57,7 @@ var registryByKind = sync.OnceValue(func() map[schema.GroupKind]*Kind {
 	return found
 })
 
-// policyEntries returns the registry entries of the kinds that update the policy snapshot.
+// policyEntries returns the registry entries of the kinds that update the policy snapshot. See Kind for the fields.
 // They omit category, whose zero value is policyKinds.
 func policyEntries() []*Kind {
 	classes := Kind{
@@ -111,7 +111,7 @@ func placementEntries() []*Kind {
 		GroupVersionKind: Pod.WithVersion("v1"),
 		Resource:         "pods",
 		Fields:           unfinishedPodsSelector,
-		Watched:          "spec.nodeName!=",
+		Watched:          "spec.nodeName!=", // watch only the scheduled Pods
 		category:         nodeAndPodKinds,
 		strip:            stripPod,
 		relevant:         isRelevantPod,
@@ -130,7 +130,7 @@ func placementEntries() []*Kind {
 		GroupVersionKind: Machine.WithVersion("v1alpha1"),
 		Resource:         "machines",
 		Optional:         true,
-		Preferred:        true,
+		Preferred:        true, // read the version that the cluster prefers
 		category:         constraintKinds,
 	}
 	machineQuotas := Kind{

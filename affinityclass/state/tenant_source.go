@@ -67,7 +67,8 @@ func (t TenantSource) Is(object *lineage.Object) bool {
 	return ok && object.GroupKind == HelmRelease
 }
 
-// Read converts an object to a Tenant. It returns false if the object does not represent one.
+// Read converts a Tenant object or a HelmRelease to a Tenant. It returns false if the object does not represent one.
+// The object's type selects the conversion, whatever the source.
 func (t TenantSource) Read(object client.Object) (policy.Tenant, bool) {
 	switch object := object.(type) {
 	case *tenantv1.Tenant:
@@ -101,8 +102,10 @@ func sanitizeTenant(t policy.Tenant) (policy.Tenant, bool) {
 }
 
 // tenantName returns the name of the Tenant that a release represents, based on its labels and
-// name. The root's release is recognized by its name alone. Cozystack labels it differently from
-// the others, and a missing root restricts nothing, so overlooking it would lift its restrictions.
+// name.
+//
+// The release of the root Tenant is recognized by its name alone, because Cozystack labels it differently from the
+// others. Overlooking it would lift its restrictions, because a missing root Tenant restricts nothing.
 func tenantName(labels map[string]string, namespace, release string) (string, bool) {
 	if namespace == tenantv1.Root && release == releasePrefix+tenantv1.RootName {
 		return tenantv1.RootName, true
@@ -164,6 +167,7 @@ func (s *State) SetTenant(tenant *tenantv1.Tenant) error {
 		return s.Set(Tenant, tenant)
 	}
 
+	// Set would ignore the Tenant, because this State does not use that kind. Update the policy directly.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.setTenant(tenant)

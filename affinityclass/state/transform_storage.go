@@ -39,7 +39,7 @@ func stripClaim(c *corev1.PersistentVolumeClaim) {
 		c.Spec = corev1.PersistentVolumeClaimSpec{VolumeName: c.Spec.VolumeName, StorageClassName: c.Spec.StorageClassName, Selector: unreadable}
 	}
 
-	// If it is still too large, its names are too long to refer to any object.
+	// If the claim is still too large, the names that are left are too long to refer to any object, so drop them too.
 	if c.Size() > maxObjectBytes {
 		c.Annotations = nil
 		c.OwnerReferences = nil

@@ -59,11 +59,13 @@ func OfDefinition(definition []byte) (Entry, error) {
 		return Entry{}, fmt.Errorf("read the CustomResourceDefinition: %w", err)
 	}
 
+	// Shown marks the roles as inferred from a schema, so they may be incomplete.
 	entry := Entry{Group: crd.Spec.Group, Kind: crd.Spec.Names.Kind, Shown: true}
 	for _, version := range crd.Spec.Versions {
 		spec := version.Schema.OpenAPIV3Schema.Properties[specPath]
 		if version.Storage && spec != nil {
-			entry.Roles = spec.roles([]string{specPath}, true) // spec always counts as present
+			const pathIsRequired = true // spec always counts as present
+			entry.Roles = spec.roles([]string{specPath}, pathIsRequired)
 		}
 	}
 	return entry, nil
@@ -113,8 +115,10 @@ var podSpecFields = [...]string{"affinity", "containers", "initContainers", "nod
 
 // role returns the role of this node if it directly contains scheduling fields.
 func (n *schemaNode) role(path []string, pathIsRequired bool) (Role, bool) {
-	// The Pods exist if the object has the path At. For a required path below spec they always exist, so At
-	// becomes spec, and Pod holds the rest of the path.
+	// The Pods exist if the object has the path At. Their fields are at the path Pod, relative to At. For spec.server:
+	//
+	//	optional   At: spec.server
+	//	required   At: spec, Pod: server
 	role := Role{At: strings.Join(path, ".")}
 	if pathIsRequired && len(path) > 1 {
 		role.At = specPath

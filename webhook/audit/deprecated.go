@@ -93,9 +93,9 @@ func (sc *Scanner) NoteUnreadObjects(kind schema.GroupKind, unread string) {
 	sc.noteUnreadObjects(kind, "", errors.New(unread))
 }
 
-// Supersede reads the top-level owner of an existing Pod that was denied. If the Pod lacks a
-// constraint of the owner's template, which is admitted, it changes the verdict to Allowed and
-// returns true.
+// Supersede clears the denial of a scheduled Pod that its owner would replace with an admitted one. It reads the
+// Pod's top-level owner. If the owner's templates are admitted and the Pod lacks a constraint of theirs, it changes
+// the verdict to Allowed and returns true.
 //
 // Deprecated: Use Standing.Outdated, which also compares revisions.
 func (e *Evaluator) Supersede(ctx context.Context, pod *Pod, v *review.Verdict) bool {
@@ -116,9 +116,14 @@ func (e *Evaluator) Supersede(ctx context.Context, pod *Pod, v *review.Verdict) 
 		}
 	}
 
-	if len(t.Requests) == 0 || t.KeepsRevision(pod.Metadata.Name) || !inventory.IsOlder(&review.Request{Pod: pod.Pod}, nil, t) {
+	if len(t.Requests) == 0 || t.KeepsRevision(pod.Metadata.Name) {
 		return false
 	}
+	var noControllers []*inventory.Templates // IsOlder then compares constraints instead of revisions
+	if !inventory.IsOlder(&review.Request{Pod: pod.Pod}, noControllers, t) {
+		return false
+	}
+
 	*v = review.Verdict{Kind: review.Allowed, Reason: review.ContractKept, Facts: v.Facts}
 	return true
 }

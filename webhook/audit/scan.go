@@ -24,21 +24,21 @@ type stages struct {
 // run is the whole scan. Each stage reads the results of those before it, and changes none of them. It fails only
 // if ctx ends.
 func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.Inventory, scenario inventory.Scenario) (*stages, error) {
-	// 1. Inventory: the Pods, workloads and Events are loaded. The rest is read on first use.
-	e := evaluator.core.WithScenario(scenario)
+	// 1. Inventory: the caller has loaded the Pods, workloads and Events. The rest is read on first use.
+	inScenario := evaluator.core.WithScenario(scenario)
 	reads := &lookups{ctx: ctx, scanner: sc, evaluator: evaluator, scenario: scenario}
 	if sc.DryRun != nil {
-		e.DryRuns = dryRuns{reads}
+		inScenario.DryRuns = dryRuns{reads}
 	}
 
 	// 2. Admit: a verdict and the next Pod for each Pod and template.
-	admitted, err := admit.Run(ctx, e, in)
+	admitted, err := admit.Run(ctx, inScenario, in)
 	if err != nil {
 		return nil, err
 	}
 
 	// 3. Restart: whether those Pods would be scheduled.
-	simulator := restart.Simulator{Admitted: admitted, Lookups: reads, Scheduler: e.Options.Scheduler, Done: ctx.Done()}
+	simulator := restart.Simulator{Admitted: admitted, Lookups: reads, Scheduler: inScenario.Options.Scheduler, Done: ctx.Done()}
 	restarts := restart.Run(simulator)
 
 	// 4. Diagnose: typed findings with their severities.
@@ -51,7 +51,7 @@ func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.
 	})
 
 	// 5. Advise: text and fixes. An edit is tried on stages 2 and 3 before it is offered.
-	tried := trials{Simulator: simulator, ctx: ctx, evaluator: e, budgetCache: newBudgetCache(ctx, evaluator.Objects())}
+	tried := trials{Simulator: simulator, ctx: ctx, evaluator: inScenario, budgetCache: newBudgetCache(ctx, evaluator.Objects())}
 	advice := advise.Run(diagnosis, tried)
 	return &stages{admitted: admitted, diagnosis: diagnosis, advice: advice, trials: tried}, ctx.Err()
 }
@@ -76,11 +76,12 @@ func (sc *Scanner) Scan(ctx context.Context, evaluator *Evaluator) (*Scan, error
 	return newScan(found), nil
 }
 
-// ScanObject is like Scan for one Pod or workload, which need not have been added. A workload is applied
-// to the added one with the same name, as in Foretell, and the result includes the Pods of that one. Unless
-// the Evaluator is for running objects, the object is evaluated as if it were created now.
+// ScanObject is like Scan for one Pod or workload, which need not have been added to the Scanner.
+//
+// If the Scanner has a workload with the same name, d is applied to it as an update, and the result includes its
+// Pods. Unless the Evaluator has Options.Running, the object is evaluated as if it were created now.
 func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *manifest.Document) (*Scan, error) {
-	requests, err := evaluator.Asked(d)
+	requests, err := evaluator.Asked(d) // at least one request, or an error
 	if err != nil {
 		return nil, err
 	}
@@ -94,11 +95,13 @@ func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *mani
 	}
 
 	scenario := sc.scenario(evaluator)
-	scenario.Namespaces = nil
-	isStored := d.Object.UID != ""
-	scenario.Manifest = &inventory.Manifest{Document: d, Unsaved: !isStored}
+	scenario.Namespaces = nil // no limit, so that the object is scanned in whichever namespace it is
+	neverStored := d.Object.UID == ""
+	scenario.Manifest = &inventory.Manifest{Document: d, Unsaved: neverStored}
 
-	_ = sc.loadPlacement(ctx) // built-in admission needs it too; the restart stage reports an error
+	// Load the placement data now, because built-in admission needs it before the restart stage does. loadPlacement
+	// caches an error, and the restart stage reports it.
+	_ = sc.loadPlacement(ctx)
 	found, err := sc.run(ctx, evaluator, alone, scenario)
 	if err != nil {
 		return nil, err
@@ -120,7 +123,8 @@ func (s *stages) unread() (all []inventory.Unread) {
 	return all
 }
 
-// Lineage walks the owners of the object of s. It returns that object and the outcome of the walk.
+// Lineage walks the owners of a scanned Pod or template, whose result is s. It returns the object at which the walk
+// starts, and the outcome of the walk.
 func (sc *Scanner) Lineage(ctx context.Context, evaluator *Evaluator, s *Standing) (*lineage.Object, lineage.Outcome) {
 	start := s.item.Request.Subject()
 

@@ -56,6 +56,8 @@ func (l *lookups) LoadVolumes(namespace string, claims []string) {
 
 		snapshot.Set(claim)
 		snapshot.Set(volume)
+
+		// The snapshot has only some claims and volumes, so a missing one must count as unread.
 		snapshot.SetRead(placement.PersistentVolumeClaims, false)
 		snapshot.SetRead(placement.PersistentVolumes, false)
 	}
@@ -68,7 +70,7 @@ func (l *lookups) OtherNamespaces() *admit.Result {
 	others := l.scanner.inventory.Filter(func(s *inventory.Subject) bool {
 		return !l.scenario.Includes(s.Object.Namespace) && inOwnModes.IsGoverned(s.Object.Namespace)
 	})
-	others.Storage = nil
+	others.Storage = nil // these workloads are only for the check of volumes, which is not needed here
 
 	admitted, err := admit.Run(l.ctx, inOwnModes, others)
 	if err != nil {
@@ -110,7 +112,9 @@ func (l *lookups) NodePools(pod *corev1.Pod) []string {
 }
 
 func (l *lookups) Upgrade(release *lineage.Object) inventory.Upgrade {
-	document, _ := l.evaluator.Objects().Get(l.ctx, state.HelmRelease, release.Namespace, release.Name) // the State shows a failure too
+	// Ignore a read error. Without the document, ReadUpgrade uses the release from the State, which also shows a
+	// failed upgrade.
+	document, _ := l.evaluator.Objects().Get(l.ctx, state.HelmRelease, release.Namespace, release.Name)
 	return inventory.ReadUpgrade(release, document)
 }
 
@@ -120,7 +124,9 @@ func (l *lookups) HasParent(release *lineage.Object) bool {
 	return resolved && inventory.ReleaseName(found.Release) != inventory.ReleaseName(release)
 }
 
-func (l *lookups) KueueFlavors(members []Object) ([]string, bool) {
+// KueueFlavors returns the flavors of a queued workload. chosen is false if Kueue has chosen none, or if the Scanner
+// does not look them up.
+func (l *lookups) KueueFlavors(members []Object) (flavors []string, chosen bool) {
 	if l.scanner.KueueFlavors == nil {
 		return nil, false
 	}

@@ -38,24 +38,27 @@ func reviewGateRemoval(ctx context.Context, g *gather.Gatherer, req *Request, ol
 	o := decideRequest(ctx, g, req, ungated, decidePod)
 	v := withDecision(advise.OnPod(o, earlier.Warnings), o)
 	if v.Admits() {
-		// v replaces the earlier verdict. Keep its note of a deprecated value with weights, so that this is still reported.
+		// v replaces the earlier verdict. Weighted records that the new binary-affinity value uses weights, which are
+		// deprecated. Copy it, so that this is still reported.
 		v.Facts.Weighted = earlier.Facts.Weighted
 	}
 	return v
 }
 
-// reviewAddedTolerations returns earlier, the verdict on the rest of the update, unless the tolerations
-// could take the Pod to reserved nodes or the policy could not be read. As for a new Pod, a denial from cached
-// data is confirmed with a live read.
+// reviewAddedTolerations checks whether the added tolerations could take the Pod to reserved nodes. It returns a new
+// verdict if they could, or if the policy could not be read. Otherwise it returns earlier, the verdict on the rest of
+// the update. As for a new Pod, a denial from cached data is confirmed with a live read.
 func reviewAddedTolerations(reads *gather.Reads, req *Request, added []corev1.Toleration, earlier *Verdict) Verdict {
-	d := reads.Cached(reads.Owners(req.as(gather.TolerationChange)))
+	withOwners := reads.Owners(req.as(gather.TolerationChange))
+	d := reads.Cached(withOwners)
 	decision := decide.AddedTolerations(d, added)
 	if decision.NeedsLiveRead() {
-		// If the live read fails, the second decision may have no action. Keep the first one for the log and the metrics.
-		action := decision.Action
+		// If the live read fails, the second decision may have no enforcement action. Keep the action of the first
+		// decision for the log and the metrics.
+		cachedAction := decision.Action
 		d = reads.Live(d)
 		decision = decide.AddedTolerations(d, added)
-		decision.Action = action
+		decision.Action = cachedAction
 	}
 	if decision.Reason == Unchanged { // the added tolerations reach no reserved node
 		return *earlier

@@ -17,14 +17,19 @@ import (
 // server's admission plugins run first, then injection, then validation.
 
 // Predict modifies a new Pod as the API server and the mutating webhook would, and reports whether
-// it would be created. template locates the Pod in its workload, and is nil for a Pod of its own.
-// evaluate returns the verdict on a request that is BeforeMutation. It is nil if the webhooks are
-// not called for the Pod's namespace.
+// it would be created.
+//
+//   - template locates the Pod in its workload. It is nil for a standalone Pod.
+//   - from supplies the objects that the API server's admission plugins read.
+//   - evaluate returns the verdict on a request that has BeforeMutation set. It is nil if the webhooks are
+//     not called for the Pod's namespace.
 func Predict(pod *corev1.Pod, template *Template, from podmodel.Source, evaluate func(*Request) Verdict) podmodel.Result {
 	result := podmodel.Admit(pod, from)
 	if evaluate != nil && result.Rejected == "" {
 		result = applyWebhooks(result, pod, template, evaluate)
 	}
+
+	// Model the ExtendedResourceToleration plugin last, because injection may add the same tolerations.
 	result.AssumeTolerations(pod, from)
 	return result
 }
@@ -33,6 +38,7 @@ func Predict(pod *corev1.Pod, template *Template, from podmodel.Source, evaluate
 func applyWebhooks(result podmodel.Result, pod *corev1.Pod, template *Template, evaluate func(*Request) Verdict) podmodel.Result {
 	v := evaluate(requestBeforeMutation(pod, template))
 
+	// Remove an earlier injection, if there is one, and apply the new one.
 	v.Facts.Reverted.Revert(pod)
 	if injection := v.Facts.Injection; injection != nil {
 		injection.Apply(pod)

@@ -21,7 +21,7 @@ type Loss struct {
 }
 
 // Losses returns the Loss of each Pod if all of them are evicted. The Pods must have the same controller. job is
-// that controller if it is a Job that was read, and nil otherwise. Holds does the same for PodDisruptionBudgets.
+// that controller if it is a Job that was read, and nil otherwise.
 func Losses(pods []*corev1.Pod, job *batchv1.Job) (losses []Loss) {
 	if len(pods) == 0 {
 		return nil
@@ -61,9 +61,10 @@ func isWorkflowKind(kind schema.GroupKind) bool {
 // argoAttempt matches the name of an Argo Workflows step that has a retry strategy, such as "wf.build(0)".
 var argoAttempt = regexp.MustCompile(`\(\d+\)$`)
 
-// operatorLoss returns the Loss of a running Pod whose controller is not a Job.
+// operatorLoss returns the Loss of a running Pod whose controller is not a Job. kind and name are those of the controller.
 func operatorLoss(kind schema.GroupKind, name string, pod *corev1.Pod) Loss {
 	if isWorkflowKind(kind) {
+		// Only an Argo Workflows Pod has this annotation. The other kinds are assumed to have no retries.
 		hasRetries := argoAttempt.MatchString(pod.Annotations["workflows.argoproj.io/node-name"])
 		if hasRetries {
 			return Loss{Doubt: doubtAbout(name)}

@@ -11,8 +11,10 @@ import (
 )
 
 // This file combines the node selector terms of the evicted Pods into the node affinity of the placeholder
-// Pod. A node matches a list of terms if it meets every requirement of at least one term. For
-// intersectTerms and filterTerms, a nil list matches every node, and an empty list matches none.
+// Pod. A node matches a list of terms if it meets every requirement of at least one term.
+//
+// For intersectTerms and filterTerms, a nil list matches every node. intersectTerms returns an empty, non-nil list if
+// no combination is left, which matches no node. Do not pass that list back to either function: it may become nil.
 
 // intersectTerms returns the terms that match nodes matched by both a and b, where nil matches
 // every node. It drops a term that is stricter than another, which also removes duplicates.
@@ -35,6 +37,7 @@ func intersectTerms(a, b []v1.NodeSelectorTerm) []v1.NodeSelectorTerm {
 				MatchFields:      mergeRequirements(a[i].MatchFields, b[j].MatchFields),
 			}
 
+			// Keep the combined term unless the result has a looser or equal one, and drop the terms that it makes redundant.
 			isLooser := func(t v1.NodeSelectorTerm) bool { return hasAllRequirements(&combined, &t) }
 			isStricter := func(t v1.NodeSelectorTerm) bool { return hasAllRequirements(&t, &combined) }
 			if !slices.ContainsFunc(result, isLooser) {
@@ -71,7 +74,7 @@ func hasAllRequirements(t, other *v1.NodeSelectorTerm) bool {
 		len(mergeRequirements(t.MatchFields, other.MatchFields)) == len(t.MatchFields)
 }
 
-// matchesAnyTerm reports whether the node matches one of the terms.
+// matchesAnyTerm reports whether the node matches one of the terms. Here a nil list matches no node.
 func matchesAnyTerm(node *v1.Node, terms []v1.NodeSelectorTerm) bool {
 	ok, err := nodeaffinity.NewLazyErrorNodeSelector(&v1.NodeSelector{NodeSelectorTerms: terms}).Match(node)
 	return ok && err == nil
@@ -112,7 +115,8 @@ func keysOf(terms []v1.NodeSelectorTerm) []string {
 	return slices.Sorted(maps.Keys(keys))
 }
 
-// formatValues formats the values in terms on one label, preceded by the operator unless it is In.
+// formatValues formats the requirements of terms that all use the same label, such as "a, b; NotIn c". It leaves out
+// the key, and the operator In.
 func formatValues(terms []v1.NodeSelectorTerm) string {
 	var all []string
 	for _, t := range terms {

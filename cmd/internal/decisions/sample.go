@@ -49,8 +49,8 @@ type Sample struct {
 	injected bool              // the Pod has an injection record
 }
 
-// NewSample returns the sample for an existing Pod, or the reason why no decision can cover the Pod.
-// The sample shares memory with the Pod.
+// NewSample returns the sample for an existing Pod, and an empty Reason. If no decision can cover the Pod, it
+// returns nil and the reason. The sample shares memory with the Pod.
 func NewSample(stored *review.Pod) (*Sample, Reason) {
 	meta := &stored.Metadata
 
@@ -122,7 +122,7 @@ func inputOf(meta *review.Metadata, pod *corev1.Pod) Input {
 // the labels that the decision names. It is assumed to be tied to a domain unless the decision shows otherwise.
 func (d *Decision) Sample() *Sample {
 	s := &Sample{
-		Owner:     d.OwnerReferences[0].UID,
+		Owner:     d.OwnerReferences[0].UID, // a Pod without an owner gets no decision
 		MayBeTied: true,
 		input:     d.Input,
 		labels:    map[string]string{},
@@ -137,6 +137,9 @@ func (d *Decision) Sample() *Sample {
 			maps.Copy(s.labels, constraint.LabelSelector.MatchLabels) // for the label of the revision
 		}
 	}
+
+	// A spread selector has the workload label even if the server added it. If the Pod was submitted with that label,
+	// d.Labels restores it.
 	delete(s.labels, affinityclass.WorkloadLabel)
 	maps.Copy(s.labels, d.Labels)
 
@@ -144,7 +147,7 @@ func (d *Decision) Sample() *Sample {
 	return s
 }
 
-// setIDAndSize derives ID and Size from the input and the labels, which must be complete.
+// setIDAndSize derives ID from the input, and Size from the input and the labels. Both must be complete.
 func (s *Sample) setIDAndSize() {
 	labels, _ := json.Marshal(s.labels) // plain data cannot fail
 	s.ID, s.Size = s.input.digest()

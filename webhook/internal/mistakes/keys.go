@@ -26,8 +26,8 @@ import (
 )
 
 // This file finds labels and annotations under affinity.cozystack.io/ that have no effect. The table ownKeys says
-// where each key is read. Keys and PodKeys call keyedMetadata.mistakes, which finds the other keys with ignores, and
-// describes each with mistake. For example, the annotation affinity.cozystack.io/clas on a Deployment gets the fix to
+// where each key is read. Keys and PodKeys call keyedMetadata.mistakes, which finds and describes the keys that are
+// not read where they are. For example, the annotation affinity.cozystack.io/clas on a Deployment gets the fix to
 // replace it with affinity.cozystack.io/class.
 
 const keyPrefix = "affinity.cozystack.io/"
@@ -94,7 +94,7 @@ var ownKeys = []ownKey{
 	{name: policy.ResolveAnnotation, typ: annotationKey, on: onRelease},
 	{name: binaryaffinity.Annotation, typ: annotationKey, on: onPod},
 	{name: affinityclass.WorkloadLabel, typ: labelKey, on: onPod},
-	{name: keyPrefix + "owner-kinds", typ: labelKey, on: onOther, hidden: true},
+	{name: keyPrefix + "owner-kinds", typ: labelKey, on: onOther, hidden: true}, // for ClusterRole aggregation
 	{name: delivery.InjectAnnotation, typ: annotationKey, on: onRelease, hidden: true},
 	// Controllers copy metadata between objects, so the keys that the server sets may be anywhere.
 	{name: policy.SourceAnnotation, typ: annotationKey, on: onAnyKind, hidden: true},
@@ -185,30 +185,40 @@ func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
 		known = ownKeys[at]
 	}
 
-	var meant ownKey
-	isClose := true
+	// In a Namespace or an AffinityClass, the author of a class annotation probably meant a key with another name,
+	// such as the default class. nearestKey finds that below.
+	belongsOnOtherKind := isKnown && !known.hidden && name != policy.ClassAnnotation
 	switch {
 	case strings.HasPrefix(name, binaryaffinity.TagPrefix): // a tag as an annotation
-		meant = ownKey{name: name, typ: labelKey}
+		found.Problem += " has no effect"
+		return m.withReplacementFix(found, name, ownKey{name: name, typ: labelKey})
 	case isKnown && known.isReadOn(m.holder): // a label as an annotation, or the reverse
-		meant = known
-	case isKnown && !known.hidden && name != policy.ClassAnnotation: // a key on the wrong kind of object
+		found.Problem += " has no effect"
+		return m.withReplacementFix(found, name, known)
+	case belongsOnOtherKind:
 		found.Problem += " has no effect here"
 		found.Fix.Text = fmt.Sprintf("set it as %s of %s", known.typ.withArticle(), holderNames[known.on])
 		return found
-	default: // a typo, or a key whose counterpart on this kind has another name
-		meant, isClose = m.nearestKey(name)
-		if !isKnown {
-			found.Reason = verdict.KeyUnknown
-			found.Problem += " is unknown and"
-		}
+	}
+
+	// The key is a typo, or its counterpart on this kind has another name.
+	if !isKnown {
+		found.Reason = verdict.KeyUnknown
+		found.Problem += " is unknown and"
 	}
 	found.Problem += " has no effect"
 
+	nearest, isClose := m.nearestKey(name)
 	if !isClose {
-		found.Fix.Text = "remove it; the nearest valid key is " + meant.name
+		found.Fix.Text = "remove it; the nearest valid key is " + nearest.name
 		return found
 	}
+	return m.withReplacementFix(found, name, nearest)
+}
+
+// withReplacementFix returns the mistake with the fix to replace the key name with the key that its author meant. If
+// that key is already set, the fix is to remove name.
+func (m *keyedMetadata) withReplacementFix(found verdict.Mistake, name string, meant ownKey) verdict.Mistake {
 	if _, isSet := m.entries(meant.typ)[meant.name]; isSet {
 		found.Fix.Text = fmt.Sprintf("remove it, because %s %s is set", meant.typ, message.Quoted(meant.name))
 		return found
@@ -270,7 +280,7 @@ func (t keyType) withArticle() string {
 // nearestKey returns the valid key for the object that is most like name, and reports whether the two
 // are close enough to assume that the author meant it.
 func (m *keyedMetadata) nearestKey(name string) (nearest ownKey, isClose bool) {
-	// Compare the keys without their common prefix.
+	// Compare the keys without their common prefix. Quoted only truncates the name, and adds no quotation marks.
 	typed := strings.ToLower(strings.TrimPrefix(message.Quoted(name), keyPrefix))
 	keys := map[string]ownKey{}
 	var words []string
@@ -294,7 +304,8 @@ func (m *keyedMetadata) nearestKey(name string) (nearest ownKey, isClose bool) {
 		}
 	}
 
-	return keys[suggest.Closest(typed, words, math.MaxInt32)], false
+	const anyDistance = math.MaxInt32
+	return keys[suggest.Closest(typed, words, anyDistance)], false
 }
 
 // PodKeys returns the ignored keys of a Pod or template, and of its top-level owners. Owners in between

@@ -18,13 +18,13 @@ type Op struct {
 	Key string `json:"-"`
 }
 
-// Map returns the operations that bring the keys in keep to their wanted values in a metadata map. field is "labels" or
-// "annotations". A key that want lacks is removed, and keys that are not in keep are left alone.
-func Map(field string, have, want map[string]string, keep []string) []Op {
+// Map returns the operations that bring the managed keys to their wanted values in a metadata map. field is "labels" or
+// "annotations". A managed key that want lacks is removed. All other keys are left alone.
+func Map(field string, have, want map[string]string, managed []string) []Op {
 	path := "/metadata/" + field
 	var ops []Op
 	set := map[string]string{}
-	for _, key := range keep {
+	for _, key := range managed {
 		value, wanted := want[key]
 		old, present := have[key]
 		switch {
@@ -35,7 +35,8 @@ func Map(field string, have, want map[string]string, keep []string) []Op {
 		}
 	}
 
-	// A JSON patch cannot add a key to a map that does not exist.
+	// A JSON patch cannot add a key to a map that does not exist, so add the whole map. There was nothing to remove,
+	// so ops is empty.
 	if len(set) > 0 && have == nil {
 		return []Op{{Op: "add", Path: path, Value: set}}
 	}
@@ -53,13 +54,14 @@ func Pointer(parent, key string) string {
 // pointerEscaper escapes a key for a JSON pointer (RFC 6901).
 var pointerEscaper = strings.NewReplacer("~", "~0", "/", "~1")
 
-// Append returns the operations that append to a list, or create it if it is empty.
+// Append extends ops with the operations that add more to the list at path. have is the present content of that list.
+// If it is empty, the list may not exist, so one operation creates it.
 func Append[T any](ops []Op, path string, have, more []T) []Op {
 	if len(more) > 0 && len(have) == 0 {
 		return append(ops, Op{Op: "add", Path: path, Value: more})
 	}
-	for _, term := range more {
-		ops = append(ops, Op{Op: "add", Path: path + "/-", Value: term})
+	for _, element := range more {
+		ops = append(ops, Op{Op: "add", Path: path + "/-", Value: element})
 	}
 	return ops
 }
@@ -75,5 +77,5 @@ func List[T any](ops []Op, path string, before, after []T) []Op {
 	case len(after) == 0:
 		return append(ops, Op{Op: "remove", Path: path})
 	}
-	return append(ops, Op{Op: "add", Path: path, Value: after})
+	return append(ops, Op{Op: "add", Path: path, Value: after}) // "add" replaces an existing field
 }

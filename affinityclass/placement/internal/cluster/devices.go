@@ -25,7 +25,7 @@ func (v *StorageView) DeviceClaim(key types.NamespacedName) *resourcev1.Resource
 }
 
 // Templated returns the claim that would be created from a ResourceClaimTemplate, or nil if the
-// template does not exist.
+// template does not exist. key names the new claim, and template is in the same namespace.
 func (v *StorageView) Templated(key types.NamespacedName, template string) *resourcev1.ResourceClaim {
 	found := getObject[*resourcev1.ResourceClaimTemplate](v, key.Namespace, template)
 	if found == nil {
@@ -73,7 +73,9 @@ func (v *StorageView) Left(pods []types.NamespacedName) *StorageView {
 		stays := func(r resourcev1.ResourceClaimConsumerReference) bool {
 			return r.Resource != "pods" || !slices.Contains(pods, types.NamespacedName{Namespace: claim.Namespace, Name: r.Name})
 		}
-		if len(claim.Status.ReservedFor) > 0 && !slices.ContainsFunc(claim.Status.ReservedFor, stays) {
+		consumers := claim.Status.ReservedFor
+		allConsumersLeft := len(consumers) > 0 && !slices.ContainsFunc(consumers, stays)
+		if allConsumersLeft {
 			next = next.WithDevices(claim, nil)
 		}
 	}
@@ -89,7 +91,7 @@ func (v *StorageView) PoolOwner(driver, pool string) string {
 		}
 
 		if slice.Spec.NodeName == nil {
-			return ""
+			return "" // the slice is not local to one node
 		}
 		if known && owner != *slice.Spec.NodeName {
 			return ""
@@ -132,16 +134,17 @@ func (v *StorageView) Allocator(allFree bool) Allocate {
 		}
 	}
 
-	published := sortedObjects(v, func(*resourcev1.ResourceSlice) bool { return true })
+	everySlice := func(*resourcev1.ResourceSlice) bool { return true }
+	published := sortedObjects(v, everySlice)
 	for i := range published {
 		published[i] = v.applyTaintRules(published[i])
 	}
 
 	ctx := logr.NewContext(context.Background(), logr.Discard())
-	allocator, err := structured.NewAllocator(ctx, defaultAllocatorFeatures(), taken, deviceClasses{v}, published, celCache())
+	allocator, setupErr := structured.NewAllocator(ctx, defaultAllocatorFeatures(), taken, deviceClasses{v}, published, celCache())
 	return func(n *v1.Node, claims []*resourcev1.ResourceClaim) ([]resourcev1.AllocationResult, error) {
-		if err != nil {
-			return nil, err
+		if setupErr != nil {
+			return nil, setupErr
 		}
 		return allocator.Allocate(ctx, n, claims)
 	}

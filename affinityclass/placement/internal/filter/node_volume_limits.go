@@ -26,12 +26,12 @@ func (f *nodeVolumeLimits) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bo
 		return false
 	}
 
-	// The snapshot may lack some kinds of object. Unread and Driver record such a kind in the cycle, and the
-	// preview then reports that its result is incomplete. The loop runs only for that side effect. It
-	// stops at CSINodes if those are missing, because the filter is then skipped altogether.
-	//
 	// No node is chosen yet. An empty CSINode, unlike nil, makes in-tree volumes count as CSI volumes.
 	wanted := f.requestedVolumes(&storagev1.CSINode{})
+
+	// This loop runs only for its side effect. If the snapshot lacks a kind of object, c.Unread and c.Driver record that
+	// in the cycle, and the preview then reports that its result is incomplete. If the CSINodes are missing, the other
+	// kinds are not recorded, because the filter is skipped altogether.
 	for volume := range wanted {
 		if !volume.CSI() || c.Unread(cluster.CSINodes) {
 			continue
@@ -44,7 +44,8 @@ func (f *nodeVolumeLimits) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bo
 	}
 
 	// The limits are in the CSINodes, so there is nothing to check unless those were loaded.
-	return len(wanted) > 0 && c.Storage.Read(cluster.CSINodes)
+	csiNodesLoaded := c.Storage.Read(cluster.CSINodes)
+	return len(wanted) > 0 && csiNodesLoaded
 }
 
 func (f *nodeVolumeLimits) Filter(n *cluster.NodeInfo) *Reason {
@@ -123,7 +124,8 @@ func (f *nodeVolumeLimits) volumesInUse(n *cluster.NodeInfo, node *storagev1.CSI
 				reason.Blocking = p.Key()
 				return nil, reason
 			}
-			if one, counts := f.Storage.Attached(v, claim, p.Group.In.Name, node); counts {
+			namespace := p.Group.In.Name
+			if one, counts := f.Storage.Attached(v, claim, namespace, node); counts {
 				all.Insert(one)
 			}
 		}
@@ -141,6 +143,7 @@ func (f *nodeVolumeLimits) addAttachments(attached sets.Set[cluster.Attached], n
 		f.attachments = f.Storage.Attachments()
 	}
 	for _, a := range f.attachments[n.Name] {
+		// Attachments returns only those that have a PersistentVolumeName.
 		if pv := f.Storage.Volume(*a.Spec.Source.PersistentVolumeName); pv != nil && pv.Spec.CSI != nil {
 			attached.Insert(cluster.Attached{Driver: a.Spec.Attacher, Handle: pv.Spec.CSI.VolumeHandle})
 		}

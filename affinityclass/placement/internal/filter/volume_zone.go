@@ -40,9 +40,11 @@ func (f *volumeZone) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 		}
 
 		for _, key := range zoneLabels() {
-			// The label of a regional disk lists several zones. Skip a missing or malformed label.
+			// The label of a regional disk lists several zones, as in "a__b". A missing or malformed label splits into
+			// a list that has an empty name.
 			zones := strings.Split(pv.Labels[key], "__")
-			if !slices.Contains(zones, "") {
+			isValid := !slices.Contains(zones, "")
+			if isValid {
 				f.zones = append(f.zones, newAccessRule(describeVolume(claim, pv.Name)+" is", zoneSelector(key, zones)))
 			}
 		}
@@ -66,7 +68,11 @@ func zoneSelector(key string, zones []string) *v1.NodeSelector {
 }
 
 func (f *volumeZone) Filter(n *cluster.NodeInfo) *Reason {
-	if !slices.ContainsFunc(zoneLabels(), func(key string) bool { _, ok := n.Node.Labels[key]; return ok }) {
+	nodeHasLabel := func(key string) bool {
+		_, ok := n.Node.Labels[key]
+		return ok
+	}
+	if !slices.ContainsFunc(zoneLabels(), nodeHasLabel) {
 		return nil
 	}
 	return checkAccess(f.zones, n.Node)

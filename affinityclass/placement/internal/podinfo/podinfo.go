@@ -49,10 +49,10 @@ type PodInfo struct {
 	Spread               []SpreadConstraint
 	RequiredAffinity     []*Term
 	RequiredAntiAffinity []*Term
-	Preferred            []*Term
+	Preferred            []*Term // preferred Pod affinity and anti-affinity
 	PreferredNodes       *nodeaffinity.PreferredSchedulingTerms
-	requireSteps         int // per-node step cost of NodeAffinity
-	preferSteps          int // per-node step cost of PreferredNodes
+	requireSteps         int // cost of matching NodeAffinity on one node, in steps of a preview's work limit
+	preferSteps          int // the same for PreferredNodes
 	Claims               []DeviceClaim
 	Volumes              []Volume // only those that affect placement
 
@@ -156,10 +156,10 @@ func (r *PodInfo) Selects() bool { return r.AffinityText != "" || len(r.NodeSele
 // AffinityOfLabels reports whether the Pod has required node affinity that does not use
 // matchFields.
 func (r *PodInfo) AffinityOfLabels() bool {
-	if r.Pod == nil {
+	if r.Pod == nil { // a Machine
 		return false
 	}
-	required, _ := nodeTerms(r.Pod)
+	required, _ := nodeTerms(r.Pod) // the second result has the preferred terms
 	return len(required) > 0 && !slices.ContainsFunc(required, func(t v1.NodeSelectorTerm) bool { return len(t.MatchFields) > 0 })
 }
 
@@ -190,7 +190,7 @@ func fromUnstoredPod(object *v1.Pod) (*PodInfo, error) {
 // fromOwnedPod is FromPod without the copy. The request takes ownership of the Pod.
 func fromOwnedPod(object *v1.Pod) (*PodInfo, error) {
 	r := &PodInfo{
-		Object:       Ref{"v1", "Pod", object.Namespace, object.Name},
+		Object:       Ref{APIVersion: "v1", Kind: "Pod", Namespace: object.Namespace, Name: object.Name},
 		UID:          object.UID,
 		Labels:       object.Labels,
 		NodeName:     object.Spec.NodeName,
@@ -227,7 +227,7 @@ func fromOwnedPod(object *v1.Pod) (*PodInfo, error) {
 	}
 
 	r.countSteps()
-	r.Unreadable = r.compile(object)
+	r.Unreadable = r.compile(object) // an invalid term does not fail the parsing, but leaves the Pod without candidates
 	return r, nil
 }
 

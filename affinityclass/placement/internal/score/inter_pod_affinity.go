@@ -12,9 +12,13 @@ import (
 // This file scores nodes by Pod affinity and anti-affinity, like kube-scheduler's InterPodAffinity
 // plugin.
 
-// interPodAffinity sums, per domain, the weights of the Pod's preferred terms that match existing
-// Pods and of their terms that match the Pod. The required affinity of existing Pods counts with
-// HardPodAffinityWeight.
+// interPodAffinity sums these weights for each topology domain, such as a zone:
+//
+//   - those of the Pod's preferred terms that match an existing Pod
+//   - those of the preferred terms of existing Pods that match the Pod
+//   - HardPodAffinityWeight for each required affinity term of an existing Pod that matches the Pod
+//
+// Preferred anti-affinity has a negative weight.
 // Source: InterPodAffinity.PreScore, Score and NormalizeScore of the plugin interpodaffinity, v1.37.2.
 type interPodAffinity struct{ sums []*cluster.Counts }
 
@@ -41,13 +45,13 @@ func (s *interPodAffinity) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) boo
 		c.EachMatching(t, func(p *cluster.Placed) { add(p, t, t.Weight) })
 	}
 	if !hasPreferences && c.Profile.OwnPreferencesOnly {
-		return false
+		return false // the profile ignores the terms of existing Pods for a Pod without preferences
 	}
 
 	// The terms of existing Pods that match this Pod. A required affinity term has the weight 0, and
 	// counts with HardPodAffinityWeight instead.
-	const requiredAntiAffinity = false // those terms only filter nodes; visit the terms that affect scores
-	c.EachExisting(requiredAntiAffinity, func(p *cluster.Placed, t *podinfo.Term) {
+	const visitRequiredAntiAffinity = false // false selects all other terms, which are those that affect scores
+	c.EachExisting(visitRequiredAntiAffinity, func(p *cluster.Placed, t *podinfo.Term) {
 		add(p, t, cmp.Or(t.Weight, c.Profile.HardPodAffinityWeight))
 	})
 
@@ -63,6 +67,7 @@ func (s *interPodAffinity) Score(n *cluster.NodeInfo) int64 {
 	return total
 }
 
+// NormalizeScore scales the scores to the range from 0 to MaxNodeScore. If all are equal, they become 0.
 func (*interPodAffinity) NormalizeScore(scores []int64) {
 	least, most := slices.Min(scores), slices.Max(scores)
 	for i, score := range scores {

@@ -31,11 +31,13 @@ type Listing struct {
 // Text formats the listing without its wide columns.
 func (l Listing) Text(width int) string { return l.narrow().wideText(width) }
 
+// wideText formats the listing with all of its columns.
 func (l Listing) wideText(width int) string {
+	const continuationIndent = 2
 	var b strings.Builder
 	paragraph := func(text string) {
 		for line := range strings.Lines(text) {
-			b.WriteString(Wrap(strings.TrimSuffix(line, "\n"), width, 2))
+			b.WriteString(Wrap(strings.TrimSuffix(line, "\n"), width, continuationIndent))
 		}
 	}
 	if len(l.Rows) == 0 {
@@ -65,7 +67,8 @@ func (l Listing) bareRows() string {
 	if len(l.Rows) == 0 {
 		return ""
 	}
-	lines, _ := alignColumns(l.Rows[0].Cells, l.Rows[1:]) // the first row takes the place of the header
+	// The first row takes the place of the header. The width of the table does not matter, because no line is wrapped.
+	lines, _ := alignColumns(l.Rows[0].Cells, l.Rows[1:])
 	return strings.Join(lines, "\n") + "\n"
 }
 

@@ -26,9 +26,10 @@ import (
 // page of a list. Watches have no timeout.
 const DefaultRequestTimeout = 30 * time.Second
 
-// configureClient sets the rate limit and the timeout of a client, and makes the progress line name
-// its requests. The timeout is not the flag's default value, because client-go ignores the in-cluster
-// configuration if the flag has one.
+// configureClient sets the rate limit and the timeout of a client, and shows its requests on the progress line.
+//
+// DefaultRequestTimeout is applied here, and not as the default value of --request-timeout, because client-go ignores
+// the in-cluster configuration if that flag has a value.
 func (s *Source) configureClient(config *rest.Config) *rest.Config {
 	config.QPS, config.Burst = qps, burst
 	if *s.Timeout == "" {
@@ -80,13 +81,13 @@ func (s *Source) LacksCRDs(ctx context.Context) (bool, error) {
 	case utilnet.IsTimeout(err):
 		return false, exit.Unavailable(fmt.Errorf("the API server did not answer in time; check the connection, or raise --request-timeout: %w", err))
 	case err != nil:
-		return apierrors.IsNotFound(err), nil
+		return apierrors.IsNotFound(err), nil // NotFound means that the API group version is not served
 	}
 	return !slices.ContainsFunc(served.APIResources, func(r metav1.APIResource) bool { return r.Kind == kind.Kind }), nil
 }
 
-// logIn runs the credential plugin or auth provider of a kubeconfig, which may wait for the user. client-go
-// would run it within the timeout of the first request. It caches the credentials for all later clients.
+// logIn runs the credential plugin or auth provider of a kubeconfig, which may wait for the user. Otherwise
+// client-go would run it within the timeout of the first request. client-go caches the credentials for all later clients.
 func logIn(ctx context.Context, config *rest.Config) error {
 	if config.ExecProvider == nil && config.AuthProvider == nil {
 		return nil

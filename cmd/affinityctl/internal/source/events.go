@@ -42,7 +42,7 @@ func (c *Cluster) VisitEvents(ctx context.Context, namespace string, visit func(
 // FailedCreate is the reason of the Event in which a controller reports that it could not create a Pod.
 const FailedCreate = "FailedCreate"
 
-// visitFailedCreates calls visit for each such Event in a namespace, or in all if it is "".
+// visitFailedCreates calls visit for each FailedCreate Event in a namespace, or in all if it is "".
 func (c *Cluster) visitFailedCreates(ctx context.Context, namespace string, visit func(*corev1.Event)) error {
 	return c.Each(ctx, &corev1.EventList{}, func(object client.Object) error {
 		if event, ok := object.(*corev1.Event); ok && event.Reason == FailedCreate {
@@ -61,6 +61,7 @@ func VisitEvent(d *manifest.Document, visit func(*corev1.Event)) error {
 	})
 }
 
+// visitAnyEvent calls visit if a document is an Event, whatever its source. d may be nil.
 func visitAnyEvent(d *manifest.Document, visit func(*corev1.Event)) error {
 	if d == nil || d.Object.GroupKind != EventKind {
 		return nil
@@ -120,14 +121,17 @@ func IsVerdictReason(reason string) bool {
 	return false
 }
 
-// admittedToken starts the message of an Event about a violation that was admitted, in every release
+// admittedToken starts the message of an Event about a violation that was admitted, in every version
 // of the server. It cannot be an annotation, because client-go drops those when it combines Events.
 const admittedToken = "admitted "
 
 // EventVerdict returns Denied if an Event of the server is about a request that was denied, and otherwise Warned.
 func EventVerdict(e *corev1.Event) review.Kind {
+	// client-go adds this prefix when it combines Events.
 	message := strings.TrimPrefix(e.Message, "(combined from similar events): ")
 	wasAdmitted := strings.HasPrefix(message, admittedToken)
+
+	// An AffinityClass shares the reason ClassInvalid with the verdicts, but an Event on a class is not a denial.
 	isAboutClass := e.InvolvedObject.Kind == state.AffinityClass.Kind
 	if IsVerdictReason(e.Reason) && !isAboutClass && !wasAdmitted {
 		return review.Denied

@@ -100,23 +100,23 @@ func (s *Source) LoadInventory(ctx context.Context, o InventoryOptions) (*Invent
 }
 
 // OpenInventory reads a snapshot, or the classes and nodes of a cluster. It is for a caller that learns
-// later which namespaces it needs, and calls LoadPolicy and LoadWorkloads for each. options says who
-// creates the Pods.
-func (s *Source) OpenInventory(ctx context.Context, o InventoryOptions, options audit.Options) (*Inventory, error) {
-	s = new(*s) // the rules apply only to this Inventory
+// later which namespaces it needs, and calls LoadPolicy and LoadWorkloads for each. evaluation configures the
+// Evaluator, and says for example who creates the Pods. Its Mode is replaced by o.Mode.
+func (s *Source) OpenInventory(ctx context.Context, o InventoryOptions, evaluation audit.Options) (*Inventory, error) {
+	s = new(*s) // edit a copy, so that the changed rules apply only to this Inventory
 	s.Rules.Whole = slices.Concat(s.Rules.Whole, o.Whole, []schema.GroupKind{state.NodePool})
 	if o.FromTenants {
 		s.Rules.Tenants = state.FromTenants
 	}
 	o.Namespace = cmp.Or(o.Namespace, s.Namespace)
-	options.Mode = o.Mode
+	evaluation.Mode = o.Mode
 
 	in := &Inventory{source: s, options: o}
 	var err error
 	if len(s.Files) > 0 {
-		err = in.openSnapshot(options)
+		err = in.openSnapshot(evaluation)
 	} else {
-		err = in.openCluster(ctx, options)
+		err = in.openCluster(ctx, evaluation)
 	}
 	if err != nil {
 		return nil, err
@@ -186,9 +186,9 @@ func (in *Inventory) loadPlacement(ctx context.Context) error {
 	if err := in.Cluster.List(ctx, st, "", kinds...); err != nil {
 		return err
 	}
-	IgnoreUnserved(st, kinds...)
+	IgnoreUnserved(st, kinds...) // a kind that the cluster does not serve counts as empty, not as unread
 	if in.allPods {
-		return nil
+		return nil // LoadWorkloads has already listed them
 	}
 
 	// List the Pods and Namespaces into a scratch State, and copy them only to the placement snapshot. The
@@ -210,8 +210,8 @@ func (in *Inventory) loadPlacement(ctx context.Context) error {
 	return cmp.Or(UnreadError(neighbours, state.Pod), UnreadError(neighbours, state.Namespace))
 }
 
-// LoadPolicy reads what determines the verdicts in a namespace. If a release may name a class that was
-// not read, the State marks the namespace's ConfigMaps as unread.
+// LoadPolicy reads what determines the verdicts in a namespace. A release can name its class in a ConfigMap,
+// through valuesFrom. If such a class was not read, the State marks the namespace's ConfigMaps as unread.
 func (in *Inventory) LoadPolicy(ctx context.Context, namespace string) error {
 	if !in.isSnapshot() {
 		return in.policies.load(ctx, namespace)
@@ -309,7 +309,7 @@ func (in *Inventory) NoteGaps(namespace string) {
 	for _, assumed := range in.options.AssumeGoverned {
 		in.NoteTaken(assumed)
 	}
-	in.Unread("", in.Snapshot.Kinds...)
+	in.Unread(metav1.NamespaceAll, in.Snapshot.Kinds...)
 	if mismatch := RulesMismatch(in.State(), namespace); mismatch != nil {
 		in.Note(mismatch.Error())
 	}
@@ -323,7 +323,7 @@ func (s *Source) Scan(ctx context.Context, o InventoryOptions) (*Inventory, *aud
 	}
 
 	in.NoteGaps(in.Selected())
-	found, err := in.Scan(ctx, in.Evaluator)
+	found, err := in.Scan(ctx, in.Evaluator) // the method of the embedded Scanner
 	if err != nil {
 		return nil, nil, exit.Unavailable(err)
 	}

@@ -18,9 +18,11 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
 )
 
-// LoadSettings reads the settings that the cluster's admission server publishes into Settings, and
-// applies them to Rules, except for the flags in Overrides. If there are none, Rules keeps the values
-// of the flags, which are then compared with the server's NamespaceAffinities.
+// LoadSettings reads the settings that the cluster's admission server publishes, and stores them in s.Settings.
+// It also applies them to s.Rules, except where the user has set a flag, as s.Overrides records.
+//
+// If the server publishes no settings, s.Rules keeps the values of the flags. A later step compares those with
+// the server's NamespaceAffinities.
 //
 // It fails only if the cluster does not answer in time. The command's own reads report any other
 // connection error.
@@ -50,12 +52,14 @@ func (s *Source) AssumesSettings() bool {
 	}
 
 	// Compute the rules as they would be without any flag, and compare.
-	published := s.Rules
-	isSetByUser := func(string) bool { return false }
-	s.Settings.Apply(&published, isSetByUser)
-	return !equality.Semantic.DeepEqual(published.Scope, s.Rules.Scope)
+	withoutFlags := s.Rules
+	noFlagIsSet := func(string) bool { return false }
+	s.Settings.Apply(&withoutFlags, noFlagIsSet)
+	return !equality.Semantic.DeepEqual(withoutFlags.Scope, s.Rules.Scope)
 }
 
+// errNoConnection replaces a connection error other than a timeout. The cause is dropped, because the command's own
+// reads report it.
 var errNoConnection = errors.New("no connection to the cluster")
 
 func (s *Source) readSettings(ctx context.Context) (*settings.Settings, error) {

@@ -18,8 +18,8 @@ const (
 	maxInputBytes  = 4 << 20
 )
 
-// checkInputLimits rejects a manifest that is compressed, exceeds the limits, or has a quantity that
-// is expensive to parse.
+// checkInputLimits rejects a manifest that exceeds the limits, or has a quantity that is expensive to parse.
+// The reader does not decompress, so a compressed manifest fails with a parse error.
 func checkInputLimits(text string) error {
 	if bounded.YAMLValues([]byte(text)) > maxInputValues {
 		return fmt.Errorf("the manifest may expand to more than %d values: use the command line instead", maxInputValues)
@@ -41,13 +41,13 @@ func checkInputLimits(text string) error {
 	return nil
 }
 
-// findExpensiveQuantity returns the first JSON value that satisfies bounded.IsExpensiveQuantity, or
-// "".
+// findExpensiveQuantity returns the first JSON token that would be expensive to parse as a quantity, or "". It
+// does not know which fields hold quantities, so it checks every token.
 func findExpensiveQuantity(object []byte) string {
 	values := jsontext.NewDecoder(bytes.NewReader(object), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	for {
 		value, err := values.ReadToken()
-		if err != nil {
+		if err != nil { // io.EOF after the last token
 			return ""
 		}
 		if text := value.String(); bounded.IsExpensiveQuantity(text) {

@@ -20,19 +20,20 @@ type Releases interface {
 // narrowingWarnings names the child tenants and releases that use a class which the new allow-list
 // removes. The new list applies to new Pods at once.
 func (r *Reviewer) narrowingWarnings(req *Request, before *policy.Snapshot) []string {
-	governed := req.governedNamespace()
+	own := req.governedNamespace() // the namespace that the changed Tenant governs
 	after := before.WithTenant(req.tenant())
-	if allowsAllOf(before.Tenancy(governed), after.Tenancy(governed)) {
+	if allowsAllOf(before.Tenancy(own), after.Tenancy(own)) {
 		return nil
 	}
 
 	var tenants, releases []string
-	for _, namespace := range append(before.Below(governed), governed) {
+	for _, namespace := range append(before.Below(own), own) {
 		// Compute each tenancy once, because the two snapshots evict each other's cached result.
 		was, is := before.Tenancy(namespace), after.Tenancy(namespace)
 
 		child, hasTenant := before.TenantOf(namespace)
-		if hasTenant && namespace != governed && losesClass(&child, was, is) {
+		isDescendant := hasTenant && namespace != own
+		if isDescendant && losesClass(&child, was, is) {
 			tenants = append(tenants, child.Namespace+"/"+child.Name)
 		}
 		for _, release := range r.releasesIn(namespace) {
@@ -68,19 +69,19 @@ func allowsAllOf(was, is *policy.Tenancy) bool {
 }
 
 // losesClass reports whether a class that the tenant names is no longer allowed.
-func losesClass(own *policy.Tenant, was, is *policy.Tenancy) bool {
-	names := own.Allowed
-	if own.Default != "" {
-		names = append(slices.Clone(names), own.Default)
+func losesClass(tenant *policy.Tenant, was, is *policy.Tenancy) bool {
+	names := tenant.Allowed
+	if tenant.Default != "" {
+		names = append(slices.Clone(names), tenant.Default)
 	}
 	return slices.ContainsFunc(names, func(class string) bool { return was.Allows(class) && !is.Allows(class) })
 }
 
 // orphanedReleaseWarnings names the releases in the namespace of a deleted Tenant. Without the
 // Tenant no class is allowed there, so their new Pods are denied.
-func (r *Reviewer) orphanedReleaseWarnings(req *Request, governs string) []string {
+func (r *Reviewer) orphanedReleaseWarnings(req *Request, namespace string) []string {
 	var names []string
-	for _, release := range r.releasesIn(governs) {
+	for _, release := range r.releasesIn(namespace) {
 		if !release.Release.Terminating {
 			names = append(names, release.Name)
 		}
@@ -89,7 +90,7 @@ func (r *Reviewer) orphanedReleaseWarnings(req *Request, governs string) []strin
 		return nil
 	}
 	return []string{message.Clip(fmt.Sprintf("%s: it is in use: without it no AffinityClass is allowed in namespace %s, and new Pods of these releases will be denied: %s",
-		verdict.Title(req.subject()), governs, joinNames(names)))}
+		verdict.Title(req.subject()), namespace, joinNames(names)))}
 }
 
 func (r *Reviewer) releasesIn(namespace string) []*lineage.Object {

@@ -46,6 +46,8 @@ func (r *Reviewer) NamespaceWarnings(ctx context.Context, scope policy.Scope, na
 		}
 		warnings = append(warnings, "its class settings have no effect "+why)
 	}
+	// Unlabelled means that only the chart value platformNamespaces.all governs the namespace. Restricted means that
+	// it has an allow-list.
 	if settings.Unlabelled && settings.Restricted {
 		warnings = append(warnings, fmt.Sprintf("only the label %s=deny makes its allow-list a fence; platformNamespaces.all does not", policy.EnforceLabel))
 	}
@@ -71,8 +73,11 @@ func (r *Reviewer) namespaceClassWarnings(ctx context.Context, name string, sett
 		return []string{"could not check that its AffinityClasses exist; run kubectl get affinityclasses"}
 	}
 
-	// byTenants is what the namespace may use without its own annotations, which can only narrow that.
-	byTenants := policies.WithNamespace(name, policy.Namespace{Mode: settings.Mode, Tenant: settings.Tenant}).Tenancy(name)
+	// Find the classes that the Tenants allow here. Leave out the namespace's own annotations, because those are being
+	// checked: they can narrow what the Tenants allow, but cannot add to it.
+	withoutAnnotations := policy.Namespace{Mode: settings.Mode, Tenant: settings.Tenant}
+	byTenants := policies.WithNamespace(name, withoutAnnotations).Tenancy(name)
+
 	var missing, terminating, notAllowed []string
 	for _, className := range classes {
 		class, err := policies.Class(className)
@@ -106,8 +111,9 @@ func (r *Reviewer) namespaceClassWarnings(ctx context.Context, name string, sett
 // missingClassWarnings returns a warning for each name that looks like a typo of an allowed class, and one for all
 // other names.
 func (r *Reviewer) missingClassWarnings(ctx context.Context, namespace string, missing []string, tenancy *policy.Tenancy) []string {
+	// The live read has only the named classes, so take the candidates from the cache. If that fails, no name is suggested.
 	var candidates []string
-	if cached, err := r.Policies.Current(ctx, namespace); err == nil { // the live policy has only the named classes
+	if cached, err := r.Policies.Current(ctx, namespace); err == nil {
 		candidates = slices.DeleteFunc(slices.Clone(cached.Names()), func(class string) bool { return !tenancy.Allows(class) })
 	}
 

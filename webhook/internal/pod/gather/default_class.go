@@ -34,8 +34,12 @@ const (
 //	a Tenant       required for an injected Pod without a release, and otherwise optional
 //	the cluster    optional
 //
-// There are two exceptions. A per-node Pod gets a required default only if it already selects it, and no optional
-// one. A pinned Pod gets no optional default either.
+// These are the exceptions:
+//
+//   - A per-node Pod, such as that of a DaemonSet, gets a required default only if it already selects it.
+//   - A per-node Pod, a pinned Pod and a Pod without injection get no optional default.
+//   - While an older replica of the server may deny the Pod, a per-node Pod gets a required default even if it does
+//     not select it. The cluster's default is then required wherever it would be optional.
 func defaultRuleFor(d *Description, tenancy *policy.Tenancy) defaultRule {
 	// Version 0.6.0 of the server denies a Pod that lacks the default. During an upgrade, such a replica may validate
 	// the Pod that this one mutates, so new Pods keep getting the default while one runs.
@@ -84,16 +88,19 @@ func selectsDefault(d *Description, tenancy *policy.Tenancy) bool {
 		return false
 	}
 
-	// The controller replaces the node affinity of its Pods, so only the nodeSelector is the same for all of them.
 	own := d.Pod
-	if d.Template == nil {
+	isPod := d.Template == nil
+	if isPod { // what was injected into a Pod does not count as its own
 		decoded.Edit(&own, d.Record.Revert)
 	}
+
+	// The DaemonSet controller replaces the node affinity of its Pods, so only the nodeSelector is the same for all of them.
 	return len(class.Check(affinityclass.Constraints{NodeSelector: own.Spec.NodeSelector})) == 0
 }
 
 // applyDefault gives the default of the tenancy to a Pod that names no class.
 func applyDefault(d *Description, tenancy *policy.Tenancy, rule defaultRule) {
+	// Awaited means that the class of the Pod's release is not known yet.
 	if len(d.Classes.Names) > 0 || d.Classes.Awaited {
 		return
 	}

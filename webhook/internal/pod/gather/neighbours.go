@@ -42,8 +42,10 @@ func (r *Reads) Neighbours(d *Description) (*Neighbours, error) {
 		constraint = s.Constrain(pod)
 	})
 
-	// A denial is never based on a cache. Nor is the admission of a Pod with spec.nodeName, because no scheduler
-	// checks that Pod later.
+	// Repeat the check on current data in three cases:
+	//   - The cache is not synced, so there is no result yet.
+	//   - The result is a denial, which is never based on a cache.
+	//   - The Pod has spec.nodeName, so no scheduler checks it later.
 	if !synced || constraint.Broken() || d.Pod.Spec.NodeName != "" {
 		constraint, err = constrainLive(r.ctx, r.from.State, r.namespace, pod)
 		if err != nil {
@@ -72,6 +74,8 @@ func (r *Reads) FirstOfGroup(d *Description) (tags []string) {
 	if err != nil {
 		return nil
 	}
+
+	// Unlike in Neighbours, no live read follows if the cache is not synced.
 	sources.ReadState(r.from.State, r.ctx.Done(), r.namespace, func(s *placement.Snapshot) { tags = s.Constrain(pod).FirstOfGroup })
 	return tags
 }
@@ -120,6 +124,7 @@ func placementPod(r *Request, value binaryaffinity.Value) *corev1.Pod {
 
 // neighboursIn summarizes the result of the check.
 func neighboursIn(constraint *placement.Constraint) *Neighbours {
+	// Before counts the nodes that are left before binary affinity is applied.
 	found := &Neighbours{Broken: constraint.Broken(), Nodes: constraint.Before, FirstOfGroup: constraint.FirstOfGroup}
 	if found.Broken {
 		// Use the wording of a preview, with binary affinity as its only stage.

@@ -11,12 +11,13 @@ import (
 
 var errWrongNode = errors.New("the Pod may not use its node")
 
-// pinnedAdditions returns the constraints to add to a pinned Pod, or nil if it needs none. Validation checks a Pod's
-// constraints, and the kubelet checks those against the node, so together they prove that the Pod may run there.
-// Preferences and topology spread are left out, because the node is already chosen.
+// pinnedAdditions returns the constraints to add to a Pod that is pinned to one node by name, or nil if it needs none.
+//
+// Validation checks a Pod's constraints, and the kubelet checks those against the node, so together they prove that
+// the Pod may run there. Preferences and topology spread are left out, because the node is already chosen.
 func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*affinityclass.Injection, error) {
 	if !decide.NodeMatters(d) {
-		return nil, nil
+		return nil, nil // no class, fence or reservation limits the Pod's nodes
 	}
 
 	// 1. Check that the Pod may use its node.
@@ -25,11 +26,13 @@ func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*af
 		return nil, err
 	}
 	fit := decide.FitNode(d, node, classes)
-	if !fit.Usable() || len(d.Forbidden) > 0 {
+	hasForbiddenClass := len(d.Forbidden) > 0 // its namespace may not use one of its classes
+	if !fit.Usable() || hasForbiddenClass {
 		return nil, errWrongNode
 	}
 
-	// 2. Start with the Pod's own classes. Only these add tolerations, and only where injection is on.
+	// 2. Start with the Pod's own classes, which all contain the node. Only these add tolerations, and only where
+	// injection is on. Steps 3 and 4 extend toInject.
 	toInject := usableOnly(d, fit.Inside)
 	own, err := d.Additions(toInject)
 	if err != nil {
@@ -43,20 +46,23 @@ func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*af
 
 	// 3. If the Pod could still leave the fence, add an allowed class that contains the node.
 	withOwn := d.Pod
-	decoded.Edit(&withOwn, own.Apply)
-	constraints := affinityclass.Ask(withOwn.Spec.Constraints)
+	decoded.Edit(&withOwn, own.Apply) // a nil injection changes nothing
+	checks := affinityclass.Ask(withOwn.Spec.Constraints)
 	if fit.FenceClass != nil {
-		if _, leaves := constraints.Leaves(&d.Tenancy.Fence); leaves {
+		if _, leaves := checks.Leaves(&d.Tenancy.Fence); leaves {
 			toInject = append(toInject, fit.FenceClass)
 		}
 	}
+
+	// Record the names now, because the entries of step 4 are not classes of the Pod.
 	for _, class := range toInject {
 		added.Classes = append(added.Classes, class.Name())
 	}
 
-	// 4. Exclude the reserved nodes that its tolerations could still reach.
+	// 4. Exclude the reserved nodes that its tolerations could still reach. Complement returns a class that contains
+	// the Pod's node, and no node of the reserved class.
 	for _, class := range d.Reserved {
-		if _, intrudes := constraints.Intrudes(class, withOwn.Spec.Tolerations); intrudes {
+		if _, intrudes := checks.Intrudes(class, withOwn.Spec.Tolerations); intrudes {
 			toInject = append(toInject, class.Complement(node))
 		}
 	}

@@ -27,25 +27,28 @@ func WritesTemplate(owner *lineage.Object) bool {
 	return owner.GroupKind == decoded.DaemonSetKind || isQueuedJob
 }
 
-// TemplateCanChange reports whether an update may change the injection of such a template. old is the JSON of
-// the workload before it. A Job qualifies only if it gets another class or its first queue, while the API
-// server still allows its node constraints to change.
-func TemplateCanChange(req, before *gather.Request, old []byte) bool {
+// TemplateCanChange reports whether an update may change the injection of a template for which WritesTemplate is
+// true. req is the submitted template, stored is the template before the update, and storedJSON is the whole workload
+// before the update.
+//
+// A Job qualifies only if it gets another class or its first queue. It must also never have started, because the API
+// server allows its node constraints to change only until then.
+func TemplateCanChange(req, stored *gather.Request, storedJSON []byte) bool {
 	if req.IsDaemonSetTemplate() {
 		return true
 	}
 
-	job, err := controllerfields.Read(old)
+	job, err := controllerfields.Read(storedJSON)
 	if err != nil {
 		return false
 	}
 
-	getsFirstQueue := before.Template.Owner.Labels[decoded.KueueQueueLabel] == ""
-	return job.NeverStarted() && (getsFirstQueue || req.WorkloadClass() != before.WorkloadClass())
+	getsFirstQueue := stored.Template.Owner.Labels[decoded.KueueQueueLabel] == ""
+	return job.NeverStarted() && (getsFirstQueue || req.WorkloadClass() != stored.WorkloadClass())
 }
 
-// IsManagedElsewhere reports whether a workload, given as JSON, is a Job that the Job controller leaves to another
-// one.
+// IsManagedElsewhere reports whether a workload, given as JSON, is a Job that the built-in Job controller leaves to
+// another controller.
 func IsManagedElsewhere(owner *lineage.Object, object []byte) bool {
 	if owner.GroupKind != decoded.JobKind {
 		return false
@@ -131,7 +134,8 @@ func injectionPatch(d *gather.Description, plan *Plan, stored *decoded.Pod) ([]p
 	}
 	ops := schedulingPatch(&d.Pod, &result)
 
-	// Without the manifest, it is not known whether the author also sets the constraints that were just removed.
+	// d.Manifest holds the fields that the author is known to set. Without it, it is not known whether the author also
+	// sets the constraints that were just removed.
 	changesClass := stored != nil && d.Record != nil && !maps.Equal(d.Record.Sources, d.Classes.Origins)
 	manifestIsKnown := d.Manifest != nil
 	if changesClass && !manifestIsKnown {
@@ -146,15 +150,17 @@ func Remove(template *decoded.Pod) []patch.Op {
 }
 
 func removalPatch(template *decoded.Pod, injection *affinityclass.Injection) []patch.Op {
-	original := *template
-	decoded.Edit(&original, keepWorkloadLabel(injection).Revert)
-	setRecord(&original, nil)
-	return schedulingPatch(template, &original)
+	reverted := *template
+	decoded.Edit(&reverted, keepWorkloadLabel(injection).Revert)
+	setRecord(&reverted, nil) // removes the record
+	return schedulingPatch(template, &reverted)
 }
 
 // injectsDaemonSet reports whether the template of a DaemonSet gets its classes. A default or a release's
-// class alone never changes it, because that would remove running node agents. A stored DaemonSet, which has
-// a UID, is evaluated as it is.
+// class alone never changes it, because that would remove running node agents: the DaemonSet must name a class itself.
+//
+// Only a write changes the template. That is an admission request, or a manifest that has no UID yet. A stored
+// DaemonSet that is only being checked is evaluated as it is.
 func injectsDaemonSet(d *gather.Description) bool {
 	isWritten := d.Kind == gather.TemplateWrite || d.Template.Owner.UID == ""
 	return d.Injects && isWritten && slices.Contains(d.Classes.Names, d.WorkloadClass())

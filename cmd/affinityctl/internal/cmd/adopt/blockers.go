@@ -7,13 +7,15 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// This file determines what keeps a namespace from taking its next step. nextMode combines three conditions:
+// This file determines what keeps a namespace from taking its next step: from ungoverned to audit mode, then to warn
+// mode, and then to deny mode. nextMode, in adopt.go, uses three conditions from here:
 //
 //   - mayStrandPods stops every step, even the first one to audit mode.
-//   - blocked also stops the steps to warn and deny mode.
+//   - blocked includes mayStrandPods, and stops the steps to warn and deny mode.
 //   - mayBlockRecovery stops only the step to deny mode.
 
-// hasDenials reports whether anything is denied or could not be evaluated.
+// hasDenials reports whether anything is denied or could not be evaluated. Missing counts the Pods that do not
+// exist and would be denied.
 func hasDenials(s *audit.Summary) bool { return s.Denied+s.Unknown+s.Missing > 0 || s.Unread() }
 
 // blocked reports whether deny mode might reject something, now or while releases are upgraded, or
@@ -23,7 +25,10 @@ func (r *Report) blocked() bool {
 	// Underived counts the releases that name a class and have not received it. That is normal until the
 	// namespace is governed.
 	lacksDerivedClass := r.isGoverned() && summary.Underived > 0
-	releasesUnsettled := len(r.Awaited) > 0 || lacksDerivedClass || summary.Problems[audit.ClassChangeStuck] > 0 || r.awaitsOtherNamespace()
+	awaitsOwnRelease := len(r.Awaited) > 0 // a release is getting its class, or is being upgraded
+	classChangeIsStuck := summary.Problems[audit.ClassChangeStuck] > 0
+	releasesUnsettled := awaitsOwnRelease || lacksDerivedClass || classChangeIsStuck || r.awaitsOtherNamespace()
+
 	return releasesUnsettled || hasDenials(summary) || r.hasDeniedWorkload() || r.mayStrandPods()
 }
 
@@ -38,6 +43,7 @@ func (r *Report) hasDeniedWorkload() bool {
 func (r *Report) awaitsOtherNamespace() bool {
 	return slices.ContainsFunc(r.Audit.Releases, func(release audit.Release) bool {
 		return slices.ContainsFunc(release.Problems, func(p audit.Problem) bool {
+			// The first object of a class change is its HelmRelease.
 			return p.Reason == audit.ClassChangeRunning && p.Objects[0].Namespace != r.Audit.Namespace
 		})
 	})
@@ -84,6 +90,7 @@ func (r *Report) mayBlockRecovery() bool {
 	return !r.force && r.Audit.Summary.Problems[audit.BlocksRecovery] > 0
 }
 
+// hasEmptyClass reports whether a class has no nodes, unless the user has allowed that.
 func (r *Report) hasEmptyClass() bool {
 	return !r.allowEmptyClass && r.Audit.Summary.Problems[audit.NoNodeInClass] > 0
 }

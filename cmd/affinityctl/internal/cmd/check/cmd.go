@@ -141,7 +141,8 @@ func (o *command) addChartFlags(cmd *cobra.Command) {
 	f.BoolVar(&o.Live, "live", false, "let the lookup template function read the cluster with your credentials")
 }
 
-// validateFlags rejects chart flags without --chart, and connection flags without --live.
+// validateFlags rejects chart flags without --chart, and connection flags without --live. If several flags
+// are invalid, it returns the error of the last one that it visits.
 func (o *command) validateFlags(cmd *cobra.Command) (err error) {
 	chartFlags := []string{"values", "set", "release-name", "delivery"}
 	renderFlags := []string{"kube-version", "api-versions", "platform-values", "lookup", "live"}
@@ -165,6 +166,7 @@ func (o *command) run(cmd *cobra.Command) error {
 	if len(o.Files)+len(o.Kustomizations) == 0 && o.Chart.Dir == "" {
 		return fmt.Errorf("specify what to check with -f FILE, -f DIR, -f -, -k DIR or --chart DIR")
 	}
+	// A single empty --class is accepted, and Run then checks against the classes that the objects name.
 	if len(o.Classes) > 1 && slices.Contains(o.Classes, "") {
 		return fmt.Errorf("--class is empty; give it the name of an AffinityClass")
 	}

@@ -80,16 +80,17 @@ func loadCluster(ctx context.Context, src *source.Source, ref source.ObjectRef) 
 		return nil, err
 	}
 
-	reads, err := cluster.NewLineageReader(nil)
+	reads, err := cluster.NewLineageReader(nil) // there is no HelmRelease cache, so releases are read live
 	if err != nil {
 		return nil, err
 	}
 	in.trace = func(from *lineage.Object) *lineagecmd.Report { return lineagecmd.Trace(ctx, reads, from) }
 
+	// podsOf matches a Node or a Pod by name, and needs the namespaces only for other kinds.
 	if in.object.GroupKind != state.Node && in.object.GroupKind != state.Pod {
-		namespaces, unlisted := lineagecmd.TargetNamespaces(ctx, cluster, reads, in.object)
-		if len(unlisted) > 0 {
-			return nil, unlisted[0]
+		namespaces, listErrors := lineagecmd.TargetNamespaces(ctx, cluster, reads, in.object)
+		if len(listErrors) > 0 {
+			return nil, listErrors[0] // a namespace with Pods of the object may be missing
 		}
 		in.namespaces = namespaces
 	}
@@ -109,6 +110,7 @@ func loadSnapshot(ctx context.Context, src *source.Source, ref source.ObjectRef)
 		return nil, err
 	}
 
+	// A release can deploy into another namespace. Include the targets of all releases, because podsOf traces each Pod.
 	in := &input{object: found.Object, namespaces: []string{found.Object.Namespace}}
 	for _, release := range snapshot.State.Releases().All() {
 		in.namespaces = append(in.namespaces, release.Release.TargetNamespace)
@@ -120,8 +122,12 @@ func loadSnapshot(ctx context.Context, src *source.Source, ref source.ObjectRef)
 	return in, err
 }
 
-// podsOf returns the Pods on a node, the Pod itself, or the Pods whose lineage (their chain of owners)
-// includes the object.
+// podsOf returns the Pods of the object:
+//
+//   - for a Node, the Pods on it
+//   - for a Pod, that Pod
+//   - for any other kind, the Pods whose lineage (their chain of owners) includes the object
+//
 // It fails if a lineage cannot be determined, because that Pod might belong to the object.
 func (in *input) podsOf(all []*corev1.Pod) ([]*corev1.Pod, error) {
 	object := in.object
@@ -152,7 +158,7 @@ func (in *input) podsOf(all []*corev1.Pod) ([]*corev1.Pod, error) {
 // findDependents adds each Pod whose required affinity matches one of objectPods, and previews it
 // with objectPods removed.
 func (r *Report) findDependents(s *placement.Snapshot, all, objectPods []*corev1.Pod, scheduler *placement.Scheduler) {
-	// If the object is a Node, the previews below also exclude it as a candidate.
+	// If the object is a Node, the previews below also exclude it as a candidate. With "", Drain only removes Pods.
 	node := ""
 	if r.Object.Kind == state.Node.Kind && r.Object.Group == "" {
 		node = r.Object.Name
@@ -174,7 +180,7 @@ func (r *Report) findDependents(s *placement.Snapshot, all, objectPods []*corev1
 			continue
 		}
 
-		var requires []string
+		var requires []string // the Pod's requirements that match one of objectPods
 		for _, other := range objectPods {
 			requires = append(requires, s.Requires(request, other)...)
 		}

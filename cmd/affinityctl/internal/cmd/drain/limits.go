@@ -56,6 +56,7 @@ func parseAmounts(flag, text string) (placement.Amounts, error) {
 		list[corev1.ResourceName(name)] = quantity
 	}
 
+	// Reject the resources that limitAmounts drops.
 	counted := limitAmounts(list)
 	for name := range list {
 		if _, ok := counted[name]; !ok {
@@ -65,7 +66,8 @@ func parseAmounts(flag, text string) (placement.Amounts, error) {
 	return counted, nil
 }
 
-// limitAmounts returns the resources in list that can limit a placeholder.
+// limitAmounts returns the resources in list that can limit a placeholder: those that kube-scheduler counts, and the
+// number of nodes.
 func limitAmounts(list corev1.ResourceList) placement.Amounts {
 	amounts := placement.Counted(list)
 	if nodes, ok := list[surge.Nodes]; ok {
@@ -74,8 +76,8 @@ func limitAmounts(list corev1.ResourceList) placement.Amounts {
 	return amounts
 }
 
-// PoolLimit returns the limit and current usage of the node's NodePool, or nil if there is no limit.
-// The notes name the NodePool or explain why it could not be used.
+// PoolLimit returns the limit and current usage of the node's Karpenter NodePool, or nil if there is no limit.
+// It also returns notes for the report, which name the NodePool or explain why it could not be used.
 func PoolLimit(read *state.State, node *corev1.Node) (*surge.Budget, []string, error) {
 	name := node.Labels[surge.PoolLabel]
 	if name == "" {
@@ -90,9 +92,13 @@ func PoolLimit(read *state.State, node *corev1.Node) (*surge.Budget, []string, e
 	}
 
 	limit, err := readAmounts(pool, "spec", "limits")
-	if err != nil || len(limit) == 0 {
+	if err != nil {
 		return nil, nil, err
 	}
+	if len(limit) == 0 {
+		return nil, nil, nil
+	}
+
 	inUse, err := readAmounts(pool, "status", "resources")
 	if err != nil {
 		return nil, nil, err

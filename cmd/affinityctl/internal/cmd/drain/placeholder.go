@@ -23,7 +23,7 @@ import (
 // PlaceholderOptions describe the placeholder Pod that reserves capacity for a drain.
 type PlaceholderOptions struct {
 	RequireSame       []string // labels whose value the placeholder's node must share with the drained node
-	NoRequireSame     bool     // do not require the labels that bind the evicted Pods, such as their zone
+	NoRequireSame     bool     // ignore the node labels that the evicted Pods require, such as their zone; RequireSame still applies
 	MaintenanceTaints []string // keys of taints that the placeholder must not tolerate
 	WholeNode         *bool    // reserve a whole node's capacity; nil leaves this to the node's classes
 	Image             string
@@ -32,10 +32,14 @@ type PlaceholderOptions struct {
 
 // NewPlaceholder validates the options and returns the placeholder that they describe.
 func (r *PlaceholderOptions) NewPlaceholder(src *source.Source) (surge.Placeholder, error) {
-	// Ignore the kubeconfig context's namespace, so that the placeholder is the same for all users.
 	p := surge.Placeholder{
-		Namespace: cmp.Or(*src.Namespace, metav1.NamespaceDefault), Image: r.Image, PriorityClass: r.PriorityClass,
-		Same: r.RequireSame, Free: r.NoRequireSame, Maintenance: r.MaintenanceTaints,
+		// Use -n, but not the kubeconfig context's namespace, so that the placeholder is the same for all users.
+		Namespace:     cmp.Or(*src.Namespace, metav1.NamespaceDefault),
+		Image:         r.Image,
+		PriorityClass: r.PriorityClass,
+		Same:          r.RequireSame,
+		Free:          r.NoRequireSame,
+		Maintenance:   r.MaintenanceTaints,
 	}
 
 	if problems := validation.IsDNS1123Label(p.Namespace); len(problems) > 0 {
@@ -81,7 +85,7 @@ func (r *PlaceholderOptions) CheckPriorityClass(read *state.State) error {
 	return fmt.Errorf("--priority-class: PriorityClass %q not found", r.PriorityClass)
 }
 
-// classesRequireWholeNode reports whether every class that contains the node sets
+// classesRequireWholeNode reports whether the node is in a class, and every class that contains it sets
 // wholeNodeReservation. It also returns the sorted classes that set it, and a note if others do not.
 func classesRequireWholeNode(read *state.State, node *corev1.Node) (whole bool, wholeNodeClasses, notes []string) {
 	var others []string

@@ -49,12 +49,13 @@ func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Deta
 		return nil, fmt.Errorf("node %q not found", name)
 	}
 
+	// The State returns the nodes in the order of all.Nodes, so the index applies to both.
 	node := state.Objects[*corev1.Node](read, state.Node)[at].DeepCopy()
 	node.APIVersion, node.Kind = "v1", "Node" // items of a typed list do not have these
 	return &Detail{Node: node, item: new(all.Nodes[at]), notes: all.Notes}, nil
 }
 
-// missingKindNotes has the end of the note for each kind that a snapshot may lack.
+// missingKindNotes completes the note "the snapshot has no ..." for each kind that a snapshot may lack.
 var missingKindNotes = map[schema.GroupKind]string{
 	state.Node:          "Nodes: nodes cannot be listed",
 	state.AffinityClass: "AffinityClasses: the classes of each node are unknown",
@@ -67,6 +68,7 @@ func (o *Options) load(ctx context.Context, src *source.Source) (*Report, *state
 	kinds := []schema.GroupKind{state.Node, state.AffinityClass}
 	requests := nodeRequests{}
 	if o.Requests {
+		// PoliciesOnly reads no Pods. With TagsOnly the State keeps few of them, and the observer sums their requests.
 		options.Extent = state.TagsOnly
 		options.Observe.Object = requests.observe
 		kinds = append(kinds, state.Pod)

@@ -24,12 +24,15 @@ func addReleasesWithoutClass(c *Check, policies *policy.Snapshot, scan *audit.Sc
 
 		tenancy := policies.Tenancy(workload.Object.Namespace)
 		namespace, governed := policies.Namespace(workload.Object.Namespace)
-		// ReleaseDefault leaves out the cluster's default. A default that does not come from the namespace's
-		// annotation either must come from a Tenant.
+
+		// A default comes from the cluster, the namespace's annotation or a Tenant. ReleaseDefault is empty for the
+		// first, and DefaultByNamespace is set for the second.
 		hasTenantDefault := governed && tenancy.ReleaseDefault() != "" && !tenancy.DefaultByNamespace
+
 		// The class is Awaited if the release was created before an object in its valuesFrom, which may name one.
 		derived := policy.OfRelease(release)
 		hasClass := derived.Class != "" || derived.Awaited() || namesOwnClass(workload)
+
 		object := audit.Object{APIVersion: state.HelmRelease.Group + "/v2", Kind: release.Kind, Namespace: release.Namespace, Name: release.Name}
 		if !hasTenantDefault || hasClass || listed[object] {
 			continue
@@ -57,7 +60,7 @@ func namesOwnClass(workload *audit.WorkloadRecord) bool {
 	if workload.Worst == nil {
 		return false
 	}
-	// Only the Pod or template with the worst verdict is checked.
+	// Only the Pod or template with the worst verdict is checked. Review returns its request and its verdict.
 	request, _ := workload.Worst.Review()
 	return request.Pod.Metadata.Annotations[policy.ClassAnnotation] != ""
 }

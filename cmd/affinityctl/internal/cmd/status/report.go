@@ -55,7 +55,8 @@ const (
 	Problem    Result = "Problem"
 )
 
-// rank orders the results from best to worst.
+// rank orders the results from best to worst. Unlike in the list of constants, Note comes before OK, so that a
+// finding that is only a note leaves its check OK.
 func rank(r Result) int {
 	return slices.Index([]Result{Note, OK, NotChecked, Warning, Unknown, Problem}, r)
 }
@@ -102,7 +103,7 @@ type Finding struct {
 	command string // the Fix, if it is a shell command
 }
 
-// advisedFinding returns a finding whose cause starts with the given subject.
+// advisedFinding returns a finding with the given advice. Its message is subject followed by advice.Problem.
 func advisedFinding(result Result, reason, subject string, advice audit.Advice) Finding {
 	advice.Problem = subject + advice.Problem
 	f := Finding{Result: result, Reason: reason, Message: advice.Problem, Advice: advice}
@@ -123,13 +124,14 @@ func (f *Finding) completeAdvice(check string) {
 	}
 
 	// The texts here only introduce a command. Without a command, f.Fix replaces them below.
-	change := fix.Fix{Kind: fix.RepairInstallation, Actor: fix.Admin, Text: "check and repair the installation"}
+	var change fix.Fix
 	switch {
 	case f.Result == Unknown || f.Result == NotChecked:
 		change = fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: "look at the details"}
 	case check == "namespaces" || check == "classes":
-		change.Kind = fix.Correct
-		change.Text = "change that setting"
+		change = fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: "change that setting"}
+	default:
+		change = fix.Fix{Kind: fix.RepairInstallation, Actor: fix.Admin, Text: "check and repair the installation"}
 	}
 
 	change.Command = f.command
@@ -150,8 +152,8 @@ func newCheck(name string, result Result, format string, values ...any) Check {
 }
 
 // failedCheck returns a check with a single finding.
-func failedCheck(name string, result Result, reason, message, advice string) Check {
-	return Check{Name: name, Result: result, Summary: message, Findings: []Finding{{Result: result, Reason: reason, Message: message, Fix: advice}}}
+func failedCheck(name string, result Result, reason, message, fixText string) Check {
+	return Check{Name: name, Result: result, Summary: message, Findings: []Finding{{Result: result, Reason: reason, Message: message, Fix: fixText}}}
 }
 
 // Server identifies the admission server.

@@ -36,8 +36,10 @@ the two versions differ, the server's verdicts may differ from those shown here.
 	f := cmd.Flags()
 	f.BoolVar(&o.ClientOnly, "client", false, "print the client version only, without contacting a cluster")
 	f.StringVar(&o.ServerNamespace, "server-namespace", "affinity-system", "namespace of the server, unless the server publishes it")
+
+	// The connection flags include --namespace, which this command does not use. It gets no usage text, and is hidden.
 	o.AddConnectionFlags(cmd, "")
-	f.Lookup("namespace").Hidden = true // added with the other connection flags, but unused
+	f.Lookup("namespace").Hidden = true
 	return cmd
 }
 

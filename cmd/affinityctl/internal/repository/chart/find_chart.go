@@ -42,8 +42,8 @@ func (r Reference) String() string { return strings.TrimSpace(r.Name + " " + r.V
 // version 1.0.0+build as 1.0.0_build. versionRange undoes that.
 func (r Reference) versionRange() string { return strings.ReplaceAll(r.Version, "_", "+") }
 
-// pinnedDir returns the subdirectory of --charts for a digest or a tag such as latest, which the version
-// of a chart does not show. It is "" for any other reference.
+// pinnedDir returns the subdirectory of --charts for a reference with a digest or a tag such as latest. Chart.yaml
+// shows neither, so only the directory identifies such a copy. It is "" for any other reference.
 func (r Reference) pinnedDir() string {
 	if _, err := semver.NewConstraint(r.versionRange()); err == nil || r.Version == "" {
 		return ""
@@ -60,7 +60,8 @@ func (r Reference) accepts(version string) bool {
 	return acceptsAny || chartutil.IsCompatibleRange(r.versionRange(), version)
 }
 
-// siblings returns the directories in which a chart keeps the charts of its nested releases.
+// siblings returns the fallbacks for Find: parent, which contains a release, and the directory around parent. A chart
+// may keep the charts of its nested releases in either.
 func siblings(parent string) []string { return []string{parent, filepath.Dir(parent)} }
 
 // address returns the URL of the repository in a form that may be printed and compared.
@@ -94,9 +95,11 @@ func Find(c *checkout.Checkout, wanted Reference, fallbacks ...string) (string, 
 			found = ""
 		}
 		// The download for exactly this reference takes precedence. Its directory is specific to the version, so the
-		// empty Reference accepts any chart in it.
+		// version of the chart in it is not checked, and pickNewest has no problem to report.
 		if dir := c.FindDownload(wanted.downloadName()); dir != "" {
-			found, _ = pickNewest(Reference{}, [][]string{c.ListByPrefix(dir, "")})
+			anyVersion := Reference{}
+			downloaded := c.ListByPrefix(dir, "")
+			found, _ = pickNewest(anyVersion, [][]string{downloaded})
 		}
 	}
 	if found != "" {
@@ -119,7 +122,7 @@ func pickNewest(wanted Reference, groups [][]string) (found, problem string) {
 		for _, candidate := range candidates {
 			version := readVersion(candidate)
 			switch {
-			case version == nil: // loading it reports the error
+			case version == nil: // use an unreadable copy as a last resort, so that loading it reports the error
 				best = cmp.Or(best, candidate)
 			case !wanted.accepts(version.Original()):
 				problem = cmp.Or(problem, fmt.Sprintf("%s has version %s", candidate, version.Original()))
@@ -194,7 +197,7 @@ func readVersion(chart string) *semver.Version {
 			text = loaded.Metadata.Version
 		}
 	}
-	version, _ := semver.NewVersion(text)
+	version, _ := semver.NewVersion(text) // nil if text is empty or invalid
 	return version
 }
 

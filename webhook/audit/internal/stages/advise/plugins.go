@@ -13,8 +13,11 @@ import (
 // This file describes the results that depend on other admission plugins. No fix has a command, because the rule
 // of another plugin may be all that keeps a namespace on its nodes.
 
+// maxRejectionLength limits how much of a dry run's error a message repeats.
 const maxRejectionLength = 512
 
+// describePlugins returns the advice on a finding about another admission plugin. plugins.Added holds the constraints
+// that the Pods have and their template lacks.
 func describePlugins(f *diagnose.Fact) Advice {
 	w := f.Item.Workload
 	plugins := w.Plugins()
@@ -33,6 +36,8 @@ func describePlugins(f *diagnose.Fact) Advice {
 	case diagnose.LimitedByAddedConstraint:
 		return newAdvice(fmt.Sprintf("the prediction includes %s, which its template lacks; %s", plugins.Added, describeOrigin(plugins)), retireRule(plugins))
 	}
+
+	// The kind is NeedsAssumedConstraint or NeedsAddedConstraint.
 	return newAdvice(fmt.Sprintf("its Pods need %s, which its template lacks; %s", plugins.Added, describeOrigin(plugins)),
 		correctIn(w.Object, "before that plugin's rule is removed, add the constraint to the template, or have the class inject it"))
 }
@@ -63,7 +68,9 @@ func retireRule(plugins admit.Plugins) fix.Fix {
 // withPlugins adds to the advice on a violation what other admission plugins have to do with it.
 func withPlugins(advice Advice, plugins admit.Plugins) Advice {
 	switch {
-	case plugins.Violates: // the verdict's own fixes would edit a field that the template does not have
+	case plugins.Violates:
+		// Only the added constraints violate the class. Replace the verdict's fixes, which would edit a field that
+		// the template does not have.
 		return newAdvice(fmt.Sprintf("%s; its template lacks %s: %s", advice.Problem, plugins.Added, describeOrigin(plugins)), retireRule(plugins))
 	case !plugins.Retired.IsEmpty():
 		advice.Problem += fmt.Sprintf("; another admission plugin added %s to the running Pods, but a dry run shows that it no longer does", plugins.Retired)

@@ -42,7 +42,7 @@ type Side struct {
 	// subjects has an Assessment for every candidate creator, or only one if the subject's creator is known.
 	subjects map[*inventory.Subject][]Assessment
 	releases map[inventory.Object]Assessment
-	unread   map[*inventory.Subject]error        // why it is not known whether its volumes are outside its class
+	unread   map[*inventory.Subject]error        // why a subject's volumes could not be checked against its class
 	hints    map[*affinityclass.Class]classHints // a cache
 	hasPods  map[owners.Key]bool                 // by workload
 	custom   map[inventory.Object]customPolicy   // of the custom workloads without Pods
@@ -103,7 +103,9 @@ func (s *Side) addWorkload(scan Scan, w *admit.Workload) {
 
 		assessment := s.assessExisting(scan, it, &details)
 		addRestart(scan, it, &assessment, &details)
-		if details != *shared { // the Pods of a workload usually agree
+
+		// The Pods of a workload usually have equal details, so consecutive items share one copy.
+		if details != *shared {
 			shared = new(details)
 		}
 		assessment.Details = shared
@@ -144,7 +146,7 @@ func failureOf(scan Scan, w *admit.Workload) Regression {
 // assessExisting returns the verdict on a Pod or template, and what holds for the Pod where it runs. It also sets
 // the hints and the verdict in details.
 func (s *Side) assessExisting(scan Scan, it *admit.Item, details *Details) Assessment {
-	assessment := Assessment{Verdict: it.Kind, Message: it.Message}
+	var assessment Assessment
 	if it.Governed {
 		assessment = assessVerdict(it.Effect, it.Review.Verdict)
 		assessment.Outside = it.Outside
@@ -156,6 +158,8 @@ func (s *Side) assessExisting(scan Scan, it *admit.Item, details *Details) Asses
 		if reserved != nil && !isReplacedByChange {
 			assessment.Reserved = reserved.Name()
 		}
+	} else {
+		assessment = Assessment{Verdict: it.Kind, Message: it.Message}
 	}
 
 	assessment.Evicted, assessment.Mismatch = describeLoss(scan.Cluster, it)
@@ -203,7 +207,7 @@ func doubtedPodOf(scan Scan, it *admit.Item, class string, hints classHints) dou
 	}
 
 	next := scan.NextPod(admit.Replica{Of: it}, admit.WithPolicy)
-	spec, _ := json.Marshal(next.Spec, json.Deterministic(true)) // plain data
+	spec, _ := json.Marshal(next.Spec, json.Deterministic(true)) // plain data cannot fail
 	return doubtedPod{onChangedNodes: onChangedNodes, specDigest: sha256.Sum256(spec)}
 }
 
@@ -227,7 +231,7 @@ func (s *Side) AddRelease(c *inventory.Cluster, release *lineage.Object, evaluat
 
 	var v review.Verdict
 	details := &Details{}
-	effect := admit.Ungoverned(c, release.Namespace)
+	effect := admit.Ungoverned(c, release.Namespace) // nil if the namespace is known to be governed
 	if effect != nil {
 		v = review.Verdict{Kind: effect.Kind, Message: effect.Message}
 	} else {

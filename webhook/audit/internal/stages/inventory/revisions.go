@@ -22,19 +22,22 @@ func (t *Templates) KeepsRevision(pod string) bool {
 	return t.Status.Halted || nextpod.Template{Partition: t.Status.Partition}.KeepsRevision(pod)
 }
 
-// originOf reports whether a Pod comes from the current template of t, its direct controller.
+// originOf returns whether a Pod comes from the current template of t, its direct controller, or from an older
+// one. The result is Unknown if t is a custom resource, or records no revision.
 func (t *Templates) originOf(pod *review.Request) nextpod.Origin {
 	isBuiltIn := workload.Path(t.Owner.GroupKind) != ""
 	if !isBuiltIn {
 		return nextpod.Unknown
 	}
 
+	// A Deployment creates a new ReplicaSet for each template, instead of editing one.
 	belongsToDeployment := t.Owner.GroupKind == ReplicaSet && t.Controlled
 	template := nextpod.Template{Kind: t.Owner.Kind, Revision: t.Status.Revision, NeverEdited: belongsToDeployment}
 	return template.OriginOf(pod.Pod.Metadata.Labels)
 }
 
-// HasCurrentDaemonPod reports whether a Pod of a DaemonSet is known to come from its current template.
+// HasCurrentDaemonPod reports whether a Pod of a DaemonSet is known to come from its current template. No Pod
+// does if replacesPods is set, which means that a predicted change applies a new template.
 func (t *Templates) HasCurrentDaemonPod(pod *Subject) bool {
 	return t.Owner.GroupKind == DaemonSet && !t.replacesPods && t.originOf(pod.Request) == nextpod.Current
 }
@@ -46,7 +49,8 @@ func (t *Templates) HasCurrentDaemonPod(pod *Subject) bool {
 func IsOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
 	origin := nextpod.Unknown
 	if len(controllers) > 1 && controllers[0].Owner.GroupKind == ReplicaSet {
-		origin = nextpod.CompareRevisions(controllers[0].Status.Revision, controllers[1].Status.Revision)
+		replicaSet, deployment := controllers[0], controllers[1]
+		origin = nextpod.CompareRevisions(replicaSet.Status.Revision, deployment.Status.Revision)
 	} else if len(controllers) > 0 {
 		origin = controllers[0].originOf(pod)
 	}
@@ -55,7 +59,8 @@ func IsOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
 	}
 
 	// No revision is known. Remove the Pod's injection, if it has one, and look for a template whose constraints it has.
-	have := &cmp.Or(podrequest.WithoutPastInjection(pod), pod).Pod
+	uninjected := cmp.Or(podrequest.WithoutPastInjection(pod), pod)
+	have := &uninjected.Pod
 	return !slices.ContainsFunc(t.Requests, func(template *review.Request) bool {
 		required := decoded.Required(&template.Pod)
 		hasSelector := labels.SelectorFromValidatedSet(template.Pod.Spec.NodeSelector).Matches(labels.Set(have.Spec.NodeSelector))
@@ -79,6 +84,7 @@ func IsBuiltFrom(pod *Subject, controllers []*Templates) bool {
 	}
 
 	// The direct controller must be the top one, or have a copy of its template, as a Deployment's current ReplicaSet does.
+	// Digest is the hash of a template's Pod spec. A StatefulSet counts only if it is the top one.
 	copiesTop := kind != StatefulSet && direct.Status.Digest == top.Status.Digest
 	return (direct == top || copiesTop) && direct.originOf(pod.Request) == nextpod.Current
 }
