@@ -40,6 +40,7 @@ func (d *Deployer) String() string {
 // DeployerOf returns the deployer that an object's metadata names, or nil. Argo CD and Flux come first,
 // because a rendered chart has Helm's labels without being a Helm release.
 func DeployerOf(labels, annotations map[string]string) *Deployer {
+	// A tracking ID has the form APPLICATION:GROUP/KIND:NAMESPACE/NAME.
 	tracked, _, _ := strings.Cut(annotations[argoTrackingAnnotation], ":")
 	application := cmp.Or(tracked, labels[argoInstanceLabel])
 	if application != "" {
@@ -50,6 +51,8 @@ func DeployerOf(labels, annotations map[string]string) *Deployer {
 		return &Deployer{Kind: DeployerFlux, Name: capLength(kustomization)}
 	}
 
+	// LabelFluxName names a Flux HelmRelease. Other tools set the instance label too, so it counts only if the
+	// object is managed by Helm.
 	release := cmp.Or(annotations[helmReleaseAnnotation], labels[LabelFluxName])
 	if release == "" && labels[managedByLabel] == "Helm" {
 		release = labels[instanceLabel]

@@ -62,7 +62,7 @@ func ValidateTenant(config Config) http.Handler {
 		if err != nil {
 			return review.Verdict{}, err
 		}
-		old, _ := rawOld.decode() // a malformed stored Tenant must remain possible to fix or delete
+		old, _ := rawOld.decode() // ignore the error, so that a malformed stored Tenant can be fixed or deleted
 
 		return config.Reviewer.Tenant(ctx, &review.TenantRequest{Namespace: req.Namespace, Object: object, Old: old, DryRun: req.DryRun}), nil
 	}
@@ -88,7 +88,8 @@ func (t *rawTenant) decode() (*review.Tenant, error) {
 	if len(t.Spec) == 0 {
 		return tenant, nil
 	}
-	err := bounded.Unmarshal(t.Spec, &tenant.Spec, 0)
+	const limitDepth = 0 // the limit on elements applies to the whole text
+	err := bounded.Unmarshal(t.Spec, &tenant.Spec, limitDepth)
 	if err == nil {
 		return tenant, nil
 	}
@@ -96,6 +97,7 @@ func (t *rawTenant) decode() (*review.Tenant, error) {
 	tenant.Spec.AllowedAffinityClasses = []string{} // nil would allow every class
 	tenant.Spec.DefaultAffinityClass = ""
 	if many, ok := errors.AsType[*bounded.TooMany](err); ok {
+		// Only the spec was decoded, so make the path in the error relative to the Tenant.
 		return tenant, &bounded.TooMany{Place: "spec." + many.Place, Names: many.Names}
 	}
 	return tenant, fmt.Errorf("spec.allowedAffinityClasses must be a list of class names, and spec.defaultAffinityClass one name: %w", err)

@@ -58,9 +58,11 @@ func (m *Metrics) startAlertingSeries() {
 	for _, why := range []string{failMalformed, failTooLarge, failOverload, failPanic, failPreview} {
 		m.failed.WithLabelValues(why)
 	}
+
+	const noClass, noAction = "", ""
 	for _, resource := range []string{podResource.Resource, releaseResource.Resource} {
 		for _, reason := range []review.Reason{review.OwnerForbidden, review.OwnerUnreadable, review.ClassForbidden, review.ClassUnreadable} {
-			m.reviews.WithLabelValues(resource, string(review.Unknown), string(reason), "", "")
+			m.reviews.WithLabelValues(resource, string(review.Unknown), string(reason), noClass, noAction)
 		}
 	}
 }
@@ -90,7 +92,8 @@ func (m *Metrics) observeVerdict(info requestInfo, v *review.Verdict) {
 	}
 	m.reviews.WithLabelValues(info.resource, string(v.Kind), string(v.Reason), class, v.Facts.Action).Inc()
 
-	if v.Facts.Weighted != nil && !v.Facts.DryRun {
+	hasDeprecatedWeights := v.Facts.Weighted != nil
+	if hasDeprecatedWeights && !v.Facts.DryRun {
 		m.weights.WithLabelValues(info.resource).Inc()
 	}
 	if v.Facts.Tolerated != "" {

@@ -32,22 +32,23 @@ type User struct {
 	Extra    map[string][]string `json:"extra"`
 }
 
-// maxWarnings is the number of warnings up to which previews are added to a response.
+// maxWarnings limits a response that gets a preview. The preview's lines are added only until the response has this
+// many warnings. The verdict's own warnings are never dropped.
 const maxWarnings = 8
 
 // withPreview is like newEndpoint, but adds a placement preview to the response when it admits a
 // dry run. The preview is computed after the verdict and cannot change it. A Pod update gets no
 // preview, because its node has already been chosen. O is the type of the whole object, which is
-// decoded only for a preview.
+// decoded only for a preview. draft converts that object to the input of the preview.
 func withPreview[T, O any](config *Config, evaluate evaluator[T], draft func(O) *review.Draft) endpoint {
 	return func(ctx context.Context, in *inflight.Request) (response, *failure) {
-		// Only the evaluator sees the decoded request.
+		// Only the evaluator sees the decoded request, so wrap it to find out whether a preview is wanted.
 		wantsPreview := false
 		respond := newEndpoint(func(ctx context.Context, req *request[T]) (response, error) {
 			wantsPreview = req.DryRun && (req.Resource != podResource || req.Operation == opCreate)
 			return evaluate(ctx, req)
 		})
-		resp, failed := respond(ctx, in)
+		resp, failed := respond(ctx, in) // after a failure, resp is zero and so not Allowed
 		if !wantsPreview || !resp.Allowed || config.Access == nil {
 			return resp, failed
 		}
@@ -66,7 +67,7 @@ func workloadDraft(object jsontext.Value) *review.Draft {
 }
 
 // runPreview returns the warnings of a preview without putting the response at risk. It skips the
-// preview if the review has used most of its deadline, and recovers from a panic.
+// preview if less than previewTimeout is left, and recovers from a panic.
 func (c *Config) runPreview(ctx context.Context, preview func() []string) (warnings []string) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -76,11 +77,15 @@ func (c *Config) runPreview(ctx context.Context, preview func() []string) (warni
 		}
 	}()
 
-	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < c.Limits.Deadline/3 {
+	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < c.previewTimeout() {
 		return []string{"preview: skipped: too little time left before the admission deadline"}
 	}
 	return preview()
 }
+
+// previewTimeout is the time limit of one preview. It is only a part of the request's deadline, because other
+// reviews may be waiting for the snapshot that the preview uses.
+func (c *Config) previewTimeout() time.Duration { return c.Limits.Deadline / 3 }
 
 // previewObject decodes the whole object from the request body and previews its placement.
 func previewObject[O any](ctx context.Context, c *Config, body []byte, draft func(O) *review.Draft) []string {
@@ -110,9 +115,9 @@ func previewObject[O any](ctx context.Context, c *Config, body []byte, draft fun
 		d.OldWorkload = old
 	}
 	d.Namespace = in.Request.Namespace
-	d.All = c.Access.MayListCluster(ctx, in.Request.UserInfo)
+	d.All = c.Access.MayListCluster(ctx, in.Request.UserInfo) // other users see only counts
 
-	ctx, cancel := context.WithTimeout(ctx, c.Limits.Deadline/3) // other reviews may be waiting for the snapshot
+	ctx, cancel := context.WithTimeout(ctx, c.previewTimeout())
 	defer cancel()
 	d.Done = ctx.Done()
 	return c.Reviewer.Preview(d)

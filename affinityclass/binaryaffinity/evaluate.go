@@ -9,7 +9,8 @@ import (
 // or prefers a node with, or without, Pods that have certain tags.
 //
 // The entry point is Ask.Look. An Ask holds the annotation's value and the Pod that has it (the Asker). Look
-// takes the Pods on one node (each a Placed), and returns the result for that node (a Sight).
+// takes the Pods on one node (each a Placed), and returns the result for that node (a Sight). Only neighbours
+// count: the other unfinished Pods on the node that are in the same namespace and have tags (see Asker.Neighbour).
 
 // Ask pairs a binary affinity value with the Pod that requests it.
 type Ask struct {
@@ -126,7 +127,8 @@ func (m *tagMatches) add(v Value, p *Placed) {
 		m.oneHasAll = true
 	}
 
-	// Look only for a tag that comes before the one already found.
+	// Keep the forbidden tag that comes first in the annotation, so that the result does not depend on the order
+	// of the neighbours. Only the tags before the one already found can replace it.
 	if i := slices.IndexFunc(v.RequireWithout[:m.firstForbidden], p.Bears); i >= 0 {
 		m.firstForbidden = i
 	}
@@ -152,7 +154,7 @@ func (m *tagMatches) refusal(v Value) Refusal {
 
 // FirstOfGroup returns the RequireWith tags that the Pod has itself but no scheduled Pod has. Such a Pod
 // stays pending by design. To start a group, create a Pod that has the tag and either does not require
-// it or uses prefer_with_tag.
+// it or uses prefer_with_tag. own lists the Pod's own tags.
 func (a Ask) FirstOfGroup(own []string, scheduledPodHas func(tag string) bool) (tags []string) {
 	for _, tag := range a.Value.RequireWith {
 		if slices.Contains(own, tag) && !scheduledPodHas(tag) {

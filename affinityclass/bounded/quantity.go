@@ -8,10 +8,12 @@ import (
 const digits = "0123456789"
 
 // SlowQuantity reports whether any string in the JSON text would be slow to parse as a
-// resource.Quantity. That parser expands all digits unless the value is an integer that fits in
-// 64 bits, so a 30-byte string can cost hours and gigabytes.
+// resource.Quantity. That parser keeps the exponent separate only if the mantissa fits in an int64 and
+// the exponent is not far below zero. Otherwise it expands all digits, so a 30-byte string can cost hours
+// and gigabytes.
 //
-// For example, "1e-1000" and "1234567890123456789e1000" are slow, but "1e1000" is not.
+// For example, "1e-1000" and "1234567890123456789e1000" are slow, but "1e1000" is not. Arithmetic on a
+// value such as 1e999999 is still slow, so clamp the quantities after parsing, or use IsExpensiveQuantity.
 func SlowQuantity(text []byte) bool {
 	const (
 		maxMantissaLength = 1000
@@ -29,7 +31,7 @@ func SlowQuantity(text []byte) bool {
 			continue
 		}
 
-		isNegativeExponent := suffix[1] == '-'
+		isNegativeExponent := suffix[1] == '-' // isLongExponent has checked that suffix[0] is e or E
 		if mantissaLength > maxInt64Digits || isNegativeExponent {
 			return true
 		}
@@ -49,17 +51,22 @@ func isLongExponent(suffix []byte) bool {
 }
 
 // IsExpensiveQuantity reports whether text would be slow to parse as a quantity or to add to one:
-// it has more than 200 digits, or an exponent of five or more digits. Use it where quantities are
-// not clamped after parsing.
+// it has more than 200 digits, or an exponent of five or more digits. Unlike SlowQuantity, it takes
+// a single quantity. Use it where quantities are not clamped after parsing.
 func IsExpensiveQuantity(text string) bool {
+	const (
+		maxMantissaLength = 200
+		maxExponentDigits = 4
+	)
+
 	text = strings.TrimSpace(text)
 	suffix := strings.TrimLeft(text, "+-."+digits)
 	mantissaLength := len(text) - len(suffix)
-	if mantissaLength > 200 {
+	if mantissaLength > maxMantissaLength {
 		return true
 	}
 
 	exponent := strings.TrimLeft(suffix, "eE+-")
 	isAllDigits := strings.Trim(exponent, digits) == ""
-	return mantissaLength > 0 && len(exponent) >= 5 && isAllDigits
+	return mantissaLength > 0 && len(exponent) > maxExponentDigits && isAllDigits
 }

@@ -68,7 +68,8 @@ func Read(text []byte) (*Fields, error) {
 	return f, Decode(text, f)
 }
 
-// Decode decodes one of the fields that stay JSON. It does nothing if the field is absent.
+// Decode decodes one of the fields that stay JSON. It does nothing if the field is absent. It ignores the case of
+// names, because the types in this package have no JSON tags.
 func Decode(text []byte, into any) error {
 	if len(text) == 0 {
 		return nil
@@ -95,11 +96,11 @@ func (f *Fields) ObservedGeneration() (generation int64) {
 }
 
 // Condition returns the condition that has the type and the status, or nil.
-func (f *Fields) Condition(kind, status string) *Condition {
+func (f *Fields) Condition(conditionType, status string) *Condition {
 	var all []Condition
 	_ = Decode(f.Status.Conditions, &all) // an operator may use the name for another type
 
-	at := slices.IndexFunc(all, func(c Condition) bool { return c.Type == kind && c.Status == status })
+	at := slices.IndexFunc(all, func(c Condition) bool { return c.Type == conditionType && c.Status == status })
 	if at < 0 {
 		return nil
 	}
@@ -116,8 +117,8 @@ func (f *Fields) IsManagedElsewhere() bool {
 // NeverStarted reports whether a Job has been suspended since it was created.
 func (f *Fields) NeverStarted() bool { return f.Spec.Suspend && f.Status.StartTime == "" }
 
-// Revision identifies the current template of a StatefulSet, DaemonSet or Deployment that has the annotations.
-// It returns "" if the controller has recorded none.
+// Revision identifies the current template of a workload. A StatefulSet has it in its status, and a Deployment or
+// DaemonSet in its annotations. Revision returns "" if the controller has recorded none.
 func (f *Fields) Revision(annotations map[string]string) string {
 	return cmp.Or(f.Status.UpdateRevision, annotations["deployment.kubernetes.io/revision"], annotations[appsv1.DeprecatedTemplateGeneration])
 }

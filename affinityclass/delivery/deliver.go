@@ -34,24 +34,22 @@ type Release struct {
 // form. The class is an affinityclass.Scheduling in JSON, or empty for no class. The returned
 // warnings describe what could not be delivered and which user values were overridden.
 func (d *Delivery) Deliver(r Release, class jsontext.Value) (Release, []string) {
-	r, warnings := d.apply(r.undo(), class)
-
-	mustRecordChart := r.Chart != ""
-	if !mustRecordChart {
-		return r, warnings
+	delivered, warnings := d.apply(r.undo(), class)
+	if delivered.Chart == "" {
+		return delivered, warnings
 	}
 
 	// Add the chart's name only if the record stays within its limit, because a longer one could not be undone.
-	maxGrowth := len(`,"chart":""`) + 2*len(r.Chart) // escaping can double the name
-	if len(r.Record)+maxGrowth <= maxRecordBytes {
-		withChart := readRecord(r.Record)
-		withChart.Chart = r.Chart
-		r.Record = string(marshal(withChart))
+	maxGrowth := len(`,"chart":""`) + 2*len(delivered.Chart) // escaping can double the name
+	if len(delivered.Record)+maxGrowth <= maxRecordBytes {
+		withChart := readRecord(delivered.Record)
+		withChart.Chart = delivered.Chart
+		delivered.Record = string(marshal(withChart))
 	}
-	return r, warnings
+	return delivered, warnings
 }
 
-// apply delivers the class to a release that has no earlier delivery.
+// apply delivers the class to a release on which undo has been called. SchedulingKey may still be in its values.
 func (d *Delivery) apply(r Release, class jsontext.Value) (Release, []string) {
 	switch d.Form {
 	case Scheduling:
@@ -69,7 +67,7 @@ func (d *Delivery) apply(r Release, class jsontext.Value) (Release, []string) {
 		return r, nil
 	}
 
-	// The Values and PostRenderer forms replace SchedulingKey.
+	// The Values and PostRenderer forms deliver the class elsewhere, so they always remove SchedulingKey.
 	r.Values = withScheduling(r.Values, nil)
 	parsed, ok := parseClass(class)
 	switch {
@@ -77,7 +75,7 @@ func (d *Delivery) apply(r Release, class jsontext.Value) (Release, []string) {
 		return r, nil
 	case d.Form == PostRenderer:
 		return r.withPostRenderer(parsed, class), postRendererWarnings(parsed)
-	default:
+	default: // the Values form
 		return r.withValues(d.Values, parsed, class)
 	}
 }
@@ -88,7 +86,8 @@ func postRendererWarnings(class *affinityclass.Scheduling) []string {
 		"the post renderer does not reach Pods of nested HelmReleases, or hooks unless helm-controller post-renders them (1.5.0 to 1.5.3, and 1.6 or later without postRenderStrategy nohooks)",
 		"the post renderer does not reach lists or optional sections of an operator's resource, such as spec.pools of a MinIO Tenant; for those, use " + podAdvice,
 	}
-	if len(class.Tolerations) > 0 || !isNodeSelectorOnly(class) || len(class.NodeAffinity.Preferred) > 0 {
+	hasNodeAffinity := !isNodeSelectorOnly(class) || len(class.NodeAffinity.Preferred) > 0
+	if len(class.Tolerations) > 0 || hasNodeAffinity {
 		notes = append(notes, "the post renderer replaces the chart's own tolerations, and its required or preferred node affinity, where the class has them")
 	}
 	return append(notes, spreadWarnings(class)...)
@@ -134,7 +133,7 @@ func withScheduling(values, class jsontext.Value) jsontext.Value {
 	return marshal(fields)
 }
 
-// isNodeSelectorOnly reports whether a node selector alone expresses the whole class.
+// isNodeSelectorOnly reports whether a node selector alone expresses which nodes the class requires.
 // The required node affinity repeats each pair of the node selector as one expression. So a single term with
 // exactly that many expressions contains nothing else.
 func isNodeSelectorOnly(class *affinityclass.Scheduling) bool {

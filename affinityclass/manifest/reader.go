@@ -71,6 +71,7 @@ func (r *Reader) All() iter.Seq2[Document, error] {
 				return
 			}
 
+			// Documents may return some objects together with an error. They are yielded before the error.
 			var found []Document
 			if err == nil {
 				found, err = text.Documents()
@@ -109,6 +110,7 @@ func (p *textParser) add(value rawValue) error {
 	}
 	isTopLevel := value.depth == 0
 	if isTopLevel && isApplicationArray(value.json) {
+		// Read the array like the items of a top-level List.
 		return p.addItems(document, rawValue{json: value.json, origin: value.origin, line: value.line, depth: 1})
 	}
 	if value.json[0] != '{' {
@@ -121,10 +123,11 @@ func (p *textParser) add(value rawValue) error {
 	}
 
 	// A kind such as AllowList may be an ordinary object, so a typed List must have an items field.
-	item, hasListSuffix := itemKind(h.Kind)
-	isTypedList := hasListSuffix && len(h.Items) > 0
+	kindOfItems, hasListSuffix := itemKind(h.Kind)
+	hasItemsField := len(h.Items) > 0 // Items is raw JSON, so an empty list counts
+	isTypedList := hasListSuffix && hasItemsField
 	if h.Kind == "List" || isTypedList {
-		if h.Metadata.Continue != "" {
+		if h.Metadata.Continue != "" { // the List is only one page of a paginated response
 			return document.WrapError(ErrPage)
 		}
 		return p.addItems(document, rawValue{
@@ -133,7 +136,7 @@ func (p *textParser) add(value rawValue) error {
 			line:       value.line,
 			lines:      value.lines,
 			apiVersion: h.APIVersion,
-			kind:       item,
+			kind:       kindOfItems,
 			duplicates: value.duplicates,
 			depth:      value.depth + 1,
 		})
@@ -217,6 +220,7 @@ func (p *textParser) addItems(document Document, list rawValue) error {
 		}
 	}
 
+	// Only a top-level List knows the first line of each item. Any other item gets the line of its List.
 	var lines map[int]int
 	if list.lines != nil {
 		lines = list.lines()

@@ -7,7 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// This file finds node selector terms that can never match a node, and explains why.
+// This file finds node selector terms that can never match a node, and explains why. In all its functions, pairs is
+// the parsed nodeSelector, and the meter m counts the work against Budget.
 
 // Never describes a term that cannot match any node. The API server accepts such terms and
 // kube-scheduler silently skips them.
@@ -40,16 +41,16 @@ func Nevers(labels map[string]string, selector *corev1.NodeSelector) []Never {
 
 	var found []Never
 	for i := range selector.NodeSelectorTerms {
-		term := &selector.NodeSelectorTerms[i]
-		if _, satisfiable := parseTerm(term, pairs, m); satisfiable {
+		selectorTerm := &selector.NodeSelectorTerms[i]
+		if _, satisfiable := parseTerm(selectorTerm, pairs, m); satisfiable {
 			continue
 		}
 
-		at, why := explainNever(term, pairs, m)
+		at, why := explainNever(selectorTerm, pairs, m)
 		if m.exhausted() {
 			return found // parseTerm also fails when the budget runs out, so this term may be satisfiable
 		}
-		found = append(found, Never{i, at, why})
+		found = append(found, Never{Term: i, At: at, Why: why})
 	}
 	return found
 }
@@ -109,7 +110,8 @@ func explainConflict(requirements []keyRequirement, pairs term, m *meter) string
 	return "its requirements contradict each other"
 }
 
-// isContradictory reports whether the pairs and requirements provably match no node together.
+// isContradictory reports whether the pairs and requirements provably match no node together. pairs is nil to test
+// the requirements alone. The result is false if the budget runs out.
 func isContradictory(pairs term, requirements []keyRequirement, m *meter) bool {
 	if !m.spend(costParse * len(requirements)) {
 		return false
@@ -144,6 +146,7 @@ func formatRequirement(r *corev1.NodeSelectorRequirement) string {
 	return strings.TrimSpace(r.Key + " " + string(r.Operator) + " " + strings.Join(r.Values, ","))
 }
 
+// keyText returns a key as the user wrote it. A parsed term has the node's name under the special key nodeName.
 func keyText(key string) string {
 	if key == nodeName {
 		return nodeNameField

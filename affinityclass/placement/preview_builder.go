@@ -32,7 +32,8 @@ type previewBuilder struct {
 // Source: schedulePod of k8s.io/kubernetes/pkg/scheduler, v1.37.2.
 func buildPreview(o *cluster.Overlay, r *Request, options Options) *Preview {
 	o.CountPods = options.CountPods
-	c := o.NewCycle(r, options.Heard)
+	termsNamespace := options.Heard // if set, only the Pods of this namespace apply their anti-affinity to r
+	c := o.NewCycle(r, termsNamespace)
 	considered := o.Considered(options.Nodes)
 
 	p := &Preview{
@@ -40,19 +41,21 @@ func buildPreview(o *cluster.Overlay, r *Request, options Options) *Preview {
 		Profile:     score.ProfileOf(r, options.Profile),
 		Priority:    o.Priority(r),
 		Forced:      options.Nodes != nil,
-		Informative: true,
+		Informative: true, // until annotateBinaryAffinity finds that the preferences had no effect
 		Total:       len(considered),
 	}
-	if c.Elsewhere {
+	if c.Elsewhere { // another scheduler places the Pod
 		p.Scheduler = r.Scheduler
 	}
 
 	// Filter the nodes. The plugins record in the cycle what they could not read or evaluate.
 	stages, feasible := filter.Run(c, filter.WithQuotas(c), considered, options.Explain)
-	unscored, points := score.Unmodelled(c, p.Profile)
+
+	// Collect what the preview does not cover: kinds that were not read, and filters and scores that are not modelled.
+	unmodelledScores, points := score.Unmodelled(c, p.Profile)
 	p.UnmodelledPoints = points
 	p.Unread = c.Lacking()
-	p.Unmodelled = slices.Sorted(slices.Values(slices.Concat(c.Unmodelled(), unscored)))
+	p.Unmodelled = slices.Sorted(slices.Values(slices.Concat(c.Unmodelled(), unmodelledScores)))
 	if c.Exhausted() {
 		return p.withoutResults()
 	}
@@ -73,7 +76,7 @@ func buildPreview(o *cluster.Overlay, r *Request, options Options) *Preview {
 
 // setVerdict sets the verdict and ranks the remaining nodes, if any.
 func (m *previewBuilder) setVerdict(feasible []*cluster.NodeInfo) {
-	// Preemption is not modelled, but that matters only if it could change the result.
+	// Preemption is not modelled. Mention that only if no node fits and preemption could change the result.
 	if len(feasible) > 0 || m.preemptionCannotHelp() {
 		m.Preview.Unmodelled = slices.DeleteFunc(m.Preview.Unmodelled, func(what string) bool { return what == podinfo.Preemption })
 	}
@@ -152,10 +155,14 @@ func isOnlyCordoned(reasons []*Reason) bool {
 func (m *previewBuilder) diagnoseNoCandidates() {
 	m.Verdict = Unsatisfiable
 
-	_, fullNodes := filter.Run(m.Vacant(), filter.WithQuotas(m.Cycle), m.considered, false)
+	// A node that passes now was rejected only because it is full.
+	const explain = false
+	_, fullNodes := filter.Run(m.Vacant(), filter.WithQuotas(m.Cycle), m.considered, explain)
 	if len(fullNodes) == 0 {
 		return
 	}
+
+	// Count the steps of findShortfall, which filters these nodes once more.
 	if !m.Spend(len(fullNodes) * (podinfo.DropSteps + m.Pod.FilterSteps())) {
 		return
 	}
@@ -220,7 +227,7 @@ func formatRequiredTags(v binaryaffinity.Value) string {
 // result, and whether the Pod is the first of its group. A placement that had no alternatives
 // neither honours nor violates a preference.
 func (m *previewBuilder) annotateBinaryAffinity() {
-	if !m.Spend(m.Total) {
+	if !m.Spend(m.Total) { // one step for each node
 		return
 	}
 	if m.Verdict == Unsatisfiable && m.stageDroppedNodes(filter.StageTags) {
@@ -270,16 +277,18 @@ func (m *previewBuilder) findPreferredNonCandidate() (node, why string) {
 
 	for _, stage := range m.Stages {
 		for _, drop := range stage.Dropped {
-			if score := m.Cycle.Neighbours().At(m.NodeOf(drop.Node)).Score; score > best {
-				best = score
+			nodeScore := m.Cycle.Neighbours().At(m.NodeOf(drop.Node)).Score
+			if nodeScore > best {
+				best = nodeScore
 				node, why = drop.Node, "dropped by "+stage.Name
 			}
 		}
 	}
 
 	for _, n := range m.unconsideredNodes() {
-		if score := m.Cycle.Neighbours().At(n).Score; score > best {
-			best = score
+		nodeScore := m.Cycle.Neighbours().At(n).Score
+		if nodeScore > best {
+			best = nodeScore
 			node, why = n.Name, "not among the selected nodes"
 		}
 	}

@@ -113,21 +113,22 @@ func (s *Snapshot) Record(pod *v1.Pod, options Options) (*Record, error) {
 	}
 
 	// Compare the Pod's actual node with the prediction.
-	at := slices.IndexFunc(p.Candidates, func(c Candidate) bool { return c.Node == r.Node })
-	if at >= 0 {
-		r.Odds = p.Candidates[at].Odds
+	var chosen *Candidate
+	if at := slices.IndexFunc(p.Candidates, func(c Candidate) bool { return c.Node == r.Node }); at >= 0 {
+		chosen = &p.Candidates[at]
+		r.Odds = chosen.Odds
 	}
-	r.Outcome, r.Why = p.binaryOutcome(at, &request.Binary)
+	r.Outcome, r.Why = p.binaryOutcome(chosen, &request.Binary)
 	return r, nil
 }
 
-// binaryOutcome returns the outcome and its explanation for a Pod that was bound to the candidate
-// at index at. The index is -1 if the node was not a candidate.
-func (p *Preview) binaryOutcome(at int, value *binaryaffinity.Value) (Outcome, string) {
+// binaryOutcome returns the outcome and its explanation for a Pod that was bound to the chosen candidate.
+// chosen is nil if the Pod's node was not a candidate.
+func (p *Preview) binaryOutcome(chosen *Candidate, value *binaryaffinity.Value) (Outcome, string) {
 	switch {
 	case value.Empty():
 		return NotAsked, ""
-	case at < 0:
+	case chosen == nil:
 		return Untold, "its node was not a candidate in the cached cluster state"
 	case p.AffineNode != "": // a node that is not a candidate has the best score
 		return CouldNot, p.AffineNode + " has the best binary affinity score: " + p.InformativeReason
@@ -140,7 +141,7 @@ func (p *Preview) binaryOutcome(at int, value *binaryaffinity.Value) (Outcome, s
 		worst = min(worst, c.Tier)
 	}
 
-	taken := p.Candidates[at].Tier
+	taken := chosen.Tier
 	switch {
 	case taken < best:
 		return Outweighed, fmt.Sprintf("binary affinity score %+d, best %+d", taken, best)

@@ -11,7 +11,8 @@ import (
 // This file tracks the namespaces in which AffinityClasses are enforced (governed namespaces), and
 // the enforcement mode of each.
 
-// Mode is the enforcement mode of a governed namespace. The empty Mode is treated as Deny.
+// Mode is the enforcement mode of a governed namespace. A namespace that is not governed has the empty Mode. If a Pod
+// is evaluated with the empty Mode anyway, it is treated as Deny.
 type Mode string
 
 // The modes, from strictest to mildest.
@@ -48,9 +49,10 @@ const systemLabel = "cozystack.io/system"
 // Milder returns the action for a violation: the milder of the namespace's mode and the class's
 // action.
 func (m Mode) Milder(action v1alpha1.EnforcementAction) v1alpha1.EnforcementAction {
-	// The actions are in the same order as Modes. An unknown action or mode has the index -1, and counts as Deny.
+	// The actions are in the same order as Modes, so the higher index is the milder one.
 	order := []v1alpha1.EnforcementAction{v1alpha1.Deny, v1alpha1.Warn, v1alpha1.Audit}
-	return order[max(slices.Index(order, action), m.rank(), 0)]
+	milder := max(slices.Index(order, action), m.rank())
+	return order[max(milder, 0)] // an unknown action or mode has the index -1, and counts as Deny
 }
 
 // rank returns the index of the mode in Modes, or -1 if it is not a valid mode.
@@ -149,7 +151,7 @@ func (s Scope) Read(name string, labels map[string]string) (Namespace, bool) {
 // valid Mode.
 func (s *Snapshot) UnknownModes() []string {
 	var names []string
-	for name, namespace := range s.governed.withPrefix("") {
+	for name, namespace := range s.governed.withPrefix("") { // all of them, sorted by name
 		if namespace.Unknown {
 			names = append(names, name)
 		}
@@ -167,8 +169,8 @@ func (s *Snapshot) WithNamespace(name string, namespace Namespace) *Snapshot {
 	return next
 }
 
-// copyForNamespace returns a copy of the snapshot in which to change a namespace. It has a new version if
-// the cached tenancies of the namespace's descendants may become stale.
+// copyForNamespace returns a copy of the snapshot in which to change the settings of a namespace to after. The copy
+// has a new version if the change may make the cached tenancies of the namespace's descendants stale.
 func (s *Snapshot) copyForNamespace(name string, after Namespace) *Snapshot {
 	before, _ := s.Namespace(name)
 	hasAllowList := before.Restricted || after.Restricted

@@ -59,22 +59,26 @@ func sanitizeMachine(machine *unstructured.Unstructured) []Finding {
 
 // sanitizeMachineQuota makes an invalid MachineQuota allow no Machine.
 func sanitizeMachineQuota(quota *unstructured.Unstructured) []Finding {
-	fault := findInvalidQuantity(quota, 1e30, "spec", "maxMachines", "maxTotalCpu", "maxTotalMemory")
+	const limit = 1e30 // the cap of ClampQuantities
+	fault := findInvalidQuantity(quota, limit, "spec", "maxMachines", "maxTotalCpu", "maxTotalMemory")
 	if fault == "" {
 		return nil
 	}
 	return replaceInvalidSpec(quota, fault, map[string]any{"maxMachines": "0"})
 }
 
-// replaceInvalidSpec replaces the object's spec, and returns a finding that describes the fault.
+// replaceInvalidSpec replaces the object's spec, and returns a finding that has the fault as its Path. The fault is
+// the path of a field or the text of an error.
 func replaceInvalidSpec(object *unstructured.Unstructured, fault string, spec map[string]any) []Finding {
+	const maxFaultLength = 200
 	object.Object["spec"] = spec
-	return []Finding{{Path: bounded.Shorten(fault, 200), Problem: Illegible}}
+	return []Finding{{Path: bounded.Shorten(fault, maxFaultLength), Problem: Illegible}}
 }
 
-// findMachineProblem describes why a Machine cannot be parsed, or returns "" if it can.
+// findMachineProblem returns the path of a Machine's invalid quantity, or else the text of the error from parsing the
+// Machine. It returns "" for a valid Machine.
 func findMachineProblem(machine *unstructured.Unstructured) string {
-	const limit = 1 << 63 / 1000 // milli-units must fit in an int64
+	const limit = (1 << 63) / 1000 // milli-units must fit in an int64
 	if path := findInvalidQuantity(machine, limit, "spec.resources", "cpu", "vcpus", "memory"); path != "" {
 		return path
 	}
@@ -102,6 +106,7 @@ func findInvalidQuantity(object *unstructured.Unstructured, limit float64, paren
 	return ""
 }
 
+// isQuantityBelow reports whether text is a valid quantity whose absolute value is less than below.
 func isQuantityBelow(text string, below float64) bool {
 	if bounded.IsExpensiveQuantity(text) {
 		return false
@@ -139,7 +144,7 @@ func clampLists(lists ...corev1.ResourceList) {
 	for _, list := range lists {
 		for name, amount := range list {
 			if placement.IsHugeQuantity(&amount) {
-				list[name] = *resource.NewScaledQuantity(int64(amount.Sign()), 30)
+				list[name] = *resource.NewScaledQuantity(int64(amount.Sign()), 30) // 1e30 or -1e30
 			}
 		}
 	}

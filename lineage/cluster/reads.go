@@ -84,7 +84,7 @@ func (r *Reads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, erro
 	}
 
 	object, hit := r.reader.getCached(ref)
-	r.reader.observer.Memo(hit)
+	r.reader.observer.Memo(hit) // reports the cache hit or miss
 	if hit {
 		return object, nil
 	}
@@ -105,9 +105,12 @@ const (
 	refreshTimeout   = time.Second
 )
 
-// revalidate returns a cached owner. A top-level owner is read again first if its entry is older than
-// topLevelOwnerTTL, or older than an object below it, such as a new ReplicaSet. If that read fails,
-// the cached owner is used, and the next attempt is topLevelOwnerTTL later.
+// revalidate returns a cached owner. It first reads a top-level owner again in two cases:
+//
+//   - The entry is older than topLevelOwnerTTL.
+//   - The entry is older than that of an object below it, such as a new ReplicaSet of a Deployment.
+//
+// If that read fails, the cached owner is used, and the next attempt is topLevelOwnerTTL later.
 func (r *Reads) revalidate(ctx context.Context, ref lineage.Ref, key flightKey, cached readResult) (*lineage.Object, error) {
 	r.mu.Lock()
 	newestBelow := r.newest
@@ -118,7 +121,11 @@ func (r *Reads) revalidate(ctx context.Context, ref lineage.Ref, key flightKey, 
 		if isForReport && entry.begun.After(r.asOf) {
 			return true // the entry is newer than the time that the report describes
 		}
-		return time.Since(entry.checked) < topLevelOwnerTTL && !entry.checked.Before(newestBelow)
+
+		// checked is the time of the last read or of the last failed refresh.
+		hasExpired := time.Since(entry.checked) >= topLevelOwnerTTL
+		isOlderThanChild := entry.checked.Before(newestBelow)
+		return !hasExpired && !isOlderThanChild
 	}
 
 	// An owner that has a controller is not top-level, so it is never refreshed.
@@ -171,11 +178,11 @@ func (r *Reads) noteRead(read readResult) {
 	}
 }
 
-// getCached looks in the release cache and the owner cache. A release with a different UID is a
-// miss, because the watch may be behind. A release that does not deploy into the requesting
+// getCached looks up a release in the release cache, and any other object in the owner cache. A release with a
+// different UID is a miss, because the watch may be behind. A release that does not deploy into the requesting
 // namespace is a miss too, so that it is indistinguishable from one that does not exist.
 func (r *Reader) getCached(ref lineage.Ref) (*lineage.Object, bool) {
-	if isApplicationRef(ref) {
+	if isApplicationRef(ref) { // it identifies a release by labels, so the releases must be listed
 		var release *lineage.Object
 		if index, ok := r.releases.(releaseLister); ok {
 			release = ref.Application.Release(index.Releases([]string{ref.Namespace}))
@@ -269,8 +276,8 @@ func (r *Reads) readShared(ctx context.Context, ref lineage.Ref, key flightKey, 
 	return read.object, read.err
 }
 
-// isForeign reports whether a Flux label names a release that has nothing to do with the labelled object's namespace,
-// which is ref.Into. Such a release is in another namespace, and does not deploy into that one.
+// isForeign reports whether a Flux label names a release that has nothing to do with the labelled object. ref.Into is
+// the namespace of that object. A foreign release is not in that namespace, and does not deploy into it either.
 func isForeign(ref lineage.Ref, release *lineage.Object) bool {
 	isFromFluxLabel := ref.Into != ""
 	return isFromFluxLabel && release.Namespace != ref.Into && !release.DeploysInto(ref.Into)

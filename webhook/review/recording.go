@@ -74,7 +74,7 @@ func RecordReads(begin Begin) Begin {
 type recordingReads struct{ Reads }
 
 func (o recordingReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	return recordRead(ctx, o.Reads, ref, false)
+	return recordRead(ctx, o.Reads, Heard{Ref: ref})
 }
 
 func (o recordingReads) Live() lineage.Getter { return recordingLiveReads{o.Reads.Live()} }
@@ -82,18 +82,18 @@ func (o recordingReads) Live() lineage.Getter { return recordingLiveReads{o.Read
 type recordingLiveReads struct{ lineage.Getter }
 
 func (o recordingLiveReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	return recordRead(ctx, o.Getter, ref, true)
+	return recordRead(ctx, o.Getter, Heard{Live: true, Ref: ref})
 }
 
-// recordRead reads an owner or release, and adds the result to the recording of the context, if there is one.
-func recordRead(ctx context.Context, get lineage.Getter, ref lineage.Ref, live bool) (*lineage.Object, error) {
-	object, err := get.Get(ctx, ref)
+// recordRead reads the owner or release that hop.Ref names. If the context has a recording, it adds hop to it, with
+// the object that was read.
+func recordRead(ctx context.Context, get lineage.Getter, hop Heard) (*lineage.Object, error) {
+	object, err := get.Get(ctx, hop.Ref)
 	rec, isRecording := gather.RecorderOf(ctx).(recorder)
 	if !isRecording {
 		return object, err
 	}
 
-	hop := Heard{Live: live, Ref: ref}
 	if object != nil {
 		stripped := *object
 		stripped.Annotations = RelevantAnnotations(object.Annotations)
@@ -104,11 +104,11 @@ func recordRead(ctx context.Context, get lineage.Getter, ref lineage.Ref, live b
 	return object, err
 }
 
-// recorder adds the other reads of a review to its recording.
+// recorder adds the reads of nodes, neighbours and deployers to the recording of a review.
 type recorder struct{ *Recording }
 
 func (rec recorder) Node(node *corev1.Node) {
-	rec.Recording.Node = &metav1.ObjectMeta{}
+	rec.Recording.Node = &metav1.ObjectMeta{} // without a name, it records that the node does not exist
 	if node != nil {
 		rec.Recording.Node.Name = node.Name
 		rec.Recording.Node.Labels = node.Labels

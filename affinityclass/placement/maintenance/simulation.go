@@ -61,7 +61,8 @@ func (p *planner) simulate(groups [][]int, open openNodes) *simulation {
 		result := s.drainGroup(g)
 		s.results = append(s.results, result)
 
-		// Eviction rounds add up over the steps. Reserved is the largest reservation of any one step.
+		// Eviction rounds add up over the steps. Reserved is the capacity that placeholders hold in the step that
+		// needs the most.
 		s.cost.Rounds += maxRounds(result.holds)
 		reserved := s.totalReservation(group, &result)
 		if p.dominantShare(reserved) > p.dominantShare(s.cost.Reserved) {
@@ -116,7 +117,8 @@ func (s *simulation) drainGroup(g int) stepResult {
 	}
 	s.removeFromOverlay(o, withoutNode)
 
-	// Place the evicted Pods.
+	// Place the evicted Pods. Rank returns them in the order of placement, and Index is the position in
+	// result.leaving. A Pod without candidates keeps the empty destination, which is unplaced.
 	result.previews = make([]*placement.Preview, len(result.leaving))
 	result.to = make([]string, len(result.leaving))
 	for _, preview := range o.Rank(s.evictedRequests(result.leaving), placement.Options{}) {
@@ -133,18 +135,19 @@ func (s *simulation) drainGroup(g int) stepResult {
 	return result
 }
 
+// isOn reports whether the named node is in the group.
 func (p *planner) isOn(node string, group []int) bool {
 	return slices.ContainsFunc(group, func(i int) bool { return p.Nodes[i].Node.Name == node })
 }
 
-// overlayForStep returns the cluster with the nodes of cordonedAt(g) drained. Placeholders from an
-// earlier run are removed, because they give up their capacity. So are the Pods that were evicted so
-// far and have no replacement.
+// overlayForStep returns the cluster with the nodes of cordonedAt(g) cordoned. Placeholders from an
+// earlier run are removed, because they give up their capacity. So are the Pods that are evicted up to
+// and including step g, and that no controller recreates.
 func (s *simulation) overlayForStep(g int) *placement.Overlay {
 	o := s.Snapshot.Overlay()
 	o.Scheduler = s.Scheduler
 	for _, node := range s.cordonedAt(g) {
-		o.Drain(s.Nodes[node].Node.Name, nil)
+		o.Drain(s.Nodes[node].Node.Name, nil) // without a list of Pods, Drain only cordons the node
 	}
 
 	// Standing holds the placeholders of an earlier run.
@@ -162,7 +165,7 @@ func (s *simulation) overlayForStep(g int) *placement.Overlay {
 	return o
 }
 
-// unreplacedOn returns the Pods of the nodes that are evicted and need no other node.
+// unreplacedOn returns the Pods that are evicted from the given nodes and need no other node.
 func (p *planner) unreplacedOn(nodes []int) (pods []*v1.Pod) {
 	for _, i := range nodes {
 		pods = append(pods, p.unreplaced[i]...)

@@ -100,7 +100,7 @@ type Placement struct {
 	Tolerations  []corev1.Toleration  `json:"tolerations,omitempty"`
 }
 
-// Reason says why a Pod would wait for the server.
+// Reason says why a Pod has no published decision. Such a Pod cannot be created while the admission server is down.
 type Reason string
 
 // The reasons.
@@ -116,7 +116,8 @@ const (
 	NotPublished    Reason = "NotPublished"
 )
 
-// Lookup returns "" if the sample has a decision, or else the reason why it has none.
+// Lookup returns "" if the sample has a decision, or else the reason why it has none. A sample is an existing Pod
+// that stands for the next Pod of the same owner.
 func (s *Spec) Lookup(sample *Sample) Reason {
 	for _, decision := range s.Owners[sample.Owner] {
 		if decision.ID == sample.ID {
@@ -132,8 +133,8 @@ func (s *Spec) Lookup(sample *Sample) Reason {
 	return NotPublished
 }
 
-// List returns the published specs by namespace. An empty namespace selects all. Like the policies, it
-// ignores an object that is being deleted.
+// List returns the published specs by namespace. An empty namespace selects all. Like the chart's
+// admission policies, it ignores an object that is being deleted.
 func List(ctx context.Context, reader client.Reader, namespace string) (map[string]*Spec, error) {
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(Kind.GroupVersion().WithKind(Kind.Kind + "List"))
@@ -156,7 +157,7 @@ func List(ctx context.Context, reader client.Reader, namespace string) (map[stri
 	return specs, nil
 }
 
-// Decode returns the spec of an AffinityReplay of either format, with all decisions in Owners.
+// Decode returns the spec of an AffinityReplay in the inline or the compact format, with all decisions in Owners.
 func Decode(object *unstructured.Unstructured) (*Spec, error) {
 	var decoded struct {
 		Spec Spec `json:"spec"`

@@ -16,20 +16,23 @@ type ResourceClaim struct {
 }
 
 // DomainTie returns the path of a field that may tie the Pod to some domains of a topology, such as one zone, or "".
-// A hard spread constraint could conflict with such a field. Node constraints and taints are no such ties, because
-// a spread constraint takes them into account. Claims are left out, because they need a read.
+// An injected hard spread constraint could conflict with such a field.
+//
+// Node constraints and taints do not count, because a spread constraint takes them into account.
+// PersistentVolumeClaims are not checked here, because they would have to be read from the API server.
 func (s *Spec) DomainTie() string {
-	var with *corev1.PodAffinity
-	var without *corev1.PodAntiAffinity
+	var affinity *corev1.PodAffinity
+	var antiAffinity *corev1.PodAntiAffinity
 	if s.Affinity != nil {
-		with, without = s.Affinity.PodAffinity, s.Affinity.PodAntiAffinity
+		affinity = s.Affinity.PodAffinity
+		antiAffinity = s.Affinity.PodAntiAffinity
 	}
 
 	isHard := func(c corev1.TopologySpreadConstraint) bool { return c.WhenUnsatisfiable != corev1.ScheduleAnyway }
 	switch {
-	case with != nil && len(with.RequiredDuringSchedulingIgnoredDuringExecution) > 0:
+	case affinity != nil && len(affinity.RequiredDuringSchedulingIgnoredDuringExecution) > 0:
 		return "spec.affinity.podAffinity"
-	case without != nil && len(without.RequiredDuringSchedulingIgnoredDuringExecution) > 0:
+	case antiAffinity != nil && len(antiAffinity.RequiredDuringSchedulingIgnoredDuringExecution) > 0:
 		return "spec.affinity.podAntiAffinity"
 	case slices.ContainsFunc(s.TopologySpreadConstraints, isHard):
 		return "spec.topologySpreadConstraints"
@@ -43,7 +46,8 @@ func (s *Spec) DomainTie() string {
 	return ""
 }
 
-// SetTies sets Claims, ResourceClaims, SchedulingGroup and Host from a core PodSpec.
+// SetTies copies from a core PodSpec the fields that may tie a Pod to some nodes: Claims, ResourceClaims,
+// SchedulingGroup and Host. Host is set for a Pod with hostNetwork or a hostPath volume.
 func SetTies(spec *Spec, from *corev1.PodSpec) {
 	spec.Claims = claimsOf(from.Volumes)
 	spec.SchedulingGroup = from.SchedulingGroup

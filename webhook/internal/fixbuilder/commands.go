@@ -12,16 +12,17 @@ import (
 // nothing, or is affinityctl adopt, which simulates its change on every Pod before it makes it. Only a scan builds
 // other commands, after it has simulated them.
 
+// These suffixes pass the result of a command to affinityctl impact, which predicts its effect.
 const (
-	intoImpact = " | affinityctl impact -f -"
-	dryRun     = " --dry-run=client -o yaml" + intoImpact
+	intoImpact = " | affinityctl impact -f -"             // for a command that only prints an object
+	dryRun     = " --dry-run=client -o yaml" + intoImpact // for a kubectl command that would change one
 )
 
 // literalName matches a name that a shell takes literally, and that is not a flag.
 var literalName = regexp.MustCompile(`^[A-Za-z0-9][-A-Za-z0-9_./]*$`)
 
-// WithAffinityctl gives a fix an affinityctl command. It adds none if a name would need quoting, because a tenant
-// chooses some names and an admin may paste the command.
+// WithAffinityctl gives a fix an affinityctl command, whose arguments are format filled in with names. It adds no
+// command if a name would need quoting, because a tenant chooses some names and an admin may paste the command.
 func WithAffinityctl(f fix.Fix, format string, names ...string) fix.Fix {
 	var values []any
 	for _, name := range names {
@@ -51,14 +52,15 @@ func WithDryRunOfCreation(f fix.Fix, object string) fix.Fix {
 	return withPrediction(f, printObject, intoImpact)
 }
 
-// withPrediction gives a fix the command change, piped into affinityctl impact. change is "" if it is not safe to paste.
-func withPrediction(f fix.Fix, change, pipe string) fix.Fix {
+// withPrediction gives a fix the command, followed by suffix, which is intoImpact or dryRun. An empty command means
+// that none is safe to paste. The fix then only names affinityctl impact in its text.
+func withPrediction(f fix.Fix, command, suffix string) fix.Fix {
 	f.Text += "; check the effect first"
-	if change == "" {
+	if command == "" {
 		f.Text += " with affinityctl impact -f FILE"
 		return f
 	}
 
-	f.Command = change + pipe
+	f.Command = command + suffix
 	return f
 }

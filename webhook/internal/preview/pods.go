@@ -40,12 +40,12 @@ func (r *Previewer) placementRequests(draft *Draft) (*previewPods, error) {
 	}
 
 	// Decode the workload, unless it is too large.
-	values := bounded.Values(draft.Workload)
-	if values > maxObjectValues {
+	valueCount := bounded.Values(draft.Workload)
+	if valueCount > maxObjectValues {
 		return nil, errTooLarge
 	}
-	w, ok, err := placement.ReadWorkload(draft.Workload)
-	if err != nil || !ok {
+	w, hasTemplate, err := placement.ReadWorkload(draft.Workload)
+	if err != nil || !hasTemplate {
 		return &previewPods{}, err
 	}
 	if w.ExceedsLimits() {
@@ -53,29 +53,31 @@ func (r *Previewer) placementRequests(draft *Draft) (*previewPods, error) {
 	}
 	w.SetNamespace(draft.Namespace)
 
-	// Its Pods have yet to pass admission and injection.
+	// Its Pods have yet to pass admission and injection. Predict models both, and needs the workload in the form
+	// that the webhook evaluates, so it is decoded a second time.
 	kind := w.GroupVersionKind().GroupKind()
-	template, err := decoded.ReadWorkload(draft.Namespace, kind.Group, draft.Workload)
+	reviewed, err := decoded.ReadWorkload(draft.Namespace, kind.Group, draft.Workload)
 	if err != nil {
 		return nil, err
 	}
-	admit := func(pod *corev1.Pod) podmodel.Result { return r.Predict(draft, template.Template, pod) }
+	admit := func(pod *corev1.Pod) podmodel.Result { return r.Predict(draft, reviewed.Template, pod) }
 
 	count, hasCount := w.Count()
-	if !hasCount {
+	if !hasCount { // a DaemonSet
 		request, err := w.AnyNodeAdmitted(admit)
 		return &previewPods{requests: []*placement.Request{request}, count: 1, perNode: true}, err
 	}
 
 	// The larger the workload is, the fewer of its Pods are built.
 	limitByBytes := max(1, maxCopiedBytes/len(draft.Workload))
-	limitByValues := max(1, maxCopiedValues/values)
-	first := min(count, maxPods, limitByBytes, limitByValues)
-	requests, err := w.Requests(placement.Copies{First: first, Admit: admit, Update: draft.update(kind)})
+	limitByValues := max(1, maxCopiedValues/valueCount)
+	podsToBuild := min(count, maxPods, limitByBytes, limitByValues)
+	requests, err := w.Requests(placement.Copies{First: podsToBuild, Admit: admit, Update: draft.update(kind)})
 	return &previewPods{requests: requests, count: count}, err
 }
 
-// update says how the draft's workload relates to the stored one. It returns nil for a new workload.
+// update says how the draft's workload relates to the stored one. It returns nil for a new workload, or if the
+// stored one is too large to compare.
 func (draft *Draft) update(kind schema.GroupKind) *placement.Update {
 	if draft.OldWorkload == nil || bounded.Values(draft.OldWorkload) > maxObjectValues {
 		return nil

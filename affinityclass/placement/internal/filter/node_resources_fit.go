@@ -32,18 +32,20 @@ func (f *nodeResourcesFit) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bo
 		if c.Profile.Ignores(request.Name) {
 			continue
 		}
-		isExtended := request.Number == podinfo.FixedResources // anything but cpu, memory and ephemeral-storage
+		// cpu, memory and ephemeral-storage each have their own Number. All other resources share FixedResources.
+		isExtended := request.Number == podinfo.FixedResources
 		f.requests = append(f.requests, resourceRequest{ResourceAmount: request, devices: isExtended && c.Storage.DeviceResource(request.Name)})
 	}
-	return true
+	return true // never skip Filter, because even a Pod without requests needs a Pod slot
 }
 
 func (f *nodeResourcesFit) Filter(n *cluster.NodeInfo) *Reason {
-	// The first two shortages are stored in cacheKey, which avoids an allocation for each node.
+	// short uses cacheKey as its backing array, so appending the first two shortages also fills in the key. That
+	// avoids an allocation for each node.
 	var cacheKey [2]Amount
 	short := cacheKey[:0]
 
-	used := f.Others(n)
+	used := f.Others(n) // the load on the node, without the Pod itself
 	for i := range f.requests {
 		r := &f.requests[i]
 		allocatable := n.Allocatable.Of(r.Resource)
@@ -65,7 +67,7 @@ func (f *nodeResourcesFit) Filter(n *cluster.NodeInfo) *Reason {
 
 	newReason := func() *Reason { return &Reason{Short: slices.Clone(short), Alone: len(short) == 1} }
 	if len(short) > len(cacheKey) {
-		return newReason()
+		return newReason() // the key cannot hold all shortages, so the reason is not cached
 	}
 	return f.get(cacheKey, newReason)
 }

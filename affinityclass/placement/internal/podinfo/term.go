@@ -77,7 +77,7 @@ func formatSelector(selector labels.Selector) string {
 }
 
 // Matches reports whether an existing Pod's term matches a Pod with the given namespace and labels.
-// For a term of the Pod that is being placed, use Reaches and the Selector. The two differ only for a
+// For a term of the Pod that is being placed, use Reaches and the Selector. The result differs only for a
 // namespace whose Namespace object is missing.
 func (t *Term) Matches(in *Namespace, podLabels labels.Labels) bool {
 	coversNamespace := slices.Contains(t.Namespaces, in.Name)
@@ -109,11 +109,12 @@ func (t *Term) Refuses() bool { return !t.Near && t.Weight == 0 }
 
 // Identity returns a key that is equal for equivalent terms.
 func (t *Term) Identity() string {
-	namespaceSelector := "-"
+	namespaceSelector := "-" // "-" means no selector, and "+" precedes one
 	if t.NamespaceSelector != nil {
 		namespaceSelector = "+" + formatSelector(t.NamespaceSelector)
 	}
 	kind := strconv.FormatBool(t.Near) + strconv.FormatInt(t.Weight, 10)
+	// JSON keeps the parts distinct whatever they contain. Marshalling strings cannot fail.
 	id, _ := json.Marshal([]string{t.TopologyKey, formatSelector(t.Selector), namespaceSelector, strings.Join(t.Namespaces, ","), kind})
 	return string(id)
 }
@@ -121,28 +122,31 @@ func (t *Term) Identity() string {
 // rawTerm is a Pod affinity or anti-affinity term before compilation.
 type rawTerm struct {
 	*v1.PodAffinityTerm
-	field  string
-	near   bool  // true for affinity, false for anti-affinity
-	weight int64 // 0 if required; negative for preferred anti-affinity
+	field  string // "podAffinity" or "podAntiAffinity", for errors
+	near   bool   // true for affinity, false for anti-affinity
+	weight int64  // 0 if required; negative for preferred anti-affinity
 }
 
 // rawTerms returns all Pod affinity and anti-affinity terms of a, which may be nil.
 func rawTerms(a *v1.Affinity) []rawTerm {
+	const affinity, antiAffinity = 1, -1 // the sign of a term's weight
+
 	var all []rawTerm
 	add := func(required []v1.PodAffinityTerm, preferred []v1.WeightedPodAffinityTerm, field string, sign int64) {
+		near := sign == affinity
 		for i := range required {
-			all = append(all, rawTerm{PodAffinityTerm: &required[i], field: field, near: sign > 0})
+			all = append(all, rawTerm{PodAffinityTerm: &required[i], field: field, near: near})
 		}
 		for i := range preferred {
-			all = append(all, rawTerm{PodAffinityTerm: &preferred[i].PodAffinityTerm, field: field, near: sign > 0, weight: sign * int64(preferred[i].Weight)})
+			all = append(all, rawTerm{PodAffinityTerm: &preferred[i].PodAffinityTerm, field: field, near: near, weight: sign * int64(preferred[i].Weight)})
 		}
 	}
 
 	if a != nil && a.PodAffinity != nil {
-		add(a.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution, a.PodAffinity.PreferredDuringSchedulingIgnoredDuringExecution, "podAffinity", 1)
+		add(a.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution, a.PodAffinity.PreferredDuringSchedulingIgnoredDuringExecution, "podAffinity", affinity)
 	}
 	if a != nil && a.PodAntiAffinity != nil {
-		add(a.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution, a.PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution, "podAntiAffinity", -1)
+		add(a.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution, a.PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution, "podAntiAffinity", antiAffinity)
 	}
 	return all
 }

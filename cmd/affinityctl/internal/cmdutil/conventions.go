@@ -36,9 +36,11 @@ func ApplyConventions(cmd *cobra.Command) {
 	if f == nil {
 		return
 	}
+
+	// These steps run in reverse order; see runBefore.
 	f.addNamespaceConventions(cmd)
 	f.useServerSettings(cmd)
-	runBefore(cmd, func([]string) error { return f.checkInstalled(cmd) }) // added last, so it runs first
+	runBefore(cmd, func([]string) error { return f.checkInstalled(cmd) })
 }
 
 // checkInstalled warns if cmd reads a cluster that lacks the CRDs. The command still runs, because
@@ -51,9 +53,10 @@ func (f *Flags) checkInstalled(cmd *cobra.Command) error {
 	}
 
 	missing, err := f.SourceFor(cmd).LacksCRDs(cmd.Context())
-	if missing && cmd.Name() != "status" { // the report of status says so
+	if missing && cmd.Name() != "status" { // status has this fact in its own report
 		output.Message(f.Stderr, "warning: affinityclass is not installed: the cluster has no AffinityClass CRD, so nothing is enforced; to check the prerequisites, run: affinityctl status")
 	}
+	// LacksCRDs fails only on a timeout, so check separately whether the command was interrupted.
 	return cmp.Or(err, cmd.Context().Err())
 }
 
@@ -150,6 +153,8 @@ func enumValues(flag *pflag.Flag) []string {
 	case *state.TenantSource:
 		return toStrings(state.FromTenants, state.FromReleases)
 	}
+
+	// These flags are recognized by name, because their type does not list the words.
 	switch flag.Name {
 	case "profile":
 		return toStrings(placement.Profiles()...)

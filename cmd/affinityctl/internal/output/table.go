@@ -41,15 +41,17 @@ func Table(width int, header []string, rows []Row) string {
 	if width > 0 && widest > width {
 		return formatBlocks(width, header, rows)
 	}
+
+	headerLine, rowLines := lines[0], lines[1:]
 	var b strings.Builder
-	b.WriteString(lines[0] + "\n")
+	b.WriteString(headerLine + "\n")
 	for i, row := range rows {
-		b.WriteString(lines[i+1] + "\n" + row.details(width))
+		b.WriteString(rowLines[i] + "\n" + row.details(width))
 	}
 	return b.String()
 }
 
-// alignColumns returns the lines of the table and the width of the longest line.
+// alignColumns returns one line for the header and one for each row, and the width of the longest line.
 func alignColumns(header []string, rows []Row) (lines []string, widest int) {
 	const gap = 2 // spaces between columns
 	var b strings.Builder
@@ -72,8 +74,9 @@ func alignColumns(header []string, rows []Row) (lines []string, widest int) {
 
 // formatBlocks formats each row as a block. It leaves out the cells that have only a dash.
 func formatBlocks(width int, header []string, rows []Row) string {
+	labels := header[1:] // the first cell is the title, and has no label
 	labelWidth := 0
-	for _, name := range header[1:] {
+	for _, name := range labels {
 		labelWidth = max(labelWidth, utf8.RuneCountInString(name))
 	}
 
@@ -82,7 +85,7 @@ func formatBlocks(width int, header []string, rows []Row) string {
 		fmt.Fprintln(&b, escapeLine(row.Cells[0]))
 		for i, cell := range row.Cells[1:] {
 			if cell != "-" {
-				lead := fmt.Sprintf("    %-*s  ", labelWidth, strings.TrimSpace(header[i+1]))
+				lead := fmt.Sprintf("    %-*s  ", labelWidth, strings.TrimSpace(labels[i]))
 				b.WriteString(Wrap(lead+cell, width, len(lead)))
 			}
 		}
@@ -128,7 +131,9 @@ func Wrap(line string, width, indent int) string {
 	column := 0
 	for _, word := range wordPattern.FindAllString(line, -1) {
 		column += utf8.RuneCountInString(word)
-		if column > width && text.Len() > 0 {
+		isFirstWord := text.Len() == 0
+		if column > width && !isFirstWord {
+			// Start a new line. The indentation leaves at least half of it for text.
 			word = strings.Repeat(" ", min(indent, width/2)) + strings.TrimLeft(word, " ")
 			column = utf8.RuneCountInString(word)
 			text.WriteByte('\n')

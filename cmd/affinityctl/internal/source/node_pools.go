@@ -37,7 +37,7 @@ type nodeTemplate struct {
 func MatchingNodePools(s *state.State, pod *corev1.Pod) (names []string) {
 	for _, pool := range state.Objects[*unstructured.Unstructured](s, state.NodePool) {
 		var template nodeTemplate
-		content, _, _ := unstructured.NestedMap(pool.Object, "spec", "template")
+		content, _, _ := unstructured.NestedMap(pool.Object, "spec", "template") // empty if missing or not a map
 		err := runtime.DefaultUnstructuredConverter.FromUnstructured(content, &template)
 		if err == nil && template.suits(pool.GetName(), pod) {
 			names = append(names, pool.GetName())
@@ -49,13 +49,15 @@ func MatchingNodePools(s *state.State, pod *corev1.Pod) (names []string) {
 // suits reports whether the pool could create a node that the Pod tolerates and selects.
 func (t *nodeTemplate) suits(pool string, pod *corev1.Pod) bool {
 	blocks := func(taint *corev1.Taint) bool { return taint.Effect != corev1.TaintEffectPreferNoSchedule }
-	if _, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), t.Spec.Taints, pod.Spec.Tolerations, blocks, false); untolerated {
+	const enableComparisonOperators = false // the Gt and Lt operators of tolerations
+	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), t.Spec.Taints, pod.Spec.Tolerations, blocks, enableComparisonOperators)
+	if untolerated {
 		return false
 	}
 
 	// Every node of the pool meets these requirements.
 	offered := slices.Concat(t.Spec.Requirements, requirementsOf(t.Metadata.Labels), requirementsOf(map[string]string{surge.PoolLabel: pool}))
-	if t.isAutoMode() {
+	if t.isAutoMode() { // EKS Auto Mode puts this label on all its nodes
 		offered = append(offered, requirementsOf(map[string]string{autoModeGroup + "/compute-type": "auto"})...)
 	}
 
@@ -72,7 +74,7 @@ func (t *nodeTemplate) suits(pool string, pod *corev1.Pod) bool {
 	})
 }
 
-// canMeet reports whether one node could meet both the requirements of a Pod and those of the pool.
+// canMeet reports whether one node could meet both the requirements of a Pod (wanted) and those of the pool (offered).
 func (t *nodeTemplate) canMeet(wanted, offered []corev1.NodeSelectorRequirement) bool {
 	// A new node has only the labels that the pool mentions and those that Karpenter sets itself. The Pod must not
 	// require any other label.
@@ -87,7 +89,8 @@ func (t *nodeTemplate) canMeet(wanted, offered []corev1.NodeSelectorRequirement)
 	// The requirements contradict each other if the nodes that meet them all are a subset of the empty set.
 	term := corev1.NodeSelectorTerm{MatchExpressions: slices.Concat(wanted, offered)}
 	nodes := nodeset.Of(nil, &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{term}})
-	isEmpty := nodeset.Subset(nodes, nodeset.Union()) == nodeset.Inside{}
+	emptySet := nodeset.Union()
+	isEmpty := nodeset.Subset(nodes, emptySet) == nodeset.Inside{}
 	return !isEmpty
 }
 

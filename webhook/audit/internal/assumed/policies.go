@@ -1,5 +1,5 @@
-// Package assumed changes a policy by an assumption about a part that could not be read. A review with the
-// changed policy shows whether that part could change the verdict.
+// Package assumed wraps a policy to add an assumption, such as that a Pod is exempt or that its namespace is governed.
+// A review with the wrapped policy shows whether the assumption changes the verdict.
 package assumed
 
 import (
@@ -48,6 +48,7 @@ func (o Tenantless) Current(_ context.Context, namespace string) (*policy.Snapsh
 		return nil, missing
 	}
 
+	// Make it an ordinary namespace. Otherwise its missing Tenant would leave it no allowed class.
 	known := o.Policy()
 	if settings, ok := known.Namespace(namespace); ok {
 		settings.Tenant = false
@@ -70,21 +71,21 @@ func (o Tenantless) Live(ctx context.Context, namespace string, _ []string) (*po
 // the default class of the cluster, and its grants count for reservedNodes.
 type Labelled struct {
 	review.Policies
-	Mode     policy.Mode
-	Excluded func(namespace string) bool
+	Mode     policy.Mode                 // the value of the assumed label
+	Excluded func(namespace string) bool // reports whether the label would have no effect on the namespace
 }
 
-// Current returns the wrapped policy with the namespace governed.
+// Current returns the wrapped policy with the namespace governed, unless the label would change nothing.
 func (l Labelled) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
 	known, err := l.Policies.Current(ctx, namespace)
 	if err != nil {
 		return nil, err
 	}
 
-	// A namespace can have a mode without the label: Unlabelled means that only a cluster-wide setting governs it.
-	// One that the policy does not list has no settings, so the label would only give it the cluster's default class.
 	settings, listed := known.Namespace(namespace)
+	// A mode does not imply a label: Unlabelled means that only a cluster-wide setting governs the namespace.
 	isLabelled := settings.Mode != "" && !settings.Unlabelled
+	// A namespace that the policy does not list has no settings, so the label could only give it a default class.
 	hasNothingToApply := !listed && len(known.DefaultClasses()) == 0
 	if isLabelled || hasNothingToApply || l.Excluded(namespace) {
 		return known, nil

@@ -17,7 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Status is the state of a workload's controller. For an operator's resource, only Idle and Halted are set.
+// Status is the state of a workload's controller. For an operator's resource, only Idle, Halted and Revision are
+// read, and Strategy is OneAtATime.
 type Status struct {
 	Wanted   int  // the number of Pods to run; 0 for a DaemonSet, whose nodes decide
 	Missing  int  // Pods that it wants and does not have
@@ -25,7 +26,8 @@ type Status struct {
 	Finished bool // it is a Job that will create no more Pods
 	// ManagedElsewhere is true if another controller than Kubernetes' runs its Jobs. It then counts as Finished.
 	ManagedElsewhere bool
-	Halted           bool // a deleted Pod may be recreated from an older template
+	// Halted is true if a deleted Pod may be recreated from an older template, as when a rollout is paused or stuck.
+	Halted bool
 	// AtSurgeLimit is true for a Deployment that has as many Pods as its rollout allows. It does not try to
 	// create the Missing ones until new Pods are ready.
 	AtSurgeLimit bool
@@ -33,17 +35,17 @@ type Status struct {
 	CreateFailure string
 
 	Revision     string // identifies its current template, if the controller records that
-	Partition    int    // as in nextpod.Template
+	Partition    int    // the first ordinal that gets the current template during a partitioned rollout, or else 0
 	Partitioned  bool   // a rollout that starts now would leave some replicas as they are
 	FirstOrdinal int
 	RollsOut     bool // kubectl rollout restart replaces all its Pods
 	Strategy     Strategy
 
-	// Needs is the result of NeedsOf for its template. It is nil if no more Pods come from that.
+	// Needs is the result of NeedsOf for its template. It is nil if no more Pods are created from the template.
 	Needs          *corev1.PodSpec
 	Digest         uint64 // of the JSON of the template's PodSpec
 	ClaimTemplates []corev1.PersistentVolumeClaim
-	// Claims are those of all replicas, as far as MaxClaims allows.
+	// Claims are the names of the PersistentVolumeClaims of all replicas, as far as MaxClaims allows.
 	Claims []string
 }
 
@@ -62,12 +64,12 @@ var OneAtATime = Strategy{MaxUnavailable: 1, Paired: true}
 // count.
 const MaxClaims = 256
 
-// maxRevision limits the length of a revision, because a tenant can write the annotations that hold it. That of a
-// StatefulSet is a label value.
+// maxRevision limits the length of a revision, because a tenant can write the annotations that hold it. The longest
+// real revision is that of a StatefulSet, which is a label value and so has at most 63 bytes.
 const maxRevision = 63
 
-// Read returns the Status of a workload, given its metadata and its JSON. controlled is true if another
-// workload controls it.
+// Read returns the Status of a workload, given its metadata (owner) and its JSON (text). controlled is true if
+// another workload controls it.
 func Read(owner *lineage.Object, text []byte, controlled bool) (Status, error) {
 	builtIn := workload.Path(owner.GroupKind) != ""
 	s := Status{Strategy: OneAtATime}
@@ -112,7 +114,8 @@ func (s *Status) readProgress(fields *controllerfields.Fields) {
 	s.Idle = s.Idle || s.Finished || fields.Replicas() == 0
 
 	if failure := fields.Condition("ReplicaFailure", "True"); failure != nil {
-		s.CreateFailure = bounded.Shorten(failure.Message, 1024)
+		const maxMessageLength = 1024
+		s.CreateFailure = bounded.Shorten(failure.Message, maxMessageLength)
 	}
 }
 
@@ -122,7 +125,7 @@ func (s *Status) countPods(kind string, fields *controllerfields.Fields, control
 	replicas := fields.Replicas()
 	switch kind {
 	case "CronJob":
-		s.Wanted = 1
+		s.Wanted = 1 // one Pod stands for its next Job
 
 	case "Deployment":
 		s.Wanted = replicas
@@ -161,7 +164,7 @@ func (s *Status) readStrategy(owner *lineage.Object, fields *controllerfields.Fi
 	s.RollsOut = hasRollouts && !s.Halted && spec.UpdateStrategy.Type != "OnDelete"
 
 	switch {
-	case owner.Kind == "StatefulSet":
+	case owner.Kind == "StatefulSet": // before the next case, because the ordinals matter without a rollout too
 		update := &spec.UpdateStrategy.RollingUpdate
 		s.FirstOrdinal = spec.Ordinals.Start
 		s.Partition = fields.Partition()
@@ -176,8 +179,9 @@ func (s *Status) readStrategy(owner *lineage.Object, fields *controllerfields.Fi
 		update := &spec.UpdateStrategy.RollingUpdate
 		nodes := max(1, fields.Status.DesiredNumberScheduled)
 		s.Strategy.MaxSurge = scale(update.MaxSurge, "0%", nodes, roundUp)
-		s.Strategy.MaxUnavailable = 0
-		if s.Strategy.MaxSurge == 0 {
+		if s.Strategy.MaxSurge > 0 {
+			s.Strategy.MaxUnavailable = 0 // a DaemonSet cannot have both
+		} else {
 			s.Strategy.MaxUnavailable = max(1, scale(update.MaxUnavailable, "0%", nodes, roundUp))
 		}
 
@@ -185,6 +189,7 @@ func (s *Status) readStrategy(owner *lineage.Object, fields *controllerfields.Fi
 		s.Strategy.MaxUnavailable = max(1, s.Wanted)
 
 	default:
+		// A Deployment with a rolling update.
 		// This imitates ResolveFenceposts in Kubernetes v1.37 (pkg/controller/deployment/util).
 		update := &spec.Strategy.RollingUpdate
 		s.Strategy = Strategy{
@@ -203,7 +208,8 @@ const (
 	roundDown = false
 )
 
-// scale returns a number, or a percentage of total. An invalid value, which the API server rejects, is 0.
+// scale returns value as a count. The value is a number or a percentage of total, and fallback replaces it if it is
+// nil. An invalid value, which the API server rejects, is 0.
 func scale(value *intstr.IntOrString, fallback string, total int, roundsUp bool) int {
 	scaled, _ := intstr.GetScaledValueFromIntOrPercent(cmp.Or(value, new(intstr.FromString(fallback))), total, roundsUp)
 	return max(0, scaled)
@@ -249,13 +255,15 @@ func (s *Status) readTemplates(owner *lineage.Object, fields *controllerfields.F
 // ordinals.
 func (s *Status) ClaimPrefixes(name string) (prefixes []string) {
 	for i := range s.ClaimTemplates {
+		// A tenant chooses the template's name, so cut it to the 253 characters that a valid name can have.
 		prefixes = append(prefixes, fmt.Sprintf("%.253s-%s-", s.ClaimTemplates[i].Name, name))
 	}
 	return prefixes
 }
 
-// NeedsOf returns the fields of a PodSpec that affect scheduling, apart from those that an admission
-// request holds. The Pods of one template have equal needs. The result shares memory with spec.
+// NeedsOf returns the fields of a PodSpec that affect scheduling, such as resource requests and volumes. It leaves
+// out the placement constraints, because a review.Request already holds those. The Pods of one template have equal
+// needs. The result shares memory with spec.
 func NeedsOf(spec *corev1.PodSpec) *corev1.PodSpec {
 	needs := podmodel.Reduce(spec)
 	needs.NodeName = ""

@@ -16,7 +16,8 @@ type Listed interface {
 	Owner(lineage.Ref) (*lineage.Object, bool)
 }
 
-// Cached returns a review.Begin that reads each owner at most once, even if a review asks for a live read.
+// Cached returns a review.Begin whose reviews share their reads of owners. They use a listed or cached owner even if
+// they ask for a live read.
 func Cached(reader *cluster.Reader, listed Listed) review.Begin {
 	cache, err := lru.New[lineage.Ref, readResult](maxCachedReads)
 	if err != nil {
@@ -24,10 +25,11 @@ func Cached(reader *cluster.Reader, listed Listed) review.Begin {
 	}
 	began := cluster.Now()
 	return func(namespace string) review.Reads {
-		return cachedReads{reader.BeginAsOf(namespace, began), listed, cache}
+		return cachedReads{reads: reader.BeginAsOf(namespace, began), listed: listed, cache: cache}
 	}
 }
 
+// cachedReads serves one review. All reviews of one call of Cached share listed and cache.
 type cachedReads struct {
 	reads  *cluster.Reads
 	listed Listed

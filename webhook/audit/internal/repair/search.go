@@ -38,23 +38,29 @@ type Search struct {
 	Nodes  []*corev1.Node
 	Policy *policy.Snapshot
 
-	// Runs reports whether nothing is known against admitting and scheduling all replicas if they were created like the Pod.
+	// Runs reports whether all replicas could run if they were created like the given Pod. It returns false only if
+	// they are known to be denied or to find no node.
 	Runs func(*corev1.Pod) bool
-	// ThenReplacePending extends a fix that reaches only new Pods.
+	// ThenReplacePending adds the step of replacing the Pending Pods to a fix that affects only new Pods.
 	ThenReplacePending func(fix.Fix) fix.Fix
 }
 
 // ClassOrConstraint resolves a conflict between the Pod's own node constraints and its class. There are two ways:
-// remove a constraint, or choose another class. The author wrote the constraint, so another class comes first if
-// nobody named the present one: it is a default (isDefault), or the Pod has only a fence. An exclusive class is
-// offered only if no removal helps, because its nodes are reserved.
+// remove a constraint, or choose another class. An exclusive class is offered only if no removal helps, because its
+// nodes are reserved.
+//
+// The removal normally comes first. If nobody named the present class, another class comes first, because the author
+// did write the constraint. That is so if the class is a default (isDefault), or if only the allowed classes of the
+// namespace limit the Pod (Limit.Fence).
 func (f *Search) ClassOrConstraint(isDefault bool) []fix.Fix {
 	removal := f.removeConstraint()
 	if removal == nil {
 		return f.OtherClass()
 	}
 
-	choice := f.chooseAmong(f.keepFitting(slices.DeleteFunc(f.otherClasses(), isExclusive)), "")
+	const noCaveat = ""
+	shared := slices.DeleteFunc(f.otherClasses(), isExclusive)
+	choice := f.chooseAmong(f.keepFitting(shared), noCaveat)
 	if isDefault || f.Limit.Fence {
 		return slices.Concat(choice, removal)
 	}
@@ -87,20 +93,22 @@ func changedFields(from, to *corev1.Pod) map[string]any {
 			fields[path] = after
 		}
 	}
-	// compareKeys patches a map key by key. It starts by removing every old key, and then takes back those that stay.
+	// compareKeys patches a map key by key.
 	compareKeys := func(path string, before, after map[string]string) {
 		changes := map[string]any{}
 		for key := range before {
-			changes[key] = nil // null removes a key
+			if _, stays := after[key]; !stays {
+				changes[key] = nil // null removes a key
+			}
 		}
 		for key, value := range after {
-			if old, had := before[key]; had && old == value {
-				delete(changes, key)
-			} else {
+			if old, had := before[key]; !had || old != value {
 				changes[key] = value
 			}
 		}
-		compare(path, map[string]any{}, changes)
+		if len(changes) > 0 {
+			fields[path] = changes
+		}
 	}
 
 	compareKeys("metadata.annotations", from.Annotations, to.Annotations)

@@ -58,6 +58,7 @@ const (
 	maxValues     = 2 * bounded.Elements // across all references, as counted by bounded.YAMLValues
 )
 
+// classKey is the top-level key of a chart's values that names the class.
 const classKey = "affinityClass"
 
 // platformValues is the Secret in which Cozystack stores settings for a namespace's charts. It never
@@ -65,7 +66,7 @@ const classKey = "affinityClass"
 const platformValues = "cozystack-values"
 
 // usesValuesFrom reports whether valuesFrom could decide the release's class: the release names none
-// itself and inherits none.
+// itself, inherits none, and does not deploy to a remote cluster.
 func (req *Request) usesValuesFrom(parent *parentage) bool {
 	if patch.IsEmpty(req.Object.Spec.ValuesFrom) || req.Object.remote() || parent.class != "" {
 		return false
@@ -73,21 +74,24 @@ func (req *Request) usesValuesFrom(parent *parentage) bool {
 
 	// As in Helm, a name in the release's own values wins, even an empty one. The annotation wins too.
 	own, _ := req.Object.readValues()
+	hasOwnValue := len(own.AffinityClass) > 0 // the field is raw JSON, so an empty name counts
 	_, annotated := req.Object.Metadata.Annotations[policy.ClassAnnotation]
 	ref := req.classRef()
-	return len(own.AffinityClass) == 0 && !annotated && ref.IsEmpty()
+	return !hasOwnValue && !annotated && ref.IsEmpty()
 }
 
 // readValuesFrom looks for a class in valuesFrom, once per request, and stores the result in req.valuesFromClass.
-// An object that cannot be read might name a class, so it is a denial if strict is set. Otherwise the Unread field
-// of the result describes that object, unless a later entry names a class.
+//
+// An object that cannot be read might name a class. If strict is set, readValuesFrom returns a denial for it.
+// Otherwise it records the object in req.valuesFromClass.Unread, which a later entry may override.
 func (r *Reviewer) readValuesFrom(ctx context.Context, req *Request, parent *parentage, strict bool) *verdict.Denial {
 	if req.valuesFromClass != nil || !req.usesValuesFrom(parent) {
 		return nil
 	}
 
 	var references []ValuesReference
-	err := bounded.Unmarshal(req.Object.Spec.ValuesFrom, &references, 0)
+	const limitDepth = 0 // the limit on elements applies to the whole text
+	err := bounded.Unmarshal(req.Object.Spec.ValuesFrom, &references, limitDepth)
 	if err != nil || len(references) > maxReferences {
 		return valuesUnread("spec.valuesFrom", fmt.Errorf("it must be a list of at most %d references: %w", maxReferences, err))
 	}
@@ -125,7 +129,9 @@ func (r *Reviewer) readValuesFrom(ctx context.Context, req *Request, parent *par
 // Taken returns the class that a release names in valuesFrom. It is empty if none is named there, or
 // if the release names a class itself.
 func (r *Reviewer) Taken(ctx context.Context, req *Request) (string, error) {
-	if d := r.readValuesFrom(ctx, req, &parentage{}, true); d != nil {
+	const strict = true
+	noParent := &parentage{}
+	if d := r.readValuesFrom(ctx, req, noParent, strict); d != nil {
 		return "", fmt.Errorf("%s: %w", d.Problem, d.Err)
 	}
 	switch {
@@ -137,9 +143,11 @@ func (r *Reviewer) Taken(ctx context.Context, req *Request) (string, error) {
 	return req.valuesFromClass.Class, nil
 }
 
-// readReference returns the class that one valuesFrom entry names, or nil. field describes the entry for
-// messages. A required entry that does not exist is not an error: it gives a Ref with only Unread set, because the
-// object may be created after the release. valuesLeft is the decoding budget of all entries, and is reduced.
+// readReference returns the class that one valuesFrom entry names, or nil if it names none. field describes the entry
+// for messages. *valuesLeft is the decoding budget of all entries, from which this entry's share is subtracted.
+//
+// A required entry that does not exist is not an error, because the object may be created after the release. The
+// result is then a Ref with only Unread set.
 func (r *Reviewer) readReference(ctx context.Context, namespace string, from *ValuesReference, field string, valuesLeft *int) (*classref.Ref, error) {
 	text, err := r.Values.Values(ctx, namespace, *from)
 	switch {
@@ -228,6 +236,7 @@ func findClassInValues(text []byte, targetPath string, valuesLeft *int) (class j
 // valuesUnread is the verdict when a valuesFrom source that might name a class could not be read.
 func valuesUnread(field string, err error) *verdict.Denial {
 	d := &verdict.Denial{Reason: verdict.ValuesUnreadable, Cause: verdict.CauseClass, Field: "spec.valuesFrom", Problem: bounded.Shorten(field, message.MaxQuotedLength*2)}
+	// The last argument is the reason for a Forbidden error, which is the same here as for any other error.
 	return d.Unread(err, verdict.ByUser(useAnnotationAdvice), verdict.ValuesUnreadable)
 }
 
@@ -242,7 +251,7 @@ func (d *derivation) missingClassWarnings(title string) []string {
 
 	if req.valuesFromClass != nil && req.valuesFromClass.Unread != "" {
 		effect := "the release keeps its current class, if any"
-		if d.derived.Awaited() {
+		if d.derived.Awaited() { // the object has been missing since the release was created
 			effect = "deny mode rejects the release's Pods"
 		}
 		return warn(message.Quoted(req.valuesFromClass.Unread) + ", and may name the AffinityClass: until it can be read, " + effect)
@@ -251,10 +260,12 @@ func (d *derivation) missingClassWarnings(title string) []string {
 		return nil
 	}
 
-	// A skipped entry is reported only when valuesFrom is written.
+	// A skipped entry is reported only when the release is created or its valuesFrom changes.
 	if req.skippedEntry != "" && (req.Old == nil || !patch.SameJSON(req.Old.Spec.ValuesFrom, req.Object.Spec.ValuesFrom)) {
 		return warn(message.Quoted(req.skippedEntry) + ", is not read, so an AffinityClass named there is ignored; " + useAnnotationAdvice)
 	}
+
+	// d.derived is the class that this review derives, and req.Object.derived() the one that the object records.
 	if d.tenancy.Restricted && !req.Object.remote() && req.Object.derived().Class == "" {
 		return warn("the release has no AffinityClass, so its Pods must select an allowed class themselves; set a class in " + classref.ValuesField)
 	}

@@ -29,7 +29,7 @@ func BinaryValue(d *gather.Description) (decision Decision, denied bool) {
 	return Decision{}, false
 }
 
-// LostTerms returns the part of the Pod's value for which it has no affinity terms.
+// LostTerms returns the part of the Pod's binary affinity annotation for which it has no affinity terms.
 func LostTerms(d *gather.Description) binaryaffinity.Value {
 	return binaryaffinity.Missing(d.Binary.Value, d.Pod.Spec.Affinity.ToPods())
 }
@@ -52,7 +52,8 @@ type UnmetRequirement struct {
 	Tolerated bool
 }
 
-// Requirement revises the decision on an admitted Pod with the result of gather.Reads.Neighbours. A lack of
+// Requirement revises the decision on an admitted Pod if its required tags leave it no node, or could not be checked.
+// found and err are the results of gather.Reads.Neighbours, and both are nil if there was nothing to check. A lack of
 // resources is never a reason to deny.
 func Requirement(d *gather.Description, decision Decision, found *gather.Neighbours, err error) Decision {
 	var unmet Finding
@@ -61,14 +62,14 @@ func Requirement(d *gather.Description, decision Decision, found *gather.Neighbo
 		unmet = Finding{Kind: verdict.Unknown, Reason: verdict.NeighboursForbidden}
 	case err != nil:
 		unmet = Finding{Kind: verdict.Unknown, Reason: verdict.NeighboursUnreadable}
-	case found != nil && found.Broken:
+	case found != nil && found.Broken: // no node satisfies the required tags
 		unmet = Finding{Kind: verdict.Denied, Reason: verdict.RequireUnsatisfied}
 	default:
 		return decision
 	}
 
-	// A gated Pod is checked again when its last gate is removed.
 	action := cmp.Or(d.Settings.UnsatisfiableRequire, v1alpha1.Deny)
+	// A gated Pod is tolerated because it is checked again when its last gate is removed.
 	tolerated := action == v1alpha1.Warn || d.Gated()
 	decision.Unmet = &UnmetRequirement{Reason: unmet.Reason, Neighbours: found, Err: err, Tolerated: tolerated}
 	if tolerated {

@@ -74,7 +74,7 @@ type Decision struct {
 	Action  v1alpha1.EnforcementAction
 	Finding Finding
 	Waiver  Waiver
-	// Exemption covers the Pod. It has no effect on a Pod with scheduling gates.
+	// Exemption is the exemption that covers the Pod, or nil. It has no effect on a Pod with scheduling gates.
 	Exemption *affinityclass.Exemption
 	// Unmet is set if the Pod's required binary affinity leaves it no node, or could not be checked.
 	Unmet *UnmetRequirement
@@ -88,6 +88,8 @@ func (d *Decision) Admits() bool { return d.Kind != verdict.Denied && d.Kind != 
 // NeedsLiveRead reports whether the decision must be made again if it was made from cached data. That is
 // so for a denial, and for a missing owner or an unusable class that only the mode excuses.
 func (d *Decision) NeedsLiveRead() bool {
+	// A proven violation gets the waiver of its action. So a Denied finding with this waiver is about a missing
+	// owner or an unusable class.
 	excusedByMode := d.Finding.Kind == verdict.Denied && d.Waiver == ModeNotEnforced
 	return d.Kind == verdict.Denied || excusedByMode
 }

@@ -33,7 +33,8 @@ func enforce(d *gather.Description, f Finding) Decision {
 		return decision
 	}
 
-	// No exemption covers a Pod whose owner, class or policy is missing or unreadable.
+	// An exemption can cover only these findings. Any other means that the Pod's owner, class or policy is missing
+	// or unreadable.
 	if f.hasProvenViolation() || f.hasUnreadNode() || f.awaitsClass() {
 		decision.Exemption = FindExemption(d)
 	}
@@ -44,13 +45,12 @@ func enforce(d *gather.Description, f Finding) Decision {
 		decision.Reason = cmp.Or(effect.reason, f.Reason)
 	}
 
-	// A Pod that could not be evaluated may have no class to take an action from, so it reports that of the mode.
-	// Milder(Deny) is the mode's own action. The second case is reached only in deny mode, because any other mode
-	// has given the waiver ModeNotEnforced.
+	// A Pod that could not be evaluated may have no class to take an action from, so report the action of the mode.
 	switch {
 	case decision.Waiver == ModeNotEnforced:
-		decision.Action = d.Mode.Milder(v1alpha1.Deny)
+		decision.Action = d.Mode.Milder(v1alpha1.Deny) // Warn in warn mode, and Audit in audit mode
 	case f.awaitsClass() && decision.Waiver != Exempted:
+		// The mode is deny, because any other would have given the waiver ModeNotEnforced.
 		decision.Action = v1alpha1.Deny
 	}
 	return decision

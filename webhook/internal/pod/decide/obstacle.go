@@ -23,7 +23,7 @@ func findObstacle(d *gather.Description) (Finding, bool) {
 	case lineage.Broken:
 		return Finding{Kind: verdict.Denied, Reason: verdict.OwnerBroken}, true
 	case lineage.Unknown:
-		if outcome.Lasting {
+		if outcome.Lasting { // the read is forbidden or the kind is not served, so a retry does not help
 			return Finding{Kind: verdict.Unknown, Reason: verdict.OwnerForbidden, Err: outcome.Err}, true
 		}
 		return Finding{Kind: verdict.Unknown, Reason: verdict.OwnerUnreadable, Err: outcome.Err}, true
@@ -32,7 +32,7 @@ func findObstacle(d *gather.Description) (Finding, bool) {
 	switch {
 	case d.Classes.Awaited:
 		return Finding{Kind: verdict.Unknown, Reason: verdict.ClassAwaited}, true
-	case d.Unusable == nil:
+	case d.Unusable == nil: // no class is malformed, missing or invalid
 		return Finding{}, false
 	case d.Unusable.Malformed:
 		return Finding{Kind: verdict.Denied, Reason: verdict.ClassMalformed}, true
@@ -58,8 +58,8 @@ func OwnerMayNameClass(d *gather.Description) bool {
 }
 
 // MustWaitForOwner reports whether a Pod must not be admitted until its owner can be read, whichever release it
-// belongs to. If it were admitted now, it would permanently have the default class or no injection, in place of the
-// class that its owner names.
+// belongs to. The owner may name a class. A Pod that is admitted now would get the default class or no injection
+// instead, and that cannot be corrected later.
 func MustWaitForOwner(d *gather.Description, policies *policy.Snapshot) bool {
 	namespace, _ := policies.Namespace(d.Namespace)
 	return OwnerMayNameClass(d) && (namespace.Inject || namespace.DefaultClass != "")
@@ -70,8 +70,9 @@ func MustWaitForOwner(d *gather.Description, policies *policy.Snapshot) bool {
 // determined.
 func UnresolvedOwner(d *gather.Description, decision Decision, admittedUnderAll bool, err error) Decision {
 	if err != nil {
+		// An owner that would admit the Pod cannot be ruled out, so a denial becomes Unknown.
 		if decision.Kind == verdict.Denied {
-			return asDecision(policyUnreadable(err)) // the denial is not proven
+			return asDecision(policyUnreadable(err))
 		}
 		return decision
 	}

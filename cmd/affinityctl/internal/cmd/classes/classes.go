@@ -51,7 +51,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 			return nil, exit.Unavailable(err)
 		}
 	}
-	if seen.namespace != "" {
+	if seen.namespace != "" { // the loader sets it for o.ForNamespace
 		report.Namespace = new(tenants.DescribeNamespace(read, seen.namespace))
 		describeForNamespace(read, report.Namespace, report.Classes)
 	}
@@ -82,6 +82,10 @@ func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Deta
 // addUsage sets the Usage of each class.
 func addUsage(ctx context.Context, inventory *source.Inventory, found []Class) error {
 	users, undetermined, err := inventory.ClassUsers(ctx, inventory.Evaluator)
+	if err != nil {
+		return err
+	}
+
 	incomplete := undetermined > 0 || len(inventory.Notes()) > 0
 	for i := range found {
 		usage := &Usage{Workloads: append([]audit.ClassUser{}, users[found[i].Name]...), Incomplete: incomplete}
@@ -93,11 +97,11 @@ func addUsage(ctx context.Context, inventory *source.Inventory, found []Class) e
 		}
 		found[i].Usage = usage
 	}
-	return err
+	return nil
 }
 
-// DescribeAll describes every class, sorted by name. s must keep whole AffinityClasses, Nodes and
-// Namespaces.
+// DescribeAll describes every class, sorted by name. s must keep complete AffinityClasses, Nodes and
+// Namespaces (see state.Options.Whole).
 func DescribeAll(s *state.State) []Class {
 	nodes := state.Objects[*corev1.Node](s, state.Node)
 	releases := s.Releases().All()
@@ -147,10 +151,13 @@ func describeClass(s *state.State, class *v1alpha1.AffinityClass, nodes []*corev
 	c.Default = slices.Index(s.Policy().DefaultClasses(), class.Name) == 0
 
 	// Without the Nodes, fall back to the counts in the status if they are up to date.
-	if s.Unread("", state.Node) == nil {
+	nodesWereRead := s.Unread("", state.Node) == nil
+	ready := meta.FindStatusCondition(class.Status.Conditions, v1alpha1.ClassReady)
+	isStatusCurrent := ready != nil && ready.ObservedGeneration == class.Generation
+	if nodesWereRead {
 		c.addNodes(compiled, nodes)
 		c.Unusable = unusableNodes(compiled, nodes)
-	} else if ready := meta.FindStatusCondition(class.Status.Conditions, v1alpha1.ClassReady); ready != nil && ready.ObservedGeneration == class.Generation {
+	} else if isStatusCurrent {
 		c.NodeCounts = &class.Status.Nodes
 	}
 
@@ -199,15 +206,17 @@ func describeForNamespace(read *state.State, namespace *tenants.Namespace, found
 	reserved := source.ReservedForOthers(read, namespace.Name, state.Objects[*corev1.Node](read, state.Node))
 	for i := range found {
 		c := &found[i]
-		c.Here = &NamespaceView{Allowed: "no", Default: !namespace.PolicyUnknown() && tenancy.Default == c.Name, Free: freeCapacity(read, c, reserved)}
+		c.Here = &NamespaceView{Default: !namespace.PolicyUnknown() && tenancy.Default == c.Name, Free: freeCapacity(read, c, reserved)}
 		c.Releases = slices.DeleteFunc(c.Releases, func(name string) bool { return !strings.HasPrefix(name, namespace.Name+"/") })
 
-		// An exclusive class must also entitle the namespace to its nodes.
+		// An exclusive class must be both allowed in the namespace and granted to it.
 		switch {
 		case namespace.PolicyUnknown():
 			c.Here.Allowed = unknown
 		case tenancy.Allows(c.Name) && (c.Exclusive == nil || tenancy.Entitles(c.Name)):
 			c.Here.Allowed = "yes"
+		default:
+			c.Here.Allowed = "no"
 		}
 	}
 }

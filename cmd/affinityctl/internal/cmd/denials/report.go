@@ -84,18 +84,21 @@ func (r *Report) add(e *corev1.Event) {
 	d := &r.Denials[at]
 
 	d.Count = max(d.Count, e.Count) // one denial creates an Event on each object, so do not sum
+
+	// Times in UTC and RFC 3339 format can be compared as strings.
 	d.Last = max(d.Last, e.LastTimestamp.UTC().Format(time.RFC3339))
 	first := e.FirstTimestamp.UTC().Format(time.RFC3339)
 	if d.First == "" || first < d.First {
 		d.First = first
 	}
 
+	// Record the object that has the Event.
 	if e.InvolvedObject.Kind == "HelmRelease" {
 		d.Release = short(e.InvolvedObject.Name)
 		return
 	}
 	name := short(e.InvolvedObject.Kind + "/" + e.InvolvedObject.Name)
-	object := listedObject{key, name}
+	object := listedObject{denial: key, name: name}
 	if !r.listed[object] {
 		r.listed[object] = true
 		d.Objects = append(d.Objects, name)
@@ -122,7 +125,7 @@ func (r *Report) mergeByWorkload() {
 		// A denial that only a HelmRelease has names no workload, so its key would match unrelated denials.
 		hasWorkload := len(d.Objects) > 0
 		if at, known := index[key]; known && hasWorkload {
-			merged[at].Count += d.Count
+			merged[at].Count += d.Count // unlike in add, these are different denials
 			merged[at].First = min(merged[at].First, d.First)
 			continue
 		}

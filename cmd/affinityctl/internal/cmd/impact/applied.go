@@ -9,14 +9,17 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/apply"
 )
 
-// checkApplication returns an error if a HelmRelease, application or workload cannot be part of the change.
-// namespace is the value of -n.
+// checkApplication returns an error if a document cannot be part of the change. The document is an application in
+// the wide sense: a HelmRelease, a Cozystack application or a workload. namespace is the value of -n.
 func (o *Options) checkApplication(d *manifest.Document, namespace string) error {
+	object := d.Object
+	fileHasNoNamespace := d.Defaulted
+
 	var err error
-	switch object := d.Object; {
+	switch {
 	case o.Delete:
 		err = fmt.Errorf("deleting %s affects only its own Pods; --delete is for classes, exemptions, Tenants, Namespaces and Nodes", object)
-	case d.Defaulted && namespace == "": // kubectl would use the namespace of its current context
+	case fileHasNoNamespace && namespace == "": // kubectl would use the namespace of its current context
 		err = fmt.Errorf("%s %s has no namespace; set metadata.namespace or use -n", object.Kind, object.Name)
 	case namespace != "" && object.Namespace != namespace:
 		err = fmt.Errorf("%s is not in namespace %s, which -n selects", object, namespace)
@@ -44,10 +47,11 @@ func mergeStored(merger *apply.Merger, stored, d *manifest.Document) (*manifest.
 	if object.Object["spec"] == nil {
 		return nil, fmt.Errorf("%s has no spec", d.Object)
 	}
-	object.SetNamespace(d.Object.Namespace)
+	object.SetNamespace(d.Object.Namespace) // the JSON lacks a namespace that came from -n
 	return documentOf(d.File, object)
 }
 
+// documentOf converts an object to a Document. file is the name to use in errors.
 func documentOf(file string, object *unstructured.Unstructured) (*manifest.Document, error) {
 	text, err := object.MarshalJSON()
 	if err != nil {

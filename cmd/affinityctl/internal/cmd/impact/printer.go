@@ -13,11 +13,12 @@ import (
 // Text formats the report for a terminal: the answer, and then one entry for each workload, the worst first.
 func (r Report) Text(width int) string {
 	entries := conclusion.OfChange(r.ImpactReport)
-	sections := []string{output.Wrap(r.answer(entries), width, 2)}
+	start := output.Wrap(r.answer(entries), width, 2)
 	for _, why := range r.Rejected {
-		sections[0] += output.Wrap("  "+why, width, 4)
+		start += output.Wrap("  "+why, width, 4)
 	}
 
+	sections := []string{start}
 	for _, affected := range entries {
 		e := entry{affected}
 		sections = append(sections, e.text(width))
@@ -41,12 +42,12 @@ func (r Report) answer(entries []*conclusion.Affected) string {
 
 	var caused []audit.Conclusion
 	for _, e := range entries {
-		if e.ByPolicy {
+		if e.ByPolicy { // the change or the policy is known to cause this result
 			caused = append(caused, e.Conclusion)
 		}
 	}
 
-	isIncomplete := len(r.Notes) > 0
+	isIncomplete := len(r.Notes) > 0 // the notes list what could not be read
 	headline := conclusion.ChangeHeadline(caused, isIncomplete)
 	switch {
 	case len(caused) > 0 || isIncomplete:

@@ -42,9 +42,11 @@ func (r *Report) checkTable(width int) string {
 		nameWidth = max(nameWidth, len(c.Name))
 	}
 
+	const resultWidth = len(NotChecked) // the longest Result
+
 	var b strings.Builder
 	for _, c := range r.Checks {
-		lead := fmt.Sprintf("%-*s  %-*s  ", nameWidth, c.Name, len(NotChecked), c.Result)
+		lead := fmt.Sprintf("%-*s  %-*s  ", nameWidth, c.Name, resultWidth, c.Result)
 		b.WriteString(output.Wrap(lead+c.Summary, width, len(lead)))
 	}
 	return b.String()
@@ -83,6 +85,8 @@ func (c *Check) findingsByWorkload() (groups [][]Finding) {
 // finding. Of the workload's other findings, it prints only the reasons.
 func (r *Report) writeFindings(b *strings.Builder, c *Check, width int) {
 	groups := c.findingsByWorkload()
+
+	// Only the workloads check prints conclusions, and not those that say that a workload runs.
 	records := map[audit.Object]*audit.WorkloadRecord{}
 	for _, record := range r.Records {
 		if c.Name == workloadsCheck && record.Conclusion.Result != audit.ResultRuns {
@@ -97,15 +101,16 @@ func (r *Report) writeFindings(b *strings.Builder, c *Check, width int) {
 			break
 		}
 
-		f := group[0]
+		f := group[0] // Run has sorted the findings, worst first
 		if record := records[f.Workload]; record != nil {
-			points := conclusion.Points(record)
+			points := conclusion.Points(record) // the conclusion, followed by the other findings
 			b.WriteString(conclusion.Entry(string(f.Result)+": "+conclusion.Title(record), record.Observed.Pods, points[:1], width))
 			writeOtherReasons(b, f.Workload, output.MapSlice(points[1:], func(c audit.Conclusion) string { return string(c.Reason) }), width)
 			continue
 		}
 
-		// A summary such as "expires in 2d" makes sense only beside the name of its check.
+		// A finding may only repeat the summary of its check, such as "expires in 2d". That makes sense only beside
+		// the name of the check.
 		if f.Message == c.Summary {
 			f.Problem = c.Name + ": " + f.Problem
 		}
@@ -153,12 +158,14 @@ func (r *Report) Headline() string {
 		parts = append(parts, output.Plural(others[Problem], adjective+"problem"))
 	}
 
-	text := conclusion.Headline(workloads)
+	var text string
 	switch r.Result {
 	case Problem:
 		text = "Problems found: " + strings.Join(parts, ", ")
 	case Unknown:
 		text = strings.Join(append([]string{"Some checks failed"}, parts...), ", and ")
+	default:
+		text = conclusion.Headline(workloads)
 	}
 	if others[Warning] > 0 {
 		text += ", " + output.Plural(others[Warning], adjective+"warning")
@@ -177,7 +184,8 @@ func (r *Report) countOtherFindings() map[Result]int {
 	counts := map[Result]int{}
 	for _, c := range r.Checks {
 		for _, group := range c.findingsByWorkload() {
-			if c.Name != workloadsCheck || !isCounted[group[0].Workload] {
+			isInHeadline := c.Name == workloadsCheck && isCounted[group[0].Workload]
+			if !isInHeadline {
 				counts[group[0].Result]++
 			}
 		}
@@ -209,5 +217,10 @@ func (p *Pods) text() string {
 			parts = append(parts, fmt.Sprintf("%d %s", each.count, each.word))
 		}
 	}
-	return strings.TrimSuffix(output.Plural(p.Total, "Pod")+": "+strings.Join(parts, ", "), ": ")
+
+	total := output.Plural(p.Total, "Pod")
+	if len(parts) == 0 {
+		return total
+	}
+	return total + ": " + strings.Join(parts, ", ")
 }

@@ -85,7 +85,7 @@ func newBlocked(s *audit.Standing) Blocked {
 	if !isTemplateStanding(s) { // the template passes, but its Pods do not
 		b.Object = s.Workload.Object
 		b.Missing = s.Workload.Observed.Missing
-		if s.Gated {
+		if s.Gated { // gated Pods exist, but do not run
 			b.Missing += s.Workload.Observed.Gated
 		}
 	}
@@ -110,7 +110,8 @@ func (r *Report) addBlocked(c *Check, scan *audit.Scan) {
 		}
 	}
 
-	// Workloads that lack Pods come first. min reduces the count to 0 or 1, so that they stay sorted by name.
+	// Workloads that lack Pods come first. min reduces Missing to 0 or 1, so that each group is sorted by name and
+	// not by that count.
 	slices.SortStableFunc(r.Blocked, func(a, b Blocked) int {
 		return cmp.Or(
 			cmp.Compare(min(b.Missing, 1), min(a.Missing, 1)),
@@ -119,8 +120,10 @@ func (r *Report) addBlocked(c *Check, scan *audit.Scan) {
 	})
 }
 
-// addOtherConclusions adds what neither Blocked nor the scan's Problems and Notes list: the verdicts that block no
-// Pod now, and the Pods that find no node for a reason that may not be the policy.
+// addOtherConclusions adds two kinds of finding that addBlocked and addProblems leave out:
+//
+//   - verdicts that block no Pod now;
+//   - Pods that find no node, for a reason that may not be the policy.
 func addOtherConclusions(c *Check, scan *audit.Scan) {
 	for _, record := range scan.Workloads {
 		for _, f := range record.Findings {
@@ -145,7 +148,8 @@ func workloadFinding(record *audit.WorkloadRecord, object audit.Object, reason r
 	return f
 }
 
-// addProblems adds the faults that verdicts do not show. One without a severity is a warning.
+// addProblems adds the faults that verdicts do not show. One without a severity is a warning. Each problem must
+// name at least one object.
 func addProblems(c *Check, problems []audit.Problem) {
 	for _, p := range problems {
 		subject := conclusion.Name(cmp.Or(p.Workload, p.Objects[0])) + ": "
@@ -167,14 +171,14 @@ func (r *Report) addUnread(c *Check, scan *audit.Scan) {
 	// recordUnavailable collects the resource that an error names, if the user may not read it or the
 	// snapshot lacks it. It reports whether it did.
 	var unavailable []string
-	cause := "resources that you may not read"
+	isMissingFromSnapshot := false
 	recordUnavailable := func(err error) bool {
 		resource := source.UnavailableResource(err)
 		if resource != "" {
 			unavailable = append(unavailable, resource)
 		}
 		if errors.Is(err, state.ErrNotInFiles) {
-			cause = "resources that the snapshot lacks"
+			isMissingFromSnapshot = true
 		}
 		return resource != ""
 	}
@@ -201,6 +205,7 @@ func (r *Report) addUnread(c *Check, scan *audit.Scan) {
 			Message: fmt.Sprintf("could not determine the verdict on %s: %s", describeObjects(unknown), unknown[0].Message)})
 	}
 
+	// The unverified workloads are named only if there is no unavailable resource to report in their place.
 	if len(unavailable) == 0 {
 		if note := conclusion.UnverifiedNote(scan.Workloads); note != "" {
 			c.add(Finding{Result: NotChecked, Reason: string(audit.SchedulingUnknown), Message: note})
@@ -208,6 +213,10 @@ func (r *Report) addUnread(c *Check, scan *audit.Scan) {
 		return
 	}
 
+	cause := "resources that you may not read"
+	if isMissingFromSnapshot {
+		cause = "resources that the snapshot lacks"
+	}
 	slices.Sort(unavailable)
 	f := Finding{Result: NotChecked, Reason: "Unread", Message: "anything that depends on " + cause + ": " + output.JoinShort(slices.Compact(unavailable))}
 	// Without the Deployments, or without some verdicts, this check may miss a blocked workload. The server's

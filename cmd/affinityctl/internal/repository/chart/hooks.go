@@ -35,10 +35,11 @@ type helmTests struct {
 func (t *helmTests) runs(name string) bool {
 	var included []string
 	for _, filter := range t.Filters {
+		if filter.Exclude && filter.Name == name {
+			return false
+		}
 		if !filter.Exclude {
 			included = append(included, filter.Name)
-		} else if filter.Name == name {
-			return false
 		}
 	}
 	return t.Enable && (included == nil || slices.Contains(included, name))
@@ -49,15 +50,15 @@ func isHook(d *manifest.Document) bool { return d.Object.Annotations[hookAnnotat
 // creates reports whether the release can create a rendered object. That is true of every object but a hook that is
 // never run. If runsAllHooks is set, the spec's settings for hooks are ignored.
 //
-// A chart may be rendered twice, as an installation and as an upgrade. skipped is then the action whose hooks come
-// from the other rendering: "upgrade" or "install". Otherwise it is empty.
-func (s *releaseSpec) creates(d *manifest.Document, skipped string, runsAllHooks bool) bool {
+// A chart may be rendered twice, as an installation and as an upgrade. Each rendering then skips the hooks of the
+// other: skippedAction is "upgrade" for the installation, and "install" for the upgrade. Otherwise it is empty.
+func (s *releaseSpec) creates(d *manifest.Document, skippedAction string, runsAllHooks bool) bool {
 	if !isHook(d) {
 		return true
 	}
 	return slices.ContainsFunc(strings.Split(d.Object.Annotations[hookAnnotation], ","), func(event string) bool {
 		action := actionOf(event)
-		return action != skipped && (runsAllHooks || s.runsHook(action, d.Object.Name))
+		return action != skippedAction && (runsAllHooks || s.runsHook(action, d.Object.Name))
 	})
 }
 
@@ -79,9 +80,10 @@ func (s *releaseSpec) runsHook(action, name string) bool {
 	case "rollback":
 		// helm-controller rolls back only to remediate a failed upgrade.
 		remediation := s.Upgrade.Remediation
-		rollsBack := (remediation.Retries != 0 || remediation.LastFailure) && remediation.Strategy != "uninstall"
+		remediates := remediation.Retries != 0 || remediation.LastFailure // a negative count means no limit
+		rollsBack := remediates && remediation.Strategy != "uninstall"
 		return rollsBack && !s.Rollback.DisableHooks
-	case "test", "test-success":
+	case "test", "test-success": // Helm still accepts the second, older name
 		return s.Test.runs(name)
 	}
 	return false

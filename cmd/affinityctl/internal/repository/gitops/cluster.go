@@ -55,7 +55,7 @@ func definitionOf(o *object) (string, bool) {
 	switch kind := o.Object.GroupKind; {
 	case o.origin.Application != "": // the Application names its cluster
 		return "", false
-	case kind == state.Namespace:
+	case kind == state.Namespace: // compare only the labels and annotations of this project
 		return fmt.Sprint(check.OwnMetadata(o.Object.Labels), check.OwnMetadata(o.Object.Annotations)), true
 	case check.IsPolicy(kind), kind == check.FluxKustomization, kind == lineage.HelmRelease:
 		return string(o.JSON), true
@@ -84,16 +84,19 @@ func (c *cluster) merge(other *cluster) {
 // dir returns the directory of the cluster's first entry.
 func (c *cluster) dir() string { return filepath.Dir(c.entries[0].key) }
 
-// mergeTrees first merges the trees whose entries are in one directory. It then adds each group to the
-// nearest cluster that accepts it. The clusters of the default destination come first.
+// mergeTrees returns the clusters that the trees deploy to, those of the default destination first. A tree has one
+// part for each destination. mergeTrees first merges the parts whose entries are in one directory into a group. It
+// then adds each group to the nearest cluster that accepts it. Parts and groups have the type cluster too.
 func mergeTrees(trees []*tree) []*cluster {
 	var parts []*cluster
 	for _, t := range trees {
 		parts = append(parts, t.parts...)
 	}
 
-	groups := mergeNearest(parts, func(a, b *cluster) bool { return a.dir() == b.dir() })
-	clusters := mergeNearest(groups, func(_, _ *cluster) bool { return true })
+	inSameDirectory := func(a, b *cluster) bool { return a.dir() == b.dir() }
+	inAnyDirectory := func(_, _ *cluster) bool { return true }
+	groups := mergeNearest(parts, inSameDirectory)
+	clusters := mergeNearest(groups, inAnyDirectory)
 
 	slices.SortStableFunc(clusters, func(a, b *cluster) int { return strings.Compare(a.destination, b.destination) })
 	return clusters

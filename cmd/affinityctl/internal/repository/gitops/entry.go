@@ -19,7 +19,7 @@ import (
 // This file lists the entries: the files and directories at which a deployment may start. A deployer is an object
 // that deploys others: an Argo CD Application or ApplicationSet, or a Flux Kustomization.
 
-// entryKind is the kind of an entry. Entries are rendered in this order.
+// entryKind is the kind of an entry.
 type entryKind int
 
 const (
@@ -46,8 +46,8 @@ func IsDeployer(d *manifest.Document) bool {
 	return false
 }
 
-// findEntries returns all entries, those first that are least likely to be used by another one. The
-// order only saves work.
+// findEntries returns all entries. An entry that another one probably uses comes late, because it then needs no
+// rendering of its own. The order only saves work.
 func (e *expander) findEntries() (entries []*entry) {
 	byFile := map[string]*entry{}
 	for i := range e.in.Items {
@@ -67,7 +67,7 @@ func (e *expander) findEntries() (entries []*entry) {
 		entries = append(entries, &entry{kind: namedKustomization, path: dir, key: kustomize.Resolve(cmp.Or(kustomize.FindFile(dir), dir))})
 	}
 
-	listed := sets.New[string]()
+	listed := sets.New[string]() // what the found kustomizations refer to, such as the base of an overlay
 	for _, file := range e.Kustomizations {
 		found := &entry{kind: foundKustomization, path: filepath.Dir(file), key: kustomize.Resolve(file)}
 		entries = append(entries, found)
@@ -78,14 +78,26 @@ func (e *expander) findEntries() (entries []*entry) {
 		entries = append(entries, &entry{kind: foundChart, path: dir, key: kustomize.Resolve(dir)})
 	}
 
-	// Sort by kind and then by depth. An entry that a kustomization lists, such as the base of an overlay, probably
-	// needs no rendering of its own. It comes right after the other found kustomizations. The ranks of the kinds are
-	// doubled to leave room for it.
+	// Sort by rank and then by depth.
+	const (
+		rankDeployerFile = iota
+		rankNamed
+		rankFound
+		rankListed
+		rankChart
+	)
 	rank := func(n *entry) int {
-		if listed.Has(n.key) && n.kind != namedKustomization {
-			return int(foundKustomization)*2 + 1
+		switch {
+		case n.kind == namedKustomization: // even if it is listed
+			return rankNamed
+		case listed.Has(n.key):
+			return rankListed
+		case n.kind == deployerFile:
+			return rankDeployerFile
+		case n.kind == foundKustomization:
+			return rankFound
 		}
-		return int(n.kind) * 2
+		return rankChart
 	}
 	slices.SortStableFunc(entries, func(a, b *entry) int { return cmp.Or(rank(a)-rank(b), depthOf(a.key)-depthOf(b.key)) })
 	return entries
@@ -106,7 +118,7 @@ func (e *expander) identify(entries []*entry) {
 			}
 
 			// Open is called only to record the repository. Every repository has the root path, so only another path
-			// can identify one.
+			// can identify one. An ApplicationSet has no spec.path, so it is skipped too.
 			k, err := flux.Read(d)
 			if err == nil && filepath.Join(".", k.Spec.Path) != "." {
 				_, _ = k.Open(e.Checkout, e.lookups.near(n.key)) // rendering reports the error
@@ -118,8 +130,9 @@ func (e *expander) identify(entries []*entry) {
 // source describes a kustomization or a chart for the report.
 func (n *entry) source(err error) Source {
 	if n.kind == foundChart {
-		return Source{audit.Object{APIVersion: "v2", Kind: check.ChartKind, Name: n.path}, filepath.Join(n.path, "Chart.yaml"), err}
+		object := audit.Object{APIVersion: "v2", Kind: check.ChartKind, Name: n.path} // v2 is the apiVersion of Helm 3 charts
+		return Source{Object: object, File: filepath.Join(n.path, "Chart.yaml"), Err: err}
 	}
 	object := audit.Object{APIVersion: types.KustomizationVersion, Kind: types.KustomizationKind, Name: n.path}
-	return Source{object, cmp.Or(kustomize.FindFile(n.path), n.path), err}
+	return Source{Object: object, File: cmp.Or(kustomize.FindFile(n.path), n.path), Err: err}
 }

@@ -25,7 +25,8 @@ const maxDaemonPodBytes = 48 << 20
 // daemonTemplate returns a copy of a template as the controller matches it against nodes.
 func daemonTemplate(template *inventory.Subject) *corev1.Pod {
 	pod := podrequest.Pod(template.Request, template.Needs).DeepCopy()
-	podmodel.MakeDaemonPod(&pod.Spec, "")
+	const noNode = "" // add the controller's tolerations, but do not pin the Pod
+	podmodel.MakeDaemonPod(&pod.Spec, noNode)
 	return pod
 }
 
@@ -41,14 +42,17 @@ func reviewDaemonPod(ctx context.Context, e *evaluate.Evaluator, daemonSet *inve
 	pod.Metadata.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: owner.Kind, Name: owner.Name, UID: owner.UID, Controller: new(true)}}
 	pod.Spec.NodeSelector = template.Spec.NodeSelector
 	pod.Spec.Affinity = constraints.PinnedTo(node, template)
-	pod.Spec.Tolerations = template.Spec.Tolerations
-	pod.Spec.Tolerations = admittedTolerations(e.State, request, daemonSet.Needs) // extends those of the template
 
-	// No Pod can refer to a DaemonSet that is not stored, so only the template of such a DaemonSet is evaluated.
+	// admittedTolerations reads the template's tolerations from the request, and adds those of built-in admission.
+	pod.Spec.Tolerations = template.Spec.Tolerations
+	pod.Spec.Tolerations = admittedTolerations(e.State, request, daemonSet.Needs)
+
+	// No Pod can refer to a DaemonSet that is not stored. Its Pods count as allowed, and only its template is evaluated.
 	v := review.Verdict{Kind: review.Allowed}
 	isStored := owner.UID != ""
 	if isStored {
-		*pod, _ = podrequest.Completed(*pod) // the verdict reports missing terms
+		// Add the terms for the binary affinity annotation. If that fails, the verdict reports that they are missing.
+		*pod, _ = podrequest.Completed(*pod)
 		v = e.Verdict(ctx, request)
 	}
 	return &Review{Request: request, Verdict: &v, Next: &v}
@@ -58,7 +62,8 @@ func reviewDaemonPod(ctx context.Context, e *evaluate.Evaluator, daemonSet *inve
 // its template, if the Pods cannot be evaluated or their verdict is neither better nor worse.
 func verdictOfDaemonPods(ctx context.Context, e *evaluate.Evaluator, daemonSet *inventory.Subject, ofTemplate *review.Verdict) *review.Verdict {
 	isStored := daemonSet.Request.Template.Owner.UID != ""
-	if !isStored || ofTemplate.Kind == review.Unknown || ofTemplate.Reason == review.RuntimeClassRejected {
+	apiServerRejectsPods := ofTemplate.Reason == review.RuntimeClassRejected
+	if !isStored || ofTemplate.Kind == review.Unknown || apiServerRejectsPods {
 		return ofTemplate
 	}
 
@@ -88,9 +93,8 @@ func verdictOfDaemonPods(ctx context.Context, e *evaluate.Evaluator, daemonSet *
 // For example, a DaemonSet has Pods on the nodes a and b, and its template now selects b and c. The Pod on a is
 // marked as Deleted, the Pod on b gets a Replacement, and a Pod for c is added to w.DaemonPods.
 func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Workload) {
-	// 1. Index the existing Pods by node. A Pod stands for its own replacement only if it shows the current template:
-	// it is not stale (see linkReplacements), no predicted change replaces its template, and its chart is
-	// not about to get another class. The other Pods get a Replacement in step 3.
+	// 1. Index the existing Pods by node. A Pod stays its own Replacement only if it shows the current template.
+	// The other Pods get a Replacement in step 3.
 	existing := map[string]*Item{}
 	for _, it := range w.Items {
 		if !it.IsDaemonPod() {
@@ -98,14 +102,20 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Wo
 		}
 
 		awaitsClass := r.chartAwaitsClass(it)
-		showsTemplate := it.Replacement == it && !it.isReplacedByChange() && !awaitsClass
+		isStale := it.Replacement != it // as set by linkReplacements
+		showsTemplate := !isStale && !it.isReplacedByChange() && !awaitsClass
 		if !showsTemplate {
 			it.Replacement = nil
 		}
 
 		if it.Node != "" {
 			existing[it.Node] = it
-		} else if pinned := affinityclass.PinnedNodes(new(it.Request.Pod.Spec.PodSpec())); len(pinned) == 1 {
+			continue
+		}
+
+		// A Pod that is not scheduled yet names its node in its node affinity.
+		pinned := affinityclass.PinnedNodes(new(it.Request.Pod.Spec.PodSpec()))
+		if len(pinned) == 1 {
 			existing[pinned[0]] = it
 		}
 	}
@@ -146,6 +156,7 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Wo
 			return
 		}
 
+		// Copy the template's Item and its Subject, because Node is set only in the copy.
 		built := new(*template)
 		built.Subject = new(*template.Subject)
 		built.Node = node.Name
@@ -158,7 +169,7 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Wo
 		}
 	}
 
-	// 4. The remaining Pods are on nodes that were not chosen.
+	// 4. The Pods that are left in existing are on nodes that were not chosen.
 	for _, it := range existing {
 		it.Replacement = nil
 		it.Deleted = true

@@ -44,6 +44,8 @@ func checkSpread(d *Diagnosis, w *admit.Workload) {
 	if len(pods) < 2 || !pods[0].Governed {
 		return
 	}
+
+	// The first Pod stands for all. The verdict on its replacement has the spread that a new Pod would get.
 	injection := pods[0].Review.Next.Facts.Injection
 	if injection == nil {
 		return
@@ -95,15 +97,15 @@ func skewOf(d *Diagnosis, pods []*admit.Item, key string) int {
 }
 
 // checkRecovery reports a node agent or cert-manager in a namespace that is in deny mode, or is being adopted.
-// The API server creates no Pod there while the server is down. An exemption does not change that, because the
-// server evaluates exemptions.
+// The API server creates no Pod there while the webhook server is down. An exemption does not change that, because
+// the webhook server evaluates exemptions.
 func checkRecovery(d *Diagnosis, w *admit.Workload) {
 	if d.Cluster.Settings(w.Object.Namespace).Mode != policy.Deny && !d.Cluster.Adoption {
 		return
 	}
 
 	isNodeAgent := func(it *admit.Item) bool { return it.Governed && podrequest.IsNodeAgent(it.Request) }
-	// This is the label of its controller. Its webhook and its CA injector run in the same namespace.
+	// This label matches only cert-manager's controller. Its webhook and its CA injector run in the same namespace.
 	isCertManager := func(it *admit.Item) bool {
 		return it.Request.Pod.Metadata.Labels["app.kubernetes.io/name"] == "cert-manager"
 	}
@@ -115,8 +117,8 @@ func checkRecovery(d *Diagnosis, w *admit.Workload) {
 	}
 }
 
-// checkInjectedTemplate reports a DaemonSet whose template has an earlier version of its classes. Its controller
-// chooses the nodes by that version until the DaemonSet is written again.
+// checkInjectedTemplate reports a DaemonSet whose template was injected with an earlier version of its classes. Its
+// controller chooses the nodes by that version until the DaemonSet is written again.
 func checkInjectedTemplate(d *Diagnosis, w *admit.Workload) {
 	c := d.Cluster
 	template := w.Template()
@@ -151,10 +153,11 @@ func hasOutdatedInjection(template *decoded.Pod, classes []*affinityclass.Class)
 	past.Revert(next)
 	added, err := affinityclass.Inject(next, classes...)
 	if err != nil {
-		return false
+		return false // there is no new injection to compare with
 	}
 	inject.ForTemplate(added).Apply(next)
-	return !allowsAtLeast(&stored.Spec, &next.Spec) || !allowsAtLeast(&next.Spec, &stored.Spec)
+	isEquivalent := allowsAtLeast(&stored.Spec, &next.Spec) && allowsAtLeast(&next.Spec, &stored.Spec)
+	return !isEquivalent
 }
 
 // allowsAtLeast reports whether a has all tolerations of b, and is not known to exclude a node that b selects.

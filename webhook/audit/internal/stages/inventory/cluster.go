@@ -60,14 +60,17 @@ func (c *Cluster) Settings(namespace string) policy.Namespace {
 // assumesMode reports whether the Scenario replaces the mode of every namespace.
 func (c *Cluster) assumesMode() bool { return c.Mode != "" }
 
-// AwaitsSettings reports whether the scan assumes settings that are not in effect yet, so that it predicts other Pods
-// than a restart would create today.
+// AwaitsSettings reports whether the scan assumes settings that are not in effect yet. The Pods that it predicts may
+// then differ from those that a restart would create today.
 func (c *Cluster) AwaitsSettings(namespace string) bool {
 	settings := c.Settings(namespace)
 	// The inject label has no effect until the namespace is governed.
 	isUngoverned := settings.Mode == ""
 	awaitsAdoption := isUngoverned && (c.Adoption || settings.Inject)
-	return awaitsAdoption || c.Injection[namespace] || c.AssumedSettings || c.Change != nil
+
+	assumesInjection := c.Injection[namespace]
+	predictsChange := c.Change != nil
+	return awaitsAdoption || assumesInjection || c.AssumedSettings || predictsChange
 }
 
 // IsExcluded reports whether a namespace is outside the webhook's scope, so that no label can make it governed.
@@ -100,10 +103,10 @@ func (c *Cluster) ModeOf(namespace string) (mode policy.Mode, counts bool) {
 // LimitOf returns the nodes to check a Pod against. A release that has received its class applies it
 // even in a namespace that is not governed.
 func (c *Cluster) LimitOf(namespace string, v *review.Verdict) nodelimit.Limit {
-	// Underived means that the server has not processed the release yet.
 	isUngoverned := !c.assumesMode() && !c.IsGoverned(namespace)
+	// An underived release names a class, but the webhook has not processed it, so it has not received the class.
 	if isUngoverned && (v.Facts.Release == nil || policy.Underived(v.Facts.Release)) {
-		return nodelimit.Limit{}
+		return nodelimit.Limit{} // nothing limits the Pod
 	}
 	return nodelimit.Of(c.State.Policy(), namespace, v)
 }
@@ -121,6 +124,7 @@ func (c *Cluster) ClassOfRelease(release *lineage.Object) *affinityclass.Class {
 		return nil
 	}
 
+	// In an ungoverned namespace, the server never processes an underived release.
 	_, governed := c.ModeOf(release.Namespace)
 	if policy.Underived(release) && !governed {
 		return nil
@@ -129,7 +133,8 @@ func (c *Cluster) ClassOfRelease(release *lineage.Object) *affinityclass.Class {
 	return class
 }
 
-// ReservedFor returns the exclusive class of a Pod's node, if the Pod's namespace may not use it, or nil.
+// ReservedFor returns an exclusive class that contains the Pod's node and is not granted to the Pod's namespace, or
+// nil. It also returns nil if the Tenants were not read, because a Tenant may grant the class.
 func (c *Cluster) ReservedFor(pod *Subject) *affinityclass.Class {
 	policies := c.State.Policy()
 	namespace := pod.Object.Namespace

@@ -36,7 +36,8 @@ func (r *run) record(p *plan, result *placement.RestartResult) {
 		r.setDoubt(strings.Join(result.Unknown, "; "), items...)
 	}
 
-	// If Pods are Pending now and their replacements fit, find out whether the class makes the difference.
+	// If Pods are Pending now and their replacements fit, find out whether the class makes the difference. It does
+	// if at least as many Pods would find no node without the policy.
 	needsClass := false
 	if !somePodFails && p.workload.Pending > 0 {
 		// Conflicts counts the Pods that find no node however much capacity is free.
@@ -49,7 +50,7 @@ func (r *run) record(p *plan, result *placement.RestartResult) {
 		victims = append(victims, inventory.PodObject(key.Namespace, key.Name))
 	}
 
-	// The template of a CronJob is in two plans, so keep what the other plan has recorded.
+	// The template of a CronJob is in two plans, so do not clear the other plan's NeedsClass and Victims.
 	for _, it := range items {
 		own := r.resultOf(it)
 		own.Trigger = p.trigger
@@ -80,7 +81,7 @@ func (r *run) recordFailures(p *plan, result *placement.RestartResult) {
 		}
 		own := r.resultOf(it)
 		if own.Failure != nil {
-			continue
+			continue // several replicas can share an item, and the first failure is kept
 		}
 
 		cause := causeOf(r.Admitted, next, r.Admitted.LimitOf(it), reason, result)
@@ -98,8 +99,10 @@ func (r *run) recordFailures(p *plan, result *placement.RestartResult) {
 	}
 }
 
-// selectsOtherNamespaces reports whether a Pod affinity can select Pods of other namespaces.
+// selectsOtherNamespaces reports whether a Pod's affinity or anti-affinity terms can select Pods of other namespaces.
+// If the Pod cannot be parsed, it assumes that they can.
 func selectsOtherNamespaces(it *admit.Item) bool {
-	request, err := placement.FromPod(podrequest.Pod(it.Request, nil))
+	pod := podrequest.Pod(it.Request, nil) // the terms are in the request, so the Pod's other needs are left out
+	request, err := placement.FromPod(pod)
 	return err != nil || request.Crosses()
 }
