@@ -60,7 +60,8 @@ func (c Constraints) required() *corev1.NodeSelector {
 }
 
 // Nevers describes the node affinity terms that match no node, each with its field path. The API
-// server accepts such terms. Preferred terms that can leave the Pod pending come first.
+// server accepts such terms. The order is by severity: preferred terms that can leave the Pod pending,
+// then required terms, then preferred terms that have no effect.
 func (c Constraints) Nevers() []string {
 	fatal, harmless := c.preferredNevers()
 
@@ -97,8 +98,8 @@ func (c Constraints) preferredNevers() (fatal, harmless []string) {
 	return fatal, harmless
 }
 
-// isUnparsable reports whether kube-scheduler rejects the term. It parses one requirement at a
-// time, because the parser is quadratic in the number of requirements.
+// isUnparsable reports whether kube-scheduler rejects the term. It parses the MatchExpressions one at
+// a time, because the parser is quadratic in their number.
 func isUnparsable(term corev1.PreferredSchedulingTerm) bool {
 	fails := func(part corev1.NodeSelectorTerm) bool {
 		_, err := nodeaffinity.NewPreferredSchedulingTerms([]corev1.PreferredSchedulingTerm{{Weight: term.Weight, Preference: part}})

@@ -63,8 +63,9 @@ const (
 	maxRecordItems = 128
 )
 
-// RecordedInjection returns the injection in a Pod's InjectedAnnotation, or nil. It can be reverted
-// but not applied. The Pod's author can write the annotation, so it proves nothing.
+// RecordedInjection returns the injection in a Pod's InjectedAnnotation, or nil. Use the result for Revert
+// but not for Apply, because a record may be incomplete; see Record. The Pod's author can write the annotation,
+// so it proves nothing.
 func RecordedInjection(annotations map[string]string) *Injection {
 	text, ok := annotations[InjectedAnnotation]
 	if !ok || len(text) > maxRecordBytes {
@@ -84,10 +85,10 @@ func RecordedInjection(annotations map[string]string) *Injection {
 	return &recorded
 }
 
-// Record returns the value of the InjectedAnnotation in at most room bytes, or "" if nothing fits. A
-// record that is too long first loses the added requirements, then the Pod's original node affinity, and
-// then all but the classes.
-func (i *Injection) Record(room int) string {
+// Record returns the value of the InjectedAnnotation in at most maxBytes, or "" if nothing fits. A
+// record that is too long first loses Requirements, then NodeAffinity, and then everything but Classes,
+// Sources and Node.
+func (i *Injection) Record(maxBytes int) string {
 	withoutRequirements := *i
 	withoutRequirements.Requirements = nil
 	withoutAffinity := withoutRequirements
@@ -96,7 +97,7 @@ func (i *Injection) Record(room int) string {
 
 	for _, version := range []*Injection{i, &withoutRequirements, &withoutAffinity, &classesOnly} {
 		text, _ := json.Marshal(version, json.Deterministic(true)) // plain data cannot fail
-		if len(text) <= min(room, maxRecordBytes) {
+		if len(text) <= min(maxBytes, maxRecordBytes) {
 			return string(text)
 		}
 	}
@@ -168,7 +169,8 @@ func (i *Injection) Revert(pod *corev1.Pod) {
 	}
 }
 
-// pruneAffinity removes the empty structs that a revert leaves in the spec's own copy of its affinity.
+// pruneAffinity removes the empty structs that a revert leaves in the spec's affinity. It edits the affinity in
+// place, so copyNodeAffinity must be called first.
 func pruneAffinity(spec *corev1.PodSpec) {
 	node := spec.Affinity.NodeAffinity
 	if node.RequiredDuringSchedulingIgnoredDuringExecution == nil && len(node.PreferredDuringSchedulingIgnoredDuringExecution) == 0 {

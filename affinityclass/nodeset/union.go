@@ -9,14 +9,14 @@ import (
 // checked against it. For each label key, the values that no term distinguishes form one atom. A term then
 // becomes a box, which lists the atoms that it allows for each key. The package comment has an example.
 
-// union is a compiled OR of terms, ready for use as an outer set.
+// union is a compiled OR of terms, ready for use as an outer set: one that other sets are checked against.
 type union struct {
 	terms    []term
-	keys     []*universe      // sorted by key
+	keys     []*universe      // the atoms of each label key, sorted by key
 	index    map[string]int32 // maps a key to its index in keys
 	boxes    []box            // one per term
 	all      []int32          // every index into boxes
-	literals literals         // the fast path for a Pod that has only to match labels
+	literals literals         // the fast path for a Pod whose nodeSelector alone satisfies a term
 }
 
 // box is a term expressed in atoms, with one side per constraint.
@@ -58,7 +58,7 @@ func (c *union) box(t term) box {
 	for i := range t {
 		key := c.index[t[i].key]
 		u := c.keys[key]
-		in := u.project(&t[i].values, unmetered())
+		in := u.project(&t[i].values, unmetered()) // the atoms that the constraint allows
 		out := slices.Clone(u.full)
 		out.remove(in)
 		b = append(b, side{key, in, out})
@@ -81,7 +81,7 @@ func (c *union) yield(yield func(term) bool) {
 type literals struct {
 	all   bool              // some term is empty and so matches every node
 	keys  []string          // distinct first keys of the terms
-	first map[pair][][]pair // maps a term's first pair to its remaining pairs
+	first map[pair][][]pair // maps a pair to the remaining pairs of each term that starts with it
 }
 
 type pair struct{ key, value string }

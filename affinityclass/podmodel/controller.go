@@ -32,6 +32,7 @@ func (c *Controller) SetFields(pod *corev1.Pod, name string) {
 	}
 
 	pod.Name = name
+	// The workload owns its Pods, except that a Deployment does so through a ReplicaSet, and a CronJob through a Job.
 	owner := metav1.OwnerReference{APIVersion: c.APIVersion, Kind: c.Kind, Name: c.Name, Controller: new(true)}
 	switch c.Kind {
 	case "Deployment":
@@ -40,7 +41,8 @@ func (c *Controller) SetFields(pod *corev1.Pod, name string) {
 		label(appsv1.DefaultDeploymentUniqueLabelKey, c.Revision)
 	case "StatefulSet":
 		label(appsv1.StatefulSetPodNameLabel, name)
-		label(appsv1.PodIndexLabel, name[strings.LastIndex(name, "-")+1:])
+		ordinal := name[strings.LastIndex(name, "-")+1:]
+		label(appsv1.PodIndexLabel, ordinal)
 		label(appsv1.ControllerRevisionHashLabelKey, c.Revision)
 		c.addClaimVolumes(pod)
 	case "DaemonSet":
@@ -49,7 +51,7 @@ func (c *Controller) SetFields(pod *corev1.Pod, name string) {
 		owner.APIVersion = batchv1.SchemeGroupVersion.String()
 		owner.Kind = "Job"
 		label(batchv1.JobNameLabel, c.Name)
-		label("job-name", c.Name)
+		label("job-name", c.Name) // the legacy form of JobNameLabel
 	}
 	pod.OwnerReferences = []metav1.OwnerReference{owner}
 }

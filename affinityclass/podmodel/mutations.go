@@ -9,10 +9,9 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// KeepMutations copies into a Pod that was built from a template what other webhooks added to a running
-// Pod of the same workload, such as a service mesh's sidecar, the requests of the Vertical Pod
-// Autoscaler or a policy engine's node selector. Those webhooks cannot be called, so they are assumed to
-// do the same again.
+// KeepMutations predicts what other webhooks will add to pod, which was built from a template. Those webhooks
+// cannot be called, so it copies what they added to running, a Pod of the same workload. Examples are a
+// service mesh's sidecar, the requests of the Vertical Pod Autoscaler and a policy engine's node selector.
 //
 // sameTemplate is true if running was built from the same template. Otherwise a difference may be a
 // change of the template, and only additional containers and missing requests are copied. KeepMutations
@@ -45,7 +44,8 @@ func KeepMutations(pod, running *corev1.Pod, sameTemplate bool, from Source) {
 
 	// keepSidecars must come first. The later steps expect pod to have every container of running.
 	keepSidecars(spec, &running.Spec)
-	keepRequests(spec, &running.Spec, asAdmitted || autoscaled)
+	takeLarger := asAdmitted || autoscaled
+	keepRequests(spec, &running.Spec, takeLarger)
 	keepTolerations(spec, &running.Spec, asAdmitted)
 	if sameTemplate {
 		keepConstraints(spec, &running.Spec, asAdmitted)
@@ -82,8 +82,9 @@ func keepRequests(pod, running *corev1.PodSpec, takeLarger bool) {
 				continue
 			}
 
+			// The template's limit may be below the copied request. Replace it with the running Pod's, if that has one.
 			resources.Requests = withResource(resources.Requests, name, old.Resources.Requests)
-			delete(resources.Limits, name) // the template's limit may be below the copied request
+			delete(resources.Limits, name)
 			resources.Limits = withResource(resources.Limits, name, old.Resources.Limits)
 		}
 	}
@@ -140,6 +141,7 @@ func mergeAffinity(template, running *corev1.Affinity, asAdmitted bool) *corev1.
 		return merged
 	}
 
+	// Every difference was made by admission, so the running Pod's node affinity takes precedence instead.
 	merged.NodeAffinity = cmp.Or(running.NodeAffinity, template.NodeAffinity)
 
 	// Take the running Pod's inter-Pod terms only if it has more of them. Otherwise they are those of the
@@ -168,7 +170,8 @@ func keepOtherFields(pod, running *corev1.PodSpec) {
 		fillUnset(findContainer(pod, old.Name), old)
 	}
 
-	if pod.SchedulerName == corev1.DefaultSchedulerName { // the default counts as unset
+	// The default scheduler counts as unset. Clear it, so that fillUnset copies the running Pod's.
+	if pod.SchedulerName == corev1.DefaultSchedulerName {
 		pod.SchedulerName = ""
 	}
 

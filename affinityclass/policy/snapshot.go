@@ -43,7 +43,9 @@ type Snapshot struct {
 	exclusive *[]*affinityclass.Class // see Exclusive
 	defaults  *[]string               // see DefaultClasses
 
-	version *version // replaced whenever classes, tenants or their Namespaces' allow-lists change
+	// version shows whether a cached Tenancy is still valid. It is replaced whenever classes, tenants or
+	// their Namespaces' allow-lists change.
+	version *version
 }
 
 // version is compared by address. It has a field because zero-size values may share an address.
@@ -146,7 +148,10 @@ func (s *Snapshot) Class(name string) (*affinityclass.Class, error) {
 }
 
 // Names returns the sorted names of all classes.
-func (s *Snapshot) Names() []string { return s.classes.names("") }
+func (s *Snapshot) Names() []string {
+	const anyPrefix = ""
+	return s.classes.names(anyPrefix)
+}
 
 func compileClass(class *v1alpha1.AffinityClass) *classEntry {
 	compiled, err := affinityclass.Compile(class)

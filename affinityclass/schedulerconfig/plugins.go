@@ -61,12 +61,14 @@ func choosePlugins(p *placement.SchedulerProfile, raw *configv1.Plugins, path *f
 		return err
 	}
 
-	// multiPoint changes the default plugins, and each extension point changes the result of that.
+	// By default every plugin is enabled. p.Weights still holds the default weights of the score plugins.
 	defaults := pluginWeights{}
 	for name := range inTreePlugins() {
 		defaults[name] = 1
 	}
 	maps.Copy(defaults, p.Weights)
+
+	// multiPoint changes the default plugins, and each extension point changes the result of that.
 	multiPoint := mergePluginSet(defaults, &raw.MultiPoint, anyPlugin)
 	preFilter := mergePluginSet(multiPoint, &raw.PreFilter, canFilter)
 	filter := mergePluginSet(multiPoint, &raw.Filter, canFilter)
@@ -178,7 +180,8 @@ func validatePluginSet(set *configv1.PluginSet, canRun func(capabilities) bool, 
 		if p.Name == "*" {
 			continue
 		}
-		if err := validatePlugin(configv1.Plugin{Name: p.Name}, anyPlugin, path.Child("disabled").Index(i)); err != nil {
+		withoutWeight := configv1.Plugin{Name: p.Name} // the weight of a disabled plugin has no effect
+		if err := validatePlugin(withoutWeight, anyPlugin, path.Child("disabled").Index(i)); err != nil {
 			return err
 		}
 	}

@@ -76,6 +76,7 @@ func deviceEntries() []*Kind {
 			func(r *resourcev1.DeviceTaintRule) { stripMeta(&r.ObjectMeta) }),
 	}
 
+	// Device kinds differ from storage kinds in their category, and in that a cluster may not serve them.
 	for _, entry := range entries {
 		entry.category = deviceKinds
 		entry.Optional = true
@@ -84,6 +85,7 @@ func deviceEntries() []*Kind {
 }
 
 // newStorageKind returns the registry entry of a v1 kind whose objects go into the placement snapshot.
+// strip removes the unused fields of an object before it is cached.
 func newStorageKind[T client.Object](kind schema.GroupKind, resource string, cluster bool, newObject func() T, strip func(T)) *Kind {
 	entry := Kind{GroupVersionKind: kind.WithVersion("v1"), Resource: resource, Cluster: cluster, category: storageKinds}
 	entry.strip = func(_ Options, object client.Object) {

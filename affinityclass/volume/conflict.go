@@ -31,9 +31,13 @@ func (c Conflict) String() string {
 }
 
 // Check reports whether a Pod that must be in all of the classes is unable to mount the volume of a
-// claim. That is the case if the volume's node affinity contradicts one of the classes, or if some
-// of the given nodes can reach the volume and none of those is in the classes. Without nodes, Check
-// cannot compare a volume and a class that use different label keys, as a local volume does.
+// claim. There is no conflict if one of the given nodes is in all the classes and can reach the volume.
+// Otherwise, either of these shows a conflict:
+//   - One of the given nodes can reach the volume, but is outside a class.
+//   - The volume's node affinity contradicts one of the classes.
+//
+// Without nodes, Check cannot compare a volume and a class that use different label keys, such as a local
+// volume's hostname and a class's zone.
 func Check(claim string, volume *corev1.PersistentVolume, nodes []*corev1.Node, classes ...*affinityclass.Class) (Conflict, bool) {
 	reach := reachOf(volume)
 	if len(classes) == 0 || !reach.isLimited() {
@@ -178,11 +182,13 @@ func (r reach) String() string {
 
 // formatRequirement returns text such as "zone=a", "zone in (a,b)" or "zone exists".
 func formatRequirement(r corev1.NodeSelectorRequirement) string {
-	text := fmt.Sprintf("%s %s (%s)", r.Key, strings.ToLower(string(r.Operator)), strings.Join(r.Values, ","))
+	var text string
 	if r.Operator == corev1.NodeSelectorOpIn && len(r.Values) == 1 {
 		text = r.Key + "=" + r.Values[0]
+	} else {
+		text = fmt.Sprintf("%s %s (%s)", r.Key, strings.ToLower(string(r.Operator)), strings.Join(r.Values, ","))
 	}
-	return strings.TrimSuffix(text, " ()")
+	return strings.TrimSuffix(text, " ()") // an operator such as Exists has no values
 }
 
 // isLimited reports whether some nodes may be unable to mount the volume.

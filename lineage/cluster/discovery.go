@@ -22,8 +22,8 @@ import (
 // discovery again. A tenant can put any kind into an owner reference, so each namespace has a rate limit for that.
 
 const (
-	maxCachedOwners = 16384
-	maxCachedMisses = 1024
+	maxCachedOwners = 16384 // the size of the Reader's owner cache
+	maxCachedMisses = 1024  // the size of kindResolver.misses
 )
 
 var errTooManyKinds = errors.New("discovery rate limit exceeded: the namespace referred to too many kinds that the API server does not serve")
@@ -36,9 +36,9 @@ type resource struct {
 
 // discoveryResult is an immutable result of one discovery.
 type discoveryResult struct {
-	resources map[schema.GroupKind]resource
-	failed    map[string]error // API groups whose discovery failed
-	complete  bool             // the API server was known to be ready
+	resources      map[schema.GroupKind]resource
+	failed         map[string]error // API groups whose discovery failed
+	serverWasReady bool             // if false, the API server may not have listed all its kinds yet
 }
 
 func (d *discoveryResult) has(kind schema.GroupKind) bool { return d.resources[kind] != resource{} }
@@ -53,7 +53,7 @@ type kindResolver struct {
 	misses  *lru.Cache[schema.GroupKind, time.Time] // when each unserved kind was last looked for
 	missAge time.Duration                           // how long an entry of misses is valid
 
-	// Concurrent callers share these calls.
+	// Concurrent callers share one call of the method that is named on the right.
 	kindCalls         *Group[kindRequest, resource]      // rediscover
 	discoveryCalls    *Group[struct{}, *discoveryResult] // discover
 	releaseGroupCalls *Group[struct{}, bool]             // isReleaseGroupAbsent
@@ -87,8 +87,9 @@ func newKindResolver(client *discovery.DiscoveryClient, reader *Reader, options 
 	return k
 }
 
-// find returns the resource of a kind. It returns ErrNoKind only if a ready API server did not
-// list the kind, either in a discovery started by this call or within the last MissAge.
+// find returns the resource of a kind. requester is the namespace whose rate limit is charged for a discovery.
+// find returns ErrNoKind only if a ready API server did not list the kind, either in a discovery started by
+// this call or within the last MissAge.
 func (k *kindResolver) find(ctx context.Context, requester string, kind schema.GroupKind) (resource, error) {
 	if found, ok := k.known.Load().resources[kind]; ok {
 		return found, nil
@@ -114,9 +115,9 @@ func (k *kindResolver) rediscover(ctx context.Context, requester string, kind sc
 		}
 
 		known, err := k.refresh(ctx)
-		if err == nil && !known.has(kind) && !known.complete {
-			// The API server may not have been ready, and may serve the kind later. The second discovery checks that
-			// it is ready.
+		if err == nil && !known.has(kind) && !known.serverWasReady {
+			// The first discovery does not check that the API server is ready, so it may have missed the kind.
+			// Run a second one, which does check.
 			known, err = k.refresh(ctx)
 		}
 		if err != nil {
@@ -147,7 +148,7 @@ func (k *kindResolver) lookUp(known *discoveryResult, kind schema.GroupKind) (re
 }
 
 // discover fetches all served kinds once, without client-side retries. The first discovery does
-// not wait for the API server to be ready, because even a partial list covers most owners.
+// not check that the API server is ready, because even a partial list covers most owners.
 func (k *kindResolver) discover(ctx context.Context) (*discoveryResult, error) {
 	isFirst := !k.hasDiscovered()
 	if !isFirst {
@@ -164,8 +165,7 @@ func (k *kindResolver) discover(ctx context.Context) (*discoveryResult, error) {
 	}
 
 	fresh := newDiscoveryResult(lists)
-	// Only the later discoveries have waited until the API server is ready.
-	fresh.complete = !isFirst
+	fresh.serverWasReady = !isFirst
 	fresh.keepFailedGroups(k.known.Load(), failed)
 	k.known.Store(fresh)
 	return fresh, nil

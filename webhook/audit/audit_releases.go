@@ -23,11 +23,11 @@ import (
 // ConfigMap is the kind through which a release can name its class with valuesFrom.
 var ConfigMap = schema.GroupKind{Kind: "ConfigMap"}
 
-// NamespaceAffinity is the kind that a State records as unread if it was loaded with more lenient
-// binary affinity rules than the server uses.
+// NamespaceAffinity is a marker for State.Unread. A State records this kind as unread if it was loaded
+// with more lenient binary affinity rules than the server uses.
 var NamespaceAffinity = schema.GroupKind{Group: state.AffinityClass.Group, Kind: "NamespaceAffinity"}
 
-// addPolicyNotes adds the notes about unread kinds, exemptions and unknown modes.
+// addPolicyNotes adds the notes about unread kinds, exemptions and unknown modes. "" means all namespaces.
 func (a *Audit) addPolicyNotes(namespace string) {
 	if missing := a.state.Unread(namespace, state.HelmRelease); missing != nil {
 		a.NoteUnread(namespace, "cannot determine which releases have not received their class: "+missing.Error())
@@ -40,7 +40,8 @@ func (a *Audit) addPolicyNotes(namespace string) {
 	}
 
 	for _, exemption := range slices.Sorted(maps.Keys(a.exempt)) {
-		a.Note(fmt.Sprintf("%d Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption %s", a.exempt[exemption], exemption))
+		exemptPods := a.exempt[exemption]
+		a.Note(fmt.Sprintf("%d Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption %s", exemptPods, exemption))
 	}
 
 	for _, name := range a.state.Policy().UnknownModes() {
@@ -85,10 +86,11 @@ func Underived(s *state.State, release *lineage.Object) (why string, lost bool) 
 func classProblem(s *state.State, release *lineage.Object) (why string, lost bool) {
 	class := policy.OfRelease(release).Class
 	policies := s.Policy()
+	nameProblem := policy.MalformedName(class)
 	found, err := policies.Class(class)
 	switch {
-	case policy.MalformedName(class) != "":
-		return "invalid AffinityClass name: " + policy.MalformedName(class), true
+	case nameProblem != "":
+		return "invalid AffinityClass name: " + nameProblem, true
 	case errors.Is(err, policy.ErrClassNotFound):
 		return fmt.Sprintf("AffinityClass %q not found", class), true
 	case err != nil:
@@ -118,8 +120,8 @@ func (a *Audit) NoteUnread(namespace, note string) {
 	a.Note(note)
 }
 
-// hasProblem reports whether a verdict belongs in the report. A Warned verdict has no violations
-// if the Pod was admitted despite an unreadable owner or an unknown class.
+// hasProblem reports whether a verdict belongs in the report. Warned is tested separately, because a Pod
+// that was admitted despite an unreadable owner or an unknown class has no violations.
 func hasProblem(v *review.Verdict) bool {
 	return !v.Admits() || v.Kind == review.Warned || len(v.Violations) > 0
 }

@@ -20,7 +20,7 @@ func reviewReservedNodes(ctx context.Context, g *gather.Gatherer, req *Request, 
 		}
 	}
 
-	// This rule ignores injection, so it needs no evaluator.
+	// decideRequest passes run an evaluator, which this rule does not need, because it ignores injection.
 	run := func(reads *gather.Reads, pod *gather.Request, _ evaluator) *advise.Outcome {
 		if kind == gather.TolerationChange {
 			return decideReservedNodes(reads, pod, addedTolerations(&pod.Pod, old))
@@ -51,7 +51,7 @@ func decideReservedNodes(reads *gather.Reads, req *gather.Request, tolerations [
 	// 3. Walk the owners, because an exemption may select the Pod by its application.
 	o = evaluate(reads.ReservationsWithOwners(o.Pod))
 
-	// 4. A denial never rests on a cache.
+	// 4. The cache may be stale, so confirm a denial with a live read.
 	if o.Decision.NeedsLiveRead() {
 		o = evaluate(reads.LiveReservations(o.Pod))
 	}

@@ -17,10 +17,13 @@ import (
 func (p *planner) sortByRequests(order []int) []int {
 	need := make([]float64, len(p.Nodes))
 	for i, node := range p.Nodes {
-		need[i] = p.dominantShare(surge.Reserve(node, surge.DrainSized).Drain)
+		evictedRequests := surge.Reserve(node, surge.DrainSized).Drain
+		need[i] = p.dominantShare(evictedRequests)
+
 		// A placeholder Pod from an earlier run holds capacity until its node is drained, so that node goes first.
 		if _, hasPlaceholder := p.Standing[p.Placeholder.Key(node.Node.Name)]; hasPlaceholder {
-			need[i] = -1
+			const belowEveryShare = -1
+			need[i] = belowEveryShare
 		}
 	}
 
@@ -29,12 +32,13 @@ func (p *planner) sortByRequests(order []int) []int {
 	return order
 }
 
-// dominantShare returns the largest fraction of the plan's total allocatable that amounts uses for
-// any resource.
+// dominantShare divides each resource in amounts by the plan's total allocatable of that resource, and returns
+// the largest quotient.
 func (p *planner) dominantShare(amounts placement.Amounts) float64 {
 	most := 0.0
 	for name, amount := range amounts {
-		most = max(most, float64(amount)/float64(max(p.allocatable[name], 1)))
+		allocatable := max(p.allocatable[name], 1) // avoids a division by zero
+		most = max(most, float64(amount)/float64(allocatable))
 	}
 	return most
 }
@@ -85,7 +89,9 @@ func (p *planner) evictionRounds(group []int) int {
 	for _, node := range group {
 		pods = append(pods, p.Nodes[node].Reschedulable()...)
 	}
-	return maxRounds(surge.Holds(p.Budgets, append(pods, p.unreplacedOn(group)...)))
+	// An evicted Pod that needs no other node still counts against its budget.
+	pods = append(pods, p.unreplacedOn(group)...)
+	return maxRounds(surge.Holds(p.Budgets, pods))
 }
 
 func maxRounds(holds []surge.Hold) int {

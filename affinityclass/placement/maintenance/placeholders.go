@@ -27,13 +27,15 @@ func (p *planner) assumeNodesRestored() (undo func()) {
 		originals = append(originals, node)
 	}
 
+	// Hosts are all nodes of the cluster, and Nodes those of the plan.
 	for _, node := range p.Hosts {
 		if !node.Spec.Unschedulable && slices.ContainsFunc(node.Spec.Taints, isCordonTaint) {
 			uncordon(node, slices.DeleteFunc(slices.Clone(node.Spec.Taints), isCordonTaint))
 		}
 	}
 	for _, node := range p.Nodes {
-		uncordon(node.Node, p.Placeholder.Lasting(node.Node.Spec.Taints))
+		permanentTaints := p.Placeholder.Lasting(node.Node.Spec.Taints)
+		uncordon(node.Node, permanentTaints)
 	}
 
 	return func() {
@@ -117,14 +119,14 @@ func (b *planBuilder) addPlaceholders(g int, step *Step) error {
 			Sure:      b.withoutEvicted.Assured(request, rivals),
 			OverQuota: b.withoutEvicted.OverQuota(request),
 			Yields:    b.canBePreempted(request, node, result),
-			Stands:    b.Standing[b.Placeholder.Key(node)],
+			Stands:    b.Standing[b.Placeholder.Key(node)], // where an earlier run left this placeholder, or ""
 			Denied:    request.Admission.Rejected,
 			Unread:    request.Admission.Unread,
 		}
 		rivals = append(rivals, request)
 
-		// Leave out a placeholder that might stay Pending if every Pod of the node is sure to find another
-		// node without it. One that admission would deny is always listed, so that the plan shows the denial.
+		// List a placeholder that is sure to be scheduled. One that might stay Pending is worth listing only if a Pod
+		// of the node might need it. One that admission would deny is always listed, so that the plan shows the denial.
 		isDenied := placeholder.Denied != ""
 		somePodIsUnsure := slices.ContainsFunc(step.Places, func(place Place) bool { return place.From == node && !place.Sure })
 		if placeholder.Sure || isDenied || somePodIsUnsure {

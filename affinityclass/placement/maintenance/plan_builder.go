@@ -27,7 +27,7 @@ type planBuilder struct {
 	// withoutEvicted is the cluster at the current step, without the Pods in evictedSoFar. Conclusions
 	// from it hold wherever those Pods went.
 	withoutEvicted *placement.Overlay
-	// pendingHosts holds, for each entry of Waiting, the nodes that could have taken it so far.
+	// pendingHosts holds, for each pending Pod in Question.Waiting, the nodes that could have taken it so far.
 	pendingHosts []sets.Set[string]
 }
 
@@ -72,7 +72,8 @@ func (b *planBuilder) buildStep(g int) (*Step, error) {
 			step.Cordon = append(step.Cordon, b.Nodes[i].Node.Name)
 		}
 	}
-	return step, b.addPlaceholders(g, step)
+	err := b.addPlaceholders(g, step)
+	return step, err
 }
 
 // buildPlaces returns the destinations of the Pods and Machines evicted in one step.
@@ -97,6 +98,7 @@ func (b *planBuilder) buildPlaces(result *stepResult) []Place {
 			Preview: result.previews[i],
 			Request: e.request,
 		}
+		// OverQuota reads only the Preview of a surge.Place.
 		quotaRejection := (&surge.Place{Preview: place.Preview}).OverQuota()
 		if quotaRejection != nil {
 			place.Hosts = nil // a quota applies on every node
@@ -106,9 +108,9 @@ func (b *planBuilder) buildPlaces(result *stepResult) []Place {
 			place.EmptyDir = slices.ContainsFunc(e.pod.Spec.Volumes, func(v v1.Volume) bool { return v.EmptyDir != nil })
 		}
 
-		// Node is only the simulation's guess. The place is Sure if the Pod fits somewhere wherever its
-		// rivals go. That is never claimed for a Pod that may come back to a node of the plan (Returns),
-		// or that has no controller to recreate it (Unmanaged).
+		// place.Node is only the simulation's guess. The place is Sure if some node fits the Pod, no matter
+		// where its rivals go. That is never claimed for a Pod that may come back to a node of the plan
+		// (Returns), or that has no controller to recreate it (Unmanaged).
 		if place.Preview.Verdict == placement.Fits && !place.Returns && !place.Unmanaged {
 			rivals := append(otherEvicted, b.rivalsOf(e.request, place.Hosts)...)
 			place.Sure = b.withoutEvicted.Assured(e.request, rivals)

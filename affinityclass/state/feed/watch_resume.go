@@ -16,12 +16,12 @@ import (
 // a watch from a resourceVersion that it has not reached, and never reports what the restore undid.
 // Comparing resourceVersions is not enough, because a busy cluster soon reaches the old one again.
 
-// maxSilenceBeforeResume is how recent the last event of a watch must be. The API server sends a
-// bookmark two seconds before a watch times out.
+// maxSilenceBeforeResume is how recent the last event of a watch must be for it to be resumed. Even an idle
+// watch qualifies, because the API server sends a bookmark two seconds before a watch times out.
 const maxSilenceBeforeResume = 10 * time.Second
 
-// relistBackoff delays a reflector's next attempt by at most ten seconds. With client-go's default, a
-// stale policy could apply for a minute after the API server is back.
+// relistBackoff delays a reflector's next attempt by at most ten seconds: Cap, plus as much jitter.
+// With client-go's default, a stale policy could apply for a minute after the API server is back.
 var relistBackoff = wait.Backoff{Duration: 500 * time.Millisecond, Factor: 2, Jitter: 1, Cap: 5 * time.Second, Steps: math.MaxInt}
 
 // mustRelist reports whether every watch of the kind must follow a new list. An aggregated API

@@ -1,7 +1,8 @@
-// Package decoded holds the fields that reviews read of Pods and Pod templates.
+// Package decoded holds the parts of a Pod or Pod template that a review reads. A field of type bounded.Unread
+// is there only so that the decoder skips its value.
 //
-// Package review exports these types as aliases, so their fields and methods are public API. Helpers for
-// them are therefore functions.
+// Package review exports these types as aliases, so their fields and methods are public API. Helpers such as
+// Core and Edit are functions instead of methods, so that they stay internal.
 package decoded
 
 import (
@@ -63,8 +64,8 @@ type Metadata struct {
 	ManagedFields     bounded.Unread          `json:"managedFields,omitzero"`
 }
 
-// NotBefore returns now, or the creation timestamp if that is later. The API server sets the
-// timestamp, so a slow local clock cannot extend an exemption.
+// NotBefore returns the time at which to check whether an exemption has expired: now, or the creation timestamp
+// if that is later. The API server sets the timestamp, so a slow local clock cannot extend an exemption.
 func (m *Metadata) NotBefore(now time.Time) time.Time {
 	if m.CreationTimestamp == "" {
 		return now
@@ -95,7 +96,7 @@ func Core(p *Pod) *corev1.Pod {
 	return pod
 }
 
-// Edit applies a change of a core Pod to the fields that injection writes.
+// Edit calls change on p in the form of a core Pod, and copies the fields that injection writes back to p.
 func Edit(p *Pod, change func(*corev1.Pod)) {
 	pod := Core(p)
 	change(pod)

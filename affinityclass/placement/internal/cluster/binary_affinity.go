@@ -19,7 +19,7 @@ import (
 // each node. It is built once per cycle, at a cost proportional to the tagged Pods in the request's
 // namespace.
 type Neighbours struct {
-	ask    binaryaffinity.Ask
+	ask    binaryaffinity.Ask                 // the request's annotation, and the identity of its Pod
 	On     map[int32][]*binaryaffinity.Placed // the neighbours on each node, by node slot
 	Sights map[int32]binaryaffinity.Sight     // the result for each node that has neighbours, by node slot
 	Alone  binaryaffinity.Sight               // result for a node without neighbours
@@ -51,20 +51,21 @@ func (c *Cycle) readNeighbours() *Neighbours {
 
 	// Collect the tagged Pods of the snapshot. A group holds the Pods with equal labels. Spend charges the work to
 	// the step limit. Once that is exceeded, the caller discards the result, so the loop can stop.
+	const stepsPerTag, stepsPerPod = 4, 4
 	for group := range c.NamespaceOf(c.Pod.Object.Namespace).tagged {
-		if !c.Spend(1 + 4*len(group.Tags)) {
+		if !c.Spend(1 + stepsPerTag*len(group.Tags)) {
 			break
 		}
 		if !found.Concern(group.Tags) {
 			continue
 		}
-		if !c.Spend(4 * len(group.members)) {
+		if !c.Spend(stepsPerPod * len(group.members)) {
 			break
 		}
 
 		for _, p := range group.members {
-			// Skip the Pod that a DaemonSet's Pod replaces. Its name differs, so Meet would count
-			// it.
+			// A Pod is not its own neighbour. Meet recognizes the Pod itself, but not the Pod that a DaemonSet's
+			// new Pod replaces, because that has another name.
 			replaced := isDaemonPod(c.Pod) && c.IsSelf(p)
 			if !replaced && !c.isGone(p) {
 				found.Meet(p)
@@ -72,7 +73,7 @@ func (c *Cycle) readNeighbours() *Neighbours {
 		}
 	}
 
-	// Collect the Pods that were placed in the overlay.
+	// Collect the Pods that a simulation has placed in the overlay, unless it has removed them again (isGone).
 	for _, p := range c.added.all {
 		if !c.isGone(p) {
 			found.Meet(p)
@@ -110,11 +111,12 @@ func (of *Neighbours) Meet(p *Placed) {
 	}
 
 	of.read++
-	neighbour := &binaryaffinity.Placed{
+	candidate := &binaryaffinity.Placed{
 		Namespace: p.Group.In.Name, Name: p.Name, UID: string(p.uid), Node: p.Node.Name, Tags: p.Group.Tags,
 	}
-	if of.ask.Asker.Neighbour(neighbour) {
-		of.On[p.Node.Slot] = append(of.On[p.Node.Slot], neighbour)
+	isNeighbour := of.ask.Asker.Neighbour(candidate) // in the same namespace, and not the Pod itself
+	if isNeighbour {
+		of.On[p.Node.Slot] = append(of.On[p.Node.Slot], candidate)
 	}
 }
 
@@ -126,9 +128,10 @@ func (of *Neighbours) At(n *NodeInfo) binaryaffinity.Sight {
 	return of.Alone
 }
 
-// FirstOfGroup returns the required tags that the Pod has itself but no neighbour on an existing
-// node has. A Pod can outlive its deleted node for a while, and nothing can be scheduled next to
-// it.
+// FirstOfGroup returns the required tags that the Pod has itself and that no neighbour has.
+//
+// A neighbour counts only if its node exists. A Pod can outlive its deleted node for a while, but nothing
+// can be scheduled next to it.
 func (c *Cycle) FirstOfGroup() []string {
 	neighbours := c.Neighbours()
 	return neighbours.ask.FirstOfGroup(c.Pod.Tags, func(tag string) bool {

@@ -77,17 +77,19 @@ func Plugins(c *cluster.Cycle) []Row {
 	if object != nil && object.Spec.OS != nil {
 		rows = append(rows, Row{StageOS, "", &nodeOS{}})
 	}
-	if needed := runtimeFeaturesOf(object); needed != (runtimeFeatures{}) {
-		rows = append(rows, Row{StageRuntime, "", needed})
+	runtimePlugin := runtimeFeaturesOf(object) // zero if the Pod needs no feature of the container runtime
+	if runtimePlugin != (runtimeFeatures{}) {
+		rows = append(rows, Row{StageRuntime, "", runtimePlugin})
 	}
 
 	// A Pod that sets spec.nodeName skips the scheduler, so the scheduler's profile does not apply to it.
-	// Neither does an invalid term, which makes only the scheduler fail.
-	hasInvalidTerm := c.Pod.Unreadable != nil || c.Pod.Unranked != nil
 	if c.Pod.BypassesScheduler() {
 		rows = slices.DeleteFunc(rows, func(row Row) bool { return onlyScheduler[row.Name] })
 	} else {
 		rows = slices.DeleteFunc(rows, func(row Row) bool { return c.Profile.Disabled[row.SchedulerName] })
+
+		// Unreadable and Unranked are the errors of terms that the scheduler cannot parse.
+		hasInvalidTerm := c.Pod.Unreadable != nil || c.Pod.Unranked != nil
 		if hasInvalidTerm {
 			rows = append(rows, Row{"readable", "", &validTerms{}})
 		}
@@ -116,7 +118,8 @@ func machinePlugins(c *cluster.Cycle) []Row {
 		{StageSpread, "", &podTopologySpread{}},
 	}
 	if anyNodeHas(c, capableLabel) {
-		rows = slices.Insert(rows, 3, Row{"capable", "", &capable{}}) // before architecture
+		const indexOfArchitecture = 3
+		rows = slices.Insert(rows, indexOfArchitecture, Row{"capable", "", &capable{}})
 	}
 	return rows
 }
@@ -198,7 +201,7 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, explain bool) 
 		if applies {
 			remaining, stage.Dropped = partitionNodes(c, row, remaining)
 			c.Spend(len(stage.Dropped) * podinfo.DropSteps)
-			// Report every node that fails this stage, including those that an earlier stage has dropped.
+			// To explain, replace the list with every node that fails this stage, even if an earlier one dropped it.
 			if explain {
 				_, stage.Dropped = partitionNodes(c, row, nodes)
 			}
@@ -235,13 +238,16 @@ func partitionNodes(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept 
 		// So charge steps for a long text, except if the node shares its Reason with the previous one.
 		sameAsPrevious := len(dropped) > 0 && dropped[len(dropped)-1].Reason == reason
 		if !sameAsPrevious {
-			c.Spend(max(0, len(reason.Rule)-freeRuleBytes) / 4)
+			const bytesPerStep = 4
+			c.Spend(max(0, len(reason.Rule)-freeRuleBytes) / bytesPerStep)
 		}
 
-		// Assume that the other nodes fail at the same rate, plus a quarter. Repeated growth by append
-		// would create four times as much garbage.
+		// Grow the slice once, because repeated growth by append would create four times as much garbage.
+		// Assume that the other nodes fail at the rate of the first i, plus a quarter, but at most at 100%.
 		if len(dropped) == dropSampleSize {
-			dropped = slices.Grow(dropped, min(i, dropSampleSize*5/4)*(len(nodes)-i)/i)
+			paddedDrops := min(i, dropSampleSize*5/4)
+			nodesLeft := len(nodes) - i
+			dropped = slices.Grow(dropped, nodesLeft*paddedDrops/i)
 		}
 		dropped = append(dropped, Drop{Node: n.Name, Reason: reason})
 

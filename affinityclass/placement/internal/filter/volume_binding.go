@@ -18,7 +18,9 @@ import (
 //
 // PreFilter sorts the claims into bound and delayed ones. Filter checks the bound ones, and searches storage
 // for the delayed ones (volume_binding_search.go). A missing object is a failure only if its kind was loaded.
-// Otherwise Unread returns true and records the kind, and the claim passes with an incomplete result.
+//
+// Two methods of the Cycle mark the result as incomplete. Unread reports whether a kind was not loaded, and if so
+// records it; some calls are made only for that record. Unsure records a feature that cannot be evaluated.
 //
 // Source: VolumeBinding.PreFilter and volumeBinder.FindPodVolumes of its plugin volumebinding, v1.37.2.
 type volumeBinding struct {
@@ -52,10 +54,11 @@ func (f *volumeBinding) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool 
 	f.loadClaims()
 
 	// Add the cost of filtering one node, which counts against the work limit.
+	const stepsPerVolume = 4
 	for _, volumes := range f.volumes {
-		c.NodeSteps += 4 * len(volumes)
+		c.NodeSteps += stepsPerVolume * len(volumes)
 	}
-	c.NodeSteps += 4 * len(f.bound)
+	c.NodeSteps += stepsPerVolume * len(f.bound)
 	return true
 }
 
@@ -63,8 +66,13 @@ func (f *volumeBinding) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool 
 func (f *volumeBinding) loadClaims() {
 	*f = volumeBinding{Cycle: f.Cycle, view: f.Storage, volumes: map[string][]*v1.PersistentVolume{}}
 	for i := range f.Pod.Volumes {
-		if v := &f.Pod.Volumes[i]; v.Disk == nil && f.reason == nil {
-			f.reason = f.classifyClaim(v)
+		v := &f.Pod.Volumes[i]
+		if v.Disk != nil {
+			continue // an inline disk has no claim
+		}
+		f.reason = f.classifyClaim(v)
+		if f.reason != nil {
+			return
 		}
 	}
 }
@@ -84,9 +92,10 @@ func (f *volumeBinding) classifyClaim(v *podinfo.Volume) *Reason {
 		return &Reason{Rule: "claim " + name + " does not exist", Mend: "create claim " + name}
 	}
 
-	// A StatefulSet reuses the claim of an earlier Pod. An ephemeral claim is never reused.
+	// If claims were not loaded, one that seems new may already exist and be bound, because a StatefulSet reuses
+	// the claim of an earlier Pod. An ephemeral claim is never reused.
 	if isNewClaim(claim) && !v.Ephemeral {
-		f.Unread(cluster.PersistentVolumeClaims) // the claim may already exist and be bound
+		f.Unread(cluster.PersistentVolumeClaims)
 	}
 
 	switch {
@@ -132,7 +141,7 @@ func (f *volumeBinding) addBoundClaim(claim *v1.PersistentVolumeClaim) *Reason {
 		return newAccessRule(describeVolume(claim, pv.Name)+" is", pv.Spec.NodeAffinity.Required)
 	}
 	b := boundClaim{plugin: cluster.VolumePlugin(pv), plain: accessRuleOf(pv)}
-	b.migrated = b.plain
+	b.migrated = b.plain // unless the volume can be translated to CSI
 	isMigratable := b.plugin != ""
 	if isMigratable {
 		if translated, err := cluster.TranslatedVolume(pv); err == nil {

@@ -50,10 +50,16 @@ func nodeTerms(pod *v1.Pod) (required []v1.NodeSelectorTerm, preferred []v1.Pref
 // matcher collects their errors again for each node.
 func (r *PodInfo) countSteps() {
 	required, preferred := nodeTerms(r.Pod)
-	r.requireSteps = len(r.AffinityText) / 16 // the length of the formatted terms estimates their size
-	if _, err := nodeaffinity.NewNodeSelector(&v1.NodeSelector{NodeSelectorTerms: required}); err != nil {
-		r.requireSteps = 4 * len(r.AffinityText)
+
+	// The length of the formatted terms estimates their size.
+	const validBytesPerStep, stepsPerInvalidByte = 16, 4
+	_, err := nodeaffinity.NewNodeSelector(&v1.NodeSelector{NodeSelectorTerms: required})
+	if err == nil {
+		r.requireSteps = len(r.AffinityText) / validBytesPerStep
+	} else {
+		r.requireSteps = stepsPerInvalidByte * len(r.AffinityText)
 	}
+
 	for _, term := range preferred {
 		r.preferSteps += 1 + len(term.Preference.MatchExpressions) + len(term.Preference.MatchFields)
 	}
@@ -69,8 +75,11 @@ const DropSteps = 40
 // so an unusual number of requests is also charged for its memory.
 func (r *PodInfo) FilterSteps() int {
 	const usualRequests = 2 * FixedResources
-	resources := 2*len(r.Requests) + 14*max(0, len(r.Requests)-usualRequests)
-	return nodeSteps + len(r.NodeSelector) + r.requireSteps + len(r.Tolerations) + resources + 4*len(r.Ports)
+	const stepsPerRequest, stepsPerExtraRequest, stepsPerPort = 2, 14, 4
+
+	extraRequests := max(0, len(r.Requests)-usualRequests)
+	resources := stepsPerRequest*len(r.Requests) + stepsPerExtraRequest*extraRequests
+	return nodeSteps + len(r.NodeSelector) + r.requireSteps + len(r.Tolerations) + resources + stepsPerPort*len(r.Ports)
 }
 
 // ScoreSteps returns the cost of scoring one node.
@@ -80,7 +89,8 @@ func (r *PodInfo) ScoreSteps() int {
 
 // MatchSteps returns the cost of matching the term against one label set or namespace.
 func (t *Term) MatchSteps() int {
-	steps := 1 + len(t.Namespaces)/4
+	const namespacesPerStep = 4
+	steps := 1 + len(t.Namespaces)/namespacesPerStep
 	steps += selectorSteps(t.Selector)
 	if t.NamespaceSelector != nil {
 		steps += selectorSteps(t.NamespaceSelector)
@@ -89,12 +99,16 @@ func (t *Term) MatchSteps() int {
 }
 
 func selectorSteps(selector labels.Selector) (steps int) {
-	all, _ := selector.Requirements()
+	const valuesPerStep = 8
+	all, _ := selector.Requirements() // a selector that matches nothing has none
 	for i := range all {
-		steps += 1 + len(all[i].ValuesUnsorted())/8
+		steps += 1 + len(all[i].ValuesUnsorted())/valuesPerStep
 	}
 	return steps
 }
 
 // TextSteps returns the cost of including the term's text in a reason.
-func (t *Term) TextSteps() int { return 1 + len(t.Text)/64 }
+func (t *Term) TextSteps() int {
+	const bytesPerStep = 64
+	return 1 + len(t.Text)/bytesPerStep
+}

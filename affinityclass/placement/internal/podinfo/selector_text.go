@@ -27,6 +27,7 @@ func nodeAffinityText(object *v1.Pod) string {
 // SelectorText formats a node selector for display.
 func SelectorText(s *v1.NodeSelector) string { return joinTerms(termTexts(s)) }
 
+// termTexts returns one text for each term, in the same order. That of an empty term is empty.
 func termTexts(s *v1.NodeSelector) []string {
 	var terms []string
 	for _, term := range s.NodeSelectorTerms {
@@ -43,5 +44,5 @@ func joinTerms(terms []string) string {
 	if text := strings.Join(terms, ", or "); text != "" {
 		return text
 	}
-	return "without terms" // a selector without terms matches no node
+	return "without terms" // no terms, or a single empty one; either matches no node
 }

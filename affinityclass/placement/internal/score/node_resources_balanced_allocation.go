@@ -31,7 +31,7 @@ func (s *nodeResourcesBalancedAllocation) PreScore(c *cluster.Cycle, _ []*cluste
 }
 
 func (s *nodeResourcesBalancedAllocation) Score(n *cluster.NodeInfo) int64 {
-	others := s.Others(n)
+	others := s.Others(n) // the load on the node without this Pod
 
 	// The used fraction of each resource, with and without the Pod. Both slices stay on the stack for most profiles.
 	with := make([]float64, 0, 4)
@@ -45,6 +45,7 @@ func (s *nodeResourcesBalancedAllocation) Score(n *cluster.NodeInfo) int64 {
 		}
 	}
 
+	// A balance score is from 50 to 100, so improvement is from -50 to 50.
 	// No change scores 75, the best possible one 100, and the worst 50.
 	improvement := balanceScore(with) - balanceScore(without)
 	return MaxNodeScore/2 + (MaxNodeScore/2+improvement)/2
@@ -55,7 +56,7 @@ func (s *nodeResourcesBalancedAllocation) Score(n *cluster.NodeInfo) int64 {
 func balanceScore(shares []float64) int64 {
 	deviation := 0.0
 	switch len(shares) {
-	case 0, 1:
+	case 0, 1: // nothing to balance
 	case 2: // equivalent to the general case, but rounds as kube-scheduler does
 		deviation = math.Abs((shares[0] - shares[1]) / 2)
 	default:

@@ -27,8 +27,8 @@ var errVolumeMayBeElsewhere = errors.New("the volume of an unbound claim may not
 // API server count against the rate limit of the namespace's tenant.
 type claimReader struct {
 	volumes review.Volumes
-	reader  client.Reader // uncached, because a StatefulSet creates a claim just before its Pod
-	acquire func(ctx context.Context, namespace string) (release func(), err error)
+	reader  client.Reader                                                           // uncached, because a StatefulSet creates a claim just before its Pod
+	acquire func(ctx context.Context, namespace string) (release func(), err error) // applies the tenant's limit
 }
 
 // boundVolumes implements review.Options.BoundVolumes. It returns the volumes of the claims that are bound. For
@@ -62,7 +62,7 @@ func (c claimReader) boundVolumes(ctx context.Context, namespace string, claims 
 	return volumes, nil
 }
 
-// checkUnbound returns an error unless the scheduler is free to choose where the volume of a claim is created.
+// checkUnbound returns nil if the volume of a claim will be created wherever its Pod is scheduled.
 // A claim that does not exist passes, because the dry run of a StatefulSet has none yet.
 func (c claimReader) checkUnbound(ctx context.Context, namespace, name string) error {
 	release, err := c.acquire(ctx, namespace)

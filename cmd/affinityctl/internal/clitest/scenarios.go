@@ -43,7 +43,8 @@ const InRelease = "labels: {helm.toolkit.fluxcd.io/name: app}"
 // Ready is the status of a release that is ready at its current generation.
 const Ready = "observedGeneration: 2, conditions: [{type: Ready, status: 'True'}]"
 
-// Release returns the release app after admission has derived its class. previous may be empty.
+// Release returns the release app after admission has derived its class. previous is the class that it had before,
+// and may be empty.
 func Release(class, previous, status string) string {
 	return fmt.Sprintf(`{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: app, namespace: shop, uid: app, generation: 2,
   labels: {apps.cozystack.io/affinity-class: %[1]s},
@@ -61,10 +62,11 @@ func Object(apiVersion, kind, name, metadata, fields string) string {
 	return fmt.Sprintf("{apiVersion: %s, kind: %s, metadata: {name: %s, namespace: shop, uid: %[3]s, %s}, %s}", apiVersion, kind, name, metadata, fields)
 }
 
-// StatefulSet returns the StatefulSet db and its Pod db-0 on a node. They have the given Pod spec fields.
-func StatefulSet(metadata, template, pod, node string) string {
-	return Object("apps/v1", "StatefulSet", "db", metadata, "spec: {replicas: 1, template: {spec: {"+template+"}}}, status: {replicas: 1}") + "\n---\n" +
-		Object("v1", "Pod", "db-0", OwnedBy("apps/v1", "StatefulSet", "db"), "spec: {nodeName: '"+node+"', "+pod+"}")
+// StatefulSet returns the StatefulSet db, with more metadata fields, and its Pod db-0 on a node. templateSpec and
+// podSpec are the spec fields of its template and of its Pod.
+func StatefulSet(metadata, templateSpec, podSpec, node string) string {
+	return Object("apps/v1", "StatefulSet", "db", metadata, "spec: {replicas: 1, template: {spec: {"+templateSpec+"}}}, status: {replicas: 1}") + "\n---\n" +
+		Object("v1", "Pod", "db-0", OwnedBy("apps/v1", "StatefulSet", "db"), "spec: {nodeName: '"+node+"', "+podSpec+"}")
 }
 
 // MountsData is the Pod spec field that mounts the claim of VolumeIn.
@@ -78,7 +80,7 @@ func VolumeIn(zone string) string {
   spec: {nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: In, values: [` + zone + `]}]}]}}}}`
 }
 
-// ServeWithStorage starts a stand-in API server that also serves claims, volumes and Argo Rollouts.
+// ServeWithStorage starts a stand-in API server that has the documents. It also serves claims, volumes and Argo Rollouts.
 func ServeWithStorage(t *testing.T, documents string) *apiserver.Server {
 	t.Helper()
 	cluster := apiserver.New(t, "")

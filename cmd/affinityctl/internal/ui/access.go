@@ -63,8 +63,9 @@ func readAccess(ctx context.Context, src *source.Source, o accessOptions) (*acce
 	listPods := func(namespace string) error {
 		return cluster.Reader.List(ctx, feed.Metadata(corev1.SchemeGroupVersion.WithKind("Pod")), client.InNamespace(namespace), client.Limit(1))
 	}
-	// The user may read everything if neither the Namespaces nor the Pods of all namespaces are forbidden.
-	if !apierrors.IsForbidden(source.UnreadError(st, state.Namespace)) && !apierrors.IsForbidden(listPods("")) {
+	// A user who may list the Namespaces, and the Pods of all namespaces, is assumed to have access to everything.
+	mayListNamespaces := !apierrors.IsForbidden(source.UnreadError(st, state.Namespace))
+	if mayListNamespaces && !apierrors.IsForbidden(listPods(metav1.NamespaceAll)) {
 		return all, nil
 	}
 
@@ -74,7 +75,8 @@ func readAccess(ctx context.Context, src *source.Source, o accessOptions) (*acce
 	if hasUserKubeconfig {
 		candidates = append(candidates, cluster.Namespace)
 	}
-	if user, err := identify(ctx, cluster); err == nil { // without an identity, the user is asked for a namespace
+	// The identity only adds candidates, so an error is ignored. If none is readable, the user is asked for a namespace.
+	if user, err := identify(ctx, cluster); err == nil {
 		candidates = append(candidates, namespacesOf(&user)...)
 	}
 	for _, name := range candidates[:min(len(candidates), maxHomeCandidates)] {
@@ -122,8 +124,8 @@ func namespacesOf(user *authenticationv1.UserInfo) (found []string) {
 }
 
 // forbiddenPattern finds the resource in the API server's message about missing RBAC permissions.
-// The notes of a report are plain strings that quote it. The pattern only decides which notes are
-// collapsed; a failed command reports the resource in Result.Forbidden.
+// A pattern is needed because the notes of a report are plain strings that quote that message. It only decides
+// which notes the page collapses. A command that fails reports the resource in Result.Forbidden instead.
 var forbiddenPattern = regexp.MustCompile(`is forbidden: .*? cannot \w+ resource "([^"]+)"`)
 
 // explainForbidden names the resources in the API server's messages about missing RBAC permissions.
@@ -145,7 +147,7 @@ func explainResources(resources ...string) string {
 // noteList is the notes of a report, with those about missing RBAC permissions set apart.
 type noteList struct {
 	Plain, Forbidden []string
-	Explanation      string // of Forbidden
+	Explanation      string // one sentence that summarizes Forbidden
 }
 
 func splitNotes(notes []string) (list noteList) {

@@ -25,9 +25,9 @@ type impactView struct {
 // impactRow is a change, with the other objects that change in the same way.
 type impactRow struct {
 	*audit.ImpactChange
-	Others     string
-	Outside    int // Pods that the change leaves outside their class
-	Mismatched int // Pods whose constraints no longer match their node
+	Others     string // a summary of the other objects
+	Outside    int    // Pods that the change leaves outside their class
+	Mismatched int    // Pods whose constraints no longer match their node
 }
 
 func newImpactRow(group []*audit.ImpactChange) impactRow {
@@ -71,7 +71,7 @@ func changeManifest(what, name, to string) (string, error) {
 		object["apiVersion"] = "cozystack.io/v1alpha1"
 		object["kind"] = "AffinityClass"
 		object["spec"] = map[string]any{"nodeSelector": parseLabelChanges(to)}
-		metadata["uid"] = "stored" // an object with a UID replaces the stored one
+		metadata["uid"] = "stored" // with any UID, the class replaces the stored one instead of patching it
 	case "label":
 		object["kind"] = "Node"
 		metadata["labels"] = parseLabelChanges(to)
@@ -115,6 +115,7 @@ func queryImpact(r *http.Request) (query, error) {
 		return query{}, nil
 	}
 
+	// A manifest from the short form is a patch: the fields that it omits stay. "-" makes the command read q.Stdin.
 	options := impact.Options{Changes: []string{"-"}, Delete: r.FormValue("delete") != "", Patch: isShortForm}
 	q := query{Request: newRequest("impact", impact.Run, options), large: true}
 	q.Namespace = selectedNamespace(r)
@@ -137,9 +138,11 @@ func fillImpact(req *viewRequest, q query) (any, error) {
 	return v, nil
 }
 
-// groupChanges groups the changes into the rows of the page. The objects of one workload that have a problem share
-// a group if they change in the same way, whatever their nodes. Objects without a problem share a group even across
-// the workloads of a release. Within a group, a template comes before its Pods.
+// groupChanges groups the changes into the rows of the page. The objects of a group change in the same way.
+//   - Objects with a problem are grouped by workload, whatever their nodes.
+//   - Objects without a problem are grouped by release and namespace, across workloads.
+//
+// Within a group, a template comes before its Pods.
 func groupChanges(changes []audit.ImpactChange) (groups [][]*audit.ImpactChange) {
 	type groupKey struct {
 		release, namespace, change string
@@ -149,8 +152,10 @@ func groupChanges(changes []audit.ImpactChange) (groups [][]*audit.ImpactChange)
 	index := map[groupKey]int{}
 	for i := range changes {
 		c := &changes[i]
-		key := groupKey{release: c.Release, namespace: c.Object.Namespace, change: c.Headline() + c.Effect}
-		if c.Problem != "" {
+		key := groupKey{release: c.Release, namespace: c.Object.Namespace}
+		if c.Problem == "" {
+			key.change = c.Headline() + c.Effect
+		} else {
 			// Leave out of the key whatever depends on the Pod's node.
 			anyNode := *c
 			anyNode.Before.Outside = false

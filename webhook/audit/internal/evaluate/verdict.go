@@ -88,8 +88,8 @@ func (e *Evaluator) VerdictOnCreation(ctx context.Context, request *review.Reque
 // the Mode, BeforeMutation, Now and Creator of the request in place.
 func (e *Evaluator) evaluate(ctx context.Context, request *review.Request) review.Verdict {
 	// If the namespace's Tenants could not be read, start again with the Evaluator that ignores Tenants.
-	evaluate := func(tenantless *Evaluator) review.Verdict { return tenantless.evaluate(ctx, request) }
-	if v, ok := e.verdictWithoutTenants(request.Namespace, evaluate); ok {
+	startAgain := func(tenantless *Evaluator) review.Verdict { return tenantless.evaluate(ctx, request) }
+	if v, ok := e.verdictWithoutTenants(request.Namespace, startAgain); ok {
 		return v
 	}
 
@@ -110,7 +110,7 @@ func (e *Evaluator) evaluate(ctx context.Context, request *review.Request) revie
 		return e.checkExemptions(ctx, request, v)
 	}
 
-	// The review had no creator, so it applied no exemption. Infer the creator from the Pod's controller.
+	// A review without a creator applies no exemption. Infer the creator from the Pod's controller.
 	if !e.hasExplicitCreator() {
 		v, _ = e.applyRunningExemption(request, v) // exempt Pods get no warning in warn or audit mode either
 	}
@@ -164,34 +164,38 @@ func (e *Evaluator) localVerdict(v review.Verdict) review.Verdict {
 
 	if e.failedLocally(&v) {
 		v.Kind = review.Unknown
-		v.Warnings = v.Warnings[:len(v.Warnings)-v.Repeated] // drop the warnings that repeat the message
+		// The last v.Repeated warnings only repeat the message, which is replaced below.
+		v.Warnings = v.Warnings[:len(v.Warnings)-v.Repeated]
 		v.Repeated = 0
 	}
 
 	if v.Kind == review.Unknown && v.Facts.Err != nil {
 		v.Message = v.Facts.Err.Error()
 		v.Problem = v.Message
-		// The fixes apply only if the server's read fails too. A RefusalError shows that it does.
-		if _, refused := errors.AsType[owners.RefusalError](v.Facts.Err); !refused && !e.InServer {
+		if !e.readFailsOnServer(v.Facts.Err) {
 			v.Fixes = nil // they assume that the server's read failed
 		}
 	}
 	return v
 }
 
+// readFailsOnServer reports whether a read that failed with err is known to fail on the server too. That is so if
+// the server lacks the permission (a RefusalError), or if this code runs inside the server.
+func (e *Evaluator) readFailsOnServer(err error) bool {
+	_, refused := errors.AsType[owners.RefusalError](err)
+	return refused || e.InServer
+}
+
 // failedLocally reports whether a verdict admits a Pod despite a read that failed here but may
 // succeed on the server. The Pod was not evaluated, so the verdict must not be reported as the server's.
-//
-// A forbidden owner does not count if the server would fail in the same way: it is known to lack the permission
-// too (a RefusalError), this code runs inside it, or the cluster does not serve the kind.
 func (e *Evaluator) failedLocally(v *review.Verdict) bool {
 	if v.Kind != review.Warned || v.Facts.Err == nil {
 		return false
 	}
 	switch v.Reason {
 	case review.OwnerForbidden:
-		_, refused := errors.AsType[owners.RefusalError](v.Facts.Err)
-		return !refused && !e.InServer && !errors.Is(v.Facts.Err, lineage.ErrNoKind)
+		kindIsNotServed := errors.Is(v.Facts.Err, lineage.ErrNoKind) // so the server cannot read it either
+		return !e.readFailsOnServer(v.Facts.Err) && !kindIsNotServed
 	case review.OwnerUnreadable, review.ClassForbidden, review.ClassUnreadable:
 		return true
 	}
@@ -227,8 +231,10 @@ func (e *Evaluator) applyClusterSettings(ctx context.Context, request *review.Re
 	if isInDenyMode || !e.ReservesNodes(request.Namespace) {
 		return v
 	}
-	reserved := skipped
-	if !isNodeAgent {
+	var reserved review.Verdict
+	if isNodeAgent {
+		reserved = skipped
+	} else {
 		reserved = e.reservedNodesVerdict(ctx, request, &v, governed)
 	}
 
@@ -273,6 +279,7 @@ func (e *Evaluator) reservedNodesVerdict(ctx context.Context, request *review.Re
 	// A Pod whose class was revoked gets no injection, and loses the tolerations of its earlier one.
 	losesTolerations := v.Facts.Reverted != nil && len(v.Facts.Reverted.Tolerations) > 0
 	if governed && (v.Facts.Injection != nil || losesTolerations) {
+		// Either of the two Injections may be nil, and then changes nothing.
 		decoded.Edit(&sent.Pod, v.Facts.Reverted.Revert)
 		decoded.Edit(&sent.Pod, v.Facts.Injection.Apply)
 		return e.evaluate(ctx, &sent) // verdictInMode would also try a stored Pod without its injection

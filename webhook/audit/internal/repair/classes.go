@@ -17,8 +17,8 @@ import (
 
 // This file looks for another class in which the Pods of a workload would run.
 
-// otherClasses returns the other classes that the workload may name. A release's class also applies to its other
-// workloads, so it is left alone.
+// otherClasses returns the other classes that the workload may name. It returns none if the workload's release has
+// a class, because a change would also move the other workloads of that release.
 func (f *Search) otherClasses() []*affinityclass.Class {
 	releaseHasClass := f.Release != nil && policy.OfRelease(f.Release).Class != ""
 	if f.Limit.IsEmpty() || releaseHasClass {
@@ -31,7 +31,10 @@ func (f *Search) otherClasses() []*affinityclass.Class {
 
 // OtherClass lists the other classes in which the Pods would run. The choice is left to a person, because a class
 // stands for more than its nodes show.
-func (f *Search) OtherClass() []fix.Fix { return f.chooseAmong(f.keepFitting(f.otherClasses()), "") }
+func (f *Search) OtherClass() []fix.Fix {
+	const noCaveat = ""
+	return f.chooseAmong(f.keepFitting(f.otherClasses()), noCaveat)
+}
 
 // keepFitting returns those of the first maxTrials classes in which the workload's Pods would run. It overwrites the
 // slice that it gets.
@@ -67,6 +70,7 @@ func (f *Search) ClassWithResource(resource corev1.ResourceName) []fix.Fix {
 }
 
 // chooseAmong returns the fix that leaves the choice of a class to a person, or nil if there are no classes.
+// caveat is appended to its text.
 func (f *Search) chooseAmong(classes []*affinityclass.Class, caveat string) []fix.Fix {
 	if len(classes) == 0 {
 		return nil
@@ -106,23 +110,25 @@ func (f *Search) runsIn(class *affinityclass.Class) bool {
 	}
 
 	// Without injection, the author has to replace the constraints of the old class with those of the new one.
-	platform := platformOf(pod)
+	platformBefore := platformOf(pod)
 	for _, old := range f.Limit.Classes {
-		constraints.RemoveClass(pod, old, true)
+		const withTolerations = true
+		constraints.RemoveClass(pod, old, withTolerations)
 	}
 	added, err := affinityclass.Inject(pod, class)
 	if err != nil {
 		return false
 	}
 	if added != nil {
+		// The author writes only what the Pod needs to run in the class, and not the preferences or the spread.
 		written := &affinityclass.Injection{NodeSelector: added.NodeSelector, NodeAffinity: added.NodeAffinity, Tolerations: added.Tolerations}
 		written.Apply(pod)
 	}
 
 	// Reject the class if the Pod has lost a constraint on its platform. For example, if the old class selects
 	// kubernetes.io/arch=arm64, RemoveClass has removed that constraint, although the Pod's image may need it.
-	after := platformOf(pod)
-	losesPlatform := slices.ContainsFunc(platform, func(constraint string) bool { return !slices.Contains(after, constraint) })
+	platformAfter := platformOf(pod)
+	losesPlatform := slices.ContainsFunc(platformBefore, func(constraint string) bool { return !slices.Contains(platformAfter, constraint) })
 	return !losesPlatform && f.Runs(pod)
 }
 

@@ -61,8 +61,9 @@ func (r *Reviewer) Tenant(ctx context.Context, req *Request) verdict.Verdict {
 	if err != nil {
 		return verdict.Deny(v, verdict.PolicyUnread(err))
 	}
-	if req.checkClasses(before) != nil {
-		// A denial is never based on a cache.
+	deniedByCache := req.checkClasses(before) != nil
+	if deniedByCache {
+		// The cache may be stale, so check again with a live read before denying.
 		live, err := r.Policies.Live(ctx, req.governedNamespace(), req.namedClasses())
 		if err != nil {
 			return verdict.Deny(v, verdict.PolicyUnread(err))
@@ -129,11 +130,10 @@ const defaultField = "spec.defaultAffinityClass"
 func (req *Request) checkClasses(policies *policy.Snapshot) *verdict.Denial {
 	tenant := req.tenant()
 
-	// Without a list of its own, the Tenant would get what its parents allow.
+	// To find what the parents allow, compute the tenancy as if the Tenant had no list of its own.
 	unrestricted := tenant
 	unrestricted.Allowed = nil
 	byParents := policies.WithTenant(unrestricted).Tenancy(req.governedNamespace())
-	effective := policies.WithTenant(tenant).Tenancy(req.governedNamespace())
 
 	for _, name := range tenant.Allowed {
 		ref := &classref.Ref{Class: name, Field: classref.AllowedField}
@@ -152,7 +152,7 @@ func (req *Request) checkClasses(policies *policy.Snapshot) *verdict.Denial {
 	if tenant.Allowed != nil && !slices.Contains(tenant.Allowed, tenant.Default) {
 		return defaultNotListed(ref, tenant.Allowed)
 	}
-	if d := checkAllowedByParents(ref, effective); d != nil {
+	if d := checkAllowedByParents(ref, byParents); d != nil {
 		return d
 	}
 	return req.checkExists(ref, policies)
@@ -190,16 +190,18 @@ func (r *Reviewer) tenantDeletion(ctx context.Context, req *Request) verdict.Ver
 		return v
 	}
 
+	// Ask for one more name than the message shows, because the Tenant itself may be among them.
 	names, total, err := r.Subtenants.Subtenants(ctx, governs, message.MaxNamed+1)
 	if err != nil {
 		return verdict.Deny(v, verdict.PolicyUnread(err))
 	}
-	if governs == req.Namespace { // the root Tenant is stored in its own namespace
+	isRoot := governs == req.Namespace // only the root Tenant is stored in the namespace that it governs
+	if isRoot {
 		names = slices.DeleteFunc(names, func(name string) bool { return name == req.Old.Name })
 		total--
 	}
 
-	if total <= 0 {
+	if total <= 0 { // negative if the root Tenant was no longer listed
 		v.Warnings = r.orphanedReleaseWarnings(req, governs)
 		return v
 	}

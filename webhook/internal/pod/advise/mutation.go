@@ -28,14 +28,15 @@ func TemplateWarnings(d *gather.Description, plan *inject.Plan, result inject.Te
 	switch result {
 	case inject.Removed:
 		text = "its class is no longer injected, and was removed from spec.template"
-		if d.Manifest == nil {
+		if d.Manifest == nil { // it is not known which fields the author sets
 			text += applyAgain
 		}
 	case inject.Replaced:
 		text = "the constraints of its previous class were removed from spec.template" + applyAgain
 	case inject.Refused:
-		if d.Record == nil { // the template has no earlier injection to keep
-			return nil // validation warns about the violation
+		hasEarlierInjection := d.Record != nil
+		if !hasEarlierInjection {
+			return nil // the validating webhook warns about the violation
 		}
 		cause := "its namespace may not use it"
 		if plan.Err != nil {

@@ -26,12 +26,12 @@ func ReservedNodesOnly(d *gather.Description, tolerations []corev1.Toleration) D
 }
 
 func checkReservedNodes(d *gather.Description, tolerations []corev1.Toleration) Finding {
-	staysOff := Finding{Kind: verdict.NotGoverned, Reason: verdict.NoClass}
+	staysOff := Finding{Kind: verdict.NotGoverned, Reason: verdict.NoClass} // the Pod passes this rule
 	isUpdate := d.Kind == gather.TolerationChange
 
 	// The API server sends only the Pods that could get past a taint. Skip the others here too, so that the CLI agrees.
-	// spec.nodeName counts only if the Pod's author set it, which isPinned shows.
-	bypassesScheduler := isPinned(d) && d.Pod.Spec.NodeName != "" && !isUpdate
+	authorSetNodeName := isPinned(d) && d.Pod.Spec.NodeName != "" // isPinned is false if the scheduler set it
+	bypassesScheduler := authorSetNodeName && !isUpdate
 	isUnusual := func(t corev1.Toleration) bool { return !slices.Contains(usualTaints, t.Key) }
 	if !bypassesScheduler && !slices.ContainsFunc(tolerations, isUnusual) {
 		return staysOff
@@ -53,11 +53,14 @@ func checkReservedNodes(d *gather.Description, tolerations []corev1.Toleration) 
 	// A pinned Pod can reach only its own node, whatever it tolerates.
 	if isPinned(d) {
 		node, err := d.Lookups.Node(d.PinnedNode)
-		fit := FitNode(d, node, nil)
-		if fit.Open { // the node is not reserved for other namespaces
+		fit := FitNode(d, node, nil) // no classes, because this rule ignores them
+		mayUseNode := fit.Open       // false if the node is reserved for other namespaces, or could not be read
+		if mayUseNode {
 			return staysOff
 		}
-		if err != nil || !isUpdate { // for an update, the added toleration is reported below
+
+		// Report the node. For an update whose node was read, report the added toleration below instead.
+		if err != nil || !isUpdate {
 			wrong := wrongNode{fit: fit, err: err}
 			return wrong.finding(d, v1alpha1.Deny)
 		}

@@ -68,7 +68,8 @@ func (o *Options) waitForReleases(ctx context.Context, src *source.Source, clust
 	firstPoll := true
 	var fewestSteps int
 	var lastProgress time.Time
-	err := wait.PollUntilContextCancel(ctx, time.Second, true, func(ctx context.Context) (bool, error) {
+	const pollImmediately = true
+	err := wait.PollUntilContextCancel(ctx, time.Second, pollImmediately, func(ctx context.Context) (bool, error) {
 		read, err := src.LoadPolicies(ctx, cluster, namespaces)
 		if err != nil {
 			return false, err
@@ -93,24 +94,26 @@ func (o *Options) waitForReleases(ctx context.Context, src *source.Source, clust
 }
 
 // pendingReleases returns the releases that still have to get their class or be upgraded with it,
-// and the total number of those steps.
+// and the total number of steps that they have left. Getting the class is one step, and the upgrade another.
 func pendingReleases(read *state.State, namespaces ...string) (names []string, steps int) {
 	for _, release := range read.Releases().Releases(namespaces) {
 		status := release.Release
 		derived := policy.OfRelease(release) // the class that the server has recorded on the release
 
-		// A release that no controller has reconciled is not upgrading. After a failed upgrade, the server still
-		// admits Pods of the previous class. Their verdicts then say nothing about the new class, so keep waiting.
+		// A release that no controller has reconciled is not upgrading.
 		isReconciled := status.ObservedGeneration > 0
 		isBehind := status.ObservedGeneration < status.Generation
+		// After a failed upgrade, the server still admits Pods of the previous class. Their verdicts then say
+		// nothing about the new class, so keep waiting.
 		keepsPreviousClass := !status.Ready && len(derived.Previous) > 0
 		isUpgrading := isReconciled && (isBehind || keepsPreviousClass)
 		// A release that deploys to another cluster, or is being deleted, will create no Pods here.
 		createsPodsHere := !status.Remote && !status.Terminating
 
+		willGetClass := read.Policy().Awaits(release)
 		switch {
-		case read.Policy().Awaits(release):
-			steps += 2 // it gets its class, and is then upgraded
+		case willGetClass:
+			steps += 2
 		case derived.Class != "" && isUpgrading && createsPodsHere:
 			steps++
 		default:

@@ -35,7 +35,8 @@ func TargetNamespaces(ctx context.Context, c *source.Cluster, reader *lineageclu
 	for i := 0; i < len(namespaces); i++ { // the list grows in the loop
 		st := state.New(state.Options{Extent: state.PoliciesOnly})
 		listErr := c.List(ctx, st, namespaces[i], state.HelmRelease)
-		if err := cmp.Or(listErr, source.RequireKinds(st, namespaces[i], state.HelmRelease)); err != nil {
+		unreadErr := source.RequireKinds(st, namespaces[i], state.HelmRelease)
+		if err := cmp.Or(listErr, unreadErr); err != nil {
 			unlisted = append(unlisted, err)
 		}
 		namespaces = AppendTargets(namespaces, st.Releases().All(), object, trace)
@@ -43,9 +44,9 @@ func TargetNamespaces(ctx context.Context, c *source.Cluster, reader *lineageclu
 	return namespaces, unlisted
 }
 
-// AppendTargets appends the new target namespaces of an object, and of the releases that may belong to it.
-// A target namespace is the spec.targetNamespace of a HelmRelease. A Remote release, which deploys to another
-// cluster, has none here. A release whose owners could not be read counts as belonging to the object.
+// AppendTargets appends the spec.targetNamespace of each release that may belong to object, unless it is already
+// listed. If object is a HelmRelease, its own target is appended too. A release that deploys to another cluster
+// (Remote) is skipped.
 func AppendTargets(namespaces []string, releases []*lineage.Object, object *lineage.Object, trace func(*lineage.Object) *Report) []string {
 	for _, release := range append(slices.Clip(releases), object) {
 		isHelmRelease := release.Release != nil // object may be of any kind
@@ -58,7 +59,8 @@ func AppendTargets(namespaces []string, releases []*lineage.Object, object *line
 		}
 
 		chain := trace(release)
-		if PassesThrough(chain, object) || chain.Outcome == "Unknown" {
+		ownersUnread := chain.Outcome == "Unknown" // so it may belong to the object
+		if PassesThrough(chain, object) || ownersUnread {
 			namespaces = append(namespaces, target)
 		}
 	}

@@ -42,7 +42,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 
 	// wanted is the filter for the records. It also collects the releases that it rejects, so that the error
 	// for a misspelled release can list the valid ones.
-	var others []string // releases that have records but do not match o.Release
+	var otherReleases []string
 	wanted := func(r *placement.Record) bool {
 		switch {
 		case namespace != "" && r.Namespace != namespace:
@@ -50,29 +50,30 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		case o.Pod != "" && r.Pod != o.Pod:
 			return false
 		case o.Release != "" && r.Release != o.Release:
-			others = append(others, cmp.Or(r.Release, "no release"))
+			otherReleases = append(otherReleases, cmp.Or(r.Release, "no release"))
 			return false
 		}
 		return true
 	}
 
 	found := &Report{Records: []placement.Record{}, Outcomes: map[placement.Outcome]int{}}
-	var stored int // zero if the server stores no records at all
+	var configMaps int
 	fromSnapshot := cluster == nil
 	if fromSnapshot {
-		stored, err = found.readFiles(src, o.ServerNamespace, wanted)
+		configMaps, err = found.readFiles(src, o.ServerNamespace, wanted)
 	} else {
-		stored, err = found.readRecords(ctx, cluster, o.ServerNamespace, wanted)
+		configMaps, err = found.readRecords(ctx, cluster, o.ServerNamespace, wanted)
 	}
+	serverKeepsRecords := configMaps > 0
 	slices.SortStableFunc(found.Records, func(a, b placement.Record) int { return strings.Compare(a.At, b.At) })
 
-	// Fall back to the reduced records, which are published only for a single namespace. Forbidden can come only
-	// from a cluster. If the fallback finds nothing, keep the first error, which says what permission is missing.
+	// Fall back to the reduced records, which are published only for a single namespace. If that finds nothing, keep
+	// the first error, which says what permission is missing. cluster is not nil, because a snapshot is never Forbidden.
 	if apierrors.IsForbidden(err) && namespace != "" {
 		published, publishedErr := cluster.PlacementRecords(ctx, namespace)
 		if publishedErr == nil && len(published) > 0 {
 			found.add(published, wanted)
-			stored = len(published)
+			serverKeepsRecords = true
 			err = nil
 		}
 	}
@@ -80,11 +81,11 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case stored == 0:
+	case !serverKeepsRecords:
 		return nil, exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no records in namespace %s: ask the platform admin to set the chart value placementRecords.enabled, or specify the server's namespace with --server-namespace", o.ServerNamespace)}
-	case len(found.Records) == 0 && len(others) > 0:
-		slices.Sort(others)
-		return nil, fmt.Errorf("no records for release %q; there are records for: %s", o.Release, strings.Join(slices.Compact(others), ", "))
+	case len(found.Records) == 0 && len(otherReleases) > 0:
+		slices.Sort(otherReleases)
+		return nil, fmt.Errorf("no records for release %q; there are records for: %s", o.Release, strings.Join(slices.Compact(otherReleases), ", "))
 	}
 	return found, nil
 }
@@ -151,6 +152,7 @@ func (p *Report) readFiles(src *source.Source, server string, wanted func(*place
 // addConfigMap adds the wanted records of one ConfigMap, which has one JSON record per line. After an
 // error it adds no more records, but it reports the errors of all lines.
 func (p *Report) addConfigMap(configMap *corev1.ConfigMap, wanted func(*placement.Record) bool) error {
+	// The annotation counts the Pods that were bound but not recorded.
 	lost, err := strconv.Atoi(configMap.Annotations[placement.LostAnnotation])
 	p.Lost += lost
 

@@ -32,24 +32,24 @@ func (s *previewState) isStored(ctx context.Context, d *manifest.Document) bool 
 		return false
 	}
 
-	stored, _ := s.findStoredVersion(ctx, d.Object) // the method update reports what could not be listed
+	stored, _ := s.findStoredVersion(ctx, d.Object) // previewState.update reports what could not be listed
 	return len(stored) > 0
 }
 
 // scanStored returns the records of the existing workloads in the manifests, as they would be after applying those.
-// If the scan fails, the preview is incomplete.
+// If the scan is skipped or fails, it adds a note to s.unlisted. A failure also marks the preview as incomplete.
 func (s *previewState) scanStored(ctx context.Context, src *source.Source) []*audit.WorkloadRecord {
 	var documents []manifest.Document
 	var namespaces []string
-	isStored := map[audit.Object]bool{}
+	existing := map[audit.Object]bool{}
 	for _, d := range s.documents {
 		documents = append(documents, *d)
 		if s.isStored(ctx, d) {
-			isStored[audit.ObjectOf(d)] = true
+			existing[audit.ObjectOf(d)] = true
 			namespaces = append(namespaces, d.Object.Namespace)
 		}
 	}
-	if len(isStored) == 0 {
+	if len(existing) == 0 {
 		return nil
 	}
 	// Without Namespaces the scan would conclude nothing. Held counts the loaded objects of a kind.
@@ -65,7 +65,7 @@ func (s *previewState) scanStored(ctx context.Context, src *source.Source) []*au
 		s.partial = true
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(after.Workloads), func(r *audit.WorkloadRecord) bool { return !isStored[r.Object] })
+	return slices.DeleteFunc(slices.Clone(after.Workloads), func(r *audit.WorkloadRecord) bool { return !existing[r.Object] })
 }
 
 // scanChange scans the namespaces as they would be after applying the documents.
@@ -103,9 +103,10 @@ func (r *Report) addConclusions(records []*audit.WorkloadRecord) {
 		}
 		r.Records = append(r.Records, record)
 
-		verdicts := verdictsFor(record)
-		if !slices.Contains(verdicts, worstOf(items)) {
-			r.overrule(record, verdicts[0])
+		agreeing := verdictsFor(record)
+		if !slices.Contains(agreeing, worstOf(items)) {
+			mostFitting := agreeing[0]
+			r.overrule(record, mostFitting)
 		}
 	}
 	r.Conclusions = conclusion.List(r.Records)
@@ -128,10 +129,13 @@ func (r *Report) overrule(record *audit.WorkloadRecord, verdict placement.Verdic
 
 	first := slices.IndexFunc(r.Items, isOfWorkload)
 	// Informative suppresses the remark that binary affinity has no effect.
-	item := newInterner().item(&placement.Preview{Object: placement.Ref(record.Object), Verdict: verdict, Profile: r.Items[first].Profile, Informative: true})
+	withoutNodes := &placement.Preview{Object: placement.Ref(record.Object), Verdict: verdict, Profile: r.Items[first].Profile, Informative: true}
+	item := newInterner().item(withoutNodes)
 	item.Advice = record.Conclusion.Advice
 	item.IsWorkload = true
-	r.Items = slices.Insert(slices.DeleteFunc(r.Items, isOfWorkload), first, item)
+
+	r.Items = slices.DeleteFunc(r.Items, isOfWorkload)
+	r.Items = slices.Insert(r.Items, first, item)
 }
 
 // verdictsFor returns the verdicts that agree with the conclusion about a workload, the most fitting one first.

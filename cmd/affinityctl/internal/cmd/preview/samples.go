@@ -61,19 +61,24 @@ func (s *previewState) findSample(ctx context.Context, d *manifest.Document, upd
 // hasStatefulSetTemplate reports whether a Pod comes from the template in the manifest of its StatefulSet.
 // It returns false if the stored StatefulSet cannot be read.
 func (s *previewState) hasStatefulSetTemplate(ctx context.Context, pod *corev1.Pod, d *manifest.Document) bool {
-	stored, _ := s.findStoredVersion(ctx, d.Object)
+	found, _ := s.findStoredVersion(ctx, d.Object)
+	if len(found) == 0 {
+		return false
+	}
+	stored := found[0]
 	var set appsv1.StatefulSet
-	if len(stored) == 0 || json.Unmarshal(stored[0].JSON, &set) != nil {
+	if err := json.Unmarshal(stored.JSON, &set); err != nil {
 		return false
 	}
 
+	// The Pod must come from the stored template, and the manifest must leave that template unchanged.
 	storedTemplate := nextpod.Template{Kind: d.Object.Kind, Revision: set.Status.UpdateRevision}
 	if storedTemplate.OriginOf(pod.Labels) != nextpod.Current {
 		return false
 	}
 
 	applied, _, appliedErr := workload.Find(d.Object.GroupKind, d.JSON)
-	current, _, currentErr := workload.Find(d.Object.GroupKind, stored[0].JSON)
+	current, _, currentErr := workload.Find(d.Object.GroupKind, stored.JSON)
 	return appliedErr == nil && currentErr == nil && podmodel.SameTemplate(applied.JSON, current.JSON)
 }
 
@@ -85,7 +90,7 @@ func (s *previewState) findDeploymentSample(ctx context.Context, deployment *lin
 		isOwned := owner != nil && owner.Kind == deployment.Kind && owner.Name == deployment.Name
 		return isOwned && o.GroupKind == replicaSetKind && o.Namespace == deployment.Namespace
 	}
-	// The error is ignored, because the method update has already listed the ReplicaSets and reported it.
+	// The error is ignored, because previewState.update has already listed the ReplicaSets and reported it.
 	sets, _ := s.findStored(ctx, workloadList{replicaSetKind, deployment.Namespace}, isOwnReplicaSet)
 
 	var sample nextpod.Sample

@@ -48,7 +48,8 @@ the port is in use; 4 if no cluster is configured.`,
 	f.IntVar(&o.Port, "port", 0, "port to listen on (default: a free port)")
 	f.BoolVar(&o.BehindProxy, "behind-proxy", false, "use only the bearer token of each request to read the cluster")
 	f.StringArrayVar(&o.Hosts, "host", nil, "accepted Host header, as HOST or HOST:PORT, with --behind-proxy; may be repeated (default: any)")
-	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster; may be repeated")
+	const noShorthand = ""
+	o.AddFileFlags(cmd, "snapshot", noShorthand, "file or directory to read instead of a cluster; may be repeated")
 	o.Rules.AddRules(f)
 	o.AddConnectionFlags(cmd, "namespace to show first (default: all namespaces, or your own if you may not read them)")
 	o.AddAllNamespacesFlag(cmd)

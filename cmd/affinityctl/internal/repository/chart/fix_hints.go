@@ -48,12 +48,13 @@ func (c *Chart) Trace(templates []Template, results []*check.Result) {
 
 		// A violation points at the Pod spec, and any other result at the whole object.
 		found := region{from: r.Source.Line, to: max(r.Source.Line, r.Source.End)}
-		if len(r.Violations) > 0 {
+		hasViolations := len(r.Violations) > 0
+		if hasViolations {
 			found = template.locate(found.from, found.to, includePath(r))
 		}
 		r.Source.Line, r.Source.End = lines[template.File].Region(found.from, found.to)
 
-		if len(r.Violations) > 0 {
+		if hasViolations {
 			c.addHint(template, r, found)
 		}
 		r.Source.File = stripInstallNumber(template.File)
@@ -78,7 +79,8 @@ func (c *Chart) addHint(t *Template, r *check.Result, found region) {
 		return
 	}
 
-	// A new dependency is a large change, so offer injection first, if it can reach the Pod.
+	// The hint needs a new dependency, which is a large change, so it does not become the first fix. Instead, if
+	// injection can reach the Pod, offer that or the verdict's own edit of the constraints.
 	edit := slices.IndexFunc(r.Fixes, func(f review.Fix) bool { return f.Kind == fix.AddConstraints })
 	if !r.Pinned && edit >= 0 {
 		r.PreferFix(c.injectHint(r) + ", or " + r.Fixes[edit].Text)
@@ -101,7 +103,8 @@ func (c *Chart) receivesScheduling() bool { return c.values[delivery.SchedulingK
 
 // needsPostRenderer reports whether neither injection nor a cozy-lib helper can give the Pod its class.
 func (c *Chart) needsPostRenderer(t *Template, r *check.Result) bool {
-	return r.Pinned && (!c.receivesScheduling() || t.Sub)
+	helperWorks := c.receivesScheduling() && !t.Sub // a subchart does not receive the class
+	return r.Pinned && !helperWorks
 }
 
 // includePath returns the path of the object in which the chart should include a helper.
@@ -116,7 +119,11 @@ func includePath(r *check.Result) string {
 	}
 }
 
-// enclosingPath returns the parent of a nodeSelector, or the affinity field that has a required node affinity.
+// enclosingPath returns the path of the object that holds a scheduling field. For example:
+//
+//	spec.pods.nodeSelector                      -> spec.pods
+//	spec.pods.affinity.nodeAffinity.required... -> spec.pods.affinity
+//
 // It returns any other path unchanged.
 func enclosingPath(path string) string {
 	path = strings.TrimSuffix(path, ".nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution")
@@ -161,7 +168,7 @@ func (c *Chart) contradictionHint(r *check.Result) string {
 	switch {
 	case hasOtherValue:
 		return fmt.Sprintf("in %s, remove %s=%s, which contradicts the class, or change the value that sets it", includePath(r), first.Key, first.Got)
-	case c.injected && !r.Pinned:
+	case c.injected && !r.Pinned: // injection reaches the Pod, so only a contradiction explains the violation
 		return fmt.Sprintf("in %s, remove the constraints that contradict the class; injection only adds to them", includePath(r))
 	}
 	return ""

@@ -49,7 +49,8 @@ func (e *expander) findGenerated(x *Expansion, clusters []*cluster) sets.Set[str
 	}
 
 	generated := sets.New[string]()
-	for i, file := range argocd.FindGenerated(unfollowed, applications) {
+	files := argocd.FindGenerated(unfollowed, applications) // for each set, the file with its Applications, or ""
+	for i, file := range files {
 		if file == "" {
 			continue
 		}
@@ -68,8 +69,8 @@ func (e *expander) markApplicationSet(item *check.Item, generated sets.Set[strin
 		return
 	}
 
-	// Mark the set as rendered in both cases. Otherwise the check would add its general omission, that the source
-	// was not followed, to the specific one below.
+	// Mark the set as rendered even if its Applications are missing. Otherwise the report would have two omissions
+	// for it: the specific one below, and the general one that its source was not followed.
 	item.MarkRendered()
 	if !generated.Has(setKey(d)) {
 		item.Omit(e.NotGenerated(d))

@@ -23,7 +23,7 @@ import (
 type object struct {
 	manifest.Document
 	origin   check.Origin
-	err      error // what was not evaluated of it, or of what it deploys
+	err      error // why it, or something that it deploys, was not evaluated
 	followed bool  // it is a deployer, and its sources were rendered
 
 	createsNamespace bool // it is an Application with the sync option CreateNamespace
@@ -32,7 +32,7 @@ type object struct {
 // tree is everything that an entry deploys.
 type tree struct {
 	entry         *entry
-	err           error      // what was not rendered of the entry itself
+	err           error      // why the entry itself was not fully rendered
 	notDeployable bool       // the entry is a component or a library chart
 	parts         []*cluster // one for each destination
 
@@ -55,15 +55,16 @@ func newTree(n *entry) *tree {
 	return &tree{entry: n, entryFiles: sets.New[string](), deployed: checkout.NewUsage(), deployers: sets.New[string](), asked: map[lookupKey]*manifest.Document{}}
 }
 
-// covers reports whether this tree makes it unnecessary to evaluate the entry n separately. That is so if:
-//   - a deployer of the tree uses n, or its include, exclude or ignore rules leave n out; or
-//   - the tree's own entry uses n, as an overlay uses its base. This does not apply to a kustomization that the
-//     user named, because the user asked for its result.
-func (t *tree) covers(n *entry) bool {
-	if t.deployed.Used.Has(n.key) || t.deployed.LeftOut.Has(n.key) {
+// covers reports whether this tree makes it unnecessary to evaluate another entry separately.
+func (t *tree) covers(other *entry) bool {
+	// A deployer of the tree uses the other entry, or leaves it out by its include, exclude or ignore rules.
+	if t.deployed.Used.Has(other.key) || t.deployed.LeftOut.Has(other.key) {
 		return true
 	}
-	return t.entryFiles.Has(n.key) && n.kind != namedKustomization
+
+	// The tree's own entry uses it, as an overlay uses its base. A kustomization that the user named is still
+	// evaluated, because the user asked for its result.
+	return t.entryFiles.Has(other.key) && other.kind != namedKustomization
 }
 
 // add adds an object to the tree's part for a destination. It also queues a deployer, unless the deployer has an
@@ -82,8 +83,8 @@ func (t *tree) add(o *object, destination string, depth int) {
 
 // deployerKey is the same for two deployers that deploy the same objects.
 func deployerKey(o *object, destination string) string {
-	content, _ := o.Content()                // following it reports the error
-	spec, _ := json.Marshal(content["spec"]) // it was decoded from JSON
+	content, _ := o.Content()                // the error is reported when the deployer is followed
+	spec, _ := json.Marshal(content["spec"]) // cannot fail, because it was decoded from JSON
 
 	key := fmt.Sprint(destination, o.Object.Kind, o.Object.Name, string(spec))
 	if o.Object.GroupKind == check.FluxKustomization { // its namespace selects its sources

@@ -56,7 +56,7 @@ func Run(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inventory) (*
 		}
 
 		verdict := e.Verdict(ctx, new(*t.Storage))
-		top := t
+		top := t // the topmost controller
 		if above := in.ControllersAbove(namespace, t.Owner.Owners); len(above) > 0 {
 			top = above[len(above)-1]
 		}
@@ -98,13 +98,14 @@ func reviewAll(ctx context.Context, e *evaluate.Evaluator, r *Result) {
 			starts = append(starts, at)
 		}
 	}
-	starts = append(starts, len(r.Items))
+	batches := len(starts)
+	starts = append(starts, len(r.Items)) // the end of the last batch
 
-	workqueue.ParallelizeUntil(ctx, workers, len(starts)-1, func(n int) {
+	workqueue.ParallelizeUntil(ctx, workers, batches, func(n int) {
 		var shared *Review
 		var effect *Effect
 		var isOutside func(node string) bool
-		// The first Item of the batch is evaluated, and the others reuse its result.
+		// The first Item of the batch is evaluated, and the others reuse its result unless that names one Pod.
 		for _, it := range r.Items[starts[n]:starts[n+1]] {
 			if shared == nil || messageNamesPod(shared) {
 				subject := withLikelyPin(e.Cluster, r.Inventory, it.Subject)
@@ -114,9 +115,10 @@ func reviewAll(ctx context.Context, e *evaluate.Evaluator, r *Result) {
 			}
 
 			it.Review = shared
-			it.Effect = effect
 			if it.IsManagedElsewhere() { // no Pod of this template is known to reach the webhook
 				it.Effect = &Effect{Kind: review.NotGoverned}
+			} else {
+				it.Effect = effect
 			}
 
 			isScheduled := it.Node != ""
@@ -127,7 +129,8 @@ func reviewAll(ctx context.Context, e *evaluate.Evaluator, r *Result) {
 
 // messageNamesPod reports whether the text of a verdict contains the Pod's own name instead of its generateName.
 func messageNamesPod(r *Review) bool {
-	return r.Request.Pod.Metadata.GenerateName == "" && (r.Verdict.Wrong() || len(r.Verdict.Warnings) > 0)
+	hasText := r.Verdict.Wrong() || len(r.Verdict.Warnings) > 0
+	return hasText && r.Request.Pod.Metadata.GenerateName == ""
 }
 
 // reviewSubject evaluates a subject. An existing Pod stands for a new Pod of its revision, so the result
@@ -138,9 +141,9 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 		return &Review{Request: request, Verdict: s.Failure, Next: s.Failure}
 	}
 
-	// Complete the request. That of an existing Pod (Stored) is shared with its siblings, so it needs the identity of
-	// this Pod. A template needs the tolerations that built-in admission would add, if its whole spec (Needs) is known.
+	// Complete the request. Stored marks an existing Pod, and s.Needs is the whole spec, if that is known.
 	if request.Stored {
+		// The original request is shared with the Pod's siblings, so add the identity of this Pod.
 		request.Pod.Metadata.Name = s.Object.Name
 		request.Pod.Metadata.UID = s.UID
 		request.Devices = func() []string { return fixbuilder.DevicesOf(&podrequest.Pod(request, s.Needs).Spec) }
@@ -148,6 +151,7 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 			request.Pod.Spec.NodeName = s.Node // a pinned Pod that runs can be evaluated without reading its node
 		}
 	} else if s.Needs != nil {
+		// A template lacks the tolerations that built-in admission would add.
 		request.Pod.Spec.Tolerations = admittedTolerations(e.State, request, s.Needs)
 	}
 
@@ -159,7 +163,8 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 		// gates, so its template decides.
 		e = e.WithCreator(assumed.AnyUser)
 	case e.Change != nil && e.IsCreatorOpen(request) && !e.Options.AssumeNoCreator:
-		// The scan of a change runs once for each possible creator; see Scanner.scanSide in package audit.
+		// The creator cannot be inferred. The scan of a change then runs once for each possible creator; see
+		// Scanner.scanSide in package audit.
 		e = e.WithCreator(e.Change.Creator)
 
 		// Exemptions apply to a template only if Maker is set. It stays unset for a template with scheduling gates.
@@ -173,12 +178,14 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 	// Each Pod of a DaemonSet is pinned to one node, so its verdict can differ from that of the template. Evaluating
 	// a Pod for each node is expensive, so do that only if there is a sign of a problem.
 	isDaemonSet := !s.IsPod() && podrequest.IsDaemonTemplate(request)
-	if isDaemonSet && (v.Wrong() || s.Missing() > 0) {
+	lacksPods := s.Missing() > 0
+	if isDaemonSet && (v.Wrong() || lacksPods) {
 		v = verdictOfDaemonPods(ctx, e, s, v)
 	}
 
 	found := &Review{Request: request, Verdict: v, Next: v}
-	// For a gated Pod, v is the verdict on removing the gates. Its replacement is a creation, so it needs its own.
+	// For a gated Pod, v is the verdict on removing the gates. The Pod that replaces it is created instead, so that
+	// needs its own verdict.
 	if podrequest.IsGated(request) && !podrequest.IsScheduledAsIs(request) {
 		found.Next = new(e.VerdictOnCreation(ctx, new(*request)))
 	}
@@ -191,6 +198,7 @@ func isPinnedTo(pod *review.Pod, node string) bool {
 	return slices.Equal(affinityclass.PinnedNodes(&spec), []string{node})
 }
 
+// hasGates reports whether a workload has exactly one template, and that template has scheduling gates.
 func hasGates(t *inventory.Templates) bool {
 	return len(t.Requests) == 1 && len(t.Requests[0].Pod.Spec.SchedulingGates) > 0
 }

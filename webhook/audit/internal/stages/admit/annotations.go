@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
-// This file reads the Namespace annotations of PodNodeSelector, PodTolerationRestriction and OpenShift. They are
-// never applied, because no API reports whether those plugins run.
+// This file reads the Namespace annotations of PodNodeSelector, PodTolerationRestriction and OpenShift. No API reports
+// whether those plugins run, so a scan does not apply the annotations to Pods. It only reports those that would matter.
 
 const (
 	projectSelector    = "openshift.io/node-selector"
@@ -43,16 +43,19 @@ func parseAnnotation(key, value string) (*corev1.PodSpec, error) {
 // workload that has a class.
 func findAnnotations(r *Result, w *Workload) (keys []string) {
 	namespace := r.Cluster.Namespace(w.Object.Namespace)
+	if namespace == nil {
+		return nil
+	}
 	isSet := func(key string) bool { return namespace.Annotations[key] != "" }
-	if namespace == nil || !slices.ContainsFunc(pluginAnnotations, isSet) {
+	if !slices.ContainsFunc(pluginAnnotations, isSet) {
 		return nil
 	}
 	if w.Plugins().Violates {
 		return nil // its verdict shows what the plugin does
 	}
 
-	// Build the next Pod from an Item that has a class. Search backwards, because the Pods follow the templates, and
-	// only a Pod shows what other webhooks add.
+	// Build the next Pod from an Item that has a class. Prefer a Pod to a template, because only a Pod shows what
+	// other webhooks add. The Pods come last in w.Items, so search backwards.
 	var pod *corev1.Pod
 	for _, it := range slices.Backward(w.Items) {
 		if !it.IsFinished() && r.ReachesScheduler(it) && !r.LimitOf(it).IsEmpty() {
@@ -91,9 +94,10 @@ func affects(key, value string, pod *corev1.PodSpec) bool {
 	return len(annotated.Tolerations) > 0 && slices.ContainsFunc(pod.Tolerations, isUnlisted)
 }
 
-// annotationThatAdds returns the key of the annotation that has the added node selector, or "".
-func annotationThatAdds(c *inventory.Cluster, name string, added constraints.Additions) string {
-	namespace := c.Namespace(name)
+// annotationThatAdds returns the key of the Namespace annotation whose node selector has every pair of
+// added.Selector, or "".
+func annotationThatAdds(c *inventory.Cluster, namespaceName string, added constraints.Additions) string {
+	namespace := c.Namespace(namespaceName)
 	if namespace == nil || len(added.Selector) == 0 {
 		return ""
 	}

@@ -22,8 +22,8 @@ func (r *Result) OnItem(it *admit.Item) Advice {
 }
 
 // OnAuditEntry is like OnItem for an audit, which also reports the verdict v in a namespace that is not governed.
-// During an adoption, the last fix of a denied Pod is an exemption for its workload. That replaces any exemption
-// among the verdict's alternative fixes.
+// During an adoption, a denied Pod gets an exemption for its workload as its last fix. That replaces any other
+// exemption after the first fix.
 func (r *Result) OnAuditEntry(it *admit.Item, v *review.Verdict) Advice {
 	if !it.Governed {
 		return r.forScenario(it.Object.Namespace, OfVerdict(v))
@@ -32,7 +32,7 @@ func (r *Result) OnAuditEntry(it *admit.Item, v *review.Verdict) Advice {
 	advice := r.OnItem(it)
 	isDeniedPod := it.IsPod() && !it.Gated && admit.ViolatesClass(v.Kind, v.Reason)
 	if r.cluster.Adoption && isDeniedPod {
-		best := advice.Fixes[:min(len(advice.Fixes), 1)]
+		best := advice.Fixes[:min(len(advice.Fixes), 1)] // the first fix, if any, stays even if it is an exemption
 		others := without(advice.Fixes[len(best):], fix.Exempt)
 		advice.Fixes = slices.Concat(best, others, []fix.Fix{exemptionFix(r.cluster, it)})
 	}
@@ -91,8 +91,10 @@ func (a *adviser) narrowChoice(it *admit.Item, choice fix.Fix) fix.Fix {
 	w := targetOf(a.Cluster, it)
 	source := w.Template()
 
-	// A trial needs the whole spec of the template (Needs) and the nodes. The workload of a release gets no trial.
-	canTry := source != nil && source.Needs != nil && w.Release == nil && a.Cluster.UnreadNodes() == nil
+	// Each class is tried by simulating the Pods in it, which needs the whole template and the nodes. That is not
+	// done for the workload of a release.
+	hasWholeTemplate := source != nil && source.Needs != nil
+	canTry := hasWholeTemplate && w.Release == nil && a.Cluster.UnreadNodes() == nil
 	if !canTry || it.Reason != review.FenceBroken || len(a.claimsOf(w.Workload)) == 0 {
 		return choice
 	}
@@ -123,7 +125,7 @@ func (r *Result) explain(it *admit.Item) Advice {
 	}
 
 	// If Pods of the workload run on reserved nodes, a denial does not take them off, so offer the fixes of that finding.
-	// Do not do so if its best fix is just a restart, because the new Pods would be denied.
+	// The exception is a finding whose best fix is just a restart, because the new Pods would be denied.
 	foreign := r.find(it.Workload, diagnose.ReasonForeignPod)
 	if foreign != nil && admit.ViolatesClass(it.Review.Verdict.Kind, it.Reason) && foreign.Fixes[0].Kind != fix.Recreate {
 		return Advice{advice.Problem, foreign.Fixes}

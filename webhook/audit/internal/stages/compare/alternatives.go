@@ -10,9 +10,10 @@ import (
 )
 
 // This file handles a change that has several possible results, such as a file that could be applied in more than
-// one way. Each result is scanned. AddDoubts then marks in the reported one what would be worse in another.
+// one way. Each possibility is scanned, but only the likely one is reported. AddDoubts marks the objects in that
+// report that would do worse in an alternative.
 
-// Regressed has the results that a change causes, for each workload and release that has any.
+// Regressed maps each workload or release to its regressions: the bad outcomes, such as a denial, that a change causes.
 type Regressed map[inventory.Object]sets.Set[diagnose.Result]
 
 // Regressed returns what the change makes worse.
@@ -45,8 +46,8 @@ func (all Regressed) Includes(other Regressed) bool {
 	return true
 }
 
-// AddDoubts marks the objects that do worse in an alternative as unknown. It leaves out the workloads that fail
-// either way.
+// AddDoubts marks an object of r as unknown if it does worse in the alternative. It leaves out the workloads that
+// fail either way. why explains why the alternative is possible.
 func (r *Result) AddDoubts(alternative *Result, why string) {
 	type key struct {
 		object        inventory.Object
@@ -57,18 +58,18 @@ func (r *Result) AddDoubts(alternative *Result, why string) {
 		listed[key{c.Object, c.Path, c.Creator}] = c
 	}
 
-	likely := r.Regressed()
+	reported := r.Regressed()
 	for _, c := range alternative.Changes {
-		known := likely[c.Owner()]
-		added := slices.DeleteFunc(c.causedResults(), known.Has)
-		failsEitherWay := known.HasAny(diagnose.ResultDenied, diagnose.ResultPending, diagnose.ResultEvicted, diagnose.ResultPreempts)
-		if len(added) == 0 || failsEitherWay {
+		alreadyReported := reported[c.Owner()]
+		onlyInAlternative := slices.DeleteFunc(c.causedResults(), alreadyReported.Has)
+		failsEitherWay := alreadyReported.HasAny(diagnose.ResultDenied, diagnose.ResultPending, diagnose.ResultEvicted, diagnose.ResultPreempts)
+		if len(onlyInAlternative) == 0 || failsEitherWay {
 			continue
 		}
 
 		marked := listed[key{c.Object, c.Path, c.Creator}]
-		// The object does not change in r, so add a Change whose two sides are equal and that holds only the doubt.
 		if marked == nil {
+			// The object does not change in r. Add a Change whose two sides are equal, only to hold the doubt.
 			marked = new(*c)
 			marked.After = c.Before
 			marked.Effect = ""

@@ -14,7 +14,8 @@ import (
 // if the Pod has no class.
 type classHints struct{ tolerations, preferred, spread string }
 
-// hintsOf returns the hints of all classes in a limit. A fence has none, because its classes are only allowed.
+// hintsOf returns the hints of all classes in a limit, concatenated. The result is only for comparison. A fence has
+// no hints, because its classes are those that the Pod may name, and not those that it has.
 func (s *Side) hintsOf(l nodelimit.Limit) classHints {
 	var all classHints
 	if l.Fence {

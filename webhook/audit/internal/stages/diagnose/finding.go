@@ -17,7 +17,7 @@ import (
 
 // Finding is one fault of a workload or release.
 type Finding struct {
-	// Fact is the one of Facts that shows the fault best.
+	// Fact is the entry of Facts that shows the fault best; see exampleRank.
 	*Fact
 	Facts    []*Fact
 	Reason   review.Reason
@@ -29,29 +29,30 @@ type Finding struct {
 	Private bool
 }
 
-// Fact is a fault of one object. Its Kind says which of the other fields are set.
+// Fact is a fault of one object. Most fields are set only for some values of Kind, which their comments name.
 type Fact struct {
 	Kind    Kind
-	Item    *admit.Item // the Pod or template, if it is about one
-	Limit   nodelimit.Limit
-	Restart restart.Result // set if the simulation shows the fault
+	Item    *admit.Item     // the Pod or template, if it is about one
+	Limit   nodelimit.Limit // the classes or the fence of Item, if the fault concerns their nodes
+	Restart restart.Result  // set if the simulation shows the fault
 
-	Cause    *restart.Cause // why a Pod finds no node
-	Observed bool           // the Pod is Pending now, for that Cause
-	Volume   *volume.Conflict
-	Pools    []string // the node pools that may add a node; empty if the class has scalesFromZero
+	// These are for the kinds in which a Pod finds no node, such as NoFit.
+	Cause    *restart.Cause   // why it finds none; may be nil
+	Observed bool             // the Pod is Pending now, for that Cause
+	Volume   *volume.Conflict // VolumeUnreachable
+	Pools    []string         // AwaitsAutoscaler: the node pools that may add a node; empty if the class has scalesFromZero
 	// HasPinnedVolume is true if the Cause is a volume, and the Pod has a bound one that only some nodes can reach.
 	HasPinnedVolume bool
 
-	Class   *affinityclass.Class // for which the Pod's node is reserved
-	Err     error                // the failed read that makes a prediction unknown
-	Mistake *review.Mistake
-	Source  string // where an ignored class is named, as the verdict describes it
-	Event   *corev1.Event
-	Failure string // the controller's message about a Pod that it could not create
-	Spread  *Spread
-	Queue   *Queue
-	Release *ReleaseFact
+	Class   *affinityclass.Class // OnReservedNode, NeedsReserved: the class for which the nodes are reserved
+	Err     error                // in a Conclusion: the failed read that makes a prediction unknown
+	Mistake *review.Mistake      // ReleaseKeyMistake, and KeyIgnored unless Source is set
+	Source  string               // KeyIgnored, NamespaceUngoverned: where the ignored class is named, in the verdict's words
+	Event   *corev1.Event        // the kinds about Pods that were not created, such as CreateFailed: the denial, if any
+	Failure string               // the same kinds: the controller's message, if any
+	Spread  *Spread              // Skewed
+	Queue   *Queue               // QueuedByKueue
+	Release *ReleaseFact         // the kinds about a release, except ReleaseKeyMistake
 }
 
 // Group identifies the entry of an audit that lists a finding.
@@ -101,6 +102,7 @@ type findingObject struct {
 	object  inventory.Object
 }
 
+// newFinding returns a Finding with one fact. It does not add it to the set.
 func (s *findingSet) newFinding(f *Fact, group Group, objects ...inventory.Object) *Finding {
 	reason, severity := classify(f, s.scenario)
 	return &Finding{Fact: f, Facts: []*Fact{f}, Reason: reason, Severity: severity, Group: group, Objects: objects}
@@ -113,20 +115,21 @@ func (s *findingSet) addFinding(f Fact, group Group, objects ...inventory.Object
 	return finding
 }
 
-// add adds a fact about a Pod or template to the Finding of its workload.
+// add merges a fact about a Pod or template into the Finding that has the same findingKey. It creates that
+// Finding if there is none.
 func (s *findingSet) add(f Fact) {
 	it := f.Item
 	reason, severity := classify(&f, s.scenario)
 
-	key := findingKey{workload: it.Object, group: GroupOf(it.Object.Namespace, it.Review.Verdict), reason: reason}
+	workload := it.Object // an object without a workload stands for itself
 	if it.Workload != nil {
-		key.workload = it.Workload.Object
+		workload = it.Workload.Object
 	}
-	if f.Mistake != nil {
-		_, key.field, _ = strings.Cut(f.Mistake.Field, "metadata.") // the same in a template and in its Pods
-	}
-	if f.Kind == KeyIgnored && f.Mistake == nil {
-		key.field = f.Source
+	key := findingKey{
+		workload: workload,
+		group:    GroupOf(it.Object.Namespace, it.Review.Verdict),
+		reason:   reason,
+		field:    ignoredFieldOf(&f),
 	}
 
 	finding := s.byKey[key]
@@ -149,8 +152,21 @@ func (s *findingSet) add(f Fact) {
 	}
 }
 
-// exampleRank orders the objects whose fact can stand for a workload: a Pending Pod shows what happens, and a template
-// shows what to change.
+// ignoredFieldOf identifies the ignored label or annotation that a fact is about. It returns "" for other facts.
+func ignoredFieldOf(f *Fact) string {
+	switch {
+	case f.Mistake != nil:
+		// The path below metadata is the same in a template and in its Pods.
+		_, belowMetadata, _ := strings.Cut(f.Mistake.Field, "metadata.")
+		return belowMetadata
+	case f.Kind == KeyIgnored:
+		return f.Source
+	}
+	return ""
+}
+
+// exampleRank says how well the fact about an object illustrates the Finding of its workload. A Pending Pod ranks
+// highest, because it shows what happens. The template is next, because it shows what to change.
 func (s *findingSet) exampleRank(it *admit.Item, workload inventory.Object) int {
 	switch {
 	case s.restarts.Of(it).Outcome == restart.Pending && it.IsUnschedulable():
