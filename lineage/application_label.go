@@ -26,7 +26,7 @@ func (a Application) Labels() map[string]string {
 func (a Application) Release(candidates []*Object) *Object {
 	var found *Object
 	for _, release := range candidates {
-		application, _ := ApplicationOf(release)
+		application, _ := ApplicationOf(release) // a missing label is compared as ""
 		if application != a || !release.isLocalRelease() {
 			continue
 		}
@@ -39,8 +39,10 @@ func (a Application) Release(candidates []*Object) *Object {
 
 // followApplicationLabels continues the walk at the release, in the object's own namespace, that has
 // the same application labels. It is the last resort for objects without an owner or a Flux label,
-// such as the worker VMs of a managed Kubernetes. The labels are as untrusted as a Flux label: if
-// there is no such release, it returns unmanaged, which is the outcome of the walk so far.
+// such as the worker VMs of a managed Kubernetes.
+//
+// unmanaged is the outcome of the walk so far. The labels are as untrusted as a Flux label, so if they name no
+// release, that outcome stands.
 func (w *walk) followApplicationLabels(ctx context.Context, object *Object, unmanaged Outcome) Outcome {
 	application, labelled := ApplicationOf(object)
 
@@ -52,9 +54,9 @@ func (w *walk) followApplicationLabels(ctx context.Context, object *Object, unma
 
 	// The labels do not give the release's name. The application's name stands in for it until the release is found.
 	hop := &Hop{Ref: Ref{GroupKind: HelmRelease, Namespace: object.Namespace, Name: application.Name}, Via: ViaApplicationLabels}
-	ref := hop.Ref
-	ref.Application = application
-	read, overLimit := w.readOnce(ctx, &ref)
+	byLabels := hop.Ref
+	byLabels.Application = application // makes the Getter search by labels, and ignore the name
+	read, overLimit := w.readOnce(ctx, &byLabels)
 	switch {
 	case overLimit:
 		return w.broken(hop, BrokenBound)
@@ -68,6 +70,6 @@ func (w *walk) followApplicationLabels(ctx context.Context, object *Object, unma
 
 	hop.Object = read.object
 	hop.Ref.Name = read.object.Name
-	hop.Bypassed = topOwnerOf(object, unmanaged)
+	hop.Bypassed = topOwnerOf(object, unmanaged) // the object's owners, if it has any, led to no release
 	return w.visitUnlessCycle(ctx, hop)
 }

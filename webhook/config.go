@@ -29,7 +29,8 @@ type Config struct {
 	// must then be wrapped with review.RecordReads. Record must not block.
 	Record func(*review.Recording)
 	// Mark adds an annotation and a label to each new Pod to show that the server has seen it. The
-	// fail-static admission policy validates the Pods that lack them.
+	// fail-static admission policy, which stands in for the server during an outage, validates the Pods
+	// that lack them.
 	Mark bool
 	// ReservedNodes is the mode in which the API server calls ValidateReservedNodes, or "" if it does not.
 	ReservedNodes review.Mode
@@ -64,7 +65,7 @@ type Limits struct {
 
 const (
 	// maxObjectBytes is the size of the largest object that etcd stores by default.
-	maxObjectBytes = 3 << 19
+	maxObjectBytes = 3 << 19 // 1.5 MiB
 	// maxEscapeFactor is how much JSON escaping can enlarge an object: the API server writes
 	// "<" as six bytes.
 	maxEscapeFactor = 6
@@ -73,7 +74,11 @@ const (
 // DefaultLimits returns the server's default limits. They fit an update of the largest object
 // that etcd can store.
 func DefaultLimits() Limits {
-	return Limits{Body: 2*maxEscapeFactor*maxObjectBytes + 1<<20, InFlight: 128 << 20, Concurrent: 512, Deadline: 3 * time.Second}
+	const (
+		objects       = 2 * maxEscapeFactor * maxObjectBytes // the new and the old one
+		restOfRequest = 1 << 20
+	)
+	return Limits{Body: objects + restOfRequest, InFlight: 128 << 20, Concurrent: 512, Deadline: 3 * time.Second}
 }
 
 // Load tracks the requests in flight across all handlers of a server. Create it with NewLoad.

@@ -86,8 +86,8 @@ const (
 
 var errNotReview = errors.New("the body is not an " + reviewAPIVersion + " " + reviewKind + " with a request and a uid")
 
-// decodeRequest decodes an AdmissionReview. On error it still returns a request, with the UID if
-// that could be read, so that the response can be an AdmissionReview.
+// decodeRequest decodes an AdmissionReview. On error it still returns a request. If decoding failed, that
+// request has the UID if it could be read, so that the response can be an AdmissionReview.
 func decodeRequest[T any](body []byte) (*request[T], error) {
 	var in requestEnvelope[T]
 	if err := bounded.Unmarshal(body, &in, objectDepth); err != nil {
@@ -102,8 +102,8 @@ func decodeRequest[T any](body []byte) (*request[T], error) {
 // objectDepth is the JSON nesting depth of object and oldObject in an AdmissionReview.
 const objectDepth = 2
 
-// decodeError wraps a decoding error, and makes the field path of a size error relative to the
-// object.
+// decodeError wraps a decoding error. In a size error, it shortens the field path instead: request.object.spec
+// becomes spec, and request.oldObject.spec becomes oldObject.spec.
 func decodeError(err error) error {
 	var many *bounded.TooMany
 	if errors.As(err, &many) {
@@ -121,8 +121,9 @@ func readUID(body []byte) types.UID {
 			UID types.UID `json:"uid"`
 		} `json:"request"`
 	}
-	// The UID precedes the object, and errors after it are ignored. If a malformed object could cause
-	// an HTTP error, its author could bypass a webhook whose failurePolicy is Ignore.
+	// Ignore the error: the UID precedes the object, so it is decoded even if the object is malformed.
+	// Without the UID, the response would be an HTTP error. The author of a malformed object could then
+	// bypass a webhook whose failurePolicy is Ignore.
 	_ = json.Unmarshal(body, &in, jsontext.AllowDuplicateNames(true))
 	return in.Request.UID
 }

@@ -17,9 +17,9 @@ import (
 
 // This file holds the admission handling of workloads, such as Deployments.
 
-// isWorkload reports whether r is a built-in workload resource that the chart's webhook rules send:
-// any but ReplicationController. No other resource is evaluated, because the resource is a metric
-// label and any client that reaches the port can choose it.
+// isWorkload reports whether the chart's webhook rules send r. They send every built-in workload resource
+// except ReplicationController. The handlers evaluate no other resource, because its name becomes a metric
+// label, and any client that reaches the port could create labels without limit.
 func isWorkload(r resource) bool {
 	return slices.ContainsFunc(workload.BuiltIn(), func(w workload.Resource) bool {
 		return w.Kind != "ReplicationController" && r == resource{w.Group, w.Version, w.Plural}
@@ -90,13 +90,15 @@ func MutateWorkload(config Config) http.Handler {
 	}))
 }
 
-// annotationsOf returns the annotations of an object in JSON. The result is not nil.
+// annotationsOf returns the annotations of an object in JSON. For an object without any, it returns an empty map,
+// because nil in Template.OldAnnotations means a create.
 func annotationsOf(object []byte) (map[string]string, error) {
 	var head struct {
 		Metadata review.Metadata `json:"metadata"`
 		Spec     bounded.Unread  `json:"spec"`
 	}
-	if err := bounded.Unmarshal(object, &head, 0); err != nil {
+	const limitDepth = 0 // the size limit applies to the whole text
+	if err := bounded.Unmarshal(object, &head, limitDepth); err != nil {
 		return nil, fmt.Errorf("read the old object: %w", err)
 	}
 	if head.Metadata.Annotations == nil {

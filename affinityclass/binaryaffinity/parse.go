@@ -45,7 +45,7 @@ func Path(pod *field.Path) *field.Path {
 	return pod.Child("metadata", "annotations").Key(Annotation)
 }
 
-// Of parses the value in a Pod's annotations. A missing annotation yields the empty value. An
+// Of parses the binary affinity value in a Pod's annotations. A missing annotation yields the empty value. An
 // annotation that is present but empty is an error.
 func Of(annotations map[string]string, at *field.Path) (Parsed, field.ErrorList) {
 	text, found := annotations[Annotation]
@@ -76,8 +76,8 @@ func Parse(text string, at *field.Path) (Parsed, field.ErrorList) {
 		parse = parseWeighted
 	}
 
-	value, errs := parse(members, at)
-	errs = append(findDuplicateKeys(members, at), errs...)
+	value, parseErrs := parse(members, at)
+	errs := append(findDuplicateKeys(members, at), parseErrs...)
 	if len(errs) > 0 {
 		return Parsed{}, errs[:min(len(errs), maxErrors)]
 	}
@@ -172,7 +172,7 @@ func readMembers(decoder *jsontext.Decoder, at *field.Path) (members []member, b
 			return nil, invalidJSONError(at)
 		}
 
-		m := member{name: name.String()}
+		m := member{name: name.String()} // the next read invalidates the token, and likewise raw below
 		raw, err := decoder.ReadValue()
 		if err != nil {
 			return nil, invalidJSONError(m.path(at))
@@ -280,7 +280,7 @@ const maxTypos = 3
 func suggestWord(m member) Word {
 	name := strings.ToLower(strings.ReplaceAll(m.name, "-", "_"))
 
-	// RequireWithout is the longest keyword, so a longer name cannot be within maxTypos of any keyword.
+	// RequireWithout is the longest keyword. A name that exceeds its length by more than maxTypos cannot match.
 	if len(name) <= len(RequireWithout)+maxTypos {
 		if word := suggest.Closest(name, Words(), maxTypos); word != "" {
 			return word
@@ -293,7 +293,8 @@ func suggestWord(m member) Word {
 	for _, verb := range []string{"require", "prefer"} {
 		if strings.HasPrefix(name, verb) {
 			sameVerb := slices.DeleteFunc(Words(), func(w Word) bool { return !strings.HasPrefix(string(w), verb) })
-			return suggest.Closest(name, sameVerb, maxTagLength)
+			const anyDistance = maxTagLength // no name or keyword is longer, so no edit distance is larger
+			return suggest.Closest(name, sameVerb, anyDistance)
 		}
 	}
 	return ""

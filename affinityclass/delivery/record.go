@@ -64,19 +64,19 @@ func (r *record) isValid() bool {
 		}
 	}
 
-	distinct := len(required)+len(preferred) == len(r.Places)
+	distinct := len(required)+len(preferred) == len(r.Places) // a repeated path has overwritten its map entry
 	valid := func(paths map[string]Part) bool { return len(paths) == 0 || validatePaths(paths) == nil }
 	return distinct && valid(required) && valid(preferred)
 }
 
 // undo returns the release as the user wrote it, without any delivered class.
 func (r Release) undo() Release {
-	before := readRecord(r.Record)
+	recorded := readRecord(r.Record)
 	r.Record = ""
 	r.PostRenderers = removeGeneratedRenderer(r.PostRenderers)
 
 	// The record is untrusted. No real class exceeds the limits, and undoing a larger one could be expensive.
-	class, ok := parseClass(before.Class)
+	class, ok := parseClass(recorded.Class)
 	if !ok || exceedsClassLimits(class) {
 		return r
 	}
@@ -84,15 +84,15 @@ func (r Release) undo() Release {
 	values := &tree{text: r.Values}
 	// Undo in reverse order. The placement that created a shared parent object then comes last, and finds it
 	// empty, so it can remove it.
-	for _, p := range slices.Backward(before.Places) {
+	for _, p := range slices.Backward(recorded.Places) {
 		p.undo(values, class)
 	}
 	r.Values = values.value()
 	return r
 }
 
-// exceedsClassLimits reports whether a recorded class is larger than the CRD allows. Each list has
-// at most 16 elements, and each term also includes the node selector's labels.
+// exceedsClassLimits reports whether a recorded class is larger than the CRD allows. The CRD allows at most
+// 16 elements in each list or map.
 func exceedsClassLimits(class *affinityclass.Scheduling) bool {
 	const maxItems = 16
 	terms := class.NodeAffinity.Required.NodeSelectorTerms
@@ -100,14 +100,16 @@ func exceedsClassLimits(class *affinityclass.Scheduling) bool {
 		return true
 	}
 	return slices.ContainsFunc(terms, func(term corev1.NodeSelectorTerm) bool {
-		return len(term.MatchExpressions)+len(term.MatchFields) > 3*maxItems // expressions, fields and labels
+		// A delivered term combines three lists: its own expressions, its own fields and the node selector's labels.
+		return len(term.MatchExpressions)+len(term.MatchFields) > 3*maxItems
 	})
 }
 
-// undo restores the user's value at p.Path. It leaves alone a value too large to have been delivered.
+// undo restores the user's value at p.Path. It does nothing if the value no longer exists, or is too
+// large to have been delivered.
 func (p *placement) undo(values *tree, class *affinityclass.Scheduling) {
 	m := p.merger()
-	steps := slices.Concat(p.Path, m.below)
+	steps := slices.Concat(p.Path, m.below) // in an affinity, the merged list of terms lies below p.Path
 	current, ok := values.get(steps)
 	if !ok || current == nil || len(current) > maxRecordBytes {
 		return

@@ -22,6 +22,7 @@ const maxYAMLValues = 3 << 20
 // convertYAML converts YAML to JSON and returns the paths of duplicate keys. As in kubectl, the last
 // occurrence wins. A key that overrides one merged with "<<" is not a duplicate.
 func convertYAML(text []byte) (unique []byte, duplicates []string, err error) {
+	// Each value takes at least one byte, so the values of a shorter text need not be counted.
 	if len(text) > maxYAMLValues && bounded.YAMLValues(text) > maxYAMLValues {
 		message := fmt.Sprintf("the object has more than %d values; the API server accepts at most 3 MiB", maxYAMLValues)
 		return nil, nil, explainedError{message, ErrTooLarge}
@@ -73,12 +74,12 @@ func dedupeJSON(text []byte) (unique []byte, duplicates []string, err error) {
 	}
 
 	var content any
-	strict, err := kjson.UnmarshalStrict(text, &content, kjson.DisallowDuplicateFields)
-	if len(strict) == 0 || err != nil {
+	duplicateErrs, err := kjson.UnmarshalStrict(text, &content, kjson.DisallowDuplicateFields)
+	if len(duplicateErrs) == 0 || err != nil {
 		return text, nil, err
 	}
 
-	for _, each := range strict {
+	for _, each := range duplicateErrs {
 		var field kjson.FieldError
 		if errors.As(each, &field) {
 			duplicates = append(duplicates, field.FieldPath())

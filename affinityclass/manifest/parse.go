@@ -31,7 +31,8 @@ type rawValue struct {
 }
 
 // parseValues parses text as a sequence of JSON values or, failing that, as one YAML document. A YAML
-// flow mapping also starts with a brace. line is the first line of text.
+// flow mapping also starts with a brace, so the first character does not decide. line is the line of the file at
+// which text starts. errLine is the line of the file at which err was found.
 func parseValues(text []byte, line int) (values []rawValue, errLine int, err error) {
 	trimmed := bytes.TrimSpace(text)
 	if !bytes.HasPrefix(trimmed, []byte("{")) {
@@ -91,7 +92,7 @@ var jsonStart = regexp.MustCompile(`^\{\s*"`)
 // a document marker. If the text has none of those, the converter has read all of it.
 func mayHaveTrailingContent(text, converted []byte) bool {
 	// The loop below can check only a mapping, and recognizes only the usual line ends.
-	isMapping := converted[0] == '{'
+	isMapping := converted[0] == '{' // JSON is never empty
 	if !isMapping || hasUnusualLineBreak(text) {
 		return true
 	}
@@ -147,7 +148,10 @@ func checkTrailingContent(text []byte) error {
 	return err
 }
 
-// parseJSONValues is parseValues for a sequence of JSON values. On an error, it also returns the values before it.
+// parseJSONValues is parseValues for a sequence of JSON values. text must not be empty.
+//
+// On an error, it also returns the values before the error. The exception is a YAML comment, for which it returns no
+// values and an errLine of 0.
 func parseJSONValues(text []byte, line int) (values []rawValue, errLine int, err error) {
 	// The fast path is for one object without duplicate fields, as an item of a List usually is.
 	if text[0] == '{' && text[len(text)-1] == '}' && jsontext.Value(text).IsValid() {
@@ -168,6 +172,7 @@ func parseJSONValues(text []byte, line int) (values []rawValue, errLine int, err
 		if errors.Is(err, io.EOF) {
 			return values, 0, nil
 		}
+		// Advance line to the start of this value.
 		line += bytes.Count(text[previousStart:start], []byte("\n"))
 		previousStart = start
 		if err != nil {
@@ -230,6 +235,7 @@ func firstLine(text []byte) int {
 	return 0
 }
 
+// yamlLine matches the start of a YAML error, such as "yaml: line 3: ", and captures the line number if there is one.
 var yamlLine = regexp.MustCompile(`^.*?yaml: (?:line (\d+): )?`)
 
 // splitYAMLError splits a YAML error into its line index, from 0, and its message. That line is
@@ -275,10 +281,11 @@ func jsonItemLines(object []byte, line int) map[int]int {
 	items := newJSONItems(bytes.NewReader(object))
 	items.open()
 	for {
-		_, at, err := items.next()
-		if err != nil {
+		_, linesBefore, err := items.next()
+		if err != nil { // io.EOF after the last item
 			return lines
 		}
-		lines[len(lines)] = line + at
+		item := len(lines)
+		lines[item] = line + linesBefore
 	}
 }

@@ -28,11 +28,12 @@ func (s *Snapshot) Governed() iter.Seq2[string, Namespace] {
 	}
 }
 
-// Basis returns the serializable form of the snapshot. Objects keep only their names and specs, and
-// what makes a class the default.
+// Basis returns the serializable form of the snapshot. Objects keep only their names and specs.
+// A class that is marked as the default also keeps that annotation and its creation time, because the newest of
+// several such classes applies.
 func (s *Snapshot) Basis() *Basis {
 	b := &Basis{Namespaces: maps.Collect(s.Governed())}
-	for name, entry := range s.classes.withPrefix("") {
+	for name, entry := range s.classes.withPrefix("") { // the empty prefix selects all entries, sorted by name
 		class := v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: entry.spec}
 		if entry.isDefault {
 			class.Annotations = map[string]string{IsDefaultClassAnnotation: "true"}

@@ -24,13 +24,13 @@ import (
 type Config struct {
 	State    *state.State  // must list classes, exemptions and nodes in Options.Whole
 	Client   client.Client // used only for writes
-	Changes  *Changes
-	Usage    *Usage
-	Children *Children
-	Closed   *Closed
-	Live     Referrers
+	Changes  *Changes      // enqueues changed classes and exemptions
+	Usage    *Usage        // counts the references to each class, from the cache
+	Children *Children     // enqueues releases whose class, or whose child releases' class, may be out of date
+	Closed   *Closed       // enqueues releases whose values schema rejects the injected class
+	Live     Referrers     // lists the references to a class, from the API server
 	Log      logr.Logger
-	// Recorder records Events on releases, and Conditions records Events on classes.
+	// Both record Events: Recorder on releases, and Conditions on classes.
 	Recorder, Conditions record.EventRecorder
 	// Checks, Placements, Views and Reports are optional. Each is disabled if nil.
 	Checks     *ReleaseChecks

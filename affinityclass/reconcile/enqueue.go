@@ -17,8 +17,8 @@ import (
 type queue = workqueue.TypedRateLimitingInterface[ctrlreconcile.Request]
 
 // enqueuer adds names to a controller's work queue while this replica is the leader, and drops them
-// otherwise. Dropping is safe because a new leader first reconciles everything. It never blocks,
-// keeps no queue after the lease is lost, and is safe for concurrent use.
+// otherwise. Dropping is safe because a new leader first reconciles everything. An enqueuer never
+// blocks, and is safe for concurrent use.
 type enqueuer struct {
 	mu    sync.Mutex
 	queue queue // nil unless this replica is the leader
@@ -79,7 +79,8 @@ func (c *Changes) Changed(kind schema.GroupKind, name types.NamespacedName, clas
 	}
 }
 
-// enqueueAll returns an event source that attaches r and enqueues every object of a kind.
+// enqueueAll returns an event source for a controller. When the controller starts, the source attaches r to its
+// queue, and enqueues every object of a kind.
 func enqueueAll[T client.Object](r *enqueuer, s *state.State, kind schema.GroupKind) func(context.Context, queue) error {
 	return func(ctx context.Context, q queue) error {
 		r.attach(ctx, q)

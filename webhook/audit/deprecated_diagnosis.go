@@ -36,8 +36,9 @@ func (e *Evaluator) NewDiagnosis() *Diagnosis {
 	return &Diagnosis{evaluator: e, found: diagnose.New(diagnose.Input{Result: empty})}
 }
 
-// with returns the underlying diagnosis, updated with the exported fields and with the context for its reads.
-func (d *Diagnosis) with(ctx context.Context) *diagnose.Diagnosis {
+// prepare copies the exported fields, which the caller may have changed, into the underlying diagnosis, and returns
+// that diagnosis. Its reads then use ctx.
+func (d *Diagnosis) prepare(ctx context.Context) *diagnose.Diagnosis {
 	d.found.Cluster.Adoption = d.Adopting
 	d.found.ExtraReleases = d.Releases
 	d.found.Lookups = &lookups{ctx: ctx, scanner: &Scanner{}, evaluator: d.evaluator}
@@ -47,33 +48,41 @@ func (d *Diagnosis) with(ctx context.Context) *diagnose.Diagnosis {
 // AddPod looks for the problems of an existing Pod. It reports whether one of its volumes is outside its class.
 func (d *Diagnosis) AddPod(ctx context.Context, pod *Pod, v *review.Verdict) (stranded bool) {
 	it := admit.NewItem(inventory.PodSubject(new(pod.forInventory())), new(*v))
-	diagnose.CheckPod(d.with(ctx), it)
+	diagnose.CheckPod(d.prepare(ctx), it)
 	return d.found.IsStranded(it)
 }
 
 // AddTemplate looks for the problems of a workload, given the verdict on one of its templates.
 func (d *Diagnosis) AddTemplate(ctx context.Context, t *Templates, v *review.Verdict) {
-	diagnose.CheckTemplate(d.with(ctx), admit.NewItem(inventory.TemplateSubject(t.compact, nil), new(*v)))
+	subject := inventory.TemplateSubject(t.compact, nil) // the caller passes only the verdict, not its request
+	diagnose.CheckTemplate(d.prepare(ctx), admit.NewItem(subject, new(*v)))
 }
 
 // AddControlled checks the volumes of a workload for which Requests returns nothing because its
 // controller stands for it. It ignores other workloads.
 func (d *Diagnosis) AddControlled(ctx context.Context, t *Templates) {
-	if request := t.compact.Storage; request != nil && !d.evaluator.Never(request.Namespace) {
-		v := d.evaluator.Verdict(ctx, new(*request))
-		diagnose.CheckUnmountedClaims(d.with(ctx), admit.NewItem(inventory.TemplateSubject(t.compact, request), &v))
+	request := t.compact.Storage // set only for such a workload
+	if request == nil {
+		return
 	}
+	isExcluded := d.evaluator.Never(request.Namespace)
+	if isExcluded {
+		return
+	}
+
+	v := d.evaluator.Verdict(ctx, new(*request))
+	diagnose.CheckUnmountedClaims(d.prepare(ctx), admit.NewItem(inventory.TemplateSubject(t.compact, request), &v))
 }
 
 // AddIgnored reports the class annotations and labels that have no effect. AddPod and AddTemplate include this.
 func (d *Diagnosis) AddIgnored(object Object, v *review.Verdict, annotations map[string]string) {
-	diagnose.CheckIgnored(d.with(context.Background()), admit.NewItem(&inventory.Subject{Object: object}, new(*v)), annotations)
+	diagnose.CheckIgnored(d.prepare(context.Background()), admit.NewItem(&inventory.Subject{Object: object}, new(*v)), annotations)
 }
 
 // AddRelease looks for the problems of a release. complete is true if all Pods and workloads of its
 // target namespace were added before.
 func (d *Diagnosis) AddRelease(ctx context.Context, release *lineage.Object, complete bool) {
-	diagnose.CheckRelease(d.with(ctx), release, complete)
+	diagnose.CheckRelease(d.prepare(ctx), release, complete)
 }
 
 // Problems returns the problems that were found, sorted by reason and message. Objects with the same message
@@ -86,7 +95,8 @@ func (d *Diagnosis) Problems() []Problem {
 	positions := map[key]int{} // in problems
 
 	problems := []Problem{}
-	for _, f := range advise.Run(d.found, nil).Findings { // no fix is tried for an Item without a Workload
+	// Run needs no Trials, because it tries out no fix for an Item without a Workload, and these Items have none.
+	for _, f := range advise.Run(d.found, nil).Findings {
 		p := newProblem(f)
 		k := key{f.Group, p.Message}
 		if at, listed := positions[k]; listed {
@@ -94,8 +104,8 @@ func (d *Diagnosis) Problems() []Problem {
 			continue
 		}
 
-		p.Workload = Object{}
-		p.Objects = slices.Clone(p.Objects)
+		p.Workload = Object{}               // the Problem may come to cover several workloads
+		p.Objects = slices.Clone(p.Objects) // later findings append to it
 		positions[k] = len(problems)
 		problems = append(problems, p)
 	}

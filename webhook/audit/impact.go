@@ -44,9 +44,10 @@ type alternative struct {
 	applied []appliedObject
 }
 
-// AddAlternative adds another possible version of the change. It has the same objects as the call of Foretell, and
-// one document for each earlier call of Apply. A workload that does worse in that version is reported as unknown,
-// with why as the reason.
+// AddAlternative adds another possible version of the change. changes must name the same objects as the
+// changes that are passed to Foretell. applied must have one document for each earlier call of Apply, in the same order.
+//
+// A workload that does worse in that version is reported as unknown, with why as the reason.
 func (sc *Scanner) AddAlternative(why string, changes []Change, applied []*manifest.Document) error {
 	other := alternative{why: why, changes: changes}
 	for i, d := range applied {
@@ -100,14 +101,15 @@ func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes .
 	}
 
 	report := &ImpactReport{Rejected: sc.rejected, Caveats: slices.Clone(sc.caveats)}
-	if !after.admitted.Cluster.InServer { // the server's warnings list only the changes
+	// The server's warnings list only the changes, so it does not need the complete scan.
+	if !after.admitted.Cluster.InServer {
 		report.After = newScan(after)
 	}
 
 	// 3. Repeat that for each alternative, which overwrites the same objects in the State.
-	likely := compared.Regressed()
+	likelyRegressions := compared.Regressed()
 	for _, other := range sc.alternatives {
-		otherwise, _, err := sc.applyAndCompare(ctx, before, other.changes, other.applied)
+		comparedOther, _, err := sc.applyAndCompare(ctx, before, other.changes, other.applied)
 		if err != nil {
 			return nil, err
 		}
@@ -119,11 +121,12 @@ func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes .
 			sc.Note(other.why + "; in the worse case, " + sc.rejected[0])
 		}
 		// If the alternative lacks a regression of the likely version, that regression is not certain.
-		avoidsRegression := !otherwise.Regressed().Includes(likely)
+		avoidsRegression := !comparedOther.Regressed().Includes(likelyRegressions)
 		if avoidsRegression && !slices.Contains(report.Caveats, other.why) {
 			report.Caveats = append(report.Caveats, other.why)
 		}
-		compared.AddDoubts(otherwise, other.why)
+		// Conversely, a workload that does worse in the alternative becomes unknown.
+		compared.AddDoubts(comparedOther, other.why)
 	}
 
 	report.Notes = sc.Notes()
@@ -175,10 +178,11 @@ func (sc *Scanner) applyAndCompare(ctx context.Context, before *baseline, change
 		return nil, nil, err
 	}
 
+	// The scans cover every namespace, but the report covers only those that ListedIn has selected, if any.
 	listed := slices.DeleteFunc(slices.Clone(in.Subjects), func(s *inventory.Subject) bool { return !sc.isListed(s.Object.Namespace) })
 	compared := compare.Run(compare.Input{Before: before.side, After: side, Subjects: listed, Accounts: before.accounts, Nodes: change.Nodes})
 	for _, unread := range compared.Unread {
-		sc.inventory.NoteUnread("", unread)
+		sc.inventory.NoteUnread(corev1.NamespaceAll, unread)
 	}
 	return compared, after, nil
 }
@@ -191,7 +195,7 @@ func (sc *Scanner) nodeChanges(changes []Change) (nodes []inventory.NodeChange) 
 			continue
 		}
 
-		before, _ := state.Object[*corev1.Node](sc.state, state.Node, client.ObjectKeyFromObject(after))
+		before, _ := state.Object[*corev1.Node](sc.state, state.Node, client.ObjectKeyFromObject(after)) // nil for a new Node
 		if change.Gone {
 			after = nil
 		}
@@ -223,14 +227,15 @@ func (sc *Scanner) candidateCreators(changes []Change) []string {
 func (sc *Scanner) scanSide(ctx context.Context, evaluator *Evaluator, in *inventory.Inventory, change inventory.Change, accounts []string) (*compare.Side, *stages, error) {
 	e := evaluator.core
 	scenario := sc.scenario(evaluator)
-	scenario.Namespaces = nil // the Pods of the other namespaces may move too
+	scenario.Namespaces = nil // scan all namespaces, because the change may move the Pods of any
 
 	side := compare.NewSide()
 	var first *stages
+	toScan := in
 	for _, account := range accounts {
-		change.Creator = evaluate.ExampleUsername(account)
+		change.Creator = evaluate.ExampleUsername(account) // an account may end in a wildcard
 		scenario.Change = new(change)
-		found, err := sc.run(ctx, evaluator, in, scenario)
+		found, err := sc.run(ctx, evaluator, toScan, scenario)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -239,7 +244,7 @@ func (sc *Scanner) scanSide(ctx context.Context, evaluator *Evaluator, in *inven
 		first = cmp.Or(first, found)
 
 		// For the next account, keep only the subjects whose creator cannot be inferred from their controller.
-		in = in.Filter(func(s *inventory.Subject) bool { return e.IsCreatorOpen(s.Request) })
+		toScan = toScan.Filter(func(s *inventory.Subject) bool { return e.IsCreatorOpen(s.Request) })
 	}
 
 	// The scans cover Pods and templates. Add the releases, and the custom workloads that have no Pod to evaluate.

@@ -11,7 +11,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file defines the result of a scan.
+// This file defines the result of a scan. A Scan has a WorkloadRecord for each workload, and the record has a
+// Standing for each of the workload's Pods and Pod templates.
+//
+// The type Problem holds any finding of a scan, whatever its severity. Even a note is a Problem value.
 
 // Scan describes every workload: what is observed now, and what would happen if its Pods were
 // created again.
@@ -20,8 +23,9 @@ type Scan struct {
 	// Standings has an entry for each Pod template and then for each Pod. It leaves out a template
 	// that adds nothing to that of its controller.
 	Standings []*Standing
-	// Problems lists the warnings and problems that verdicts do not show, and Notes the findings that
-	// the policy does not cause. Both are sorted by reason and message.
+	// Problems and Notes list the findings that verdicts do not show. Notes has those of SeverityNote, which
+	// the policy does not cause, and Problems has the rest. Both are sorted by reason and message, except that
+	// the findings about Kueue come last.
 	Problems, Notes []Problem
 	// Unread lists what could not be read, so that a problem may have been missed.
 	Unread []error
@@ -57,9 +61,10 @@ type WorkloadRecord struct {
 	// Worst is the Pod or template with the worst prediction, preferably a template.
 	Worst     *Standing
 	Standings []*Standing // its templates, then its Pods
-	Problems  []*Problem  // the findings that name it or one of its Pods, including notes
-	// Findings lists all that needs attention, the most severe first: what its verdicts show, and those
-	// of the Problems that are about the workload and not about its release. Reports take the reason and
+	// Problems has the entries of Scan.Problems and Scan.Notes that name the workload or one of its Pods.
+	Problems []*Problem
+	// Findings lists all that needs attention, the most severe first. It overlaps with Problems: it adds what
+	// the workload's verdicts show, and leaves out what is about its release. Reports take the reason and
 	// the severity from here.
 	Findings []*Problem
 
@@ -117,10 +122,10 @@ type Standing struct {
 	Object Object
 	Path   string // path of the template; empty for a Pod
 	Node   string
-	Stand
+	Stand  // the verdict, with its reason and message
 	// Source says where the classes come from that are not the release's own.
 	Source string
-	// Outdated has the same meaning as in a Finding.
+	// Outdated is true for a Pod that violates its class, if its replacement would not.
 	Outdated bool
 	// Stranded is true for a Pod that has a volume outside its class.
 	Stranded bool
@@ -128,7 +133,8 @@ type Standing struct {
 	Missing int
 	// Idle is true for a template whose workload is suspended, finished or scaled to zero.
 	Idle bool
-	// Gated is true for a Pod that has scheduling gates. Its verdict is that on their removal.
+	// Gated is true for a Pod that has scheduling gates. Its verdict is the one that it would get
+	// when the gates are removed.
 	Gated bool
 	// Unschedulable is the scheduler's message in the status of a Pod for which it found no node.
 	Unschedulable string
@@ -147,6 +153,6 @@ func (s *Standing) Review() (*review.Request, *review.Verdict) {
 // the advice of its template if both have the same reason, so the Pods of a workload agree.
 func (s *Standing) Advice() Advice { return Advice(s.Workload.advice.OnItem(s.item)) }
 
-// RefusedOwner returns the kind of owner that the server may not read, if that is behind the verdict.
+// RefusedOwner returns the kind of an owner that the server may not read, if that is the cause of the verdict.
 // It returns "" if there is another cause, such as the caller's own RBAC permissions.
 func (s *Standing) RefusedOwner() string { return s.item.ForbiddenOwner() }

@@ -25,7 +25,8 @@ func NewBuilder(settings Settings, compact bool) *Builder {
 	return &Builder{Spec: spec, decisionIndex: map[string]int{}, labelsIndex: map[string]int{}}
 }
 
-// Skip records why a sample has no decision, and reports whether there was room.
+// Skip records why a sample has no decision, and reports whether there was room. A sample holds the scheduling
+// fields that the Pods of one owner share.
 func (b *Builder) Skip(id string, reason Reason) bool {
 	if !b.reserve(len(id) + len(reason) + len(`"":"",`)) {
 		return false
@@ -34,9 +35,10 @@ func (b *Builder) Skip(id string, reason Reason) bool {
 	return true
 }
 
-// Add adds a decision, and reports whether there was room. One that exceeds MaxDecisionBytes is skipped.
+// Add adds a decision, and reports whether there was room. For a decision that exceeds MaxDecisionBytes, it
+// calls Skip instead, and returns that result.
 func (b *Builder) Add(d *Decision) bool {
-	owner := d.OwnerReferences[0].UID
+	owner := d.OwnerReferences[0].UID // NewSample rejects a Pod without owners
 	keySize := len(owner) + len(`"":[],`)
 	size := keySize + len(encode(d))
 	if size > MaxDecisionBytes {
@@ -54,10 +56,11 @@ func (b *Builder) Add(d *Decision) bool {
 	return true
 }
 
-// addCompact adds a decision in the compact format. size is what the owner's key needs.
-func (b *Builder) addCompact(owner types.UID, p parts, size int) bool {
+// addCompact adds a decision in the compact format. keySize is the number of bytes that the owner's key needs.
+func (b *Builder) addCompact(owner types.UID, p parts, keySize int) bool {
 	compact := b.Spec.Compact
 	entry := p.entry
+	size := keySize
 
 	// Reuse the parts that are already stored. A new one gets the next index, and needs room.
 	decisionJSON := encode(p.shared)

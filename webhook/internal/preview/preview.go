@@ -42,7 +42,7 @@ type Draft struct {
 	// OldWorkload is the JSON of the workload before an update, or nil.
 	OldWorkload []byte
 	// All is set if the user may list nodes and Pods in the whole cluster. Other users get only
-	// counts, and none that depends on the labels or affinity of other namespaces' Pods.
+	// counts. Those counts do not depend on the labels or affinity of Pods in other namespaces.
 	All bool
 	// Now is the time of the request, for exemptions that expire.
 	Now time.Time
@@ -52,6 +52,7 @@ type Draft struct {
 
 // Limits on previews.
 const (
+	// maxLines limits the warnings of one preview.
 	maxLines = 4
 	// maxObjectValues limits the size of the object, in JSON values.
 	maxObjectValues = 1 << 14
@@ -87,7 +88,7 @@ func (r *Previewer) previewLines(draft *Draft) []string {
 	const busy = "skipped: too many previews are running; try again"
 
 	// Take the tenant's only slot, and then a shared one. A preview never waits for a slot.
-	tenant := tenantv1.Top(draft.Namespace)
+	tenant := tenantv1.Top(draft.Namespace) // nested tenants share the slot of their top-level tenant
 	_, isRunning := r.busyTenants.LoadOrStore(tenant, nil)
 	if isRunning {
 		return []string{busy}
@@ -107,10 +108,13 @@ func (r *Previewer) previewLines(draft *Draft) []string {
 	if len(pods.requests) == 0 {
 		return nil // the workload has no Pods
 	}
-	if rejected := pods.requests[0].Admission.Rejected; rejected != "" {
+
+	// The Pods come from one template, so the first stands for all.
+	first := pods.requests[0]
+	if rejected := first.Admission.Rejected; rejected != "" {
 		return []string{"no Pod would be created: " + rejected}
 	}
-	if !draft.All && pods.requests[0].Crosses() {
+	if !draft.All && first.Crosses() {
 		return []string{"skipped: its affinity refers to Pods in other namespaces, which you may not list"}
 	}
 
@@ -122,6 +126,7 @@ func (r *Previewer) previewLines(draft *Draft) []string {
 		return r.addStaleNotice(lines)
 	}
 
+	// ReadState fails for one of two reasons.
 	select {
 	case <-draft.Done: // timed out in the queue
 		return []string{busy}
@@ -151,11 +156,13 @@ func (d *previewPods) preview(s *placement.Snapshot, draft *Draft, scheduler *pl
 	d.limitToNodes(s.Nodes())
 	options := placement.Options{Limit: maxSteps, Done: draft.Done, Scheduler: scheduler}
 	if !draft.All {
-		options.Heard = draft.Namespace // do not reveal the anti-affinity of other namespaces' Pods
+		// Apply only the anti-affinity of this namespace's Pods, so as not to reveal that of others.
+		options.Heard = draft.Namespace
 	}
 	previews := placement.Rank(s, d.requests, options)
 
-	// Drop the last result if the work limit left it incomplete.
+	// Rank stops at the request that exceeds the work limit, and marks its incomplete preview as Cut. Drop that one.
+	// previews is not empty, because limitToNodes keeps at least one request.
 	last := len(previews) - 1
 	if previews[last].Cut {
 		previews = previews[:last]

@@ -30,8 +30,8 @@ type Policies interface {
 	Live(ctx context.Context, namespace string, classes []string) (*policy.Snapshot, error)
 }
 
-// Watched returns the cached policy without reading the namespace, if the Policies can do that. A
-// namespace that is not cached then counts as ungoverned.
+// Watched is like Policies.Current, but does not read a namespace that is not cached. Such a namespace counts
+// as ungoverned. If policies has no Watched method, it falls back to Current.
 func Watched(ctx context.Context, policies Policies, namespace string) (*policy.Snapshot, error) {
 	type watcher interface {
 		Watched(ctx context.Context, namespace string) (*policy.Snapshot, error)
@@ -58,28 +58,29 @@ type State interface {
 	Live(ctx context.Context, namespace string) (*placement.Snapshot, error)
 }
 
-// Aged is a State that may lag behind the cluster.
+// Aged is an optional interface of a State that may lag behind the cluster.
 type Aged interface {
 	// Age returns the time since the last watch event.
 	Age() time.Duration
 }
 
-// Following is a State that can wait for its cache to catch up, which is faster than a list in a
-// large cluster.
+// Following is an optional interface of a State that can wait for its cache to catch up. In a large
+// cluster, that is faster than a list.
 type Following interface {
 	// ReadSince calls f with a snapshot that includes every write made before the call. It returns
 	// false if that could not be confirmed in time; the caller must then discard what f saw.
 	ReadSince(ctx context.Context, namespace string, f func(*placement.Snapshot)) bool
 }
 
-// Shared is a State that queues readers fairly by tenant.
+// Shared is an optional interface of a State that queues readers fairly by tenant.
 type Shared interface {
 	// ReadFor is like Read, but waits in the namespace's queue. It also returns false if done is
 	// closed first.
 	ReadFor(done <-chan struct{}, namespace string, f func(*placement.Snapshot)) bool
 }
 
-// ReadState calls f with the cached snapshot, through the namespace's queue if the state has one.
+// ReadState calls f with the cached snapshot, through the namespace's queue if the state has one. It
+// reports whether f was called.
 func ReadState(state State, done <-chan struct{}, namespace string, f func(*placement.Snapshot)) bool {
 	if shared, ok := state.(Shared); ok {
 		return shared.ReadFor(done, namespace, f)

@@ -50,15 +50,16 @@ func csiDriverName(provisioner string) string {
 func (a *Attached) CSI() bool { return !strings.Contains(a.Driver, "/") }
 
 // Attached returns the CSI volume for an inline disk or a claim. It returns false if no CSI driver
-// counts the volume. node is the CSINode, or nil. Without one, in-tree volumes are not translated.
+// counts the volume. claim is ignored for an inline disk, and namespace is used only for one. node is the CSINode.
+// If it is nil, in-tree volumes are not translated.
 // Source: checkAttachableInlineVolume and getCSIDriverInfo of kube-scheduler's plugin nodevolumelimits, v1.37.2.
-func (v *StorageView) Attached(of *podinfo.Volume, claim *v1.PersistentVolumeClaim, namespace string, node *storagev1.CSINode) (Attached, bool) {
-	if of.Disk != nil {
-		plugin, _ := translator.GetInTreePluginNameFromSpec(nil, of.Disk)
+func (v *StorageView) Attached(podVolume *podinfo.Volume, claim *v1.PersistentVolumeClaim, namespace string, node *storagev1.CSINode) (Attached, bool) {
+	if disk := podVolume.Disk; disk != nil {
+		plugin, _ := translator.GetInTreePluginNameFromSpec(nil, disk) // on an error, plugin is "", which is not migrated
 		if node == nil || !isCSIMigrationOn(plugin) {
 			return Attached{}, false
 		}
-		return csiIdentity(translator.TranslateInTreeInlineVolumeToCSI(logr.Discard(), of.Disk, namespace))
+		return csiIdentity(translator.TranslateInTreeInlineVolumeToCSI(logr.Discard(), disk, namespace))
 	}
 
 	if claim == nil {
@@ -77,7 +78,7 @@ func (v *StorageView) Attached(of *podinfo.Volume, claim *v1.PersistentVolumeCla
 }
 
 // csiIdentity returns the driver and handle of a volume. It returns false if the volume lacks either, or
-// if its translation to CSI failed.
+// if its translation to CSI failed. translationErr is nil for a volume that needed no translation.
 func csiIdentity(pv *v1.PersistentVolume, translationErr error) (Attached, bool) {
 	if translationErr != nil || pv == nil || pv.Spec.CSI == nil {
 		return Attached{}, false
@@ -142,16 +143,17 @@ func FindNodeDriver(node *storagev1.CSINode, driver string) *storagev1.CSINodeDr
 // node named like. Overlay.SetNode uses it to add a hypothetical node that resembles an existing one.
 func (v *StorageView) withNode(n *v1.Node, like string) *StorageView {
 	var objects []metav1.Object
-	if node := v.Node(like); node != nil {
-		node = node.DeepCopy()
-		node.Name = n.Name
-		objects = append(objects, node)
+	if original := v.Node(like); original != nil {
+		csiNode := original.DeepCopy()
+		csiNode.Name = n.Name
+		objects = append(objects, csiNode)
 	}
 
 	for slice := range allObjects[*resourcev1.ResourceSlice](v) {
 		if slice.Spec.NodeName == nil || *slice.Spec.NodeName != like {
 			continue
 		}
+		// Prefix the names, so that the copy and its pool are distinct from the originals.
 		slice = slice.DeepCopy()
 		slice.Name = n.Name + "/" + slice.Name
 		slice.Spec.NodeName = &n.Name

@@ -9,8 +9,8 @@ import (
 // Resources holds amounts by resource. The resources that every node has are stored inline to avoid
 // a map lookup.
 type Resources struct {
-	fixed [podinfo.FixedResources]int64
-	more  map[string]int64 // all other resources, by name; may be nil
+	fixed [podinfo.FixedResources]int64 // cpu, memory and ephemeral-storage, indexed by Resource.Number
+	more  map[string]int64              // all other resources, by name; may be nil
 }
 
 func resourcesOf(list []podinfo.ResourceAmount) Resources {
@@ -22,33 +22,34 @@ func resourcesOf(list []podinfo.ResourceAmount) Resources {
 }
 
 // Of returns the amount of one resource.
-func (r *Resources) Of(of podinfo.Resource) int64 {
-	if of.Number < podinfo.FixedResources {
-		return r.fixed[of.Number]
+func (r *Resources) Of(resource podinfo.Resource) int64 {
+	if resource.Number < podinfo.FixedResources {
+		return r.fixed[resource.Number]
 	}
-	return r.more[of.Name]
+	return r.more[resource.Name]
 }
 
 // addAmount adds to one resource. Entries that reach zero are deleted, because Pod authors can
 // invent any number of resource names.
-func (r *Resources) addAmount(of podinfo.Resource, amount int64) {
-	if of.Number < podinfo.FixedResources {
-		r.fixed[of.Number] += amount
+func (r *Resources) addAmount(resource podinfo.Resource, amount int64) {
+	if resource.Number < podinfo.FixedResources {
+		r.fixed[resource.Number] += amount
 		return
 	}
 
 	if r.more == nil {
 		r.more = map[string]int64{}
 	}
-	r.more[of.Name] += amount
-	if r.more[of.Name] == 0 {
-		delete(r.more, of.Name)
+	r.more[resource.Name] += amount
+	if r.more[resource.Name] == 0 {
+		delete(r.more, resource.Name)
 	}
 }
 
 // list returns the amount of every resource.
 func (r *Resources) list() []podinfo.ResourceAmount {
 	var all []podinfo.ResourceAmount
+	// The names are in the order of r.fixed.
 	for i, name := range []v1.ResourceName{v1.ResourceCPU, v1.ResourceMemory, v1.ResourceEphemeralStorage} {
 		all = append(all, podinfo.ResourceAmount{Resource: podinfo.ResourceOf(string(name)), Amount: r.fixed[i]})
 	}
@@ -66,7 +67,7 @@ type Load struct {
 	Pinned  int64           // whole CPUs pinned by Machines
 }
 
-// add adds others, multiplied by times, to l.
+// add adds others, multiplied by times, to l. A negative times subtracts.
 func (l *Load) add(others *Load, times int64) {
 	l.Count += times * others.Count
 	l.NonZero = l.NonZero.Plus(others.NonZero, times)

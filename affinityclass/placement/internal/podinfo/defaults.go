@@ -16,7 +16,7 @@ import (
 // AdmitFunc modifies a new Pod as admission would. See podmodel.Admit.
 type AdmitFunc func(*v1.Pod) podmodel.Result
 
-// FromNewPod builds a request from a Pod that has not been stored yet, applying the API server's
+// FromNewPod builds the PodInfo of a Pod that has not been stored yet, applying the API server's
 // defaults and then admit, which may be nil. It takes ownership of pod and modifies it.
 func FromNewPod(pod *v1.Pod, admit AdmitFunc) (*PodInfo, error) {
 	pod.Namespace = cmp.Or(pod.Namespace, metav1.NamespaceDefault)
@@ -28,17 +28,19 @@ func FromNewPod(pod *v1.Pod, admit AdmitFunc) (*PodInfo, error) {
 	}
 	stripUnusedFields(pod)
 
-	r, err := fromUnstoredPod(pod)
+	info, err := fromUnstoredPod(pod)
 	if err != nil {
 		return nil, err
 	}
-	r.setAdmission(admission)
-	return r, nil
+	info.setAdmission(admission)
+	return info, nil
 }
 
-// setAdmission records the result of admission, if it was modelled. Before admission, a Pod has only the names
-// of its PriorityClass and RuntimeClass, so unmodelledFeatures has listed preemption and overhead as unknown.
-// setAdmission removes the entries that admission has settled.
+// setAdmission records the result of admission, which is nil if admission was not modelled.
+//
+// It also shortens r.Unmodelled, the list of features whose effect is unknown. That list assumes a Pod before
+// admission, which has only the names of its PriorityClass and RuntimeClass. It may therefore include preemption
+// and overhead, which admission settles.
 func (r *PodInfo) setAdmission(result *podmodel.Result) {
 	if result == nil {
 		return
@@ -47,10 +49,14 @@ func (r *PodInfo) setAdmission(result *podmodel.Result) {
 	r.Admitted = true
 	r.Admission = *result
 	r.Unmodelled = slices.DeleteFunc(r.Unmodelled, func(feature string) bool {
-		if feature == Preemption {
+		switch feature {
+		case Preemption:
 			return r.Pod.Spec.Priority != nil // admission has resolved the PriorityClass
+		case runtimeOverhead:
+			return true
+		default:
+			return false
 		}
-		return feature == runtimeOverhead
 	})
 }
 

@@ -8,8 +8,8 @@ import (
 
 // Volume is a Pod volume that affects placement: a claim or an inline disk.
 type Volume struct {
-	name  string
-	claim string
+	name  string // in spec.volumes
+	claim string // the claimName; empty for an ephemeral volume or an inline disk
 	// Ephemeral is true if the claim is created for the Pod and owned by it.
 	Ephemeral bool
 	// Template is used to create the claim if it does not exist. It is nil if nothing creates the
@@ -68,6 +68,8 @@ func deviceClaims(object *v1.Pod) []DeviceClaim {
 		claim := &object.Spec.ResourceClaims[i]
 		next := DeviceClaim{NamespacedName: types.NamespacedName{Namespace: object.Namespace}}
 
+		// Name fails if the claim has not been created from its template yet. It also fails if the entry names
+		// neither a claim nor a template. No case below matches then, and the result has an empty name.
 		name, _, err := resourceclaim.Name(object, claim)
 		switch {
 		case err == nil && name == nil:
@@ -75,7 +77,7 @@ func deviceClaims(object *v1.Pod) []DeviceClaim {
 		case err == nil:
 			next.Name = *name
 		case claim.ResourceClaimTemplateName != nil: // the claim has not been created yet
-			next.Name = object.Name + "-" + claim.Name
+			next.Name = object.Name + "-" + claim.Name // a stand-in for the name that will be generated
 			next.Template = *claim.ResourceClaimTemplateName
 		}
 		claims = append(claims, next)

@@ -26,7 +26,7 @@ func (s *server) setUpState() error {
 	}
 
 	// Extent selects how much scheduling data is cached. The objects of the kinds in Whole can be looked up by name.
-	options := s.options.rules
+	options := s.options.rules // a copy of the state.Options that the flags have set
 	options.Extent = state.TagsOnly
 	options.Whole = []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node, state.Namespace}
 	if s.options.previews {
@@ -42,7 +42,7 @@ func (s *server) setUpState() error {
 	releases := s.state.Releases()
 	s.usage = reconcile.NewUsage()
 	s.changes = &reconcile.Changes{}
-	s.closed = &reconcile.Closed{Releases: releases}
+	s.closed = &reconcile.Closed{Releases: releases} // finds releases whose values schema rejects the injected class
 	s.children = reconcile.NewChildren(releases)
 	s.children.Adopt = &reconcile.Adoption{All: releases.All, In: releases.Releases, Deploying: releases.Deploying, Policy: s.state.Policy, Deliveries: s.deliveries}
 	s.checks = &reconcile.ReleaseChecks{Releases: releases, Policy: s.state.Policy, Deliveries: s.deliveries}
@@ -80,10 +80,12 @@ func (s *server) onObject(kind schema.GroupKind, object client.Object) {
 	}
 
 	name := object.GetName()
+	// The classes that the namespace names count as used, whether or not it is governed.
 	namespace, _ := s.options.rules.Scope.ReadMetadata(name, object.GetLabels(), object.GetAnnotations())
 	s.usage.SetNamespace(name, namespace.Classes())
 
-	// The allow-list of a namespace also applies to the tenant namespaces below it.
+	// Enqueue the releases of the namespace. Include the tenant namespaces below it, because its allow-list
+	// applies to them too.
 	for _, affected := range append(s.state.Policy().Below(name), name) {
 		s.children.Namespace(affected)
 		s.checks.Namespace(affected)

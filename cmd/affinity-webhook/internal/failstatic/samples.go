@@ -47,13 +47,14 @@ type entry struct {
 	firstSeen, lastSeen time.Time
 	inherited           bool // it comes from a decision of an earlier leader, not from a Pod
 
-	ownersAsOf  cluster.Ticket // a point in time; a cached owner that was read before it is read again
-	ownersReset time.Time      // when ownersAsOf was set
+	// ownersAsOf marks a point in time. An owner that was cached before that point must be read again.
+	ownersAsOf  cluster.Ticket
+	ownersReset time.Time // when ownersAsOf was set
 
 	decision     *decisions.Decision // nil if reason is set
-	reason       decisions.Reason
-	decidedUnder *policy.Snapshot
-	decidedAt    time.Time // zero if the decision must be made again
+	reason       decisions.Reason    // why there is no decision
+	decidedUnder *policy.Snapshot    // the policy at the time of the decision
+	decidedAt    time.Time           // zero if the decision must be made again
 }
 
 // newEntry returns the entry for the JSON of a Pod, or nil if no decision can cover the Pod.
@@ -66,7 +67,8 @@ func newEntry(text []byte, now time.Time) *entry {
 		} `json:"spec"`
 		Status bounded.Unread `json:"status"`
 	}
-	if bounded.Unmarshal(text, &pod, 0) != nil {
+	const limitDepth = 0 // the size limit applies to the whole text
+	if bounded.Unmarshal(text, &pod, limitDepth) != nil {
 		return nil // admission cannot decode it either
 	}
 
@@ -86,7 +88,8 @@ func newEntry(text []byte, now time.Time) *entry {
 	return e
 }
 
-// inheritedSamples returns the samples of the decisions that an earlier leader has published.
+// inheritedSamples returns the samples of the decisions that an earlier leader has published. spec comes from
+// decisions.Decode, which puts the decisions of both formats into Owners.
 func inheritedSamples(spec *decisions.Spec, now time.Time) *sampleSet {
 	set := &sampleSet{}
 	for _, published := range spec.Owners {
@@ -104,7 +107,7 @@ type sampleSet struct {
 	full  bool // a limit has dropped the sample of an existing Pod
 }
 
-// add adds an entry. If its ID is known, it renews that entry, whose owners are then read again.
+// add adds an entry. If the set already has one with that ID, e replaces it and takes over some of its fields.
 func (s *sampleSet) add(e *entry) {
 	if s.byID == nil {
 		s.byID = map[string]*entry{}
@@ -132,7 +135,8 @@ func (s *sampleSet) add(e *entry) {
 
 	s.byID[e.ID] = e
 	s.bytes += e.Size
-	if s.bytes > maxSampleBytes*3/2 { // the slack makes trimming rare
+	// Let the set exceed its limit by half, so that it is rarely sorted and trimmed here.
+	if s.bytes > maxSampleBytes*3/2 {
 		s.trim()
 	}
 }

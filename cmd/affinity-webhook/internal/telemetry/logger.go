@@ -22,8 +22,10 @@ func NewLogger(flags *ctrlzap.Options) logr.Logger {
 	case flags.Development:
 		wanted = zapcore.DebugLevel
 	}
-	// controller-runtime disables sampling for a logger that is created at a level this verbose.
-	level := zap.NewAtomicLevelAt(-2)
+
+	// controller-runtime has no option for sampling, but it omits the sampler if the logger is more verbose than
+	// debug when it is created. So create the logger at such a level, and set the wanted level afterwards.
+	level := zap.NewAtomicLevelAt(zapcore.DebugLevel - 1)
 	log := ctrlzap.New(ctrlzap.UseFlagOptions(flags), ctrlzap.Level(&level), ctrlzap.RawZapOpts(zap.WrapCore(dropHealthz)))
 	level.SetLevel(wanted)
 	return log
@@ -49,7 +51,7 @@ func (c withoutHealthz) With(fields []zapcore.Field) zapcore.Core {
 
 func (c withoutHealthz) Check(entry zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
 	if entry.LoggerName == "controller-runtime.healthz" {
-		return checked
+		return checked // without this core added to it, the entry is not written
 	}
 	return c.Core.Check(entry, checked)
 }

@@ -59,6 +59,7 @@ func setLimitDefaults(item *corev1.LimitRangeItem) {
 	if item.Type != corev1.LimitTypeContainer {
 		return
 	}
+	// A missing default limit is the maximum. A missing default request is the default limit, or else the minimum.
 	item.Default = overlay(item.Max, item.Default)
 	item.DefaultRequest = overlay(item.Min, item.Default, item.DefaultRequest)
 }
@@ -116,6 +117,7 @@ func setDeviceDefaults(requests []resourcev1.DeviceRequest) {
 		}
 	}
 
+	// request is a copy, but Exactly is a pointer and FirstAvailable a slice, so this changes the original.
 	for _, request := range requests {
 		if exact := request.Exactly; exact != nil {
 			complete(&exact.AllocationMode, &exact.Count, exact.Tolerations)

@@ -24,9 +24,9 @@ type denialSection struct {
 // The indexes in denialSectionTitles. Each state has two sections: its denials at this index, and its warnings at
 // the next.
 const (
-	currentSection = 2 * iota
-	unknownSection
-	resolvedSection
+	currentSection  = 0
+	unknownSection  = 2
+	resolvedSection = 4
 )
 
 var denialSectionTitles = []string{
@@ -50,15 +50,16 @@ func denialSectionOf(d *denials.Denial) int {
 	return section
 }
 
-// denialChip returns the chip for the verdict of an Event. A resolved one has no colour.
+// denialChip returns the coloured label for the verdict of an Event. A resolved one has no colour.
 func denialChip(d *denials.Denial) chip {
 	if d.State == denials.Resolved {
 		return chip{"", string(d.Verdict)}
 	}
-	return verdictChip(d.Verdict, false)
+	const allowedWithViolations = false
+	return verdictChip(d.Verdict, allowedWithViolations)
 }
 
-// denialsQuery lists the denials of a namespace, or with "" of all.
+// denialsQuery returns the query for the denials of a namespace. If namespace is "", it covers all namespaces.
 func denialsQuery(namespace string) query {
 	q := query{Request: newRequest("denials", denials.Run, denials.Options{Evaluate: true})}
 	q.Namespace = namespace
@@ -83,15 +84,17 @@ func fillDenials(req *viewRequest, q query) (any, error) {
 		return !matches(d.Namespace+"/"+d.Release) && !slices.ContainsFunc(d.Objects, matches)
 	})
 	slices.SortStableFunc(all, func(a, b denials.Denial) int { return denialSectionOf(&a) - denialSectionOf(&b) })
-	all, v.pages = paginate(req, all)
+	shown, pageLinks := paginate(req, all)
+	v.pages = pageLinks
 
-	for i := range all {
-		title := denialSectionTitles[denialSectionOf(&all[i])]
-		if i == 0 || v.Sections[len(v.Sections)-1].Title != title {
+	// The denials are sorted by section, so a new section starts wherever the title changes.
+	for i := range shown {
+		title := denialSectionTitles[denialSectionOf(&shown[i])]
+		if len(v.Sections) == 0 || v.Sections[len(v.Sections)-1].Title != title {
 			v.Sections = append(v.Sections, denialSection{Title: title})
 		}
 		last := &v.Sections[len(v.Sections)-1]
-		last.Denials = append(last.Denials, all[i])
+		last.Denials = append(last.Denials, shown[i])
 	}
 	return v, nil
 }

@@ -27,16 +27,16 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 	wantsJSON := !wantsStream && strings.Contains(accepts, "application/json") && !strings.Contains(accepts, "text/html")
 
 	// Limit the open requests of each user. This only counts them: resultCache makes the commands wait for a slot.
-	counted := s.requests
+	openRequests := s.requests
 	if wantsStream {
-		counted = s.streams
+		openRequests = s.streams
 	}
-	userQueue, err := counted.enter(req.user)
+	userQueue, err := openRequests.enter(req.user)
 	if err != nil {
 		s.writeError(w, r, statusOf(err), err.Error())
 		return
 	}
-	defer counted.forget(req.user, userQueue)
+	defer openRequests.forget(req.user, userQueue)
 
 	if err := r.ParseForm(); err != nil {
 		s.writeError(w, r, http.StatusRequestEntityTooLarge, "The request could not be read: "+err.Error())
@@ -48,7 +48,7 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 	}
 
 	if v.namespaced {
-		req.readAccess()
+		req.readAccess() // sets req.access, which says whether the user may read only some namespaces
 	}
 	if wantsStream {
 		req.streamUpdates(w)
@@ -83,7 +83,7 @@ func (req *viewRequest) renderContent() (form, body template.HTML, err error) {
 		return "", "", err
 	}
 
-	req.warnings = nil
+	req.warnings = nil // fill appends to them, and an event stream renders the same request repeatedly
 	data, err := req.view.fill(req, q)
 	if err != nil {
 		return "", "", err
@@ -91,16 +91,16 @@ func (req *viewRequest) renderContent() (form, body template.HTML, err error) {
 
 	form, formErr := render(req.view.template+"-form", data)
 	warnings, warningsErr := render("notes", req.warnings)
-	body, err = render(req.view.template, data)
-	return form, warnings + body, errors.Join(formErr, warningsErr, err)
+	content, contentErr := render(req.view.template, data)
+	return form, warnings + content, errors.Join(formErr, warningsErr, contentErr)
 }
 
 // frame is the data of the page layout that surrounds every view.
 type frame struct {
 	Title, Of, At string // Of names the cluster or the files, and At is the time of the data
 	Views         []menuItem
-	Sum           string // hash of Content, to detect changes
-	Live          bool
+	Sum           string        // hash of Content, to detect changes
+	Live          bool          // the page refreshes its Content from an event stream
 	Form, Content template.HTML // already rendered and escaped
 }
 
@@ -115,10 +115,11 @@ func (req *viewRequest) frame(form, body template.HTML) frame {
 		title = name
 	}
 
-	// The menu keeps the namespace from the query string. It ignores one in the path, or opening an application would
-	// narrow all other views to its namespace. A user with limited access always needs a namespace, so either one counts.
+	// The menu keeps the namespace from the query string. It ignores a namespace in the path, because opening an
+	// application would otherwise narrow all other views to its namespace.
 	namespace := strings.TrimSpace(req.FormValue("namespace"))
 	if req.access.Limited {
+		// This user always needs a namespace, so one in the path counts too.
 		namespace = selectedNamespace(req.Request)
 	}
 
@@ -153,7 +154,8 @@ func menuItems(at, namespace string) []menuItem {
 }
 
 // submittedForm is the data of a view's form after its query has failed. Each list of options holds
-// only the submitted value, because the others come from the query.
+// at most the submitted value, because the other options would have come from the result of the query.
+// The fields that writeFormError leaves empty exist so that the form templates can refer to them.
 type submittedForm struct {
 	links
 	Submitted                               bool
@@ -164,13 +166,13 @@ type submittedForm struct {
 // writeFormError responds with the view's form as it was submitted, and the error below it.
 func (req *viewRequest) writeFormError(w http.ResponseWriter, failure error) {
 	l := req.links()
-	chosen := func(name string) []string { return strings.Fields(l.Has(name)) }
+	chosen := func(name string) []string { return strings.Fields(l.Has(name)) } // Has returns the submitted value
 	form, formErr := render(req.view.template+"-form", submittedForm{
 		links: l, Classes: chosen("class"), Taints: chosen("taint"), Sorts: chosen("sort"), Verdicts: chosen("verdict"),
 	})
-	body, err := render("form-error", newFault(failure))
+	body, bodyErr := render("form-error", newFault(failure))
 
-	hasForm := form != "" && formErr == nil && err == nil
+	hasForm := form != "" && formErr == nil && bodyErr == nil
 	wantsHTML := strings.Contains(req.Header.Get("Accept"), "text/html")
 	wasSubmitted := len(req.Form) > 0
 	if !hasForm || !wantsHTML || !wasSubmitted {
@@ -187,7 +189,7 @@ func (req *viewRequest) writeFormError(w http.ResponseWriter, failure error) {
 func (req *viewRequest) chooseNamespace(w http.ResponseWriter) {
 	if req.access.Home != "" {
 		at := *req.URL
-		at.Path = at.EscapedPath()
+		at.Path = at.EscapedPath() // With copies the path into the URL without escaping it
 		http.Redirect(w, req.Request, links{at: &at}.With("namespace", req.access.Home), http.StatusSeeOther)
 		return
 	}

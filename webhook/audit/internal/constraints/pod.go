@@ -43,7 +43,7 @@ func constraintsOf(pod *corev1.Pod) podConstraints {
 	for _, t := range pod.Spec.Tolerations {
 		if !strings.HasPrefix(t.Key, "node.kubernetes.io/") { // Kubernetes adds those itself
 			t.Operator = cmp.Or(t.Operator, corev1.TolerationOpEqual)
-			t.TolerationSeconds = nil
+			t.TolerationSeconds = nil // as part of a map key, the pointer would be compared by address
 			c.Tolerations[t] = true
 		}
 	}
@@ -72,7 +72,7 @@ func InjectRevision(pod *corev1.Pod, injection *affinityclass.Injection) {
 	// Point the injected spread constraints at the Pod's own revision.
 	for i := firstInjected; i < len(pod.Spec.TopologySpreadConstraints); i++ {
 		constraint := &pod.Spec.TopologySpreadConstraints[i]
-		peers := constraint.LabelSelector.MatchLabels
+		peers := constraint.LabelSelector.MatchLabels // injection gives each of its constraints a selector
 		selectsRevision := peers[label] != ""
 		selectsWorkload := injection.Workload != "" // it selects the workload label, and may lack the revision
 		if selectsRevision || selectsWorkload {
@@ -89,7 +89,7 @@ func RemoveClass(pod *corev1.Pod, class *affinityclass.Class, tolerations bool) 
 		return
 	}
 
-	// Remove every constraint on a label that the class selects by.
+	// Remove every constraint on a label that the class selects by. These terms include its nodeSelector.
 	keys := map[string]bool{}
 	for _, term := range class.Scheduling().NodeAffinity.Required.NodeSelectorTerms {
 		for _, requirement := range term.MatchExpressions {
@@ -120,8 +120,11 @@ func RemoveClass(pod *corev1.Pod, class *affinityclass.Class, tolerations bool) 
 	}
 }
 
-// Describe formats the node constraints of a Pod.
+// Describe formats the node constraints of a Pod. If the Pod has none of its own, it names the combination of the
+// Pod's classes as the constraint.
 func Describe(pod *corev1.Pod) string {
+	const maxBytes = 256
+
 	var parts []string
 	if pod.Spec.NodeName != "" {
 		parts = append(parts, "nodeName "+pod.Spec.NodeName)
@@ -132,7 +135,7 @@ func Describe(pod *corev1.Pod) string {
 	if request, err := placement.FromPod(pod); err == nil && request.AffinityText != "" {
 		parts = append(parts, "node affinity "+request.AffinityText)
 	}
-	return bounded.Shorten(cmp.Or(strings.Join(parts, " and "), "combination of classes"), 256)
+	return bounded.Shorten(cmp.Or(strings.Join(parts, " and "), "combination of classes"), maxBytes)
 }
 
 // PinnedTo returns the affinity of a template with its required node terms replaced by the name of one node.

@@ -23,7 +23,9 @@ func (a *adviser) usableClasses() []*affinityclass.Class {
 	if a.Tenancy.Restricted {
 		return classref.Usable(a.Tenancy, a.Policy)
 	}
-	return classref.Usable(a.Tenancy, a.Caches.Policy) // a live policy has only the named and the allowed classes
+	// Without an allow-list, any class is a candidate. Only the cache has them all: if a.Policy was read live, it
+	// has only the named and the allowed classes.
+	return classref.Usable(a.Tenancy, a.Caches.Policy)
 }
 
 // maxComparedClasses limits the classes for which the nodes are searched.
@@ -34,7 +36,8 @@ const maxComparedClasses = 16
 // or if the Pod requests a device that the nodes of no class have.
 func (a *adviser) suitableClasses() (classes []*affinityclass.Class, fits bool) {
 	classes = a.usableClasses()
-	if a.isLarge() || len(classes) > maxComparedClasses {
+	isTooExpensive := a.isLarge() || len(classes) > maxComparedClasses
+	if isTooExpensive {
 		return classes, len(classes) > 0
 	}
 
@@ -47,14 +50,14 @@ func (a *adviser) suitableClasses() (classes []*affinityclass.Class, fits bool) 
 	}
 
 	// Prefer the classes that the Pod's own constraints do not rule out.
-	pod := a.unpinned
+	pod := a.unpinned // a copy of the Pod as written, without the name of a node that it may not use
 	asked := affinityclass.Ask(pod.Spec.Constraints)
 	classes, keepsConstraints := narrow(classes, func(class *affinityclass.Class) bool { return !asked.Avoids(class) })
 	if !keepsConstraints {
 		pod.Spec.Constraints = affinityclass.Constraints{} // the fix removes them
 	}
 	if len(classes) == 1 && len(a.devices()) == 0 {
-		return classes, true
+		return classes, true // the nodes can change neither result
 	}
 
 	// Prefer those with a node for the Pod. A class without nodes may be a pool that has scaled to zero, so it remains
@@ -64,7 +67,7 @@ func (a *adviser) suitableClasses() (classes []*affinityclass.Class, fits bool) 
 		return hasNode(class) || !slices.ContainsFunc(a.nodes(), class.Has)
 	})
 	if len(a.devices()) == 0 || len(a.nodes()) == 0 {
-		return classes, true
+		return classes, true // there is no device to look for, or no known node to look at
 	}
 
 	// Only an existing node can show that a class has the Pod's devices.
@@ -81,8 +84,10 @@ func narrow(classes []*affinityclass.Class, suits func(*affinityclass.Class) boo
 }
 
 // classFixes returns the fixes that put the Pod into one of the suitable classes. old is the class that it
-// replaces, if any. A verdict sees only one Pod, so it names a class only if the allow-list leaves no choice, and
-// the nodes of that class are not reserved.
+// replaces, if any.
+//
+// A verdict sees only one Pod, which is too little to pick a class, so the fix normally leaves the choice to a person.
+// It names a class only if the allow-list has no other, and the nodes of that class are not reserved.
 func (a *adviser) classFixes(suitable []*affinityclass.Class, old string) []fix.Fix {
 	hasNoChoice := a.Tenancy.Restricted && len(a.usableClasses()) == 1
 	if hasNoChoice && len(suitable) == 1 && len(suitable[0].ExclusiveTaints()) == 0 {
@@ -91,7 +96,7 @@ func (a *adviser) classFixes(suitable []*affinityclass.Class, old string) []fix.
 	return []fix.Fix{a.chooseFix(suitable, old)}
 }
 
-// chooseFix returns the fix that leaves the choice among classes to a person.
+// chooseFix returns the fix that leaves the choice among classes to a person. old is the class to replace, or "".
 func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix {
 	if len(classes) == 0 {
 		return fix.Fix{Kind: fix.CreateClass, Actor: fix.Admin, Text: "create or allow a class that suits it"}
@@ -107,16 +112,20 @@ func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix 
 	if old == "" && !a.wouldGetNamedClass() && !a.isOfApplication() {
 		field := a.workload.Path(affinityclass.NodeSelectorField)
 		text := "select the nodes of a class that suits it in " + field + ": " + fixbuilder.ListClasses(selectors)
-		return a.workload.Edit(fix.Fix{Kind: fix.ChooseClass, Actor: fix.User, Field: field, Text: text}, nil)
+		return a.workload.Edit(fix.Fix{Kind: fix.ChooseClass, Actor: fix.User, Field: field, Text: text}, nil) // no patch
 	}
 
+	// Do not advise replacing a default, because it is right for the namespace's other Pods.
+	replaced := old
 	if a.Classes.Origins[old] == gather.FromDefault {
-		old = "" // the default is right for the namespace's other Pods
+		replaced = ""
 	}
-	return a.workload.ChooseClass(a.nameClass(classes[0], old), names)
+	// ChooseClass takes from this fix only who names the class and where, so any of the classes will do.
+	example := a.nameClass(classes[0], replaced)
+	return a.workload.ChooseClass(example, names)
 }
 
-// isDefault reports whether the Pod has a class that nobody named for it.
+// isDefault reports whether one of the Pod's classes is a default, either its own or that of its release.
 func (a *adviser) isDefault(class string) bool {
 	origin := a.Classes.Origins[class]
 	if origin == gather.FromRelease {
@@ -133,8 +142,10 @@ func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
 	usable := a.usableClasses()
 
 	// A class is compatible if the Pod's constraints allow some of its nodes, and satisfied if they allow no others.
-	// A satisfied class is the best replacement, because naming it takes no node away from any replica. Next comes
-	// opting out of the default, which a namespace with an allow-list is not offered, and last a compatible class.
+	// A pinned Pod is offered no class. The fixes are, from best to worst:
+	//  1. Name a satisfied class, which takes no node away from any replica.
+	//  2. Opt out of the default, unless the namespace has an allow-list.
+	//  3. Name a compatible class.
 	var satisfied, compatible []*affinityclass.Class
 	for _, class := range usable[:min(len(usable), maxComparedClasses)] {
 		if a.isPinned() || asked.Avoids(class) {
@@ -150,7 +161,8 @@ func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
 	case len(satisfied) == 1 && (ofRelease || a.isOfApplication()):
 		return []fix.Fix{a.nameClassOfRelease(satisfied[0].Name())}
 	case len(satisfied) == 1:
-		return []fix.Fix{a.workload.NameClass(satisfied[0].Name(), false)}
+		const inTemplate = false // annotate the workload itself
+		return []fix.Fix{a.workload.NameClass(satisfied[0].Name(), inTemplate)}
 	case len(satisfied) > 1:
 		return []fix.Fix{a.chooseFix(satisfied, defaultClass)}
 	case !a.Tenancy.Restricted:
@@ -162,8 +174,9 @@ func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
 }
 
 // hasNodeFor reports whether a node that is not reserved suits the Pod's constraints, tolerations and
-// devices, in the class unless that is nil. Free capacity is ignored, because it changes.
+// devices. If class is not nil, the node must also be in that class. Free capacity is ignored, because it changes.
 func (a *adviser) hasNodeFor(pod *decoded.Pod, class *affinityclass.Class) bool {
+	// Collect the Pod's tolerations, and those that the class would add, in a scratch Pod.
 	tolerant := &corev1.Pod{Spec: corev1.PodSpec{Tolerations: pod.Spec.Tolerations}}
 	if class != nil {
 		injection, _ := affinityclass.Inject(tolerant, class) // without constraints, nothing conflicts
@@ -187,12 +200,13 @@ func (a *adviser) reserverOfAllNodes() *affinityclass.Class {
 
 	var reserver *affinityclass.Class
 	for _, node := range a.nodes() {
-		if slices.ContainsFunc(a.Compiled, func(class *affinityclass.Class) bool { return !class.Has(node) }) {
+		isOutsidePodClasses := slices.ContainsFunc(a.Compiled, func(class *affinityclass.Class) bool { return !class.Has(node) })
+		if isOutsidePodClasses {
 			continue
 		}
 		at := slices.IndexFunc(a.Reserved, func(class *affinityclass.Class) bool { return class.Has(node) })
 		if at < 0 {
-			return nil
+			return nil // the Pod may use this node
 		}
 		reserver = a.Reserved[at]
 	}

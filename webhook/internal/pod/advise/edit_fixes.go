@@ -33,7 +33,7 @@ func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 	case leavesReservedNodes && a.reserverOfAllNodes() != nil: // the edit would leave the Pod no node
 		return a.grantOrLeave(a.reserverOfAllNodes().Name())
 	case e.removesPlatform(): // its program may not run in the class, so it needs another class
-		suitable, _ := a.suitableClasses()
+		suitable, _ := a.suitableClasses() // chooseFix also handles an empty list
 		var old string
 		if len(a.Classes.Names) > 0 {
 			old = a.Classes.Names[0]
@@ -41,8 +41,9 @@ func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 		return []fix.Fix{a.chooseFix(suitable, old)}
 	}
 
+	// fields has the new values of the Pod fields that the edit changes. They become the patch.
 	fields := e.fields()
-	if len(fields) == 0 {
+	if len(fields) == 0 { // no concrete edit was found
 		return []fix.Fix{a.workload.Edit(fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "select only nodes that it may use"}, nil)}
 	}
 	isOperatorResource := a.Template != nil && a.Template.Fields != nil
@@ -50,7 +51,8 @@ func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 		return []fix.Fix{a.editOperatorResource(e, fields, selector)}
 	}
 
-	// The Pod of a per-node controller does not show the node affinity of its template, which a patch would replace.
+	// A per-node controller, such as that of DaemonSets, overwrites the node affinity of each Pod. A patch that
+	// is built from such a Pod would discard the node affinity of the template.
 	_, changesAffinity := fields[affinityclass.NodeAffinityField]
 	if changesAffinity && a.isPerNode() && a.Template == nil {
 		fields = nil // so the fix gets no patch
@@ -59,7 +61,8 @@ func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 
 	// The API server accepts only additions to a gated Pod.
 	removes := e.conflict() != "" || len(e.removedTaints) > 0 || a.isPinned()
-	if removes && a.Kind == gather.GateRemoval && a.workload.Kind == decoded.PodKind.Kind {
+	editsGatedPod := a.Kind == gather.GateRemoval && a.workload.Kind == decoded.PodKind.Kind
+	if removes && editsGatedPod {
 		f.Text += ", and create the Pod again"
 	}
 	return []fix.Fix{f}
@@ -91,11 +94,13 @@ func (a *adviser) describeEdit(e *podEdit, selector string, path func(string) st
 	}
 
 	// The removals come first.
-	if a.written.Spec.NodeName != a.unpinned.Spec.NodeName {
+	removesNodeName := a.written.Spec.NodeName != a.unpinned.Spec.NodeName
+	if removesNodeName {
 		step(fix.RemoveConstraint, "remove", decoded.NodeNameField)
 	} else if a.isPinned() {
 		step(fix.RemoveConstraint, "remove the node's name from", affinityclass.NodeAffinityField)
 	}
+	// A key that only gets a new value is mentioned among the additions.
 	removedKeys := slices.DeleteFunc(slices.Sorted(maps.Keys(e.removedPairs)), func(key string) bool {
 		_, getsNewValue := e.added.NodeSelector[key]
 		return getsNewValue
@@ -117,16 +122,18 @@ func (a *adviser) describeEdit(e *podEdit, selector string, path func(string) st
 	} else if len(e.added.NodeSelector) > 0 {
 		step(fix.AddConstraints, "set "+selector+" in", affinityclass.NodeSelectorField)
 	}
-	if len(e.excluded) > 0 {
+	if len(e.excluded) > 0 { // each of these classes selects the nodes outside one reserved class
 		step(fix.AddConstraints, "require "+describeClasses(e.excluded)+" in", affinityclass.NodeAffinityField)
 	}
 	if taints := blockingTaints(e.added.Tolerations); len(taints) > 0 {
+		// This phrase names no field, so it does not use step.
 		f.Kind = cmp.Or(f.Kind, fix.AddConstraints)
 		steps = append(steps, "tolerate "+strings.Join(taints, ", "))
 	}
 
+	// A conflict makes the fix a removal, even if its only step sets a new value for the conflicting key.
 	if e.conflict() != "" {
-		f.Kind = fix.RemoveConstraint // also if the class's value only replaces the Pod's
+		f.Kind = fix.RemoveConstraint
 	}
 	f.Text = strings.Join(steps, " and ")
 	return f
@@ -144,10 +151,12 @@ func (a *adviser) selectAllFixes(classes []*affinityclass.Class) []fix.Fix {
 	e := &podEdit{before: a.written, after: a.written}
 	e.added.NodeAffinity = &affinityclass.AffinityChange{After: &corev1.NodeSelector{NodeSelectorTerms: terms}}
 	decoded.Edit(&e.after, e.added.Apply)
+	// The fix adds no tolerations, so it does not help if the Pod needs those of a class to find a node.
+	// The edited Pod already selects the classes, so hasNodeFor gets none.
 	if len(a.nodes()) > 0 && !a.hasNodeFor(&e.after, nil) {
-		return nil // it needs the tolerations of a class
+		return nil
 	}
 
-	e.avoid(a.Reserved, nil)
+	e.avoid(a.Reserved, nil) // nil, because no injection follows the edit
 	return a.editFixes(e, message.Quoted(strings.Join(texts, " or ")))
 }

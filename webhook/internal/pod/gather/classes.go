@@ -26,16 +26,20 @@ const (
 // Classes lists the classes of a Pod by name.
 type Classes struct {
 	Names []string // distinct; those of releases come first
-	// Former holds, for a class, the previous classes that satisfy it while a change is rolled out. It
-	// applies to that class only, and not to the fence or to reserved nodes.
-	Former  map[string][]string
-	Origins map[string]string // FromRelease, FromAnnotation or FromDefault
-	Sources map[string]string // where a class is named, for messages; not set for a release's class
+	// Former maps a class to the classes that it replaces. While the change is rolled out, a Pod may satisfy one
+	// of those instead. That relaxes only the check of the class, not the fence or the check of reserved nodes.
+	Former map[string][]string
+	// Origins maps each class to FromRelease, FromAnnotation or FromDefault. The injection record stores this
+	// map in its field Sources.
+	Origins map[string]string
+	// Sources maps a class to a phrase for messages that says where it is named. A release's class has no entry.
+	Sources map[string]string
 	// Awaited is set if the Pod belongs to a release whose class is not known yet.
 	Awaited bool
 }
 
-// with returns a copy of the classes that also has the named one.
+// with returns a copy of the classes that also has the named one. origin and source become its entries in
+// Origins and Sources. An empty source adds no entry.
 func (c Classes) with(name, origin, source string) Classes {
 	name = lineage.ClassName(name)
 	if slices.Contains(c.Names, name) {
@@ -69,6 +73,7 @@ func requestedClasses(d *Description) Classes {
 		return classes.withRecorded(d.Record)
 	}
 
+	// A Pod with several owner references can have several top-level owners.
 	for _, owner := range d.Owners.TopLevel {
 		if name := owner.Annotations[policy.ClassAnnotation]; name != "" {
 			source := fmt.Sprintf("annotation %s of %s %s", policy.ClassAnnotation, owner.Kind, owner.Name)
@@ -84,7 +89,7 @@ func releaseClasses(reached []lineage.Resolved) Classes {
 	for _, branch := range reached {
 		top, name := lookup.TopmostClass(branch)
 		if name == "" {
-			if top != nil { // that release may have a class, which is not known yet
+			if top != nil { // a release without a class name means that its class is not known yet
 				classes.Awaited = true
 			}
 			continue
@@ -116,7 +121,7 @@ func (c *Classes) addFormer(name, previous string) {
 func previousClasses(release *lineage.Object, class string) (previous []string) {
 	derived := policy.ReadDerived(release.Labels, release.Annotations)
 
-	// The release should have the class, but its label still has the old one.
+	// The release should have the class, but its label still has the old one. derived.Class is the value of that label.
 	inherits := derived.Source == policy.Parent
 	wasDerived := derived.Source != "" // admission always records a source, so a label without one does not count
 	namesClass := wasDerived && policy.OfRelease(release).Class == class
@@ -138,7 +143,7 @@ const maxRecordedClasses = 8
 // withRecorded adds the classes in the injection record of a Pod without owners. Such a Pod is a copy of
 // another, and has lost the owner that named those classes.
 func (c Classes) withRecorded(record *affinityclass.Injection) Classes {
-	names := record.Classes
+	names := record.Classes // only the injected classes, but a record of the first format has no more
 	if record.Sources != nil {
 		names = slices.Sorted(maps.Keys(record.Sources))
 	}
@@ -154,9 +159,9 @@ func (c Classes) withRecorded(record *affinityclass.Injection) Classes {
 		case FromDefault:
 			isRequest = false // nobody asked for it, so the current default applies
 		default:
-			// The class of a release that the copy still belongs to replaces the recorded one. A record of
-			// the first format has no sources, and is treated the same: moving such a Pod silently would be
-			// worse than denying it.
+			// The class came from a release, or the record is of the first format and does not say. If the copy
+			// still belongs to a release with a class, that class replaces the recorded one. Otherwise the
+			// recorded class stays, because moving the Pod silently would be worse than denying it.
 			isRequest = !inRelease
 		}
 
@@ -194,7 +199,8 @@ func neededClasses(d *Description) []string {
 	}
 	for _, former := range d.Classes.Former {
 		for _, name := range former {
-			if name != policy.NoneBefore && !slices.Contains(needed, name) {
+			isClass := name != policy.NoneBefore // that entry stands for a period without a class
+			if isClass && !slices.Contains(needed, name) {
 				needed = append(needed, name)
 			}
 		}

@@ -20,8 +20,10 @@ type Description struct {
 	*Request
 	Settings *Settings
 	// Record is the Pod's record of an injection, or nil. The Pod's author may have written it, so it is
-	// trusted no more than a class annotation. It can add a class, waive an annotated or default one through
-	// Classes.Former, and mark a stored Pod as pinned. It never changes Tenancy or Reserved.
+	// trusted no more than a class annotation. It never changes Tenancy or Reserved. It can only:
+	//   - add a class
+	//   - waive an annotated or default class, through Classes.Former
+	//   - mark a stored Pod as pinned
 	Record *affinityclass.Injection
 	// Binary is the parsed binary-affinity annotation, and BinaryErrors are its errors. Both are empty
 	// for a GateRemoval, because the value was validated when it was written.
@@ -32,7 +34,8 @@ type Description struct {
 	// PinnedNode is the one node to which the Pod's author limited it, or "".
 	PinnedNode string
 
-	// Policy is nil before WithPolicy, and if the read failed with PolicyErr. Resolution is then empty.
+	// Policy is nil until WithPolicy is called. It also stays nil if the policy could not be read, and PolicyErr
+	// then says why. Without a Policy, Resolution is empty.
 	Policy    *policy.Snapshot
 	PolicyErr error
 	Resolution
@@ -40,7 +43,8 @@ type Description struct {
 	Lookups Lookups
 	Caches  Caches
 
-	// exemptionLabels is set if Classes lacks the class from which ExemptionLabels would derive them.
+	// exemptionLabels is the precomputed result of ExemptionLabels. It is set only in a Description for the check
+	// of reserved nodes, which may lack the Pod's class and so cannot derive the labels.
 	exemptionLabels map[string]string
 }
 
@@ -137,8 +141,9 @@ func (d *Description) EnforcesReservations() bool {
 	return lookup.Enforces(d.Mode) || d.Settings.ReservedNodes == policy.Deny
 }
 
-// KeepsSchedulingFields reports whether nothing may be added to the Pod's spec, even if it is pinned. That is so
-// in warn and audit mode without injection: a kubelet evicts a Pod whose selector no longer matches its node.
+// KeepsSchedulingFields reports whether the Pod's spec must stay unchanged, even if the Pod is pinned. That is so
+// in warn and audit mode without injection. An added selector would not be harmless there, because a kubelet evicts
+// a Pod whose selector no longer matches its node.
 func (d *Description) KeepsSchedulingFields() bool { return !d.Injects && !lookup.Enforces(d.Mode) }
 
 // RequiredTags returns the required part of the Pod's binary-affinity value. For an existing Pod it uses the
@@ -148,7 +153,8 @@ func (d *Description) RequiredTags() binaryaffinity.Value {
 		return binaryaffinity.Value{RequireWith: d.Binary.Value.RequireWith, RequireWithout: d.Binary.Value.RequireWithout}
 	}
 
-	// The translation record distinguishes our terms from the Pod's own. Changing the record only
+	// TranslatedAnnotation holds the value that was translated into Pod affinity terms. It distinguishes those
+	// terms from the Pod's own. A value that does not parse counts as empty. That is safe, because it only
 	// skips this check: kube-scheduler still enforces the terms.
 	translated, _ := binaryaffinity.Parse(d.Pod.Metadata.Annotations[binaryaffinity.TranslatedAnnotation], nil)
 	return binaryaffinity.Bound(translated.Value, d.Pod.Spec.Affinity.ToPods())
@@ -167,7 +173,8 @@ func parseBinary(pod *decoded.Pod, settings *Settings) (binaryaffinity.Parsed, f
 func pinnedNode(d *Description) string {
 	spec := &d.Pod.Spec
 	recorded := d.Record != nil && d.Record.Node == spec.NodeName
-	if spec.NodeName != "" && (d.Kind != StoredPod || recorded) {
+	setByAuthor := d.Kind != StoredPod || recorded
+	if spec.NodeName != "" && setByAuthor {
 		return spec.NodeName
 	}
 

@@ -12,16 +12,21 @@ import (
 )
 
 // This file writes the injection record: the annotation that lists what was added to a Pod, so that it can be removed
-// again. Pods may have any of its three formats. The second added Sources, and the third added Requirements.
+// again. Existing Pods may have any of its three formats:
+//  1. without the fields Sources and Requirements of affinityclass.Injection
+//  2. with Sources
+//  3. with Sources and Requirements
 
-// newRecord returns the record of an injection, or nil if there is nothing to record.
+// newRecord returns the record of an injection, or nil if there is nothing to record. added is nil if nothing was
+// added to the Pod.
 func newRecord(d *gather.Description, added *affinityclass.Injection) *affinityclass.Injection {
 	// A Pod with an owner gets a record even without a class, because the owner may get one before the Pod is validated.
 	isOwnedPod := d.Template == nil && len(d.Pod.Metadata.OwnerReferences) > 0
 	// A Pod with spec.nodeName gets no optional default class. Once it is stored, only the record shows that its author
 	// set that field, and not the scheduler. Without a record, a scan would expect the Pod to have the default.
 	skipsDefault := d.Template == nil && d.Pod.Spec.NodeName != "" && d.Tenancy.Default != ""
-	if added == nil && len(d.Classes.Names) == 0 && !isOwnedPod && !skipsDefault {
+	needsRecord := added != nil || len(d.Classes.Names) > 0 || isOwnedPod || skipsDefault
+	if !needsRecord {
 		return nil
 	}
 
@@ -30,7 +35,7 @@ func newRecord(d *gather.Description, added *affinityclass.Injection) *affinityc
 		record = *added
 	}
 	record.Node = d.PinnedNode
-	record.Sources = map[string]string{}
+	record.Sources = map[string]string{} // never nil, because a record without Sources is of the first format
 	maps.Copy(record.Sources, d.Classes.Origins)
 	return &record
 }
@@ -44,7 +49,7 @@ func sameRecord(a, b *decoded.Pod) bool {
 			return ""
 		}
 		record.Requirements = nil
-		return record.Record(apivalidation.TotalAnnotationSizeLimitB)
+		return record.Record(apivalidation.TotalAnnotationSizeLimitB) // the value of the annotation
 	}
 	return inSecondFormat(a) == inSecondFormat(b)
 }
@@ -68,6 +73,7 @@ func setRecord(p *decoded.Pod, record *affinityclass.Injection) {
 		available -= len(key) + len(value)
 	}
 
+	// Record encodes the record, and drops details until it fits. It returns "" if even the shortest form is too long.
 	if text := record.Record(available); text != "" {
 		p.Metadata.Annotations = decoded.WithEntry(annotations, affinityclass.InjectedAnnotation, text)
 	}

@@ -81,9 +81,9 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 
 	in.reportOmissions(report, r.renderedCharts)
 
-	// Finish objects to a check that proved nothing, and names the first path in that result. If the user asked
-	// about a class or a chart, the check is expected to have evaluated some Pod.
-	paths := append(slices.Concat(src.Files, o.Kustomizations), o.Chart.Dir)
+	// If the check proved nothing, Finish warns or, with --strict, adds a result that names the first input path.
+	// If the user asked about a class or a chart, the check is expected to have evaluated some Pod.
+	paths := append(slices.Concat(src.Files, o.Kustomizations), o.Chart.Dir) // never empty, even if Dir is ""
 	wantsPods := len(o.Classes) > 0 || o.hasChart()
 	report.Finish(paths[0], wantsPods, o.Strict)
 	return report, nil
@@ -94,12 +94,12 @@ const maxPasses = 4
 
 // checkUntilStable runs checkClass, and repeats it if a later release changes how an earlier one is rendered.
 // The later release may define an API that the earlier chart looks for, or use a chart of the same name
-// from another repository. The result is that of the last pass.
+// from another repository. The report and the error are those of the last pass, so even a failed pass may be repeated.
 func (r *run) checkUntilStable(ctx context.Context, class string) (report *check.Report, err error) {
 	kinds := r.inputs.Kinds
-	table := kinds.Custom
+	initialKinds := kinds.Custom
 	for range maxPasses {
-		kinds.Custom = table // drop the kinds that the charts of the previous pass defined
+		kinds.Custom = initialKinds // drop the kinds that the charts of the previous pass defined
 		report, err = r.checkClass(ctx, class)
 
 		// Each EndPass also resets its flag for the next pass, so call both before testing either.
@@ -119,6 +119,7 @@ func (r *run) checkClass(ctx context.Context, class string) (*check.Report, erro
 	in.Class = class
 	in.Items = slices.Clone(in.Items) // a check changes the items
 	if class != "" {
+		// Only a missing class is reported here, to add the hint.
 		if _, err := in.Compiled(class); errors.Is(err, policy.ErrClassNotFound) {
 			return nil, fmt.Errorf("%w; pass its file with --classes", err)
 		}

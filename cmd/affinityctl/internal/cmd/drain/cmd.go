@@ -90,7 +90,8 @@ term selects or the node's NodePool were not read; -o manifest then prints nothi
 
 func (o *command) run(cmd *cobra.Command, args []string) error {
 	o.Node = args[0]
-	if err := o.CompleteFromFlags(cmd.Flags(), o.Format.Format == manifestFormat); err != nil {
+	needsImage := o.Format.Format == manifestFormat
+	if err := o.CompleteFromFlags(cmd.Flags(), needsImage); err != nil {
 		return err
 	}
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
@@ -103,7 +104,7 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 // printAndExit prints the report and applies --require-absorb. If that check fails it prints no
 // manifest, because kubectl at the end of a pipe would apply it regardless of the exit status.
 func (o *command) printAndExit(cmd *cobra.Command, report *Report) error {
-	failed := o.requireAbsorb && !report.Certain
+	failed := o.requireAbsorb && !report.Certain // Certain means that every evicted Pod is known to fit
 	if failed && o.Format.Format == manifestFormat && report.HasManifest() {
 		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s is printed: some Pods might not fit, and --require-absorb is set; use -o text for details", report.Candidate)}
 	}
@@ -125,13 +126,13 @@ func (o *command) print(cmd *cobra.Command, report *Report) error {
 	noPlaceholder := func(why string) error {
 		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s: %s", report.Candidate, why)}
 	}
-	denial := report.audit.Size().Denied
+	denial := report.audit.Size().Denied // why admission would deny the placeholder of the chosen size, or ""
 	switch {
 	case denial != "":
-		return noPlaceholder(PlaceholderBlocker("", denial).Message)
+		return noPlaceholder(PlaceholderBlocker("", denial).Message) // the message does not use the Pod name
 	case report.HasManifest():
 		return report.WriteManifest(cmd.OutOrStdout())
-	case len(report.Refused) > 0:
+	case len(report.Refused) > 0: // a requested resource cannot be reserved
 		return noPlaceholder(report.Refused[0].Reason)
 	case report.OnlyMachines():
 		return noPlaceholder("it has only Machines to move, and a placeholder Pod cannot reserve capacity for them; use -o text to see where they fit")
@@ -163,6 +164,7 @@ func (r *PlaceholderOptions) CompleteFromFlags(f *pflag.FlagSet, needsImage bool
 		return fmt.Errorf("--image %q is not a valid image name", r.Image)
 	}
 
+	// Without the flag, WholeNode stays nil, and the node's AffinityClasses decide.
 	if !f.Changed("whole-node") {
 		return nil
 	}

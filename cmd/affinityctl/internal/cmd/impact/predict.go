@@ -22,9 +22,9 @@ func InventoryFor(documents []manifest.Document) source.InventoryOptions {
 	}
 
 	return source.InventoryOptions{
-		Whole:          policyKinds,
+		Whole:          policyKinds, // keep these objects complete
 		AssumeGoverned: namespaceNames(documents),
-		Hypothetical:   true,
+		Hypothetical:   true, // leave out the server's Events, which describe the present policy
 		Keep:           func(stored *lineage.Object) bool { return names[stored.Name] },
 	}
 }
@@ -40,11 +40,15 @@ func IsApplied(d manifest.Document) bool {
 func Predict(ctx context.Context, in *source.Inventory, documents []manifest.Document) (*audit.ImpactReport, error) {
 	documents = slices.DeleteFunc(slices.Clone(documents), func(d manifest.Document) bool { return !IsApplied(d) })
 	for i := range documents {
-		documents[i].Defaulted = false // the caller has chosen the namespace, as kubectl would
+		// splitChange rejects a document whose namespace was only defaulted. Here the caller has chosen that
+		// namespace as kubectl would, so it counts as written.
+		documents[i].Defaulted = false
 	}
 
+	// Act as "impact" without flags.
+	const namespaceFlag = ""
 	o := &Options{}
-	c, err := o.splitChange(documents, in.State().Options().Tenants, "")
+	c, err := o.splitChange(documents, in.State().Options().Tenants, namespaceFlag)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +57,8 @@ func Predict(ctx context.Context, in *source.Inventory, documents []manifest.Doc
 	return report, err
 }
 
-// evaluate compares the scans before and after a change. It also returns the most likely result of the change.
+// evaluate compares the scans before and after a change. Applying a file can have several results, depending on
+// the tool that applies it. Besides the report, evaluate returns the objects of the most likely result.
 func (o *Options) evaluate(ctx context.Context, in *source.Inventory, c *change) (*merged, *audit.ImpactReport, error) {
 	likely, err := o.addChange(ctx, in, c)
 	if err != nil {

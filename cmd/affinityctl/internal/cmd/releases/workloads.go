@@ -80,6 +80,7 @@ func VerdictOf(record *audit.WorkloadRecord) (verdict review.Kind) {
 	return verdict
 }
 
+// newWorkload summarizes a record. podsUnread is true if the Pods could not be read.
 func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
 	w := Workload{
 		Object:        record.Object,
@@ -110,6 +111,7 @@ func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
 		if isSpared(s) {
 			w.Spared = true
 		}
+		// Observed.Pending is not used, because it counts only the Pods for which the scheduler found no node.
 		if isPodStanding(s) && s.Node == "" {
 			w.Pending++
 		}
@@ -125,10 +127,12 @@ func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
 // If several states apply, the first case below wins.
 func stateOf(record *audit.WorkloadRecord, withoutNode int, podsUnread bool) State {
 	seen := record.Observed
+	waitsForAdmission := seen.Missing+seen.Gated > 0 // to create a Pod, or to remove its gates
+	hasUngatedWithoutNode := withoutNode > seen.Gated
 	switch {
-	case record.Conclusion.Result == audit.ResultDenied && seen.Missing+seen.Gated > 0:
+	case record.Conclusion.Result == audit.ResultDenied && waitsForAdmission:
 		return Blocked
-	case withoutNode > seen.Gated:
+	case hasUngatedWithoutNode:
 		return Pending
 	case seen.Gated > 0:
 		return Gated

@@ -59,8 +59,8 @@ func (e *explainer) describePending(request *placement.Request) (summary string,
 	if p.Shortfall != nil {
 		text += ", " + p.Shortfall.Short() + " short"
 	}
-	if summary := p.Aggregate(); summary != "" {
-		text += "; " + summary
+	if reasons := p.Aggregate(); reasons != "" {
+		text += "; " + reasons
 	}
 	for _, unknown := range p.Unknown() {
 		text += "; " + unknown
@@ -77,13 +77,14 @@ func (e *explainer) preview(request *placement.Request) (*placement.Preview, err
 	// the whole cluster into a new State.
 	if cluster := e.inventory.Cluster; cluster != nil {
 		st = state.New(state.Options{})
-		needed = state.Placing()
-		if err := cluster.List(e.ctx, st, "", append(state.Placing(), state.Storage(st.Options())...)...); err != nil {
+		needed = state.Placing() // Nodes, Pods, quotas and so on
+		optional := state.Storage(st.Options())
+		if err := cluster.List(e.ctx, st, corev1.NamespaceAll, slices.Concat(needed, optional)...); err != nil {
 			return nil, err
 		}
 	}
 
-	if missing := st.Unread("", needed...); missing != nil {
+	if missing := st.Unread(corev1.NamespaceAll, needed...); missing != nil {
 		return nil, missing
 	}
 	return st.Placement().Preview(request, placement.Options{}), nil
@@ -97,9 +98,12 @@ func (e *explainer) explainMachine(report *Report, ref source.ObjectRef, object 
 		return exit.Unavailable(err)
 	}
 
-	summary, previewed := e.describePending(requests[0])
+	machine := requests[0] // a Machine yields exactly one request
+
+	// Preview even a Machine that has a node, to suggest the preview command only if it would work.
+	summary, previewed := e.describePending(machine)
 	next := fmt.Sprintf("affinityctl preview %s -n %s --explain", ref, e.inventory.Namespace())
-	if node := requests[0].NodeName; node != "" {
+	if node := machine.NodeName; node != "" {
 		summary = "it is on node " + node
 		next = fmt.Sprintf("affinityctl preview %s -n %s --elsewhere", ref, e.inventory.Namespace())
 	}
@@ -118,8 +122,11 @@ func (e *explainer) describePlacement(pod *lineage.Object) (summary, next string
 	}
 
 	records, err := e.inventory.Cluster.PlacementRecords(e.ctx, pod.Namespace)
+	if err != nil {
+		return "", "" // the report is complete without the record
+	}
 	at := slices.IndexFunc(records, func(r placement.Record) bool { return r.UID == string(pod.UID) })
-	if err != nil || at < 0 {
+	if at < 0 {
 		return "", ""
 	}
 

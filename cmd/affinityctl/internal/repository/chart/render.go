@@ -16,10 +16,10 @@ import (
 )
 
 // render returns the rendered text of each template, keyed by Helm's template name. Helm modifies a chart while it
-// processes the values, so a call without mark changes c.chart.
+// processes the values.
 //
-// If mark is set, it is applied to each template's source first. Chart.Lines uses it to insert line markers. That
-// happens on a newly loaded copy, because c.chart has been rendered before.
+// If mark is nil, render uses c.chart, and so modifies it. Otherwise it loads a fresh copy of the chart, and applies
+// mark to each template's source before rendering. Chart.Lines uses that to insert line markers.
 func (c *Chart) render(mark func(name, source string) string) (map[string]string, error) {
 	loaded := c.chart
 	if mark != nil {
@@ -75,12 +75,17 @@ var lineBreaks = regexp.MustCompile(`\s*\n\s*`)
 // formatRenderError puts a Helm error on one line and replaces template names with paths on disk.
 func (c *Chart) formatRenderError(err error) error {
 	text := lineBreaks.ReplaceAllString(strings.TrimSpace(err.Error()), ": ")
-	prefix := regexp.MustCompile(`\b` + regexp.QuoteMeta(c.chart.Name()) + `/((?:charts/[^/\s]+/)*templates/)`)
-	return errors.New(prefix.ReplaceAllStringFunc(text, func(found string) string { return stripInstallNumber(c.filePath(found)) + "/" }))
+
+	// Match the directory in a template name, such as "app/templates/" or "app/charts/db/templates/".
+	templateDir := regexp.MustCompile(`\b` + regexp.QuoteMeta(c.chart.Name()) + `/((?:charts/[^/\s]+/)*templates/)`)
+	onDisk := func(dir string) string {
+		return stripInstallNumber(c.filePath(dir)) + "/" // filePath drops the final slash, and may append a number
+	}
+	return errors.New(templateDir.ReplaceAllStringFunc(text, onDisk))
 }
 
-// renderValues returns the top-level object that templates see. loaded is a copy of the chart, which Helm
-// modifies. The steps are those of action.Install in Helm 4.2.
+// renderValues returns the top-level object that templates see. It modifies loaded, which is the chart
+// to render. The steps are those of action.Install in Helm 4.2.
 func (c *Chart) renderValues(loaded *helmchart.Chart) (common.Values, error) {
 	values := cloneValues(c.values)
 	if err := chartutil.ProcessDependencies(loaded, values); err != nil {

@@ -37,7 +37,7 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 	}}
 	applied := state.New(options)
 	loader := files.NewLoader(applied)
-	loader.Existing = true
+	loader.Existing = true // as in a snapshot of a cluster, every object must have a name
 
 	for i, d := range documents {
 		if isRepeated(&d, documents[:i]) {
@@ -66,8 +66,9 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 			warnings = append(warnings, fmt.Sprintf("%s %s does not exist and is treated as new", kind.Kind, d.Object.Name))
 			continue
 		}
+
 		// Warn if a Namespace keeps settings that the file omits, and the merger could not determine whether
-		// applying the file would remove them.
+		// applying the file would remove them. merger.Unclear lists the objects with several possible results.
 		kept := keptSettings(&d, existingObject(applied, &d))
 		isUnclear := slices.ContainsFunc(merger.Unclear, func(u apply.Unclear) bool { return u.Object == d.Object })
 		if kept != nil && isUnclear {
@@ -112,8 +113,8 @@ func isRepeated(d *manifest.Document, earlier []manifest.Document) bool {
 }
 
 // keptSettings returns the settings that a merged Namespace has although its document omits them. Another
-// way of applying the file may remove them. They need a warning, because a report lists only the workloads
-// that get worse, and none does when its namespace stops being governed.
+// way of applying the file may remove them, and the namespace may then stop being governed. That needs its own
+// warning: a report lists only the workloads that get worse, and no workload would.
 func keptSettings(d *manifest.Document, merged client.Object) (kept []string) {
 	if d.Object.GroupKind != state.Namespace || merged == nil {
 		return nil
@@ -172,8 +173,9 @@ func marshalWithKind(object client.Object, kind schema.GroupKind) ([]byte, error
 // existingObject returns the State's object with the document's name, or nil.
 func existingObject(s *state.State, d *manifest.Document) client.Object {
 	name := types.NamespacedName{Namespace: d.Object.Namespace, Name: d.Object.Name}
-	if state.Lookup(d.Object.GroupKind).Cluster {
-		name.Namespace = ""
+	isClusterScoped := state.Lookup(d.Object.GroupKind).Cluster
+	if isClusterScoped {
+		name.Namespace = "" // the document may have been given the default namespace
 	}
 	object, _ := state.Object[client.Object](s, d.Object.GroupKind, name)
 	return object
@@ -184,9 +186,10 @@ func existingObject(s *state.State, d *manifest.Document) client.Object {
 func applyDocument(ctx context.Context, loader *files.Loader, merger *apply.Merger, before client.Object, d *manifest.Document) error {
 	if before != nil {
 		stored, err := json.Marshal(before)
-		if err == nil {
-			d.JSON, err = merger.Merge(stored, d)
+		if err != nil {
+			return errorAt(d, err)
 		}
+		d.JSON, err = merger.Merge(stored, d)
 		if err != nil {
 			return errorAt(d, err)
 		}

@@ -80,7 +80,7 @@ type Counts struct {
 	NotEvaluated int `json:"notEvaluated"`
 }
 
-// category is a field of Coverage.
+// category selects the field of Coverage in which an object is counted.
 type category int
 
 const (
@@ -158,11 +158,12 @@ func (r *Report) countCoverage() {
 			c = workloads
 		}
 		isDeniedRelease := result.Verdict == review.Denied && c == releases // its chart was not rendered
-		r.cover(result.Object, c, result.Verdict != review.Unknown && !isDeniedRelease)
+		evaluated := result.Verdict != review.Unknown && !isDeniedRelease
+		r.cover(result.Object, c, evaluated)
 	}
 
 	counts := map[category]*Counts{
-		uncounted:      {},
+		uncounted:      {}, // discarded
 		workloads:      &r.Coverage.Workloads,
 		releases:       &r.Coverage.Releases,
 		kustomizations: &r.Coverage.Kustomizations,
@@ -195,9 +196,11 @@ func (r *Report) HasGovernedObject() bool {
 	})
 }
 
-// Finish counts the coverage and adds the notes on what was not covered. If the check would pass without
-// having proved anything, it adds a warning or, if strict is set, an Unknown result. input is the first path
-// that was checked. wantsPods is true if the user asked about a class or a chart.
+// Finish counts the coverage, collects the download commands of the results, and adds the notes on what was not
+// covered. If the check would pass without having proved anything, it adds a warning or, if strict is set, an
+// Unknown result.
+//
+// input is the first path that was checked, which that result names. wantsPods is true if the user asked about a class or a chart.
 func (r *Report) Finish(input string, wantsPods, strict bool) {
 	r.countCoverage()
 	for i := range r.Results {
@@ -222,7 +225,7 @@ func (r *Report) Finish(input string, wantsPods, strict bool) {
 // whyNothingIsProved returns the reason why a passing report says nothing about placement, or "".
 func (r *Report) whyNothingIsProved(wantsPods bool) string {
 	if !r.OK() {
-		return ""
+		return "" // the report does not pass
 	}
 
 	hasPods := slices.ContainsFunc(r.Results, func(result Result) bool { return result.isPod })

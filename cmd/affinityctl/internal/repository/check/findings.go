@@ -9,7 +9,7 @@ import (
 // finding is one entry in a CI report. A Pod or Pod template has at most one.
 type finding struct {
 	result *Result
-	field  string
+	field  string // the field of the first violation, or else the path of the Pod template
 	text   string // the same in every format
 }
 
@@ -52,7 +52,8 @@ func objectTitle(r *Result) string {
 	return r.Object.Kind + " " + name
 }
 
-// ruleID identifies the type of a finding by its reason and the Pod field.
+// ruleID identifies the type of a finding. It is the reason, followed by "/nodeSelector" or "/nodeAffinity" if the
+// finding is about that field.
 func (f *finding) ruleID() string {
 	for _, field := range []string{"nodeSelector", "nodeAffinity"} {
 		if strings.Contains(f.field, field) {

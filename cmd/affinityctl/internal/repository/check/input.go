@@ -43,11 +43,11 @@ func (in *Input) Default(namespace string) (string, error) {
 	return st.Policy().Tenancy(namespace).Default, nil
 }
 
-// TakeReleases moves the HelmReleases and applications for which take is true from the items to the
-// context, and returns them. If Class is set, it becomes the class of each HelmRelease that has no class annotation.
+// TakeReleases moves the HelmReleases and applications for which take is true from in.Items to in.Context, and
+// returns them. If in.Class is set, it becomes the class of each HelmRelease that has no class annotation.
 func (in *Input) TakeReleases(take func(*Item) bool) ([]Item, error) {
 	var taken, rest []Item
-	in.Context = slices.Clone(in.Context)
+	in.Context = slices.Clone(in.Context) // copies of the Input share the slice, which the loop appends to
 	for _, item := range in.Items {
 		if !item.InstallsChart() || !take(&item) {
 			rest = append(rest, item)
@@ -95,6 +95,6 @@ func (in *Input) AsContext() Input {
 	result.Class = ""
 	result.Context = in.allDocuments()
 	result.Items = nil
-	result.repeated = true
+	result.repeated = true // an earlier run has reported on the context
 	return result
 }

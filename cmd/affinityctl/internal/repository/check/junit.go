@@ -50,7 +50,8 @@ type (
 	}
 )
 
-const noTime = "0" // a verdict takes microseconds
+// noTime is the duration of every suite and test. The schema requires one, but a verdict takes only microseconds.
+const noTime = "0"
 
 // JUnit writes a JUnit XML report with one suite per file. There is one test per Pod or Pod template.
 // Unknown results are errors, and objects that are not governed are skipped.
@@ -89,17 +90,19 @@ func (s *testSuite) add(r *Result) {
 		name += " " + r.Path
 	}
 
-	found, ok := findingOf(r)
-	if ok && !r.isAdmitted() {
+	found, hasFinding := findingOf(r)
+	if hasFinding && !r.isAdmitted() {
 		s.fail(name, &found)
 		return
 	}
-	if ok {
+	// JUnit has no warnings, so the test passes, and the finding goes to the suite's output.
+	if hasFinding {
 		s.Out = fmt.Appendf(s.Out, "warning: %s\n", found.text)
 	}
 	s.pass(name, r)
 }
 
+// pass adds a test that passes or, if no class governs the object, is skipped.
 func (s *testSuite) pass(name string, r *Result) {
 	s.Tests++
 	test := testCase{Name: name + ": " + string(r.Reason), Classname: s.Name, Time: noTime}
@@ -110,6 +113,7 @@ func (s *testSuite) pass(name string, r *Result) {
 	s.Cases = append(s.Cases, test)
 }
 
+// fail adds a test that fails or, if the verdict is Unknown, has an error.
 func (s *testSuite) fail(name string, f *finding) {
 	s.Tests++
 	test := testCase{Name: fmt.Sprintf("%s: %s", name, f.ruleID()), Classname: s.Name, Time: noTime}

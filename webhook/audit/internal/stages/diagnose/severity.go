@@ -23,7 +23,8 @@ const (
 // Kind identifies the situation that a finding describes. Several kinds can share a reason.
 type Kind int
 
-// The kinds. Each has a row in rules, and its text in package advise.
+// The kinds. Each has a row in rules, and its text in package advise. In the comments below, "it" is the
+// workload or Pod that the finding is about.
 const (
 	// What a verdict shows.
 	Blocked           Kind = iota + 1 // a denial keeps a workload from having its Pods
@@ -39,7 +40,7 @@ const (
 
 	// A new Pod finds no node.
 	VolumeUnreachable
-	VolumeOutside  // like VolumeUnreachable, but its new Pod is admitted outside the class; only in rules
+	VolumeOutside  // no finding has this Kind; it names the milder rule that ruleKind may choose for VolumeUnreachable
 	NoFit          // the policy is the cause, and waiting does not help
 	ClassFull      // it would fit if other Pods freed their resources
 	OwnConstraints // the cause is the constraints with which its author satisfies the class
@@ -105,9 +106,11 @@ const (
 )
 
 // rules is the only place that gives a finding its result, reason and severity. Package audit documents the reasons.
-// Without one here, a finding has the reason of its verdict or mistake. Some findings are more severe in an
-// adoption or another change of the policy, because the user is then about to restart the workload. The column
-// inChange has that severity. It also applies to an object from a file, whose Pods have yet to be created.
+// Two rows have an empty reason, which classify fills in from the finding.
+//
+// Each row has two severities. The column inChange replaces the column severity when new Pods are about to be created:
+//   - in an adoption or another change of the policy, after which the user restarts the workload
+//   - for an object from a file
 var rules = map[Kind]struct {
 	result             Result
 	reason             review.Reason
@@ -207,18 +210,19 @@ func (f *Fact) ruleKind() Kind {
 // classify returns the reason and the severity of a fact.
 func classify(f *Fact, scenario *inventory.Scenario) (review.Reason, Severity) {
 	rule := rules[f.ruleKind()]
+	reason := rule.reason
 	switch f.Kind {
 	case Blocked:
-		rule.reason = f.Item.Reason
+		reason = f.Item.Reason // that of the verdict
 	case ReleaseKeyMistake:
-		rule.reason = f.Mistake.Reason
+		reason = f.Mistake.Reason
 	}
 
-	isNewObject := scenario.Manifest != nil && scenario.Manifest.Unsaved
-	if scenario.RestartsNamespaces() || isNewObject {
-		return rule.reason, rule.inChange
+	isFromFile := scenario.Manifest != nil && scenario.Manifest.Unsaved
+	if scenario.RestartsNamespaces() || isFromFile {
+		return reason, rule.inChange
 	}
-	return rule.reason, rule.severity
+	return reason, rule.severity
 }
 
 // Result says what the finding means for the Pods of its workload.
@@ -228,7 +232,7 @@ func (f *Finding) Result() Result { return rules[f.ruleKind()].result }
 func (f *Finding) ByPolicy() bool {
 	switch f.Kind {
 	case CannotMove, CannotStart, CreateFailed:
-		return false // the same happens without a class, but it needs attention
+		return false // these rank above Note because they need attention, but they also happen without a class
 	}
 	return f.Severity > Note
 }

@@ -26,13 +26,14 @@ const helmHookAnnotation = "helm.sh/hook"
 type Templates struct {
 	Object     Object
 	Owner      *lineage.Object
-	Requests   []*review.Request
-	Err        error // why the templates could not be read
-	Controlled bool  // another known workload controls it
+	Requests   []*review.Request // one for each template; nil if the workload is evaluated through its controller
+	Err        error             // why the templates could not be read
+	Controlled bool              // another known workload controls it
 	Status     controller.Status
 	// PodDetails describes the Pods of a built-in workload. Its claims are those of all replicas.
 	PodDetails
-	// Storage stands in for omitted Requests, to find the class that applies to the claims.
+	// Storage is set in place of Requests if only the workload's claims are checked. It is the request for one
+	// template, which is enough to find the class that applies to the claims.
 	Storage *review.Request
 	// Mutated is true if an applied template includes node constraints that another webhook is assumed to add.
 	Mutated bool
@@ -67,7 +68,7 @@ func (k Kinds) Templates(d *manifest.Document) *Templates {
 		return t
 	}
 
-	// A kind without a known template path is an operator's resource, whose templates are always evaluated.
+	// A kind that is not built in is an operator's resource, whose templates are always evaluated.
 	isCustom := workload.Path(owner.GroupKind) == ""
 	needsVerdict := !t.Controlled || t.Status.Missing > 0 || isCustom
 	needsVolumeCheck := len(t.Claims) > 0 && owner.GroupKind != ReplicaSet // an old ReplicaSet names claims that are no longer used
@@ -75,14 +76,14 @@ func (k Kinds) Templates(d *manifest.Document) *Templates {
 		return t
 	}
 
+	// Build the requests from the copy with fewer annotations, because they keep a pointer to the object.
 	reduced := *d
 	reduced.Object = &owner
 	requests, err := k.Requests(&reduced)
 	t.Err = err
 	switch {
-	// Only its claims are checked. One template is enough to find the class that applies to them.
 	case !needsVerdict:
-		t.Storage = cmp.Or(requests...)
+		t.Storage = cmp.Or(requests...) // the first request, or nil if there is none
 	case err == nil:
 		t.Requests = requests
 	}
@@ -108,6 +109,7 @@ func (k Kinds) Requests(document *manifest.Document) ([]*review.Request, error) 
 		return []*review.Request{request}, err
 	}
 
+	// An object with only a generateName is shown under a pattern such as "migrate-*". Rename a copy of it.
 	if name := document.DisplayName(); name != object.Name {
 		object = new(*object)
 		object.Name = name
@@ -123,7 +125,7 @@ func (k Kinds) Requests(document *manifest.Document) ([]*review.Request, error) 
 	}
 
 	// A custom resource has a role for each group of Pods that it configures separately.
-	roles, _, err := k.Custom.Find(object.GroupKind, document.JSON)
+	roles, _, err := k.Custom.Find(object.GroupKind, document.JSON) // a kind that is not in the table has no roles
 	if err != nil {
 		return nil, err
 	}
@@ -138,7 +140,8 @@ func (k Kinds) Requests(document *manifest.Document) ([]*review.Request, error) 
 	return requests, nil
 }
 
-// ProducesPods reports whether a kind is known to create Pods, directly or through other workloads.
+// ProducesPods reports whether a kind is known to create Pods, directly or through other workloads. Unlike Has, it
+// recognizes a built-in kind by its API group alone.
 func (k Kinds) ProducesPods(kind schema.GroupKind) bool {
 	return kind.Group == "apps" || kind.Group == "batch" || k.Custom.Has(kind)
 }
