@@ -14,7 +14,7 @@ import (
 
 // This file compiles an AffinityClass into the set of nodes that Pods are checked against.
 
-// ErrNoSelector is returned for a class that selects no nodes. The CRD rejects such a class. If one
+// ErrNoSelector is returned for a class that has no selector. The CRD rejects such a class. If one
 // is stored anyway, no Pod may be treated as satisfying it.
 var ErrNoSelector = errors.New("spec has neither nodeSelector nor nodeSelectorTerms")
 
@@ -28,9 +28,9 @@ type Class struct {
 	terms    *nodeset.Set                        // selector, compiled for subset checks
 	nodes    nodeset.Set                         // nodes that match both pairs and terms
 
-	scheduling     Scheduling
-	exclusive      []v1alpha1.ExclusiveTaint
-	granted        []string // the namespaces in spec.exclusive, sorted
+	scheduling     Scheduling                // the class as a chart receives it
+	exclusive      []v1alpha1.ExclusiveTaint // the taints in spec.exclusive
+	granted        []string                  // the namespaces in spec.exclusive, sorted
 	terminating    bool
 	scalesFromZero bool
 }
@@ -107,6 +107,7 @@ func (c *Class) Action() v1alpha1.EnforcementAction {
 
 // Contradicts reports whether the two classes provably have no node in common.
 func (c *Class) Contradicts(other *Class) bool {
+	// Merge the two nodeSelectors. No node has two values for one key.
 	labels := c.labels()
 	for _, p := range other.pairs {
 		if value, taken := labels[p.key]; taken && value != p.value {
@@ -116,7 +117,8 @@ func (c *Class) Contradicts(other *Class) bool {
 	}
 
 	both := nodeset.Of(labels, intersectSelectors(c.selector, other.selector))
-	_, disjoint := nodeset.Subset(both, nodeset.Union()).(nodeset.Inside) // only an empty set is inside the empty union
+	noNodes := nodeset.Union()
+	_, disjoint := nodeset.Subset(both, noNodes).(nodeset.Inside) // only an empty set is a subset of noNodes
 	return disjoint
 }
 

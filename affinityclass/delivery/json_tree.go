@@ -8,12 +8,13 @@ import (
 // tree is an editable JSON value. It parses only the objects on the paths that are accessed, each
 // once, and is encoded once at the end.
 type tree struct {
-	text    jsontext.Value   // the original value; stale once changed is true
+	text    jsontext.Value   // the original value, or empty if it was absent; stale once changed is true
 	fields  map[string]*tree // nil until parseFields
 	changed bool             // a value at or below this one was set or removed
 }
 
-// parseFields parses the object's fields on first use. It returns false for a non-object.
+// parseFields parses the object's fields on first use. An absent or null value counts as an empty
+// object. It returns false for any other non-object.
 func (t *tree) parseFields() bool {
 	if t.fields != nil {
 		return true
@@ -60,8 +61,9 @@ func (t *tree) get(steps []string) (jsontext.Value, bool) {
 	return t.value(), true
 }
 
-// set stores a value at a path. It returns how many parent objects it created, and whether the
-// outermost of them replaced a null. remove needs both to restore the original.
+// set stores a value at a path, for which get must have returned true. It returns how many parent
+// objects it created, and whether the outermost of them replaced a null. remove needs both to restore
+// the original.
 //
 // For example, setting a.b.c in {"a": null} creates the objects a and b, and returns 2 and true.
 func (t *tree) set(steps []string, leaf jsontext.Value) (created int, replacedNull bool) {
@@ -70,7 +72,7 @@ func (t *tree) set(steps []string, leaf jsontext.Value) (created int, replacedNu
 		return 0, false
 	}
 
-	t.parseFields()
+	t.parseFields() // cannot fail, because get has accepted the path
 	child := t.fields[steps[0]]
 	if child == nil {
 		child = &tree{}
@@ -81,14 +83,15 @@ func (t *tree) set(steps []string, leaf jsontext.Value) (created int, replacedNu
 	// If t was absent or null until now, it is the outermost created object so far.
 	if !t.changed && isNull(t.text) {
 		created++
-		replacedNull = len(t.text) > 0
+		replacedNull = len(t.text) > 0 // an absent value has no text
 	}
 	t.changed = true
 	return created, replacedNull
 }
 
 // remove deletes the value at a path, which must exist, and the parents that set created for it if
-// they are now empty. It reports whether t itself should be deleted.
+// they are now empty. created and replacedNull are the results of that call of set. remove reports whether
+// t itself should be deleted.
 func (t *tree) remove(steps []string, created int, replacedNull bool) bool {
 	deleteChild := true
 	if len(steps) > 1 {

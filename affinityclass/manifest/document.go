@@ -110,19 +110,20 @@ func decodeHeader(text []byte) (*header, error) {
 	if fast.Unmarshal(text, h, jsontext.AllowDuplicateNames(true)) == nil {
 		return h, nil
 	}
-	h = &header{}
+	h = &header{} // discard what the failed attempt has decoded
 	return h, json.Unmarshal(text, h)
 }
 
 // applyHeader validates the header and sets the fields of d that derive from it. defaultNamespace may be empty.
 func (d *Document) applyHeader(h *header, defaultNamespace string) error {
-	gv, err := schema.ParseGroupVersion(h.APIVersion)
-	switch {
-	case h.APIVersion == "":
+	if h.APIVersion == "" {
 		return d.WrapError(ErrNoAPIVersion)
-	case err != nil:
+	}
+	gv, err := schema.ParseGroupVersion(h.APIVersion)
+	if err != nil {
 		return d.WrapError(fmt.Errorf("read apiVersion: %w", err))
-	case h.Kind == "":
+	}
+	if h.Kind == "" {
 		return d.WrapError(ErrNoKind)
 	}
 
@@ -162,8 +163,8 @@ func (d *Document) readRelease() error {
 func itemKind(kind string) (item string, isList bool) { return strings.CutSuffix(kind, "List") }
 
 // Served builds a Document from an object returned by an API server. Items of a list response have
-// no apiVersion and kind, so those are added from kind. The text is copied, and name is used as the
-// file name in errors.
+// no apiVersion and kind, so those are added from kind. The text must not start with white space,
+// and is copied. name is used as the file name in errors.
 func Served(name string, kind schema.GroupVersionKind, text []byte) (*Document, error) {
 	d := &Document{File: name, Index: 1, Line: 1, JSON: bytes.Clone(text)}
 	h, err := decodeHeader(text)
@@ -178,5 +179,6 @@ func Served(name string, kind schema.GroupVersionKind, text []byte) (*Document, 
 		// Insert the two fields after the opening brace.
 		d.JSON = fmt.Appendf(nil, `{"apiVersion":%q,"kind":%q,%s`, h.APIVersion, h.Kind, text[1:])
 	}
-	return d, d.applyHeader(h, "")
+	const noDefaultNamespace = ""
+	return d, d.applyHeader(h, noDefaultNamespace)
 }

@@ -28,7 +28,7 @@ type streamedList struct {
 	apiVersion, itemKind string
 
 	head, tail []byte // the text before and after the items
-	line       int    // first line
+	line       int    // the first line of the List
 	ended      bool   // all items have been read
 
 	json *jsonItems // set for a JSON List, which does not use dash, head, tail or ended
@@ -42,7 +42,8 @@ var itemsLine = regexp.MustCompile(`(?m)^items:[ \t\r]*\n`)
 func (s *splitter) startList(text []byte, line int) bool {
 	isJSON := bytes.HasPrefix(bytes.TrimSpace(firstContent(text)), []byte("{"))
 	if isJSON {
-		for range firstLine(text) { // skip a document marker and comments
+		linesBeforeContent := firstLine(text) // a document marker and comments
+		for range linesBeforeContent {
 			_, text, _ = bytes.Cut(text, []byte("\n"))
 			line++
 		}
@@ -50,8 +51,11 @@ func (s *splitter) startList(text []byte, line int) bool {
 	}
 
 	// YAML may not follow JSON without a document marker. Leave such text unsplit, so that the parser rejects it.
+	if s.afterJSONList {
+		return false
+	}
 	at := itemsLine.FindIndex(text)
-	if at == nil || s.afterJSONList {
+	if at == nil {
 		return false
 	}
 	head := text[:at[0]]
@@ -77,7 +81,7 @@ func (s *splitter) startList(text []byte, line int) bool {
 	}
 
 	s.list = &list
-	s.line = line + bytes.Count(head, []byte("\n"))
+	s.line = line + bytes.Count(head, []byte("\n")) // the line of "items:", which now counts as the last one read
 	s.unread(items)
 	return true
 }
@@ -129,7 +133,7 @@ func (s *splitter) nextItem() (chunk, error) {
 	}
 
 	var text []byte // the item so far
-	line := 0       // its first line
+	line := 0       // its first line, or 0 until an item starts
 	for !list.ended {
 		row, err := s.readLine()
 		if err != nil && len(row) == 0 {

@@ -24,7 +24,8 @@ type Sample struct {
 	SameTemplate bool        // it was built from the template as it is now
 }
 
-// Build turns a copy of a template into the next Pod. The caller then applies admission to it.
+// Build turns pod, which must be a copy of a template, into the next Pod. It uses admission only to interpret
+// spec.Sample. The caller then applies admission to the result.
 func Build(pod *corev1.Pod, spec Spec, admission podmodel.Source) {
 	if spec.Controller != nil {
 		spec.Controller.SetFields(pod, spec.Name)

@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// Subset checks whether every node of inner is in outer, and returns an example node if not. Inside
-// and Outside are always correct. Unproven means that Budget was not enough. The same sets always
-// produce the same result and witness.
+// Subset checks whether every node of inner is in outer. It returns Inside if so, and otherwise Outside
+// with a witness, which is an example node. Both results are always correct. It returns Unproven if the
+// search needs more than Budget steps. The same sets always produce the same result and witness.
 //
-// Compile outer in advance with Union or Compile. Otherwise Subset compiles it on every call,
-// outside Budget. Subset does not allocate if outer is compiled and inner's labels contain all
-// pairs of one of its terms.
+// Compile outer in advance with Union or Compile. Otherwise Subset compiles it on every call, and
+// that work does not count against Budget. Subset does not allocate if outer is compiled and inner's
+// labels contain all pairs of one term of outer.
 func Subset(inner, outer Set) Answer {
 	a := NewAllowance(1)
 	return a.Subset(inner, outer)
@@ -23,15 +23,16 @@ func Subset(inner, outer Set) Answer {
 // The zero Allowance can prove only the cases that need no search.
 type Allowance struct{ left int }
 
-// NewAllowance returns an Allowance of answers times Budget steps.
-func NewAllowance(answers int) Allowance { return Allowance{answers * Budget} }
+// NewAllowance returns an Allowance with a full Budget for each of the given number of checks.
+func NewAllowance(checks int) Allowance { return Allowance{checks * Budget} }
 
 // Subset is like the function Subset, but charges the work to the allowance. It also returns
 // Unproven if the allowance is used up.
 func (a *Allowance) Subset(inner, outer Set) Answer {
 	compiled := outer.Compile().union
 	// Fast path: the nodeSelector of inner alone implies a term of outer. This costs no steps.
-	if inner.union == nil && compiled.literals.contain(inner.labels) {
+	innerIsCompiled := inner.union != nil // its labels field is then unused
+	if !innerIsCompiled && compiled.literals.contain(inner.labels) {
 		return Inside{}
 	}
 	if a.left <= 0 {
@@ -42,7 +43,7 @@ func (a *Allowance) Subset(inner, outer Set) Answer {
 	m := &meter{left: granted}
 	answer := decideSubset(inner, compiled, m)
 
-	spent := granted - max(m.left, 0)
+	spent := granted - max(m.left, 0) // an exhausted meter is negative
 	a.left -= spent
 	return answer
 }
@@ -52,7 +53,8 @@ func decideSubset(inner Set, outer *union, m *meter) Answer {
 	s := newSearch(outer, m)
 	for t := range inner.terms(m) {
 		s.searchTerm(t)
-		if m.exhausted() || s.best == 0 { // no witness has fewer than 0 labels
+		hasSmallestWitness := s.best == 0 // best is the number of labels of the best witness so far
+		if m.exhausted() || hasSmallestWitness {
 			break
 		}
 	}

@@ -8,13 +8,12 @@ import (
 )
 
 // This file builds the input of a placement prediction from a Pod or a Kairon Machine (a virtual
-// machine).
-// Choose the constructor by where the Pod comes from:
+// machine). Choose the constructor by where the Pod comes from:
 //
 //	FromPod          a Pod that the API server has stored
-//	FromPodBounded   the same, if the Pod is untrusted
+//	FromPodBounded   a stored Pod that is untrusted
 //	FromNewPod       a Pod that is not stored yet, and lacks the API server's defaults
-//	FromAdmittedPod  the same, with admission applied
+//	FromAdmittedPod  a Pod that is not stored yet, with admission applied after the defaults
 //	FromObject       the JSON of a Pod, Machine or workload
 
 // Request is a Pod or Machine to place. It is immutable and can be evaluated against any snapshot.
@@ -67,15 +66,18 @@ func VolumeAffectsPlacement(v *v1.Volume) bool { return podinfo.VolumeAffectsPla
 // placement, controller labels and the owner reference. It returns false for a kind that has no
 // Pods.
 //
-// Machines follow Kairon's rules. Their terms match across namespaces, anti-affinity is not
-// symmetric, affinity makes no exception for the first of a group, and a skew of 0 means perfect
-// balance.
+// Machines follow Kairon's rules, which differ from those for Pods:
+//
+//   - Their affinity terms match across namespaces.
+//   - Only the anti-affinity of the new Machine applies, not that of existing ones.
+//   - Required affinity makes no exception for the first Machine of a group.
+//   - A skew of 0 means perfect balance.
 func FromObject(object []byte, copies Copies) ([]*Request, bool, error) {
 	return podinfo.FromObject(object, copies)
 }
 
 // FromNewPod builds a request from a Pod that has not been stored yet, applying the API server's
-// defaults. It takes ownership of pod and modifies it.
+// defaults but not admission. It takes ownership of pod and modifies it.
 func FromNewPod(pod *v1.Pod) (*Request, error) { return podinfo.FromNewPod(pod, nil) }
 
 // AdmitFunc modifies a new Pod as admission would. See podmodel.Admit.
@@ -86,9 +88,9 @@ func FromAdmittedPod(pod *v1.Pod, admit AdmitFunc) (*Request, error) {
 	return podinfo.FromNewPod(pod, admit)
 }
 
-// Workload is a decoded object that has a Pod template. No Pods are generated until Requests or
-// AnyNode is called, so callers can check limits first. Call only one of those methods, once,
-// because they modify the template.
+// Workload is a decoded object that has a Pod template. No Pods are generated until its method
+// Requests or AnyNode is called, so callers can check limits first. Call only one of those methods,
+// once, because they modify the template.
 type Workload = podinfo.Workload
 
 // ReadWorkload decodes a JSON object. It returns false if the kind has no Pod template.

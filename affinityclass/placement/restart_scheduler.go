@@ -25,8 +25,8 @@ const (
 	cycleWork = 200
 )
 
-// locationStages are the filters that decide where a Pod belongs. They run first, so that the reason why a
-// Pod finds no node describes those nodes.
+// locationStages are the filters that decide on which nodes a Pod belongs. They run first, because a search
+// reports the reason of the node that passed the most filters. That is then a node on which the Pod belongs.
 var locationStages = []string{StageAdmission, StageNodeName, StageNodeSelector, StageVolumeBinding, StageVolumeZone}
 
 // resolvableStages are the filters that a node may pass once some of its Pods are gone.
@@ -34,7 +34,8 @@ var resolvableStages = []string{StageResources, StageHostPorts, "volume_restrict
 
 func (t *trial) newCycle(request *Request) *cluster.Cycle {
 	t.work += cycleWork
-	c := t.overlay.NewCycle(request, "")
+	const anyNamespace = "" // the affinity terms of existing Pods in every namespace apply
+	c := t.overlay.NewCycle(request, anyNamespace)
 	if t.load == withFreeResources {
 		return c.Vacant()
 	}
@@ -48,7 +49,7 @@ type search struct {
 	feasible   []*cluster.NodeInfo
 	resolvable []*cluster.NodeInfo // failed one of the resolvableStages
 	reason     *Reason             // of the node that passed the most filters
-	furthest   int                 // the index in rows of the filter that gave reason
+	furthest   int                 // the index in rows of the filter that gave reason; -1 until a node fails
 }
 
 // newSearch runs PreFilter for a Pod, and returns a search that has visited no node yet.
@@ -69,6 +70,7 @@ func (t *trial) newSearch(request *Request) *search {
 
 // visit runs the filters on a node, records the result in the search, and reports whether the node passes.
 func (s *search) visit(node *cluster.NodeInfo) bool {
+	// If this exceeds the step limit, findNode stops before the next node.
 	s.Spend(len(s.rows) + s.NodeSteps + s.Pod.FilterSteps())
 
 	for i, row := range s.rows {
@@ -102,8 +104,8 @@ func (t *trial) findNode(replica *Replica) (*cluster.NodeInfo, *search) {
 	o := t.overlay
 	s := t.newSearch(replica.Request)
 
-	// Take the node that the caller suggests, if it fits. The other nodes are then not counted, so assume that
-	// they are scarce. t.scarce tells runTrials that the order of Pods may matter and needs more trials.
+	// Take the node that the replica names, if it fits. The other feasible nodes are then not counted, so assume
+	// that there are few. t.scarce tells runTrials that the order of Pods may matter, so that more trials are needed.
 	preferred := o.NodeOf(replica.Node)
 	if isExistingNode(preferred) && s.visit(preferred) {
 		t.scarce = true
@@ -132,7 +134,7 @@ func (t *trial) findNode(replica *Replica) (*cluster.NodeInfo, *search) {
 		return s.feasible[t.draw(manyNodes)], s
 	}
 
-	// Score the nodes, and draw one of the best.
+	// Score the nodes, and draw one of the best. tied is the number of nodes that share the best score.
 	ranked, tied := score.Rank(s.Cycle, s.feasible, KubeScheduler)
 	if tied == 0 { // the step limit was exceeded
 		return nil, s
@@ -151,6 +153,7 @@ func (t *trial) schedule(replica *Replica, into *tally) (*cluster.NodeInfo, []*c
 		return node, nil, nil
 	}
 
+	// No node fits as it is, so try preemption.
 	t.waited = true
 	node, victims := t.findVictims(s)
 	if node == nil {
@@ -158,7 +161,8 @@ func (t *trial) schedule(replica *Replica, into *tally) (*cluster.NodeInfo, []*c
 	}
 
 	for _, pod := range victims {
-		if t.owners[pod] != nil { // a new Pod has no name to report
+		createdInTrial := t.owners[pod] != nil
+		if createdInTrial { // it has no name to report
 			into.addUnknown("it may preempt the new Pods of another workload that restarts")
 			continue
 		}
@@ -171,7 +175,7 @@ func (t *trial) schedule(replica *Replica, into *tally) (*cluster.NodeInfo, []*c
 // recordUnknowns records why a Pod that passed the filters may not be scheduled after all. chosen is the
 // Pod's node, or nil.
 func (t *tally) recordUnknowns(c *cluster.Cycle, chosen *cluster.NodeInfo) {
-	if c.Elsewhere {
+	if c.Elsewhere { // no known profile has the Pod's schedulerName
 		t.otherScheduler = true
 	}
 	for _, kind := range c.Lacking() {
@@ -198,7 +202,8 @@ func (t *trial) place(request *Request, n *cluster.NodeInfo) *cluster.Placed {
 }
 
 // placeInTurn places the replicas with the given indexes without preemption, and calls report after each
-// attempt. Unless ordered is true, it tries again those that failed before another was placed.
+// attempt. A placed Pod may let a failed one fit, so it retries the failed replicas until a round places none.
+// If ordered is true, there is only one round.
 func (t *trial) placeInTurn(replicas []Replica, waiting []int, ordered bool, report func(i int, node string, reason *Reason)) {
 	for !t.overlay.Exhausted() {
 		var failed []int

@@ -15,7 +15,7 @@ import (
 const maxEditDistance = 2
 
 // suggestField returns the known field that is closest to the unknown field at path, or "" if none
-// is close.
+// is close. into is the value into which the manifest was decoded.
 func suggestField(into any, path string) string {
 	parent, name := "", path
 	if at := strings.LastIndexByte(path, '.'); at >= 0 {
@@ -29,7 +29,7 @@ func fieldNamesAt(t reflect.Type, path string) []string {
 	for step := range strings.SplitSeq(path, ".") {
 		name, _, _ := strings.Cut(step, "[") // drop a list index
 		if name == "" {
-			continue
+			continue // an empty path is the top level
 		}
 		next, ok := jsonFields(t)[name]
 		if !ok {

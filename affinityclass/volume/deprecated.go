@@ -7,9 +7,11 @@ import (
 )
 
 // LimitsSpread reports whether a Pod that mounts all of the volumes may be unable to satisfy a spread
-// constraint on the given nodes. The scheduler counts every domain of the nodes, so that is the case if
-// the volumes are out of reach from one domain. It is also the case if they are within reach from fewer
-// than two domains, or than minDomains, because an autoscaler may add the others later.
+// constraint on the given nodes. A domain is reachable if one of its nodes can mount every volume. If some
+// volume is limited to particular nodes, the result is true in two cases:
+//
+//   - A domain is not reachable. The scheduler counts that domain all the same.
+//   - Fewer than max(2, minDomains) domains are reachable. An autoscaler may add other domains later.
 //
 // Deprecated: injection relaxes a spread constraint for any bound volume.
 func LimitsSpread(volumes []*corev1.PersistentVolume, constraint *corev1.TopologySpreadConstraint, nodes []*corev1.Node) bool {

@@ -28,8 +28,9 @@ import (
 
 // appliedObject is a HelmRelease or workload that a change writes.
 type appliedObject struct {
-	stored, applied *manifest.Document
-	templates       *inventory.Templates // of the applied object; nil for a release
+	stored    *manifest.Document   // the current object; nil if the change creates it
+	applied   *manifest.Document   // the object as the change writes it
+	templates *inventory.Templates // of the applied object; nil for a release
 }
 
 func (a *appliedObject) isRelease() bool { return a.templates == nil }
@@ -46,10 +47,10 @@ func (sc *Scanner) Apply(stored, applied *manifest.Document) error {
 
 func newAppliedObject(kinds inventory.Kinds, stored, applied *manifest.Document) (appliedObject, error) {
 	if applied.Object.GroupKind == state.HelmRelease {
-		return appliedObject{stored, applied, nil}, nil
+		return appliedObject{stored: stored, applied: applied}, nil
 	}
 	templates := kinds.Templates(applied)
-	return appliedObject{stored, applied, templates}, templates.Err
+	return appliedObject{stored: stored, applied: applied, templates: templates}, templates.Err
 }
 
 // applyWorkloads returns the Inventory in which the applied templates replace the current ones and their Pods.
@@ -108,7 +109,7 @@ func (sc *Scanner) admittedTemplates(ctx context.Context, evaluator *Evaluator, 
 func passesThrough(outcome lineage.Outcome, object *lineage.Object) bool {
 	chain := walk.Chain(outcome)
 	if ambiguous, ok := outcome.(lineage.Ambiguous); ok {
-		for _, branch := range ambiguous.Branches[1:] {
+		for _, branch := range ambiguous.Branches[1:] { // walk.Chain has returned the first branch
 			chain = slices.Concat(chain, branch.Chain)
 		}
 	}
@@ -128,11 +129,11 @@ func (sc *Scanner) applyChanges(ctx context.Context, evaluator *Evaluator, chang
 
 	// The new Evaluator reads this map, so each applied object is visible to the review of the next.
 	applied := map[owners.Key]*lineage.Object{}
-	begin := func(namespace string) review.Reads {
-		reads := evaluator.begin(namespace)
+	readsFor := func(namespace string) review.Reads {
+		reads := evaluator.begin(namespace) // the owner reads for one review
 		return changedReads{reads: reads, get: reads, owners: applied}
 	}
-	changed := NewEvaluator(sc.state, begin, evaluator.Kinds, evaluator.options)
+	changed := NewEvaluator(sc.state, readsFor, evaluator.Kinds, evaluator.options)
 	changed.volumes = evaluator.volumes
 
 	for _, a := range objects {
@@ -157,7 +158,7 @@ func (sc *Scanner) applyChanges(ctx context.Context, evaluator *Evaluator, chang
 // applyChange stores one change in the State.
 func (sc *Scanner) applyChange(ctx context.Context, change Change) error {
 	switch {
-	case change.Gone:
+	case change.Gone: // the change deletes the object
 		sc.state.Gone(change.Kind, client.ObjectKeyFromObject(change.Object))
 	case change.Kind == state.PersistentVolumeClaim:
 		// A new claim may get the default StorageClass, so the classes must be read first.
@@ -173,7 +174,8 @@ func (sc *Scanner) applyChange(ctx context.Context, change Change) error {
 // in the State. A release that admission denies is recorded as rejected instead.
 func (sc *Scanner) applyRelease(ctx context.Context, evaluator *Evaluator, a appliedObject) error {
 	text := a.applied.JSON
-	if mode, governed := evaluator.Mode(a.applied.Object.Namespace); governed {
+	mode, governed := evaluator.Mode(a.applied.Object.Namespace)
+	if governed {
 		mutated, v, err := a.admitRelease(ctx, evaluator, mode)
 		if err != nil {
 			return err
@@ -228,6 +230,7 @@ func (a *appliedObject) admitRelease(ctx context.Context, evaluator *Evaluator, 
 		}
 	}
 
+	// The validating review sees the mutated release.
 	request, err = a.releaseRequest(text, mode)
 	if err != nil {
 		return nil, review.Verdict{}, err
@@ -252,8 +255,8 @@ func (a *appliedObject) releaseRequest(text []byte, mode policy.Mode) (*review.R
 // changedReads returns the applied version of an owner, and passes other reads through.
 type changedReads struct {
 	reads  review.Reads
-	get    lineage.Getter // reads itself, or its Live getter
-	owners map[owners.Key]*lineage.Object
+	get    lineage.Getter                 // gets a stored object; either the field reads, or reads.Live()
+	owners map[owners.Key]*lineage.Object // the applied objects
 }
 
 func (c changedReads) Live() lineage.Getter {
@@ -261,6 +264,7 @@ func (c changedReads) Live() lineage.Getter {
 }
 
 func (c changedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
+	// A ref identifies its object either by name, or by the labels of a Cozystack application.
 	isByName := ref.Application == lineage.Application{}
 	key := owners.Key{GroupKind: ref.GroupKind, Namespace: ref.Namespace, Name: ref.Name}
 	if applied := c.owners[key]; applied != nil && isByName {

@@ -23,7 +23,7 @@ import (
 // cluster does not serve it.
 
 // retryInterval is how often a kind that is not served is checked again, so that installing a CRD
-// needs no restart. It is also the minimum delay in retryWatch.
+// needs no restart. It is also the minimum delay before a failed watch is retried (retryWatch).
 const retryInterval = 2 * time.Second
 
 // maxAbsentInterval is the longest wait between two checks for an optional kind. Most clusters never
@@ -37,6 +37,8 @@ func (s *watchStore) run(ctx context.Context, log logr.Logger) {
 		return
 	}
 
+	// s has two roles below. The source asks it whether to stream lists (IsWatchListSemanticsUnSupported), and
+	// the reflector uses it as its store.
 	source := cache.ToListWatcherWithWatchListSemantics(&cache.ListWatch{ListWithContextFunc: s.list, WatchFuncWithContext: s.watch}, s)
 	options := cache.ReflectorOptions{Logger: &log, Name: "state", Backoff: &relistBackoff}
 	cache.NewReflectorWithOptions(source, s.kind.New(), s, options).RunWithContext(ctx)
@@ -79,8 +81,8 @@ func (s *watchStore) waitUntilServed(ctx context.Context, log logr.Logger) bool 
 		case <-time.After(interval):
 		}
 
-		// Back off only for an absent kind, and never for Tenants, whose restrictions are not enforced
-		// until they are watched.
+		// Back off only for an absent kind. Do not back off for the kind that holds the Tenants, because their
+		// restrictions are not enforced until it is watched.
 		isTenantSource := s.kind.GroupKind() == s.options.Tenants.Kind().GroupKind()
 		if s.absent.Load() && !isTenantSource {
 			interval = min(2*interval, maxAbsentInterval)
@@ -90,9 +92,7 @@ func (s *watchStore) waitUntilServed(ctx context.Context, log logr.Logger) bool 
 	}
 }
 
-// checkServed returns an error if the kind is not served. Before it first reports an optional kind
-// as missing, it confirms that the API server is ready and checks again, because an API server that is
-// starting does not serve its CRDs yet.
+// checkServed returns an error if the kind is not served.
 func (s *watchStore) checkServed(ctx context.Context) error {
 	err := checkMapping(s.client.RESTMapper(), s.kind)
 	becameAbsent := s.kind.Optional && meta.IsNoMatchError(err) && !s.absent.Load()
@@ -100,6 +100,8 @@ func (s *watchStore) checkServed(ctx context.Context) error {
 		return err
 	}
 
+	// An API server that is starting does not serve its CRDs yet. So before an optional kind is first reported
+	// as absent, confirm that the server is ready, and check again.
 	if err := s.owner.Ready(ctx); err != nil {
 		return err
 	}
@@ -110,8 +112,8 @@ func (s *watchStore) checkServed(ctx context.Context) error {
 // server can take a minute to end a streamed list, and the reflector applies no event until then.
 func (s *watchStore) IsWatchListSemanticsUnSupported() bool { return s.mustRelist() }
 
-// list reads one page and strips it immediately, because the reflector holds all pages in memory
-// when the API server does not stream lists.
+// list reads one page and strips the unused fields of its objects immediately, because the reflector holds all
+// pages in memory when the API server does not stream lists. For Pods, it reads all pages in one call.
 func (s *watchStore) list(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 	options = s.beginList(options)
 	if s.kind.GroupKind() == state.Pod {
@@ -127,7 +129,7 @@ func (s *watchStore) list(ctx context.Context, options metav1.ListOptions) (runt
 		return nil, err
 	}
 
-	s.justListed = true
+	s.justListed = true // lets the next watch start from this list; see canResume
 	return list, meta.EachListItem(list, func(object runtime.Object) error {
 		if typed, ok := object.(client.Object); ok {
 			s.kind.Cut(s.options, typed)
@@ -187,5 +189,6 @@ func (s *watchStore) buildListRequest(options metav1.ListOptions) (client.Object
 		return nil, nil, err
 	}
 	selected, err := fields.ParseSelector(watchFieldSelector(s.kind))
+	// The client overwrites Limit and Continue in Raw with its own fields, so they are set twice.
 	return list, &client.ListOptions{Raw: &options, FieldSelector: selected, Limit: options.Limit, Continue: options.Continue}, err
 }

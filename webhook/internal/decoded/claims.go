@@ -9,11 +9,17 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
-// MaxClaims limits the reads for one request.
+// MaxClaims limits the PersistentVolumeClaims that are read for one request.
 const MaxClaims = 128
 
-// claimVolumes holds those of a Pod's volumes that may limit its nodes. An entry without a name stands for
-// a volume that names no claim, such as an ephemeral one or a cloud disk, or for volumes that were not decoded.
+// unnamedClaim is the name of an entry in claimVolumes whose claim cannot be looked up. Such an entry stands for
+// one of two things:
+//
+//   - a volume that names no claim, such as an ephemeral volume or a cloud disk
+//   - volumes that were not decoded, because they were invalid or too many
+const unnamedClaim = ""
+
+// claimVolumes holds those of a Pod's volumes that may limit its nodes.
 type claimVolumes []claimVolume
 
 type claimVolume struct {
@@ -50,18 +56,19 @@ func (c *claimVolumes) UnmarshalJSON(text []byte) error {
 		if volume.Claim != nil {
 			c.add(volume.Claim.Name)
 		} else if volume == (volumeSource{}) { // another source, which may limit the Pod's nodes
-			c.add("")
+			c.add(unnamedClaim)
 		}
 	}
 
-	// One entry without a name stands for all volumes that were not decoded.
+	// If the volumes are invalid or too many, one entry stands for all of them.
 	if err != nil || len(*c) > MaxClaims {
-		*c = claimVolumes{{Claim: &claimSource{}}}
+		*c = claimVolumes{{Claim: &claimSource{Name: unnamedClaim}}}
 	}
 	return nil
 }
 
-// claimsOf is like UnmarshalJSON for decoded volumes.
+// claimsOf selects the same volumes as UnmarshalJSON, from volumes that are decoded already. It does not apply
+// MaxClaims.
 func claimsOf(volumes []corev1.Volume) (claims claimVolumes) {
 	for i := range volumes {
 		v := &volumes[i]
@@ -70,14 +77,15 @@ func claimsOf(volumes []corev1.Volume) (claims claimVolumes) {
 		if v.PersistentVolumeClaim != nil {
 			claims.add(v.PersistentVolumeClaim.ClaimName)
 		} else if !fromAPI && !onAnyNode {
-			claims.add("")
+			claims.add(unnamedClaim)
 		}
 	}
 	return claims
 }
 
 // IsOwnClaim reports whether a claim is named after the Pod, as the claims of StatefulSets and database
-// operators are. Any other claim may be shared with other Pods. template is nil unless the Pod is one.
+// operators are. Any other claim may be shared with other Pods. template is set if pod is the Pod
+// template of a workload, and nil for a real Pod.
 func IsOwnClaim(claim string, pod *Pod, template *Template) bool {
 	// A StatefulSet names its claims <claim template>-<StatefulSet>-<ordinal>.
 	if template != nil && template.Owner.Kind == "StatefulSet" {
@@ -99,7 +107,8 @@ func ClaimNames(volumes []corev1.Volume) (names []string) {
 	return names
 }
 
-// addClaimTemplates adds the claims of a StatefulSet's first Pod, for which its template stands.
+// addClaimTemplates adds the claims that a StatefulSet's volumeClaimTemplates give its first Pod. That Pod
+// represents the Pod template in the review.
 func (w *Workload) addClaimTemplates(object []byte) {
 	owner := w.Template.Owner
 	if owner.Group != "apps" || owner.Kind != "StatefulSet" {
@@ -121,7 +130,7 @@ func (w *Workload) addClaimTemplates(object []byte) {
 	}
 	err := bounded.Unmarshal(object, &set, 0)
 	if err != nil || len(set.Spec.ClaimTemplates) > MaxClaims {
-		w.Pod.Spec.Claims.add("")
+		w.Pod.Spec.Claims.add(unnamedClaim)
 		return
 	}
 

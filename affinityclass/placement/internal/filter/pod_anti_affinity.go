@@ -26,6 +26,7 @@ type antiAffinityTerm struct {
 	reason    Reason // template without the Blocking field
 }
 
+// PreFilter collects the terms and their conflicting Pods. It reports whether Filter needs to run.
 func (f *podAntiAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	f.Cycle = c
 	f.indexOf = map[*podinfo.Term]int{}
@@ -35,13 +36,14 @@ func (f *podAntiAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) boo
 			return false
 		}
 		conflicts := f.addTerm(t, "pod anti-affinity "+t.Text+" not satisfied")
-		c.EachMatching(t, conflicts.Note)
+		c.EachMatching(t, conflicts.Note) // record each existing Pod that t matches in its domain
 		c.NodeSteps += t.TextSteps()
 	}
 
 	if c.Pod.Kind == podinfo.Pod {
 		// Add the required anti-affinity terms of existing Pods that match the request.
-		c.EachExisting(true, func(p *cluster.Placed, t *podinfo.Term) { f.domainsForExistingTerm(t).Note(p) })
+		const requiredAntiAffinity = true
+		c.EachExisting(requiredAntiAffinity, func(p *cluster.Placed, t *podinfo.Term) { f.domainsForExistingTerm(t).Note(p) })
 	}
 
 	c.NodeSteps += 2 * len(f.terms) // each term is visited again to find a fix
@@ -55,8 +57,8 @@ func (f *podAntiAffinity) addTerm(t *podinfo.Term, rule string) *cluster.Domains
 	return conflicts
 }
 
-// domainsForExistingTerm returns the domains of the Pods that have an existing term, creating the
-// entry if necessary.
+// domainsForExistingTerm takes a term of existing Pods, and returns the place to record the Pods that have it.
+// It adds the term on first use.
 func (f *podAntiAffinity) domainsForExistingTerm(t *podinfo.Term) *cluster.Domains {
 	if i, known := f.indexOf[t]; known {
 		return f.terms[i].conflicts
@@ -70,7 +72,7 @@ func (f *podAntiAffinity) domainsForExistingTerm(t *podinfo.Term) *cluster.Domai
 }
 
 // Filter reports the first of the request's own terms that the node violates. If there is none, it reports
-// the term of the first existing Pod by name, because those terms are in no fixed order.
+// a term of an existing Pod. Those terms are in no fixed order, so it picks by Pod name and then by term text.
 func (f *podAntiAffinity) Filter(n *cluster.NodeInfo) *Reason {
 	var firstPod *cluster.Placed
 	var firstTerm *antiAffinityTerm
@@ -100,8 +102,8 @@ func (f *podAntiAffinity) Filter(n *cluster.NodeInfo) *Reason {
 func (f *podAntiAffinity) blockedBy(n *cluster.NodeInfo, p *cluster.Placed, t *antiAffinityTerm) *Reason {
 	reason := t.reason
 	reason.Blocking = p.Key()
-	// Alone is true if no term conflicts on this node with any Pod other than p.
-	reason.Alone = !slices.ContainsFunc(f.terms, func(t antiAffinityTerm) bool { return !t.conflicts.Only(n, p) })
+	conflictsWithOtherPod := func(term antiAffinityTerm) bool { return !term.conflicts.Only(n, p) }
+	reason.Alone = !slices.ContainsFunc(f.terms, conflictsWithOtherPod)
 	return &reason
 }
 
@@ -118,6 +120,7 @@ func (f *podAntiAffinity) termsAgainstRequest(p *cluster.Placed) []*podinfo.Term
 }
 
 func (f *podAntiAffinity) AddPod(p *cluster.Placed) {
+	// f.terms starts with the request's own terms, in the same order.
 	for i, t := range f.Pod.RequiredAntiAffinity {
 		if p.MatchedBy(t) {
 			f.terms[i].conflicts.Add(p)

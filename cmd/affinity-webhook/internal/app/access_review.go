@@ -53,7 +53,8 @@ func (a *accessChecker) MayListCluster(ctx context.Context, user webhook.User) b
 		return allowed
 	}
 
-	// Concurrent requests of one user share the reviews. The zero Ticket accepts any call in progress.
+	// Concurrent requests of one user share the reviews. With the zero Ticket, a request may join any call
+	// that is in progress, however long ago that call started.
 	allowed, err := a.inFlight.Do(ctx, key, cluster.Ticket{}, func(ctx context.Context) (bool, error) {
 		return a.mayListNodesAndPods(ctx, user)
 	})

@@ -23,15 +23,16 @@ const (
 const olderReplicasInterval = 2 * time.Second
 
 // olderReplicas tracks whether a replica of release 0.6.0 still runs beside this one. The API server may have
-// one replica mutate a Pod and another validate it. This release may only make a Pod prefer its default class,
-// which a replica of 0.6.0 would deny. So while exist is true, reviews inject the default class as 0.6.0 does.
+// one replica mutate a Pod and another validate it. This release can inject the default class as a mere
+// preference, and a replica of 0.6.0 would deny such a Pod. So while an older replica runs, reviews inject the
+// default class as 0.6.0 does.
 type olderReplicas struct {
 	reader    client.Reader
 	namespace string
 	log       logr.Logger
 
-	checked atomic.Bool
-	exist   atomic.Bool
+	checked atomic.Bool // the Pods have been listed at least once
+	exist   atomic.Bool // the last list had an older replica
 }
 
 // setUpOlderReplicas starts the check. The server is not ready until it has a result.
@@ -61,7 +62,9 @@ func (o *olderReplicas) NeedLeaderElection() bool { return false }
 
 // Start lists the Pods of the server's namespace until no older replica is left.
 func (o *olderReplicas) Start(ctx context.Context) error {
-	_ = wait.PollUntilContextCancel(ctx, olderReplicasInterval, true, func(ctx context.Context) (bool, error) { // it fails only at shutdown
+	const immediately = true
+	// The poll fails only at shutdown.
+	_ = wait.PollUntilContextCancel(ctx, olderReplicasInterval, immediately, func(ctx context.Context) (bool, error) {
 		return o.check(ctx), nil
 	})
 	return nil
@@ -76,7 +79,8 @@ func (o *olderReplicas) check(ctx context.Context) bool {
 	}
 
 	exist := slices.ContainsFunc(pods.Items, isOlderReplica)
-	if o.exist.Swap(exist) != exist {
+	existedBefore := o.exist.Swap(exist)
+	if exist != existedBefore {
 		o.log.Info("new Pods get their default class as in release 0.6.0 while a replica of that release runs", "olderReplicas", exist)
 	}
 	o.checked.Store(true)

@@ -82,8 +82,8 @@ func ReadSnapshot(t *testing.T, file string) string {
 	return strings.ReplaceAll(string(text), "$NOW", time.Now().Format(time.RFC3339))
 }
 
-// Main runs the tests of a package in cmd/affinityctl, so that every package uses the same relative
-// paths to testdata and golden files can contain them. Call it from TestMain.
+// Main runs the tests of a package with cmd/affinityctl as the working directory. Every package then uses the
+// same relative paths to testdata, so golden files can contain those paths. Call it from TestMain.
 func Main(m *testing.M) {
 	if err := chdirToCommand(); err != nil {
 		log.Fatal(err)
@@ -103,10 +103,12 @@ func chdirToCommand() error {
 	if err != nil {
 		return err
 	}
-	for ; filepath.Base(dir) != "affinityctl"; dir = filepath.Dir(dir) {
-		if dir == filepath.Dir(dir) {
+	for filepath.Base(dir) != "affinityctl" {
+		parent := filepath.Dir(dir)
+		if parent == dir { // the root of the file system
 			return errors.New("the test does not run below cmd/affinityctl")
 		}
+		dir = parent
 	}
 	return os.Chdir(dir)
 }

@@ -63,6 +63,7 @@ func (f *Flags) RegisterCompletions(cmd *cobra.Command) error {
 			continue
 		}
 		err := cmd.RegisterFlagCompletionFunc(name, func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			// Pass no arguments, because CompleteNames offers nothing once the command has one.
 			return f.CompleteNames(kind)(cmd, nil, prefix)
 		})
 		if err != nil {
@@ -123,7 +124,9 @@ func (f *Flags) CompleteNames(kind schema.GroupKind) cobra.CompletionFunc {
 		}
 
 		switch {
-		case len(args) > 0, slices.Contains(files, "-"): // the name is already given, or reading stdin would block the shell
+		case len(args) > 0: // the name is already given
+			return sortedCompletions(nil)
+		case slices.Contains(files, "-"): // reading stdin would block the shell
 			return sortedCompletions(nil)
 		case len(files) == 0:
 			return completeFromCluster(cmd, func(ctx context.Context) []string { return f.listNames(ctx, state.Lookup(kind).GroupVersionKind) })
@@ -134,7 +137,8 @@ func (f *Flags) CompleteNames(kind schema.GroupKind) cobra.CompletionFunc {
 			if d.Object.GroupKind != kind {
 				return nil
 			}
-			if *f.Namespace == "" || state.Lookup(kind).Cluster || d.Object.Namespace == *f.Namespace {
+			ignoresNamespace := *f.Namespace == "" || state.Lookup(kind).Cluster // no -n, or a cluster-scoped kind
+			if ignoresNamespace || d.Object.Namespace == *f.Namespace {
 				names = append(names, d.Object.Name)
 			}
 			return nil
@@ -176,7 +180,7 @@ func (f *Flags) listKindNames(ctx context.Context, kind string) []string {
 	if err != nil {
 		return nil
 	}
-	names := f.listNames(ctx, kinds[0])
+	names := f.listNames(ctx, kinds[0]) // the first is the kind that kubectl would choose
 	for i := range names {
 		names[i] = kind + "/" + names[i]
 	}

@@ -17,6 +17,9 @@ import (
 // the colours of a warning and an error, and "" has none.
 type chip struct{ Kind, Text string }
 
+// severityKinds holds the chip kind for a severity. Any other severity has no colour.
+var severityKinds = map[audit.Severity]string{audit.SeverityWarning: "warned", audit.SeverityProblem: "denied"}
+
 // verdicts lists the verdicts in the order of the overview and the filters.
 var verdicts = []review.Kind{review.Allowed, review.Warned, review.Denied, review.Unknown, review.NotGoverned}
 
@@ -36,7 +39,7 @@ func releaseChips(r *releases.Release) (chips []chip) {
 	if awaitsClass {
 		chips = append(chips, chip{"warned", "class not received"})
 	}
-	for _, f := range r.Findings(nil) {
+	for _, f := range r.Findings(nil) { // without the findings of its workloads
 		chips = append(chips, findingChip(f.Finding))
 	}
 	return chips
@@ -45,7 +48,7 @@ func releaseChips(r *releases.Release) (chips []chip) {
 // stateChip returns the chip for the present state of a workload.
 func stateChip(w *releases.Workload) chip {
 	switch w.State {
-	case releases.Blocked:
+	case releases.Blocked: // a denial keeps Pods from being created, or else from losing their scheduling gates
 		return chip{"denied", output.Plural(cmp.Or(w.Missing, w.Pending), "Pod") + " blocked"}
 	case releases.Pending:
 		return chip{"warned", output.Plural(w.Pending, "Pod") + " Pending"}
@@ -71,10 +74,9 @@ func conclusionChip(c audit.Conclusion) chip {
 
 // workloadChips returns the chips for the conclusion about a workload, and for the verdict on its Pods.
 func workloadChips(w *releases.Workload) []chip {
-	return []chip{conclusionChip(w.Conclusion), verdictChip(w.Verdict, w.Spared)}
+	admittedWithViolation := w.Spared
+	return []chip{conclusionChip(w.Conclusion), verdictChip(w.Verdict, admittedWithViolation)}
 }
-
-var severityKinds = map[audit.Severity]string{audit.SeverityWarning: "warned", audit.SeverityProblem: "denied"}
 
 func findingChip(f releases.Finding) chip {
 	return chip{severityKinds[f.Severity], string(f.Reason)}
@@ -99,7 +101,7 @@ type messageGroup struct {
 	Objects []string
 }
 
-// ObjectNames lists the first of the group's objects.
+// ObjectNames lists up to maxGraphRows of the group's objects, and counts the rest.
 func (s *messageGroup) ObjectNames() string { return output.Some(s.Objects, maxGraphRows) }
 
 // messageGroups lists each distinct message once, in the order of first appearance.

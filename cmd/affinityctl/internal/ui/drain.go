@@ -35,7 +35,7 @@ func placeChip(verdict string) chip {
 }
 
 type drainView struct {
-	drain.Report // the result for one node; zero if Plan is set or the form is empty
+	drain.Report // the result for one node; zero if Plan is set or the form names no node
 	links
 	Nodes, Classes []string         // options for the form
 	Before, After  []bar            // the requested resources of the other nodes
@@ -51,12 +51,12 @@ type drainView struct {
 // Answer says in one sentence whether the node can be drained.
 func (v *drainView) Answer() string {
 	// Elsewhere has the evicted Pods, each with the verdict on whether it fits on another node.
-	verdicts := map[string]int{}
+	counts := map[string]int{} // by verdict
 	for _, moved := range slices.Concat(v.Elsewhere, v.Machines) {
-		verdicts[moved.Verdict]++
+		counts[moved.Verdict]++
 	}
-	uncertain := verdicts[drain.VerdictMayBePlaced]
-	unplaced := len(v.Elsewhere) + len(v.Machines) - verdicts[drain.VerdictPlaced] - uncertain
+	uncertain := counts[drain.VerdictMayBePlaced]
+	unplaced := len(v.Elsewhere) + len(v.Machines) - counts[drain.VerdictPlaced] - uncertain
 
 	switch {
 	case len(v.Problems.Groups) > 0:
@@ -65,7 +65,7 @@ func (v *drainView) Answer() string {
 		return fmt.Sprintf("Draining %s would leave %s without a node.", v.Candidate, output.Plural(unplaced, "Pod"))
 	case uncertain > 0:
 		return fmt.Sprintf("The drain of %s is uncertain: %s may not fit on another node.", v.Candidate, output.Plural(uncertain, "Pod"))
-	case len(verdicts) == 0:
+	case len(counts) == 0:
 		return fmt.Sprintf("No Pod on %s needs to move.", v.Candidate)
 	}
 	return fmt.Sprintf("Every Pod that must leave %s fits on another node.", v.Candidate)
@@ -82,6 +82,8 @@ func queryDrain(r *http.Request) (query, error) {
 	}
 
 	names := strings.FieldsFunc(strings.Join(r.Form["node"], ","), func(r rune) bool { return r == ',' || r == ' ' })
+
+	// The drain of one node uses only the PlaceholderOptions of the plan.
 	plan := maintain.Options{Class: r.FormValue("class"), Rolling: r.FormValue("rolling") != ""}
 	plan.Parallel = parallel
 	plan.PriorityClass = strings.TrimSpace(r.FormValue("priority-class"))
@@ -89,6 +91,7 @@ func queryDrain(r *http.Request) (query, error) {
 		plan.WholeNode = new(true)
 	}
 
+	// Without a class or a node, the query stays empty and only the form is shown.
 	q := query{large: true}
 	switch {
 	case plan.Class != "":
@@ -103,6 +106,7 @@ func queryDrain(r *http.Request) (query, error) {
 	return q, nil
 }
 
+// fillDrain runs the query of queryDrain, and returns the drainView.
 func fillDrain(req *viewRequest, q query) (any, error) {
 	v := &drainView{links: req.links()}
 	v.deniedWorkloads = sync.OnceValue(func() map[string][]*releases.Workload { return readDeniedWorkloads(req) })
@@ -150,8 +154,10 @@ func readDeniedWorkloads(req *viewRequest) map[string][]*releases.Workload {
 func (v *drainView) explainStop(stop maintain.Stop) audit.Advice {
 	if stop.Reason == drain.ReasonDenied {
 		namespace, pod, _ := strings.Cut(stop.Name, "/")
+		node := cmp.Or(stop.Node, v.Candidate) // only the stops of a plan name their node
 		for _, w := range v.deniedWorkloads()[namespace] {
-			if slices.ContainsFunc(w.PodsOn(cmp.Or(stop.Node, v.Candidate)), func(p releases.Part) bool { return p.Object.Name == pod }) {
+			if slices.ContainsFunc(w.PodsOn(node), func(p releases.Part) bool { return p.Object.Name == pod }) {
+				// readDeniedWorkloads keeps only workloads that have a finding.
 				return audit.Advice{Problem: "its replacement would be denied: " + w.Findings[0].Problem, Fixes: w.Findings[0].Fixes}
 			}
 		}
@@ -183,7 +189,8 @@ func (v *drainView) addDrainProblems() {
 	}
 	for i := range v.Budgets {
 		if b := &v.Budgets[i]; b.Stops {
-			v.addProblem(maintain.Stop{Kind: "PodDisruptionBudget", Name: b.Budget, Reason: drain.ReasonBudget, Message: strings.TrimLeft(b.Describe(), ": ")})
+			message := strings.TrimLeft(b.Describe(), ": ") // Describe returns text that follows the budget's name
+			v.addProblem(maintain.Stop{Kind: "PodDisruptionBudget", Name: b.Budget, Reason: drain.ReasonBudget, Message: message})
 		}
 	}
 }
@@ -216,7 +223,7 @@ func (v *drainView) addProblem(stop maintain.Stop) {
 }
 
 // addNotes adds each note that recommends an option to Advice, with a link that applies the option. The other notes
-// go to Remarks.
+// go to Remarks. For each option, suggests lists the notes that recommend it.
 func (v *drainView) addNotes(notes []string, suggests drain.Suggestions) {
 	for _, note := range notes {
 		switch {
@@ -252,8 +259,8 @@ func (v *drainView) setNodes(all []nodes.Node) {
 
 // barsAfterDrain returns the resource bars of the remaining nodes, including the requests of the
 // evicted Pods.
-func barsAfterDrain(all []nodes.Node, gone string, leaving map[string]string) []bar {
+func barsAfterDrain(all []nodes.Node, drained string, evictedRequests map[string]string) []bar {
 	// An extra node without capacity carries the requests of the evicted Pods.
-	arrived := nodes.Node{Schedulable: true, Usage: &nodes.Usage{Requested: leaving}}
-	return resourceBars(append(slices.Clone(all), arrived), func(n *nodes.Node) bool { return n.Name != gone })
+	arrived := nodes.Node{Schedulable: true, Usage: &nodes.Usage{Requested: evictedRequests}}
+	return resourceBars(append(slices.Clone(all), arrived), func(n *nodes.Node) bool { return n.Name != drained })
 }

@@ -23,16 +23,16 @@ type limiter struct {
 
 // queue holds the requests of one user.
 type queue struct {
-	slots chan struct{} // holds one token for each running request
-	open  int           // running and waiting requests
+	slots   chan struct{} // holds one token for each running request
+	pending int           // running and waiting requests
 }
 
 func newLimiter() *limiter {
 	return &limiter{all: make(chan struct{}, maxRunning), queues: map[string]*queue{}}
 }
 
-// enter counts a new request, or fails if the user has too many. The caller must then call either
-// wait and leave, or forget.
+// enter counts a new request, or fails if the user has too many. To run the request, the caller then
+// calls wait and later leave. To drop it without running it, the caller calls forget.
 func (l *limiter) enter(user User) (*queue, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -43,10 +43,10 @@ func (l *limiter) enter(user User) (*queue, error) {
 		l.queues[user.QuotaKey] = userQueue
 	}
 
-	if userQueue.open == maxPendingPerUser {
+	if userQueue.pending == maxPendingPerUser {
 		return nil, &httpError{status: http.StatusTooManyRequests, why: fmt.Sprintf("You have %d requests in progress. Wait for one to finish.", maxPendingPerUser)}
 	}
-	userQueue.open++
+	userQueue.pending++
 	return userQueue, nil
 }
 
@@ -68,8 +68,8 @@ func (l *limiter) forget(user User, userQueue *queue) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	userQueue.open--
-	if userQueue.open == 0 {
+	userQueue.pending--
+	if userQueue.pending == 0 {
 		delete(l.queues, user.QuotaKey)
 	}
 }

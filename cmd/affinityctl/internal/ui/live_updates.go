@@ -16,9 +16,11 @@ import (
 // This file keeps an open page current. The browser opens a stream of server-sent events, which streamUpdates serves.
 // When a watch reports a change, refresh waits for a cooldown, renders the view again, and the stream sends the result.
 //
-// One viewRequest serves the whole stream, and its timing fields are reused. req.since is the earliest start of a query
-// whose cached result may be used. req.at is the time of the displayed data. req.began and req.took are the start and
-// the duration of the last refresh, from which the next cooldown follows.
+// One viewRequest serves the whole stream, and each refresh resets its timing fields:
+//
+//   - req.since is the earliest start of a query whose cached result may be used.
+//   - req.at is the time of the displayed data.
+//   - req.began and req.took are the start and the duration of the last refresh, which determine the next cooldown.
 
 // update is a server-sent event with the new content of a view, or the reason why it could not be
 // refreshed.
@@ -38,8 +40,8 @@ const (
 // watchSignal holds the latest notification from a watch. Notifying never blocks.
 type watchSignal struct {
 	pending chan struct{}
-	lost    atomic.Pointer[error]
-	changed atomic.Pointer[time.Time]
+	lost    atomic.Pointer[error]     // points to the error of a failing watch, or to a nil error
+	changed atomic.Pointer[time.Time] // the time of the last change
 }
 
 // notify stores the time of the last change, and the error of a failing watch or nil. It then wakes the stream.
@@ -62,14 +64,18 @@ func (req *viewRequest) streamUpdates(w http.ResponseWriter) {
 	w.Header().Set("Content-Type", "text/event-stream")
 
 	signal := &watchSignal{pending: make(chan struct{}, 1)}
-	signal.notify(time.Time{}, nil) // the browser may be showing an older version
-	if req.access.Limited {
+	// Start with one refresh, because the browser may be showing an older version. This also makes the pointers of
+	// the signal non-nil.
+	signal.notify(time.Time{}, nil)
+	if req.access.Limited { // the user may not watch all namespaces, so poll instead
 		go wait.UntilWithContext(req.Context(), func(context.Context) { signal.notify(time.Now(), nil) }, pollInterval)
 	} else {
 		go req.Backend.Watch(req.Context(), req.user, req.view.watch, signal.notify)
 	}
 
-	req.since = time.Unix(0, 0)   // accept any cached result; the watch reports later changes
+	// Accept a cached result of any age, because the watch reports later changes. The zero time would accept only
+	// a recent one.
+	req.since = time.Unix(0, 0)
 	_, _, _ = req.renderContent() // learn how long a refresh takes, which sets the first cooldown
 
 	heartbeat := time.NewTicker(heartbeatInterval)
@@ -86,7 +92,7 @@ func (req *viewRequest) streamUpdates(w http.ResponseWriter) {
 				next = req.refresh(signal, time.Now())
 			}
 		case <-signal.pending:
-			next = req.refresh(signal, time.Time{})
+			next = req.refresh(signal, time.Time{}) // results need only be newer than the change
 		}
 
 		if err := sendUpdate(w, next, next == last); err != nil {

@@ -68,7 +68,8 @@ func path(parts ...string) string {
 	return text
 }
 
-// render executes a template. It returns empty HTML if the template does not exist.
+// render executes a template. It returns empty HTML if the template does not exist, because some
+// templates, such as the form of a view, are optional.
 func render(name string, data any) (template.HTML, error) {
 	if templates().Lookup(name) == nil {
 		return "", nil
@@ -89,13 +90,16 @@ func contentHash(content template.HTML) string {
 
 // links builds the URLs of a view. All selections are kept in the query string.
 type links struct {
-	at     *url.URL
+	at     *url.URL // the URL of the current request
 	access access
 	form   url.Values // the query and the body of a POST
 }
 
 // To returns the path of another view, with the selected namespace.
-func (l links) To(parts ...string) string { return withNamespace(path(parts...), l.Has("namespace")) }
+func (l links) To(parts ...string) string {
+	selected := l.Has("namespace")
+	return withNamespace(path(parts...), selected)
+}
 
 // withNamespace returns a path with a namespace parameter, unless namespace is empty.
 func withNamespace(path, namespace string) string {
@@ -127,22 +131,26 @@ func (l links) Limited() bool { return l.access.Limited }
 func (l links) With(pairs ...string) string {
 	query := l.at.Query()
 	for i := 0; i+1 < len(pairs); i += 2 {
-		query.Set(pairs[i], pairs[i+1])
-		if pairs[i+1] == "" {
-			query.Del(pairs[i])
+		name, value := pairs[i], pairs[i+1]
+		if value == "" {
+			query.Del(name)
+		} else {
+			query.Set(name, value)
 		}
 	}
 	return strings.TrimSuffix(l.at.Path+"?"+query.Encode(), "?")
 }
 
-// Has returns the value of a query parameter or form field, with Unix line endings. A carriage return
-// would be displayed as [U+000D].
+// Has returns the value of a query parameter or form field, or "" if it is not set. It converts CRLF to LF,
+// because render would display a carriage return as [U+000D].
 func (l links) Has(name string) string { return strings.ReplaceAll(l.form.Get(name), "\r\n", "\n") }
 
 // pages is the pagination state of a list.
 type pages struct {
 	links
-	Page, Last, Count int
+	Page  int // the current page, from 1
+	Last  int // the last page
+	Count int // the number of rows on all pages
 }
 
 const pageSize = 100

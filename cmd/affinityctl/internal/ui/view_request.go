@@ -39,10 +39,13 @@ func selectedNamespace(r *http.Request) string {
 // readAccess finds the namespaces that the user may read. If that fails, the view's own queries
 // report the error.
 func (req *viewRequest) readAccess() {
-	if result, err := req.results.get(req.Context(), req.user, req.accessQuery(), time.Time{}); err == nil {
-		if found, ok := result.Report.(*access); ok {
-			req.access = *found
-		}
+	var acceptRecent time.Time // the zero time accepts a recent cached result
+	result, err := req.results.get(req.Context(), req.user, req.accessQuery(), acceptRecent)
+	if err != nil {
+		return
+	}
+	if found, ok := result.Report.(*access); ok {
+		req.access = *found
 	}
 }
 
@@ -77,7 +80,7 @@ func (req *viewRequest) report(q query) (output.Report, error) {
 		req.at = result.began
 	}
 	req.took = max(req.took, result.took())
-	req.warnings = slices.AppendSeq(req.warnings, strings.Lines(result.Error))
+	req.warnings = slices.AppendSeq(req.warnings, strings.Lines(result.Error)) // with a report, Error holds warnings
 	return result.filteredReport(q)
 }
 

@@ -20,10 +20,12 @@ func findInvalidLabel(s *state.State, request *review.Request, v *review.Verdict
 	}
 
 	spec := &request.Pod.Spec
-	// Tolerations matter only for exclusive classes, which also apply to a Pod without a class.
+	// The node constraints matter if the Pod is governed. Both they and the tolerations matter if the Pod may reach
+	// the reserved nodes of an exclusive class, even if it is not governed.
 	mayReachReserved := len(spec.Tolerations) > 0 && len(s.Policy().Exclusive()) > 0
 	var invalid *affinityclass.Violation
-	if v.Kind != review.NotGoverned || mayReachReserved {
+	isGoverned := v.Kind != review.NotGoverned
+	if isGoverned || mayReachReserved {
 		invalid = spec.InvalidLabel()
 	}
 	if invalid == nil && mayReachReserved {

@@ -14,11 +14,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Limit is the set of nodes to which the policy limits a Pod: those in all of its classes or, if
-// it has none, those in any class of its fence. The zero value is no limit.
+// Limit is the set of nodes to which the policy limits a Pod. The zero value is no limit.
 type Limit struct {
 	Classes []*affinityclass.Class
-	Fence   bool
+	// Fence is false if Classes are the Pod's own classes. A node must then be in all of them.
+	// Fence is true if the Pod has no class, and Classes are those that its namespace allows. A node must then be in
+	// any one of them.
+	Fence bool
 }
 
 // Of returns the nodes that a Pod with this verdict may use once any class change has finished.
@@ -27,8 +29,10 @@ func Of(policies *policy.Snapshot, namespace string, v *review.Verdict) Limit {
 	case review.MirrorPod:
 		return Limit{}
 	case review.Exempt:
-		// An exemption lifts the limit, unless the Pod's chart is yet to receive a class, which it may then apply itself.
-		if v.Facts.Release == nil || !policy.Underived(v.Facts.Release) {
+		// An exemption lifts the limit, unless the Pod's release names a class that it has not received yet. Once
+		// it does, its chart may limit the Pod to that class.
+		awaitsClass := v.Facts.Release != nil && policy.Underived(v.Facts.Release)
+		if !awaitsClass {
 			return Limit{}
 		}
 	}
@@ -42,6 +46,7 @@ func Of(policies *policy.Snapshot, namespace string, v *review.Verdict) Limit {
 		}
 	}
 
+	// Leave out a class that is missing or invalid.
 	for _, name := range names {
 		if class, err := policies.Class(name); err == nil {
 			limit.Classes = append(limit.Classes, class)
@@ -78,13 +83,15 @@ func (l Limit) SpreadsOver(key string) bool {
 	return false
 }
 
-// Conflict reports whether none of the nodes can mount a volume.
+// Conflict reports whether no node inside the limit can mount the bound volume of a claim. conflict is meaningful
+// only if found is true.
 func (l Limit) Conflict(claim string, bound *corev1.PersistentVolume, nodes []*corev1.Node) (conflict volume.Conflict, found bool) {
 	if !l.Fence {
 		return volume.Check(claim, bound, nodes, l.Classes...)
 	}
 
-	// A fence allows any of its classes, so the volume must conflict with all of them.
+	// A fence allows any of its classes, so the volume must conflict with all of them. The result is the
+	// conflict with the last class, with the names of all classes.
 	var names []string
 	for _, class := range l.Classes {
 		conflict, found = volume.Check(claim, bound, nodes, class)

@@ -23,12 +23,12 @@ import (
 // Lister calls visit for each object of a kind. An empty namespace means all namespaces.
 type Lister func(ctx context.Context, kind schema.GroupKind, namespace string, visit func(*manifest.Document) error) error
 
-// Cache holds the claims and volumes that a scan has listed. It lists them on first use,
-// so no volume is read while a Pod inside its class mounts each claim.
+// Cache holds the claims and volumes that a scan has listed. It lists the claims of a namespace
+// when the first of them is needed, and all volumes when the first bound one is needed.
 type Cache struct {
 	mu         sync.Mutex
-	claims     map[string]*listedClaims // by namespace
-	volumes    map[string]*corev1.PersistentVolume
+	claims     map[string]*listedClaims            // by namespace
+	volumes    map[string]*corev1.PersistentVolume // by name; nil until they are listed
 	volumesErr error
 }
 
@@ -69,6 +69,7 @@ func listClaims(ctx context.Context, list Lister, namespace string) *listedClaim
 				VolumeName string `json:"volumeName"`
 			} `json:"spec"`
 		}
+		// Whatever was decoded is recorded before an error is returned.
 		err := json.Unmarshal(d.JSON, &claim, jsontext.AllowDuplicateNames(true))
 		name := d.Object.Name
 		listed.volumeNames[name] = claim.Spec.VolumeName
@@ -107,20 +108,20 @@ func (c *Cache) BoundVolume(ctx context.Context, list Lister, namespace, claim s
 			if _, err := state.Decode(d.JSON, pv); err != nil {
 				return err
 			}
-			state.Lookup(state.PersistentVolume).Cut(state.Options{}, pv)
+			state.Lookup(state.PersistentVolume).Cut(state.Options{}, pv) // strip the unused fields
 			c.volumes[pv.Name] = pv
 			return nil
 		})
 	}
 
 	if c.volumes[name] == nil && c.volumesErr == nil {
-		return nil, fmt.Errorf("PersistentVolume %.253s was not found", name)
+		return nil, fmt.Errorf("PersistentVolume %.253s was not found", name) // truncated to the longest valid name
 	}
 	return c.volumes[name], c.volumesErr
 }
 
-// BoundVolumesFrom returns review.Options.BoundVolumes for a scan. Files without claims describe
-// a cluster in which none is bound.
+// BoundVolumesFrom returns review.Options.BoundVolumes for a scan. If the input files contain no claims
+// or no volumes (state.ErrNotInFiles), the claims count as not bound.
 func (c *Cache) BoundVolumesFrom(list Lister) func(context.Context, string, []string) ([]*corev1.PersistentVolume, error) {
 	return func(ctx context.Context, namespace string, claims []string) (volumes []*corev1.PersistentVolume, _ error) {
 		for _, claim := range claims {

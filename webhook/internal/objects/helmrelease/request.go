@@ -18,6 +18,9 @@ import (
 // A release can name its class in spec.values, in an annotation, or in an object that spec.valuesFrom refers to. The
 // mutating webhook derives further fields from that class: a label, annotations and the values for the chart. This
 // file reads what a request names, and whether an update changes that or the derived fields.
+//
+// The second result of readValues, which says whether spec.values is an object, is ignored here. Values that are not
+// an object name no class.
 
 // Request is a create or update of a HelmRelease. Old is nil for a create.
 type Request struct {
@@ -30,7 +33,8 @@ type Request struct {
 	// ClassOnly checks only that the release may use its class. It skips delivery and the check that
 	// the derived fields are set.
 	ClassOnly bool
-	// ClassOrigin, if set, says in messages where the class in the values of Object really comes from.
+	// ClassOrigin is set if the class in the values of Object was copied from somewhere else. Messages then name
+	// ClassOrigin as the field that sets the class.
 	ClassOrigin string
 	// InstalledChart is the chart name in the status.history of Old, if it has one.
 	InstalledChart string
@@ -54,25 +58,25 @@ func (req *Request) classRef() classref.Ref {
 	return ref
 }
 
-// choice returns the inputs from which the class is derived. Taken says that a named class comes from valuesFrom,
-// and not from the release itself. Anew says that the update asks for the current default.
+// choice returns the inputs from which the class is derived.
 func (req *Request) choice(parent *parentage, tenancy *policy.Tenancy) policy.Choice {
 	own, _ := req.Object.readValues()
 	ref := req.classRef()
+	namesClassItself := req.Object.classRef(&own).Class != ""
 	choice := policy.Choice{
 		Named:   ref.Class,
-		Taken:   req.Object.classRef(&own).Class == "",
-		Unread:  ref.Unread != "",
-		Remote:  req.Object.remote(),
-		Child:   parent.child,
+		Taken:   !namesClassItself,   // Named, if set, comes from valuesFrom
+		Unread:  ref.Unread != "",    // an object in valuesFrom that may name a class does not exist yet
+		Remote:  req.Object.remote(), // it deploys to another cluster
+		Child:   parent.child,        // it has a parent release
 		Parent:  parent.class,
 		Default: tenancy.ReleaseDefault(),
 	}
 
 	if req.Old != nil {
 		choice.Before = new(req.Old.storedClass())
-		choice.Settled = req.Old.object(req.Namespace).Release.Settled()
-		choice.Anew = req.asksDefault()
+		choice.Settled = req.Old.object(req.Namespace).Release.Settled() // ready at its current generation
+		choice.Anew = req.asksDefault()                                  // apply the current default, as on creation
 	}
 	return choice
 }
@@ -97,7 +101,8 @@ func (req *Request) asksDefault() bool {
 
 func (req *Request) deleted() bool { return req.Object.Metadata.DeletionTimestamp != nil }
 
-// sameInputs reports whether an update keeps the named class and the release's parent.
+// sameInputs reports whether an update keeps the named class, the release's parent, and whether the release
+// deploys to another cluster.
 func (req *Request) sameInputs() bool {
 	before, after := req.Old, req.Object
 	old, _ := before.readValues()
@@ -152,7 +157,8 @@ func sameSpec(before, after *HelmRelease) bool {
 	return string(before.Spec.Values) == string(after.Spec.Values) && string(before.Spec.PostRenderers) == string(after.Spec.PostRenderers)
 }
 
-// classAnnotations returns the annotations that select or record a class.
+// classAnnotations returns the annotations that control or record how a class is derived and delivered. It leaves
+// out policy.ClassAnnotation, which sameInputs compares.
 func classAnnotations(annotations map[string]string) map[string]string {
 	found := map[string]string{}
 	for _, key := range []string{
@@ -172,7 +178,8 @@ func (req *Request) verdict(kind verdict.Kind, reason verdict.Reason) verdict.Ve
 	}}
 }
 
-// hasOurAnnotations reports whether the old or new release has one of our annotations.
+// hasOurAnnotations reports whether the old or new release has one of our annotations. It also returns true for
+// a release that returns from another cluster.
 func (req *Request) hasOurAnnotations() bool {
 	ours := []string{
 		policy.ClassAnnotation, policy.SourceAnnotation, policy.PreviousAnnotation, delivery.InjectAnnotation,
@@ -189,7 +196,6 @@ func (req *Request) hasOurAnnotations() bool {
 		}
 	}
 
-	// A release that deployed to another cluster has no annotation, but may have kept its delivered values. It counts
-	// too when it returns to this cluster.
+	// A release that deployed to another cluster has no annotation, but may have kept its delivered values.
 	return req.Old != nil && req.Old.remote() && !req.Object.remote()
 }

@@ -10,15 +10,18 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
-// withExemption adds an exemption to the fixes of a Pod that is meant for particular nodes. It comes first for a
-// node agent and a pinned helper, because any other fix takes them off a node that needs them. It has no
-// command, because a tenant can make any Pod look like one of those.
+// withExemption adds an exemption to the fixes of a Pod that is meant for particular nodes. The best fix comes first:
+//
+//   - For a node agent, which is a per-node host Pod, and for a pinned helper, the exemption goes first. Any other
+//     fix takes the Pod off a node that needs it.
+//   - For any other per-node workload, the exemption goes last.
+//
+// A host Pod (Spec.Host) uses hostNetwork or, outside an admission request, a hostPath volume. The exemption has no
+// command, because a tenant can make any Pod look like a node agent or a helper.
 func (a *adviser) withExemption(fixes []fix.Fix) []fix.Fix {
 	exempt := func(text string) []fix.Fix { return []fix.Fix{{Kind: fix.Exempt, Actor: fix.Admin, Text: text}} }
 
 	switch {
-	// The order of the fixes is the advice: the exemption comes first in the first and the third case, and last for
-	// any other per-node workload.
 	case a.isPerNode() && a.mayPreferExemption(fixes) && a.Pod.Spec.Host: // a node agent
 		return append(exempt("if it must run on these nodes, create an AffinityExemption for its controller, or add its namespace to the chart value excludedNamespaces"), fixes...)
 	case a.isPerNode():
@@ -31,12 +34,15 @@ func (a *adviser) withExemption(fixes []fix.Fix) []fix.Fix {
 
 // mayPreferExemption reports whether an exemption would admit the Pod, and no other fix is clearly better.
 func (a *adviser) mayPreferExemption(others []fix.Fix) bool {
+	// No exemption covers an update, and a gated Pod needs an update to remove its gates.
 	isNeverExempt := a.Kind == gather.GateRemoval || a.Kind == gather.TolerationChange || len(a.Pod.Spec.SchedulingGates) > 0
+
 	// An author who names a class wants the Pod only on its nodes.
 	userCanFix := len(others) > 0 && others[0].Actor == fix.User
 	canFollowOwnClass := a.namesOwnClass() && len(a.Classes.Names) > 0 && userCanFix
-	// If the namespace's Tenant is missing, the fix is to restore it.
-	return !isNeverExempt && !canFollowOwnClass && !a.Tenancy.Missing
+
+	mustRestoreTenant := a.Tenancy.Missing
+	return !isNeverExempt && !canFollowOwnClass && !mustRestoreTenant
 }
 
 // isNodeDebugger reports whether the Pod looks like one from "kubectl debug node". Such a Pod needs no exemption,
@@ -47,9 +53,10 @@ func (a *adviser) isNodeDebugger() bool {
 }
 
 // isPinnedHelper reports whether the Pod looks like one that a controller sends to a node to work on that node,
-// as a volume provisioner does. It is pinned, is no replica, and is a host Pod or tolerates any taint key.
+// as a volume provisioner does. Such a Pod is either a host Pod or tolerates any taint key.
 func (a *adviser) isPinnedHelper() bool {
-	if a.PinnedNode == "" || a.workload.Group == "apps" {
+	isReplica := a.workload.Group == "apps" // of a Deployment or StatefulSet, for example
+	if a.PinnedNode == "" || isReplica {
 		return false
 	}
 	toleratesAnyKey := slices.ContainsFunc(a.written.Spec.Tolerations, func(t corev1.Toleration) bool { return t.Key == "" })

@@ -40,7 +40,8 @@ func findManager(namespace *corev1.Namespace) string {
 		return "Flux HelmRelease " + path.Join(labels[lineage.LabelFluxNamespace], labels[lineage.LabelFluxName])
 	case deployer != nil && deployer.Kind == lineage.DeployerArgoCD:
 		return deployer.String()
-	case slices.ContainsFunc(namespace.ManagedFields, isArgo): // managedNamespaceMetadata adds no tracking annotation
+	case slices.ContainsFunc(namespace.ManagedFields, isArgo):
+		// If an Application only sets managedNamespaceMetadata, Argo CD adds no tracking annotation.
 		return "Argo CD"
 	}
 	return ""

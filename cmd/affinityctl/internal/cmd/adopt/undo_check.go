@@ -44,7 +44,8 @@ func (o *Options) refuseHarmfulPlans(ctx context.Context, src *source.Source, pl
 
 		evaluated := len(plans)
 		plans = slices.DeleteFunc(plans, func(p *undoPlan) bool { return p.report.failed() })
-		if len(plans) == evaluated {
+		refusedNone := len(plans) == evaluated
+		if refusedNone {
 			break
 		}
 	}
@@ -59,7 +60,8 @@ func predictUndo(ctx context.Context, src *source.Source, plans []*undoPlan) (*a
 	}
 
 	in, err := loadForUndo(ctx, src, output.MapSlice(plans, func(p *undoPlan) string { return p.namespace.Name }))
-	if exit.CodeOf(err) == exit.CodeUnavailable && ctx.Err() == nil {
+	interrupted := ctx.Err() != nil
+	if exit.CodeOf(err) == exit.CodeUnavailable && !interrupted {
 		warn(err.Error())
 		return nil, nil
 	}
@@ -90,7 +92,8 @@ func loadForUndo(ctx context.Context, src *source.Source, namespaces []string) (
 		return src.LoadInventory(ctx, source.InventoryOptions{Namespace: &namespaces[0], Hypothetical: true, DryRun: true})
 	}
 
-	in, err := src.LoadForAdoption(ctx, "", namespaces)
+	const currentMode = "" // evaluate each namespace in the mode that it has
+	in, err := src.LoadForAdoption(ctx, currentMode, namespaces)
 	if err != nil {
 		return nil, err
 	}
@@ -104,13 +107,14 @@ func loadForUndo(ctx context.Context, src *source.Source, namespaces []string) (
 func (p *undoPlan) changedNamespace() *corev1.Namespace {
 	changed := p.namespace.DeepCopy()
 	for key, value := range p.labels {
-		delete(changed.Labels, key)
-		if value != nil {
+		if value == nil {
+			delete(changed.Labels, key)
+		} else {
 			metav1.SetMetaDataLabel(&changed.ObjectMeta, key, *value)
 		}
 	}
 
-	for key := range p.report.Annotations {
+	for key := range p.report.Annotations { // the annotations that the plan removes
 		delete(changed.Annotations, key)
 	}
 	return changed

@@ -193,13 +193,17 @@ const (
 	VerdictNowhere     = "Nowhere"
 )
 
-// Covered reports whether every Pod and Machine can be evicted and is certain to fit. A Pod must fit
-// on each node that fits the placeholder or, if there is no such node, on some existing node. No
-// quota may reject the Pod or the placeholder, and there may be no Blocker. A Pod with unchecked
-// constraints does not count as fitting.
+// Covered reports whether every Pod and Machine can be evicted and is certain to fit. That requires all of
+// the following:
+//
+//   - No Blocker or PodDisruptionBudget stops an eviction.
+//   - No quota rejects a Pod or the placeholder.
+//   - No Pod has unchecked constraints.
+//   - Each Pod fits on every node that fits the placeholder. If there is no such node, each Pod fits on some
+//     existing node.
 func (r *Report) Covered() bool {
-	size := r.audit.Size() // the simulation's result for the placeholder of the selected size
-	needsNewNode := len(size.Absorb) == 0
+	size := r.audit.Size()                // the simulation's result for the placeholder of the selected size
+	needsNewNode := len(size.Absorb) == 0 // no existing node fits the placeholder
 	anyPod := func(matches func(surge.Place) bool) bool { return slices.ContainsFunc(r.audit.Elsewhere, matches) }
 
 	// Every eviction must be allowed, and every Machine must have a node.
@@ -214,7 +218,8 @@ func (r *Report) Covered() bool {
 	if needsNewNode && size.Headroom == surge.InsufficientHeadroom {
 		return false
 	}
-	if len(size.Refused) > 0 || size.OverQuota != nil || len(size.Unplaced) > 0 {
+	cannotReserve := len(size.Refused) > 0 || size.OverQuota != nil
+	if cannotReserve || len(size.Unplaced) > 0 {
 		return false
 	}
 
@@ -223,9 +228,12 @@ func (r *Report) Covered() bool {
 		return false
 	}
 
-	// If no existing node fits the placeholder, the Pods must fit without it.
+	if !needsNewNode {
+		return true
+	}
+	// No existing node fits the placeholder, so the Pods must fit without it.
 	isUnplaced := func(p surge.Place) bool { return p.Node == "" }
-	return !needsNewNode || !anyPod(isUnplaced)
+	return !anyPod(isUnplaced)
 }
 
 // nothingToMove reports whether the node has no Pod or Machine that must move.

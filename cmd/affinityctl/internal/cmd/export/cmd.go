@@ -21,7 +21,7 @@ enforce. Use it where the server is not installed, or while it is unavailable.`,
 	return cmd
 }
 
-// vapCommand holds the parsed flags.
+// vapCommand holds the parsed flags of "affinityctl export vap". VAP is short for ValidatingAdmissionPolicy.
 type vapCommand struct {
 	cmdutil.Flags
 	Options
@@ -84,7 +84,7 @@ func (o *vapCommand) run(cmd *cobra.Command) error {
 	if err := writeVAP(cmd.OutOrStdout(), report.paramNamespace, report.static, report.mode); err != nil {
 		return err
 	}
-	if report.Incomplete != nil {
+	if report.Incomplete != nil { // the printed policy may be too weak
 		return exit.Error{Code: exit.CodeNegative, Err: report.Incomplete}
 	}
 	return nil

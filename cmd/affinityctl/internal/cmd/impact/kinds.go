@@ -27,7 +27,8 @@ var policyKinds = []schema.GroupKind{state.AffinityClass, state.AffinityExemptio
 // splitChange sorts and checks the documents. namespace is the value of -n.
 func (o *Options) splitChange(documents []manifest.Document, tenants state.TenantSource, namespace string) (*change, error) {
 	c := &change{}
-	validator := files.NewLoader(state.New(state.Options{})) // only its errors about invalid objects matter
+	// Loading an object into this throwaway State validates the object.
+	validator := files.NewLoader(state.New(state.Options{}))
 	for _, d := range documents {
 		kind := d.Object.GroupKind
 		isHelmHook := d.Object.Annotations["helm.sh/hook"] != ""
@@ -39,7 +40,7 @@ func (o *Options) splitChange(documents []manifest.Document, tenants state.Tenan
 			return nil, d.WrapError(fmt.Errorf("%s follows another object; put a line with --- between them", d.Object))
 		case isTenant && d.Defaulted: // kubectl would use the namespace of its current context
 			return nil, d.WrapError(fmt.Errorf("%s %s has no namespace; set metadata.namespace", kind.Kind, d.Object.Name))
-		case kind == state.Pod && !isHelmHook:
+		case kind == state.Pod && !isHelmHook: // a rendered chart may include a hook Pod, which must not fail the change
 			return nil, d.WrapError(fmt.Errorf("%s cannot affect other objects; evaluate it with affinityctl why -f FILE", d.Object))
 
 		case isTenant || slices.Contains(policyKinds, kind):
@@ -61,5 +62,6 @@ func (o *Options) splitChange(documents []manifest.Document, tenants state.Tenan
 
 // isApplicationKind reports whether the objects of a kind belong in change.applications.
 func isApplicationKind(kind schema.GroupKind) bool {
-	return kind == state.HelmRelease || check.IsApplication(kind) || workload.Path(kind) != "" || workload.Operators().Has(kind)
+	isBuiltInWorkload := workload.Path(kind) != ""
+	return kind == state.HelmRelease || check.IsApplication(kind) || isBuiltInWorkload || workload.Operators().Has(kind)
 }

@@ -22,12 +22,19 @@ import (
 // https://kubernetes.io/docs/setup/best-practices/cluster-large/.
 const defaultMaxEvaluations = 5000 * 5000
 
-// maxPods returns how many Pods of an object fit within the evaluation limit. Each Pod costs one
-// evaluation per node, but at least 100. A large object costs at least one evaluation per JSON value
-// plus one per 256 bytes.
+// maxPods returns how many Pods of an object fit within the evaluation limit. The result is at
+// least 1. If evaluations is 0, the limit is defaultMaxEvaluations.
 func maxPods(evaluations, nodes int, object []byte) int {
-	costPerPod := max(100, nodes, bounded.Values(object)+len(object)/256)
-	return max(1, cmp.Or(evaluations, defaultMaxEvaluations)/costPerPod)
+	const (
+		minCostPerPod      = 100
+		bytesPerEvaluation = 256
+	)
+	// A Pod costs one evaluation per node, unless the size of the object costs more.
+	sizeCost := bounded.Values(object) + len(object)/bytesPerEvaluation
+	costPerPod := max(minCostPerPod, nodes, sizeCost)
+
+	limit := cmp.Or(evaluations, defaultMaxEvaluations)
+	return max(1, limit/costPerPod)
 }
 
 // placementRequests returns the requests for an object, or false if its kind has no Pod spec. exists reports
@@ -39,7 +46,7 @@ func placementRequests(model *source.PodModel, d *manifest.Document, sample next
 	// A workload has its own replicas, but a Pod or Machine has to be copied.
 	names := []string{d.Object.Name}
 	if (isPod || isMachine) && copies.Replicas != nil {
-		if err := copies.Bound(*copies.Replicas); err != nil {
+		if err := copies.Bound(*copies.Replicas); err != nil { // too many Pods
 			return nil, false, err
 		}
 		names = make([]string, *copies.Replicas)
@@ -53,7 +60,7 @@ func placementRequests(model *source.PodModel, d *manifest.Document, sample next
 		// A copy or a new Pod loses the UID, so that it passes admission as a new object.
 		isCopy := name != d.Object.Name
 		isNewPod := isPod && !exists
-		named, err := withName(d, name, isCopy || isNewPod)
+		named, err := withIdentity(d, name, isCopy || isNewPod)
 		if err != nil {
 			return nil, false, err
 		}
@@ -75,9 +82,9 @@ func replicaName(name string, i int) string {
 	return name + "-" + strconv.Itoa(i)
 }
 
-// withName returns the document with its namespace written into its JSON, because a manifest may omit
+// withIdentity returns the document with its namespace written into its JSON, because a manifest may omit
 // that (d.Defaulted). If isNew is set, it also sets the name and removes the UID. It does not change d.
-func withName(d *manifest.Document, name string, isNew bool) (*manifest.Document, error) {
+func withIdentity(d *manifest.Document, name string, isNew bool) (*manifest.Document, error) {
 	if !d.Defaulted && !isNew {
 		return d, nil
 	}

@@ -27,8 +27,9 @@ var (
 	daemonSetKind  = schema.GroupKind{Group: appsv1.GroupName, Kind: "DaemonSet"}
 )
 
-// update returns how a workload relates to the stored one. Like the Deployment controller, it looks
-// for a ReplicaSet that has the template already. If it finds none, the template counts as changed.
+// update returns whether the template of a workload is stored already. For a Deployment, it looks for a
+// ReplicaSet that has the template, as the Deployment controller does. For a DaemonSet, it compares with the stored
+// DaemonSet. If nothing matches, and for any other kind, it returns the zero Update, which means a changed template.
 func (s *previewState) update(ctx context.Context, d *manifest.Document) *placement.Update {
 	update := &placement.Update{}
 
@@ -47,7 +48,7 @@ func (s *previewState) update(ctx context.Context, d *manifest.Document) *placem
 		return update // building the requests reports it
 	}
 
-	holdsTemplate := func(o *lineage.Object) bool {
+	belongsToWorkload := func(o *lineage.Object) bool {
 		if o.GroupKind != storedKind || o.Namespace != d.Object.Namespace {
 			return false
 		}
@@ -57,7 +58,7 @@ func (s *previewState) update(ctx context.Context, d *manifest.Document) *placem
 		owner := controllerOf(o)
 		return owner != nil && owner.Kind == deploymentKind.Kind && owner.Name == d.Object.Name
 	}
-	found, err := s.findStored(ctx, workloadList{storedKind, d.Object.Namespace}, holdsTemplate)
+	found, err := s.findStored(ctx, workloadList{storedKind, d.Object.Namespace}, belongsToWorkload)
 	if err != nil {
 		s.unlisted = append(s.unlisted, fmt.Sprintf("the template of %s is assumed to start a rollout: %v", d.Object, err))
 	}
@@ -72,8 +73,8 @@ func (s *previewState) update(ctx context.Context, d *manifest.Document) *placem
 	return update
 }
 
-// storedReplicas returns the number of replicas that a workload keeps if its manifest sets none, as
-// is usual with an autoscaler. It returns nil otherwise.
+// storedReplicas returns the replicas of the stored workload if the manifest sets none, as is usual with an
+// autoscaler. It returns nil if the manifest sets replicas, or if no stored workload is found.
 func (s *previewState) storedReplicas(ctx context.Context, d *manifest.Document) *int {
 	kind := d.Object.GroupKind
 	hasReplicas := kind.Group == appsv1.GroupName && kind != daemonSetKind && isBuiltInWorkload(kind)
@@ -117,7 +118,8 @@ func (s *previewState) findStoredVersion(ctx context.Context, object *lineage.Ob
 	})
 }
 
-// findStored returns the stored workloads that match. From a cluster it reads each list once.
+// findStored returns the stored workloads that match. From a cluster, it reads only the given list, once. In a
+// snapshot, it searches all objects, so match must check the kind and the namespace too.
 func (s *previewState) findStored(ctx context.Context, list workloadList, match func(*lineage.Object) bool) ([]*manifest.Document, error) {
 	fromSnapshot := s.cluster == nil
 	if fromSnapshot {

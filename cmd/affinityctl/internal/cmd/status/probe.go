@@ -40,6 +40,7 @@ func (r *Report) probeWebhook(ctx context.Context, cluster *source.Cluster, in *
 	fix := fmt.Sprintf("check the server's Pods in namespace %s, its certificate, and that the API server can reach its Service", in.namespace)
 
 	// 1. Send the Pod to one governed namespace after another, until a result is conclusive.
+	// The initial result stays if there is no governed namespace.
 	podResult := newCheck("webhook", NotChecked, "a dry run needs permission to create Pods in a governed namespace")
 	podProbes := 0
 	for i := range r.Namespaces {
@@ -61,10 +62,12 @@ func (r *Report) probeWebhook(ctx context.Context, cluster *source.Cluster, in *
 	for range maxProbes {
 		err := writer.Create(ctx, probeClass())
 		if err != nil {
-			// Most users may not create classes, so Forbidden is not a failure. The fix for other errors is
-			// to govern a namespace, which would not help if a Pod was sent to one already. In both cases
-			// podResult says better what is missing.
-			if apierrors.IsForbidden(err) || sentPod {
+			// Most users may not create classes, so Forbidden is not a failure.
+			if apierrors.IsForbidden(err) {
+				return podResult
+			}
+			// The fix below is to govern a namespace. That would not help if a Pod was sent to one already.
+			if sentPod {
 				return podResult
 			}
 			return failedCheck("webhook", Unknown, "ProbeFailed", "the dry run of an AffinityClass failed: "+err.Error(), "govern a namespace, and try again")
@@ -91,7 +94,7 @@ func hasNodes(ctx context.Context, cluster *source.Cluster) bool {
 	return cluster.Reader.List(ctx, nodes, client.Limit(1)) == nil && len(nodes.Items) > 0
 }
 
-// probeClass returns a class that selects no node.
+// probeClass returns a class that selects no node, which makes the webhook warn.
 func probeClass() *v1alpha1.AffinityClass {
 	return &v1alpha1.AffinityClass{
 		ObjectMeta: metav1.ObjectMeta{GenerateName: probeName + "-"},

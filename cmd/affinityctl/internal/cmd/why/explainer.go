@@ -37,17 +37,19 @@ type explainer struct {
 
 // newExplainer opens the cluster or the snapshot. documents are the objects of the files, if any.
 func (o *Options) newExplainer(ctx context.Context, src *source.Source, documents []manifest.Document) (*explainer, error) {
-	options := impact.InventoryFor(documents)
+	var options source.InventoryOptions
 	if o.Object != "" {
 		ref, _ := source.ParseObjectRef(o.Object) // explainObject reports the error
 		options = source.InventoryOptions{Keep: ref.Matches}
+	} else {
+		options = impact.InventoryFor(documents)
 	}
 	options.Mode = o.Mode
-	options.Kueue = true
-	options.DryRun = true
+	options.Kueue = true  // name the Kueue flavor that keeps a workload from running inside its class
+	options.DryRun = true // send dry runs of Pods, to see what other admission plugins do to them
 
-	// Exemptions depend on who creates a Pod. Running infers the creator from the Pod's controller, which is wrong for
-	// a Pod from a file, because anyone may create that.
+	// Exemptions depend on who creates a Pod. The option Running infers the creator from the Pod's controller.
+	// That is wrong for a Pod from a file, which anyone may create.
 	hasPod := slices.ContainsFunc(documents, func(d manifest.Document) bool { return d.Object.GroupKind == state.Pod })
 	in, err := src.OpenInventory(ctx, options, audit.Options{Creator: o.Creator, Running: !hasPod, AssumeNoCreator: true})
 
@@ -67,6 +69,7 @@ func (e *explainer) loadNamespace(report *Report, namespace string) error {
 	}
 	e.loaded[namespace] = true
 
+	// An error that has an exit status gets the status for unavailable input instead.
 	err := e.inventory.LoadPolicy(e.ctx, namespace)
 	if exit.HasCode(err) {
 		return exit.Unavailable(fmt.Errorf("could not determine the verdict: %w", err))
@@ -98,7 +101,7 @@ func (e *explainer) noteUnreadReleaseClasses(report *Report, namespace string) {
 	// LoadPolicy marks the ConfigMaps as unread if a release may name a class in values that were not read.
 	missing := st.Unread(namespace, audit.ConfigMap)
 	isSnapshot := e.inventory.Snapshot != nil
-	if !isSnapshot {
+	if !isSnapshot { // in a cluster, listing the releases themselves may have failed
 		missing = cmp.Or(missing, st.Unread(namespace, state.HelmRelease))
 	}
 
@@ -116,6 +119,7 @@ func (e *explainer) isNamespaceUser() bool {
 	return unread != nil && apierrors.IsForbidden(unread)
 }
 
+// trace returns the chain of owners of an object, as "affinityctl lineage" reports it.
 func (e *explainer) trace(from *lineage.Object) *lineagecmd.Report {
 	return lineagecmd.NewReport(from, lineage.Trace(e.ctx, from, e.inventory.Reads(from.Namespace)))
 }
@@ -150,9 +154,12 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 	if found.Object.GroupKind == state.Pod {
 		// explainNamed has added the Pod's own item first.
 		item := &report.Items[0]
-		item.Scheduling, item.Next = e.describeScheduling(found.JSON)
-		isPending := item.Scheduling != ""
-		if !isPending {
+		scheduling, nextCommand := e.describeScheduling(found.JSON)
+		item.Scheduling = scheduling
+		isPending := scheduling != ""
+		if isPending {
+			item.Next = nextCommand
+		} else {
 			item.Placed, item.Next = e.describePlacement(found.Object)
 		}
 	}
@@ -170,9 +177,9 @@ func (e *explainer) addItems(report *Report, d *manifest.Document) (*audit.Scan,
 }
 
 // addItemsOf adds an item for each Pod template of an object in a scan, or for the object itself if it is a Pod. It
-// returns the object's workload, or nil if the scan has no such item.
+// returns the object's workload, or nil if the scan has no result for the object.
 func (e *explainer) addItemsOf(report *Report, scan *audit.Scan, d *manifest.Document) (record *audit.WorkloadRecord) {
-	for _, s := range scan.Standings {
+	for _, s := range scan.Standings { // one for each scanned Pod or Pod template
 		if s.Object == audit.ObjectOf(d) {
 			report.Items = append(report.Items, e.itemOf(s))
 			record = s.Workload
@@ -204,7 +211,7 @@ func subjectOf(request *review.Request) *lineage.Object {
 }
 
 // wrapObjectError adds the object's name to err, and suggests other commands if the object has no
-// Pod template.
+// Pod template. It returns an error that has an exit status unchanged.
 func wrapObjectError(err error, ref string) error {
 	if exit.HasCode(err) {
 		return err

@@ -48,7 +48,8 @@ func (r *Renderer) Identify(d *manifest.Document) {
 	}
 }
 
-// Render returns the objects of an Application. The error says which sources were not rendered.
+// Render returns the objects of an Application. If some sources fail, it returns the objects of the others, with
+// an error that says which sources were not rendered.
 func (r *Renderer) Render(d *manifest.Document) (Rendered, error) {
 	a, err := readApplication(d)
 	if err != nil {
@@ -100,12 +101,14 @@ func isNeverApplied(d manifest.Document) bool {
 // The result has the position of the Application.
 func MergeNamespace(existing, managed *lineage.Object, application *manifest.Document) (*manifest.Document, error) {
 	labels, annotations := map[string]string{}, map[string]string{}
-	for _, from := range []*lineage.Object{cmp.Or(existing, managed), managed} {
-		maps.Copy(labels, from.Labels)
-		maps.Copy(annotations, from.Annotations)
+	if existing != nil {
+		maps.Copy(labels, existing.Labels)
+		maps.Copy(annotations, existing.Annotations)
 	}
+	maps.Copy(labels, managed.Labels)
+	maps.Copy(annotations, managed.Annotations)
 
-	text, _ := json.Marshal(map[string]any{ // plain data
+	text, _ := json.Marshal(map[string]any{ // strings and maps always encode
 		"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": managed.Name, "labels": labels, "annotations": annotations},
 	})
 	d, err := manifest.Served(application.File, state.Namespace.WithVersion("v1"), text)

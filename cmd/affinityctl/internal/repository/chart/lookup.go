@@ -25,7 +25,7 @@ type Lookup struct {
 	Known bool
 	// Cluster, if set, is queried before the given objects.
 	Cluster Finder
-	// Failed is the error of the last cluster query, if it failed.
+	// Failed is the error of the last cluster query that failed. A later query that finds an object clears it.
 	Failed error
 
 	objects map[check.Key][]manifest.Document // the given objects by kind and name; the name "" lists the whole kind
@@ -39,6 +39,7 @@ func (l *Lookup) Give(documents []manifest.Document) {
 		l.objects = map[check.Key][]manifest.Document{}
 	}
 	for _, d := range documents {
+		// Index the object under "" and under its name. Compact keeps an object without a name from being added twice.
 		for _, name := range slices.Compact([]string{"", d.Object.Name}) {
 			key := check.Key{GroupKind: d.Object.GroupKind, Name: name}
 			l.objects[key] = append(l.objects[key], d)
@@ -70,8 +71,8 @@ func (l *Lookup) templateFunc() Finder {
 	}
 }
 
-// recordMiss records a lookup that found nothing. The object is absent if the given objects are complete, and
-// unknown if there was no cluster to query either.
+// recordMiss records a lookup that found nothing. If the given objects are complete, the object is absent.
+// Otherwise it is unknown, unless a cluster was queried.
 func (l *Lookup) recordMiss(object audit.Object) {
 	switch {
 	case l.Known:
@@ -98,9 +99,12 @@ func (l *Lookup) find(apiVersion, kind, namespace, name string) (map[string]any,
 			continue
 		}
 		content, err := d.Content()
-		wantsOneObject := name != ""
-		if err != nil || wantsOneObject {
+		if err != nil {
 			return content, err
+		}
+		wantsOneObject := name != ""
+		if wantsOneObject {
+			return content, nil
 		}
 		items = append(items, content)
 	}
@@ -121,14 +125,14 @@ func (l *Lookup) readValuesSource(from *valuesReference, namespace string) (text
 	key := cmp.Or(from.ValuesKey, "values.yaml")
 	for _, field := range []string{"stringData", "data", "binaryData"} {
 		data, _ := object[field].(map[string]any)
-		text, found := data[key].(string)
-		if !found {
+		text, hasKey := data[key].(string)
+		if !hasKey {
 			continue
 		}
 
-		// SOPS may have encrypted the text before or after it was encoded.
 		isSecretData := from.Kind == "Secret" && field == "data"
 		isEncoded := isSecretData || field == "binaryData"
+		// SOPS may have encrypted the text before or after it was encoded, so check both forms.
 		if isEncoded && !check.IsEncrypted(text) {
 			decoded, err := base64.StdEncoding.DecodeString(text)
 			if err != nil {

@@ -35,13 +35,15 @@ const (
 	container                   // the table lists the fields below it
 )
 
-// fieldRow lists the fields of the objects at some paths. All lists are separated by spaces. A path
-// leaves out list indexes, and a listed field covers everything below it.
+// fieldRow lists the fields of the objects at the paths in at, grouped by their fieldUse. Each string is a list
+// that is separated by spaces. A path leaves out list indexes, and a listed field covers everything below it.
 type fieldRow struct{ at, applied, irrelevant, unsupported string }
 
 const (
 	argoSources = "spec.source spec.sources spec.sourceHydrator.drySource"
-	objectRoot  = "."
+	objectRoot  = "." // the path of the top-level fields
+
+	patchTargetFields = "annotationSelector group kind labelSelector name namespace version"
 )
 
 // below appends a field to each of several paths. For example, below("a b", "x") is "a.x b.x".
@@ -49,8 +51,9 @@ func below(paths, field string) string {
 	return strings.ReplaceAll(paths, " ", "."+field+" ") + "." + field
 }
 
-// deployerFields is the table. Source: the API types of Argo CD 3.6, helm-controller 1.7 and
-// kustomize-controller 1.10, and of Flux's beta versions.
+// deployerFields holds the use of each field of a deployer, by kind and path.
+// Source: the API types of Argo CD 3.6, helm-controller 1.7 and kustomize-controller 1.10, and of
+// Flux's beta versions.
 var deployerFields = map[schema.GroupKind]map[string]fieldUse{
 	ArgoApplication: indexFields([]fieldRow{
 		{at: objectRoot, applied: "apiVersion kind metadata", irrelevant: "status", unsupported: "operation"},
@@ -115,7 +118,8 @@ var deployerFields = map[schema.GroupKind]map[string]fieldUse{
 	}),
 }
 
-// sourceFields is the table for Flux's sources. A source makes only the objects that use it Unknown.
+// sourceFields is the same table for Flux's sources. An unknown or unsupported field of a source makes only the
+// objects that use that source Unknown.
 var sourceFields = map[string]map[string]fieldUse{
 	"GitRepository": indexSourceFields(
 		fieldRow{at: "spec", applied: "ignore sparseCheckout url", irrelevant: "gitImplementation", unsupported: "include recurseSubmodules"},
@@ -139,6 +143,7 @@ var sourceFields = map[string]map[string]fieldUse{
 	),
 }
 
+// indexSourceFields is like indexFields, and adds the fields that all sources share.
 func indexSourceFields(rows ...fieldRow) map[string]fieldUse {
 	return indexFields(append(rows,
 		fieldRow{at: objectRoot, applied: "apiVersion kind metadata", irrelevant: "sops status"},
@@ -155,8 +160,6 @@ func ValidateSource(d *manifest.Document) error {
 	return omitFields(d.Object.Kind+" "+d.Object.Name+": ", findUnsupported(sourceFields[d.Object.Kind], "", content))
 }
 
-const patchTargetFields = "annotationSelector group kind labelSelector name namespace version"
-
 // indexFields returns the use of each field by its path. For example, the row {at: "spec.chart", irrelevant:
 // "metadata"} marks spec and spec.chart as containers, and spec.chart.metadata as irrelevant.
 func indexFields(rows []fieldRow) map[string]fieldUse {
@@ -169,7 +172,8 @@ func indexFields(rows []fieldRow) map[string]fieldUse {
 
 			for use, names := range map[fieldUse]string{applied: row.applied, irrelevant: row.irrelevant, unsupported: row.unsupported} {
 				for _, name := range strings.Fields(names) {
-					uses[strings.TrimLeft(at+"."+name, ".")] = use
+					field := strings.TrimLeft(at+"."+name, ".") // a field at objectRoot has no prefix
+					uses[field] = use
 				}
 			}
 		}
@@ -208,6 +212,7 @@ func checkDocumentFields(document *manifest.Document) error {
 }
 
 // findUnsupported describes each unknown or unsupported field in the decoded JSON value at a path.
+// The path of a whole object is "".
 func findUnsupported(uses map[string]fieldUse, path string, value any) (problems []string) {
 	switch value := value.(type) {
 	case []any:
@@ -217,7 +222,8 @@ func findUnsupported(uses map[string]fieldUse, path string, value any) (problems
 	case map[string]any:
 		for _, name := range slices.Sorted(maps.Keys(value)) {
 			field := strings.TrimPrefix(path+"."+name, ".")
-			switch use := uses[field]; {
+			use := uses[field]
+			switch {
 			case use == unlisted || strings.Contains(name, "."): // a key such as "chart.spec" only looks like a listed path
 				problems = append(problems, "unknown field "+field)
 			case use == container:

@@ -73,8 +73,8 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	kind := document.Object.GroupKind
 	switch {
 	case IsEncrypted(kind.Kind):
-		// SOPS has encrypted the whole object, so the result names its file. invalidate recognizes the
-		// encrypted value in the error.
+		// SOPS has encrypted the whole object, even its kind, so the result names the file instead. The error
+		// carries the encrypted kind, because invalidate looks for an encrypted value in the error's text.
 		item.invalidate(errors.New(kind.Kind))
 		item.document.APIVersion = ""
 		item.document.Object = &lineage.Object{GroupKind: schema.GroupKind{Kind: FileKind}, Name: document.File}
@@ -87,17 +87,18 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 		return item, err
 	}
 
-	// Reject an error of the API server that was saved in place of objects. Then look for invalid, misspelled and
-	// duplicate fields.
+	// Reject a Status object, which is an error of the API server that was saved in place of objects.
 	if err := state.Refusal(kind, document.JSON); err != nil {
 		return Item{}, errorAt(document, err)
 	}
+
+	// Look for invalid, misspelled and duplicate fields.
 	findings, err := files.Inspect(document, k.strict)
 	if err != nil {
 		return Item{}, err
 	}
 	item.findings = findings
-	if IsApplication(kind) {
+	if IsApplication(kind) { // a Cozystack application installs a chart, and has no Pod template
 		return item, nil
 	}
 
@@ -163,9 +164,10 @@ func (k *Kinds) classifyWithoutTemplate(item *Item, document *manifest.Document)
 		// other kinds of its API group.
 		isInTable := k.Custom.Has(kind)
 		item.podField = findPodField(document.JSON)
-		item.unknownKind = item.podField.certain || !isInTable
+		fieldProvesPods := item.podField.certain
+		item.unknownKind = fieldProvesPods || !isInTable
 		// Operates reports whether another kind of the group is known to create Pods.
-		if !item.podField.certain && !isInTable && k.Custom.Operates(kind.Group) {
+		if !fieldProvesPods && !isInTable && k.Custom.Operates(kind.Group) {
 			item.podField.certain = true
 			item.podField.why = "could not determine whether kind " + kind.String() + " creates Pods, as other kinds of its operator do"
 		}
@@ -173,7 +175,7 @@ func (k *Kinds) classifyWithoutTemplate(item *Item, document *manifest.Document)
 }
 
 // SamePlacement reports whether two renderings of one object get the same verdicts.
-// Unless their texts are equal, it returns false for an invalid object. It also does so for a release, because any
+// Equal texts always do. Different texts never do if one is invalid. They also never do for a release, because any
 // of its values may change the Pods.
 func (k *Kinds) SamePlacement(a, b *manifest.Document) bool {
 	if bytes.Equal(a.JSON, b.JSON) {
@@ -229,10 +231,10 @@ func (i *Item) adjustForController(document *manifest.Document) {
 
 	switch document.Object.GroupKind {
 	case schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}:
-		// An earlier revision creates no Pods. Its owner's template is evaluated instead.
 		if json.Unmarshal(document.JSON, &workload) != nil {
 			return
 		}
+		// An owned ReplicaSet without replicas is an earlier revision. Its owner's template is evaluated instead.
 		isScaledToZero := workload.Spec.Replicas != nil && *workload.Spec.Replicas == 0
 		if isScaledToZero && len(document.Object.Owners) > 0 {
 			i.requests = nil
@@ -261,12 +263,14 @@ func MakesPods(document *manifest.Document) bool {
 		return true
 	}
 
-	item, err := NewKinds(workload.Operators(), false).Item(document)
+	const strict = false
+	item, err := NewKinds(workload.Operators(), strict).Item(document)
 	if err != nil {
 		return true // an invalid object could be anything
 	}
 	// The omissions of an Application or a Kustomization only name its unsupported fields.
-	isUnreadable := len(item.omissions) > 0 && deployerFields[kind] == nil
+	isDeployer := deployerFields[kind] != nil
+	isUnreadable := len(item.omissions) > 0 && !isDeployer
 	return len(item.requests) > 0 || item.podField.certain || isUnreadable
 }
 
@@ -292,5 +296,5 @@ func (i *Item) SetMissingChart(err error) { i.missingChart = omissionsIn(err, Re
 // Document returns the item's object. It has JSON only if other objects may depend on it.
 func (i *Item) Document() *manifest.Document { return &i.document }
 
-// MarkDerived makes the item inform the verdicts without getting one.
+// MarkDerived records that the object is not in a file. It still affects other verdicts, but gets no result.
 func (i *Item) MarkDerived() { i.derived = true }

@@ -17,19 +17,23 @@ import (
 
 var tableHeader = []string{"VERDICT", "CODE", "OBJECT", "CLASS", "RELEASE"}
 
-// maxPassingRows is the number of rows without a finding above which the table leaves them all out.
+// maxPassingRows limits the rows that have no finding and no warning. If there are more, the table shows none of them.
 const maxPassingRows = 40
+
+// wrapIndent is the indentation of the continuation lines of a wrapped line.
+const wrapIndent = 2
 
 // Text formats the report for a terminal of the given width: a table of the verdicts, the Unknown
 // results by cause, and the totals.
 func (r *Report) Text(width int) string {
-	groups, rows := groupUnknown(r.Results)
+	unknownGroups, rows := groupUnknown(r.Results) // rows are the results that are in no group
 	notable := slices.DeleteFunc(slices.Clone(rows), func(row Result) bool {
 		_, hasFinding := findingOf(&row)
 		return !hasFinding && len(row.Warnings) == 0
 	})
 	omitted := 0
-	if passing := len(rows) - len(notable); passing > maxPassingRows {
+	passing := len(rows) - len(notable)
+	if passing > maxPassingRows {
 		omitted = passing
 		rows = notable
 	}
@@ -38,7 +42,7 @@ func (r *Report) Text(width int) string {
 	if len(rows) > 0 {
 		b.WriteString(output.Table(width, tableHeader, tableRows(rows)))
 	}
-	for _, group := range groups {
+	for _, group := range unknownGroups {
 		b.WriteString(group.text(width))
 	}
 	b.WriteString(r.Remarks(width))
@@ -48,8 +52,8 @@ func (r *Report) Text(width int) string {
 
 	s := r.Summary
 	b.WriteString(output.Wrap(fmt.Sprintf("%d allowed, %d denied, %d warned, %d not governed, %d unknown",
-		s.Allowed, s.Denied, s.Warned, s.NotGoverned, s.Unknown), width, 2))
-	b.WriteString(output.Wrap(r.Coverage.String(), width, 2))
+		s.Allowed, s.Denied, s.Warned, s.NotGoverned, s.Unknown), width, wrapIndent))
+	b.WriteString(output.Wrap(r.Coverage.String(), width, wrapIndent))
 	return b.String()
 }
 
@@ -57,7 +61,7 @@ func (r *Report) Text(width int) string {
 func (r *Report) Remarks(width int) string {
 	var b strings.Builder
 	for _, warning := range r.Warnings {
-		b.WriteString(output.Wrap("warning: "+warning, width, 2))
+		b.WriteString(output.Wrap("warning: "+warning, width, wrapIndent))
 	}
 	return b.String() + output.Notes(r.Notes, width)
 }
@@ -119,9 +123,10 @@ func (r *Result) row() output.Row {
 	}
 	row.Note = strings.Join(append(lines, r.details...), "\n  ")
 
-	// A hint for a chart is shown with the template lines to change.
+	// If the best fix is the hint for a chart, show only that fix, with the template lines to change.
 	row.Fixes = r.Fixes
-	if len(r.Fixes) > 0 && r.Fixes[0].Text == r.FixHint {
+	hintIsBestFix := len(r.Fixes) > 0 && r.Fixes[0].Text == r.FixHint
+	if hintIsBestFix {
 		row.Fixes = []review.Fix{{Text: fmt.Sprintf("%s:%d-%d: %s", r.Source.File, r.Source.Line, r.Source.End, r.FixHint)}}
 	}
 	return row

@@ -71,11 +71,11 @@ func New(dirs, charts []string) *Checkout {
 		name, dir, isNamed := strings.Cut(value, "=")
 		if isNamed {
 			c.NamedChart[name] = dir
+			c.allowed = append(c.allowed, kustomize.Resolve(dir))
 		} else {
-			dir = value
-			c.ChartDirs = append(c.ChartDirs, dir)
+			c.ChartDirs = append(c.ChartDirs, value)
+			c.allowed = append(c.allowed, kustomize.Resolve(value))
 		}
-		c.allowed = append(c.allowed, kustomize.Resolve(dir))
 	}
 
 	c.readRemotes()
@@ -97,6 +97,8 @@ func (c *Checkout) UseSource(dir string) {
 	}
 }
 
+// useKustomization records that a file was used. If it is a kustomization file, it does the same for each file that
+// it lists. seen holds the kustomization files that were visited already.
 func (c *Checkout) useKustomization(file string, seen sets.Set[string]) {
 	c.Usage.Used.Insert(file)
 	if seen.Has(file) || !files.IsKustomizationFile(file) {
@@ -108,11 +110,12 @@ func (c *Checkout) useKustomization(file string, seen sets.Set[string]) {
 	}
 }
 
-// References returns the resolved paths of the files that a kustomization file lists.
+// References returns the resolved paths of the files that a kustomization file lists. It returns nil if Confine
+// rejects the file.
 func (c *Checkout) References(file string) []string {
 	listed, known := c.references[file]
 	if !known && c.Confine(file) == nil {
-		listed, _ = kustomize.References(file)
+		listed, _ = kustomize.References(file) // the second result says whether it is a component
 		for i := range listed {
 			listed[i] = kustomize.Resolve(listed[i])
 		}
@@ -136,8 +139,8 @@ func (c *Checkout) ReadFile(path string) ([]byte, error) {
 	return files.ReadText(path)
 }
 
-// Confine returns an error unless the path, with its symbolic links followed, is in a given directory
-// and is not a special file such as a FIFO. The path need not exist.
+// Confine returns an error if the path leads outside the checked directories and those of --charts, or to a
+// special file such as a FIFO. It follows symbolic links. The path need not exist.
 func (c *Checkout) Confine(path string) error {
 	resolved := kustomize.Resolve(path)
 	if !slices.ContainsFunc(c.allowed, func(dir string) bool { return IsWithin(dir, resolved) }) {
@@ -149,7 +152,7 @@ func (c *Checkout) Confine(path string) error {
 	return nil
 }
 
-// Contains reports whether a path is in a checked directory, wherever its symbolic links lead.
+// Contains reports whether a path is in a checked directory. Unlike Confine, it does not follow symbolic links.
 func (c *Checkout) Contains(path string) bool {
 	return slices.ContainsFunc(c.Dirs, func(dir string) bool { return IsWithin(absolute(dir), absolute(path)) })
 }
@@ -168,18 +171,19 @@ func (c *Checkout) confineTree(dir string, seen sets.Set[string]) error {
 	if err := c.Confine(dir); err != nil {
 		return err
 	}
-	dir = kustomize.Resolve(dir)
-	if seen.Has(dir) {
+	root := kustomize.Resolve(dir)
+	if seen.Has(root) {
 		return nil // links may form a cycle
 	}
-	seen.Insert(dir)
+	seen.Insert(root)
 
-	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+	// WalkDir does not follow links, so check each one separately. The root itself was checked above.
+	return filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
 		isLinkOrSpecial := !entry.IsDir() && !entry.Type().IsRegular()
-		if isLinkOrSpecial && path != dir {
+		if isLinkOrSpecial && path != root {
 			return c.confineTree(path, seen)
 		}
 		return nil

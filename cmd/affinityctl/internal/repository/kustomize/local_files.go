@@ -45,15 +45,16 @@ type localFiles struct {
 
 // ReadFile implements filesys.FileSystem.
 func (f *localFiles) ReadFile(path string) ([]byte, error) {
-	info, err := os.Stat(path)
+	info, statErr := os.Stat(path)
 	isGenerated := f.isRoot(path) && f.Generated != nil
 
 	var text []byte
+	var err error // why the file is withheld
 	switch {
-	case err != nil && isGenerated: // Options.Generated stands in for the missing file
+	case statErr != nil && isGenerated: // applyOptions replaces this empty kustomization with Options.Generated
 		text, err = f.prepare(path, []byte("{}"))
-	case err != nil:
-		return nil, err
+	case statErr != nil:
+		return nil, statErr
 	case info.IsDir(): // kustomize tries each resource as a file first
 		return f.FileSystem.ReadFile(path)
 	default:
@@ -130,7 +131,9 @@ func (f *localFiles) prepareResource(path string, text []byte) ([]byte, error) {
 		return text, nil // kustomize reports the error
 	}
 	// Kustomize splits the raw bytes at "\n---", and silently reads only the first document of each part.
-	if documents, err := manifest.Read(path, bytes.NewReader(text)); err == nil && len(documents) > max(1, len(objects)) {
+	// Detect that by counting the documents with our own reader. A single document cannot be lost in this way.
+	documents, err := manifest.Read(path, bytes.NewReader(text))
+	if err == nil && len(documents) > max(1, len(objects)) {
 		return nil, fmt.Errorf("%s: kustomize would ignore some objects of this file; save it as UTF-8 with LF or CRLF line ends, and separate its documents with ---", f.display(path))
 	}
 
@@ -161,6 +164,7 @@ func (f *localFiles) savableDir() string {
 
 // rewrite returns a kustomization file with the options applied and without remote resources.
 func (f *localFiles) rewrite(path string, text []byte) ([]byte, error) {
+	// settings differs from original only for the root kustomization, to which the options apply.
 	original, err := decodeSettings(text)
 	settings := original
 	if err == nil && f.isRoot(path) {
@@ -170,8 +174,9 @@ func (f *localFiles) rewrite(path string, text []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w", f.display(path), err)
 	}
 
-	// If the user can build this directory alone, its saved output replaces it. Otherwise, as for a
-	// component, the user must save the output of the directory being built.
+	// dirToSave is the directory that a RemoteError tells the user to build and save. It is the directory of this
+	// file if the user can build that alone, and output that is saved already then replaces the kustomization.
+	// Otherwise, as for a component, it is the directory being built.
 	file := f.display(path)
 	dirToSave := f.savableDir()
 	// FindFile finds nothing if the kustomization exists only in Options.Generated.
@@ -199,19 +204,19 @@ func (f *localFiles) rewrite(path string, text []byte) ([]byte, error) {
 // noteResources records the resources of the kustomization in dir. One without resources gets an empty
 // list, because kustomize rejects an empty kustomization.
 func (f *localFiles) noteResources(dir string, settings map[string]any) {
-	listed := false
+	hasList := false
 	for field, value := range settings {
-		if !strings.EqualFold(field, "resources") {
+		if !strings.EqualFold(field, "resources") { // kustomize ignores the case of field names
 			continue
 		}
 		list, _ := value.([]any)
-		listed = list != nil
+		hasList = list != nil
 		for _, path := range pathsIn(list, "resources") {
 			f.resources.Insert(filepath.Join(dir, path))
 		}
 	}
 
-	if !listed {
+	if !hasList {
 		settings["resources"] = []any{}
 	}
 }
@@ -234,8 +239,11 @@ func (f *localFiles) applyOptions(text []byte) (map[string]any, error) {
 // For example, if edited adds one patch to the two of the original, the result has the saved file as its only
 // resource, and only the new patch. The saved output already includes the other two.
 func useSaved(saved, dir string, original, edited map[string]any) map[string]any {
+	if saved == "" {
+		return edited
+	}
 	relative, err := filepath.Rel(dir, Resolve(saved))
-	if saved == "" || err != nil {
+	if err != nil {
 		return edited
 	}
 

@@ -22,7 +22,8 @@ import (
 func describeLoss(c *inventory.Cluster, it *admit.Item) (evicted, mismatch string) {
 	isOwnNode := func(node inventory.NodeChange) bool { return node.Before != nil && node.Before.Name == it.Node }
 	at := slices.IndexFunc(c.Change.Nodes, isOwnNode)
-	if at < 0 || !c.Change.Applied || !it.IsPod() {
+	isScanAfterChange := c.Change.Applied
+	if at < 0 || !isScanAfterChange || !it.IsPod() {
 		return "", ""
 	}
 
@@ -54,17 +55,17 @@ func describeLoss(c *inventory.Cluster, it *admit.Item) (evicted, mismatch strin
 func describeMismatch(it *admit.Item, before, after *corev1.Node) string {
 	pod := it.ExistingPod()
 	required := nodeaffinity.GetRequiredNodeAffinity(pod)
-	matched, _ := required.Match(before) // invalid terms match no node
-	matches, _ := required.Match(after)
-	if !matched || matches {
+	matchesBefore, _ := required.Match(before) // invalid terms match no node
+	matchesAfter, _ := required.Match(after)
+	if !matchesBefore || matchesAfter {
 		return ""
 	}
 
 	result := "the Pod may fail when the kubelet next restarts"
-	if it.Deleted {
+	if it.Deleted { // set only for the Pod of a DaemonSet
 		result = "the DaemonSet deletes the Pod"
 	}
-	pod.Spec.NodeName = "" // so that Describe leaves it out
+	pod.Spec.NodeName = "" // so that Describe leaves it out; pod is a copy
 	return fmt.Sprintf("node %s would no longer match the running Pod's %s, so %s", it.Node, constraints.Describe(pod), result)
 }
 

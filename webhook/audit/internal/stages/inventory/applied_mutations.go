@@ -23,12 +23,16 @@ import (
 // For example, the stored template has no nodeSelector, and its running Pod has pool=batch. The applied template
 // then gets pool=batch too, unless it sets pool itself.
 func keepMutations(in *Inventory, applied *Templates) {
-	// Only a built-in workload qualifies: it has one template, and its Needs hold the rest of the Pod spec.
+	// Only a built-in workload qualifies. It has exactly one template. It also has Needs, which holds the fields of the
+	// Pod spec that an admission request lacks, such as resource requests.
 	stored := in.Workloads[applied.Key()]
 	if stored == nil || len(stored.Requests) != 1 {
 		return
 	}
-	if applied.Needs == nil || stored.Needs == nil || applied.Owner.GroupKind == DaemonSet { // the template of a DaemonSet chooses its nodes
+	if applied.Needs == nil || stored.Needs == nil {
+		return
+	}
+	if applied.Owner.GroupKind == DaemonSet { // its template chooses its nodes
 		return
 	}
 
@@ -39,18 +43,21 @@ func keepMutations(in *Inventory, applied *Templates) {
 		return pod.Needs != nil && pod.Generation <= 1 && !IsOlder(pod.Request, in.ControllersOf(pod), stored)
 	})
 	old := stored.Requests[0]
-	request := new(*applied.Requests[0])
+	request := new(*applied.Requests[0]) // a copy, which is edited below
+	// The Pod shows what the applied template will get only if built-in admission treats both templates alike.
 	if at < 0 || !getsSameBuiltInConstraints(&old.Pod, &request.Pod) {
 		return
 	}
 
 	// template is the stored spec, running is that of its Pod without our injection, and next is the applied spec.
+	// next is built without Needs, which addNeeds edits separately.
 	template := &podrequest.Pod(old, stored.Needs).Spec
 	running := &nextpod.WithoutInjection(pods[at].ExistingPod()).Spec
 	next := podrequest.Pod(request, nil).Spec.DeepCopy()
 	addConstraints(next, template, running)
 
-	// With a RuntimeClass, the additions may come from built-in admission instead of a webhook.
+	// Mutated records that a webhook is assumed to add constraints. With a RuntimeClass, the additions may come from
+	// built-in admission instead.
 	spec := &request.Pod.Spec
 	applied.Mutated = spec.RuntimeClassName == "" && !constraints.Equal(&corev1.Pod{Spec: *next}, podrequest.Pod(request, nil))
 
@@ -90,14 +97,14 @@ func getsSameBuiltInConstraints(a, b *review.Pod) bool {
 // addConstraints adds to next what running has and template lacks, unless next sets that itself.
 func addConstraints(next, template, running *corev1.PodSpec) {
 	for key, value := range running.NodeSelector {
-		if _, isOwn := template.NodeSelector[key]; !isOwn {
-			next.NodeSelector = labels.Merge(labels.Set{key: value}, next.NodeSelector)
+		if _, inTemplate := template.NodeSelector[key]; !inTemplate {
+			next.NodeSelector = labels.Merge(labels.Set{key: value}, next.NodeSelector) // a value in next wins
 		}
 	}
 
 	for _, toleration := range running.Tolerations {
-		isOwn := slices.ContainsFunc(template.Tolerations, func(t corev1.Toleration) bool { return t.MatchToleration(&toleration) })
-		if !isOwn && toleration.TolerationSeconds == nil { // built-in admission adds the expiring ones again
+		inTemplate := slices.ContainsFunc(template.Tolerations, func(t corev1.Toleration) bool { return t.MatchToleration(&toleration) })
+		if !inTemplate && toleration.TolerationSeconds == nil { // built-in admission adds the expiring ones again
 			next.Tolerations = append(next.Tolerations, toleration)
 		}
 	}
@@ -109,18 +116,21 @@ func addConstraints(next, template, running *corev1.PodSpec) {
 	if running.Affinity == nil {
 		return
 	}
-	own := cmp.Or(template.Affinity, &corev1.Affinity{})
+	stored := cmp.Or(template.Affinity, &corev1.Affinity{})
 	next.Affinity = cmp.Or(next.Affinity, &corev1.Affinity{})
-	keepAdded(&next.Affinity.NodeAffinity, own.NodeAffinity, running.Affinity.NodeAffinity)
-	if own.PodAffinity == nil {
+	keepAdded(&next.Affinity.NodeAffinity, stored.NodeAffinity, running.Affinity.NodeAffinity)
+
+	// Take Pod affinity and anti-affinity from the running Pod only if neither template has any.
+	if stored.PodAffinity == nil {
 		keepAdded(&next.Affinity.PodAffinity, nil, running.Affinity.PodAffinity)
 	}
-	if own.PodAntiAffinity == nil {
+	if stored.PodAntiAffinity == nil {
 		keepAdded(&next.Affinity.PodAntiAffinity, nil, running.Affinity.PodAntiAffinity)
 	}
 }
 
-// keepAdded takes the running Pod's version of a field that the change leaves as it is.
+// keepAdded sets a field of the applied spec to its value in the running Pod, if the field still equals that of the
+// stored template.
 func keepAdded[T any](next *T, template, running T) {
 	if equality.Semantic.DeepEqual(*next, template) {
 		*next = running
