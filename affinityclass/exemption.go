@@ -85,11 +85,14 @@ const allAccountsSuffix = ":*"
 
 func (e *Exemption) matchesUser(username string) bool {
 	return slices.ContainsFunc(e.spec.Usernames, func(name string) bool {
-		if prefix, all := strings.CutSuffix(name, allAccountsSuffix); all {
-			namespace, _, ok := ServiceAccount(username)
-			return ok && prefix == accountPrefix+namespace
+		prefix, isWildcard := strings.CutSuffix(name, allAccountsSuffix)
+		if !isWildcard {
+			return name == username
 		}
-		return name == username
+
+		// The entry system:serviceaccount:shop:* matches every ServiceAccount of the namespace shop.
+		namespace, _, isServiceAccount := ServiceAccount(username)
+		return isServiceAccount && prefix == accountPrefix+namespace
 	})
 }
 

@@ -24,8 +24,8 @@ func Of(labels map[string]string, selector *corev1.NodeSelector) Set {
 }
 
 // Union returns the compiled union of the sets, which is empty if there are none. The result keeps
-// no reference to the sets' inputs and can be reused as an outer set. Compilation has no work
-// limit, so use it only for formulas whose size is limited elsewhere.
+// no reference to the sets' inputs. It can be reused as the outer (containing) set of many subset checks.
+// Compilation has no work limit, so use it only for sets whose size is limited elsewhere.
 func Union(sets ...Set) Set {
 	var terms []term
 	for _, s := range sets {
@@ -44,7 +44,8 @@ func (s Set) Compile() Set {
 	return Union(s)
 }
 
-// terms yields the satisfiable terms of the set until m is exhausted.
+// terms yields the satisfiable terms of the set, each combined with the set's labels. It stops early if m, the
+// work limit, is exhausted.
 func (s Set) terms(m *meter) iter.Seq[term] {
 	return func(yield func(term) bool) {
 		if s.union != nil {
@@ -52,12 +53,12 @@ func (s Set) terms(m *meter) iter.Seq[term] {
 			return
 		}
 
-		pairs, ok := parseNodeSelector(s.labels, m)
-		if !ok {
+		labelTerm, ok := parseNodeSelector(s.labels, m)
+		if !ok { // a label is invalid and so matches no node, or m is exhausted
 			return
 		}
 		if s.selector == nil {
-			yield(pairs)
+			yield(labelTerm)
 			return
 		}
 
@@ -65,7 +66,7 @@ func (s Set) terms(m *meter) iter.Seq[term] {
 			if !m.spend(1) {
 				return
 			}
-			t, satisfiable := parseTerm(&s.selector.NodeSelectorTerms[i], pairs, m)
+			t, satisfiable := parseTerm(&s.selector.NodeSelectorTerms[i], labelTerm, m)
 			if satisfiable && !yield(t) {
 				return
 			}

@@ -48,7 +48,8 @@ const (
 	none   = -1       // an index that refers to nothing
 )
 
-// newUniverse partitions the values of a key. constraints holds what each outer term allows for it.
+// newUniverse partitions the values of a key. constraints holds what each outer term allows for it. The atoms are
+// added in the order that the comment on universe lists.
 func newUniverse(key string, constraints []*values) *universe {
 	u := &universe{
 		key:         key,
@@ -59,14 +60,14 @@ func newUniverse(key string, constraints []*values) *universe {
 	integers, words := u.registerMentionedValues(constraints)
 
 	for i := range u.starts {
-		integers = u.addRange(i, integers)
+		integers = u.addRange(i, integers) // leaves those of the later ranges
 	}
+	u.firstAtom = append(u.firstAtom, u.size()) // marks the end of the last range
 
-	u.firstAtom = append(u.firstAtom, u.size())
 	for _, value := range words {
 		u.add(atom{value: value, rangeIndex: none})
 	}
-	u.add(atom{isGroup: true, rangeIndex: none})
+	u.add(atom{isGroup: true, rangeIndex: none}) // other
 
 	u.full = newAtomSet(u.size())
 	for id := range u.size() {
@@ -88,6 +89,7 @@ func rangeStarts(constraints []*values) []int64 {
 		if v.low > 0 {
 			starts = append(starts, v.low)
 		}
+		// high is negative for "Lt 0", which no value satisfies, and is MaxInt64 if there is no Lt.
 		if 0 <= v.high && v.high < math.MaxInt64 {
 			starts = append(starts, v.high+1)
 		}
@@ -102,8 +104,8 @@ type integer struct {
 	value string
 }
 
-// registerMentionedValues marks the values that the constraints mention in atomByValue, without atoms
-// yet. It returns them sorted, and split into integers and words.
+// registerMentionedValues returns the values that the constraints mention, sorted and split into integers and words.
+// It also enters each in atomByValue as none, so that isUnmentioned works before add gives the value its atom.
 func (u *universe) registerMentionedValues(constraints []*values) (integers []integer, words []string) {
 	for _, v := range constraints {
 		for _, list := range [][]string{v.only, v.except} {
@@ -134,6 +136,7 @@ func (u *universe) addRange(i int, integers []integer) []integer {
 	low, high := u.bounds(i)
 	u.firstAtom = append(u.firstAtom, u.size())
 
+	// The range gets a group atom only if it has a value that no constraint mentions.
 	group := int32(none)
 	if _, ok := findFreeInteger(low, high, u.isUnmentioned, unmetered()); ok {
 		group = u.add(atom{isGroup: true, rangeIndex: i})
@@ -173,7 +176,7 @@ func (u *universe) bounds(i int) (low, high int64) {
 	return u.starts[i], math.MaxInt64
 }
 
-// rangeOf returns the index of the range that contains n.
+// rangeOf returns the index of the range that contains n, which must not be negative.
 func (u *universe) rangeOf(n int64) int {
 	i, found := slices.BinarySearch(u.starts, n)
 	if found {
@@ -188,9 +191,9 @@ func (u *universe) atomOf(s string) int32 {
 		return id
 	}
 	if n, ok := parseInteger(s); ok {
-		return u.unmentioned[u.rangeOf(n)]
+		return u.unmentioned[u.rangeOf(n)] // not none, because s itself is an unmentioned integer of that range
 	}
-	return u.size() - 1
+	return u.size() - 1 // other
 }
 
 // span returns the half-open interval of atoms whose ranges intersect [low, high].
@@ -225,7 +228,7 @@ func (u *universe) project(v *values, m *meter) atomSet {
 
 // projectUnlisted does the work of project when v is not an explicit list.
 func (u *universe) projectUnlisted(set atomSet, v *values, m *meter) {
-	from, to := absent+1, u.size()
+	from, to := absent+1, u.size() // every atom but absent
 	if v.integer {
 		from, to = u.span(v.low, v.high)
 	}
@@ -247,6 +250,7 @@ func (u *universe) overlaps(id int32, v *values, m *meter) bool {
 		return true // a finite formula cannot exclude every word
 	}
 
+	// The atom is a group of integers. If v has neither Gt nor Lt, its bounds are 0 and MaxInt64.
 	low, high := u.bounds(a.rangeIndex)
 	_, ok := findFreeInteger(max(low, v.low), min(high, v.high), u.freeFor(v), m)
 	return ok

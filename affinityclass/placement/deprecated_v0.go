@@ -32,12 +32,12 @@ type Drained = Overlay
 type Lodging = OnNode
 
 // Count returns how many Pods an object in JSON runs at a time. It returns false for a
-// DaemonSet, which runs one on each node.
+// DaemonSet, which runs one on each node. An object without a Pod template, such as a Pod, counts as one.
 //
 // Deprecated: Use [ReadWorkload] and Workload.Count.
 func Count(object []byte) (int, bool, error) {
-	workload, ok, err := ReadWorkload(object)
-	if !ok {
+	workload, hasTemplate, err := ReadWorkload(object)
+	if !hasTemplate { // also after an error
 		return 1, true, err
 	}
 	count, fixed := workload.Count()

@@ -21,8 +21,8 @@ import (
 
 // Replica is one Pod of a workload.
 type Replica struct {
-	// Request is the new Pod. It is nil if Old is deleted without a replacement. Replicas may share one
-	// unless they have claims of their own.
+	// Request is the new Pod. It is nil if Old is deleted without a replacement. Several replicas may share
+	// one Request, unless they have claims of their own.
 	Request *Request
 	// Old is the existing Pod that the new one replaces, or nil. It need not have a node.
 	Old *Request
@@ -76,8 +76,8 @@ type RestartResult struct {
 	// Rivals are the indexes of the workloads that compete with a Displaced one. One of them may fail in
 	// its place.
 	Rivals []int
-	// Pending counts the Pods that find no node even if all old ones are deleted first. Conflicts counts
-	// those that find none even if all resources are free.
+	// Pending counts the Pods that find no node even if all old Pods are deleted first. Conflicts counts
+	// the Pods that find no node even if all resources are free.
 	Pending, Conflicts int
 	// Full is true if only resources are lacking. Exceeds is true if they would also be lacking if the
 	// nodes had no Pods but those of the restarting workloads.
@@ -132,9 +132,11 @@ type restartSimulation struct {
 	mountedBefore claimNodes                  // built for the first ReadWriteOnce disk
 }
 
-// conclude returns the result of workload i, except for Exceeds. A tally sums up the trials of one workload, and
-// tallies come from the joint restart, in which all workloads restart together. If the workload is not safe,
-// conclude runs further trials to find the cause. It adds what it learns to tallies[i].
+// conclude returns the result of workload i, except for Exceeds. If the workload is not safe, conclude runs further
+// trials to find the cause, and adds what it learns to tallies[i].
+//
+// A tally sums up the trials of one workload. tallies has those of the joint restart, in which all workloads
+// restart together.
 func (sim *restartSimulation) conclude(workloads []Restart, tallies []*tally, i int) RestartResult {
 	workload, joint := &workloads[i], tallies[i]
 	result := RestartResult{Victims: joint.sortedVictims()}
@@ -145,8 +147,8 @@ func (sim *restartSimulation) conclude(workloads []Restart, tallies []*tally, i 
 		joint.addUnknown("the model says that its running Pod cannot run on its node: " + mismatch.Summary())
 	}
 
-	// failedInTrial has an entry for every trial, so its length is the number of trials.
-	preemptsOnlySometimes := len(joint.victims) > 0 && len(joint.preemptedInTrial) < len(joint.failedInTrial)
+	trials := len(joint.failedInTrial) // it has an entry for every trial, failed or not
+	preemptsOnlySometimes := len(joint.victims) > 0 && len(joint.preemptedInTrial) < trials
 	if preemptsOnlySometimes {
 		joint.addUnknown("whether it preempts Pods depends on the order in which Pods are scheduled")
 	}
@@ -158,7 +160,7 @@ func (sim *restartSimulation) conclude(workloads []Restart, tallies []*tally, i 
 	}
 
 	// Restart the workload alone, to find out whether the other restarts are the cause.
-	alone := joint
+	alone := joint // with only one workload, the joint restart is that restart
 	if len(workloads) > 1 {
 		alone = sim.runTrials(workloads[i:i+1], withActualLoad)[0]
 		// In the joint trials, the workload may never have got a node. Add the nodes that it gets alone, so
@@ -167,23 +169,33 @@ func (sim *restartSimulation) conclude(workloads []Restart, tallies []*tally, i 
 	}
 	result.Displaced = alone.isSafe()
 
-	// Report a failure only if no order avoids it, and the model can be trusted about its reason.
-	var rivals []int
-	certain := allTrue(joint.failedInTrial)
-	if result.Displaced && joint.failedInSomeTrial() {
-		rivals, certain = findRivals(workloads, tallies, i)
-	}
-	if certain {
-		failure := result
-		failure.Rivals = rivals
-		sim.diagnose(workload, joint, &failure)
-		if isConclusive(firstReason(failure.Reasons), mismatch, joint.otherScheduler) {
-			return failure
+	// Report a failure only if no order avoids it.
+	rivals, isUnavoidable := findUnavoidableFailure(workloads, tallies, i, result.Displaced)
+	if !isUnavoidable {
+		if joint.failedInSomeTrial() {
+			joint.addUnknown("it depends on the order in which Pods are scheduled: " + firstReason(joint.reasons).Summary())
 		}
-	} else if joint.failedInSomeTrial() {
-		joint.addUnknown("it depends on the order in which Pods are scheduled: " + firstReason(joint.reasons).Summary())
+		result.Unknown = joint.sortedUnknowns()
+		return result
 	}
 
+	failure := result
+	failure.Rivals = rivals
+	sim.diagnose(workload, joint, &failure)
+	if isConclusive(firstReason(failure.Reasons), mismatch, joint.otherScheduler) {
+		return failure
+	}
+
+	// The model cannot be trusted about the reason, so drop the diagnosis. joint already has an unknown that says why.
 	result.Unknown = joint.sortedUnknowns()
 	return result
+}
+
+// findUnavoidableFailure reports whether workload i fails in every trial. For a displaced workload, it is enough that
+// either it or one of its rivals fails in every trial. Only a displaced workload has rivals.
+func findUnavoidableFailure(workloads []Restart, tallies []*tally, i int, displaced bool) (rivals []int, isUnavoidable bool) {
+	if displaced && tallies[i].failedInSomeTrial() {
+		return findRivals(workloads, tallies, i)
+	}
+	return nil, allTrue(tallies[i].failedInTrial)
 }

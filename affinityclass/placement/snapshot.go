@@ -76,7 +76,7 @@ func DefaultProfile() *SchedulerProfile { return cluster.DefaultProfile() }
 // DefaultConstraint compiles one of a profile's default spread constraints. It applies to Pods that
 // have no constraints of their own, and counts the Pods that their controller selects.
 func DefaultConstraint(raw *v1.TopologySpreadConstraint) podinfo.SpreadConstraint {
-	return podinfo.NewSpreadConstraint(raw, nil)
+	return podinfo.NewSpreadConstraint(raw, nil) // no selector yet, because it comes from each Pod's controller
 }
 
 // MaxNodeScore is the highest score that a plugin gives a node, before weighting.

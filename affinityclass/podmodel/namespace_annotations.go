@@ -30,7 +30,8 @@ func DescribeAnnotations(namespace string, annotations map[string]string) (notes
 		return nil
 	}
 	for _, key := range slices.Sorted(maps.Keys(annotationEffects)) {
-		if value := annotations[key]; value != "" && value != "[]" {
+		value := annotations[key]
+		if value != "" && value != "[]" { // the annotations about tolerations hold a JSON list, which may be empty
 			notes = append(notes, fmt.Sprintf("not applied: namespace %s has the annotation %s=%s, which %s",
 				namespace, key, bounded.Shorten(value, maxShownValue), annotationEffects[key]))
 		}
@@ -38,8 +39,8 @@ func DescribeAnnotations(namespace string, annotations map[string]string) (notes
 	return notes
 }
 
-// annotationNotes returns the notes for a namespace. A Source that has the method AdmissionNotes
-// knows more annotations than the node selector.
+// annotationNotes returns the notes for a namespace. The Source interface provides only the node selector annotation.
+// A Source that has the optional method AdmissionNotes covers the other annotations too.
 func annotationNotes(from Source, namespace string) []string {
 	if all, ok := from.(interface{ AdmissionNotes(string) []string }); ok {
 		return all.AdmissionNotes(namespace)

@@ -15,23 +15,21 @@ var systemPriorities = map[string]int32{"system-cluster-critical": 2_000_000_000
 func applyPriorityClass(pod *corev1.Pod, from Source) error {
 	spec := &pod.Spec
 	if wasAdmitted(pod) && spec.Priority != nil {
-		return nil
+		return nil // the plugin has already run for this stored Pod
 	}
 
+	// After an error the list may be incomplete, which matters only if the class is not in it.
 	classes, err := from.PriorityClasses()
 	class := findPriorityClass(classes, spec.PriorityClassName)
 	if class == nil {
-		// err means that the list of classes may be incomplete. A named class that is not in it is then
-		// unknown, not missing. A Pod that names none keeps an unset priority, because there may be a
-		// global default.
 		namesClass := spec.PriorityClassName != ""
 		switch {
 		case namesClass && err != nil:
-			return errUnread
+			return errUnread // the class may exist
 		case namesClass:
 			return fmt.Errorf("PriorityClass %s does not exist", spec.PriorityClassName)
 		case err != nil:
-			return nil
+			return nil // there may be a global default, so leave the priority unset
 		}
 		class = &schedulingv1.PriorityClass{} // without a global default, the priority is 0
 	}
@@ -54,7 +52,8 @@ func applyPriorityClass(pod *corev1.Pod, from Source) error {
 	return nil
 }
 
-// findPriorityClass returns the named class or, without a name, the lowest global default.
+// findPriorityClass returns the named class, or nil. Without a name it returns the global default. If there are
+// several defaults, the one with the lowest value applies.
 func findPriorityClass(classes []*schedulingv1.PriorityClass, name string) *schedulingv1.PriorityClass {
 	var found *schedulingv1.PriorityClass
 	for _, class := range classes {

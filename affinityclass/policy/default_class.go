@@ -37,7 +37,7 @@ func (s *Snapshot) indexDefault(name string) {
 	s.defaults = &names
 }
 
-// newerFirst orders classes by creation time, and then by name. GetDefaultClass in pkg/volume/util of
+// newerFirst orders classes from newest to oldest, and then by name. GetDefaultClass in pkg/volume/util of
 // Kubernetes 1.37 orders default StorageClasses in the same way. A class without a creation time comes
 // from a file, and will be the newest once it is applied.
 func (s *Snapshot) newerFirst(a, b string) int {
@@ -57,15 +57,18 @@ func (s *Snapshot) takesClusterDefault(namespace *Namespace) bool {
 	return len(s.DefaultClasses()) > 0 && namespace.isGoverned() && !namespace.NoClusterDefault
 }
 
-// applyClusterDefault sets the default class in t, which holds the classes that one namespace may use, to
-// that of the cluster. The namespace must be allowed to use the class. If the class is exclusive, which means
-// that it reserves its nodes, the namespace must also be entitled to those nodes.
+// applyClusterDefault makes the cluster's default class the default of the namespace that t describes. Call it only
+// if takesClusterDefault is true, which ensures that there is such a class.
+//
+// It does nothing unless the namespace is allowed to use the class. If the class is exclusive, which means that it
+// reserves its nodes, the namespace must also be entitled to those nodes.
 func (s *Snapshot) applyClusterDefault(t *Tenancy) {
 	name := s.DefaultClasses()[0]
 	class, _ := s.Class(name) // only valid classes are listed
 	isShared := len(class.ExclusiveTaints()) == 0
 	if t.Allows(name) && (isShared || t.Entitles(name)) {
-		t.Default, t.DefaultByCluster = name, true
+		t.Default = name
+		t.DefaultByCluster = true
 	}
 }
 

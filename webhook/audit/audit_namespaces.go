@@ -20,12 +20,12 @@ func (a *Audit) ReportEach(ctx context.Context, scanner *Scanner, namespaces []s
 	reports := make([]*Report, len(namespaces))
 	for i, namespace := range namespaces {
 		// An Audit accumulates the counts of its report, so each namespace needs a new one.
-		one := New(a.evaluator, a.state)
-		one.notes = slices.Clone(a.notes)
-		one.summary.unread = slices.Clone(a.summary.unread)
+		perNamespace := New(a.evaluator, a.state)
+		perNamespace.notes = slices.Clone(a.notes)
+		perNamespace.summary.unread = slices.Clone(a.summary.unread)
 
 		releases := a.state.Releases().Releases([]string{namespace})
-		reports[i] = one.collectReport(found, findingsIn(found, namespace), releases, namespace)
+		reports[i] = perNamespace.collectReport(found, findingsIn(found, namespace), releases, namespace)
 		reports[i].setWorkloads(workloads)
 	}
 	return reports, nil
@@ -49,16 +49,16 @@ func (r *Report) setWorkloads(all []*WorkloadRecord) {
 // findingsIn returns the findings that concern one namespace. They include the class change of a release that is
 // stored in another namespace, if that release deploys Pods into this one.
 func findingsIn(found *stages, namespace string) []*advise.Finding {
-	releases := map[string]bool{} // those that deploy into the namespace, wherever they are stored
+	deploysHere := map[string]bool{} // by release, wherever the release is stored
 	for _, it := range found.admitted.Items {
 		if it.Object.Namespace == namespace {
-			releases[ReleaseOf(it.Review.Verdict)] = true
+			deploysHere[ReleaseOf(it.Review.Verdict)] = true
 		}
 	}
 
 	return slices.DeleteFunc(slices.Clone(found.advice.Findings), func(f *advise.Finding) bool {
 		changesClass := f.Kind == diagnose.ClassChanging || f.Kind == diagnose.ClassChangeStuck
-		movesPodsHere := changesClass && releases[f.Group.Release]
+		movesPodsHere := changesClass && deploysHere[f.Group.Release]
 		return f.Group.Namespace != namespace && !movesPodsHere
 	})
 }

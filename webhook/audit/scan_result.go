@@ -52,13 +52,13 @@ func newScan(found *stages) *Scan {
 	}
 
 	for _, it := range found.admitted.Items {
-		if it.Redundant {
+		if it.Redundant { // a template that adds nothing to that of its controller
 			continue
 		}
 
 		record := records[it.Workload]
 		st := newStanding(found, it, record)
-		record.Observed.Unschedulable = cmp.Or(record.Observed.Unschedulable, st.Unschedulable)
+		record.Observed.Unschedulable = cmp.Or(record.Observed.Unschedulable, st.Unschedulable) // the first one stays
 		record.Standings = append(record.Standings, st)
 		s.Standings = append(s.Standings, st)
 	}
@@ -118,8 +118,10 @@ func newStanding(found *stages, it *admit.Item, record *WorkloadRecord) *Standin
 }
 
 // setFindings sets Worst and Findings. The Standings and Problems must be complete.
+//
+// Findings has the record's Problems that are about the workload itself, and up to three more that its verdicts show.
 func (r *WorkloadRecord) setFindings(summary *diagnose.Summary) {
-	// The Standings are in the same order as the Items.
+	// The workload's Items omit the redundant ones too, so r.Standings[i] belongs to r.workload.Items[i].
 	standingOf := func(it *admit.Item) *Standing { return r.Standings[slices.Index(r.workload.Items, it)] }
 	if summary.Worst != nil {
 		r.Worst = standingOf(summary.Worst)

@@ -19,11 +19,14 @@ import (
 // ErrNoNode is returned if the node to drain is not in the Survey.
 var ErrNoNode = errors.New("no such node")
 
-// Survey holds the data that an audit needs in addition to the snapshot: all nodes, the candidate's
-// Pods and Machines, PodDisruptionBudgets, and which Pods elsewhere are node-local or ownerless.
+// Survey holds the data that the audit of a drain needs in addition to the snapshot:
+//   - all nodes and PodDisruptionBudgets
+//   - the Pods and Machines on the candidate, which is the node to be drained
+//   - which Pods on other nodes are DaemonSet Pods, static Pods or ownerless
+//
 // Adding an object again replaces the earlier version.
 type Survey struct {
-	name    string // of the candidate, which is the node to be drained
+	name    string // of the candidate
 	nodes   map[string]*v1.Node
 	pods    map[types.NamespacedName]podRecord
 	budgets map[types.NamespacedName]*policyv1.PodDisruptionBudget
@@ -74,12 +77,12 @@ func (s *Survey) AddMachine(machine *placement.Request) {
 	key := types.NamespacedName{Namespace: machine.Object.Namespace, Name: machine.Object.Name}
 	delete(s.machines, key)
 	if machine.NodeName == s.name && !machine.Stopped {
-		s.machines[key] = machine.Anew()
+		s.machines[key] = machine.Anew() // a copy without a node or UID
 	}
 }
 
-// Hosts reports whether any node has a label prefixed with the API group, which suggests that the
-// cluster runs that group's workloads.
+// Hosts reports whether the cluster appears to host the workloads of an API group. The evidence is a node
+// with a label whose prefix is the group.
 func (s *Survey) Hosts(group string) bool {
 	for _, node := range s.nodes {
 		for key := range node.Labels {

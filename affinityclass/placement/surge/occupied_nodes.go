@@ -31,10 +31,11 @@ type Residual struct {
 func (a *auditor) findResiduals() []Residual {
 	candidateOverhead := nodeOverhead(a.candidate.Pods)
 	candidateAllocatable := placement.Allocatable(a.candidate.Node)
-	occupancies := a.occupancies(a.report.WholeNode.Absorb)
+	fitting := a.report.WholeNode.Absorb // the names of the nodes that fit the placeholder
+	occupancies := a.occupancies(fitting)
 
 	var found []Residual
-	for _, name := range a.report.WholeNode.Absorb {
+	for _, name := range fitting {
 		node, occupied := a.Survey.nodes[name], occupancies[name]
 		if node == nil || occupied.workload == 0 {
 			continue
@@ -83,11 +84,12 @@ func (a *auditor) occupancies(nodes []string) map[string]*occupancy {
 
 	for r := range a.Snapshot.Residents(nodes) {
 		node := found[r.Node]
+		isEarlierPlaceholder := r.Pod == a.report.Earlier
 		switch {
 		case a.Survey.pods[r.Pod].nodeLocal:
 			node.overhead[v1.ResourceCPU] += r.CPU
 			node.overhead[v1.ResourceMemory] += r.Memory
-		case r.Pod != a.report.Earlier:
+		case !isEarlierPlaceholder:
 			node.workload++
 			if r.CPU == 0 && r.Memory == 0 {
 				node.weightless = append(node.weightless, r.Pod)

@@ -49,11 +49,13 @@ func Classify(reason *placement.Reason) Class {
 // Remedy briefly describes what kind of node would fit a rejected Pod. It is based on the results
 // for the other nodes and for a new node.
 // The result does not promise that such a node exists.
+//
+// refused must be an evicted Pod and not a Machine, because Remedy looks it up in r.Elsewhere.
 func (r *Report) Remedy(refused *Refused) string {
 	reason := refused.Reason
+	// r.New models a new node like the drained one, and r.Types new nodes of the other instance types in its pool.
 	fitsSameType := r.New.Takes(refused.Pod)
 	fitsNewNode := fitsSameType || slices.ContainsFunc(r.Types, func(t *Twin) bool { return t.Takes(refused.Pod) })
-	// refused must be a Pod and not a Machine, because Elsewhere lists only the evicted Pods.
 	at := slices.IndexFunc(r.Elsewhere, func(p Place) bool { return p.Pod == refused.Pod })
 
 	switch {

@@ -33,8 +33,8 @@ type Reservation struct {
 	Pods  int
 	Drain placement.Amounts // total requests of those Pods
 	Limit placement.Amounts // the candidate's allocatable minus its DaemonSet and static Pods
-	// Requests is what the placeholder requests. It is nil if there is nothing to reserve or
-	// Refused is not empty, because a placeholder without that resource would be misleading.
+	// Requests is what the placeholder requests. It is nil if there is nothing to reserve. It is also nil if
+	// Refused is not empty, because a placeholder without a refused resource would be misleading.
 	Requests placement.Amounts
 	// Clamped is the amount by which Drain exceeds Limit, for each resource where it does.
 	Clamped placement.Amounts
@@ -89,6 +89,9 @@ func (r *Reservation) desiredRequests() placement.Amounts {
 	if r.Mode != WholeNode {
 		return wanted
 	}
+
+	// Raise cpu, memory and every other requested resource to its limit. A request that is already above the limit
+	// stays, so that clampToLimit can record the excess.
 	for _, name := range slices.Concat(wholeNodeResources(), slices.Collect(maps.Keys(r.Drain))) {
 		if limit := r.Limit[name]; limit > wanted[name] {
 			wanted[name] = limit
@@ -102,8 +105,8 @@ func wholeNodeResources() []v1.ResourceName {
 	return []v1.ResourceName{v1.ResourceCPU, v1.ResourceMemory}
 }
 
-// Unlimited returns cpu or memory if a WholeNode placeholder omits it, because the candidate has
-// none to reserve and the Pods request none.
+// Unlimited returns those of cpu and memory that a WholeNode placeholder does not request. It omits a
+// resource if the candidate has no positive Limit for it and the Pods do not request it.
 func (r *Reservation) Unlimited() []v1.ResourceName {
 	if r.Mode != WholeNode || !r.Reserves() {
 		return nil

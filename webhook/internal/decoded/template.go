@@ -46,14 +46,18 @@ type Workload struct {
 	Devices  []string // the extended resources that its Pods request
 }
 
+// wholeText is the depth at which bounded.Unmarshal applies its size limit to the whole text, and not to its parts.
+const wholeText = 0
+
 // ReadWorkload returns the Pod template of a workload, given as JSON. The error is
 // ErrNoTemplate, a *bounded.TooMany, or a decoding error.
 func ReadWorkload(namespace, group string, object []byte) (*Workload, error) {
+	// Read the kind and the metadata first. bounded.Unread skips the spec.
 	var head struct {
 		templateOwner
 		Spec bounded.Unread `json:"spec"`
 	}
-	if err := bounded.Unmarshal(object, &head, 0); err != nil {
+	if err := bounded.Unmarshal(object, &head, wholeText); err != nil {
 		return nil, fmt.Errorf("read the object: %w", err)
 	}
 
@@ -71,12 +75,13 @@ func ReadWorkload(namespace, group string, object []byte) (*Workload, error) {
 		Labels: meta.Labels, Annotations: meta.Annotations, Owners: meta.OwnerReferences,
 	}
 	w := &Workload{Template: &Template{Owner: owner, Path: template.Path, Generation: meta.Generation}}
-	if err := bounded.Unmarshal(template.JSON, &w.Pod, 0); err != nil {
+	if err := bounded.Unmarshal(template.JSON, &w.Pod, wholeText); err != nil {
 		return nil, templateError(template.Path, err)
 	}
 
 	w.addClaimTemplates(object)
 	if owner.GroupKind == DaemonSetKind {
+		// Decoding sets Host only for hostNetwork. A hostPath volume also makes a DaemonSet's Pod a node agent.
 		w.Pod.Spec.Host = IsHostPod(template.JSON)
 	}
 	w.Devices = fixbuilder.Devices(template.JSON) // read now, so that the request does not keep the JSON
@@ -96,7 +101,7 @@ func jobTemplateClass(cronJob []byte) (string, error) {
 			} `json:"jobTemplate"`
 		} `json:"spec"`
 	}
-	if err := bounded.Unmarshal(cronJob, &head, 0); err != nil {
+	if err := bounded.Unmarshal(cronJob, &head, wholeText); err != nil {
 		return "", fmt.Errorf("read spec.jobTemplate.metadata: %w", err)
 	}
 	return head.Spec.JobTemplate.Metadata.Annotations[policy.ClassAnnotation], nil

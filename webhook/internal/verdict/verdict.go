@@ -139,7 +139,7 @@ type Facts struct {
 	// InjectionPatch is the same as a patch of the Pod.
 	Injection      *affinityclass.Injection
 	InjectionPatch []patch.Op
-	// Reverted is an earlier injection that is removed from such a Pod first, or nil.
+	// Reverted is an earlier injection that the mutating webhook would remove before it adds Injection, or nil.
 	Reverted *affinityclass.Injection
 	// Ignored describes the labels and annotations that have no effect. They are warnings too.
 	Ignored []string
@@ -245,9 +245,9 @@ type Weighted struct {
 	// Self is the Pod or workload that has the value. It receives the Event if there is no release
 	// or owner.
 	Self Owner
-	// Once is a key for deduplicating Events: the controller that creates many identical Pods, or a
-	// workload's generation, which a client may retry after a conflict. If it is empty, every
-	// request is reported.
+	// Once is a key for deduplicating Events. For a Pod it identifies the controller, which creates many
+	// identical Pods. For a workload it identifies the generation, which a client may send again after a
+	// conflict. If it is empty, every request is reported.
 	Once string
 }
 
@@ -255,12 +255,13 @@ type Weighted struct {
 // fence. During a class change, only the fence is checked. The function returns false if the answer is not known:
 // for a nil node, and for every node if the fence could not be determined.
 func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*corev1.Node) bool {
-	// An Unknown verdict has one of two causes. If an owner or a release's class could not be determined, only the Pod's
-	// class is unknown. The fence depends on the namespace alone, so it can still be checked, unless the namespace's
-	// Tenant is missing. After any other failure, the fence is not trusted either.
+	// The fence depends only on the namespace and its Tenant. It can therefore be checked despite an Unknown verdict,
+	// if the failure concerns only the Pod's class and the Tenant is not missing.
 	tenancy := policies.Tenancy(namespace)
 	onlyClassIsUnknown := v.Reason == OwnerForbidden || v.Reason == OwnerUnreadable || v.Reason == ClassAwaited
-	fenceIsUnknown := v.Kind == Unknown && (!onlyClassIsUnknown || tenancy.Missing)
+	fenceIsUnaffected := onlyClassIsUnknown && !tenancy.Missing
+	fenceIsUnknown := v.Kind == Unknown && !fenceIsUnaffected
+
 	// A node agent is never sent to the webhook, so neither a class nor the fence applies to it.
 	if v.Reason == NodeAgent || fenceIsUnknown {
 		return func(*corev1.Node) bool { return false }

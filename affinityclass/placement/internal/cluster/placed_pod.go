@@ -65,7 +65,8 @@ func (p *Placed) Key() types.NamespacedName {
 // ByName compares Pods by namespace and name. It makes the choice among several blocking Pods
 // deterministic.
 func ByName(a, b *Placed) int {
-	// Comparing the pointers first is only faster. Overlay.NamespaceOf can return several entries for one name.
+	// Group.In is the namespace. Equal pointers save the comparison of its name. Different pointers prove nothing,
+	// because Overlay.NamespaceOf can return several entries for one name.
 	if a.Group.In != b.Group.In && a.Group.In.Name != b.Group.In.Name {
 		return cmp.Compare(a.Group.In.Name, b.Group.In.Name)
 	}
@@ -83,7 +84,7 @@ func (p *Placed) MatchedByAll(terms []*podinfo.Term) bool {
 }
 
 // Refusing returns p's required anti-affinity terms that match a Pod with the given namespace and
-// labels.
+// labels. p.Extra must not be nil.
 func (p *Placed) Refusing(in *namespace, of labels.Labels) []*podinfo.Term {
 	var terms []*podinfo.Term
 	for _, t := range p.Extra.Terms {
@@ -102,7 +103,7 @@ func (s *Snapshot) SetPod(object *v1.Pod) {
 		return
 	}
 
-	requests, nonZero := podinfo.InUseOf(object)
+	requests, nonZero := podinfo.InUseOf(object) // the requests for filtering, and those for scoring
 	p := &Placed{
 		Name: object.Name, uid: object.UID, Extra: s.newPodExtra(object), terminating: object.DeletionTimestamp != nil,
 		Usage: Load{Count: 1, Resources: resourcesOf(requests), NonZero: nonZero},
@@ -113,7 +114,7 @@ func (s *Snapshot) SetPod(object *v1.Pod) {
 
 	s.pods[key] = p
 	s.priorities[p.priority]++
-	if _, partly := object.Labels[podinfo.PartlyRead]; partly {
+	if _, isTruncated := object.Labels[podinfo.PartlyRead]; isTruncated { // the caller sets this label on a truncated spec
 		s.partlyRead = append(s.partlyRead, p)
 	}
 	s.addToIndexes(p, key.Namespace, object.Labels, object.Spec.NodeName)
@@ -122,7 +123,7 @@ func (s *Snapshot) SetPod(object *v1.Pod) {
 
 // RemovePod removes a Pod.
 func (s *Snapshot) RemovePod(key types.NamespacedName) {
-	s.generation++
+	s.generation++ // even if the Pod is absent, because SetPod relies on this
 	p, ok := s.pods[key]
 	if !ok {
 		return
@@ -166,7 +167,7 @@ func (s *Snapshot) SetMachine(object []byte) error {
 
 // RemoveMachine removes a Machine.
 func (s *Snapshot) RemoveMachine(key types.NamespacedName) {
-	s.generation++
+	s.generation++ // even if the Machine is absent, because SetMachine relies on this
 	if p, ok := s.machines[key]; ok {
 		delete(s.machines, key)
 		s.removeFromIndexes(p)

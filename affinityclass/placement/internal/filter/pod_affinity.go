@@ -29,7 +29,7 @@ type affinityGroup struct {
 
 func (f *podAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	// A Pod's terms form one group. Each term of a Machine is a group of its own.
-	size := max(len(c.Pod.RequiredAffinity), 1)
+	size := max(len(c.Pod.RequiredAffinity), 1) // slices.Chunk panics if the size is 0
 	if c.Pod.Kind == podinfo.Machine {
 		size = 1
 	}
@@ -40,9 +40,11 @@ func (f *podAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	return len(f.groups) > 0
 }
 
+// newAffinityGroup finds the domains that have a Pod that matches all the terms. It charges its work, in steps, to the
+// cycle's work limit. If that limit is exceeded, the group is incomplete, and the cycle's results are invalid.
 func newAffinityGroup(c *cluster.Cycle, terms []*podinfo.Term) *affinityGroup {
 	g := &affinityGroup{terms: terms}
-	steps := 0 // the cost of matching a Pod against all terms but the first
+	otherTermSteps := 0 // the cost of matching a Pod against terms[1:]; EachMatching charges for terms[0]
 	for i, t := range terms {
 		if c.Exhausted() {
 			return g
@@ -51,20 +53,22 @@ func newAffinityGroup(c *cluster.Cycle, terms []*podinfo.Term) *affinityGroup {
 		g.reasons = append(g.reasons, &Reason{Term: t.Text, TopologyKey: t.TopologyKey, Rule: "pod affinity " + t.Text + " not satisfied"})
 		c.NodeSteps += t.TextSteps()
 		if i > 0 {
-			steps += t.Steps
+			otherTermSteps += t.Steps
 		}
 	}
 
 	// Find the Pods that match the first term, and keep those that also match the others.
 	c.EachMatching(terms[0], func(p *cluster.Placed) {
-		if !c.Spend(steps*p.Group.Labels.LookSteps()) || !p.MatchedByAll(terms[1:]) {
+		withinLimit := c.Spend(otherTermSteps * p.Group.Labels.LookSteps())
+		if !withinLimit || !p.MatchedByAll(terms[1:]) {
 			return
 		}
 		for _, d := range g.found {
-			d.Note(p)
+			d.Note(p) // unlike Add, this records p permanently
 		}
 	})
 
+	// Assumed converts the request to a Placed, so that the terms can be matched against it.
 	g.matchesSelf = c.Pod.Kind == podinfo.Pod && c.Assumed(c.Pod).MatchedByAll(terms)
 	return g
 }
@@ -93,7 +97,8 @@ func (g *affinityGroup) filter(n *cluster.NodeInfo) *Reason {
 	}
 
 	for i, d := range g.found {
-		if d.In(n) == nil {
+		hasMatchInDomain := d.In(n) != nil
+		if !hasMatchInDomain {
 			return g.reasons[i]
 		}
 	}

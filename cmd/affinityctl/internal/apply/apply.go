@@ -45,13 +45,14 @@ func (m *Merger) Merge(storedJSON []byte, d *manifest.Document) ([]byte, error) 
 	}
 
 	// Drop the repeated results, and collect the fields in which the others differ from the most likely one.
+	const root = "" // the path of the whole object
 	var distinct []*object
 	var fields []string
 	for _, result := range results {
-		isRepeated := slices.ContainsFunc(distinct, func(other *object) bool { return differences(other.Object, result.Object, "") == nil })
+		isRepeated := slices.ContainsFunc(distinct, func(other *object) bool { return differences(other.Object, result.Object, root) == nil })
 		if !isRepeated {
 			distinct = append(distinct, result)
-			fields = append(fields, differences(results[0].Object, result.Object, "")...)
+			fields = append(fields, differences(results[0].Object, result.Object, root)...)
 		}
 	}
 	if len(distinct) > 1 {
@@ -94,17 +95,21 @@ func (m *Merger) possibleResults(stored, file *object) ([]*object, error) {
 		return []*object{file}, nil
 	}
 
-	// Compute the result of a client-side apply. Without a previous manifest, it removes nothing.
-	lastApplied := stored.GetAnnotations()[corev1.LastAppliedConfigAnnotation]
+	// A patch removes nothing, just like a client-side apply without a previous manifest.
 	if m.Patch {
-		lastApplied = ""
+		const noLastApplied = ""
+		patched, err := applyClientSide(stored, file, noLastApplied)
+		if err != nil {
+			return nil, err
+		}
+		return []*object{patched}, nil
 	}
+
+	// Compute the result of a client-side apply. If the annotation is missing, that result keeps every omitted field.
+	lastApplied := stored.GetAnnotations()[corev1.LastAppliedConfigAnnotation]
 	byClient, err := applyClientSide(stored, file, lastApplied)
 	if err != nil {
 		return nil, err
-	}
-	if m.Patch {
-		return []*object{byClient}, nil
 	}
 	wasAppliedClientSide := lastApplied != ""
 	if !wasAppliedClientSide && len(stored.GetManagedFields()) == 0 {
@@ -135,6 +140,9 @@ func (m *Merger) possibleResults(stored, file *object) ([]*object, error) {
 }
 
 // restoreServerFields puts back what an update cannot change, and the defaults that the API server would add again.
+//
+// It ignores the errors of SetNestedField and SetNestedMap. They occur only if the manifest is malformed, and
+// that is reported later, when the result is decoded.
 func restoreServerFields(result, stored *object) {
 	result.SetUID(stored.GetUID())
 	kind := result.GroupVersionKind().GroupKind()
@@ -147,7 +155,7 @@ func restoreServerFields(result, stored *object) {
 
 	// The API server labels each Namespace with its name.
 	if kind == state.Namespace && stored.GetLabels()[corev1.LabelMetadataName] != "" {
-		_ = unstructured.SetNestedField(result.Object, result.GetName(), "metadata", "labels", corev1.LabelMetadataName) // decoding reports invalid labels
+		_ = unstructured.SetNestedField(result.Object, result.GetName(), "metadata", "labels", corev1.LabelMetadataName)
 	}
 
 	// The volume controller maintains the claimRef, unless the manifest names another claim.
@@ -155,16 +163,17 @@ func restoreServerFields(result, stored *object) {
 	if kind == state.PersistentVolume && isBound {
 		written, _, _ := unstructured.NestedString(result.Object, "spec", "claimRef", "name")
 		if written == "" || written == claim["name"] {
-			_ = unstructured.SetNestedMap(result.Object, claim, "spec", "claimRef") // decoding reports an invalid spec
+			_ = unstructured.SetNestedMap(result.Object, claim, "spec", "claimRef")
 		}
 	}
 
-	// Keep the stored Pod template if the new one differs only by its defaults.
+	// Keep the stored Pod template if the new one differs only by its defaults. For a kind without a template,
+	// the path is "", so hasTemplate is false.
 	path := strings.Split(workload.Path(kind), ".")
 	before, hasTemplate, _ := unstructured.NestedFieldNoCopy(stored.Object, path...)
 	after, _, _ := unstructured.NestedFieldNoCopy(result.Object, path...)
 	if hasTemplate && podmodel.SameTemplate(encode(after), encode(before)) {
-		_ = unstructured.SetNestedField(result.Object, before, path...) // decoding reports an invalid spec
+		_ = unstructured.SetNestedField(result.Object, before, path...)
 	}
 }
 

@@ -10,14 +10,14 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// RequireArgs returns a validator that fails without arguments and otherwise calls rest. The error
-// uses what to describe the expected arguments.
-func RequireArgs(what string, rest cobra.PositionalArgs) cobra.PositionalArgs {
+// RequireArgs returns a validator that fails without arguments and otherwise calls next. expected
+// describes the arguments in the error.
+func RequireArgs(expected string, next cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return fmt.Errorf("specify %s: %s", what, strings.TrimSuffix(cmd.UseLine(), " [flags]"))
+			return fmt.Errorf("specify %s: %s", expected, strings.TrimSuffix(cmd.UseLine(), " [flags]"))
 		}
-		return rest(cmd, args)
+		return next(cmd, args)
 	}
 }
 
@@ -46,7 +46,7 @@ func ObjectArg(args []string) (string, error) {
 		return "", nil
 	case len(args) == 1:
 		return args[0], nil
-	case len(args) == 2 && !strings.Contains(args[0]+args[1], "/"):
+	case len(args) == 2 && !strings.Contains(args[0], "/") && !strings.Contains(args[1], "/"):
 		return args[0] + "/" + args[1], nil
 	default:
 		return "", fmt.Errorf("%q: specify one object, as KIND/NAME or KIND NAME", strings.Join(args, " "))

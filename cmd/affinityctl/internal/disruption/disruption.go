@@ -71,7 +71,7 @@ func (o *Owners) Predict(evicted []*corev1.Pod, replicas *Replicas) map[*corev1.
 	podsOfJob := map[Key][]*corev1.Pod{}
 	active := replicas.counts()
 	for _, pod := range evicted {
-		key, _ := ControllerKey(pod)
+		key, _ := ControllerKey(pod) // the zero Key if the Pod has no controller
 		switch {
 		case key.IsJob():
 			podsOfJob[key] = append(podsOfJob[key], pod)
@@ -91,10 +91,11 @@ func (o *Owners) Predict(evicted []*corev1.Pod, replicas *Replicas) map[*corev1.
 	return outcomes
 }
 
+// lossOf returns the cost of losing one Pod, without reading its controller.
 func lossOf(pod *corev1.Pod) surge.Loss { return surge.Losses([]*corev1.Pod{pod}, nil)[0] }
 
-// JobOutcomes returns the outcome for each of a Job's evicted Pods. If the Job cannot be read, each outcome
-// has a Doubt.
+// JobOutcomes returns the outcome for each of a Job's evicted Pods. If the Job cannot be read, surge.Losses
+// gets a nil Job, and sets a Doubt in each outcome.
 func (o *Owners) JobOutcomes(key Key, pods []*corev1.Pod) []surge.Loss {
 	if _, err := o.decode(key); err != nil {
 		return surge.Losses(pods, nil)
@@ -111,10 +112,12 @@ func (o *Owners) JobOutcomes(key Key, pods []*corev1.Pod) []surge.Loss {
 // and counts the replacement in active, so that two terminating Pods do not claim the same missing replica.
 // Otherwise the Loss says why no replacement will come.
 //
-// Source: manageReplicas in replicaset and processReplica in statefulset, both of k8s.io/kubernetes/pkg/controller,
-// v1.37.2. The first replaces a terminating Pod at once. The second reuses the Pod's name, so it waits until the Pod
+// A ReplicaSet replaces a terminating Pod at once. A StatefulSet reuses the Pod's name, so it waits until the Pod
 // is gone.
-func (o *Owners) terminatingOutcome(key Key, pod *corev1.Pod, active map[Key]int) surge.Loss {
+//
+// Source: manageReplicas in replicaset and processReplica in statefulset, both of k8s.io/kubernetes/pkg/controller,
+// v1.37.2.
+func (o *Owners) terminatingOutcome(controller Key, pod *corev1.Pod, active map[Key]int) surge.Loss {
 	notRecreated := surge.Loss{Unreplaced: "it is terminating, and will not be recreated"}
 	alreadyReplaced := surge.Loss{Unreplaced: "it is terminating, and its workload already has all of its replicas"}
 
@@ -123,11 +126,11 @@ func (o *Owners) terminatingOutcome(key Key, pod *corev1.Pod, active map[Key]int
 		return notRecreated
 	}
 
-	key, workload, err := o.findReplicaOwner(key)
+	key, workload, err := o.findReplicaOwner(controller)
 	isStatefulSet := key.GroupKind == statefulSetKind
 	if err != nil {
-		// The number of replicas is unknown. Assume that an active Pod is the replacement, except for a
-		// StatefulSet, which cannot have created one while the old Pod exists.
+		// The desired number of replicas is unknown. If the workload has an active Pod, assume that it is the
+		// replacement. A StatefulSet cannot have created one while the old Pod exists.
 		if active[key] > 0 && !isStatefulSet {
 			return alreadyReplaced
 		}

@@ -26,6 +26,7 @@ func nodeBars(n *nodes.Node) []bar {
 		bars = append(bars, newBar(name, n.Usage.Requested[name], n.Usage.Allocatable[name]))
 	}
 
+	// Requested has a key for every allocatable resource, even if no Pod requests it.
 	for _, name := range sortedKeys(n.Usage.Requested) {
 		other := newBar(name, n.Usage.Requested[name], n.Usage.Allocatable[name])
 		isOffered := isExtendedResource(name) && other.Has != "0"
@@ -38,7 +39,7 @@ func nodeBars(n *nodes.Node) []bar {
 
 // bar shows the requested share of a resource.
 type bar struct {
-	Name, Used, Has string
+	Name, Used, Has string // Used is the requested quantity, and Has the allocatable one
 	Percent         int
 }
 
@@ -101,7 +102,8 @@ func nodesQuery() query {
 }
 
 // readNodes returns the nodes for a view that also works without them, or a note that says why they
-// are missing. A user of single namespaces may not see the Pods that fill the nodes, and gets neither.
+// are missing. A user who is limited to some namespaces gets neither nodes nor a note, because that user
+// is not allowed to see the Pods that fill the nodes.
 func readNodes(req *viewRequest) ([]nodes.Node, []string) {
 	if req.access.Limited {
 		return nil, nil
@@ -176,7 +178,9 @@ func fillNode(req *viewRequest, q query) (any, error) {
 		v.Node = all.Nodes[at]
 	}
 
-	running, err := read[releases.Report](req, releasesQuery(""))
+	// The page also works without the workloads. After an error, running is empty.
+	const allNamespaces = ""
+	running, err := read[releases.Report](req, releasesQuery(allNamespaces))
 	v.Rows = workloadRows(&running, releases.Filter{Node: name})
 	v.Notes = running.Notes
 	if err != nil {

@@ -10,6 +10,9 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
+// enableComparisonOperators is false because the toleration operators Gt and Lt are off by default in Kubernetes.
+const enableComparisonOperators = false
+
 // NodeAccepts reports whether the labels and taints of a node suit a new Pod.
 func NodeAccepts(node *corev1.Node, tolerations []corev1.Toleration, required nodeaffinity.RequiredNodeAffinity) bool {
 	taints := node.Spec.Taints
@@ -24,12 +27,12 @@ func NodeAccepts(node *corev1.Node, tolerations []corev1.Toleration, required no
 // toleratesAll reports whether the tolerations match every taint that keeps new Pods off a node.
 func toleratesAll(taints []corev1.Taint, tolerations []corev1.Toleration) bool {
 	blocks := func(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }
-	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), taints, tolerations, blocks, false)
+	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), taints, tolerations, blocks, enableComparisonOperators)
 	return !untolerated
 }
 
 // DaemonNodes returns those of the nodes for which the DaemonSet controller creates a Pod. It imitates
-// NodeShouldRunDaemonPod in Kubernetes v1.37 (pkg/controller/daemon).
+// NodeShouldRunDaemonPod in Kubernetes v1.37 (pkg/controller/daemon). The result is incomplete if ctx is cancelled.
 func DaemonNodes(ctx context.Context, template *corev1.Pod, nodes []*corev1.Node) (chosen []*corev1.Node) {
 	required := nodeaffinity.GetRequiredNodeAffinity(template)
 	for _, node := range nodes {
@@ -37,9 +40,9 @@ func DaemonNodes(ctx context.Context, template *corev1.Pod, nodes []*corev1.Node
 			break
 		}
 
-		hasName := template.Spec.NodeName == "" || template.Spec.NodeName == node.Name
+		nameAllows := template.Spec.NodeName == "" || template.Spec.NodeName == node.Name
 		matches, _ := required.Match(node) // invalid terms match no node
-		if hasName && matches && toleratesAll(node.Spec.Taints, template.Spec.Tolerations) {
+		if nameAllows && matches && toleratesAll(node.Spec.Taints, template.Spec.Tolerations) {
 			chosen = append(chosen, node)
 		}
 	}
@@ -58,8 +61,9 @@ func Evicts(taint *corev1.Taint, tolerations []corev1.Toleration) (evicts bool, 
 		return false, nil
 	}
 	for _, toleration := range tolerations { // the eviction controller uses the first that matches
-		if toleration.ToleratesTaint(logr.Discard(), taint, false) {
-			return toleration.TolerationSeconds != nil, toleration.TolerationSeconds
+		if toleration.ToleratesTaint(logr.Discard(), taint, enableComparisonOperators) {
+			isTemporary := toleration.TolerationSeconds != nil
+			return isTemporary, toleration.TolerationSeconds
 		}
 	}
 	return true, nil

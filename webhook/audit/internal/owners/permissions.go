@@ -10,7 +10,8 @@ import (
 )
 
 // WithServerPermissions wraps begin so that reading an owner fails if the server may not read its
-// kind.
+// kind. refusal returns the server's error for such a kind, and nil for any other. If refusal itself
+// is nil, no kind is refused.
 func WithServerPermissions(begin review.Begin, refusal func(schema.GroupKind) error) review.Begin {
 	if refusal == nil {
 		return begin
@@ -23,8 +24,8 @@ func WithServerPermissions(begin review.Begin, refusal func(schema.GroupKind) er
 
 // restrictedReads fails the reads of refused kinds and passes the others through.
 type restrictedReads struct {
-	reads   review.Reads
-	get     lineage.Getter // reads itself, or its Live getter
+	reads   review.Reads   // kept for its Live method
+	get     lineage.Getter // serves Get: either reads or reads.Live()
 	refusal func(schema.GroupKind) error
 }
 

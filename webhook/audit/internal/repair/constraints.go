@@ -29,7 +29,8 @@ import (
 func (f *Search) RelaxSpread(key string) []fix.Fix {
 	pod := f.Own.DeepCopy()
 
-	// Relax the Pod's constraint for the key. If it has none, the spread comes from its class, so add a new constraint.
+	// If the Pod has no constraint for the key, the spread comes from its class, and this new constraint is added.
+	// Otherwise the loop replaces it with the Pod's own.
 	relaxed := corev1.TopologySpreadConstraint{TopologyKey: key, MaxSkew: 1, LabelSelector: &metav1.LabelSelector{MatchLabels: pod.Labels}}
 	var others []corev1.TopologySpreadConstraint
 	for _, c := range pod.Spec.TopologySpreadConstraints {
@@ -93,8 +94,8 @@ func (f *Search) removeConstraint() []fix.Fix {
 	return f.edit(fix.RemoveConstraint, "if it can run without such a node, remove its required node affinity", pod)
 }
 
-// removableSelectorKeys returns the sets of nodeSelector keys to try removing: all those that no node of the class
-// matches or, if each key is matched by some node, one key at a time.
+// removableSelectorKeys returns the sets of nodeSelector keys to try removing. If some keys match no node of the
+// class, they form the only set. Otherwise only a combination of keys can be at fault, so each key is a set of its own.
 func (f *Search) removableSelectorKeys() [][]string {
 	selector := f.Own.Spec.NodeSelector
 	keys := slices.Sorted(maps.Keys(selector))
@@ -110,7 +111,8 @@ func (f *Search) removableSelectorKeys() [][]string {
 	if len(unmatched) > 0 {
 		return [][]string{unmatched}
 	}
-	return slices.Collect(slices.Chunk(keys[:min(len(keys), maxTrials)], 1))
+	tried := keys[:min(len(keys), maxTrials)]
+	return slices.Collect(slices.Chunk(tried, 1))
 }
 
 func requiresPlatform(term corev1.NodeSelectorTerm) bool {
@@ -127,7 +129,8 @@ func (f *Search) selectedNodes() []*corev1.Node {
 	})
 }
 
-// ownClasses returns the classes that the Pod has. A fence only allows its classes.
+// ownClasses returns the classes that the Pod has. If the limit is a fence, the Pod has none: f.Limit.Classes then
+// lists the classes that its namespace allows.
 func (f *Search) ownClasses() []*affinityclass.Class {
 	if f.Limit.Fence {
 		return nil
@@ -137,8 +140,10 @@ func (f *Search) ownClasses() []*affinityclass.Class {
 
 // untolerated returns the taints that keep the Pending Pod off a node.
 func (f *Search) untolerated(node *corev1.Node) []corev1.Taint {
+	const enableComparisonOperators = false // Gt and Lt are off by default in Kubernetes
 	return slices.DeleteFunc(slices.Clone(node.Spec.Taints), func(t corev1.Taint) bool {
-		return t.Effect == corev1.TaintEffectPreferNoSchedule || schedulinghelpers.TolerationsTolerateTaint(logr.Discard(), f.Pending.Spec.Tolerations, &t, false)
+		return t.Effect == corev1.TaintEffectPreferNoSchedule ||
+			schedulinghelpers.TolerationsTolerateTaint(logr.Discard(), f.Pending.Spec.Tolerations, &t, enableComparisonOperators)
 	})
 }
 
@@ -160,7 +165,7 @@ func mustNotTolerate(t corev1.Taint) bool {
 
 // Tolerate adds the tolerations for a node that has the taint. If they belong in the class, that fix comes first.
 func (f *Search) Tolerate(taint string) []fix.Fix {
-	// 1. Find a node that only tolerable taints keep the Pod from.
+	// 1. Find a node with the taint. A fix must be allowed to tolerate every taint that keeps the Pod off that node.
 	nodes := f.selectedNodes()
 	at := slices.IndexFunc(nodes, func(node *corev1.Node) bool {
 		return constraints.HasTaint(node, taint) && !slices.ContainsFunc(f.untolerated(node), mustNotTolerate)
@@ -190,7 +195,7 @@ func (f *Search) Tolerate(taint string) []fix.Fix {
 	}
 
 	// 3. Offer the same change for the class. A merge patch replaces the whole list.
-	class := f.Limit.Classes[0]
+	class := f.Limit.Classes[0] // tolerationBelongsInClass has checked that there is exactly one
 	var all []any
 	for _, t := range class.Scheduling().Tolerations {
 		all = append(all, t)

@@ -53,9 +53,9 @@ type writer struct {
 func newWriter(o *Outcome) *writer {
 	w := &writer{Description: o.Pod, plan: &o.Plan, decision: o.Decision, classes: o.Pod.Classes.Names}
 
-	// A class is awaited if the Pod's release does not have its class yet. Such a Pod may be admitted although
-	// another of its classes does not exist. The classes of an admitted Pod become a metric label, and that name is
-	// untrusted input, so it is dropped.
+	// ClassAwaited means that the Pod's release does not have its class yet. Such a Pod may be admitted although
+	// another of its classes does not exist. Drop the names of missing classes: they are untrusted input, and the
+	// classes of an admitted Pod become a metric label.
 	if o.Decision.Finding.Reason == verdict.ClassAwaited {
 		w.classes = slices.DeleteFunc(slices.Clone(w.classes), func(name string) bool {
 			_, err := w.Policy.Class(name)
@@ -65,15 +65,15 @@ func newWriter(o *Outcome) *writer {
 	return w
 }
 
-// OnPod explains the decision on a Pod. For a GateRemoval, earlier holds the warnings about the other changes
-// in the same update.
+// OnPod explains the decision on a Pod. earlier is used only for an update that removes the Pod's last scheduling
+// gate. It holds the warnings about the other changes in that update.
 func OnPod(o *Outcome, earlier []string) verdict.Verdict {
 	w := newWriter(o)
 	v := w.explainFinding()
 
 	switch o.Decision.Finding.Reason {
 	case verdict.MirrorPod, verdict.BinaryMalformed, verdict.BinaryLost:
-		// The review ended before the policy was read.
+		// The review ended before the policy was read, so there are no notices and no unmet requirement to add.
 	default:
 		v = w.addNotices(v, earlier)
 		v = w.explainRequirement(v)
@@ -89,7 +89,7 @@ func OnPod(o *Outcome, earlier []string) verdict.Verdict {
 func OnTemplate(o *Outcome, firstOfGroup []string, injectionOff bool) verdict.Verdict {
 	w := newWriter(o)
 	v := w.explainFinding()
-	if o.Decision.Finding.Kind == verdict.Denied && o.Decision.Waiver == decide.NoWaiver {
+	if o.Decision.Finding.Kind == verdict.Denied && o.Decision.Waiver == decide.NoWaiver { // explainFinding handles waivers
 		w.repeatInWarnings(&v)
 	}
 
@@ -126,7 +126,7 @@ func OnAddedTolerations(o *Outcome) verdict.Verdict { return newWriter(o).explai
 func (w *writer) explainFinding() verdict.Verdict {
 	finding := &w.decision.Finding
 
-	// A Pod that is admitted or exempt gets no message.
+	// A Pod that violates no rule, or that an exemption covers, gets no message.
 	switch {
 	case finding.Reason == verdict.ContractKept: // the Pod satisfies its classes
 		// It may still be unschedulable. A missing toleration is the more specific cause, so it takes precedence.
@@ -144,9 +144,9 @@ func (w *writer) explainFinding() verdict.Verdict {
 		return v
 	}
 
-	// Any other Pod gets the text of a denial, which its waiver then softens. AuditAction and StillGated make the
-	// verdict Allowed, which has no HTTP status code, so they clear Code. The other waivers make it Warned, which
-	// keeps the code that the denial would have had.
+	// Any other Pod gets the text of a denial. If it has a waiver, it is admitted nevertheless:
+	//   - With AuditAction and StillGated, the verdict is Allowed. That has no HTTP status code, so Code is cleared.
+	//   - With the other waivers, the verdict is Warned. That keeps the code that the denial would have had.
 	v := w.deny(describeFinding(w.Description, finding))
 	switch w.decision.Waiver {
 	case decide.AuditAction:
@@ -194,6 +194,7 @@ func (w *writer) explainRuntimeClass(v verdict.Verdict) verdict.Verdict {
 		return w.explainRejectedRuntimeClass(v)
 	}
 
+	// In the remaining cases the RuntimeClass could not be read. Each says what it might have changed.
 	warning := fmt.Sprintf("RuntimeClass %q was not read", message.Quoted(w.RuntimeClass.Name))
 	switch w.decision.RuntimeClass {
 	case decide.MayRemoveViolation:
@@ -240,14 +241,15 @@ func (w *writer) explainRejectedRuntimeClass(v verdict.Verdict) verdict.Verdict 
 func (w *writer) repeatInWarnings(v *verdict.Verdict) {
 	v.Warnings = verdict.MessageWarnings(v)
 	if w.decision.Finding.Reason == verdict.BinaryMalformed {
-		// Each error gets a warning of its own, as far as the notices leave space.
-		ignored, _ := w.ignoredKeys()
-		v.Warnings = binaryWarnings(w.Description, v.Violations, message.MaxWarnings-len(w.notices(ignored)))
+		// Use one warning for each error instead. Leave space for the notices, which addNotices adds later.
+		ignoredKeyWarnings, _ := w.ignoredKeys()
+		space := message.MaxWarnings - len(w.notices(ignoredKeyWarnings))
+		v.Warnings = binaryWarnings(w.Description, v.Violations, space)
 	}
 	v.Repeated = len(v.Warnings)
 
-	// An exemption that matches always waives the finding, unless the Pod has scheduling gates. This function is not
-	// called for an exempted Pod, so an exemption here means a gated one. Tell the user why it had no effect.
+	// If an exemption matches, tell the user why it had no effect. The Pod must have scheduling gates: any other Pod
+	// would have been exempted, and would not have reached this function.
 	exemption := w.decision.Exemption
 	if exemption != nil && len(v.Violations) > 0 {
 		text := fmt.Sprintf("%s: AffinityExemption %q does not cover Pods with scheduling gates: when the last gate is removed, the Pod is evaluated without the exemption",

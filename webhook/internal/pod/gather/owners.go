@@ -14,11 +14,11 @@ type Owners struct {
 	Chain []lineage.Hop
 	// Branches has the chain to each release that the walk reached.
 	Branches []lineage.Resolved
-	// Workloads holds the owners below the first release, bottom up, for each branch. For a template they
-	// start with the workload that has it.
+	// Workloads has one list for each branch: the owners between the Pod and its first release, such as a ReplicaSet
+	// and then a Deployment. For a template, the list starts with the workload that has the template.
 	Workloads [][]*lineage.Object
-	// TopLevel holds the last of each of those, such as a Deployment or an operator's resource. Only their
-	// annotations count, because old ReplicaSets keep stale copies. It is empty if Unresolved is set.
+	// TopLevel holds the last owner of each list in Workloads, such as a Deployment or an operator's resource. Only
+	// the annotations of these owners count, because old ReplicaSets keep stale copies. It is empty if Unresolved is set.
 	TopLevel []*lineage.Object
 	// Unresolved is set if the walk ended at an unreadable or missing owner.
 	Unresolved bool
@@ -57,15 +57,16 @@ func describeOwners(outcome lineage.Outcome, template *decoded.Template) Owners 
 // so it is left out if it is the Pod.
 func belowRelease(chain []lineage.Hop, startsAtWorkload bool) (owners []*lineage.Object) {
 	for i, hop := range chain {
-		// The walk reached this hop through labels, and skipped owners that lead to no release. Bypassed is the
-		// topmost of those, which still counts as an owner of the Pod.
+		// Bypassed is set if the walk reached this hop through labels, and skipped owners that lead to no release.
+		// It is the topmost skipped owner, which still counts as an owner of the Pod.
 		if hop.Bypassed != nil {
 			owners = append(owners, hop.Bypassed)
 		}
 		if hop.Object == nil || hop.Object.GroupKind == lineage.HelmRelease {
 			break
 		}
-		if i > 0 || startsAtWorkload {
+		isPodItself := i == 0 && !startsAtWorkload
+		if !isPodItself {
 			owners = append(owners, hop.Object)
 		}
 	}

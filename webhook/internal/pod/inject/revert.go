@@ -20,10 +20,11 @@ import (
 //	injected   nodeSelector: {disk: ssd, zone: b}   record: nodeSelector {zone: b}
 //
 // Injection.Revert removes everything that a record lists, but some of that must stay on the Pod. The functions here
-// therefore return a copy of the record without those parts. Classes, in plan.go, starts with earlierInjection. It then
-// applies keepManifestFields and keepWorkloadLabel where they are needed.
+// therefore return a copy of the record without those parts. The function Classes, in plan.go, first calls
+// earlierInjection, and then applies keepManifestFields and keepWorkloadLabel where they are needed.
 //
-// Older servers wrote other formats of the record. The first lacks Sources, and the first two lack Requirements.
+// Older servers wrote two earlier formats of the record. The first format has neither Sources nor Requirements.
+// The second has Sources, but no Requirements.
 
 // earlierInjection returns the part of the Pod's record that may be removed. It returns nil if the Pod has no record.
 func earlierInjection(d *gather.Description) *affinityclass.Injection {
@@ -52,7 +53,8 @@ func earlierInjection(d *gather.Description) *affinityclass.Injection {
 // which requirements. Revert needs those if the Pod's node affinity was edited after the injection. The record is
 // returned as it is if they cannot be recovered.
 func withRecoveredRequirements(d *gather.Description, record *affinityclass.Injection) *affinityclass.Injection {
-	// Rebuild the Pod as it was before the injection, and inject the recorded classes again.
+	// Rebuild the Pod as it was before the injection, and inject the recorded classes again. Revert may not restore
+	// an edited node affinity, so that is set from the record.
 	original := decoded.Core(&d.Pod)
 	record.Revert(original)
 	setRequired(original, record.NodeAffinity.Before)
@@ -78,16 +80,19 @@ func hasRecordOfDaemonSet(d *gather.Description) bool {
 		return false
 	}
 
-	// A record that was written for the Pod names the Pod's node, except in the first format. The server no longer
-	// writes that format, so only a Pod that is already stored can have such a record of its own.
+	// A record that was written for the Pod itself names the Pod's node. The exception is the first format, which has
+	// no node. The server no longer writes that format, so the exception applies only to a Pod that is already stored.
 	namesNode := d.Record.Node != ""
 	isStoredInFirstFormat := d.Kind == gather.StoredPod && d.Record.Sources == nil
 	return !namesNode && !isStoredInFirstFormat
 }
 
 // changesSelectableLabel reports whether the planned Pod loses or changes its workload label, although its controller
-// may select on that label. Injection adds the label for topology spread. A template that was copied from an injected
-// Pod has it too, and may have it in its selector. A controller that does not see its Pods creates more without end.
+// may select on that label.
+//
+// Injection adds the label for topology spread. If a workload's template was copied from an injected Pod, the
+// workload's selector may include the label. Its controller would not find the Pods whose label has changed, and
+// would create more without end.
 func changesSelectableLabel(d *gather.Description, planned *decoded.Pod) bool {
 	hasController := d.Template != nil || d.Controller() != nil
 	if !hasController || d.Kind == gather.StoredPod {

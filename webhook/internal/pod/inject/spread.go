@@ -46,13 +46,13 @@ func domainTie(d *gather.Description) string {
 	return ""
 }
 
-// constraintTie is like domainTie, but leaves out the Pod's volumes, which need a read.
+// constraintTie is like domainTie, but ignores the Pod's volumes, so it needs no API read.
 func constraintTie(d *gather.Description) string {
 	if field := d.Pod.Spec.DomainTie(); field != "" {
 		return field
 	}
 
-	// The Pod does not have the affinity terms for its binary affinity yet.
+	// Required binary affinity ties the Pod too. Its affinity terms are not in the spec yet, so test the annotation.
 	binary := d.Binary.Value
 	if len(binary.RequireWith) > 0 || len(binary.RequireWithout) > 0 {
 		return "metadata.annotations[" + binaryaffinity.Annotation + "]"
@@ -68,15 +68,18 @@ func volumesFollowPod(d *gather.Description) bool {
 			return false
 		}
 	}
-	if d.Lookups.Volumes == nil {
+	if d.Lookups.Volumes == nil { // the Pod has no claims, or this reviewer reads no volumes and assumes that none is bound
 		return true
 	}
 	bound, err := d.Lookups.Volumes()
 	return err == nil && len(bound) == 0
 }
 
-// recordedPeers returns the labels of the Pods with which a copied or restored Pod was spread, or nil. Such a Pod
-// has lost the controller from which they were derived. It must still have those labels itself.
+// recordedPeers returns the labels that select a Pod's peers, which are the Pods that it is spread against. Injection
+// normally derives them from the Pod's controller. A copied or restored Pod has no controller, so they come from the
+// record of its earlier injection.
+//
+// It returns nil if the Pod has a controller, if the record has no such labels, or if the Pod no longer has them.
 func recordedPeers(pod *decoded.Pod, record *affinityclass.Injection) map[string]string {
 	if record == nil || record.Workload == "" || len(record.TopologySpread) == 0 {
 		return nil
@@ -106,7 +109,7 @@ func additionsWithPeers(d *gather.Description, classes []*affinityclass.Class, p
 	labelled := d.Pod
 	labelled.Metadata.Labels = decoded.WithEntry(labelled.Metadata.Labels, affinityclass.WorkloadLabel, workload)
 	added, err := d.WithPod(labelled, d.Record).Additions(classes)
-	if added == nil {
+	if added == nil { // there is nothing to add, or the Pod contradicts its classes
 		return nil, err
 	}
 

@@ -42,9 +42,11 @@ func (o *FindOptions) searchCluster(ctx context.Context, src *source.Source, rep
 		return err
 	}
 
-	unlisted, err := cluster.VisitRunning(ctx, report.Namespace, report.Add, state.HelmRelease)
-	for _, each := range unlisted {
-		report.Unlisted = append(report.Unlisted, each.Error())
+	// Visit the workloads, the unfinished Pods and the HelmReleases. A kind that the user may not list does not stop
+	// the search. Its error goes into the report.
+	forbidden, err := cluster.VisitRunning(ctx, report.Namespace, report.Add, state.HelmRelease)
+	for _, listErr := range forbidden {
+		report.Unlisted = append(report.Unlisted, listErr.Error())
 	}
 	report.Sort()
 	return err

@@ -15,8 +15,9 @@ func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 // Listing returns one row for each message. Current problems come first, and denials before warnings.
 func (r *Report) Listing() output.Listing {
 	list := output.Listing{
-		Header: []string{"NAMESPACE", "OBJECTS", "STATE", "VERDICT", "REASON", "COUNT", "AGE", "RELEASE", "FIRST SEEN", "LAST SEEN"}, Wide: 3,
-		Notes: slices.Clone(r.Notes),
+		Header: []string{"NAMESPACE", "OBJECTS", "STATE", "VERDICT", "REASON", "COUNT", "AGE", "RELEASE", "FIRST SEEN", "LAST SEEN"},
+		Wide:   3, // only -o wide shows the last three columns
+		Notes:  slices.Clone(r.Notes),
 	}
 	if len(r.Notes) == 0 {
 		list.Empty = "No recent denials."
@@ -25,6 +26,7 @@ func (r *Report) Listing() output.Listing {
 		list.Notes = append(list.Notes, "could not determine which problems are current: "+r.StateError)
 	}
 
+	// The verdicts are compared as strings, which puts Denied before Warned.
 	order := []State{Current, StateUnknown, Resolved}
 	sorted := slices.Clone(r.Denials)
 	slices.SortStableFunc(sorted, func(a, b Denial) int {
@@ -32,7 +34,7 @@ func (r *Report) Listing() output.Listing {
 	})
 
 	for _, d := range sorted {
-		if len(d.Objects) == 0 {
+		if len(d.Objects) == 0 { // only the release has the Event
 			d.Objects = []string{"HelmRelease/" + d.Release}
 		}
 		row := output.Row{Note: cmp.Or(d.Problem, d.Message), Fixes: d.Fixes, Cells: []string{
@@ -40,7 +42,8 @@ func (r *Report) Listing() output.Listing {
 			cmp.Or(d.Release, "-"), d.First, d.Last}}
 		for _, object := range d.Objects {
 			kind, name, _ := strings.Cut(object, "/")
-			row.Names = append(row.Names, output.Names("", kind, name)...)
+			const unknownGroup = "" // Objects has only kind/name
+			row.Names = append(row.Names, output.Names(unknownGroup, kind, name)...)
 		}
 		list.Rows = append(list.Rows, row)
 	}

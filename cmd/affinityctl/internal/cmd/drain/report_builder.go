@@ -12,9 +12,15 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// This file converts the result of a simulated drain to a Report. The simulation is a surge.Report. It
-// evaluates the placeholder, which reserves capacity for the evicted Pods, in two sizes: DrainSized and WholeNode.
-// Its method Size returns the selected one. Leaving lists the evicted Pods, and Elsewhere their destinations.
+// This file converts the result of a simulated drain to a Report. The placeholder is a Pod that reserves
+// capacity for the evicted Pods. The simulation is a surge.Report, which is called sim here and audit in Report:
+//
+//	DrainSized, WholeNode  the placeholder in each of its two sizes; Size() returns the selected one
+//	Size().Absorb          the existing nodes that fit that placeholder
+//	Leaving                the evicted Pods
+//	Elsewhere              their predicted destinations
+//	Holds                  the PodDisruptionBudgets that block or slow the drain
+//	Marks                  the taints that appear to mark the drained node for maintenance
 
 // reportContext holds the report's inputs that do not come from the simulation.
 type reportContext struct {
@@ -27,39 +33,39 @@ type reportContext struct {
 }
 
 // newReport converts the result of a simulation to a Report.
-func newReport(a *surge.Report, inputs reportContext) *Report {
-	size := a.Size()
+func newReport(sim *surge.Report, inputs reportContext) *Report {
+	size := sim.Size()
 	r := &Report{
-		Candidate:     a.Candidate,
-		WholeNode:     a.Mode == surge.WholeNode,
-		Reschedulable: keyStrings(a.Leaving),
+		Candidate:     sim.Candidate,
+		WholeNode:     sim.Mode == surge.WholeNode,
+		Reschedulable: keyStrings(sim.Leaving),
 		Clamped:       Quantities(size.Clamped),
 		Refused:       output.MapSlice(size.Refused, newRefused),
-		Blockers:      findBlockers(a, inputs.Unreplaced),
+		Blockers:      findBlockers(sim, inputs.Unreplaced),
 		Unreplaced:    append([]Unreplaced{}, inputs.Unreplaced...),
 		Excluded:      output.MapSlice(size.Excluded, func(e surge.Exclusion) Excluded { return Excluded{e.Node, e.Reason.String()} }),
-		Elsewhere:     output.MapSlice(a.Elsewhere, newElsewhere),
-		Machines:      output.MapSlice(a.Machines, newElsewhere),
-		Stranded:      output.MapSlice(a.Stranded(), refusedPod),
-		NewNode:       newNodeResult(a),
-		Residuals:     output.MapSlice(a.Residuals, func(r surge.Residual) Residual { return Residual(r) }),
-		Narrowing: output.MapSlice(a.Narrowings, func(n surge.Narrowing) Narrowing {
+		Elsewhere:     output.MapSlice(sim.Elsewhere, newElsewhere),
+		Machines:      output.MapSlice(sim.Machines, newElsewhere),
+		Stranded:      output.MapSlice(sim.Stranded(), refusedPod),
+		NewNode:       newNodeResult(sim),
+		Residuals:     output.MapSlice(sim.Residuals, func(r surge.Residual) Residual { return Residual(r) }),
+		Narrowing: output.MapSlice(sim.Narrowings, func(n surge.Narrowing) Narrowing {
 			return Narrowing{
-				Label: n.Label, Value: n.Value, Required: n.Required, BoundBy: boundBy(a, n.Label),
+				Label: n.Label, Value: n.Value, Required: n.Required, BoundBy: boundBy(sim, n.Label),
 				Excluded: output.NonNil(n.Excluded), Hosts: n.Hosts, Price: n.Price(),
 			}
 		}),
-		Compare:    Compare{newSize(a.DrainSized), newSize(a.WholeNode)},
-		Budgets:    output.MapSlice(a.Holds, NewBudget),
-		Unmodelled: unmodelled(a),
-		Unmanaged:  keyStrings(a.Unmanaged),
-		Notes:      output.NonNil(slices.Concat(inputs.Notes, assumptions(a))),
-		audit:      a,
+		Compare:    Compare{newSize(sim.DrainSized), newSize(sim.WholeNode)},
+		Budgets:    output.MapSlice(sim.Holds, NewBudget),
+		Unmodelled: unmodelled(sim),
+		Unmanaged:  keyStrings(sim.Unmanaged),
+		Notes:      output.NonNil(slices.Concat(inputs.Notes, assumptions(sim))),
+		audit:      sim,
 		inputs:     inputs,
 	}
 
-	if a.Placeholder != nil {
-		r.Placeholder = &Placeholder{a.Placeholder.Name, Quantities(size.Requests), ToleratedTaints(a.Placeholder)}
+	if sim.Placeholder != nil {
+		r.Placeholder = &Placeholder{sim.Placeholder.Name, Quantities(size.Requests), ToleratedTaints(sim.Placeholder)}
 	}
 	// These two steps read the fields that were set above.
 	r.Absorb = output.MapSlice(r.candidateHosts(), r.newHost)
@@ -118,7 +124,7 @@ func (r *Report) newHost(h surge.Host) Host {
 	}
 
 	host := Host{Node: h.Node, Pods: make([]Pod, 0, len(r.audit.Leaving))}
-	for i, key := range r.audit.Leaving {
+	for i, key := range r.audit.Leaving { // r.Reschedulable has the same Pods, as strings
 		pod := Pod{Pod: r.Reschedulable[i], Verdict: VerdictAccepted}
 		if because, ok := why[key]; ok {
 			pod = refusedPod(because)
@@ -182,7 +188,7 @@ func newSize(s *surge.Size) Size {
 		return size
 	}
 	size.Requests = Quantities(s.Requests)
-	hasLimit := s.Headroom != ""
+	hasLimit := s.Headroom != "" // Headroom is set only if the user has given a resource limit
 	if hasLimit {
 		size.Headroom = &Headroom{s.Headroom, Quantities(s.Short)}
 	}
@@ -190,17 +196,17 @@ func newSize(s *surge.Size) Size {
 }
 
 // boundBy returns the evicted Pod that requires the label, or "" if none does.
-func boundBy(a *surge.Report, label string) string {
-	if pod, ok := a.Bound[label]; ok {
+func boundBy(sim *surge.Report, label string) string {
+	if pod, ok := sim.Bound[label]; ok {
 		return pod.String()
 	}
 	return ""
 }
 
 // unmodelled returns the unchecked constraints of each Pod.
-func unmodelled(a *surge.Report) []Unmodelled {
+func unmodelled(sim *surge.Report) []Unmodelled {
 	found := []Unmodelled{}
-	for _, u := range a.Unmodelled {
+	for _, u := range sim.Unmodelled {
 		found = append(found, Unmodelled{Pod: u.Pod.String(), What: output.NonNil(u.What), Unread: u.Unread})
 	}
 	return found
@@ -208,18 +214,18 @@ func unmodelled(a *surge.Report) []Unmodelled {
 
 // newNodeResult returns the result of placing the evicted Pods on a new node. A Twin is an empty node
 // that is modelled on an existing one.
-func newNodeResult(a *surge.Report) NewNode {
-	takes := func(t *surge.Twin) int { return len(a.Leaving) - len(t.Refused) }
-	n := NewNode{Takes: takes(a.New), Refused: output.MapSlice(a.New.Refused, refusedPod)}
-	for _, t := range a.Types {
+func newNodeResult(sim *surge.Report) NewNode {
+	takes := func(t *surge.Twin) int { return len(sim.Leaving) - len(t.Refused) }
+	n := NewNode{Takes: takes(sim.New), Refused: output.MapSlice(sim.New.Refused, refusedPod)}
+	for _, t := range sim.Types {
 		n.Types = append(n.Types, NewType{t.Type, t.Like, takes(t), output.MapSlice(t.Refused, refusedPod)})
 	}
 	return n
 }
 
 // preemptionNotes returns a note if some evicted Pods cannot preempt the placeholder.
-func preemptionNotes(a *surge.Report) []string {
-	cannotPreempt := a.Equals() // the Pods whose priority is not above that of the placeholder
+func preemptionNotes(sim *surge.Report) []string {
+	cannotPreempt := sim.Equals() // the Pods whose priority is not above that of the placeholder
 	if len(cannotPreempt) == 0 {
 		return nil
 	}
@@ -227,13 +233,13 @@ func preemptionNotes(a *surge.Report) []string {
 }
 
 // assumptions returns notes about what the simulation assumed and what limits the placeholder.
-func assumptions(a *surge.Report) []string {
-	size := a.Size()
+func assumptions(sim *surge.Report) []string {
+	size := sim.Size()
 
 	var notes []string
 	// Standing is the node of a placeholder that an earlier run created, and Earlier is its name.
-	if a.Standing != "" {
-		notes = append(notes, fmt.Sprintf("Pod %s is already on %s: it is assumed to be this placeholder from an earlier run, and is ignored", a.Earlier, a.Standing))
+	if sim.Standing != "" {
+		notes = append(notes, fmt.Sprintf("Pod %s is already on %s: it is assumed to be this placeholder from an earlier run, and is ignored", sim.Earlier, sim.Standing))
 	}
 	if over := size.OverQuota; over != nil {
 		notes = append(notes, fmt.Sprintf("the placeholder exceeds a ResourceQuota of its namespace: %s", over))
@@ -244,15 +250,15 @@ func assumptions(a *surge.Report) []string {
 	if size.Headroom == surge.InsufficientHeadroom {
 		notes = append(notes, "the placeholder exceeds the limit, so no node would be provisioned for it: "+FormatQuantities(Quantities(size.Short), "")+" short")
 	}
-	if len(a.Marks) > 0 {
-		notes = append(notes, "the placeholder does not tolerate these taints, which are assumed to mark maintenance because no other node has them and no evicted Pod tolerates them by key: "+output.JoinShort(a.Marks))
+	if len(sim.Marks) > 0 {
+		notes = append(notes, "the placeholder does not tolerate these taints, which are assumed to mark maintenance because no other node has them and no evicted Pod tolerates them by key: "+output.JoinShort(sim.Marks))
 	}
-	notes = append(notes, preemptionNotes(a)...)
+	notes = append(notes, preemptionNotes(sim)...)
 	for _, resource := range size.Unlimited() {
 		notes = append(notes, fmt.Sprintf("no %s is reserved: the node does not report it, or has none left after its DaemonSets and static Pods", resource))
 	}
-	if len(a.Terminating) > 0 {
-		notes = append(notes, "terminating Pods are included, because they may be recreated: "+output.JoinShort(keyStrings(a.Terminating)))
+	if len(sim.Terminating) > 0 {
+		notes = append(notes, "terminating Pods are included, because they may be recreated: "+output.JoinShort(keyStrings(sim.Terminating)))
 	}
 	return notes
 }

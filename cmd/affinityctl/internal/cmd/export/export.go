@@ -49,6 +49,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	var governed []string
 	for name, settings := range st.Policy().Governed() {
 		isSelected := selectedNamespace == "" || name == selectedNamespace // it is empty with --all-namespaces
+		// A tentative State also lists namespaces that are not governed. They have no mode.
 		hasMode := settings.Mode != ""
 		if isSelected && hasMode {
 			governed = append(governed, name)
@@ -83,16 +84,19 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 // withParameterEntries returns a copy of static in which each list of selectors has become the namespace's whole
 // entry in the parameter ConfigMap. An entry also has the taint keys that the namespace's Pods must not tolerate.
 //
-// static has three maps by namespace. Selectors has the namespaces in which some selector satisfies every class.
-// Without has the others. Fences has weaker selectors for some of the namespaces in Without: they keep Pods
-// only inside the namespace's default or allowed classes.
+// static has three maps by namespace:
+//   - Selectors has the namespaces in which some selector satisfies every class.
+//   - Without has the other namespaces.
+//   - Fences has weaker selectors for some of the namespaces in Without. They only keep Pods inside the
+//     namespace's default or allowed classes.
 func withParameterEntries(static review.Static, policies *policy.Snapshot) review.Static {
 	result := review.Static{Selectors: map[string]string{}, Without: static.Without, Fences: map[string]string{}}
 	for namespace, selectors := range static.Selectors {
 		result.Selectors[namespace] = review.StaticParameter(policies, namespace, selectors)
 	}
 
-	// A namespace without any selector still needs an entry if it must be kept off the nodes of an exclusive class.
+	// A namespace in Without gets an entry if it has a fence, or if it must be kept off the nodes of an exclusive
+	// class. If it has no fence, the selectors of the entry are empty.
 	for namespace := range static.Without {
 		selectors, hasFence := static.Fences[namespace]
 		if hasFence || len(review.ReservedTaintKeys(policies, namespace)) > 0 {

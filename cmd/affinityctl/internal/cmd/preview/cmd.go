@@ -118,6 +118,7 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 		}
 		object, err := source.ParseObjectRef(named)
 		if err != nil {
+			// An argument that is not KIND/NAME is probably a file name, so suggest -f instead of returning err.
 			return cmdutil.RejectArgs(cmdutil.UseFileFlag)(cmd, args)
 		}
 		o.Object = &object
@@ -140,7 +141,7 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	}
 
 	switch report.Worst() {
-	case placement.Unsatisfiable, placement.MayFit:
+	case placement.Unsatisfiable, placement.MayFit: // MayFit means that the fit could not be determined
 		return exit.Error{Code: exit.CodeNegative}
 	case placement.NoCapacity:
 		return exit.Error{Code: exit.CodeNoCapacity}
@@ -151,7 +152,7 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// parseReasons parses --reasons. It returns 0 for "all".
+// parseReasons parses --reasons. For "all" it returns 0, which means no limit.
 func (o *command) parseReasons() (int, error) {
 	if o.reasons == "all" {
 		return 0, nil

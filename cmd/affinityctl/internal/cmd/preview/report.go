@@ -60,9 +60,9 @@ type Item struct {
 	IsWorkload bool `json:"-"`
 
 	workload   audit.Object // the object in the manifests that the Pod comes from
-	total      int
-	unknown    []string
-	maxReasons int // number of reasons in text output; 0 for all
+	total      int          // number of nodes considered
+	unknown    []string     // lines of text output that say what was not evaluated or not read
+	maxReasons int          // number of reasons in text output; 0 for all
 }
 
 // Candidate is a node that passes all filters. Candidates are listed best first.
@@ -96,12 +96,12 @@ type Row struct {
 	Fix     string            `json:"fix,omitempty"`
 }
 
-// newReport converts previews to a Report, keeping their order. reasons limits the reasons per Pod
+// newReport converts previews to a Report, keeping their order. maxReasons limits the reasons per Pod
 // in text output; 0 means no limit.
-func newReport(previews []*placement.Preview, reasons int) *Report {
+func newReport(previews []*placement.Preview, maxReasons int) *Report {
 	report := &Report{Items: output.MapSlice(previews, newInterner().item)}
 	for i := range report.Items {
-		report.Items[i].maxReasons = reasons
+		report.Items[i].maxReasons = maxReasons
 	}
 	return report
 }
@@ -130,9 +130,9 @@ func worstOf(items []Item) placement.Verdict {
 // interner shares one map between nodes with equal results. A separate map for each Pod and node
 // would use most of the report's memory.
 type interner struct {
-	terms   map[*placement.NodeScore]map[string]int64
-	texts   map[*placement.Reason]string
-	reasons map[string]map[string]string // keyed by the concatenated stages and reasons
+	terms   map[*placement.NodeScore]map[string]int64 // Candidate.Terms; nodes with equal scores share one NodeScore
+	texts   map[*placement.Reason]string              // the results of Reason.String
+	reasons map[string]map[string]string              // Row.Reasons, keyed by the concatenated stages and reasons
 }
 
 func (in *interner) item(p *placement.Preview) Item {

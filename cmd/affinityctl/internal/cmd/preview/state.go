@@ -80,6 +80,8 @@ func loadState(ctx context.Context, src *source.Source, existing *existingObject
 		namespace: cmp.Or(*src.Namespace, metav1.NamespaceDefault),
 		workloads: map[workloadList][]*manifest.Document{},
 	}
+
+	// The State keeps the objects of the kinds in Whole. From the other kinds it only extracts what it needs.
 	options := state.Options{Whole: []schema.GroupKind{state.NodePool, state.Namespace, state.ResourceQuota}}
 	kinds := append(state.Placing(), state.NodePool)
 
@@ -96,10 +98,12 @@ func loadState(ctx context.Context, src *source.Source, existing *existingObject
 
 	// The State does not keep whole Pods or their owners, so collect those while it loads.
 	options.Observe.Object = func(kind schema.GroupKind, object client.Object) {
-		s.coverage.Observe(kind, object)
+		s.coverage.Observe(kind, object) // does nothing if coverage is nil
 		s.samples.observe(object)
 		existing.observe(kind, object)
 	}
+
+	// For KIND/NAME, also collect the documents of the snapshot's Pods in the namespace.
 	src = src.WithObserver(func(d *manifest.Document) {
 		if named && d.Object.GroupKind == state.Pod && d.Object.Namespace == s.namespace {
 			s.pods = append(s.pods, new(*d))
@@ -120,12 +124,12 @@ func loadState(ctx context.Context, src *source.Source, existing *existingObject
 		return nil, err
 	}
 	if !isSnapshot {
-		if err := source.RequireKinds(loaded, "", state.Placing()...); err != nil {
+		if err := source.RequireKinds(loaded, metav1.NamespaceAll, state.Placing()...); err != nil {
 			return nil, err
 		}
 	}
 	s.State = loaded
-	if !existing.pending {
+	if !existing.pending { // pending Pods have passed admission, so it need not be modelled
 		s.model = src.NewPodModel(ctx, s.State)
 		s.model.Owners = owners
 	}
@@ -133,7 +137,7 @@ func loadState(ctx context.Context, src *source.Source, existing *existingObject
 	if isSnapshot && s.Placement().Nodes() == 0 {
 		return nil, errors.New("the snapshot has no Nodes, so there is nowhere to schedule Pods")
 	}
-	if isSnapshot && existing.pending && s.Held(state.Pod) == 0 {
+	if isSnapshot && existing.pending && s.Held(state.Pod) == 0 { // Held counts the objects that were loaded
 		return nil, errors.New("the snapshot has no Pods, which --pending needs")
 	}
 	return s, nil

@@ -64,13 +64,14 @@ func (s *source) UnmarshalJSON(text []byte) error {
 		}
 	}
 
-	text, _ = json.Marshal(fields) // it was decoded from JSON
-	type plain source              // without this method, which would recurse
+	// Decode the remaining fields into the struct.
+	pruned, _ := json.Marshal(fields) // cannot fail, because they were decoded from JSON
+	type plain source                 // lacks this method, which would otherwise call itself
 	*s = source{fields: fields}
-	return kjson.UnmarshalCaseSensitivePreserveInts(text, (*plain)(s))
+	return kjson.UnmarshalCaseSensitivePreserveInts(pruned, (*plain)(s))
 }
 
-// modifiers are the options that Argo CD ignores when it decides whether a tool has any.
+// modifiers are the options that do not select a tool: Argo CD treats a block that sets only these as empty.
 var modifiers = []string{"commonAnnotationsEnvsubst", "forceCommonAnnotations", "forceCommonLabels", "labelIncludeTemplates", "labelWithoutSelector"}
 
 // selectsTool reports whether the options of a tool set anything other than modifiers.

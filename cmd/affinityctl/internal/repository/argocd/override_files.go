@@ -18,13 +18,16 @@ import (
 
 // applyOverrideFiles merges the directory's .argocd-source files into the source.
 func (r *Renderer) applyOverrideFiles(a *application, s *source, dir string) error {
-	// The file of an Application outside Argo CD's own namespace has the namespace in its name.
+	// One file applies to every Application, and a second one to this Application alone. The name of the second includes
+	// the namespace only if the Application is outside Argo CD's own namespace, so try both names. filepath.Base
+	// keeps a name with a slash from leading out of dir.
+	shared := filepath.Join(dir, ".argocd-source.yaml")
 	own := filepath.Join(dir, ".argocd-source-"+filepath.Base(a.namespace+"_"+a.name)+".yaml")
 	if !checkout.Exists(own) {
 		own = filepath.Join(dir, ".argocd-source-"+filepath.Base(a.name)+".yaml")
 	}
 
-	for _, file := range []string{filepath.Join(dir, ".argocd-source.yaml"), own} {
+	for _, file := range []string{shared, own} {
 		if !checkout.Exists(file) {
 			continue
 		}
@@ -59,7 +62,7 @@ func (s *source) override(text []byte) error {
 		return err
 	}
 
-	// An override file cannot change where the source is.
+	// Copy only the options of the tools, because an override file cannot change RepoURL, Path, Revision, Chart or Ref.
 	s.Helm = merged.Helm
 	s.Kustomize = merged.Kustomize
 	s.Directory = merged.Directory

@@ -35,12 +35,15 @@ type patch struct {
 }
 
 // applyPostRenderers runs a release's post renderers on all objects at once, as a patch without a target
-// requires. Each object keeps its position in the templates.
+// requires. Each object keeps its position, which is the file and the lines of its template.
 func applyPostRenderers(documents []manifest.Document, renderers []kustomization, namespace string) ([]manifest.Document, error) {
-	for i := 0; i < len(renderers) && len(documents) > 0; i++ {
-		made, err := renderers[i].apply(documents)
+	for i := range renderers {
+		if len(documents) == 0 { // withPositions needs at least one input
+			break
+		}
+		output, err := renderers[i].apply(documents)
 		if err == nil {
-			documents, err = withPositions(made, documents, namespace)
+			documents, err = withPositions(output, documents, namespace)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("spec.postRenderers[%d]: %w", i, err)
@@ -73,6 +76,7 @@ func withPositions(output []*resource.Resource, input []manifest.Document, names
 			return nil, err
 		}
 
+		// Take the content from the patched object, and the position from the original.
 		for _, d := range patched {
 			changed := original
 			changed.JSON = d.JSON

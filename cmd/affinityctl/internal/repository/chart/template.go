@@ -22,7 +22,7 @@ type Overrides struct {
 
 // Objects loads and renders a chart, and returns its objects with the positions of their templates.
 // Lookups find nothing. The values schema is ignored, because it does not change the objects.
-// If an encrypted value may change them, it returns them with an error.
+// If an encrypted value may change the objects, Objects returns both the objects and an error.
 func Objects(o Options, overrides Overrides, namespace string) ([]manifest.Document, error) {
 	o.skipSchema = true
 	c, err := Load(o)
@@ -38,6 +38,8 @@ func Objects(o Options, overrides Overrides, namespace string) ([]manifest.Docum
 		return nil, err
 	}
 
+	// manifest.Read counts the lines of the rendered text. Region converts them to the lines of the template, both in
+	// an error and in the documents.
 	lines := c.Lines(templates)
 	var all []manifest.Document
 	for _, t := range templates {
@@ -50,7 +52,7 @@ func Objects(o Options, overrides Overrides, namespace string) ([]manifest.Docum
 		}
 
 		for _, d := range documents {
-			line, end := lines[t.File].Region(d.Line, max(d.Line, d.End))
+			line, end := lines[t.File].Region(d.Line, max(d.Line, d.End)) // End is 0 if it is unknown
 			all = append(all, manifest.Document{
 				File: d.File, Index: d.Index, Line: line, End: end, JSON: d.JSON, APIVersion: d.APIVersion, Object: d.Object, GenerateName: d.GenerateName, Defaulted: d.Defaulted,
 			})

@@ -92,8 +92,8 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 		}
 	}
 
-	// Only an allow-list grants an exclusive class, and --class ignores allow-lists. Note that the nodes of such
-	// classes were not checked.
+	// Only an allow-list grants an exclusive class, and --class ignores allow-lists. The report must therefore say
+	// that access to the nodes of exclusive classes was not checked.
 	if in.Class != "" && slices.ContainsFunc(report.Results, func(r Result) bool { return r.isPod }) {
 		for _, class := range c.state.Policy().Exclusive() {
 			report.addGap(gapExclusive, "AffinityClass "+class.Name())
@@ -143,6 +143,10 @@ func (in *Input) newChecker(ctx context.Context, documents []manifest.Document) 
 		return nil, nil, err
 	}
 
+	// If the input has no Tenant at all, mark Tenants as unread for each tenant namespace in the State. The returned
+	// function does the same for a namespace that is known only by name.
+	noteNamespace := audit.LackTenants(st)
+
 	c := &checker{
 		in:            in,
 		state:         st,
@@ -150,13 +154,15 @@ func (in *Input) newChecker(ctx context.Context, documents []manifest.Document) 
 		granted:       granted,
 		values:        values,
 		owners:        newOwnerIndex(documents),
-		noteNamespace: audit.LackTenants(st),
+		noteNamespace: noteNamespace,
 	}
 	c.Evaluator = audit.NewEvaluator(st, review.Files(c.owners), &in.Kinds.Kinds, options)
 	// A second evaluator applies ChartClass directly. It finds no owners, so no release can change the class.
 	if in.ChartClass != "" {
-		options.Class = in.ChartClass
-		c.chartClass = audit.NewEvaluator(st, review.Files(manifest.NewIndex()), &in.Kinds.Kinds, options).WithoutTenants()
+		chartOptions := options
+		chartOptions.Class = in.ChartClass
+		noOwners := review.Files(manifest.NewIndex())
+		c.chartClass = audit.NewEvaluator(st, noOwners, &in.Kinds.Kinds, chartOptions).WithoutTenants()
 	}
 	if in.Class != "" { // --class overrides Tenant restrictions
 		c.Evaluator = c.WithoutTenants()

@@ -64,7 +64,7 @@ type Omission struct {
 	Commands []string
 }
 
-// Omit returns an Omission whose detail includes any advice.
+// Omit returns an Omission without Fix or Commands. Any advice belongs in the formatted detail.
 func Omit(cause Cause, format string, values ...any) *Omission {
 	return &Omission{Cause: cause, Detail: fmt.Sprintf(format, values...)}
 }
@@ -86,9 +86,11 @@ func omissionsIn(err error, fallback Cause) (all []Omission) {
 		return nil
 	}
 	if _, found := errors.AsType[*Omission](err); !found {
-		return []Omission{{Cause: fallback, Detail: strings.Join(strings.Fields(err.Error()), " ")}}
+		oneLine := strings.Join(strings.Fields(err.Error()), " ")
+		return []Omission{{Cause: fallback, Detail: oneLine}}
 	}
 
+	// The tree has an Omission somewhere. Descend to it, and drop the text of the errors that wrap it.
 	switch err := err.(type) { //nolint:errorlint // this function does the unwrapping
 	case *Omission:
 		return []Omission{*err}

@@ -14,22 +14,24 @@ import (
 // This file builds the commands that download a repository into a directory of --charts.
 
 var (
-	// remoteAddress leaves out local paths and Git's remote helpers, which can run commands.
+	// remoteAddress matches a URL such as https://host/repo, or an address such as git@host:repo. It does not match
+	// local paths or Git's remote helpers, which can run commands.
 	remoteAddress = regexp.MustCompile(`^((https?|ssh|git|oci)://[\w\[]|\w[\w.-]*@\w[\w.-]*:)`)
 	// notOneRevision matches version ranges, and other text that cannot be the name of a branch or tag.
 	notOneRevision = regexp.MustCompile(`^[-=]|[\s*^~<>|?\[\\]|\.\.|^v?\d+(\.\d+)?(\.[xX])+$`)
-	shortCommit    = regexp.MustCompile(`^[0-9a-f]{7,40}$`)
-	commitPattern  = regexp.MustCompile(`^[0-9a-f]{40}$`)
+
+	fullOrShortCommit = regexp.MustCompile(`^[0-9a-f]{7,40}$`)
+	fullCommit        = regexp.MustCompile(`^[0-9a-f]{40}$`)
 )
 
-// IsCommit reports whether a revision is the hash of a Git commit.
-func IsCommit(revision string) bool { return commitPattern.MatchString(revision) }
+// IsCommit reports whether a revision is the full hash of a Git commit.
+func IsCommit(revision string) bool { return fullCommit.MatchString(revision) }
 
-// cloneName returns the name of the repository's directory in --charts.
+// cloneName returns the name of the repository's directory in --charts, in the form OWNER+NAME@REVISION.
 func (r Repository) cloneName() string {
 	parts := strings.FieldsFunc(WithoutCredentials(r.URL), func(c rune) bool { return c == '/' || c == ':' })
 	owner := ""
-	if len(parts) > 1 { // many owners have a repository named charts
+	if len(parts) > 1 { // the name alone is not unique: many owners have a repository named charts
 		owner = url.PathEscape(strings.ToLower(parts[len(parts)-2])) + "+"
 	}
 	return owner + url.PathEscape(r.name()) + "@" + url.PathEscape(cmp.Or(r.Revision, "HEAD"))
@@ -73,7 +75,7 @@ func (r Repository) cloneCommands(dir string) [][]string {
 		}
 		return [][]string{{"mkdir", "-p", dir}, pull}
 
-	case shortCommit.MatchString(r.Revision):
+	case fullOrShortCommit.MatchString(r.Revision): // git clone --branch does not accept a commit
 		return [][]string{
 			{"git", "clone", "--no-checkout", "--", address, dir},
 			{"git", "-C", dir, "checkout", r.Revision},
@@ -92,7 +94,8 @@ func (r Repository) cloneCommands(dir string) [][]string {
 	return [][]string{{"git", "clone", "--depth=1", "--branch=" + r.Revision, "--", address, dir}}
 }
 
-// WithoutCredentials returns a URL that may be printed.
+// WithoutCredentials returns a URL without its user and password, so that it may be printed. An ssh URL is returned
+// as it is, because its user, such as git, is needed to connect. So is an address that does not parse as a URL.
 func WithoutCredentials(address string) string {
 	parsed, err := url.Parse(address)
 	if err != nil || parsed.User == nil || parsed.Scheme == "ssh" {

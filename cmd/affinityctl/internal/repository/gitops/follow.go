@@ -27,15 +27,16 @@ func (e *expander) follow(t *tree) {
 	for len(t.queue) > 0 {
 		next := t.queue[0]
 		t.queue = t.queue[1:]
+		hasDirectories := len(e.Dirs)+len(e.ChartDirs) > 0
 		switch {
 		case next.depth >= maxDepth || len(t.deployers) > maxDeployers:
-			next.followed = true
+			next.followed = true // so that it is reported with this error alone
 			next.err = fmt.Errorf("deployers are nested more than %d levels deep, or there are more than %d", maxDepth, maxDeployers)
 		case next.Object.GroupKind == check.ArgoApplication:
 			e.followApplication(t, next)
 		case next.Object.GroupKind == check.ArgoApplicationSet:
 			e.followApplicationSet(t, next)
-		case len(e.Dirs)+len(e.ChartDirs) > 0: // without a directory, a Kustomization has no files to build
+		case hasDirectories: // it is a Flux Kustomization, which has no files to build without a directory
 			e.followKustomization(t, next)
 		}
 	}
@@ -51,6 +52,7 @@ func (e *expander) follow(t *tree) {
 }
 
 func (e *expander) followApplication(t *tree, p pending) {
+	// After an error, rendered still has the objects of the sources that could be rendered.
 	rendered, err := e.Render(&p.Document)
 	p.followed = true
 	p.err = err
@@ -64,9 +66,11 @@ func (e *expander) followApplication(t *tree, p pending) {
 	}
 }
 
+// followApplicationSet does not run the set's generators. It adds the Applications from a file in which the user has
+// saved them, if there is one.
 func (e *expander) followApplicationSet(t *tree, p pending) {
-	applications, found, err := e.ReadGenerated(&p.Document)
-	p.followed = found
+	applications, isSaved, err := e.ReadGenerated(&p.Document)
+	p.followed = isSaved
 	p.err = err
 
 	for i := range applications {
@@ -87,7 +91,8 @@ func (e *expander) followKustomization(t *tree, p pending) {
 	p.err = err
 	t.missingVariableSources = append(t.missingVariableSources, missing...)
 
-	// spec.kubeConfig sends the objects to another cluster, which only its text identifies.
+	// spec.kubeConfig sends the objects to another cluster. That cluster has no name here, so the namespace and the
+	// JSON of the field identify it.
 	destination := p.cluster
 	if kubeConfig := string(k.Spec.KubeConfig); kubeConfig != "" && kubeConfig != "null" {
 		destination = p.Object.Namespace + "/" + kubeConfig
@@ -114,7 +119,8 @@ func (e *expander) deploy(t *tree, o *object, cluster string, depth int) {
 	t.add(o, cluster, depth)
 }
 
-// useChart records the chart of a HelmRelease and its dependencies, so that they are not entries.
+// useChart marks the chart of a HelmRelease and its dependencies as used. A chart that nothing uses would be an
+// entry, that is, the root of a tree of its own.
 func (e *expander) useChart(release *manifest.Document, lookup flux.Lookup) {
 	if len(e.Charts) == 0 { // the directory walk found no chart that could be an entry
 		return

@@ -16,8 +16,12 @@ import (
 // same cluster, which is known only after all trees are rendered. Expand therefore renders them in passes, and repeats
 // while update reports that a lookup has a new result.
 
-// lookups searches the objects that the user gave, then the Kustomization's own tree, then the cluster of
-// that tree in the previous pass, and last the files that nothing deploys.
+// lookups searches these places, in order:
+//
+//  1. The objects that the user gave.
+//  2. The Kustomization's own tree.
+//  3. The cluster into which the previous pass merged that tree.
+//  4. The files that nothing deploys.
 type lookups struct {
 	given    flux.Lookup
 	files    map[check.Key][]locatedDocument
@@ -51,7 +55,8 @@ func (l *lookups) near(path string) flux.Lookup {
 	}
 }
 
-// in returns a Lookup for an object of a tree. It records the first result for each key in the tree, for update.
+// in returns a Lookup for an object of a tree. It records the first result for each key in t.asked, which update
+// compares with the result after the pass.
 func (l *lookups) in(t *tree, destination string) flux.Lookup {
 	return func(key check.Key) *manifest.Document {
 		d := l.find(t, destination, key)
@@ -72,21 +77,22 @@ func (l *lookups) find(t *tree, destination string, key check.Key) *manifest.Doc
 		return d
 	}
 
-	// Of the previous pass, only the cluster into which this tree's entry was merged counts.
+	// Search the tree's own parts, and then the clusters of the previous pass that include the tree's entry.
 	for _, c := range slices.Concat(t.parts, l.clusters) {
 		d := c.index[key]
 		if d != nil && c.destination == destination && slices.Contains(c.entries, t.entry) {
 			return d
 		}
 	}
-	return l.nearestFile(key, t.entry.key)
+	entryPath := t.entry.key
+	return l.nearestFile(key, entryPath)
 }
 
-// nearestFile returns the object in the file that is nearest to a path. It returns nil if different
-// objects are equally near.
+// nearestFile returns the object from the file whose path shares the most leading elements with path. It returns
+// nil if there is none, or if different objects are equally near.
 func (l *lookups) nearestFile(key check.Key, path string) *manifest.Document {
 	var nearest *manifest.Document
-	bestDepth := -1
+	bestDepth := -1 // below any real depth, so the first candidate sets nearest
 	ambiguous := false
 	for i := range l.files[key] {
 		candidate := &l.files[key][i]

@@ -45,9 +45,9 @@ type Diagnosis struct {
 	Input
 	findingSet
 	Summaries map[*admit.Workload]*Summary
-	// Stranded has the first volume of each Pod or workload that its class cannot reach, and UnreadVolumes why
-	// its volumes could not be checked.
-	Stranded      map[inventory.Object]*volume.Conflict
+	// Stranded maps a Pod or workload to the first of its volumes that the nodes of its class cannot reach.
+	Stranded map[inventory.Object]*volume.Conflict
+	// UnreadVolumes maps a Pod or workload to the reason why its volumes could not be checked.
 	UnreadVolumes map[inventory.Object]error
 
 	mounted  map[types.NamespacedName]bool // the claims that a Pod uses
@@ -80,7 +80,9 @@ func Run(in Input) *Diagnosis {
 
 	// 1. What exists now. The Pods come first, because a template is checked only for what they do not show.
 	for _, it := range in.Items {
-		if result := in.Restarts.Of(it); result.Displaces != nil {
+		// Displaces is a workload of another namespace that may no longer fit once this one has restarted.
+		result := in.Restarts.Of(it)
+		if result.Displaces != nil {
 			d.add(Fact{Kind: Displaces, Item: it, Limit: d.LimitOf(it), Restart: result})
 		}
 		if it.IsPod() {
@@ -127,8 +129,10 @@ func (d *Diagnosis) IsStranded(it *admit.Item) bool {
 	return it.IsPod() && d.Stranded[it.Object] != nil
 }
 
-// RestartOf returns a copy of the restart result of a Pod or template. The server's own reports list only faults, so
-// for them it clears the Doubt, unless the workload is a DaemonSet with too many Pods to evaluate.
+// RestartOf returns a copy of the restart result of a Pod or template.
+//
+// The result's Doubt says why the outcome could not be determined. In the server, RestartOf clears it, because the
+// server's own reports list only faults. A DaemonSet with too many Pods to evaluate keeps its Doubt even there.
 func (d *Diagnosis) RestartOf(it *admit.Item) restart.Result {
 	result := d.Restarts.Of(it)
 	if d.Cluster.InServer && !it.Workload.TooManyDaemonPods {

@@ -71,20 +71,18 @@ func checkAgainstClass(d *Diagnosis, it *admit.Item) {
 	}
 
 	// The other checks are for Pods that do not run inside their class.
-	if node := d.Cluster.Node(it.Node); node != nil {
-		if limit.Has(node) {
-			return
-		}
+	node := d.Cluster.Node(it.Node)
+	satisfiesClass := v.Reason == review.ContractKept || v.Reason == review.FenceKept
+	switch {
+	case node != nil && limit.Has(node):
+		return
+	case node != nil:
 		d.releases.addOutside(it)
-	} else if isScheduled {
-		// Its node was not read, but its own constraints may prove that the node is inside.
-		satisfiesClass := v.Reason == review.ContractKept || v.Reason == review.FenceKept
-		if satisfiesClass && !predatesClass {
-			return
-		}
+	case isScheduled && satisfiesClass && !predatesClass:
+		return // its node was not read, but its own constraints prove that the node is inside
 	}
 
-	// If the Pod is Pending without its class too, it is not the class that keeps it from its volumes.
+	// Skip the volumes of a Pod that would be Pending even without its class, because the class is not the cause.
 	failure := d.Restarts.Of(it).Failure
 	isPendingAnyway := !isScheduled && failure != nil && failure.Blame == restart.BlameOther
 	if !isPendingAnyway {
@@ -130,7 +128,7 @@ func CheckIgnored(d *Diagnosis, it *admit.Item, annotations map[string]string) {
 	for i := range facts.Mistakes {
 		d.add(Fact{Kind: KeyIgnored, Item: it, Mistake: &facts.Mistakes[i]})
 	}
-	// Ignored starts with one warning for each of the mistakes.
+	// Ignored starts with one warning for each of the mistakes. It may be shorter than Mistakes, because it is truncated.
 	alreadyAdded := min(len(facts.Mistakes), len(facts.Ignored))
 	for _, warning := range facts.Ignored[alreadyAdded:] {
 		d.add(Fact{Kind: KeyIgnored, Item: it, Source: warning})

@@ -32,13 +32,18 @@ func TargetNamespace(release *lineage.Object) string {
 
 // IsChangingClass reports whether a release has had another class since it was last ready.
 func IsChangingClass(release *lineage.Object) bool {
-	return !release.Release.Settled() && release.Annotations[policy.PreviousAnnotation] != "" && len(policy.OfRelease(release).Previous) > 0
+	if release.Release.Settled() { // it is Ready at its current generation
+		return false
+	}
+	// OfRelease also infers a previous class for a release that was stored without admission. That alone does not count.
+	isChangeRecorded := release.Annotations[policy.PreviousAnnotation] != ""
+	return isChangeRecorded && len(policy.OfRelease(release).Previous) > 0
 }
 
-// Upgrade is the progress of a release that is not ready. The zero value means that it needs only time.
+// Upgrade is the progress of a release that is not ready. The zero value means that it is still in progress.
 type Upgrade struct {
 	Suspended, Failed bool
-	Condition         *Condition // reports the failure; nil if the whole release was not read
+	Condition         *Condition // reports the failure; nil unless Failed is set and the release's document was read
 }
 
 // Condition is a condition of a HelmRelease.
