@@ -122,36 +122,37 @@ func (c recordedTerms) revert(current *corev1.NodeSelector) *corev1.NodeSelector
 
 	// Replace each group of alternatives with the one term that they share, in the position of the first.
 	reverted := slices.Clone(terms)
-	merged := make([]bool, len(terms)) // the terms to drop, because the first of their group replaces them
+	dropped := make([]bool, len(terms)) // the terms to drop, because the first of their group replaces them
 	for _, entries := range alternatives {
-		own, ok := c.commonTerm(terms, positions, entries)
+		common, ok := c.commonTerm(terms, positions, entries)
 		if !ok {
 			continue
 		}
 
 		first := positions[entries[0]]
-		onlyHadAddedRequirements := isEmptyTerm(own) && !isEmptyTerm(terms[first])
+		onlyHadAddedRequirements := isEmptyTerm(common) && !isEmptyTerm(terms[first])
 		if onlyHadAddedRequirements {
 			// Without the class, this term allows every node, and terms are ORed. An empty term would match
 			// no node in Kubernetes, so remove the whole required affinity instead.
 			return nil
 		}
-		reverted[first] = own
+		reverted[first] = common
 		for _, entry := range entries[1:] {
-			merged[positions[entry]] = true
+			dropped[positions[entry]] = true
 		}
 	}
 
 	result := &corev1.NodeSelector{}
 	for i, term := range reverted {
-		if !merged[i] {
+		if !dropped[i] {
 			result.NodeSelectorTerms = append(result.NodeSelectorTerms, term)
 		}
 	}
 	return result
 }
 
-// isSmall reports whether the record is within maxRecordedRequirements.
+// isSmall reports whether the record is within maxRecordedRequirements. Each entry counts as one more, so that
+// the limit also covers entries without requirements.
 func (c recordedTerms) isSmall() bool {
 	size := 0
 	for _, added := range c.added {
@@ -202,7 +203,7 @@ func (c recordedTerms) locate(terms []corev1.NodeSelectorTerm) []int {
 			}
 
 			for i := range terms {
-				positionFits := i == entry || !pass.samePosition
+				positionFits := !pass.samePosition || i == entry // injection wrote entry n for term n
 				if !taken[i] && positionFits && present[i].containsAll(wanted) {
 					positions[entry] = i
 					taken[i] = true
@@ -214,8 +215,8 @@ func (c recordedTerms) locate(terms []corev1.NodeSelectorTerm) []int {
 	return positions
 }
 
-// commonTerm returns the term that is left of each of the entries when its added requirements are removed.
-// It returns false if an entry was not found, or if they leave different terms.
+// commonTerm removes the added requirements from the current term of each entry, and returns the term that remains.
+// It returns false if an entry has no current term, or if the remaining terms differ.
 func (c recordedTerms) commonTerm(terms []corev1.NodeSelectorTerm, positions, entries []int) (corev1.NodeSelectorTerm, bool) {
 	var common corev1.NodeSelectorTerm
 	for n, entry := range entries {

@@ -26,7 +26,8 @@ func withDebugCopyHint(decide podDecider) podDecider {
 	}
 }
 
-// podManagers decodes who has written a Pod, and whether they set annotations.
+// podManagers decodes who has written a Pod, and whether they set annotations. A bounded.Unread field skips its value
+// quickly. Annotations is a pointer so that it still shows whether the value was present.
 type podManagers struct {
 	Metadata struct {
 		ManagedFields []struct {
@@ -54,9 +55,15 @@ func isDebugCopyWithoutAnnotations(req *request[review.Pod]) bool {
 	}
 
 	written, err := decodeRequest[podManagers](req.body)
-	if err != nil || written.Object == nil || len(written.Object.Metadata.ManagedFields) != 1 {
+	if err != nil || written.Object == nil {
 		return false
 	}
-	entry := written.Object.Metadata.ManagedFields[0]
+
+	// kubectl is the only writer of a debug copy.
+	managers := written.Object.Metadata.ManagedFields
+	if len(managers) != 1 {
+		return false
+	}
+	entry := managers[0]
 	return strings.HasPrefix(entry.Manager, "kubectl") && entry.Fields.Metadata.Annotations == nil
 }

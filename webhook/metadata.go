@@ -21,7 +21,8 @@ var (
 	errNotWrite       = errors.New("this path handles only CREATE and UPDATE")
 )
 
-// anyObject holds the fields that objects of all kinds have.
+// anyObject holds the fields that objects of all kinds have. Spec and Status are declared only so that the decoder
+// skips them quickly.
 type anyObject struct {
 	Kind     string          `json:"kind"`
 	Metadata review.Metadata `json:"metadata"`
@@ -69,7 +70,9 @@ func ValidateMetadata(config Config) http.Handler {
 // handlers validate the classes of HelmReleases and applications.
 func namesNewClass(req *request[anyObject]) bool {
 	group := req.Resource.Group
-	if req.Namespace == "" || group == releaseResource.Group || group == applicationGroup {
+	isClusterScoped := req.Namespace == ""
+	hasOwnHandler := group == releaseResource.Group || group == applicationGroup
+	if isClusterScoped || hasOwnHandler {
 		return false
 	}
 

@@ -23,7 +23,7 @@ import (
 // volumeCheckTimeout limits the check, which must never make a request miss its deadline.
 const volumeCheckTimeout = 700 * time.Millisecond
 
-// podClaims holds the claims of a Pod.
+// podClaims holds the claims of a Pod. Containers is declared only so that the decoder skips it quickly.
 type podClaims struct {
 	Spec struct {
 		Volumes []struct {
@@ -110,7 +110,7 @@ func warnAboutResourceVolumes(ctx context.Context, config *Config, req *request[
 
 // warnAboutOwnerVolumes returns warnings about the volumes of the Pods that an object owns.
 func warnAboutOwnerVolumes(ctx context.Context, config *Config, facts review.Facts, of resource, owner *lineage.Object) []string {
-	// The Event goes to that object only.
+	// Record the Event on owner, and not on its release.
 	facts.Top = &review.Owner{APIVersion: of.Group + "/" + of.Version, Object: owner}
 	facts.Release = nil
 
@@ -141,7 +141,7 @@ func checkVolumes(ctx context.Context, config *Config, facts review.Facts, find 
 
 	timeout := volumeCheckTimeout
 	if deadline, ok := ctx.Deadline(); ok {
-		timeout = min(timeout, time.Until(deadline)/2)
+		timeout = min(timeout, time.Until(deadline)/2) // leave time to send the response
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -152,7 +152,8 @@ func checkVolumes(ctx context.Context, config *Config, facts review.Facts, find 
 	}
 
 	verdict := review.VolumeVerdict(facts, conflicts, err)
-	if verdict.Wrong() && !facts.DryRun {
+	hasProblem := verdict.Wrong()
+	if hasProblem && !facts.DryRun {
 		config.Recorder.Record(&verdict)
 	}
 	return verdict.Warnings

@@ -52,7 +52,7 @@ func (t *trial) findDiskWait(request *Request, chosen *cluster.NodeInfo) *diskWa
 
 		// Even if this trial chose the disk's node, the scheduler may choose any other feasible node.
 		// So the Pod is certain not to wait only if the disk's node is its only feasible one.
-		s := t.newSearch(request)
+		s := t.newSearch(request) // s.visit runs the scheduler's filters, and reports whether a node passes
 		isFeasibleAlternative := func(n *cluster.NodeInfo) bool { return n.Name != diskNode.Name && s.visit(n) }
 		if chosen.Name == diskNode.Name && !slices.ContainsFunc(t.overlay.Order, isFeasibleAlternative) {
 			continue
@@ -76,8 +76,10 @@ func (t *trial) findHolder(request *Request, claim types.NamespacedName) (*clust
 		}
 	}
 
-	c := t.overlay.NewCycle(request, "")
-	// The two indexes are never pruned, so they only say where to look. Mounts shows which Pods are still there.
+	// mountedBefore indexes the Pods of the snapshot, and mountedSince the new Pods of this trial. Neither is ever
+	// pruned, so they only say where to look. Mounts shows which Pods are still there.
+	const termsOfAllNamespaces = ""
+	c := t.overlay.NewCycle(request, termsOfAllNamespaces)
 	for _, name := range slices.Concat(t.mountedBefore[claim], t.mountedSince[claim]) {
 		node := t.overlay.NodeOf(name)
 		for _, p := range c.Mounts(node) {
@@ -134,7 +136,8 @@ func (r *rollout) dismissUncertainDiskWait() {
 		return
 	}
 
-	waitsForOwnPod := slices.ContainsFunc(r.toDelete, func(i int) bool { return r.Replicas[i].Old.Object.Name == wait.reason.Blocking.Name })
+	holdsDisk := func(replica int) bool { return r.Replicas[replica].Old.Object.Name == wait.reason.Blocking.Name }
+	waitsForOwnPod := slices.ContainsFunc(r.toDelete, holdsDisk) // toDelete lists the replicas whose old Pod still runs
 	if wait.canUseDiskNode || !waitsForOwnPod {
 		r.addUnknown(wait.describe())
 		clear(r.failures)

@@ -47,14 +47,15 @@ func hasToleration(spec *corev1.PodSpec, key string, effect corev1.TaintEffect) 
 type Plugins struct {
 	added   bool // a Pod was seen to which ExtendedResourceToleration has added a toleration
 	omitted bool // a Pod was seen to which that plugin would have added one, and has not
-	// tainted holds the extended resources after which a node's NoSchedule taint is named. Copies share it.
+	// tainted holds the extended resources, such as nvidia.com/gpu, that are also the key of a NoSchedule taint on
+	// some node. Copies of a Plugins share the array, so it is clipped before each append.
 	tainted []string
 }
 
 // ObservePod records the evidence in a Pod. A Pod that has not been admitted has none.
 //
-// The plugin appends its toleration after the default ones, whereas an author's tolerations come
-// before them. A RuntimeClass appends its own there too.
+// The position of a toleration shows who added it. The author's tolerations come before the default ones.
+// Those of ExtendedResourceToleration and of a RuntimeClass come after them.
 func (p *Plugins) ObservePod(pod *corev1.Pod) {
 	if !wasAdmitted(pod) {
 		return
@@ -120,9 +121,9 @@ func applyResourceTolerations(spec *corev1.PodSpec, plugins Plugins) {
 // AssumeTolerations completes Admit where it is not known whether the API server runs
 // ExtendedResourceToleration. Call it after the mutating webhooks, which may add the same toleration.
 //
-// If a node's taint is named after a resource that the Pod requests and does not tolerate, it adds
-// the toleration and names the plugin in Unread. If the Pod then fits no node, it fits none without the plugin
-// either. If it fits, the result is unknown.
+// For example, the Pod requests nvidia.com/gpu, and does not tolerate a node's taint with that key.
+// AssumeTolerations adds the toleration and names the plugin in Unread. If the Pod then fits no node, it fits none
+// without the plugin either. If it fits, the result is unknown.
 func (r *Result) AssumeTolerations(pod *corev1.Pod, from Source) {
 	plugins := pluginsOf(from)
 	isKnown := plugins.added != plugins.omitted // there is evidence, and it is consistent

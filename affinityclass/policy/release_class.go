@@ -85,7 +85,7 @@ func Derive(c Choice) Derived {
 // selectClass returns the class and its source. The first case that applies decides:
 //
 //  1. A release for another cluster has no class.
-//  2. A child release inherits its parent's class, whatever it names itself.
+//  2. If the release has a parent with a class, it inherits that class, whatever it names itself.
 //  3. If an object in valuesFrom is missing, the class that the release names cannot be determined.
 //  4. A class that the release names applies, whether it is in valuesFrom or in the release itself.
 //  5. A class that came from the default is kept, even if the tenant's default has changed.
@@ -167,13 +167,11 @@ func previousClasses(c Choice, class string) []string {
 
 	// The current class is not a previous one, even if the release has returned to it.
 	list = slices.DeleteFunc(list, func(name string) bool {
-		if name == NoneBefore && class == "" {
-			return true
-		}
-		return name == class
+		stillHasNoClass := name == NoneBefore && class == ""
+		return name == class || stillHasNoClass
 	})
 
-	// Drop the oldest entries, except for the first.
+	// If the list is too long, drop the oldest entries after the first, which is the class that was last ready.
 	if extra := len(list) - maxPrevious; extra > 0 {
 		list = slices.Delete(list, 1, 1+extra)
 	}
@@ -202,7 +200,8 @@ func ReadDerived(labels, annotations map[string]string) Derived {
 // the Pod.
 func readPrevious(annotations map[string]string) []string {
 	text := annotations[PreviousAnnotation]
-	if text == "" || strings.Count(text, ",") >= maxPrevious {
+	entries := strings.Count(text, ",") + 1
+	if text == "" || entries > maxPrevious {
 		return nil
 	}
 

@@ -46,8 +46,8 @@ func (s *Snapshot) WithTenant(t Tenant) *Snapshot {
 }
 
 // hasTenant reports whether the snapshot already has these settings for the namespace.
-func (s *Snapshot) hasTenant(governs string, t *Tenant) bool {
-	before, ok := s.tenants.get(governs)
+func (s *Snapshot) hasTenant(namespace string, t *Tenant) bool {
+	before, ok := s.tenants.get(namespace)
 	if !ok {
 		return false
 	}
@@ -86,8 +86,11 @@ func (s *Snapshot) TenantNamespaces() []string { return s.tenants.names("") }
 
 // Below returns the sorted namespaces of all descendants of a namespace's tenant.
 func (s *Snapshot) Below(namespace string) []string {
+	// A descendant's namespace starts with that of its ancestor, as tenant-a-b does with tenant-a.
 	if namespace != rootNamespace {
 		return s.tenants.names(namespace + "-")
 	}
+
+	// The children of the root do not include its name, and every other tenant is below it.
 	return slices.DeleteFunc(s.TenantNamespaces(), func(name string) bool { return name == rootNamespace })
 }

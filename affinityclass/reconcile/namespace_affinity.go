@@ -101,11 +101,11 @@ func (v *Views) sync(ctx context.Context, writer client.Client) error {
 	// This call also clears the set of changed namespaces.
 	hasNewPlacements := v.Placements.takeChangedNamespaces()
 
-	var failures []error
+	var results []error // nil for each success; errors.Join drops those
 	if fullSync {
 		for namespace := range v.written {
 			if _, governed := current.Namespace(namespace); !governed {
-				failures = append(failures, v.remove(ctx, writer, namespace))
+				results = append(results, v.remove(ctx, writer, namespace))
 			}
 		}
 	}
@@ -113,11 +113,11 @@ func (v *Views) sync(ctx context.Context, writer client.Client) error {
 		if fullSync || hasNewPlacements[namespace] {
 			status := namespaceStatus(current, namespace, settings)
 			status.Placements = v.Placements.historyOf(namespace)
-			failures = append(failures, v.write(ctx, writer, namespace, status))
+			results = append(results, v.write(ctx, writer, namespace, status))
 		}
 	}
 
-	if err := errors.Join(failures...); err != nil {
+	if err := errors.Join(results...); err != nil {
 		v.requireFullSync() // the set of changed namespaces was cleared above
 		return err
 	}
@@ -232,7 +232,8 @@ func namespaceStatus(current *policy.Snapshot, namespace string, settings policy
 		}
 	}
 
-	// Show the annotations that the Namespace has, including those with an empty value.
+	// Show the annotations that the Namespace has, including those with an empty value. NoClusterDefault means that
+	// the default class annotation is empty, and Restricted that the allowed classes annotation is present.
 	if settings.DefaultClass != "" || settings.NoClusterDefault {
 		status.Annotations[policy.DefaultClassAnnotation] = settings.DefaultClass
 	}
@@ -253,7 +254,7 @@ func visibleExemptions(current *policy.Snapshot, namespace string) []v1alpha1.Na
 			continue
 		}
 
-		if spec.Namespaces != nil {
+		if spec.Namespaces != nil { // hide the other namespaces; nil means all of them, and names none
 			spec.Namespaces = []string{namespace}
 		}
 		spec.Usernames = slices.Clone(spec.Usernames)

@@ -18,7 +18,7 @@ import (
 )
 
 // This file stores the records of where Pods were scheduled in ConfigMaps, and deletes expired
-// records.
+// records. Placements.Bound adds a record to p.pending each time that a Pod is bound to a node.
 
 const (
 	maxRecordsPerConfigMap = 500     // a ConfigMap holds 1 MiB
@@ -29,7 +29,7 @@ const (
 // Run enables recording, and periodically stores new records and deletes expired ones. When ctx
 // ends, it stores the remaining records and returns.
 func (p *Placements) Run(ctx context.Context, writer client.Client, log logr.Logger) error {
-	p.setWorkTime(newWorkTimeLimiter()) // Bound records Pods only while it has a time budget
+	p.setWorkTime(newWorkTimeLimiter()) // enable recording: Bound needs a time budget
 
 	write := time.NewTicker(p.Every)
 	defer write.Stop()

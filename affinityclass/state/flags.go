@@ -19,7 +19,7 @@ import (
 func (o *Options) AddRules(f *pflag.FlagSet) {
 	o.AddFlags(f)
 
-	o.Binary.UnsatisfiableRequire = v1alpha1.Deny
+	o.Binary.UnsatisfiableRequire = v1alpha1.Deny // f.Var takes the current value as the flag's default
 	f.Var((*actionFlag)(&o.Binary.UnsatisfiableRequire), "unsatisfiable-require", "action for a Pod whose require_with_tag or require_without_tag currently matches no node: Deny (409) or Warn")
 	f.BoolVar(&o.Binary.RefuseWeights, "refuse-weights", false, "reject binary affinity values that use the deprecated weighted form")
 }
@@ -84,7 +84,7 @@ type platformLabelFlag policy.Scope
 // Set parses "key" or "key=value1,value2".
 func (p *platformLabelFlag) Set(text string) error {
 	key, values, _ := strings.Cut(text, "=")
-	if key == "" && text != "" {
+	if key == "" && text != "" { // an empty text is valid, and clears the label
 		return fmt.Errorf("%q has no key", text)
 	}
 

@@ -59,7 +59,7 @@ func stripNode(options Options, object client.Object) {
 		DeclaredFeatures: node.Status.DeclaredFeatures,
 		Conditions:       stripNodeConditions(node.Status.Conditions),
 	}
-	if options.Extent != TagsOnly {
+	if options.Extent != TagsOnly { // binary affinity does not read these fields
 		status.Images = node.Status.Images
 		status.Features = node.Status.Features
 		status.RuntimeHandlers = node.Status.RuntimeHandlers
@@ -81,7 +81,8 @@ func stripNodeConditions(conditions []corev1.NodeCondition) (ready []corev1.Node
 // an owner. A platform's Tenant may have any schema, so a value that is not a list of names is
 // decoded as an empty list, which allows nothing.
 func TenantShape() bounded.Shape {
-	// Or gives the JSON that replaces a value of the wrong type, and bounded.First selects a list's items.
+	// Or gives the JSON that replaces a value of the wrong type, and bounded.First selects the first 1,000 items
+	// of a list.
 	name := bounded.Shape{}.Or(`""`)
 	names := bounded.Shape{bounded.First: name}.Or("[]")
 
@@ -140,8 +141,9 @@ func stripToTags(pod *corev1.Pod) {
 		}
 		tags[key] = value
 	}
-	pod.Labels = tags
-	if len(tags) > maxTags {
+	if len(tags) <= maxTags {
+		pod.Labels = tags
+	} else {
 		pod.Labels = map[string]string{}
 		for _, key := range slices.Sorted(maps.Keys(tags))[:maxTags] {
 			pod.Labels[key] = tags[key]
@@ -153,9 +155,12 @@ func stripToTags(pod *corev1.Pod) {
 }
 
 // stripPod keeps the fields that affect the scheduling of other Pods: resources, priority, ports, volumes
-// and inter-Pod affinity. It also keeps the controller, because a DaemonSet's Pod does not block its
-// own replacement, and what shows which admission plugins run. A Pod that is still too large is
-// reduced to its tags and labelled as partly read.
+// and inter-Pod affinity. It also keeps:
+//
+//   - the controller reference, because a DaemonSet's Pod does not block its own replacement;
+//   - the tolerations and the runtimeClassName, if they show whether ExtendedResourceToleration is enabled.
+//
+// A Pod that is still too large is reduced to its tags and labelled as partly read.
 func stripPod(options Options, object client.Object) {
 	pod, ok := object.(*corev1.Pod)
 	if !ok {
@@ -166,8 +171,7 @@ func stripPod(options Options, object client.Object) {
 		return
 	}
 
-	// Read these before stripMeta, which drops the owners and the annotations. Evidence returns the
-	// fields from which package podmodel infers whether ExtendedResourceToleration is enabled.
+	// Read these before stripMeta, which drops the owners and the annotations.
 	owners := stripOwners(pod)
 	tolerations, runtimeClass := podmodel.Evidence(pod)
 	stripMeta(&pod.ObjectMeta)

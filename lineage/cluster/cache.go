@@ -16,7 +16,7 @@ type readResult struct {
 	err    error
 	begun  Ticket    // when the read began, for comparing with the start of a review
 	at     time.Time // when the request was sent, for expiry; zero if none was sent
-	// checked is when a cached entry was last read, or a refresh of it last failed.
+	// checked is set only in a cached entry. It starts equal to at, and postpone advances it when a refresh fails.
 	checked time.Time
 }
 
@@ -59,8 +59,8 @@ func (m *ownerCache) add(ref lineage.Ref, read readResult) {
 		return
 	}
 
-	// The key must equal the owner reference with which a child will ask. That has a UID, and no Into, which only a
-	// reference from a Flux label has.
+	// A child will look the entry up by its ownerReference, so the key must have that form. A reference that came
+	// from a Flux label differs from it in two fields: it lacks the UID, and it has Into set.
 	ref.UID = read.object.UID
 	ref.Into = ""
 	if ref.UID != "" && read.object.Size() <= maxCachedOwnerSize {

@@ -28,10 +28,10 @@ type Shares struct {
 type namespaceLimiter struct {
 	reads       *rate.Limiter
 	slots       chan struct{} // a semaphore for the reads in flight
-	discoveries *rate.Limiter
+	discoveries *rate.Limiter // API discoveries that are triggered by an unknown kind
 }
 
-// NewShares returns Shares that apply the given limits to each namespace.
+// NewShares returns Shares that apply the given limits to each namespace. A limit of zero gets its default.
 func NewShares(each Share) *Shares {
 	each = Share{
 		QPS:          cmp.Or(each.QPS, 50),
@@ -50,13 +50,14 @@ func NewShares(each Share) *Shares {
 
 // limiterFor returns the limiter of a namespace, and creates it on first use.
 func (s *Shares) limiterFor(namespace string) *namespaceLimiter {
+	key := namespace
 	if s.limits.Holder != nil {
-		namespace = s.limits.Holder(namespace)
+		key = s.limits.Holder(namespace) // several namespaces may share one limiter
 	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if limiter, ok := s.limiters.Get(namespace); ok {
+	if limiter, ok := s.limiters.Get(key); ok {
 		return limiter
 	}
 
@@ -65,7 +66,7 @@ func (s *Shares) limiterFor(namespace string) *namespaceLimiter {
 		slots:       make(chan struct{}, max(1, s.limits.Concurrency)),
 		discoveries: rate.NewLimiter(rate.Every(discoveryRefillInterval), s.limits.RefreshBurst),
 	}
-	s.limiters.Add(namespace, limiter)
+	s.limiters.Add(key, limiter)
 	return limiter
 }
 

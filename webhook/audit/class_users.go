@@ -80,19 +80,20 @@ func (r *Replica) CountClassUsers(ctx context.Context, class string) (workloads,
 
 	// A Pod that has the class only as the cluster's default can be replaced without it, so it must not count.
 	// Evaluate the Pods in a copy of the State in which the class is not the default.
-	known := r.State.Fork()
-	if stored, ok := state.Object[*v1alpha1.AffinityClass](known, state.AffinityClass, types.NamespacedName{Name: class}); ok {
+	forked := r.State.Fork()
+	if stored, ok := state.Object[*v1alpha1.AffinityClass](forked, state.AffinityClass, types.NamespacedName{Name: class}); ok {
 		unmarked := stored.DeepCopy()
 		delete(unmarked.Annotations, policy.IsDefaultClassAnnotation)
-		if err := known.Set(state.AffinityClass, unmarked); err != nil {
+		if err := forked.Set(state.AffinityClass, unmarked); err != nil {
 			return 0, 0, err
 		}
 	}
 
-	evaluator := r.newEvaluator(known)
-	scanner := NewScanner(known, evaluator.Kinds)
+	evaluator := r.newEvaluator(forked)
+	scanner := NewScanner(forked, evaluator.Kinds)
 	scanner.inventory.MaxBytes = maxPodBytes
-	err = Pods(ctx, r.Config, "", func(pod Pod) error {
+	const allNamespaces = ""
+	err = Pods(ctx, r.Config, allNamespaces, func(pod Pod) error {
 		if _, governed := evaluator.Mode(pod.Namespace); !governed {
 			return nil
 		}
@@ -103,6 +104,9 @@ func (r *Replica) CountClassUsers(ctx context.Context, class string) (workloads,
 	}
 
 	users, unknown, err := scanner.ClassUsers(ctx, evaluator)
+	if err != nil {
+		return 0, 0, err
+	}
 	for _, user := range users[class] {
 		pods += user.Pods
 	}

@@ -1,7 +1,7 @@
 package fix
 
-// Kind identifies a kind of change. The test of the advice needs a case or an exception for each
-// constant of this type.
+// Kind identifies a kind of change. Each constant of this type needs a test case in
+// test/integration/cli/advice, or an entry in the needsPerson table there.
 type Kind string
 
 // The kinds that can have a Command or a Patch.

@@ -30,6 +30,7 @@ func (a *auditor) constrainPlaceholder() {
 	}
 
 	a.report.Bound = map[string]types.NamespacedName{}
+	// The placeholder may run on another node, or on a new node of the candidate's type.
 	nodes := append(a.otherNodes(), a.newNodeLike(a.candidate.Node))
 	otherNodesMayShare := func(key string) bool { return key != v1.LabelHostname && !identifiesNode(a.candidate.Node, key) }
 
@@ -70,16 +71,16 @@ func (a *auditor) tolerateDestinations() {
 	}
 
 	nodes := a.otherNodes()
-	slices.SortFunc(nodes, func(a, b *v1.Node) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(nodes, func(x, y *v1.Node) int { return cmp.Compare(x.Name, y.Name) })
 	for _, node := range nodes {
-		taints := p.Lasting(node.Spec.Taints)
-		lacksToleration := func(r *placement.Request) bool { return !r.Admits(taints) }
+		permanentTaints := p.Lasting(node.Spec.Taints)
+		lacksToleration := func(r *placement.Request) bool { return !r.Admits(permanentTaints) }
 		if !matchesAnyTerm(node, p.derivedTerms) || slices.ContainsFunc(a.requests, lacksToleration) {
 			continue
 		}
 
 		// Add the taints that the placeholder does not tolerate yet.
-		for _, taint := range taints {
+		for _, taint := range permanentTaints {
 			same := func(t v1.Taint) bool { return t.MatchTaint(&taint) && t.Value == taint.Value }
 			if !slices.ContainsFunc(p.derivedTaints, same) && !slices.ContainsFunc(a.candidate.Node.Spec.Taints, same) {
 				p.derivedTaints = append(p.derivedTaints, taint)

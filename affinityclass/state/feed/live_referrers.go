@@ -82,6 +82,7 @@ func (p *Policies) namespaceReferrers(ctx context.Context, class string) ([]stri
 
 	var names []string
 	err := Cluster{Reader: p.reader}.Each(ctx, Metadata(state.Namespace.WithVersion("v1")), func(object client.Object) error {
+		// The scope and the labels decide whether the namespace is governed, which does not matter here.
 		settings, _ := policy.Scope{}.ReadMetadata(object.GetName(), nil, object.GetAnnotations())
 		if slices.Contains(settings.Classes(), class) {
 			names = append(names, "Namespace "+object.GetName())
@@ -127,9 +128,9 @@ func (p *Policies) underivedReferrers(ctx context.Context, class string, limit i
 	return names, nil
 }
 
-// Subtenants lists, live, the Tenants in a namespace, charged to its tenant's quota. A tenant
-// controls their number and size, so only limit of them are read, and the total comes from the API
-// server's remaining item count.
+// Subtenants lists the Tenants in a namespace from the API server, under the rate limits of the namespace's tenant.
+// It returns up to limit names, and the total count. A tenant controls the number and size of those objects, so
+// where possible only limit of them are read, and the total comes from the API server's remaining item count.
 func (p *Policies) Subtenants(ctx context.Context, namespace string, limit int) (names []string, total int, err error) {
 	leave, err := p.tenantLimits.Enter(ctx, namespace)
 	if err != nil {
@@ -162,12 +163,14 @@ const releasePageSize = 50
 // noLimit makes listTenants read all Tenants.
 const noLimit = 0
 
-// listTenants lists up to limit Tenants from the API server. A cluster that does not serve the kind has none.
+// listTenants lists up to limit Tenants from the API server. It ignores limit if the Tenants are read from
+// HelmReleases. A cluster that does not serve the kind has none.
 func (p *Policies) listTenants(ctx context.Context, namespace string, limit int) (listedTenants, error) {
+	readsAll := limit == noLimit
 	options := []client.ListOption{client.InNamespace(namespace)}
 	if p.tenantSource() == state.FromReleases {
 		options = append(options, client.MatchingLabels{lineage.LabelApplicationKind: state.Tenant.Kind}, client.Limit(releasePageSize))
-		limit = noLimit // some labelled releases may not be Tenants, so the API server cannot count the rest
+		readsAll = true // some labelled releases may not be Tenants, so the API server cannot count the rest
 	} else {
 		ctx = withListShape(ctx, bounded.Shape{"metadata": nameOnlyShape, "spec": state.TenantShape()["spec"]})
 	}
@@ -184,7 +187,7 @@ func (p *Policies) listTenants(ctx context.Context, namespace string, limit int)
 		}
 		return nil
 	}
-	if limit == noLimit {
+	if readsAll {
 		err = Cluster{Reader: p.reader}.Each(ctx, list, keep, options...)
 	} else {
 		listErr := p.reader.List(ctx, list, append(options, client.Limit(limit))...)

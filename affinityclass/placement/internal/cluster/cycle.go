@@ -16,9 +16,12 @@ import (
 // cycle in kube-scheduler. That Pod is also called the request. It may instead be a Machine, which is a Kairon
 // virtual machine.
 //
-// A Cycle also collects why its result may be incomplete. Plugins call Unread for a kind of object that they
-// need, and Unsure for a feature that they cannot evaluate. After the plugins have run, the caller reads
-// those records with Lacking and Unmodelled.
+// A Cycle also collects why its result may be incomplete. The plugins record the reasons, and the caller reads
+// them after the plugins have run:
+//
+//	reason                                     recorded by   read by
+//	a kind of object that the snapshot lacks   Unread        Lacking (all kinds), Lacks (one kind)
+//	a feature that a plugin cannot evaluate    Unsure        Unmodelled
 type Cycle struct {
 	*Overlay
 	Pod       *podinfo.PodInfo
@@ -141,14 +144,16 @@ func (c *Cycle) sumOthers(n *NodeInfo) *Load {
 // Neighbouring returns the number of other Pods on the node for a Pod, and of other running Machines
 // for a Machine. With CountPods, a Machine counts both.
 func (c *Cycle) Neighbouring(n *NodeInfo) int64 {
-	all := c.Others(n).Count
-	switch {
-	case c.Pod.Kind == podinfo.Pod:
-		return all
-	case c.CountPods:
-		return all - n.stopped
+	if c.Pod.Kind == podinfo.Pod {
+		return c.Others(n).Count
 	}
-	return all - n.stopped - n.pods.Count
+
+	// For a Machine, Others counts the Pods and the other Machines, including those that are powered off.
+	podsAndRunningMachines := c.Others(n).Count - n.stopped
+	if c.CountPods {
+		return podsAndRunningMachines
+	}
+	return podsAndRunningMachines - n.pods.Count
 }
 
 // replacedOn returns the Pod on n that the request would replace, or nil.
@@ -200,8 +205,8 @@ func (s *Snapshot) Expected(r *podinfo.PodInfo) bool {
 	return matches && r.Admits(n.Taints)
 }
 
-// Unread reports whether a kind was not loaded. If so, it records that the result depends on the
-// kind.
+// Unread reports whether a kind was not loaded. If so, it also records that the result depends on the
+// kind, so a plugin should call it only for a kind that it needs.
 func (c *Cycle) Unread(kind ObjectKind) bool {
 	if c.Storage.Read(kind) {
 		return false
@@ -223,27 +228,36 @@ func (c *Cycle) Lacking() []string {
 	return slices.Compact(names)
 }
 
-// Lacks reports whether Unread recorded the kind.
+// Lacks reports whether Unread recorded the kind. Unlike Unread, it records nothing.
 func (c *Cycle) Lacks(kind ObjectKind) bool { return c.unread[kind] }
 
 // Unmodelled returns the features that the request uses and no stage evaluates in this snapshot.
 func (c *Cycle) Unmodelled() []string {
-	matters := maps.Clone(c.unmodelled)
+	// Start with what the plugins recorded with Unsure, and what the Pod's spec uses.
+	features := maps.Clone(c.unmodelled)
 	for _, name := range c.Pod.Unmodelled {
-		matters[name] = true
+		features[name] = true
 	}
 
-	// Whether these features matter depends on the cluster.
-	// A false entry removes the feature, even if the Pod uses it.
-	if slices.Contains(c.Pod.Unmodelled, podinfo.Eviction) {
-		matters[podinfo.Eviction] = c.hasExpiringToleration()
+	// Whether the following features matter depends on the cluster too.
+	if slices.Contains(c.Pod.Unmodelled, podinfo.Eviction) && !c.hasExpiringToleration() {
+		delete(features, podinfo.Eviction)
 	}
-	matters[podinfo.Allocation] = matters[podinfo.Allocation] || c.mayNeedDevices()
-	matters[podinfo.Preemption] = c.mayPreempt(matters[podinfo.Preemption])
-	matters["scheduled Pods that are too large to read"] = slices.ContainsFunc(c.partlyRead, c.isNeighbour)
+	if !features[podinfo.Allocation] && c.mayNeedDevices() {
+		features[podinfo.Allocation] = true
+	}
 
-	maps.DeleteFunc(matters, func(_ string, used bool) bool { return !used })
-	return slices.Sorted(maps.Keys(matters))
+	hasPriority := features[podinfo.Preemption] // so far, the entry only says that the Pod declares a priority
+	if c.mayPreempt(hasPriority) {
+		features[podinfo.Preemption] = true
+	} else {
+		delete(features, podinfo.Preemption)
+	}
+
+	if slices.ContainsFunc(c.partlyRead, c.isNeighbour) {
+		features["scheduled Pods that are too large to read"] = true
+	}
+	return slices.Sorted(maps.Keys(features))
 }
 
 // mayPreempt reports whether the scheduler might evict Pods to make room for this one. hasPriority is
@@ -275,6 +289,7 @@ func (c *Cycle) mayNeedDevices() bool {
 func (c *Cycle) hasExpiringToleration() bool {
 	lasting := slices.DeleteFunc(slices.Clone(c.Pod.Tolerations), podinfo.Expires)
 	return slices.ContainsFunc(c.Order, func(n *NodeInfo) bool {
+		// untoleratedLater holds the taints that would evict the Pod once its limited tolerations have expired.
 		untoleratedLater := podinfo.Untolerated(n.Taints, lasting, v1.TaintEffectNoExecute)
 		untoleratedNow := podinfo.Untolerated(untoleratedLater, c.Pod.Tolerations, v1.TaintEffectNoExecute)
 		return len(untoleratedLater) > len(untoleratedNow)

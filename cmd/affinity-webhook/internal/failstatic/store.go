@@ -26,7 +26,7 @@ const writeTimeout = 10 * time.Second
 type storedObject struct {
 	digest          [sha256.Size]byte
 	resourceVersion string // empty if there is no object
-	compact         bool
+	compact         bool   // it is in the compact format
 }
 
 func newObject(namespace string) *unstructured.Unstructured {
@@ -80,7 +80,7 @@ func (w *worker) store(ctx context.Context, spec *decisions.Spec) error {
 		w.stored.Store(next)
 		return nil
 	case apierrors.IsForbidden(err), apierrors.IsInvalid(err), apierrors.IsBadRequest(err), apierrors.IsRequestEntityTooLargeError(err):
-		// A retry would fail too, and the stored decisions may admit Pods that the server now denies.
+		// A retry would fail too. Delete the stored decisions, because they may admit Pods that the server now denies.
 		return errors.Join(err, w.remove(ctx, w.namespace))
 	}
 	return err
@@ -96,15 +96,16 @@ func (w *worker) replace(ctx context.Context, spec json.RawMessage) (string, err
 
 	object := newObject(w.namespace)
 	object.Object["spec"] = spec
-	// Only the server may create the object, so a restore from a backup would be denied.
+	// Keep the object out of backups. Only the server may create it, so restoring it would be denied.
 	object.SetLabels(map[string]string{"velero.io/exclude-from-backup": "true"})
 
 	existing := &metav1.PartialObjectMetadata{}
 	existing.SetGroupVersionKind(decisions.Kind)
 	err := w.Reader.Get(ctx, client.ObjectKeyFromObject(object), existing)
-	if apierrors.IsNotFound(err) {
+	switch {
+	case apierrors.IsNotFound(err):
 		err = w.Client.Create(ctx, object)
-	} else if err == nil {
+	case err == nil:
 		object.SetResourceVersion(existing.ResourceVersion)
 		err = w.Client.Update(ctx, object)
 	}

@@ -19,6 +19,7 @@ import (
 // IsUnchanged reports whether applying a manifest is known to leave the stored object as it is, apart from
 // metadata that cannot affect placement.
 func IsUnchanged(storedJSON []byte, d *manifest.Document) bool {
+	// Applying a manifest can have several possible results, and each of them must equal the stored object.
 	stored, results, err := new(Merger).mergeAll(storedJSON, d)
 	if err != nil {
 		return false
@@ -31,7 +32,8 @@ func IsUnchanged(storedJSON []byte, d *manifest.Document) bool {
 func isEquivalent(a, b *object) bool {
 	a = withoutDescriptiveMetadata(a)
 	b = withoutDescriptiveMetadata(b)
-	if differences(a.Object, b.Object, "") == nil {
+	const rootPath = ""
+	if differences(a.Object, b.Object, rootPath) == nil {
 		return true
 	}
 
@@ -48,11 +50,12 @@ func withoutDescriptiveMetadata(original *object) *object {
 	result := original.DeepCopy()
 	delete(result.Object, "metadata")
 
-	// Labels give the zone of a volume, and an annotation makes a StorageClass the default. An operator may read
-	// any key of its resource.
+	// Labels and annotations matter only for storage and for custom resources. Labels give the zone of a volume,
+	// and an annotation makes a StorageClass the default. An operator may read any key of its resource.
 	kind := original.GroupVersionKind()
 	isStorage := kind.GroupKind() == state.PersistentVolume || kind.GroupKind() == state.StorageClass
-	if scheme.Scheme.Recognizes(kind) && !isStorage {
+	isBuiltIn := scheme.Scheme.Recognizes(kind)
+	if isBuiltIn && !isStorage {
 		return result
 	}
 

@@ -14,19 +14,19 @@ import (
 // jq expression is true of the report. It returns standard error.
 func ExpectJSON(t *testing.T, stdin string, wantCode int, expression string, args ...string) (stderr string) {
 	t.Helper()
-	code, out, errs := Invoke(t, stdin, slices.Concat(args, []string{"-o", "json"})...)
+	code, stdout, stderr := Invoke(t, stdin, slices.Concat(args, []string{"-o", "json"})...)
 
 	if code != wantCode {
-		t.Errorf("affinityctl %v: exit status %d, want %d:\n%s%s", args, code, wantCode, out, errs)
+		t.Errorf("affinityctl %v: exit status %d, want %d:\n%s%s", args, code, wantCode, stdout, stderr)
 	}
-	if err := CheckJQ(expression, out); err != nil {
-		t.Errorf("affinityctl %v: %s: %v:\n%s%s", args, expression, err, out, errs)
+	if err := CheckJQ(expression, stdout); err != nil {
+		t.Errorf("affinityctl %v: %s: %v:\n%s%s", args, expression, err, stdout, stderr)
 	}
-	return errs
+	return stderr
 }
 
-// CheckJQ returns an error unless the jq expression yields a value, and none that is false
-// or null.
+// CheckJQ evaluates a jq expression on a JSON document. It returns an error if the expression yields no value,
+// or if any of its values is false or null.
 func CheckJQ(expression, document string) error {
 	query, err := gojq.Parse(expression)
 	if err != nil {

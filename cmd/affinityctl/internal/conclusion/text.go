@@ -30,6 +30,7 @@ func Points(record *audit.WorkloadRecord) []audit.Conclusion {
 // Phrase describes a conclusion about one workload, such as "new Pods would be denied (ContractBroken)".
 func Phrase(c audit.Conclusion) string { return phraseFor(c, "new Pods") }
 
+// phraseFor is like Phrase, with other words for the affected Pods, such as "2 of 3 Pods".
 func phraseFor(c audit.Conclusion, pods string) string {
 	text := strings.Replace(rowOf(c).phrase, "{pods}", pods, 1)
 	if c.Reason == "" {
@@ -76,7 +77,7 @@ func Headline(all []audit.Conclusion) string {
 // that the workload has.
 func Entry(title string, pods int, points []audit.Conclusion, width int) string {
 	var b strings.Builder
-	printed := map[string]bool{} // fixes
+	printedFixes := map[string]bool{}
 	prefix := title + ": "
 	for _, c := range points {
 		b.WriteString(output.Wrap(prefix+phraseFor(c, affectedPods(c.Pods, pods)), width, 4))
@@ -85,15 +86,16 @@ func Entry(title string, pods int, points []audit.Conclusion, width int) string 
 		}
 
 		fix := output.Fix(c.Fixes, "  ", width)
-		if !printed[fix] {
+		if !printedFixes[fix] {
 			b.WriteString(fix)
-			printed[fix] = true
+			printedFixes[fix] = true
 		}
 		prefix = "  also: "
 	}
 	return b.String()
 }
 
+// affectedPods names the Pods that a point is about. A point that affects no existing Pod is about future ones.
 func affectedPods(count, total int) string {
 	switch {
 	case count == 0:

@@ -21,6 +21,7 @@ const maxHelpWidth = 80
 // mainCommands are those that a new user needs, in the order of the top-level help.
 var mainCommands = []string{"status", "why", "classes", "adopt", "check"}
 
+// helpWidth returns the width of the terminal, up to maxHelpWidth. If that width is unknown, it returns maxHelpWidth.
 func helpWidth(w io.Writer) int { return min(cmp.Or(output.Width(w), maxHelpWidth), maxHelpWidth) }
 
 func printHelp(cmd *cobra.Command, _ []string) {
@@ -54,6 +55,9 @@ func printHelp(cmd *cobra.Command, _ []string) {
 		b.WriteString("\n" + output.Wrap("Server settings (read from the cluster; set them for files, or to override):", width, 0))
 		b.WriteString(formatFlags(overrides, width))
 	}
+
+	// Refer to the connection flags instead of listing them. The top-level help does so too, directly below its
+	// other hint, so it needs no empty line.
 	if connection.HasFlags() {
 		b.WriteString("\n")
 	}
@@ -81,7 +85,7 @@ func writeCommands(b *strings.Builder, parent *cobra.Command, width int) {
 	}
 
 	title := "Available Commands"
-	described := byGroup[""]
+	described := byGroup[""] // the commands that are in no group
 	if !parent.HasParent() {
 		title = "Main Commands"
 		described = mainCommands
@@ -139,7 +143,8 @@ func reflowDefinitions(list string, width int) string {
 	return b.String()
 }
 
-// formatFlags is like pflag's FlagUsagesWrapped, which stops wrapping at a long word.
+// formatFlags returns the help of the flags, wrapped at width. It replaces pflag's FlagUsagesWrapped, because that
+// stops wrapping at a long word.
 func formatFlags(flags *pflag.FlagSet, width int) string {
 	return reflowDefinitions(flags.FlagUsages(), width)
 }
@@ -164,7 +169,8 @@ func splitFlags(cmd *cobra.Command) (own, overrides, connection *pflag.FlagSet) 
 	return own, overrides, connection
 }
 
-// newOptions returns the command that lists the connection flags of example.
+// newOptions returns the command that lists the connection flags. It takes them from example, which may be any
+// command that reads a cluster.
 func newOptions(example *cobra.Command) *cobra.Command {
 	return &cobra.Command{
 		Use:   "options",

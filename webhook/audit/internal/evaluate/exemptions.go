@@ -27,11 +27,11 @@ import (
 func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
 	// 1. If the exemptions could not be read, check whether any exemption at all could admit the Pod. Input files
 	// that contain no exemption count as having none.
-	missing := e.State.Unread("", state.AffinityExemption)
-	mayExist := missing != nil && !errors.Is(missing, state.ErrNotInFiles)
+	readErr := e.State.Unread("", state.AffinityExemption) // the kind is cluster-scoped
+	mayExist := readErr != nil && !errors.Is(readErr, state.ErrNotInFiles)
 	if mayExist && exemptsCreator(ctx, e.exemptAllReviewer, request, assumed.AnyUser) {
-		v.Facts.Err = missing
-		return withUnknownCreator(v, "cannot determine whether an AffinityExemption covers it: "+missing.Error())
+		v.Facts.Err = readErr
+		return withUnknownCreator(v, "cannot determine whether an AffinityExemption covers it: "+readErr.Error())
 	}
 
 	if e.hasExplicitCreator() { // the review has already applied the exemptions of that account
@@ -39,8 +39,8 @@ func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request
 	}
 
 	// 2. For a running workload, the creator can often be inferred.
-	if settled, ok := e.applyRunningExemption(request, v); ok {
-		return settled
+	if revised, isFinal := e.applyRunningExemption(request, v); isFinal {
+		return revised
 	}
 
 	// 3. The creator is unknown, so the verdict is too if any exempt user could create the Pod.
@@ -91,10 +91,10 @@ func (e *Evaluator) checkInjectionExemptions(ctx context.Context, request *revie
 
 			// The reason is Exempt only if the Pod violates something. A Pod that would merely have got an optional
 			// default class violates nothing, so the only sign of its exemption is that it is no longer injected.
-			exempt := e.WithCreator(ExampleUsername(account)).evaluate(ctx, &created)
-			escapesDefault := exempt.Kind == review.NotGoverned && exempt.Facts.Injection == nil
-			if exempt.Reason == review.Exempt || escapesDefault {
-				return exempt
+			asAccount := e.WithCreator(ExampleUsername(account)).evaluate(ctx, &created)
+			escapesDefault := asAccount.Kind == review.NotGoverned && asAccount.Facts.Injection == nil
+			if asAccount.Reason == review.Exempt || escapesDefault {
+				return asAccount
 			}
 		}
 	}
@@ -189,6 +189,7 @@ func (e *Evaluator) applyRunningExemption(request *review.Request, v review.Verd
 
 	exemption := e.findExemption(request, v.Facts.Labels)
 	if exemption == nil {
+		// The denial is final only if the creator is known. Another creator might be exempt.
 		creatorIsKnown := builtInCreators(request) != nil
 		return v, creatorIsKnown
 	}

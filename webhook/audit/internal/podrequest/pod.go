@@ -15,14 +15,15 @@ import (
 // ForPod returns the request for a Pod in JSON, with its binary affinity terms added.
 func ForPod(namespace string, object []byte) (*review.Request, error) {
 	request := &review.Request{Namespace: namespace}
-	if err := bounded.Unmarshal(object, &request.Pod, 0); err != nil {
+	if err := bounded.Unmarshal(object, &request.Pod, 0); err != nil { // depth 0 limits the size of the whole Pod
 		return nil, fmt.Errorf("read Pod: %w", err)
 	}
 
+	// If the terms cannot be added, Completed returns the Pod without them. The request is then returned with the error.
 	var err error
 	request.Pod, err = Completed(request.Pod)
-	request.Pod.Spec.Host = decoded.IsHostPod(object)
-	request.Stored = request.Pod.Metadata.UID != ""
+	request.Pod.Spec.Host = decoded.IsHostPod(object) // decoding saw only hostNetwork, and not the hostPath volumes
+	request.Stored = request.Pod.Metadata.UID != ""   // the API server assigns the UID
 	if devices := fixbuilder.Devices(object); len(devices) > 0 {
 		request.Devices = func() []string { return devices }
 	}

@@ -18,8 +18,8 @@ import (
 )
 
 // This file holds what the advice needs to know about a Pod: who wrote which of its fields, what controls it, and
-// whether injection reaches it. Injection is the mutating webhook adding a class's constraints to a Pod, and d.Record
-// lists what it has added. The Pod is a workload's template if d.Template is set.
+// whether injection reaches it. Injection is the mutating webhook adding a class's constraints to a Pod.
+// Description.Record lists what it has added. The Pod is a workload's template if Description.Template is set.
 
 // adviser chooses the cause and the fixes for a Pod that has a problem.
 type adviser struct {
@@ -49,7 +49,7 @@ func newAdviser(d *gather.Description) *adviser {
 		decoded.Edit(&a.written, d.Record.Revert)
 	}
 	isPod := d.Template == nil
-	hasAutomaticTolerations := isPod || d.Defaulted
+	hasAutomaticTolerations := isPod || d.Defaulted // Defaulted marks a template that was given them
 	if hasAutomaticTolerations {
 		a.written.Spec.Tolerations = slices.DeleteFunc(slices.Clone(a.written.Spec.Tolerations), a.isAutomatic)
 	}
@@ -72,7 +72,8 @@ func onceOrNothing[T any](list func() []T) func() []T {
 	return sync.OnceValue(list)
 }
 
-// isAutomatic reports whether the API server or the DaemonSet controller adds a toleration to Pods.
+// isAutomatic reports whether the API server or the DaemonSet controller adds a toleration to Pods. Both use keys
+// under node.kubernetes.io. Those of the API server are recognized by their tolerationSeconds.
 func (a *adviser) isAutomatic(t corev1.Toleration) bool {
 	const defaultSeconds = 300
 	hasDefaultSeconds := t.TolerationSeconds != nil && *t.TolerationSeconds == defaultSeconds
@@ -122,7 +123,8 @@ func (a *adviser) isLarge() bool {
 	return size > maxElements
 }
 
-// isPinned reports whether explainPinned has removed the name of a node, so that a fix must remove it too.
+// isPinned reports whether a fix must remove the name of a node from the Pod. That is so once explainPinned has
+// removed the name from a.unpinned. For a Pod that may use its node, the result is always false.
 func (a *adviser) isPinned() bool {
 	return a.written.Spec.NodeName != a.unpinned.Spec.NodeName ||
 		!decoded.SameTerms(decoded.Required(&a.written), decoded.Required(&a.unpinned))
@@ -164,12 +166,14 @@ func (a *adviser) namesOwnClass() bool {
 
 // admittedByKueue reports whether Kueue has added the node labels and tolerations of a flavor to the Pod.
 func (a *adviser) admittedByKueue() bool {
-	own := a.Pod.Metadata.Labels
-	ungatedByKueue := a.Kind == gather.GateRemoval && own[decoded.KueueQueueLabel] != ""
-	return own["kueue.x-k8s.io/podset"] != "" || own["kueue.x-k8s.io/local-queue-name"] != "" || ungatedByKueue
+	podLabels := a.Pod.Metadata.Labels
+	labelledByKueue := podLabels["kueue.x-k8s.io/podset"] != "" || podLabels["kueue.x-k8s.io/local-queue-name"] != ""
+	ungatedByKueue := a.Kind == gather.GateRemoval && podLabels[decoded.KueueQueueLabel] != ""
+	return labelledByKueue || ungatedByKueue
 }
 
-// runtimeClassBehind returns the Pod's RuntimeClass if that adds something which the edit removes.
+// runtimeClassBehind returns the name of the Pod's RuntimeClass if that adds a nodeSelector entry or a toleration
+// which the edit removes. Otherwise it returns "".
 func (a *adviser) runtimeClassBehind(e *podEdit) string {
 	name := cmp.Or(a.RuntimeClass.Name, a.Pod.Spec.RuntimeClassName)
 	if name == "" {

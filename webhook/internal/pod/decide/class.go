@@ -11,15 +11,15 @@ import (
 
 // classResult is the result of the class rule.
 type classResult struct {
-	violations []Violation
-	violated   []*affinityclass.Class // the classes that those violations concern
+	violations []Violation            // one class may have several
+	violated   []*affinityclass.Class // the classes that have at least one violation
 	changing   bool                   // a class change is in progress, and the Pod still satisfies only the previous class
 }
 
 // checkClasses applies the class rule. A Pod that belongs to several releases must satisfy all their classes.
 func checkClasses(d *gather.Description, constraints *affinityclass.Asked) (result classResult) {
 	for _, class := range d.Compiled {
-		proofs := constraints.Breaks(class)
+		proofs := constraints.Breaks(class) // one for each requirement of the class that the Pod does not guarantee
 		if len(proofs) == 0 {
 			continue
 		}
@@ -44,6 +44,7 @@ func satisfiesFormer(d *gather.Description, constraints *affinityclass.Asked, cl
 			return true // the Pod had no class before, so any constraints will do
 		}
 
+		// A previous class that is missing or invalid cannot be satisfied.
 		former, err := d.Policy.Class(name)
 		if err == nil && len(constraints.Breaks(former)) == 0 {
 			return true

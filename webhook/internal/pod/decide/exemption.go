@@ -24,14 +24,17 @@ func FindExemption(d *gather.Description) *affinityclass.Exemption {
 
 	creation := affinityclass.Creation{Namespace: d.Namespace, Controller: d.Controller(), Labels: d.ExemptionLabels()}
 	creators := []string{d.Creator.Username}
-	// For a template, d.Creator is the user who applies the workload. Only if Maker is set has the caller already
-	// replaced that user with the creator of the Pods.
+	// For a template, d.Creator is the user who applies the workload. A caller that has already replaced
+	// that user with the creator of the Pods sets Maker, the kind of the Pods' controller.
 	needsPodCreator := d.Template != nil && d.Maker == nil
 	if needsPodCreator {
-		// Only the controller creates the Pods of a built-in workload, not the user who applies it.
 		creation.Controller = new(podController(d.Template.Owner.GroupKind))
+
+		// Only the controller creates the Pods of a built-in workload, so try each account that it may run as.
+		// If the workload comes from one of those accounts, that account is the one in use.
 		controllerUsers := lookup.Creators(*creation.Controller)
-		if controllerUsers != nil && !slices.Contains(controllerUsers, d.Creator.Username) {
+		isBuiltIn := controllerUsers != nil
+		if isBuiltIn && !slices.Contains(controllerUsers, d.Creator.Username) {
 			creators = controllerUsers
 		}
 	}

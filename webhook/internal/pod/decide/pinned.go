@@ -18,7 +18,10 @@ import (
 // namespaces. A Pod with spec.nodeName bypasses the scheduler and NoSchedule taints, so the other rules are not enough.
 //
 // The other rules still apply. If the Pod may use its node, the mutating webhook adds the constraints that
-// satisfy them, and the kubelet checks those against the node's labels. The exception is provenByNode.
+// satisfy them, and the kubelet checks those against the node's labels. In warn and audit mode without injection
+// the webhook adds nothing, so provenByNode accepts the Pod because of its node alone.
+//
+// The fence is the set of nodes in the classes that the namespace's allow-list names.
 
 // NodeFit says how a node relates to a Pod's classes, its fence and the reserved nodes.
 type NodeFit struct {
@@ -28,7 +31,8 @@ type NodeFit struct {
 	Outside []*affinityclass.Class
 	// FenceClass is a class of the allow-list that contains the node, or nil.
 	FenceClass *affinityclass.Class
-	// Open is set if the node is inside the fence, and is not reserved for other namespaces.
+	// Open is set if the Pod's namespace may use the node: it is inside the fence, and is not reserved for other
+	// namespaces. It says nothing about the Pod's own classes; Usable checks both.
 	Open bool
 }
 
@@ -41,13 +45,18 @@ func FitNode(d *gather.Description, node *corev1.Node, classes []*affinityclass.
 	hasNode := func(class *affinityclass.Class) bool { return node != nil && class.Has(node) }
 	var fit NodeFit
 
-	// During a class change, the node may be in a previous class instead. Any node will do if there was none.
+	// During a class change, the node may be in a previous class instead.
 	for _, class := range classes {
 		former := d.Classes.Former[class.Name()]
 		candidates := append([]*affinityclass.Class{class}, lookup.ExistingClasses(d.Policy, former)...)
 		if i := slices.IndexFunc(candidates, hasNode); i >= 0 {
 			fit.Inside = append(fit.Inside, candidates[i])
-		} else if !slices.Contains(former, policy.NoneBefore) {
+			continue
+		}
+
+		// If the Pod had no class before the change, any node will do, and the class is in neither list.
+		hadNoClass := slices.Contains(former, policy.NoneBefore)
+		if !hadNoClass {
 			fit.Outside = append(fit.Outside, class)
 		}
 	}
@@ -98,14 +107,14 @@ type wrongNode struct {
 }
 
 // checkPinnedNode applies the rule. It returns nil if the Pod may use its node, or if the result of the other rules
-// stands whatever the node is. proven says that the Pod passed those rules.
-func checkPinnedNode(d *gather.Description, proven bool) *wrongNode {
+// stands whatever the node is.
+func checkPinnedNode(d *gather.Description, passedOtherRules bool) *wrongNode {
 	if !isPinned(d) || !NodeMatters(d) || violatesOnAnyNode(d) {
 		return nil
 	}
 
 	// A Pod that passed the other rules still needs its node checked, except in these two cases.
-	if proven {
+	if passedOtherRules {
 		hasNodeName := d.Pod.Spec.NodeName != ""
 		if hasNodeName && d.Kind == gather.StoredPod && !isOnReservedNode(d) {
 			return nil // it runs there, so the kubelet has checked its constraints
@@ -122,7 +131,7 @@ func checkPinnedNode(d *gather.Description, proven bool) *wrongNode {
 	}
 
 	// A Pod that contradicts its classes violates them on any node, so an unreadable node does not make it Unknown.
-	if err != nil && !proven {
+	if err != nil && !passedOtherRules {
 		if _, contradiction := d.Additions(d.Compiled); contradiction != nil {
 			return nil
 		}
@@ -133,15 +142,15 @@ func checkPinnedNode(d *gather.Description, proven bool) *wrongNode {
 // isOnReservedNode reports whether the node of a pinned Pod is known to be reserved for other namespaces.
 func isOnReservedNode(d *gather.Description) bool {
 	return slices.ContainsFunc(d.Reserved, func(class *affinityclass.Class) bool {
-		node, _ := d.Lookups.Node(d.PinnedNode)
+		node, _ := d.Lookups.Node(d.PinnedNode) // inside the callback, so that it is not read if nothing is reserved
 		return node != nil && class.Has(node)
 	})
 }
 
-// finding reports only the wrong node. Its reason depends on the Pod and the policy alone, so that a tenant
-// cannot learn whether a node exists or which labels it has. The other violations would reveal that.
+// finding returns the Finding for a wrong node. A tenant must not learn from it whether the node exists or which labels
+// it has. So its reason depends only on the Pod and the policy, and it omits the violations of the other rules.
 func (w *wrongNode) finding(d *gather.Description, action v1alpha1.EnforcementAction) Finding {
-	f := Finding{Kind: verdict.Denied, Reason: verdict.ClassReserved}
+	f := Finding{Kind: verdict.Denied}
 	switch {
 	case w.err != nil:
 		f = policyUnreadable(w.err)
@@ -149,6 +158,8 @@ func (w *wrongNode) finding(d *gather.Description, action v1alpha1.EnforcementAc
 		f.Reason = verdict.FenceBroken
 	case len(d.Compiled) > 0:
 		f.Reason = verdict.ContractBroken
+	default: // without a fence or a class, only a reservation can exclude the node
+		f.Reason = verdict.ClassReserved
 	}
 
 	f.Action = action

@@ -47,8 +47,8 @@ func RuntimeClass(d *gather.Description, decision Decision, worstCase *Decision,
 		couldReverse = decision.Kind == verdict.Denied
 	case !decision.Admits():
 		// No RuntimeClass changes the cause of this denial.
-	// The two cases above leave exactly the decisions for which NeedsWorstCase is true, so worstCase is set.
 	case worstCase.Kind == verdict.Denied:
+		// worstCase is not nil, because the two cases above leave only decisions for which NeedsWorstCase is true.
 		decision.RuntimeClass = MayReachReserved
 		couldReverse = true
 	case injected:
@@ -66,6 +66,7 @@ func RuntimeClass(d *gather.Description, decision Decision, worstCase *Decision,
 func reportsViolation(decision *Decision) bool {
 	f := &decision.Finding
 	violates := f.Kind == verdict.Denied && (len(f.Violations) > 0 || f.Reason == verdict.BinaryMalformed)
+	// An unmet binary affinity requirement depends on other Pods, and not on the fields of this one.
 	deniedForNeighbours := decision.Unmet != nil && !decision.Unmet.Tolerated
 	return violates && decision.Waiver != Exempted && !deniedForNeighbours
 }

@@ -42,7 +42,7 @@ func Restore(submitted, stored *decoded.Pod) []patch.Op {
 	value := stored.Metadata.Annotations[binaryaffinity.TranslatedAnnotation]
 	translated, errs := binaryaffinity.Of(map[string]string{binaryaffinity.Annotation: value}, decoded.BinaryField())
 	if len(errs) > 0 {
-		return ops
+		return ops // an invalid value has no terms to put back
 	}
 	missing := binaryaffinity.Translate(translated.Value, restored.Spec.Affinity.ToPods())
 	return append(ops, appendTerms(restored.Spec.Affinity, missing)...)
@@ -56,12 +56,18 @@ func restoreInjection(updated, stored *decoded.Pod, record *affinityclass.Inject
 		restoreFields(pod, decoded.Core(stored), decoded.Core(&original), record)
 	})
 
-	// Only a Pod with scheduling gates may add requirements to its node affinity terms.
+	// restoreFields has restored the required terms only if the update has exactly the original ones. The update may
+	// instead have added requirements to them.
 	storedTerms := decoded.Required(stored)
-	terms := extendStoredTerms(decoded.Required(updated), storedTerms, record)
+	extended := extendStoredTerms(decoded.Required(updated), storedTerms, record)
+	if extended == nil {
+		return
+	}
+
+	// Only a Pod with scheduling gates may add requirements. Any other Pod must end up with the stored terms.
 	isGated := len(stored.Spec.SchedulingGates) > 0
-	if terms != nil && (isGated || decoded.SameTerms(terms, storedTerms)) {
-		decoded.Edit(updated, func(pod *corev1.Pod) { setRequired(pod, terms) })
+	if isGated || decoded.SameTerms(extended, storedTerms) {
+		decoded.Edit(updated, func(pod *corev1.Pod) { setRequired(pod, extended) })
 	}
 }
 
@@ -171,7 +177,8 @@ func restoreTolerations(updated, stored, original []corev1.Toleration) []corev1.
 		return updated // the update keeps the injected tolerations
 	}
 
-	added := missingTolerations(slices.Concat(stored, original), updated)
+	known := slices.Concat(stored, original)
+	added := missingTolerations(known, updated) // in the update, and not known
 	return slices.Concat(stored, added)
 }
 

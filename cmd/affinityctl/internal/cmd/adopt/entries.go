@@ -13,11 +13,11 @@ import (
 
 // This file prints one entry for each workload or release that needs attention.
 
-// entry holds the findings to print about one workload or release. The first is its conclusion.
+// entry holds the findings to print about one workload or release.
 type entry struct {
 	object audit.Object
 	pods   int
-	points []audit.Conclusion
+	points []audit.Conclusion // the findings; never empty, and the first one heads the entry
 }
 
 // entriesOf returns the entries of an audit. Its notes are left to the end of the report.
@@ -36,9 +36,11 @@ func entriesOf(report *audit.Report) (entries []entry) {
 	// The other problems are about releases, and about owners that the scan could not read.
 	for i := range report.Releases {
 		for _, p := range report.Releases[i].Problems {
-			if !shown[p.Problem] {
-				entries = append(entries, entry{object: cmp.Or(p.Workload, p.Objects[0]), points: []audit.Conclusion{p.Conclusion()}})
+			if shown[p.Problem] {
+				continue
 			}
+			object := cmp.Or(p.Workload, p.Objects[0]) // a problem about a release has no Workload
+			entries = append(entries, entry{object: object, points: []audit.Conclusion{p.Conclusion()}})
 		}
 	}
 	return entries
@@ -55,7 +57,8 @@ func pointsOf(record *audit.WorkloadRecord) []audit.Conclusion {
 	})
 }
 
-// countProblems says how many of the entries have each result that is a problem, or returns "".
+// countProblems counts the failing workloads by result, such as "2 workloads would be denied". It returns "" if
+// there are none.
 func countProblems(entries []entry) string {
 	var problems []audit.Conclusion
 	for _, e := range entries {
@@ -85,9 +88,9 @@ func underivedText(report *audit.Report, width int) string {
 	var text strings.Builder
 	for i := range report.Releases {
 		release := &report.Releases[i]
-		if release.Underived != "" { // it says why the class has not arrived
+		if whyNotReceived := release.Underived; whyNotReceived != "" {
 			heading := "HelmRelease " + path.Base(release.Release) + ": it has not received class " + release.Class
-			text.WriteString("\n" + output.Wrap(heading, width, 4) + output.Wrap("  "+release.Underived, width, 4))
+			text.WriteString("\n" + output.Wrap(heading, width, 4) + output.Wrap("  "+whyNotReceived, width, 4))
 		}
 	}
 	return text.String()

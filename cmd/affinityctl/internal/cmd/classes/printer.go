@@ -121,6 +121,7 @@ func (c *Class) usageCounts() (workloads, pods string) {
 	return strconv.Itoa(len(c.Usage.Workloads)), strconv.Itoa(c.Usage.Pods)
 }
 
+// clusterCells returns the cells of a class, in the order of the header in clusterListing.
 func (r *Report) clusterCells(c *Class) []string {
 	name := c.Name
 	if c.Default {
@@ -148,6 +149,7 @@ func (r *Report) namespaceSummary() string {
 
 	switch {
 	case !n.Governed():
+		// Injection applies only in a namespace that is governed.
 	case n.Inject:
 		lines = append(lines, "Injection is on: annotate a workload with "+policy.ClassAnnotation+"=NAME, and its Pods get the selector.")
 	default:
@@ -232,14 +234,14 @@ func (c *Detail) Text(width int) string {
 			return u.Object.Kind + " " + u.Object.Namespace + "/" + u.Object.Name
 		}))
 	}
-	var isDefault string
+	var defaultText string
 	if c.Default {
-		isDefault = "yes, of the cluster"
+		defaultText = "yes, of the cluster"
 	}
 
 	fields := []field{
 		{"Name", c.Name},
-		{"Default", isDefault},
+		{"Default", defaultText},
 		{"Description", c.Description},
 		{"Selector", c.selector()},
 		{"Action", string(c.Action)},
@@ -259,14 +261,17 @@ func (c *Detail) Text(width int) string {
 		fields = append(fields, field{"Allowed", c.Here.allowedText()})
 	}
 
-	const column = 13
+	const column = 13 // where the values start: after the longest name, "Description: "
 	var b strings.Builder
 	for _, f := range fields {
 		if f.text != "" {
 			b.WriteString(output.Wrap(fmt.Sprintf("%-*s%s", column, f.name+":", f.text), width, column))
 		}
 	}
-	return b.String() + output.Listing{Summary: c.Listing().Summary, Notes: c.Notes}.Text(width)
+
+	// The details end with the same summary and notes as the table.
+	footer := output.Listing{Summary: c.Listing().Summary, Notes: c.Notes}
+	return b.String() + footer.Text(width)
 }
 
 // countAndList formats a list as "2 (a, b)".

@@ -43,16 +43,17 @@ type object = map[string]any
 //
 // The values of static.Selectors and static.Fences are entries of the ConfigMap. writeVAP adds the
 // entries of Fences to Selectors in place.
-func writeVAP(w io.Writer, paramNamespace string, static review.Static, mode func(namespace string) policy.Mode) error {
+func writeVAP(w io.Writer, paramNamespace string, static review.Static, modeOf func(namespace string) policy.Mode) error {
 	maps.Copy(static.Selectors, static.Fences)
-	bound := map[policy.Mode][]string{}
+	namespacesByMode := map[policy.Mode][]string{}
 	for _, namespace := range slices.Sorted(maps.Keys(static.Selectors)) {
-		bound[mode(namespace)] = append(bound[mode(namespace)], namespace)
+		namespacesByMode[modeOf(namespace)] = append(namespacesByMode[modeOf(namespace)], namespace)
 	}
 
 	text := vapHeader
 	for _, namespace := range slices.Sorted(maps.Keys(static.Without)) {
-		text += fmt.Sprintf("# %s: %s: %s\n", describeFallback(static.Fences[namespace]), namespace, output.Line(static.Without[namespace]))
+		whyNoSelector := output.Line(static.Without[namespace])
+		text += fmt.Sprintf("# %s: %s: %s\n", describeFallback(static.Fences[namespace]), namespace, whyNoSelector)
 	}
 
 	policySpec := object{}
@@ -64,8 +65,8 @@ func writeVAP(w io.Writer, paramNamespace string, static review.Static, mode fun
 		newAdmissionObject("ValidatingAdmissionPolicy", staticName, policySpec),
 	}
 	for _, mode := range policy.Modes() {
-		if len(bound[mode]) > 0 {
-			objects = append(objects, newBinding(mode, paramNamespace, bound[mode]))
+		if len(namespacesByMode[mode]) > 0 {
+			objects = append(objects, newBinding(mode, paramNamespace, namespacesByMode[mode]))
 		}
 	}
 
@@ -98,7 +99,7 @@ func describeFallback(entry string) string {
 
 // newBinding returns the binding that applies the policy to the namespaces of one mode.
 func newBinding(mode policy.Mode, paramNamespace string, namespaces []string) object {
-	action := strings.ToUpper(string(mode[:1])) + string(mode[1:])
+	action := strings.ToUpper(string(mode[:1])) + string(mode[1:]) // Deny, Warn or Audit
 
 	// If the ConfigMap is missing, "Deny" rejects the Pod whatever the validation actions are.
 	withoutParams := "Allow"

@@ -24,7 +24,7 @@ import (
 // This file handles the objects of a change that are neither policy nor workloads.
 
 // addOthers returns the new objects that the scan after the change takes into account, and a caveat that names the
-// objects without effect. Each of the remaining objects makes the report incomplete.
+// objects without effect. For each object whose effect is unknown, it adds a note that makes the report incomplete.
 func (o *Options) addOthers(ctx context.Context, in *source.Inventory, c *change) (created []audit.Change, caveats []string) {
 	var skipped []string
 	for i := range c.others {
@@ -52,7 +52,7 @@ func (o *Options) addOthers(ctx context.Context, in *source.Inventory, c *change
 // whyUnknown explains an unknown effect. An unchanged object has one too, if the snapshot leaves out its kind.
 func whyUnknown(in *source.Inventory, kind schema.GroupKind) string {
 	const notEvaluated = "this change to it is not evaluated"
-	// The web UI's cache keeps few documents, so a kind without any proves nothing there.
+	// Cached is set only for the web UI. Its cache keeps few documents, so a kind without any may still have been read.
 	isPlainSnapshot := in.Snapshot != nil && in.Snapshot.Cached == nil
 	if isPlainSnapshot && len(in.Snapshot.Objects[kind]) == 0 {
 		return notEvaluated + "; if it exists already, add its kind to the snapshot"
@@ -86,7 +86,7 @@ func (o *Options) effectOf(ctx context.Context, in *source.Inventory, c *change,
 		return noEffect, nil
 	case stored != nil && apply.IsUnchanged(stored.JSON, d):
 		return noEffect, nil
-	case exists:
+	case exists: // it has changed, or its stored version is not available; only new objects are modelled
 		return unknownEffect, nil
 	}
 
@@ -101,7 +101,7 @@ func (o *Options) effectOf(ctx context.Context, in *source.Inventory, c *change,
 func mayAffectPlacement(ctx context.Context, in *source.Inventory, d *manifest.Document) bool {
 	object := d.Object
 	switch kind := object.GroupKind; {
-	case kind == state.DisruptionBudget:
+	case kind == state.DisruptionBudget: // it limits evictions, and not where a Pod can run
 		return false
 	case kind == state.Pod: // splitChange accepts only Helm hooks, and a test hook does not run on an upgrade
 		return !strings.HasPrefix(object.Annotations["helm.sh/hook"], "test")
@@ -127,7 +127,7 @@ func mayTakeClassFrom(ctx context.Context, in *source.Inventory, release, values
 	}
 	stored, _, _ := findStored(ctx, in, release)
 	if stored == nil || json.Unmarshal(stored.JSON, &whole) != nil {
-		return true
+		return true // the names could not be read, so any of them may match
 	}
 	return slices.Contains(whole.Spec.ValuesFrom, reference{values.Kind, values.Name})
 }

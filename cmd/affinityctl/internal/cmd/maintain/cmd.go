@@ -61,7 +61,8 @@ invalid; 4 if the cluster could not be read.`,
   # Plan the remaining steps after an interruption
   affinityctl maintain -l rack=r7 --resume`,
 		ValidArgsFunction: func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-			return o.CompleteNames(state.Node)(cmd, nil, prefix) // every argument is a node name
+			// CompleteNames completes only the first argument. Every argument is a node name, so hide the earlier ones.
+			return o.CompleteNames(state.Node)(cmd, nil, prefix)
 		},
 		RunE: o.run,
 	}
@@ -84,7 +85,8 @@ invalid; 4 if the cluster could not be read.`,
 
 func (o *command) run(cmd *cobra.Command, args []string) error {
 	o.Nodes = args
-	if err := o.CompleteFromFlags(cmd.Flags(), o.Format.Format == scriptFormat); err != nil {
+	printsScript := o.Format.Format == scriptFormat
+	if err := o.CompleteFromFlags(cmd.Flags(), printsScript); err != nil {
 		return err
 	}
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
@@ -121,7 +123,7 @@ func (o *command) printAndExit(cmd *cobra.Command, plan *Report) error {
 // kubectlFlags returns the flags that point kubectl at the cluster that was read.
 func kubectlFlags(src *source.Source) []string {
 	if len(src.Files) > 0 {
-		return nil
+		return nil // the plan was made from a snapshot
 	}
 
 	var flags []string

@@ -71,7 +71,7 @@ func (s *previewState) getObject(ctx context.Context, ref source.ObjectRef) (*ma
 	if s.cluster != nil {
 		d, err := s.cluster.GetObject(ctx, ref)
 		if failure, ok := errors.AsType[exit.Error](err); ok && failure.Code == exit.CodeNegative {
-			err = failure.Err
+			err = failure.Err // drop the exit status 1
 		}
 		return d, err
 	}
@@ -88,11 +88,12 @@ func (s *previewState) getObject(ctx context.Context, ref source.ObjectRef) (*ma
 
 // listRunning returns the workloads and Pods that may belong to an object, and a reader for their
 // owners. Like findNamed, it records in s what it could not list.
-func (s *previewState) listRunning(ctx context.Context, ancestor *lineage.Object) (all []*manifest.Document, owners func(string) lineage.Getter, err error) {
+func (s *previewState) listRunning(ctx context.Context, ancestor *lineage.Object) (all []*manifest.Document, owners func(namespace string) lineage.Getter, err error) {
 	fromSnapshot := s.cluster == nil
 	if fromSnapshot {
 		all, err = s.model.Owners.Find(func(o *lineage.Object) bool { return isBuiltInWorkload(o.GroupKind) })
-		return append(all, s.pods...), func(string) lineage.Getter { return s.model.Owners }, err
+		ownersInSnapshot := func(string) lineage.Getter { return s.model.Owners } // the same for every namespace
+		return append(all, s.pods...), ownersInSnapshot, err
 	}
 
 	reader, err := s.cluster.NewLineageReader(s.Releases())
@@ -140,7 +141,9 @@ func createsOwnPods(d *manifest.Document) bool {
 	ended := func(c metav1.Condition) bool {
 		return (c.Type == "Complete" || c.Type == "Failed") && c.Status == metav1.ConditionTrue
 	}
-	return object.Status.Phase != "Succeeded" && object.Status.Phase != "Failed" && !slices.ContainsFunc(object.Status.Conditions, ended)
+	isFinishedPod := object.Status.Phase == "Succeeded" || object.Status.Phase == "Failed"
+	isFinishedJob := slices.ContainsFunc(object.Status.Conditions, ended)
+	return !isFinishedPod && !isFinishedJob
 }
 
 func controllerOf(o *lineage.Object) *metav1.OwnerReference {

@@ -68,7 +68,8 @@ func newController(kind string, meta *metav1.ObjectMeta, text []byte) (*controll
 			Template review.Pod `json:"template"`
 		} `json:"spec"`
 	}
-	if bounded.Unmarshal(text, &object, 0) == nil {
+	// Depth 0 applies the size limit to the whole object. A controller that exceeds it is returned without a template.
+	if err := bounded.Unmarshal(text, &object, 0); err == nil {
 		c.podTemplate = &object.Spec.Template
 	}
 	return c, nil
@@ -80,8 +81,8 @@ type controllerReader struct {
 	namespace string             // empty for all
 	wanted    map[types.UID]bool // the controllers that have Pods
 
-	controllers map[schema.GroupVersionKind]map[types.UID]*controller
-	edited      map[types.NamespacedName]bool
+	controllers map[schema.GroupVersionKind]map[types.UID]*controller // has an entry for each kind that was listed
+	edited      map[types.NamespacedName]bool                         // the Pods whose spec has changed; nil until wasEdited lists them
 }
 
 // get returns the controller, or nil if there is none or it is not built in.
@@ -102,11 +103,19 @@ func (r *controllerReader) get(ctx context.Context, ref *metav1.OwnerReference) 
 	found := map[types.UID]*controller{}
 	_, err := feed.Items(ctx, r.config, feed.Resource{GroupVersionKind: kind, Resource: resource}, r.namespace, func(text []byte) error {
 		var object struct{ Metadata metav1.ObjectMeta }
-		err := json.Unmarshal(text, &object)
-		if err == nil && r.wanted[object.Metadata.UID] {
-			found[object.Metadata.UID], err = newController(kind.Kind, &object.Metadata, text)
+		if err := json.Unmarshal(text, &object); err != nil {
+			return err
 		}
-		return err
+		if !r.wanted[object.Metadata.UID] {
+			return nil
+		}
+
+		c, err := newController(kind.Kind, &object.Metadata, text)
+		if err != nil {
+			return err
+		}
+		found[object.Metadata.UID] = c
+		return nil
 	})
 	if err != nil {
 		return nil, err
@@ -129,7 +138,7 @@ func (r *controllerReader) wasEdited(ctx context.Context, namespace, name string
 				}
 			}
 			err := json.Unmarshal(text, &pod)
-			if pod.Metadata.Generation > 1 {
+			if pod.Metadata.Generation > 1 { // it starts at 1, and each change of the spec increments it
 				edited[types.NamespacedName{Namespace: pod.Metadata.Namespace, Name: pod.Metadata.Name}] = true
 			}
 			return err

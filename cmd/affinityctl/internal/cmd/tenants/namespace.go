@@ -43,7 +43,7 @@ type Namespace struct {
 // DescribeNamespace returns the policy of a namespace. The State must have been created with Options.Tentative, so
 // that it keeps tenant namespaces that are not governed, and with Namespace in Options.Whole.
 func DescribeNamespace(st *state.State, name string) Namespace {
-	settings, _ := st.Policy().Namespace(name)
+	settings, _ := st.Policy().Namespace(name) // the switch below handles a namespace that is not governed
 	tenancy := st.Policy().Tenancy(name)
 	n := Namespace{
 		Name:       name,
@@ -64,7 +64,7 @@ func DescribeNamespace(st *state.State, name string) Namespace {
 	}
 
 	// Tenants that were not read matter only if the name or the labels of the namespace suggest that it has one.
-	hasTenantName := tenantv1.Path(name) != nil
+	hasTenantName := tenantv1.Path(name) != nil // such as tenant-root or tenant-web
 	mayHaveTenant := hasTenantName || (found && audit.OfTenant(object))
 	n.TenantsUnread = mayHaveTenant && st.UnreadTenants(name) != nil
 

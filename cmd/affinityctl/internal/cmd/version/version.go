@@ -43,7 +43,8 @@ func Run(ctx context.Context, src *source.Source, o Options) *Report {
 // comes from the label of its Deployment. That label is the chart's version, so it counts only if the
 // image has the same tag: "make install" runs another image with the same chart.
 func (o *Options) serverVersion(ctx context.Context, src *source.Source) (string, error) {
-	if src.Settings != nil && src.Settings.Namespace == o.ServerNamespace {
+	hasPublishedSettings := src.Settings != nil && src.Settings.Namespace == o.ServerNamespace
+	if hasPublishedSettings {
 		return src.Settings.Version, nil
 	}
 
@@ -71,7 +72,7 @@ func (o *Options) serverVersion(ctx context.Context, src *source.Source) (string
 		return "", errors.New("the Deployment has no app.kubernetes.io/version label")
 	}
 	for _, container := range found.Items[0].Spec.Template.Spec.Containers {
-		image, _, _ := strings.Cut(container.Image, "@")
+		image, _, _ := strings.Cut(container.Image, "@") // drop the digest, so that the tag comes last
 		if strings.HasSuffix(image, ":"+chartVersion) || strings.HasSuffix(image, ":v"+chartVersion) {
 			return "v" + strings.TrimPrefix(chartVersion, "v"), nil
 		}

@@ -53,7 +53,7 @@ func (r *Renderer) renderRemoteChart(a *application, s *source) ([]manifest.Docu
 	if err != nil {
 		return nil, err
 	}
-	return r.renderChart(a, s, dir, dir)
+	return r.renderChart(a, s, dir, dir) // a remote chart is in no Git repository, so it is its own root
 }
 
 // renderChart renders the chart in dir. root is the root of its repository.
@@ -137,10 +137,11 @@ func (r *Renderer) findValueFiles(a *application, s *source, root, dir string) (
 			if listedByName || slices.Contains(found, file) {
 				continue
 			}
+			// resolveFile has checked only the pattern. A match may still link to a file outside the checkout.
 			if err := r.Confine(file); err != nil {
 				return nil, err
 			}
-			r.Use(file)
+			r.Use(file) // record that the file is used
 			found = append(found, file)
 		}
 	}
@@ -149,6 +150,7 @@ func (r *Renderer) findValueFiles(a *application, s *source, root, dir string) (
 
 // resolveFile returns the path of an entry of valueFiles or fileParameters. The entry is relative to the
 // chart, to the repository if it starts with a slash, or to another source if it starts with $REF.
+// It fails for a path outside the directories that may be read.
 func (r *Renderer) resolveFile(a *application, s *source, root, dir, name string) (string, error) {
 	if strings.Contains(name, "://") || strings.Contains(name, "**") {
 		return "", &check.Omission{Cause: check.ToolNotRun, Detail: "a values file is a URL or a recursive pattern, which is not read", Fix: renderedElsewhereFix}

@@ -41,9 +41,10 @@ func (c *Chart) schemaRejectsClass() bool {
 		return false
 	}
 
+	// The user's values pass. Load the chart again, and try the values with the class.
 	loaded, err = c.options.loadChart()
 	if err != nil {
-		return true
+		return true // the caller has already failed to render those values
 	}
 	withClass := *c
 	_, err = withClass.renderValues(loaded)
@@ -70,7 +71,7 @@ func (c *closedSchemaError) result(release *manifest.Document) check.Result {
 	return result
 }
 
-// schemaLine returns the position of the schema's first "additionalProperties": false.
+// schemaLine returns the position of the schema's first "additionalProperties": false, or line 1 if it finds none.
 func (c *Chart) schemaLine() (file string, line int) {
 	file = filepath.Join(c.options.Dir, "values.schema.json")
 	text, err := os.ReadFile(file)

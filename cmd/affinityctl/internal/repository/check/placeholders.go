@@ -20,6 +20,7 @@ import (
 
 const encryptedPrefix = "ENC[AES256_GCM,"
 
+// placeholder matches a variable, or the start of an encrypted value, in JSON text.
 var placeholder = regexp.MustCompile(`\$\{[^{}"]*\}|` + regexp.QuoteMeta(encryptedPrefix))
 
 // IsEncrypted reports whether SOPS has encrypted a value, or a part of it.
@@ -48,7 +49,8 @@ func placeholderInObject(document *manifest.Document) *Omission {
 	if object.Release != nil {
 		values = append(values, object.Release.Class)
 	}
-	if object.GroupKind == state.AffinityClass || object.GroupKind == state.AffinityExemption || object.GroupKind == state.Tenant {
+	isPolicy := object.GroupKind == state.AffinityClass || object.GroupKind == state.AffinityExemption || object.GroupKind == state.Tenant
+	if isPolicy { // any of its fields may matter
 		values = append(values, stdjson.RawMessage(document.JSON))
 	}
 	return findPlaceholder(values...)
@@ -69,7 +71,10 @@ func placeholderInPod(item *Item, request *review.Request, violations []affinity
 	// (Want). NotImplied means that its node affinity merely allows other values.
 	contradicts := slices.ContainsFunc(violations, func(v affinityclass.Violation) bool {
 		hasOtherValue := v.Key != "" && v.Got != "" && v.Got != affinityclass.NotImplied
-		return hasOtherValue && findPlaceholder(v.Key, v.Got, v.Want) == nil
+		if !hasOtherValue {
+			return false
+		}
+		return findPlaceholder(v.Key, v.Got, v.Want) == nil // a placeholder might stand for a value that matches
 	})
 	if contradicts {
 		return nil

@@ -42,14 +42,15 @@ func withoutPatches(fixes []fix.Fix) []fix.Fix {
 	return fixes
 }
 
-// offer returns the proposed fixes of a Pod or template, which may be nil, as a report may print them. It tries
-// the patch of the best fix. The alternatives keep only their text, because each trial is a simulation.
+// offer returns the proposed fixes of a Pod or template as a report may print them. It tries the patch of the best
+// fix, which is the first. The alternatives keep only their text, because each trial is a simulation. If the Item is
+// nil, no patch is tried.
 func (a *adviser) offer(it *admit.Item, proposed []fix.Fix) []fix.Fix {
 	if it == nil || len(proposed) == 0 {
 		return withoutPatches(proposed)
 	}
 	w := targetOf(a.Cluster, it)
-	if w.unsaved { // the patches are for a file
+	if w.unsaved { // the workload comes from a file, so its patches do not edit a cluster
 		return proposed
 	}
 
@@ -57,16 +58,19 @@ func (a *adviser) offer(it *admit.Item, proposed []fix.Fix) []fix.Fix {
 	offered := withoutPatches(proposed)
 	for i, f := range proposed {
 		if f.Patch != "" && f.Object == fixObject(w.Object) {
-			offered[i] = a.offerPatch(w, f, i == 0)
+			isBest := i == 0
+			offered[i] = a.offerPatch(w, f, isBest)
 		}
 	}
 	return offered
 }
 
 // offerPatch keeps the patch of a fix only if all Pods of the workload are known to run with it. The fix also gets
-// a command if that stops no running Pod, gives up nothing that somebody chose, and would not be reverted.
+// a command if the change:
 //
-// A change would be reverted if a chart or a GitOps tool deploys the workload, because that overwrites a direct edit.
+//   - stops no running Pod;
+//   - gives up nothing that somebody chose;
+//   - would not be reverted by a chart or a GitOps tool that deploys the workload.
 func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 	// 1. Try the patch.
 	edited := w.editable()
@@ -91,11 +95,12 @@ func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 		return f
 	}
 
-	// 2. Add what else the change requires and costs. The template of a Job is immutable. A Deployment and a DaemonSet
-	// replace their Pending Pods themselves. Deleting the Pods of a CronJob would not help, because its existing Jobs
-	// keep their templates. The Pending Pods of any other workload must be deleted.
-	wouldBeReverted := edited.Source != ""
-	isEditable := !wouldBeReverted && w.Kind != inventory.Job
+	// 2. Add what else the change requires and costs.
+	wouldBeReverted := edited.Source != ""                    // Source says where to make the change instead
+	isEditable := !wouldBeReverted && w.Kind != inventory.Job // the template of a Job is immutable
+
+	// A Deployment and a DaemonSet replace their Pending Pods themselves. Deleting the Pods of a CronJob would not
+	// help, because its existing Jobs keep their templates. The Pending Pods of any other workload must be deleted.
 	needsDeletion := w.Kind != inventory.Deployment && w.Kind != inventory.DaemonSet && w.Kind != inventory.CronJob
 	deletesPending := patch.editsPods() && isEditable && needsDeletion && w.Pending > 0
 	if deletesPending {

@@ -42,21 +42,22 @@ func (a *adviser) findFixes(f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
 		return []fix.Fix{previewFix(a.Cluster, f.Item)}
 	}
 
-	// Search only if the simulation can reproduce the failure, and an edit of the constraints could end it. A
-	// volume outside the class is found without a simulation, so it has no Failure. If an old Pod holds the volume
-	// that a new Pod needs, only the update strategy Recreate helps, and fallback already advises that.
+	// Search only if the simulation can reproduce the failure, and an edit of the constraints could end it.
 	cause := f.Cause
 	source := cmp.Or(f.Item.Workload.Template(), f.Item)
 	canSimulate := source.Needs != nil && a.Cluster.UnreadNodes() == nil
+	// A volume outside the class is found without a simulation, so it has no Failure.
 	modelShowsFault := f.Restart.Failure != nil || cause.Kind == restart.CauseVolume
+	// If an old Pod holds the volume that a new Pod needs, only the update strategy Recreate helps. fallback already
+	// advises that.
 	needsRecreate := cause.Kind == restart.CauseRollout && cause.VolumeInUse
 	if !canSimulate || !modelShowsFault || needsRecreate {
 		return slices.Concat(leave, fallback)
 	}
 	found := a.searchByCause(f, source)
 
-	// The remaining options may be to remove a constraint that the author wrote, or fallback, such as moving the
-	// data of a volume. Nobody asked for a default class, so leaving that class is offered before either.
+	// The search found nothing, or its best fix removes a constraint that the author wrote. Nobody asked for a
+	// default class, so leaving that class is offered first.
 	if len(found) == 0 || found[0].Kind == fix.RemoveConstraint {
 		return slices.Concat(leave, found, fallback)
 	}
@@ -165,7 +166,7 @@ func allowUnavailable(trials Trials, w target) []fix.Fix {
 
 	const field = "spec.strategy.rollingUpdate.maxUnavailable"
 	f := correctIn(w.Object, "set "+field+" to 1, so that an old Pod stops first")
-	f.Text += w.editable().Source
+	f.Text += w.editable().Source // says where to make the change, if a tool would revert a direct edit
 	f.Field = field
 
 	cost := "each rollout then runs with one Pod fewer"

@@ -22,6 +22,7 @@ type customPolicy struct {
 
 // AddCustom adds a custom workload without Pods. evaluate returns the verdict on a Pod of it that has no constraints.
 func (s *Side) AddCustom(c *inventory.Cluster, workload inventory.Object, evaluate func() review.Verdict) {
+	// There is nothing to evaluate if the namespace is not governed, or was not read.
 	if effect := admit.Ungoverned(c, workload.Namespace); effect != nil {
 		s.custom[workload] = customPolicy{assessment: Assessment{Verdict: effect.Kind}}
 		return
@@ -35,13 +36,14 @@ func (s *Side) AddCustom(c *inventory.Cluster, workload inventory.Object, evalua
 }
 
 // compareCustom returns the change for a custom workload, or nil if the change does not concern it. There is no Pod
-// to evaluate, so the result of any Change that it returns is unknown.
+// to evaluate, so the result of any Change that it returns is unknown. was and is are the workload's policies
+// before and after the change.
 func compareCustom(workload inventory.Object, was, is customPolicy, nodes []inventory.NodeChange) *Change {
-	// A node of its class is deleted or leaves the class, or changes its spec, which holds its taints and its cordon.
 	losesNode := slices.ContainsFunc(nodes, func(node inventory.NodeChange) bool {
 		if node.Before == nil || is.limit.IsEmpty() || !is.limit.Has(node.Before) {
-			return false
+			return false // the node is new, or was not in a class of the workload
 		}
+		// The node is deleted, leaves the class, or changes its spec, which holds its taints and its cordon.
 		return node.After == nil || !is.limit.Has(node.After) || !reflect.DeepEqual(node.Before.Spec, node.After.Spec)
 	})
 
