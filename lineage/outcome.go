@@ -29,8 +29,8 @@ type Hop struct {
 	Ref    Ref
 	Via    Via
 	Object *Object
-	// Bypassed is set on a hop that was reached through labels, if the labelled object has owners
-	// that lead to no release. It is the topmost of them.
+	// Bypassed is set only on a hop that was reached through labels. The labelled object may also have
+	// owners, which then lead to no release. Bypassed is the topmost of those owners, or nil if there are none.
 	Bypassed *Object
 }
 
@@ -110,11 +110,14 @@ func precedence(outcome Outcome) int {
 	case Unknown:
 		return 4
 	}
-	return 0
+	return 0 // nil: no reference was followed
 }
 
 // isUnmanaged reports whether the outcome is Unmanaged or nil (no reference was followed).
-func isUnmanaged(outcome Outcome) bool { return precedence(outcome) <= 1 }
+func isUnmanaged(outcome Outcome) bool {
+	_, unmanaged := outcome.(Unmanaged)
+	return unmanaged || outcome == nil
+}
 
 // mergeOutcomes returns the outcome with the higher precedence, or a on a tie. If both reached
 // a release, it combines them; different releases make the result Ambiguous.
@@ -143,6 +146,7 @@ func mergeOutcomes(a, b Outcome) Outcome {
 	return Ambiguous{Branches: joined}
 }
 
+// resolvedBranches returns the branches of an outcome, which must be Resolved or Ambiguous.
 func resolvedBranches(outcome Outcome) []Resolved {
 	if ambiguous, ok := outcome.(Ambiguous); ok {
 		return slices.Clone(ambiguous.Branches)

@@ -90,9 +90,11 @@ func (w *walk) visit(ctx context.Context, hop *Hop) Outcome {
 	return outcome
 }
 
-// resolve applies the rules in order. An application release ends the walk. Otherwise the owner
-// references are followed, then the Flux label, and then the application labels. A release with no
-// other release above it also ends the walk.
+// resolve returns the outcome for an object. It applies these rules in order:
+//  1. An application release ends the walk.
+//  2. The owner references are followed. While the object is unmanaged, the Flux label is tried next, and then
+//     the application labels.
+//  3. A release that is still unmanaged has no other release above it, and ends the walk.
 func (w *walk) resolve(ctx context.Context, object *Object) Outcome {
 	if object.isLocalRelease() && IsApplication(object) {
 		return Resolved{Release: object, Chain: w.chain()}
@@ -138,6 +140,9 @@ func isController(owner metav1.OwnerReference) bool {
 // followOtherOwners follows up to maxOtherOwners non-controller references, in order. If all of
 // them are unmanaged and more remain, the chain is Broken: an owner that was never read might
 // lead to a release.
+//
+// controller is the index of the controller reference, and outcome is where that reference led. They are -1
+// and nil if the object has no controller.
 func (w *walk) followOtherOwners(ctx context.Context, object *Object, controller int, outcome Outcome) Outcome {
 	var followed []int
 	for i := range object.Owners {
@@ -193,9 +198,11 @@ func (w *walk) followOwner(ctx context.Context, object *Object, i int, via Via) 
 		return w.unknown(hop, read.err)
 	}
 
-	// An owner from a file may lack a UID, and then any reference with its name matches. Otherwise the UIDs must be
-	// equal. A reference without a UID may reach only its own namespace, or a guessed name would reveal whether a
-	// cluster-scoped object exists.
+	// Check that the reference means this owner:
+	//   - An owner from a file may lack a UID. Any reference with its name then matches.
+	//   - If both have a UID, the UIDs must be equal.
+	//   - If only the reference lacks a UID, the owner must be in the same namespace. Otherwise a guessed name
+	//     would reveal whether a cluster-scoped object exists.
 	ownerHasUID := read.object.UID != ""
 	refHasUID := hop.Ref.UID != ""
 	hasOtherUID := refHasUID && hop.Ref.UID != read.object.UID
@@ -274,7 +281,8 @@ func (w *walk) reuseOutcome(seen *visited, hop *Hop) Outcome {
 		return append(moved, chain[seen.depth+1:]...)
 	}
 
-	var longest []Hop // the longest new chain that maxHops applies to
+	// longest is the longest new chain. It stays nil for Broken and Unknown, which keep their own failure.
+	var longest []Hop
 	outcome := seen.outcome
 	switch o := outcome.(type) {
 	case Resolved:

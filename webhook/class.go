@@ -16,8 +16,8 @@ var (
 )
 
 // ValidateClass returns a handler that warns about an AffinityClass whose Pods would stay Pending, and
-// denies the deletion of one that a release, Tenant or Namespace uses. Workloads that use it cause
-// only a warning, because anyone who can annotate a Pod could otherwise block the deletion.
+// denies the deletion of one that a release, Tenant or Namespace uses. If only workloads use the class, its
+// deletion gets a warning, because anyone who can annotate a Pod could otherwise block the deletion.
 func ValidateClass(config Config) http.Handler {
 	deletions := &classDeletionWarner{config: &config}
 	decide := func(ctx context.Context, req *request[review.AffinityClass]) (review.Verdict, error) {
@@ -58,7 +58,7 @@ func (w *classDeletionWarner) warnings(ctx context.Context, class string) []stri
 	}
 
 	problem := "it is in use by " + users + ", and deny mode will reject their replacements"
-	if workloads == 0 {
+	if workloads == 0 { // the count failed before it found any
 		problem = "could not determine whether workloads use it"
 	}
 	return []string{fmt.Sprintf("AffinityClass %s: %s; list the workloads that need another class: affinityctl workloads --class %[1]s", class, problem)}

@@ -15,15 +15,17 @@ import (
 // A placement is one such path with the Part of the class that goes there. It also saves the value that the
 // path had before, and is stored in the record so that the delivery can be undone.
 
-// withValues implements the Values form: it merges the class into the value at each path. If the original
-// values do not fit in the record, it changes nothing, because the delivery could not be undone.
+// withValues implements the Values form: it merges the class into the value at each path, and returns the release
+// and any warnings. places maps each configured path to the Part that goes there. If the original values do not fit
+// in the record, withValues changes nothing, because the delivery could not be undone.
 func (r Release) withValues(places map[string]Part, class *affinityclass.Scheduling, classJSON jsontext.Value) (Release, []string) {
 	values := &tree{text: r.Values}
 	delivered := record{Class: classJSON}
 	recordBytes := len(classJSON) // a lower bound, to stop early
 	var notes []string
 
-	all := sortedPlacements(places, len(class.NodeAffinity.Preferred) > 0)
+	hasPreferences := len(class.NodeAffinity.Preferred) > 0
+	all := sortedPlacements(places, hasPreferences)
 	for _, p := range all {
 		if p.isRedundant(all, class) {
 			continue
@@ -47,7 +49,8 @@ func (r Release) withValues(places map[string]Part, class *affinityclass.Schedul
 
 		// Helm merges maps, such as a node selector, but replaces lists. So a new list in spec.values hides a list
 		// that spec.valuesFrom may set at the same path.
-		mayHideList := changed && r.Elsewhere && isNull(p.Was)
+		hasValuesFrom := r.Elsewhere
+		mayHideList := changed && hasValuesFrom && isNull(p.Was)
 		if p.Part == NodeSelector {
 			for _, conflict := range selectorConflicts(p.Was, class) {
 				notes = append(notes, fmt.Sprintf("spec.values.%s: %s", path, conflict))
@@ -73,10 +76,11 @@ var (
 	errTooLong         = errors.New("the value is too large to record")
 )
 
-// deliver merges the class into the value at p.Path and saves the original value in p.
+// deliver merges the class into the value at p.Path. It saves in p what an undo needs: the original value (Was),
+// and which parent objects it had to create (Made and Null).
 func (p *placement) deliver(values *tree, class *affinityclass.Scheduling) (changed bool, err error) {
 	m := p.merger()
-	steps := slices.Concat(p.Path, m.below)
+	steps := slices.Concat(p.Path, m.below) // in an affinity, the merged list lies below the configured path
 	original, ok := values.get(steps)
 	switch {
 	case !ok:
@@ -103,11 +107,11 @@ func (p *placement) deliver(values *tree, class *affinityclass.Scheduling) (chan
 
 // isRedundant reports whether p is a required affinity that a sibling node selector makes
 // unnecessary. It is then skipped, because many charts drop their default affinity when given one.
-func (p *placement) isRedundant(places []placement, class *affinityclass.Scheduling) bool {
+func (p *placement) isRedundant(all []placement, class *affinityclass.Scheduling) bool {
 	if !p.Part.isAffinity() || p.Preferred || !isNodeSelectorOnly(class) {
 		return false
 	}
-	return slices.ContainsFunc(places, func(other placement) bool {
+	return slices.ContainsFunc(all, func(other placement) bool {
 		return other.Part == NodeSelector && slices.Equal(other.parentPath(), p.parentPath())
 	})
 }

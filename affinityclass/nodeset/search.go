@@ -13,7 +13,8 @@ import (
 //	box            one selector term, as the groups of label values (atoms) that it allows for each key
 //	side           the part of a box that is about one key
 //	state          the nodes of the inner term that are still candidates, also as atoms for each key
-//	exit           a side of an outer box through which the state extends beyond that box
+//	absent         the atom for a node that lacks the label
+//	exit           a side of an outer box on which the state has atoms that are outside that box
 //	refuted        an outer box that has no node in common with the state
 //	minimal point  the node of the state that omits every label that it can omit
 
@@ -26,11 +27,11 @@ type search struct {
 	m     *meter // the steps that are left
 	inner term   // the term being searched
 
-	state  []atomSet // one set per key of outer
-	owner  []int32   // per key, the depth that may modify the set in place; other depths copy it first
-	trail  []change  // the sets that were replaced by copies, for undo
-	depth  int32     // number of nested branches
-	labels int       // number of labels that every point of the state has
+	state    []atomSet // one set per key of outer
+	copiedAt []int32   // per key, the depth that copied the set and may modify it in place, or notCopied
+	trail    []change  // the sets that were replaced by copies, for undo
+	depth    int32     // number of nested branches
+	labels   int       // number of labels that every point of the state has
 
 	best        int // number of labels of the best witness so far, or math.MaxInt
 	witness     *Witness
@@ -39,7 +40,7 @@ type search struct {
 
 func newSearch(outer *union, m *meter) *search {
 	n := len(outer.keys)
-	return &search{outer: outer, m: m, state: make([]atomSet, n), owner: make([]int32, n), best: math.MaxInt}
+	return &search{outer: outer, m: m, state: make([]atomSet, n), copiedAt: make([]int32, n), best: math.MaxInt}
 }
 
 // searchTerm searches one inner term for a witness with fewer labels than the best so far.
@@ -54,7 +55,7 @@ func (s *search) searchTerm(inner term) {
 	// The initial state is the inner term. A key that it does not mention can have any value.
 	for key, u := range s.outer.keys {
 		s.state[key] = u.full
-		s.owner[key] = shared
+		s.copiedAt[key] = notCopied
 	}
 	for i := range inner {
 		if key, ok := s.outer.index[inner[i].key]; ok {
@@ -104,17 +105,26 @@ func (s *search) propagate(boxes []int32) (open []int32, next int32, alive bool)
 		narrowed := false
 
 		for _, b := range boxes {
-			exits, exit := s.countExits(s.outer.boxes[b])
-			if exits == 0 || s.shouldPrune() {
+			if s.minimalPointEscapes(s.outer.boxes[b]) {
+				if s.shouldPrune() {
+					return nil, none, false
+				}
+				// The box needs no branch now. It stays open, because narrowing can move the minimal point into it.
+				open = append(open, b)
+				continue
+			}
+
+			exits, exit, refuted := s.countExits(s.outer.boxes[b])
+			isStateInside := !refuted && exits == 0
+			if isStateInside || s.shouldPrune() {
 				return nil, none, false
 			}
-			switch exits {
+			switch {
 			case refuted: // drop the box
-			case 1:
+			case exits == 1:
 				s.removeAtoms(exit.key, exit.in) // a witness must leave the box through its only exit
 				narrowed = true
 			default:
-				// minimalOutside is math.MaxInt, so such a box stays open but never becomes next.
 				open = append(open, b)
 				if exits < fewest {
 					fewest = exits
@@ -131,34 +141,26 @@ func (s *search) propagate(boxes []int32) (open []int32, next int32, alive bool)
 	}
 }
 
-// Special results of countExits.
-const (
-	refuted        = -1          // the state does not intersect the box
-	minimalOutside = math.MaxInt // the minimal point is already outside the box
-)
-
-// countExits returns the number of exits of the box, and the last of them. It may instead return
-// refuted or minimalOutside.
-func (s *search) countExits(b box) (exits int, exit *side) {
-	if s.minimalPointEscapes(b) {
-		return minimalOutside, nil
-	}
-
+// countExits returns the number of exits of the box and the last of them, or reports that the box is refuted.
+// If the budget runs out, the results have no meaning, so the caller must check shouldPrune.
+func (s *search) countExits(b box) (exits int, exit *side, refuted bool) {
 	for i := range b {
 		side := &b[i]
-		if !s.m.spend(1+len(side.in)/wordsPerStep) || !s.state[side.key].intersects(side.in) {
-			return refuted, nil
+		if !s.m.spend(1 + len(side.in)/wordsPerStep) {
+			break
+		}
+		if !s.state[side.key].intersects(side.in) {
+			return 0, nil, true
 		}
 		if s.state[side.key].intersects(side.out) {
 			exits++
 			exit = side
 		}
 	}
-	return exits, exit
+	return exits, exit, false
 }
 
-// minimalPointEscapes reports whether the minimal point is outside the box. It returns true if m is
-// exhausted.
+// minimalPointEscapes reports whether the minimal point is outside the box.
 func (s *search) minimalPointEscapes(b box) bool {
 	// The minimal point escapes through a side that requires a label which the state can omit.
 	i := slices.IndexFunc(b, func(d side) bool { return d.out.has(absent) && s.state[d.key].has(absent) })
@@ -168,7 +170,8 @@ func (s *search) minimalPointEscapes(b box) bool {
 	if escapes {
 		sidesChecked = i
 	}
-	return !s.m.spend(1+sidesChecked/sidesPerStep) || escapes
+	s.m.spend(1 + sidesChecked/sidesPerStep)
+	return escapes
 }
 
 // branch tries each exit from a box. After an exit has been searched, the state is narrowed to
@@ -204,6 +207,7 @@ func (s *search) orderExits(b box) []*side {
 			continue // not an exit
 		}
 
+		// The minimal point omits this label and is inside the box, so leaving through this side takes the label.
 		if state.has(absent) {
 			moreLabels = append(moreLabels, side)
 		} else {
@@ -215,12 +219,12 @@ func (s *search) orderExits(b box) []*side {
 
 // change records a key's previous state so that undo can restore it.
 type change struct {
-	key, owner int32
-	state      atomSet
+	key, copiedAt int32
+	state         atomSet
 }
 
-// shared is the owner of a set that no depth may modify in place.
-const shared = -1
+// notCopied is the copiedAt of a set of the initial state, which no depth may modify in place.
+const notCopied = -1
 
 // removeAtoms narrows the state of a key, and counts the key in s.labels if that makes its label required.
 func (s *search) removeAtoms(key int32, removed atomSet) {
@@ -228,11 +232,11 @@ func (s *search) removeAtoms(key int32, removed atomSet) {
 	s.m.spend(1 + len(state)/wordsPerStep)
 
 	// Copy the set the first time that this depth changes it.
-	if s.owner[key] != s.depth {
-		s.trail = append(s.trail, change{key, s.owner[key], state})
+	if s.copiedAt[key] != s.depth {
+		s.trail = append(s.trail, change{key, s.copiedAt[key], state})
 		state = slices.Clone(state)
 		s.state[key] = state
-		s.owner[key] = s.depth
+		s.copiedAt[key] = s.depth
 	}
 
 	wasOptional := state.has(absent)
@@ -246,7 +250,7 @@ func (s *search) removeAtoms(key int32, removed atomSet) {
 func (s *search) undo(trailLength, labels int) {
 	for _, c := range slices.Backward(s.trail[trailLength:]) {
 		s.state[c.key] = c.state
-		s.owner[c.key] = c.owner
+		s.copiedAt[c.key] = c.copiedAt
 	}
 	s.trail = s.trail[:trailLength]
 	s.labels = labels

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
 )
@@ -68,7 +70,7 @@ func failsWithout(a, b *tally) bool {
 }
 
 // diagnose fills in the Reasons, Pending, Conflicts and Full of a workload whose restart fails. joint is
-// its tally from the restart of all workloads.
+// its tally from the restart of all workloads. Some trial in it must have failed, so that it has a reason.
 //
 // Unless the other restarts are the cause (Displaced), diagnose simulates the workload alone and removes one
 // obstacle at a time. It distinguishes three causes, in this order:
@@ -78,9 +80,9 @@ func failsWithout(a, b *tally) bool {
 //   - the update strategy: Pods fail only next to the old Pods that the rollout keeps
 func (sim *restartSimulation) diagnose(workload *Restart, joint *tally, result *RestartResult) {
 	result.Reasons = joint.reasons
-	stage := firstReason(joint.reasons).Stage
+	jointStage := firstReason(joint.reasons).Stage
 	if result.Displaced {
-		result.Full = slices.Contains(capacityStages, stage)
+		result.Full = slices.Contains(capacityStages, jointStage)
 		return
 	}
 
@@ -90,12 +92,12 @@ func (sim *restartSimulation) diagnose(workload *Restart, joint *tally, result *
 
 	// The other workloads do not move in those trials. If the Pod's affinity selects one of them, it fails
 	// there for a reason that the joint restart does not have, so keep the joint reasons.
-	if conflict := firstReason(withRoom); conflict != nil && conflict.Stage != stage {
-		if conflict.Stage == StageAffinity || conflict.Stage == StageTags {
-			result.Pending = countReasons(joint.reasons)
-			result.Full = stage == StageResources
-			return
-		}
+	conflict := firstReason(withRoom)
+	isAffinityConflict := conflict != nil && (conflict.Stage == StageAffinity || conflict.Stage == StageTags)
+	if isAffinityConflict && conflict.Stage != jointStage {
+		result.Pending = countReasons(joint.reasons)
+		result.Full = jointStage == StageResources
+		return
 	}
 
 	// Report a conflict first, because a lack of capacity must not hide it.
@@ -117,17 +119,18 @@ func (sim *restartSimulation) diagnose(workload *Restart, joint *tally, result *
 // replaceAtOnce deletes all old Pods of a workload, and then places the new ones in turn. For each
 // replica, it returns the reason why the new Pod cannot run, or nil.
 func (sim *restartSimulation) replaceAtOnce(workload *Restart, load clusterLoad) []*Reason {
-	t := sim.newTrial(0, load)
+	t := sim.newTrial(0, load) // trial 0 keeps the given order
 	for _, replica := range workload.Replicas {
 		t.deleteOld(replica.Old)
 	}
 
 	// The replicas that have a node now come first, so that the reasons fall on those that have none.
 	reasons := make([]*Reason, len(workload.Replicas))
-	var created []int
-	for _, running := range []bool{true, false} {
+	var created []int // the replicas whose new Pod the quotas admit
+	for _, wantRunning := range []bool{true, false} {
 		for i, replica := range workload.Replicas {
-			if replica.Request == nil || replica.runs() != running {
+			hasNewPod := replica.Request != nil
+			if !hasNewPod || replica.runs() != wantRunning {
 				continue
 			}
 			reasons[i] = t.chargeQuotas(replica.Request)
@@ -158,14 +161,15 @@ func (sim *restartSimulation) checkRunningPod(workload *Restart) *Reason {
 		return nil // there is nothing to test against
 	}
 
-	cycle := overlay.NewCycle(pod, "")
+	// Run only the stable filters. Any other one may rightly reject the node by now, for example for a new taint.
+	cycle := overlay.NewCycle(pod, metav1.NamespaceAll)
 	rows := slices.DeleteFunc(filter.Plugins(cycle), func(row filter.Row) bool { return !slices.Contains(stableStages, row.Name) })
 	rows = filter.RunPreFilters(cycle, rows, []*cluster.NodeInfo{node})
 	return filter.FirstFailure(rows, node)
 }
 
 // isConclusive reports whether the reason why a Pod finds no node can be trusted. mismatch is the result
-// of checkRunningPod.
+// of checkRunningPod. otherScheduler is true if the Pod names a scheduler that the model does not know.
 func isConclusive(reason, mismatch *Reason, otherScheduler bool) bool {
 	if mismatch != nil && mismatch.Stage == reason.Stage {
 		return false // the same filter is wrong about the running Pod

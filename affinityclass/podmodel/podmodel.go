@@ -20,8 +20,8 @@ import (
 
 // Source provides the objects that admission reads. Callers must not modify them.
 //
-// An error means that the objects could not be read, or that only some of them are known. The
-// objects that are returned with it are still used.
+// An error means that the objects could not be read, or that only some of them are known. Admit still
+// uses the PriorityClasses or the RuntimeClass that come with an error, but not the LimitRanges.
 type Source interface {
 	// LimitRanges returns the LimitRanges of a namespace, sorted by name.
 	LimitRanges(namespace string) ([]*corev1.LimitRange, error)
@@ -72,22 +72,26 @@ func wasAdmitted(pod *corev1.Pod) bool { return pod.UID != "" }
 // it got from objects that cannot be read now.
 func Admit(pod *corev1.Pod, from Source) Result {
 	var result Result
-	// record stores the error of one step in result. errUnread adds the object that the step reads, which
-	// kind and entry name, to Result.Unread. Any other error rejects the Pod, and the first one is kept.
+	// rejectOn rejects the Pod if err is not nil. Only the first rejection is kept.
+	rejectOn := func(err error) {
+		if err != nil && result.Rejected == "" {
+			result.Rejected = err.Error()
+		}
+	}
+	// record is like rejectOn, for a step that reads an API object of the given kind. errUnread does not reject
+	// the Pod, but adds entry to Result.Unread.
 	record := func(kind, entry string, err error) {
 		switch {
-		case errors.Is(err, errUnread):
-			if !wasAdmitted(pod) {
-				result.addUnread(kind, entry)
-			}
-		case err != nil && result.Rejected == "":
-			result.Rejected = err.Error()
+		case !errors.Is(err, errUnread):
+			rejectOn(err)
+		case !wasAdmitted(pod):
+			result.addUnread(kind, entry)
 		}
 	}
 
 	// 1. The API server's own defaults.
 	DefaultRequests(&pod.Spec)
-	record("", "", checkRequests(&pod.Spec))
+	rejectOn(checkRequests(&pod.Spec))
 
 	// 2. LimitRanger adds its defaults. LimitRanges that would take too long to apply count as unread.
 	ranges, err := from.LimitRanges(pod.Namespace)
@@ -114,7 +118,7 @@ func Admit(pod *corev1.Pod, from Source) Result {
 	}
 
 	// 7. LimitRanger validates the finished Pod.
-	record("", "", checkLimitRanges(pod, ranges))
+	rejectOn(checkLimitRanges(pod, ranges))
 	return result
 }
 

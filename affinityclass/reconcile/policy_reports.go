@@ -30,18 +30,25 @@ type Reports struct {
 	Every  time.Duration // the pause between audits
 }
 
-// auditRetryInterval is the delay before an audit that could not run is retried.
-const auditRetryInterval = 5 * time.Second
+const (
+	// auditRetryInterval is the delay before an audit that could not run is retried.
+	auditRetryInterval = 5 * time.Second
+	// reportListRetryInterval is the delay after the PolicyReports could not be listed, for example because
+	// their CRD is missing.
+	reportListRetryInterval = time.Minute
+)
 
 // Run audits and writes the reports periodically until ctx ends.
 func (r *Reports) Run(ctx context.Context, writer client.Client, log logr.Logger) error {
 	lastError := ""
 	for {
 		pause, err := r.sync(ctx, writer)
-		if ctx.Err() == nil && err != nil && err.Error() != lastError { // log a repeated error, such as a missing CRD, once
+		// Log an error that repeats, such as a missing CRD, only once.
+		isNewError := err != nil && err.Error() != lastError
+		if isNewError && ctx.Err() == nil {
 			log.Info("failed to sync PolicyReports; they may be incomplete or out of date", "error", err.Error())
 		}
-		lastError = fmt.Sprint(err)
+		lastError = fmt.Sprint(err) // "<nil>" after a success, so the next error is logged again
 
 		select {
 		case <-ctx.Done():
@@ -54,10 +61,10 @@ func (r *Reports) Run(ctx context.Context, writer client.Client, log logr.Logger
 // sync applies every report, overwriting changes by others, and deletes the reports of namespaces
 // that are no longer governed. It returns the delay until the next sync.
 func (r *Reports) sync(ctx context.Context, writer client.Client) (time.Duration, error) {
-	before := &metav1.PartialObjectMetadataList{}
-	before.SetGroupVersionKind(policyreport.GroupVersionKind)
-	if err := r.Reader.List(ctx, before, client.MatchingFields{"metadata.name": policyreport.Name}); err != nil {
-		return min(r.Every, time.Minute), fmt.Errorf("list PolicyReports: %w", err)
+	existing := &metav1.PartialObjectMetadataList{}
+	existing.SetGroupVersionKind(policyreport.GroupVersionKind)
+	if err := r.Reader.List(ctx, existing, client.MatchingFields{"metadata.name": policyreport.Name}); err != nil {
+		return min(r.Every, reportListRetryInterval), fmt.Errorf("list PolicyReports: %w", err)
 	}
 
 	// Carry on after a failure, and keep the first error.
@@ -74,8 +81,8 @@ func (r *Reports) sync(ctx context.Context, writer client.Client) (time.Duration
 		return min(r.Every, auditRetryInterval), err
 	}
 
-	for i := range before.Items {
-		old := &before.Items[i]
+	for i := range existing.Items {
+		old := &existing.Items[i]
 		if !wanted[old.Namespace] {
 			old.SetGroupVersionKind(policyreport.GroupVersionKind)
 			deleteErr := writer.Delete(ctx, old)

@@ -14,8 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// This file applies changes of nodes, Pods and other objects that affect scheduling to the State. Its set,
-// place and remove methods for single objects run with placementMu held.
+// This file applies changes of nodes, Pods and other objects that affect scheduling to the State. The methods
+// that take one object or name are called with placementMu held. placeDeferredNodes takes the lock itself.
 
 // unfinishedPodsSelector selects the Pods that use node resources. When a Pod finishes, a watch
 // with this selector reports it as deleted.
@@ -34,6 +34,7 @@ func isRelevantPod(options Options, object client.Object) bool {
 	return options.Extent != TagsOnly || len(binaryaffinity.TagsOf(pod.Labels)) > 0
 }
 
+// setNode adds a node to the placement snapshot, unless that is left to placeDeferredNodes.
 func (s *State) setNode(node *corev1.Node) error {
 	if !s.nodesDeferred.Load() {
 		s.placement.SetNode(node)
@@ -41,9 +42,9 @@ func (s *State) setNode(node *corev1.Node) error {
 	return nil
 }
 
-// placeDeferredNodes adds the nodes to the placement snapshot on its first use. A State that serves no
-// previews rarely needs them there, so setNode skips them until then, and they are only among the objects
-// that Options.Whole keeps.
+// placeDeferredNodes adds the nodes to the placement snapshot when that is first used. A State that serves no
+// previews rarely needs them there, so setNode skips them until then. Meanwhile the State stores the nodes only
+// as whole objects (see Options.Whole), and placeDeferredNodes reads them from there.
 func (s *State) placeDeferredNodes() {
 	if !s.nodesDeferred.Load() {
 		return

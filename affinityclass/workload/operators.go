@@ -25,10 +25,11 @@ func podSpec(at string, pod ...string) Role {
 	}
 }
 
-// whileEnabled returns a podSpec role that applies only if the field named by is true.
-func whileEnabled(at, by string, pod ...string) Role {
+// whileEnabled returns a podSpec role that applies only if the field at the path enabled is true. That path is
+// relative to at. If it lists several paths, separated by commas, all of them must be true.
+func whileEnabled(at, enabled string, pod ...string) Role {
 	role := podSpec(at, pod...)
-	role.Enabled = by
+	role.Enabled = enabled
 	return role
 }
 
@@ -56,7 +57,8 @@ func percona(at, enabled string, pod ...string) Role {
 
 // clickHouse returns an entry for Altinity's operator. It defines named Pod templates, and Pods are
 // unconstrained unless one of those is referenced. The first role covers each template. The second
-// covers the unconstrained Pods, and applies only if the object references no template.
+// covers the unconstrained Pods, and applies only if the object references no template. Its Bare is the field
+// that messages then tell the user to set.
 func clickHouse(group, kind string) Entry {
 	return Entry{Group: group, Kind: kind, Roles: []Role{
 		podSpec("spec.templates.podTemplates[]", "spec"),
@@ -145,13 +147,14 @@ func operators() []Entry {
 		{Group: "etcd-operator.cozystack.io", Kind: "EtcdCluster", Roles: []Role{{At: "spec", NodeAffinity: []string{nodeAffinity}}}},
 		{Group: "etcd.aenix.io", Kind: "EtcdCluster", Roles: []Role{podSpec("spec", "podTemplate.spec")}},
 		{Group: "apps.foundationdb.org", Kind: "FoundationDBCluster", Roles: []Role{
+			// A process class without a Pod template uses that of the class "general". A leading "/" starts at the root.
 			podSpec("spec.processes.*", "podTemplate.spec", "/spec.processes.general.podTemplate.spec"),
 			{At: "spec", Bare: "processes.general.podTemplate", Unless: []string{"processes.general"}},
 		}},
 		{Group: "kubevirt.io", Kind: "VirtualMachine", Roles: []Role{podSpec("spec", "template.spec")}},
 		{Group: "kamaji.clastix.io", Kind: "TenantControlPlane", Roles: []Role{podSpec("spec", "controlPlane.deployment")}},
 		{Group: "argoproj.io", Kind: "Rollout", Roles: []Role{
-			unless(podSpec("spec", "template.spec"), "workloadRef"),
+			unless(podSpec("spec", "template.spec"), "workloadRef"), // workloadRef takes the template from another workload
 		}},
 	}
 	entries = append(entries, specEntries("k8s.mariadb.com", "Backup", "Restore", "SqlJob")...)

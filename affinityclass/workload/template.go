@@ -48,8 +48,8 @@ func Find(kind schema.GroupKind, object []byte) (Template, bool, error) {
 const parentNotObject = "cannot be read: its parent is not an object"
 
 // findNestedObject returns the object at the path of fields, as a subslice of text. On failure it
-// returns the index of the offending field and a description of the problem. It validates the
-// whole text in one pass.
+// returns the index of the offending field and a description of the problem. On success problem is
+// empty, and failedAt has no meaning. It validates the whole text in one pass.
 func findNestedObject(text []byte, fields []string) (value []byte, failedAt int, problem string) {
 	decoder := jsontext.NewDecoder(bytes.NewBuffer(text)) // reads in place
 	for i, field := range fields {

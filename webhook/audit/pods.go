@@ -27,7 +27,7 @@ func newPod(read inventory.Pod) Pod {
 	return Pod{Pod: read.Pod, Namespace: read.Namespace, Node: read.Node, Ends: read.Ends, read: read}
 }
 
-// forInventory returns the Pod with any changes that the caller has made.
+// forInventory returns the Pod for a scan, with any changes that the caller has made to Pod, Namespace and Node.
 func (p *Pod) forInventory() inventory.Pod {
 	pod := p.read
 	pod.Pod = p.Pod
@@ -48,7 +48,7 @@ func ReadPod(d *manifest.Document) (pod Pod, finished bool, err error) {
 func Pods(ctx context.Context, config *rest.Config, namespace string, visit func(Pod) error) error {
 	pods := feed.Resource{GroupVersionKind: state.Pod.WithVersion("v1"), Resource: "pods"}
 	_, err := feed.Items(ctx, config, pods, namespace, func(text []byte) error {
-		pod, _, err := inventory.ReadPod(text)
+		pod, _, err := inventory.ReadPod(text) // feed.Items has skipped the finished Pods
 		if err != nil {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 //
 // For each step, buildStep first calls recordPendingHosts. competingRequests and rivalsOf then read its
 // result. A request is a Pod or Machine to be scheduled, and a host is a node that might fit it.
+// b.Waiting has the requests of the pending Pods, and b.pendingHosts has the same indexes.
 
 // recordPendingHosts adds to b.pendingHosts the nodes that could take each pending Pod during the current
 // step. The hosts of earlier steps stay in the set, because the Pod may have been scheduled there by now.
@@ -25,11 +26,14 @@ func (b *planBuilder) recordPendingHosts() {
 
 		// Other Pods can make a node feasible only through affinity or spread constraints.
 		dependsOnOtherPods := len(pending.RequiredAffinity)+len(pending.Spread) > 0 || pending.Binary.Requires()
-		var helpers []*placement.Request
+		var relevantOthers []*placement.Request
 		if dependsOnOtherPods {
-			helpers = others
+			relevantOthers = others
 		}
-		b.pendingHosts[i].Insert(b.withoutEvicted.Possible(pending, helpers)...)
+
+		// Possible returns the nodes that could take the Pod if the other Pods are placed in its favor.
+		hosts := b.withoutEvicted.Possible(pending, relevantOthers)
+		b.pendingHosts[i].Insert(hosts...)
 	}
 }
 

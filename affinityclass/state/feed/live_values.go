@@ -16,7 +16,8 @@ import (
 // names in valuesFrom. It returns false if the object or key does not exist. The reader must not be
 // cached.
 func ReadValuesKey(ctx context.Context, reader client.Reader, kind string, name client.ObjectKey, key string) ([]byte, bool, error) {
-	// Make the transport drop the other keys, which may be large or secret.
+	// Make the transport drop the other keys, which may be large or secret. A shape lists the fields to keep,
+	// and nil stands for a scalar value; see transport.go.
 	shape := bounded.Shape{"data": {key: nil}, "binaryData": {key: nil}}.With("apiVersion", "kind")
 	ctx = context.WithValue(ctx, shapeContextKey{}, shape)
 

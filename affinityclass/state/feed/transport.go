@@ -16,8 +16,8 @@ import (
 // This file filters the API server's JSON responses before client-go decodes them, so that a tenant's huge or
 // deeply nested object cannot exhaust the server's memory.
 //
-// A bounded.Shape is an allow-list of JSON fields. A field whose shape is nil keeps a scalar value, and With
-// adds such fields. The keys bounded.Each and bounded.First give the shape of a list's items.
+// A bounded.Shape is an allow-list of JSON fields. A field whose shape is nil keeps a scalar value. With adds
+// such fields to a shape, in place. The keys bounded.Each and bounded.First give the shape of a list's items.
 
 // DepthLimitTransport is a wrapper for rest.Config.Wrap. It truncates deeply nested JSON in
 // responses (see bounded.Shallow), so that one object cannot break a whole list or watch. Do not
@@ -32,7 +32,7 @@ func DepthLimitTransport(next http.RoundTripper) http.RoundTripper {
 func FieldFilterTransport(next http.RoundTripper) http.RoundTripper {
 	return filterTransport{
 		next:  next,
-		owner: state.ReleaseShape(),
+		owner: state.ReleaseShape(), // a metadata-only response matches only the metadata part of this shape
 		shapes: map[string]bounded.Shape{
 			state.HelmRelease.Group + "/helmreleases": responseShapeFor(state.ReleaseShape),
 			state.Tenant.Group + "/tenants":           responseShapeFor(state.TenantShape),
@@ -81,7 +81,8 @@ type filterTransport struct {
 var (
 	// resourcePath captures the group and the resource.
 	resourcePath = regexp.MustCompile(`/apis/([^/]+)/[^/]+/(?:namespaces/[^/]+/)?([^/]+)`)
-	// listPath excludes discovery and /readyz, which a read may also request.
+	// listPath matches a list of objects. It does not match discovery or /readyz, which a client may request with the
+	// same context.
 	listPath = regexp.MustCompile(`/(api|apis/[^/]+)/[^/]+/(namespaces/[^/]+/)?[^/]+$`)
 	// objectPath matches one namespaced object.
 	objectPath = regexp.MustCompile(`/namespaces/[^/]+/[^/]+/[^/]+$`)
@@ -126,6 +127,7 @@ func (s filterTransport) RoundTrip(request *http.Request) (*http.Response, error
 		return response, err
 	}
 
+	// Limit the depth of every response. The shape describes only a successful one, and not an error's Status.
 	response.Body = bounded.Shallow(response.Body)
 	if shape != nil && response.StatusCode == http.StatusOK {
 		response.Body = shape.Of(response.Body)

@@ -35,7 +35,7 @@ func (p *packedPod) unpack() (*corev1.Pod, error) {
 
 // packPod strips a Pod in place and encodes it.
 func (s *watchStore) packPod(pod *corev1.Pod) (*packedPod, error) {
-	s.kind.Cut(s.options, pod)
+	s.kind.Cut(s.options, pod) // strips the fields that the State does not read
 	encoded, err := pod.Marshal()
 	return &packedPod{client.ObjectKeyFromObject(pod), encoded}, err
 }
@@ -45,6 +45,7 @@ func (s *watchStore) packPod(pod *corev1.Pod) (*packedPod, error) {
 func (s *watchStore) listPackedPods(ctx context.Context) (runtime.Object, error) {
 	all := &internalversion.List{}
 	for {
+		// Take only the options. The empty list that comes with them does not have the static type PodList.
 		_, options, err := s.buildListRequest(metav1.ListOptions{Limit: Page, Continue: all.Continue})
 		if err != nil {
 			return nil, err
@@ -54,7 +55,7 @@ func (s *watchStore) listPackedPods(ctx context.Context) (runtime.Object, error)
 			return nil, err
 		}
 
-		all.ListMeta = page.ListMeta
+		all.ListMeta = page.ListMeta // includes the token for the next page
 		for i := range page.Items {
 			packed, err := s.packPod(&page.Items[i])
 			if err != nil {
@@ -64,7 +65,7 @@ func (s *watchStore) listPackedPods(ctx context.Context) (runtime.Object, error)
 		}
 
 		if all.Continue == "" {
-			s.justListed = true
+			s.justListed = true // lets the next watch start from this list; see canResume
 			return all, nil
 		}
 	}

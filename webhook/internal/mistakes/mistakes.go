@@ -17,7 +17,8 @@ import (
 
 // Warning returns a mistake as an admission warning that does not name the object.
 func Warning(m verdict.Mistake) string {
-	return message.Clip(message.Printable(m.Problem + "; " + cmp.Or(m.Edit, m.Fix.Text)))
+	advice := cmp.Or(m.Edit, m.Fix.Text) // Edit, if set, is the short form of the fix
+	return message.Clip(message.Printable(m.Problem + "; " + advice))
 }
 
 // Exemption reports an exemption of a built-in controller that applies in all namespaces.

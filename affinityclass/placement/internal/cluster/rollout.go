@@ -14,10 +14,12 @@ import (
 // those Pods, and says which of them already have the new template.
 
 // PodsOf returns the running Pods of a rollout: those that stay, sorted by name, and the old ones in
-// the order of their deletion.
+// the order of their deletion. The result is incomplete if the step limit runs out; see Overlay.Spend.
 func (o *Overlay) PodsOf(r *podinfo.Rollout) (current, old []*Placed) {
 	for _, group := range o.NamespaceOf(r.Namespace).groups {
-		if !o.Spend(group.Labels.LookSteps()) || !r.Selector.Matches(&group.Labels) {
+		// The members of a group have the same labels, so the selector is evaluated once for all of them.
+		withinLimit := o.Spend(group.Labels.LookSteps())
+		if !withinLimit || !r.Selector.Matches(&group.Labels) {
 			continue
 		}
 		o.Spend(len(group.members))
@@ -74,15 +76,18 @@ func sortForDeletion(old, current []*Placed) {
 // maxGeneratedPrefix is the length to which the API server shortens a generateName.
 const maxGeneratedPrefix = 58
 
-// Retire deletes an old Pod of the workload of r, and releases its quota usage. The snapshot does
-// not store limits, so they are assumed to be those of r.
+// Retire deletes the old Pod p, and releases its quota usage. r is a new Pod of the same workload. The snapshot does
+// not store resource limits, so those of p are assumed to be those of r.
 func (o *Overlay) Retire(p *Placed, r *podinfo.PodInfo) {
-	// ClaimQuota takes only requests. Charging r minus p, and then releasing r, releases the usage of p.
-	o.ClaimQuota(r, 1, p.quotaUsage(r.Limits))
-	o.ClaimQuota(r, -1, nil)
+	// ClaimQuota takes a PodInfo, and p is not one. So release the usage of p in two steps: (r - p) - r = -p.
+	const charge, release = 1, -1
+	oldUsage := p.quotaUsage(r.Limits)
+	o.ClaimQuota(r, charge, oldUsage) // r - p
+	o.ClaimQuota(r, release, nil)     // -r
 
 	o.evict(p)
 	if p.Extra != nil && len(p.Extra.Volumes) > 0 {
+		// Left frees the ResourceClaims that were reserved only for this Pod.
 		o.Storage = o.Storage.Left([]types.NamespacedName{p.Key()})
 	}
 }

@@ -63,8 +63,8 @@ func topologyKeyOf(s *v1.NodeSelector) string {
 
 	// A driver's own topology label counts only if it is the only key.
 	slices.Sort(keys)
-	if len(slices.Compact(keys)) == 1 {
-		return keys[0]
+	if distinct := slices.Compact(keys); len(distinct) == 1 {
+		return distinct[0]
 	}
 	return ""
 }
@@ -72,7 +72,8 @@ func topologyKeyOf(s *v1.NodeSelector) string {
 // AccessSelectors returns the selectors that a node similar to like must match to access the Pod's
 // bound volumes and allocated devices. It ignores unbound and unallocated claims.
 func AccessSelectors(c *cluster.Cycle, like *cluster.NodeInfo) []*v1.NodeSelector {
-	// Run PreFilter of the three plugins that build access rules, only to collect those rules.
+	// Run PreFilter of the three plugins that build access rules, only to collect those rules. That needs no
+	// candidate nodes. PreFilter returns false if the plugin has nothing to check.
 	var all []*accessRule
 	if f := (&volumeBinding{}); f.PreFilter(c, nil) {
 		all = f.accessRulesOn(like)

@@ -18,12 +18,11 @@ const maxElements = 2048
 const PartlyRead = "?partly-read"
 
 // ExceedsLimits reports whether an API object is too expensive to handle as untrusted input. That
-// is the case if:
-//
-//	its lists and maps have more than maxElements elements in total;
-//	it has a huge quantity, because adding 1e999999 takes a second; or
-//	init containers times distinct resources exceeds twice maxElements,
-//	because sidecar requests are summed again for each init container.
+// is the case if any of these holds:
+//   - Its lists and maps have more than maxElements elements in total.
+//   - It has a huge quantity. Adding 1e999999 to another quantity takes a second.
+//   - The number of its init containers, multiplied by the number of distinct resource names, exceeds twice
+//     maxElements. The requests of sidecars are summed again for each init container.
 func ExceedsLimits(object any) bool {
 	s := sizeCounter{resources: map[string]bool{}}
 	s.add(reflect.ValueOf(object))
@@ -65,7 +64,7 @@ func (s *sizeCounter) add(v reflect.Value) {
 			s.add(v.Index(i))
 		}
 
-	default:
+	default: // a scalar has no elements
 	}
 }
 
@@ -81,7 +80,7 @@ func (s *sizeCounter) addFields(v reflect.Value) {
 		s.initContainers += v.FieldByName("InitContainers").Len()
 	}
 	for i := range v.NumField() {
-		if field := v.Field(i); field.CanInterface() {
+		if field := v.Field(i); field.CanInterface() { // skip unexported fields
 			s.add(field)
 		}
 	}

@@ -12,9 +12,9 @@ type SpreadConstraint struct {
 	Selector      labels.Selector
 	MaxSkew       int64
 	MinDomains    int64
-	Hard          bool
-	HonorAffinity bool
-	HonorTaints   bool
+	Hard          bool // whenUnsatisfiable is DoNotSchedule
+	HonorAffinity bool // only the nodes that match the Pod's nodeSelector and node affinity count
+	HonorTaints   bool // only the nodes whose taints the Pod tolerates count
 }
 
 func (c *SpreadConstraint) String() string { return formatSelector(c.Selector) + " on " + c.Key }

@@ -41,6 +41,7 @@ func (s *server) setUpLeaderTasks() error {
 		return nil
 	}
 
+	// Placement records describe how each Pod was scheduled. The Pod watch reports each Pod that gets a node.
 	var placements *reconcile.Placements
 	if o.recordsRetention > 0 {
 		scheduler, err := files.Source{}.Scheduler(o.schedulerConfigFile)
@@ -50,12 +51,13 @@ func (s *server) setUpLeaderTasks() error {
 		placements = &reconcile.Placements{
 			State: s.state, Scheduler: scheduler, Reader: s.live, Namespace: o.recordsNamespace, Keep: o.recordsRetention, Every: recordsInterval,
 		}
-		if !o.podLabels {
+		if !o.podLabels { // the webhook does not label Pods, so the records need the labels computed
 			placements.Labels = s.labelDeriver()
 		}
 		s.watch.Bound = placements.Bound
 	}
 
+	// The auditor evaluates the Pod templates of releases for the release checks, and namespaces for PolicyReports.
 	s.checks.Violations = s.auditor.ReleaseViolations
 	var reports *reconcile.Reports
 	if o.reportsInterval > 0 {
@@ -81,6 +83,7 @@ func (s *server) newPublisher() (*failstatic.Publisher, error) {
 		return nil, nil
 	}
 
+	// All namespaces of one top-level tenant share a limit on live reads.
 	owners, err := s.newOwnerReader(cluster.Options{Share: cluster.Share{Holder: tenantv1.Top}})
 	if err != nil {
 		return nil, err
@@ -99,7 +102,7 @@ func (s *server) newPublisher() (*failstatic.Publisher, error) {
 		Decider:    decisions.Decider{Options: options, Labels: s.options.derivedLabels()},
 		Owners:     owners,
 		Config:     s.config,
-		Pods:       core.Pods(""),
+		Pods:       core.Pods(corev1.NamespaceAll),
 		Reader:     s.live,
 		Client:     s.manager.GetClient(),
 		PolicyName: s.options.failStatic.name.Name + "-replay",

@@ -15,8 +15,10 @@ import (
 // The API server calls a Service over HTTP/1.1 and keeps its idle connections, even to a replica
 // that has left the Service's endpoints. If the server closes a connection just as the API server
 // sends a request on it, the request is lost and its Pod is denied, because clients do not retry a
-// POST. A preStop delay does not close those connections, and "Connection: close" reaches only the
-// ones that are used during the drain. So idle connections are sent interimResponse.
+// POST.
+//
+// A preStop delay does not close those connections. So the drainer adds "Connection: close" to every
+// response during the drain. That header does not reach an idle connection, which gets interimResponse instead.
 type drainer struct {
 	draining   atomic.Bool
 	sawRequest atomic.Bool // since the last drainInterval
@@ -39,10 +41,10 @@ const interimResponse = "HTTP/1.1 100 Continue\r\n\r\n"
 // connState is the state of one client connection.
 type connState struct {
 	mu      sync.Mutex
-	busy    bool
-	wasIdle bool // idle ever since the previous check
+	busy    bool // a request is in progress
+	wasIdle bool // it was idle at the previous call of sendIfIdle, and has stayed idle
 
-	closeRequested sync.Once
+	closeRequested sync.Once // starts askToClose
 }
 
 // trackConnection is the http.Server's ConnState callback.
@@ -84,6 +86,7 @@ func (d *drainer) drain() (left int) {
 	for range drainTimeout / drainInterval {
 		for conn, value := range d.conns.Range {
 			state := value.(*connState)
+			// The server has only a TLS listener, so every connection is a *tls.Conn.
 			state.closeRequested.Do(func() { go d.askToClose(conn.(*tls.Conn), state) })
 		}
 		time.Sleep(drainInterval)
@@ -105,8 +108,11 @@ func (d *drainer) countConns() (n int) {
 }
 
 // askToClose sends interimResponse once the connection has been idle for a whole drainInterval
-// after its handshake. A new connection is about to be used, and a client does not retry a request
-// that fails on one. HTTP/2 connections are skipped, because Shutdown sends them GOAWAY.
+// after its handshake. It waits that long because a new connection is about to be used, and a client
+// does not retry a request that fails on a new connection.
+//
+// The drain stops tracking a connection whose handshake fails, and one that uses HTTP/2, because Shutdown sends
+// that GOAWAY.
 func (d *drainer) askToClose(conn *tls.Conn, c *connState) {
 	if conn.Handshake() != nil || conn.ConnectionState().NegotiatedProtocol == "h2" {
 		d.conns.Delete(conn)

@@ -11,14 +11,14 @@ import (
 type namespacesView struct {
 	pages
 	Rows       []namespaceRow
-	Others     []string // not governed, and without class settings
-	MoreOthers int
+	Others     []string         // the namespaces that are not governed and have no class settings
+	MoreOthers int              // the number of such namespaces that Others leaves out
 	Unread     []status.Finding // why the list is empty or incomplete
 }
 
 type namespaceRow struct {
 	tenants.Namespace
-	Blocked  int
+	Blocked  int // the number of its entries in status.Report.Blocked
 	Findings []status.Finding
 }
 
@@ -36,11 +36,11 @@ func fillNamespaces(req *viewRequest, q query) (any, error) {
 		blocked[report.Blocked[i].Object.Namespace]++
 	}
 
-	matches := req.search()
+	matchesSearch := req.search()
 	listed := map[string]bool{}
 	for _, n := range report.Namespaces {
 		listed[n.Name] = true
-		if matches(n.Name) {
+		if matchesSearch(n.Name) {
 			v.Rows = append(v.Rows, namespaceRow{Namespace: n, Blocked: blocked[n.Name], Findings: findings[n.Name]})
 		}
 	}
@@ -51,7 +51,7 @@ func fillNamespaces(req *viewRequest, q query) (any, error) {
 	isComplete := coversAllNamespaces && evaluated(&report) && len(v.Unread) == 0
 	if isComplete {
 		for _, name := range req.access.Namespaces {
-			if !listed[name] && matches(name) {
+			if !listed[name] && matchesSearch(name) {
 				v.Others = append(v.Others, name)
 			}
 		}

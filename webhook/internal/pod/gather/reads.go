@@ -29,14 +29,18 @@ type Gatherer struct {
 
 // Reads makes the reads of one review. It is not safe for concurrent use.
 //
-// A review calls Owners, and passes the result to Cached. If that description leads to a denial, the review passes
-// it to Live, and decides again. SearchOwners is needed only if an owner is missing or unreadable.
+// A review builds its Description in steps:
+//  1. Owners describes the Pod and its owners.
+//  2. Cached adds the cached policy.
+//  3. If that leads to a denial, Live reads everything again from the API server, and the review decides again.
+//
+// SearchOwners is needed only if an owner is missing or unreadable.
 type Reads struct {
 	from      *Gatherer
 	ctx       context.Context
 	namespace string
-	owners    sources.Reads  // nil until the first walk
-	live      lineage.Getter // nil until the first live walk
+	owners    sources.Reads  // reads owners through the cache; nil until cachedOwners is called
+	live      lineage.Getter // reads owners from the API server; nil until liveOwners is called
 }
 
 // Begin starts a review in a namespace.
@@ -68,11 +72,12 @@ func (r *Reads) Live(cached *Description) *Description {
 		return d.WithPolicy(cached.Policy) // the verdict is about the owner, which was read live
 	}
 	d = r.withLivePolicy(d)
-	d.Caches.Policy = cached.Policy
+	d.Caches.Policy = cached.Policy // advice needs all classes, and the live policy has only those for the verdict
 	return d
 }
 
-// SearchOwners starts a search for a Pod that has Lookups.Deployers.
+// SearchOwners starts a search for the releases that may own a Pod whose owner is unresolved.
+// d.Lookups.Deployers must be set.
 func (r *Reads) SearchOwners(d *Description) (*OwnerSearch, error) {
 	policies, err := r.from.Policies.Current(r.ctx, r.namespace)
 	if err != nil {
@@ -96,7 +101,7 @@ func (r *Reads) describe(req *Request, get lineage.Getter) *Description {
 		return &Description{Request: req, Settings: &r.from.Settings, Caches: r.from.caches()}
 	}
 
-	var outcome lineage.Outcome
+	var outcome lineage.Outcome // stays nil if the caller gives every Pod one class, because owners then do not matter
 	if !r.from.Settings.imposesClass() {
 		outcome = lineage.Trace(r.ctx, req.Subject(), get)
 	}

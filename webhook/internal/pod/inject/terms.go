@@ -15,7 +15,9 @@ import (
 // maxComparedRequirements limits the work of comparing two node selectors that a tenant wrote.
 const maxComparedRequirements = 256
 
-// extends reports whether each term has all the requirements of some term of base. Nil stands for all nodes.
+// extends reports whether each term has all the requirements of some term of base, so that terms selects only
+// nodes that base selects too. A nil selector stands for all nodes. extends returns false if the selectors differ
+// and one is too large to compare.
 func extends(terms, base *corev1.NodeSelector) bool {
 	switch {
 	case base == nil || decoded.SameTerms(terms, base):
@@ -31,7 +33,8 @@ func extends(terms, base *corev1.NodeSelector) bool {
 	return true
 }
 
-// isLarge reports whether a node selector exceeds maxComparedRequirements.
+// isLarge reports whether a node selector exceeds maxComparedRequirements. Each term counts as one requirement
+// too, so that empty terms are also limited.
 func isLarge(terms *corev1.NodeSelector) bool {
 	size := 0
 	for _, term := range terms.NodeSelectorTerms {
@@ -55,7 +58,8 @@ func missingRequirements(have, wanted []corev1.NodeSelectorRequirement) []corev1
 	})
 }
 
-// setRequired replaces the required node affinity of a Pod.
+// setRequired replaces the required node affinity of a Pod. It uses Injection.Apply, which copies the structs that
+// it changes, so the Pod may be a shallow copy of a shared one.
 func setRequired(pod *corev1.Pod, terms *corev1.NodeSelector) {
 	change := affinityclass.Injection{NodeAffinity: &affinityclass.AffinityChange{After: terms}}
 	change.Apply(pod)

@@ -18,15 +18,16 @@ const (
 	replaceManager         = "kubectl-replace"
 )
 
-// ReplacesTemplate reports whether an update is known to replace the whole template. The stored record then
-// says nothing about the new one.
+// ReplacesTemplate reports whether an update is known to replace the whole template. The record of the injection
+// into the stored template then says nothing about the new template. before describes the stored workload.
 func ReplacesTemplate(req, before *gather.Request, manager string) bool {
 	if manager != "" {
 		return manager == replaceManager
 	}
 
-	// "kubectl rollout undo" names no manager, and changes only the template. Many controllers do the same, so
-	// it is recognized only where the difference decides the nodes: when it changes the class.
+	// "kubectl rollout undo" replaces the template, names no manager, and leaves the workload's own metadata alone.
+	// A patch by a controller often looks the same. So an update counts as an undo only if it changes the class
+	// through the template, because only then does the answer decide the nodes.
 	changesMetadata := changesAnnotation(req, before, policy.ClassAnnotation) || changesAnnotation(req, before, corev1.LastAppliedConfigAnnotation)
 	return !changesMetadata && req.AnnotatedClass() != before.AnnotatedClass()
 }
@@ -34,16 +35,23 @@ func ReplacesTemplate(req, before *gather.Request, manager string) bool {
 // ManifestOf returns the manifest that this request applies, or nil if the request does not show one. before is
 // nil for a create, and object is the JSON of the submitted workload.
 func ManifestOf(req, before *gather.Request, manager string, object []byte) *decoded.Manifest {
-	// Other writers leave the last-applied annotation as it is, although it no longer describes the template.
-	if before == nil || manager == clientSideApplyManager || changesAnnotation(req, before, corev1.LastAppliedConfigAnnotation) {
+	// Use the last-applied annotation only if this request wrote it. Other writers leave it as it is, although it
+	// no longer describes the template.
+	isCreate := before == nil
+	writesLastApplied := isCreate || manager == clientSideApplyManager || changesAnnotation(req, before, corev1.LastAppliedConfigAnnotation)
+	if writesLastApplied {
 		if manifest := decoded.LastApplied(req.Template); manifest != nil {
 			return manifest
 		}
 	}
+	if isCreate {
+		return nil
+	}
 
-	// If an earlier call of the webhook has changed the injection, the fields no longer show the manifest.
+	// Derive the manifest from the submitted object. That is not possible if an earlier call of the webhook for
+	// this request has changed the injection.
 	const record = affinityclass.InjectedAnnotation
-	if before == nil || req.Pod.Metadata.Annotations[record] != before.Pod.Metadata.Annotations[record] {
+	if req.Pod.Metadata.Annotations[record] != before.Pod.Metadata.Annotations[record] {
 		return nil
 	}
 	return decoded.Applied(object, manager, &req.Pod)

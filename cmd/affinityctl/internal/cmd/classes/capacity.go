@@ -21,9 +21,10 @@ func unusableNodes(class *affinityclass.Class, nodes []*corev1.Node) map[string]
 }
 
 // freeCapacity returns the unrequested CPU and memory of the nodes of a class, leaving out those that are
-// unusable or reserved for other namespaces. It returns nil if nodes or Pods were not read.
+// unusable or reserved for other namespaces. reserved is a set of node names. The result maps a resource name to
+// a formatted quantity. It is nil if nodes or Pods were not read.
 func freeCapacity(read *state.State, class *Class, reserved map[string]bool) map[string]string {
-	if read.Unread("", state.Node, state.Pod) != nil {
+	if read.Unread(corev1.NamespaceAll, state.Node, state.Pod) != nil {
 		return nil
 	}
 

@@ -58,9 +58,8 @@ func PlaceholderUnreadNote(unread []string) string {
 	return "admission may change or deny the placeholder; not read: " + output.JoinShort(unread)
 }
 
-// findBlockers returns the blockers that do not depend on capacity or PodDisruptionBudgets. a is the
-// result of the simulation. Its field Elsewhere has the predicted destination of each evicted Pod.
-func findBlockers(a *surge.Report, unreplaced []Unreplaced) []Blocker {
+// findBlockers returns the blockers that do not depend on capacity or PodDisruptionBudgets.
+func findBlockers(simulated *surge.Report, unreplaced []Unreplaced) []Blocker {
 	found := []Blocker{}
 	for _, pod := range unreplaced {
 		if pod.Fails {
@@ -68,16 +67,17 @@ func findBlockers(a *surge.Report, unreplaced []Unreplaced) []Blocker {
 		}
 	}
 
-	for i := range a.Elsewhere {
-		place := &a.Elsewhere[i]
+	// Elsewhere has the predicted destination of each evicted Pod.
+	for i := range simulated.Elsewhere {
+		place := &simulated.Elsewhere[i]
 		if blocker := ReplacementBlocker(place.Pod.String(), place.Request, place.Returns); blocker != nil {
 			found = append(found, *blocker)
 		}
 	}
 
 	// Size returns the result for the placeholder of the selected size.
-	if denial := a.Size().Denied; denial != "" {
-		found = append(found, *PlaceholderBlocker(a.Placeholder.Namespace+"/"+a.Placeholder.Name, denial))
+	if denial := simulated.Size().Denied; denial != "" {
+		found = append(found, *PlaceholderBlocker(simulated.Placeholder.Namespace+"/"+simulated.Placeholder.Name, denial))
 	}
 	return found
 }
@@ -95,7 +95,7 @@ func (r *Report) addCapacityBlockers() {
 	}
 
 	for _, budget := range r.Budgets {
-		if !budget.Stops {
+		if !budget.Stops { // it only slows the drain
 			continue
 		}
 		for _, pod := range budget.Pods {

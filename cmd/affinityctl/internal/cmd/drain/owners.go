@@ -24,7 +24,7 @@ func documentKey(d *manifest.Document) disruption.Key {
 }
 
 // readOwners reads the controllers of the Pods from the snapshot or the cluster. A controller that
-// cannot be read is not an error here; Get reports it.
+// cannot be read is not an error here; Owners.Get reports it.
 func readOwners(ctx context.Context, src *source.Source, snapshot *source.SnapshotOwners, pods []*corev1.Pod) (*disruption.Owners, error) {
 	o := &disruption.Owners{Objects: map[disruption.Key]*manifest.Document{}, Failed: map[disruption.Key]error{}}
 	fromSnapshot := len(src.Files) > 0
@@ -36,7 +36,7 @@ func readOwners(ctx context.Context, src *source.Source, snapshot *source.Snapsh
 	for i := range documents {
 		o.Objects[documentKey(&documents[i])] = &documents[i]
 	}
-	if err != nil {
+	if err != nil { // the documents may be incomplete, so record the error for every controller
 		for _, pod := range pods {
 			if key, ok := disruption.ControllerKey(pod); ok {
 				o.Failed[key] = err
@@ -61,12 +61,13 @@ func readClusterOwners(ctx context.Context, src *source.Source, o *disruption.Ow
 		wanted[key.GroupKind][key] = true
 	}
 	for _, pod := range pods {
-		key, ok := disruption.ControllerKey(pod)
-		if ok {
+		key, hasTemplate := disruption.ControllerKey(pod)
+		if hasTemplate {
 			want(key)
 		}
 		// The Deployment's replica count decides whether a terminating Pod is still to be replaced.
-		if deployment, ok := disruption.DeploymentOf(key); ok && pod.DeletionTimestamp != nil {
+		deployment, mayHaveDeployment := disruption.DeploymentOf(key)
+		if mayHaveDeployment && pod.DeletionTimestamp != nil {
 			want(deployment)
 		}
 	}
@@ -74,13 +75,14 @@ func readClusterOwners(ctx context.Context, src *source.Source, o *disruption.Ow
 	for kind, keys := range wanted {
 		keep := func(d *manifest.Document) error {
 			if key := documentKey(d); keys[key] {
+				// Copy the document, because List may reuse its memory after this call.
 				o.Objects[key] = new(*d)
 				o.Objects[key].JSON = slices.Clone(d.JSON)
 			}
 			return nil
 		}
 		if len(keys) > maxOwnerGets {
-			if err := cluster.Objects().List(ctx, kind, "", keep); err == nil {
+			if err := cluster.Objects().List(ctx, kind, corev1.NamespaceAll, keep); err == nil {
 				continue
 			}
 		}

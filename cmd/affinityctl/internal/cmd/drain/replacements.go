@@ -27,7 +27,8 @@ import (
 // steps: newPod makes the Pod that the controller would send, replace passes it through admission, and
 // NewPredictor adds what may make the result wrong, such as a VerticalPodAutoscaler.
 type Predictor struct {
-	// Replacements has an entry for each evicted Pod that has a controller.
+	// Replacements has the replacement of each evicted Pod. A nil entry means that no Pod replaces it. A Pod
+	// without a controller has no entry, and is placed as it runs now.
 	Replacements surge.Replacements
 	// Unreplaced lists the evicted Pods that need no place, in the order of the nodes.
 	Unreplaced []Unreplaced
@@ -72,7 +73,7 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 	for _, pod := range evicted {
 		isReplaced := outcomes[pod].Unreplaced == "" // otherwise the field says why it is not
 		if !isReplaced {
-			p.Replacements[client.ObjectKeyFromObject(pod)] = nil // a nil entry means that no Pod replaces it
+			p.Replacements[client.ObjectKeyFromObject(pod)] = nil
 			continue
 		}
 		if outcomes[pod].Unmanaged {
@@ -83,6 +84,8 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 		if err != nil {
 			return nil, err
 		}
+
+		// Each doubt is a reason why the prediction may be wrong, or "". Clip keeps append from writing to a shared array.
 		for _, doubt := range []string{outcomes[pod].Doubt, autoscalers.doubtAbout(pod, request.Pod)} {
 			if doubt != "" {
 				request.Unmodelled = append(slices.Clip(request.Unmodelled), doubt)
@@ -108,8 +111,8 @@ func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
 	if err != nil {
 		// One tenant's invalid template must not fail the whole report, so fall back to the running Pod.
 		p.errors.Insert(err.Error())
-		unread = "the replacement of the Pod"
-		pod.Spec.NodeName = ""
+		unread = "the replacement of the Pod" // this includes any template that newPod could not read
+		pod.Spec.NodeName = ""                // the template is not used, so neither is a node that it sets
 		request, err = placement.FromPod(evicted)
 		if err != nil {
 			return nil, err
@@ -142,10 +145,13 @@ func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
 }
 
 // newPod returns the Pod that the controller of an evicted Pod sends to the API server. The evicted Pod must
-// have a controller. newPod returns a copy of the evicted Pod if the controller's template is not available,
-// or if a StatefulSet's partition keeps the Pod at an older revision. If that copy may differ from the real
-// replacement, unread names the template that was not read. Missing and unreadable controllers are recorded
-// in p, for Notes.
+// have a controller. Missing and unreadable controllers are recorded in p, for Notes.
+//
+// The Pod is normally built from the controller's template. It is a copy of the evicted Pod if:
+//   - the controller is missing or unreadable, or its kind has no known template
+//   - a StatefulSet's partition keeps the Pod at an older revision
+//
+// If that copy may differ from the real replacement, unread names the template that was not read.
 func (p *Predictor) newPod(evicted *corev1.Pod) (pod *corev1.Pod, unread string) {
 	original := unscheduledCopy(evicted)
 	if _, governed := p.state.Policy().Namespace(evicted.Namespace); governed {
@@ -156,7 +162,7 @@ func (p *Predictor) newPod(evicted *corev1.Pod) (pod *corev1.Pod, unread string)
 
 	ref := metav1.GetControllerOfNoCopy(evicted)
 	name := fmt.Sprintf("%s %s/%s", ref.Kind, evicted.Namespace, ref.Name)
-	if key, ok := disruption.ControllerKey(evicted); ok {
+	if key, hasTemplate := disruption.ControllerKey(evicted); hasTemplate {
 		workload, err := p.owners.Get(key, evicted)
 		switch {
 		case errors.Is(err, disruption.ErrOwnerAbsent):
@@ -169,6 +175,7 @@ func (p *Predictor) newPod(evicted *corev1.Pod) (pod *corev1.Pod, unread string)
 		}
 	}
 
+	// The copy stands in for the template, which is exact only if the Pod is still as it was created.
 	if wasModified(evicted) {
 		return original, "the template of " + name + " (the Pod was modified after its creation)"
 	}
@@ -217,7 +224,8 @@ func (p *Predictor) Notes() []string {
 		notes = append(notes, "these controllers were not found, so their Pods are assumed to be recreated as they run now: "+output.JoinShort(sets.List(p.absent)))
 	}
 	if len(p.errors) > 0 {
-		notes = append(notes, "some replacements could not be predicted: "+output.Some(sets.List(p.errors), 2))
+		const maxListedErrors = 2
+		notes = append(notes, "some replacements could not be predicted: "+output.Some(sets.List(p.errors), maxListedErrors))
 	}
 	return notes
 }

@@ -21,7 +21,7 @@ import (
 
 // This file finds the new claims that may not be created or bound, for reasons that the scheduler model does not check.
 
-// noteDoubtfulClaims makes the report incomplete for each such claim.
+// noteDoubtfulClaims adds a note for each new claim that may not be created or bound. A note makes the report incomplete.
 func noteDoubtfulClaims(ctx context.Context, in *source.Inventory, created []audit.Change) {
 	var earlier []*corev1.PersistentVolumeClaim
 	for _, claim := range createdObjects[*corev1.PersistentVolumeClaim](created) {
@@ -112,17 +112,19 @@ func exceededLimit(quota *corev1.ResourceQuota, claim *corev1.PersistentVolumeCl
 // A claim that names no StorageClass gets the default one. That is not looked up here, so the claim counts
 // against the limits of every StorageClass.
 func quotaUsage(claim *corev1.PersistentVolumeClaim, name corev1.ResourceName) resource.Quantity {
-	class, limited, isPerClass := strings.Cut(string(name), ".storageclass.storage.k8s.io/")
-	if !isPerClass {
-		limited = string(name)
+	generalName := string(name)
+	if class, rest, isPerClass := strings.Cut(string(name), ".storageclass.storage.k8s.io/"); isPerClass {
+		hasOtherClass := volume.PersistentVolumeClaimHasClass(claim) && volume.GetPersistentVolumeClaimClass(claim) != class
+		if hasOtherClass {
+			return resource.Quantity{}
+		}
+		generalName = rest
 	}
-	hasOtherClass := isPerClass && volume.PersistentVolumeClaimHasClass(claim) && volume.GetPersistentVolumeClaimClass(claim) != class
 
-	switch {
-	case hasOtherClass:
-	case limited == "requests.storage":
+	switch generalName {
+	case "requests.storage":
 		return claim.Spec.Resources.Requests.Storage().DeepCopy()
-	case limited == "persistentvolumeclaims", limited == "count/persistentvolumeclaims":
+	case "persistentvolumeclaims", "count/persistentvolumeclaims":
 		return *resource.NewQuantity(1, resource.DecimalSI)
 	}
 	return resource.Quantity{}
@@ -146,6 +148,7 @@ func findVolume(ctx context.Context, in *source.Inventory, created []audit.Chang
 		}
 	}
 
+	// Only the document matters. Without it, the claim is in doubt whether the volume is missing or the read failed.
 	stored, _, _ := findStored(ctx, in, &lineage.Object{GroupKind: state.PersistentVolume, Name: name})
 	if stored == nil {
 		return nil
@@ -164,8 +167,8 @@ func canBind(claim *corev1.PersistentVolumeClaim, pv *corev1.PersistentVolume) b
 		return false // the claim would get the default StorageClass, if there is one
 	}
 
-	// Offer only this volume, without a node or excluded volumes. The two flags say that binding is not
-	// delayed, and that VolumeAttributesClasses are compared.
-	match, err := volume.FindMatchingVolume(claim, []*corev1.PersistentVolume{pv}, nil, nil, false, true)
+	// Offer only this volume. The two nil arguments are the node and the excluded volumes.
+	const delayBinding, compareAttributesClass = false, true
+	match, err := volume.FindMatchingVolume(claim, []*corev1.PersistentVolume{pv}, nil, nil, delayBinding, compareAttributesClass)
 	return err == nil && match != nil && volume.CheckAccessModes(claim, pv)
 }

@@ -13,7 +13,8 @@ import (
 
 // This file converts the result of package maintenance to the report of "affinityctl maintain". A placeholder
 // is an idle Pod that reserves capacity for the Pods of one drain. A Machine is a Kairon virtual machine. The
-// planner calls the destination of an evicted Pod or Machine a Place, which becomes a Move here.
+// planner calls the destination of an evicted Pod or Machine a Place, which becomes a Move here. Its Holds are
+// the PodDisruptionBudgets that block or slow a step.
 
 // Report is a maintenance plan for several nodes.
 type Report struct {
@@ -81,8 +82,9 @@ type Cost struct {
 	Reserved map[string]string `json:"reserved"` // peak amount reserved by placeholders
 }
 
-// newReport converts a plan to a Report. If unread has any notes, for example about
-// PodDisruptionBudgets, the plan is not certain to work.
+// newReport converts a plan to a Report. done has the nodes that --resume skips. unread and notes both become
+// Report.Notes. A note in unread, for example that PodDisruptionBudgets could not be read, also makes the plan
+// uncertain.
 func newReport(plan *maintenance.Plan, predictor *drain.Predictor, parallel int, done, unread, notes []string) *Report {
 	r := &Report{
 		Stops:    findStops(plan),
@@ -96,6 +98,7 @@ func newReport(plan *maintenance.Plan, predictor *drain.Predictor, parallel int,
 	}
 
 	// The plan has only the Pods that move. Add those that are not replaced to the step of their node.
+	// The predictor covers only the nodes of the plan, so that step exists.
 	for _, pod := range predictor.Unreplaced {
 		i := slices.IndexFunc(r.Steps, func(s Step) bool { return slices.Contains(s.Nodes, pod.Node) })
 		r.Steps[i].Unreplaced = append(r.Steps[i].Unreplaced, pod)
@@ -104,15 +107,15 @@ func newReport(plan *maintenance.Plan, predictor *drain.Predictor, parallel int,
 		}
 	}
 
-	// A rolling plan may evict a Pod twice, and its Job counts both evictions as failures.
-	// FailsByRepeating takes every eviction of the plan. The type Unreplaced only carries the Pod and its node.
-	var moves []drain.Unreplaced
+	// A rolling plan may evict a Pod twice, and its Job counts both evictions as failures. So pass every eviction to
+	// FailsByRepeating. These Pods are replaced; the type Unreplaced serves only to hold a Pod's name and node.
+	var evictions []drain.Unreplaced
 	for i := range r.Steps {
 		for _, move := range r.Steps[i].Pods {
-			moves = append(moves, drain.Unreplaced{Pod: move.Name, Node: move.From})
+			evictions = append(evictions, drain.Unreplaced{Pod: move.Name, Node: move.From})
 		}
 	}
-	for _, pod := range predictor.FailsByRepeating(moves) {
+	for _, pod := range predictor.FailsByRepeating(evictions) {
 		r.Stops = append(r.Stops, notReplacedStop(pod))
 	}
 
@@ -260,9 +263,13 @@ func findStops(plan *maintenance.Plan) []Stop {
 			}
 		}
 		for _, hold := range plan.Steps[i].Holds {
-			if budget := drain.NewBudget(hold); budget.Stops {
-				found = append(found, Stop{Kind: "PodDisruptionBudget", Name: budget.Budget, Reason: drain.ReasonBudget, Message: strings.TrimLeft(budget.Describe(), ": ")})
+			budget := drain.NewBudget(hold)
+			if !budget.Stops { // it only slows the drain
+				continue
 			}
+			// The description is meant to follow the budget's name, so it starts with a space or a colon.
+			message := strings.TrimLeft(budget.Describe(), ": ")
+			found = append(found, Stop{Kind: "PodDisruptionBudget", Name: budget.Budget, Reason: drain.ReasonBudget, Message: message})
 		}
 	}
 	return found

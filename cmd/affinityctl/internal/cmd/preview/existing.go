@@ -31,7 +31,7 @@ type existingObjects struct {
 
 	namespace string
 	found     []client.Object
-	podUIDs   sets.Set[types.UID] // of all Pods, to tell whether a Pod in a manifest exists
+	podUIDs   sets.Set[types.UID] // of all Pods, to tell whether a Pod in a manifest exists; empty if selected is true
 	gated     int                 // number of Pods blocked by scheduling gates
 }
 
@@ -43,6 +43,7 @@ func (o *Options) selectExisting() (*existingObjects, error) {
 	e := &existingObjects{pending: o.Pending, elsewhere: o.Elsewhere, podUIDs: sets.New[types.UID]()}
 	if o.Object != nil {
 		ref := *o.Object
+		// Passing ref's own name makes Matches compare only the kind, which the user may write as "pods" or "po".
 		isPod := ref.Matches(&lineage.Object{GroupKind: state.Pod, Name: ref.Name})
 		isMachine := ref.Matches(&lineage.Object{GroupKind: state.Machine, Name: ref.Name})
 		if isPod || isMachine {
@@ -52,8 +53,9 @@ func (o *Options) selectExisting() (*existingObjects, error) {
 
 	named := o.Object != nil
 	files := len(o.Manifests) > 0
+	hasSeveralInputs := (named && o.Pending) || (files && named) || (files && o.Pending)
 	switch {
-	case named && o.Pending, files && (named || o.Pending):
+	case hasSeveralInputs:
 		return nil, errors.New("specify only one of -f, KIND/NAME and --pending")
 	case e.elsewhere && e.ref == nil:
 		return nil, errors.New("--elsewhere requires pod/NAME or machine/NAME")
@@ -63,8 +65,8 @@ func (o *Options) selectExisting() (*existingObjects, error) {
 	return e, nil
 }
 
-// observe is called for each object that is loaded, and keeps those that are selected. If none is selected,
-// the preview is about templates or manifests, and observe records only the UIDs of the Pods.
+// observe is called for each object that is loaded, and keeps those that are selected. If the preview is about
+// templates or manifests instead, observe records only the UIDs of the Pods.
 func (e *existingObjects) observe(kind schema.GroupKind, object client.Object) {
 	if kind != state.Pod && kind != state.Machine {
 		return
@@ -82,7 +84,7 @@ func (e *existingObjects) observe(kind schema.GroupKind, object client.Object) {
 	}
 }
 
-// keepIfPending keeps a Pod or Machine that waits for a node. It only counts a Pod with scheduling gates.
+// keepIfPending keeps a Pod or Machine that waits for a node. A Pod with scheduling gates is counted, but not kept.
 func (e *existingObjects) keepIfPending(kind schema.GroupKind, object client.Object) {
 	if source.NodeName(object) != "" || object.GetDeletionTimestamp() != nil {
 		return
@@ -92,6 +94,7 @@ func (e *existingObjects) keepIfPending(kind schema.GroupKind, object client.Obj
 		return
 	}
 	if kind == state.Machine {
+		// A stopped Machine needs no node. One that cannot be decoded is kept, so that requests reports the error.
 		if machine, err := source.PlacementRequest(object); err == nil && machine.Stopped {
 			return
 		}
@@ -130,20 +133,27 @@ func (e *existingObjects) requests(model *source.PodModel, seen *source.Coverage
 		if err != nil {
 			return nil, fmt.Errorf("%s/%s: %w", object.GetNamespace(), object.GetName(), err)
 		}
-		requests[i] = request.Anew() // a copy without its node and UID
-		if pod, ok := object.(*corev1.Pod); ok {
+		asStored := request.Anew() // a copy without its node and UID
+
+		// A running Pod would be recreated and pass admission again. Anything else is scheduled as it is stored.
+		pod, isPod := object.(*corev1.Pod)
+		if isPod {
 			seen.AddPod(pod)
-			if pod.Spec.NodeName != "" { // a Pod without a node is scheduled as it is
-				requests[i] = recreate(model, pod, requests[i])
-			}
+		}
+		if isPod && pod.Spec.NodeName != "" {
+			requests[i] = recreate(model, pod, asStored)
+		} else {
+			requests[i] = asStored
 		}
 	}
 	return requests, nil
 }
 
-// recreate returns the request for a copy of a running Pod that passes admission now, when its class
-// may have changed. It first removes what our webhook injected into the Pod. stored is the request for the
-// Pod as it runs, and is the result if the API server no longer accepts the Pod's affinity terms.
+// recreate returns the request for a new copy of a running Pod. The Pod's class may have changed since its
+// creation, so recreate removes what our webhook injected and passes the copy through admission again.
+//
+// stored is the request for the Pod as it runs. recreate returns it if the API server no longer accepts the
+// Pod's affinity terms.
 func recreate(model *source.PodModel, pod *corev1.Pod, stored *placement.Request) *placement.Request {
 	pod = pod.DeepCopy()
 	// The model takes a Pod with a UID to have passed admission once. A handwritten snapshot may have no UIDs.

@@ -140,7 +140,7 @@ func (c *Chart) Render() ([]Template, error) {
 		c.capabilities.APIVersions = slices.Concat(c.capabilities.APIVersions, c.options.CustomAPIs.List())
 	}
 
-	rendered, err := c.render(nil)
+	rendered, err := c.render(nil) // without line markers
 	if err != nil {
 		c.addOwnAPIs()
 		if !c.options.skipSchema && c.schemaRejectsClass() {
@@ -185,6 +185,7 @@ func (c *Chart) mentions(words ...string) bool {
 // templateTexts returns the templates of the chart and its subcharts, and the files and values that tpl
 // could render.
 func (c *Chart) templateTexts() [][]byte {
+	// The values are only searched for words, so fmt's default format is good enough.
 	texts := [][]byte{fmt.Append(nil, c.values)}
 
 	queue := []*helmchart.Chart{c.chart}
@@ -198,6 +199,7 @@ func (c *Chart) templateTexts() [][]byte {
 		}
 	}
 
+	// A text without a template action cannot use anything that it mentions.
 	return slices.DeleteFunc(texts, func(text []byte) bool { return !bytes.Contains(text, []byte("{{")) })
 }
 
@@ -213,17 +215,20 @@ func sortedNames(rendered map[string]string) []string {
 	return names
 }
 
-// filePath converts Helm's template name to a path on disk. Several releases may install the same chart, and
-// each result must lead back to its own rendering. So for every rendering of a Platform but the first, filePath appends
-// Options.number. Trace removes it before the path is printed.
+// filePath converts Helm's template name to a path on disk.
+//
+// Several releases may install the same chart, and each result must lead back to its own rendering. So
+// Platform.render numbers the renderings from 0, and filePath appends every number but 0 to the path.
+// stripInstallNumber removes it before the path is printed.
 func (c *Chart) filePath(name string) string {
-	path := filepath.Join(c.options.Dir, filepath.FromSlash(strings.TrimPrefix(name, c.chart.Name()+"/")))
+	file := filepath.Join(c.options.Dir, filepath.FromSlash(strings.TrimPrefix(name, c.chart.Name()+"/")))
 	if c.options.number > 0 {
-		path += installNumberSeparator + strconv.Itoa(c.options.number)
+		file += installNumberSeparator + strconv.Itoa(c.options.number)
 	}
-	return path
+	return file
 }
 
+// installNumberSeparator is a byte that no real path contains.
 const installNumberSeparator = "\x00"
 
 // stripInstallNumber undoes the suffix that filePath adds.

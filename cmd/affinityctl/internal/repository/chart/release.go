@@ -18,11 +18,12 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Release returns a HelmRelease that installs the chart with the given class and extra annotations. It also
-// records in the Chart that the user wrote no HelmRelease.
+// Release makes up a HelmRelease that installs the chart with the given class and extra annotations. It is for a
+// chart that is checked without a HelmRelease, and it sets the fields of the Chart that depend on that.
 func (c *Chart) Release(class string, annotations map[string]string) (*manifest.Document, error) {
-	// Extra annotations have an effect only on a HelmRelease, so they show that one will install the chart.
+	// Extra annotations have an effect only on a HelmRelease. Without any, the user may be using plain Helm.
 	c.plainHelm = len(annotations) == 0
+	// The real settings for hooks are not known, so any hook may run.
 	c.runsAllHooks = true
 
 	allAnnotations := map[string]string{}
@@ -43,7 +44,7 @@ func (c *Chart) Release(class string, annotations map[string]string) (*manifest.
 	if err != nil {
 		return nil, err
 	}
-	return &documents[0], nil
+	return &documents[0], nil // the text is exactly one object
 }
 
 // releaseSpec holds the fields of a HelmRelease that control how its chart is installed.
@@ -94,15 +95,18 @@ func readSpec(release *manifest.Document) (*releaseSpec, error) {
 // withoutClass returns the release's values as the user wrote them, before the class was delivered.
 func withoutClass(given json.RawMessage, annotations map[string]string) (map[string]any, error) {
 	// A delivery writes the class into the values, and lists what it wrote in the record annotation. Delivering no
-	// class (nil) removes what an earlier delivery added.
+	// class removes what an earlier delivery added, in whichever form.
+	var noClass jsontext.Value
 	form := delivery.Delivery{Form: delivery.Scheduling}
-	before, _ := form.Deliver(delivery.Release{Values: jsontext.Value(given), Record: annotations[delivery.RecordAnnotation]}, nil)
+	delivered := delivery.Release{Values: jsontext.Value(given), Record: annotations[delivery.RecordAnnotation]}
+	before, _ := form.Deliver(delivered, noClass) // the second result has only warnings
 
 	values := map[string]any{}
 	if len(before.Values) == 0 {
 		return values, nil
 	}
-	return values, json.Unmarshal(before.Values, &values)
+	err := json.Unmarshal(before.Values, &values)
+	return values, err
 }
 
 func (s *releaseSpec) chart() string {
@@ -126,11 +130,12 @@ func (s *releaseSpec) name(release *manifest.Document) string {
 // shortenReleaseName makes a name fit Helm's limit as helm-controller does: it keeps the start of the
 // name and appends the start of its SHA-256 hash.
 func shortenReleaseName(name string) string {
-	const limit, kept = 53, 40
-	if len(name) <= limit {
+	const maxLength, prefixLength = 53, 40
+	if len(name) <= maxLength {
 		return name
 	}
-	return fmt.Sprintf("%s-%x", name[:kept], sha256.Sum256([]byte(name)))[:limit]
+	withHash := fmt.Sprintf("%s-%x", name[:prefixLength], sha256.Sum256([]byte(name)))
+	return withHash[:maxLength]
 }
 
 func (s *releaseSpec) namespace(release *manifest.Document) string {

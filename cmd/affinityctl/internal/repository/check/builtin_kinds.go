@@ -79,11 +79,15 @@ func unknownKindMessage(document *manifest.Document) string {
 		names = append(names, k.Kind)
 	}
 
-	at := slices.Index(names, suggest.Closest(kind.Kind, names, len(kind.Kind)/2))
-	if at < 0 {
+	maxEdits := len(kind.Kind) / 2
+	closest := suggest.Closest(kind.Kind, names, maxEdits)
+	if closest == "" {
 		return text
 	}
-	return fmt.Sprintf("%s; did you mean %s of %s?", text, names[at], known[at].GroupVersion())
+
+	// A kind may exist in several groups and versions. The first one in known is the best to suggest.
+	best := known[slices.Index(names, closest)]
+	return fmt.Sprintf("%s; did you mean %s of %s?", text, best.Kind, best.GroupVersion())
 }
 
 // builtInKinds returns client-go's object kinds. The given group comes first, and newer versions come
@@ -99,13 +103,13 @@ func builtInKinds(group string) []schema.GroupVersionKind {
 
 	slices.SortFunc(kinds, func(a, b schema.GroupVersionKind) int {
 		switch {
-		case a.Group == b.Group:
-		case a.Group == group:
+		case a.Group == group && b.Group != group:
 			return -1
-		case b.Group == group:
+		case a.Group != group && b.Group == group:
 			return 1
 		}
-		return cmp.Or(cmp.Compare(a.Group, b.Group), version.CompareKubeAwareVersionStrings(b.Version, a.Version), cmp.Compare(a.Kind, b.Kind))
+		newerFirst := version.CompareKubeAwareVersionStrings(b.Version, a.Version)
+		return cmp.Or(cmp.Compare(a.Group, b.Group), newerFirst, cmp.Compare(a.Kind, b.Kind))
 	})
 	return kinds
 }

@@ -33,9 +33,9 @@ func findOSNames(object []byte) (names map[string]string) {
 	names = map[string]string{}
 	walkFields(fields, "", func(path, _ string, value any) bool {
 		if spec, isOS := strings.CutSuffix(path, ".os.name"); isOS {
-			names[spec], _ = value.(string)
+			names[spec], _ = value.(string) // a value of another type counts as not set
 		}
-		return false
+		return false // do not stop the walk
 	})
 	return names
 }
@@ -104,7 +104,7 @@ func (c *checker) matchesOnlyOtherOS(pod *corev1.Pod, osName string) bool {
 
 // excludesOS reports whether no node with the operating system can satisfy the Pod's constraints.
 func excludesOS(spec *corev1.PodSpec, name string) bool {
-	// Add the operating system to a copy of the nodeSelector.
+	// Add the operating system to a copy of the nodeSelector, under both the current and the deprecated label.
 	selector := map[string]string{}
 	maps.Copy(selector, spec.NodeSelector)
 	for _, key := range []string{corev1.LabelOSStable, "beta." + corev1.LabelOSStable} {
@@ -125,6 +125,10 @@ func excludesOS(spec *corev1.PodSpec, name string) bool {
 	// The operating system is the cause if it makes every term impossible, and some term is possible without it.
 	// Nevers returns the terms that match no node when combined with a nodeSelector.
 	terms := len(required.NodeSelectorTerms)
-	impossibleWithOS := len(nodeset.Nevers(selector, required)) == terms
-	return impossibleWithOS && len(nodeset.Nevers(spec.NodeSelector, required)) < terms
+	possibleWithOS := len(nodeset.Nevers(selector, required)) != terms
+	if possibleWithOS {
+		return false
+	}
+	possibleWithoutOS := len(nodeset.Nevers(spec.NodeSelector, required)) < terms
+	return possibleWithoutOS
 }

@@ -26,7 +26,7 @@ type Report struct {
 	Downloads []string `json:"downloads,omitempty"`
 
 	warned  map[string]bool         // the Warnings, as a set
-	gaps    map[gap]map[string]bool // the subjects of each note; see Finish
+	gaps    map[gap]map[string]bool // for the text of each note, the names that Finish fills in
 	covered map[coveredObject]bool  // whether each object was evaluated in full
 }
 
@@ -141,9 +141,10 @@ func SourceOf(d *manifest.Document) Source {
 	return Source{File: d.File, Document: d.Index, Line: d.Line, End: d.End}
 }
 
-// PointAtDeployers moves each result in a downloaded file to the nearest object in the repository that deploys it,
-// because a pull request can annotate only its own files. It also clears the deployers of every result, so a second
-// call has no effect.
+// PointAtDeployers changes the Source of each result that is in a downloaded file, because a pull request can
+// annotate only its own files. The new Source is the nearest object in the repository that deploys the result's object.
+//
+// It also clears the deployers of every result, so a second call has no effect.
 func (r *Report) PointAtDeployers(isDownload func(file string) bool) {
 	for i := range r.Results {
 		result := &r.Results[i]
@@ -193,9 +194,9 @@ func (r *Report) Append(other *Report) {
 	for key, evaluated := range other.covered {
 		r.coverKey(key, evaluated)
 	}
-	for kind, names := range other.gaps {
+	for note, names := range other.gaps {
 		for name := range names {
-			r.addGap(kind, name)
+			r.addGap(note, name)
 		}
 	}
 }

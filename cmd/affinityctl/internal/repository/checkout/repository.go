@@ -20,7 +20,7 @@ import (
 //
 // Three methods add to what the Checkout knows, so their order affects later results:
 //   - Claim states that a repository is the checked one.
-//   - Mention concludes the same only if the repository is one of the checkout's Git remotes.
+//   - Mention concludes the same only if the repository is one of the checkout's Git remotes. It also calls FindRoot.
 //   - FindRoot records the root under which it found a path. KnownRoot only reads that record.
 
 // Repository is a Git repository or an OCI artifact.
@@ -71,7 +71,7 @@ func (c *Checkout) Mention(r Repository, path string) {
 	if c.remotes.Has(r.name()) {
 		c.ownNames.Insert(r.name())
 	}
-	if !isRoot(path) {
+	if !isRoot(path) { // the path "." exists in every checkout, so it proves nothing
 		_, _ = c.FindRoot(r, path) // it records the root; rendering reports the error
 	}
 }
@@ -84,19 +84,21 @@ func (c *Checkout) Claim(r Repository) {
 	}
 }
 
-// KnownRoot returns the root of a repository that is known to be the checked one: because of its name, or because
-// FindRoot has found one of its paths here and its name has not been ruled out since. There is none if only files
-// are checked.
+// KnownRoot returns the root of a repository, and whether the repository is known to be the checked one. It always
+// returns false if only files are checked, and no directory.
 func (c *Checkout) KnownRoot(r Repository) (string, bool) {
 	if len(c.Dirs) == 0 {
 		return "", false
 	}
 
-	root, found := c.roots[r.name()]
-	if !found && c.ownNames.Has(r.name()) {
+	// FindRoot has found one of its paths here. That counts unless its name has been ruled out since.
+	if root, found := c.roots[r.name()]; found {
+		return root, !c.isForeign(r)
+	}
+	if c.ownNames.Has(r.name()) {
 		return c.Dirs[0], true
 	}
-	return root, found && !c.isForeign(r)
+	return "", false
 }
 
 // isForeign reports whether a repository is known not to be the checked one.
@@ -107,7 +109,7 @@ func (c *Checkout) isForeign(r Repository) bool {
 
 // Ambiguity returns a warning if the paths of several repositories were taken for local ones, or "".
 func (c *Checkout) Ambiguity() string {
-	names := sets.KeySet(c.roots).Delete("")
+	names := sets.KeySet(c.roots).Delete("") // "" is the name of a repository whose URL is not known
 	isCheckoutIdentified := len(c.ownNames) > 0
 	if len(names) < 2 || isCheckoutIdentified {
 		return ""
@@ -116,8 +118,11 @@ func (c *Checkout) Ambiguity() string {
 		"; to tell them apart, check a Git checkout"
 }
 
-// FindRoot returns the root of a repository under which a path exists. That is a clone in --charts, a
-// checked directory, one of its parents if it is only a part of the repository, or one of moreRoots.
+// FindRoot returns the root of a repository under which a path exists. The root is one of these:
+//   - a clone in --charts
+//   - a checked directory
+//   - a parent of a checked directory, if that is only a part of the repository
+//   - one of moreRoots
 func (c *Checkout) FindRoot(r Repository, path string, moreRoots ...string) (string, error) {
 	if !filepath.IsLocal(filepath.Join(".", path)) {
 		return "", outside("path " + path)
@@ -136,8 +141,8 @@ func (c *Checkout) FindRoot(r Repository, path string, moreRoots ...string) (str
 	// 2. Rule out the checkout if it holds another repository or another revision. The path "." exists in every
 	// checkout, so it proves nothing. If the root of another repository was already found here, an unidentified
 	// repository with that path counts as remote.
-	_, isChecked := c.KnownRoot(r)
-	mayBeOtherRoot := hasURL && !isChecked && isRoot(path) && len(c.roots) > 0
+	_, isKnownLocal := c.KnownRoot(r)
+	mayBeOtherRoot := hasURL && !isKnownLocal && isRoot(path) && len(c.roots) > 0
 	switch {
 	case len(c.Dirs) == 0:
 		return "", check.Omit(check.RemoteSource, "no directory was given; pass the root of the repository with -f DIR")
@@ -156,7 +161,7 @@ func (c *Checkout) FindRoot(r Repository, path string, moreRoots ...string) (str
 	// 4. Explain why the path is missing.
 	isDefaultBranch := slices.Contains([]string{"", "HEAD", "main", "master"}, r.Revision)
 	switch {
-	case hasURL && !isChecked:
+	case hasURL && !isKnownLocal:
 		return "", c.needsClone(r, fmt.Sprintf("path %s of repository %s is not in the checked directory, and remote sources are not fetched", path, r.name()))
 	case hasURL && !isDefaultBranch:
 		return "", c.needsRevision(r, path)

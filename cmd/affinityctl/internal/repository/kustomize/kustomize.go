@@ -24,6 +24,8 @@ import (
 
 // RemoteError means that a kustomization refers to a URL or a Git repository, or has helmCharts.
 type RemoteError struct {
+	// File is the file that has the reference, or the flag -k if the directory to build is itself remote.
+	// Reference is the URL, or helmChartsField.
 	File, Reference string
 	// Dir is the kustomization whose saved output would resolve the error, or empty if there is none.
 	Dir string
@@ -47,7 +49,7 @@ type Builder struct {
 	Saved func(dir string) string
 
 	sources   map[string][]manifest.Document // the objects of each resource file
-	annotated map[string][]byte              // each resource file with its originAnnotation
+	annotated map[string][]byte              // each resource file, with an originAnnotation that names it on its objects
 }
 
 // Build returns the objects of the kustomization in dir. Each has the position of the resource that it
@@ -110,8 +112,9 @@ func (b *Builder) BuildWith(dir, namespace string, o Options) ([]manifest.Docume
 	return documents, disk.remoteErrors()
 }
 
+// run builds the kustomization at the root of disk.
 func run(disk *localFiles) (built resmap.ResMap, err error) {
-	defer disk.warnings.stop()
+	defer disk.warnings.stop() // restore standard error, which is redirected if the build meets a deprecated field
 	defer func() {
 		if cause := recover(); cause != nil { // kustomize panics on some invalid objects
 			err = fmt.Errorf("kustomize failed: %v", cause)
@@ -134,8 +137,10 @@ func FindFile(dir string) string {
 }
 
 // convert returns a built object as documents with the position of its resource. It removes the
-// originAnnotation. For an object without one, such as a generated ConfigMap, the position is in file.
-func (b *Builder) convert(object *resource.Resource, disk *localFiles, file, namespace string) ([]manifest.Document, error) {
+// originAnnotation. For an object without one, such as a generated ConfigMap, the position is in rootFile, which is
+// the kustomization.
+func (b *Builder) convert(object *resource.Resource, disk *localFiles, rootFile, namespace string) ([]manifest.Document, error) {
+	file := rootFile
 	annotations := object.GetAnnotations()
 	if origin := annotations[originAnnotation]; origin != "" {
 		file = disk.display(origin)
@@ -150,6 +155,8 @@ func (b *Builder) convert(object *resource.Resource, disk *localFiles, file, nam
 		return nil, err
 	}
 	documents, err := manifest.Read(file, bytes.NewReader(text), manifest.DefaultNamespace(namespace))
+
+	// The positions that Read found refer to the generated JSON. Rebuild each Document with the position in its file.
 	for i := range documents {
 		d := &documents[i]
 		index, line, end := b.locate(d)
@@ -179,12 +186,13 @@ func (b *Builder) locate(built *manifest.Document) (index, line, end int) {
 	}
 
 	if best == nil {
-		return 1, 1, 0
+		return 1, 1, 0 // the first object and line of the file, with an unknown end
 	}
 	return best.Index, best.Line, best.End
 }
 
-// Resolve returns the absolute path without symbolic links, as kustomize computes it.
+// Resolve returns the absolute path without symbolic links, as kustomize computes it. It skips a step that fails,
+// for example because the path does not exist.
 func Resolve(path string) string {
 	if absolute, err := filepath.Abs(path); err == nil {
 		path = absolute

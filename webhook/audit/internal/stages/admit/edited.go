@@ -11,14 +11,16 @@ import (
 )
 
 // Edited evaluates a workload as if its author had edited it. source is the template or Pod that is edited, and
-// pod has the new constraints. Edited returns a copy of the workload in which every Pod is replaced from the edited
-// source, and that source. Both are nil if the new Pods would violate the policy.
+// pod has the new constraints.
+//
+// Edited returns a copy of the workload and the edited copy of source, which is the Replacement of the workload's
+// Pods. Both are nil if the new Pods would violate the policy.
 func Edited(ctx context.Context, e *evaluate.Evaluator, r *Result, source *Item, pod *corev1.Pod) (*Workload, *Item) {
 	// 1. Evaluate the source with the new constraints.
 	request := *source.Review.Request
 	request.Pod.Metadata.Annotations = pod.Annotations
 	spec := &request.Pod.Spec
-	spec.SchedulingGates = nil
+	spec.SchedulingGates = nil // a gated Pod gets its final verdict only once the gates are removed
 	spec.Constraints = affinityclass.ConstraintsOf(&pod.Spec)
 	spec.Tolerations = pod.Spec.Tolerations
 	spec.TopologySpreadConstraints = pod.Spec.TopologySpreadConstraints
@@ -34,13 +36,14 @@ func Edited(ctx context.Context, e *evaluate.Evaluator, r *Result, source *Item,
 	}
 
 	v := e.VerdictOnCreation(ctx, &request)
-	if v.Wrong() && source.Governed {
+	hasViolation := v.Wrong() // denied or only tolerated
+	if hasViolation && source.Governed {
 		return nil, nil
 	}
 
 	// 2. Copy the source and the workload. The running Pods count as older, because they lack the new constraints.
 	edited := *source
-	edited.Subject = new(*source.Subject)
+	edited.Subject = new(*source.Subject) // copied, because the next line sets a field of the embedded Subject
 	edited.Request = &request
 	edited.Review = &Review{Request: &request, Verdict: &v, Next: &v}
 	edited.Replacement = &edited
@@ -57,7 +60,7 @@ func Edited(ctx context.Context, e *evaluate.Evaluator, r *Result, source *Item,
 	}
 
 	if isDaemonSet { // its controller chooses the nodes again
-		w.Items[0] = &edited
+		w.Items[0] = &edited // the template comes first
 		planDaemonPods(ctx, e, r, &w)
 	}
 	return &w, &edited

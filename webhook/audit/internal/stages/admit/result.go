@@ -68,13 +68,11 @@ type Review struct {
 	// Next is the verdict on a new Pod. It differs from Verdict only for a Pod with scheduling gates.
 	Next *review.Verdict
 
-	// top is the top-level owner below the release. It is zero if there is none, and topOwner is nil
-	// if it could not be read.
-	top      inventory.Object
-	topOwner *lineage.Object
+	top      inventory.Object // names the top-level owner below the release; zero if there is none
+	topOwner *lineage.Object  // that owner as it was read; nil if it could not be read
 }
 
-// Effect is what a Review means in the Scenario.
+// Effect is what a Review means in the Scenario of the scan, where the webhook may not be called at all.
 type Effect struct {
 	// Governed is true if the API server calls the webhook. Otherwise Kind is NotGoverned, or Unknown if the
 	// Namespace was not read.
@@ -85,7 +83,7 @@ type Effect struct {
 	Message  string
 	Injected bool // injection adds the class to a new Pod
 	Outdated bool // the Pod violates its class, but its replacement would not
-	Gated    bool // the Pod has scheduling gates, and the verdict is that on their removal
+	Gated    bool // the Pod has scheduling gates, and the verdict is about the update that removes them
 }
 
 // IsOlder reports whether a Pod comes from another template than its replacement.
@@ -102,7 +100,8 @@ func (it *Item) hasFullSpec() bool { return it.Needs != nil }
 // isUndecodable reports whether the Item is a Pod that could not be decoded.
 func (it *Item) isUndecodable() bool { return it.Failure != nil }
 
-// IsDenied reports whether the server denies the Pod. It does so too if it may not read the owner.
+// IsDenied reports whether the server denies the Pod. An Unknown verdict counts as a denial if its cause is that
+// the server may not read the Pod's owner.
 func (it *Item) IsDenied() bool {
 	if it.Kind == review.Unknown {
 		return it.ForbiddenOwner() != ""
@@ -110,7 +109,8 @@ func (it *Item) IsDenied() bool {
 	return it.Kind == review.Denied
 }
 
-// ForbiddenOwner returns the kind of owner that the server may not read, if that is behind the verdict.
+// ForbiddenOwner returns the kind of owner that the server may not read, if that caused the verdict. Otherwise
+// it returns "".
 func (it *Item) ForbiddenOwner() string {
 	refusal, ok := errors.AsType[owners.RefusalError](it.Review.Verdict.Facts.Err)
 	if !ok || it.Reason != review.OwnerForbidden || !errors.Is(refusal, lineage.ErrForbidden) {
@@ -132,7 +132,7 @@ type Workload struct {
 	Release *lineage.Object
 	Classes []string // of all its Pods and templates
 	Items   []*Item  // its templates, then its Pods
-	// Controllers has the workload itself, and those that it controls and that lack Pods.
+	// Controllers has the workload itself. It also has each controller below it that lacks Pods, such as a ReplicaSet.
 	Controllers []*inventory.Templates
 
 	Pods    int  // the number of its existing Pods
@@ -155,7 +155,7 @@ func (w *Workload) Plugins() Plugins {
 	if len(w.Items) == 0 {
 		return Plugins{}
 	}
-	return w.Items[0].Plugins()
+	return w.Items[0].Plugins() // the templates come first
 }
 
 // Template returns the Pod template of a built-in workload, or nil.

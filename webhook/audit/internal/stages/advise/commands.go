@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -23,9 +24,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file builds the fixes whose commands are safe to print without a trial. Such a command only inspects the
-// cluster (previewFix), is a dry run (exemptionFix), or checks its own change before it makes it (governFix). The
-// commands that edit a cluster directly are in offer.go.
+// This file builds the fixes whose commands are safe to print without simulating them first. Such a command only
+// inspects the cluster (previewFix), is a dry run (exemptionFix), or checks its own change before it makes it
+// (governFix). The commands that edit a cluster directly are in offer.go.
 
 // target is the workload that a fix changes.
 type target struct {
@@ -73,7 +74,7 @@ func previewFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
 		return f
 	}
 
-	unread := c.State.Unread("", state.Node, state.Pod, state.PriorityClass, state.PersistentVolume)
+	unread := c.State.Unread(metav1.NamespaceAll, state.Node, state.Pod, state.PriorityClass, state.PersistentVolume)
 	if unread != nil && apierrors.IsForbidden(unread) { // the user may not read what a preview needs
 		f.Actor = fix.Admin
 		f.Text += " with affinityctl preview KIND/NAME -n NAMESPACE --explain"
@@ -107,6 +108,7 @@ func exemptionFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
 		return f
 	}
 
+	// Select by the template's labels, without those that change with a revision or that the webhook manages.
 	selector := maps.Clone(template.Review.Request.Pod.Metadata.Labels)
 	for _, key := range slices.Concat(changingLabels, review.ClassLabels(), review.ApplicationLabels()) {
 		delete(selector, key)
@@ -138,16 +140,22 @@ func exemptionFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
 }
 
 // reachesReservedNodes reports whether a Pod could run on nodes that are reserved for other namespaces.
+// The Pod's workload must have a template.
 func reachesReservedNodes(c *inventory.Cluster, it *admit.Item) bool {
 	if it.Reason == review.ClassReserved {
 		return true
 	}
 
 	policies := c.State.Policy()
-	checker := affinityclass.Ask(it.Workload.Template().Request.Pod.Spec.Constraints)
+	templateConstraints := it.Workload.Template().Request.Pod.Spec.Constraints
+	checker := affinityclass.Ask(templateConstraints)
 	return slices.ContainsFunc(policies.Exclusive(), func(class *affinityclass.Class) bool {
 		_, intrudes := checker.Intrudes(class, it.Request.Pod.Spec.Tolerations)
-		return intrudes && !policies.Tenancy(it.Object.Namespace).Entitles(class.Name())
+		if !intrudes {
+			return false
+		}
+		mayUseClass := policies.Tenancy(it.Object.Namespace).Entitles(class.Name())
+		return !mayUseClass
 	})
 }
 

@@ -14,7 +14,8 @@ import (
 type Input struct {
 	Before, After *Side
 	Subjects      []*inventory.Subject // those to compare, as they are after the change
-	// Accounts are the creators for which each side was scanned. The first stands for an arbitrary user.
+	// Accounts are the creators of Pods for which each side was scanned. The first stands for an arbitrary user.
+	// The others are the accounts that have an exemption.
 	Accounts []string
 	Nodes    []inventory.NodeChange
 }
@@ -35,9 +36,11 @@ func Run(in Input) *Result {
 
 	r.compareReleases(&in)
 
-	for w, is := range in.After.custom {
+	// A custom workload without Pods is compared by the policy that applies to it.
+	for workload, is := range in.After.custom {
 		r.Compared++
-		change := compareCustom(w, in.Before.custom[w], is, in.Nodes)
+		was := in.Before.custom[workload]
+		change := compareCustom(workload, was, is, in.Nodes)
 		if change != nil {
 			r.Changes = append(r.Changes, change)
 		}
@@ -50,7 +53,7 @@ func (r *Result) compareSubject(in *Input, s *inventory.Subject) {
 	stored := cmp.Or(s.Before, s)
 	was := in.Before.subjects[stored]
 	is := in.After.subjects[s]
-	if is == nil {
+	if is == nil { // the scan after the change did not assess it
 		return
 	}
 	if was == nil {
@@ -61,8 +64,10 @@ func (r *Result) compareSubject(in *Input, s *inventory.Subject) {
 	r.add(changes, s.Object, s.Path(), "running Pods stay where they are")
 
 	unread := in.After.unread[s]
-	// Unread volumes are reported only if the object's result changes, or if they did not have to be reported before.
-	mayMatter := len(changes) > 0 || in.Before.unread[stored] == nil
+	// Report volumes that could not be checked. If that was so before the change too, report them only if the
+	// object's result changes.
+	wasUnread := in.Before.unread[stored] != nil
+	mayMatter := !wasUnread || len(changes) > 0
 	if unread != nil && mayMatter {
 		r.Unread = append(r.Unread, advise.GapError(diagnose.Gap{Check: diagnose.CheckVolumes, Err: unread}))
 	}
@@ -99,31 +104,30 @@ func (r *Result) add(changes []*Change, object inventory.Object, path, hintsEffe
 }
 
 // changesByCreator returns the changes for one object: first the change for an arbitrary creator,
-// then one for each exempt account whose outcome differs. A list with a single Assessment applies to all
-// accounts.
+// then one for each exempt account whose outcome differs. before and after each have either one Assessment
+// for each account, or a single one that applies to all accounts.
 func changesByCreator(accounts []string, before, after []Assessment) (found []*Change) {
 	changeFor := func(account int) Change {
 		c := Change{Before: before[min(account, len(before)-1)], After: after[min(account, len(after)-1)]}
-		// If the rollout stalls for the same reason on both sides, make both Pending, so that it is not a regression.
+		// If the rollout stalls for the same reason on both sides, the change is not the cause. Give both sides the
+		// same Pending, so that it does not count as a regression.
 		stall := c.Before.details().stall
-		if stall != "" && stall == c.After.details().stall { // the change is not the cause
+		if stall != "" && stall == c.After.details().stall {
 			c.Before.Pending = c.After.Pending
 		}
 		return c
 	}
 
-	// An account that gets the same change as an arbitrary creator needs no entry. Any other account is listed in
-	// Unless, and gets a Change of its own if the change affects it at all.
 	anyone := changeFor(0)
 	for account := 1; account < max(len(before), len(after)); account++ {
 		c := changeFor(account)
 		isLikeAnyone := c.Before.equivalent(&anyone.Before) && c.After.equivalent(&anyone.After)
-		if c.mayDiffer() && isLikeAnyone {
-			continue
-		}
-
-		anyone.Unless = append(anyone.Unless, accounts[account])
-		if c.mayDiffer() {
+		switch {
+		case !c.mayDiffer(): // the account is not affected
+			anyone.Unless = append(anyone.Unless, accounts[account])
+		case isLikeAnyone: // the Change for an arbitrary creator covers it
+		default: // it is affected in another way, so it gets a Change of its own
+			anyone.Unless = append(anyone.Unless, accounts[account])
 			c.Creator = accounts[account]
 			found = append(found, new(c))
 		}

@@ -16,9 +16,10 @@ import (
 // Summary is the result for one workload.
 type Summary struct {
 	Conclusion Conclusion
-	Worst      *admit.Item   // has the worst prediction; preferably a template
-	Denial     *corev1.Event // the latest, if the workload lacks Pods or has gated ones
-	// Denied, Tolerated and Outside are the findings that its verdicts show. Each may be nil.
+	Worst      *admit.Item   // the Pod or template with the worst prediction; preferably a template
+	Denial     *corev1.Event // the latest Event about a denial; set only if the workload lacks Pods or has gated ones
+	// Denied, Tolerated and Outside are the findings that its verdicts show. Each may be nil. Outside is always nil
+	// if a denial blocks the workload now.
 	Denied, Tolerated, Outside *Finding
 
 	prediction *Finding // about Worst; nil if that is shown to run
@@ -29,7 +30,8 @@ func summarize(d *Diagnosis, w *admit.Workload) *Summary {
 	s := summarizeVerdicts(d, w)
 	s.prediction, s.Worst = predictWorkload(d, w)
 
-	// A gated Pod without an owner is evaluated exactly as the server will, so an earlier denial adds nothing.
+	// Look in the Events for the reason why Pods are missing or gated. Skip a Pod without an owner: if it is gated,
+	// the scan evaluates it exactly as the server will, so an earlier denial adds nothing.
 	isBarePod := w.Kind == state.Pod
 	isGoverned := s.Worst != nil && s.Worst.Governed
 	lacksPods := w.Gated > 0 || triesToCreatePods(w)
@@ -47,11 +49,13 @@ func checkMissingPods(d *Diagnosis, w *admit.Workload, s *Summary) {
 	verdictIsUnknown := s.prediction != nil && s.prediction.Kind == VerdictUnknown
 
 	switch {
-	case s.Denied != nil:
+	case s.Denied != nil: // the verdict explains the missing Pods
 		return
 	case s.Denial != nil:
 		f.Kind = DeniedDespiteTemplate
-	case w.Missing == 0 || f.Failure == "" || verdictIsUnknown:
+	case w.Missing == 0 || f.Failure == "": // no creation is known to have failed
+		return
+	case verdictIsUnknown: // that is reported already, and may be the cause
 		return
 	case strings.Contains(f.Failure, ".affinity.cozystack.io"): // the API server names the webhook that failed
 		f.Kind = CreateFailedEarlier
@@ -71,7 +75,7 @@ func triesToCreatePods(w *admit.Workload) bool {
 		// A controller at its maxSurge limit creates no Pod until the rollout proceeds. It only waits, unless it reports
 		// that a creation has failed.
 		switch {
-		case t.Status.Missing == 0:
+		case t.Status.Missing == 0: // this controller has all its Pods
 		case t.Status.AtSurgeLimit && t.Status.CreateFailure == "":
 			waits = true
 		default:
@@ -83,19 +87,24 @@ func triesToCreatePods(w *admit.Workload) bool {
 
 // createFailure returns a controller's message about a Pod that it could not create, or "". A message in a
 // controller's status takes precedence over one in an Event.
-func createFailure(in *inventory.Inventory, w *admit.Workload) (message string) {
+func createFailure(in *inventory.Inventory, w *admit.Workload) string {
+	var fromStatus, fromEvent string
 	for _, t := range w.Controllers {
-		if event := in.Failures.Of(t.Object); event != nil && t.Status.Missing > 0 {
-			message = cmp.Or(message, event.Message)
+		event := in.Failures.Of(t.Object)
+		if fromEvent == "" && event != nil && t.Status.Missing > 0 {
+			fromEvent = event.Message
 		}
-		message = cmp.Or(t.Status.CreateFailure, message)
+		if t.Status.CreateFailure != "" {
+			fromStatus = t.Status.CreateFailure
+		}
 	}
-	return message
+	return cmp.Or(fromStatus, fromEvent)
 }
 
 // summarizeVerdicts returns a Summary with the findings that the verdicts of a workload show.
 func summarizeVerdicts(d *Diagnosis, w *admit.Workload) *Summary {
-	first := func(kind Kind, matches func(*admit.Item) bool) *Finding { // templates come first
+	// first returns a finding about the first Item that matches, or nil. Templates come before Pods.
+	first := func(kind Kind, matches func(*admit.Item) bool) *Finding {
 		at := slices.IndexFunc(w.Items, matches)
 		if at < 0 {
 			return nil

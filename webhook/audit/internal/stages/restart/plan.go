@@ -66,7 +66,8 @@ type plan struct {
 	optional bool
 }
 
-// replaceAtOnce changes the strategy so that all old Pods may be unavailable at the same time.
+// replaceAtOnce changes the strategy so that all old Pods may be unavailable at the same time. Each new Pod
+// replaces its own old one (Paired).
 func (p *plan) replaceAtOnce() {
 	p.strategy = controller.Strategy{MaxUnavailable: len(p.replicas), Paired: true, Ordered: p.strategy.Ordered}
 }
@@ -97,6 +98,7 @@ func (p planner) planRollout(w *admit.Workload, trigger Trigger, selects func(*a
 	keepsSomePods := slices.ContainsFunc(w.Items, func(it *admit.Item) bool { return it.IsPod() && !selects(it) })
 	sample := sampleOf(w) // not nil if keepsSomePods is true
 	if keepsSomePods && !sample.IsOlder() {
+		// A Deployment has its revision in the first label, and a StatefulSet or DaemonSet in the second.
 		labels := sample.Request.Pod.Metadata.Labels
 		revision = cmp.Or(labels[appsv1.DefaultDeploymentUniqueLabelKey], labels[appsv1.ControllerRevisionHashLabelKey])
 	}
@@ -118,9 +120,11 @@ func sampleOf(w *admit.Workload) *admit.Item {
 	return older
 }
 
-// planReplacement returns a plan for the selected Pods of a workload, for those without a node and for
-// the missing ones. Pods whose replacements are denied stay. The plan has no replicas if it would create no Pod.
-// revision is the revision of the new Pods, or keepRevision.
+// planReplacement returns a plan that replaces the selected Pods of a workload and those without a node, and adds
+// the missing ones. revision is the revision of the new Pods, or keepRevision.
+//
+// A Pod stays if its replacement would not reach the scheduler, for example because admission denies it. The plan
+// has no replicas if it would create no Pod.
 func (p planner) planReplacement(w *admit.Workload, trigger Trigger, selects func(*admit.Item) bool, revision string) *plan {
 	// A bystander has no reason of its own to restart. It restarts only if the user restarts its whole namespace.
 	result := &plan{workload: w, trigger: trigger, strategy: controller.OneAtATime, optional: trigger == Bystander}
@@ -206,14 +210,14 @@ func (p *plan) adjustToWanted(template *admit.Item, revision string) {
 	}
 
 	// Name the missing Pods as a StatefulSet would, because the names of their claims depend on that.
-	exists := map[string]bool{}
+	isPodName := map[string]bool{}
 	for _, it := range w.Items {
-		exists[it.Object.Name] = it.IsPod()
+		isPodName[it.Object.Name] = it.IsPod()
 	}
 	missing := min(status.Wanted-w.Pods, maxMissingReplicas)
 	for ordinal := status.FirstOrdinal; missing > 0; ordinal++ {
 		name := fmt.Sprint(template.Object.Name, "-", ordinal)
-		if !exists[name] {
+		if !isPodName[name] {
 			add(template, name)
 			missing--
 		}
@@ -249,10 +253,10 @@ func mayBeSurplus(r *replica, template *admit.Item) bool {
 }
 
 // withStayingPods extends a plan that replaces only some Pods of a workload to all of them. Simulator.blameFor uses
-// the result to test whether a failed restart would succeed without the class. Without the class, the Pods that now
-// stay on their nodes would run elsewhere too, and might take the capacity that the failed Pods need there.
+// the result to test whether a failed restart would succeed without the class. That test must move all Pods:
+// without the class, those that now stay could run elsewhere too, and take the capacity that the failed Pods need.
 func (p planner) withStayingPods(part *plan) *plan {
-	if part.trigger == Idle {
+	if part.trigger == Idle { // its one Pod already stands for all of them
 		return part
 	}
 
@@ -268,6 +272,7 @@ func (p planner) withStayingPods(part *plan) *plan {
 // the template, which stands for all of them.
 func planIdle(template *admit.Item) *plan {
 	one := admit.Replica{Of: template, Name: template.Object.Name, Revision: restartedRevision, Sample: sampleOf(template.Workload)}
+	// Name it like the first Pod of a StatefulSet, because the names of its claims depend on that.
 	if t := template.Templates; t != nil {
 		one.Name = fmt.Sprint(one.Name, "-", t.Status.FirstOrdinal)
 	}
