@@ -32,7 +32,7 @@ namespaceLabels:
   users:
     - system:serviceaccount:kube-system:cozy-system-labeler
 
-# Cozystack's API server calls the webhook from a Pod, without a client certificate. These two
+# Cozystack's API server calls the server from a Pod, without a client certificate. These two
 # settings take effect when you set networkPolicy.enabled or clients.caConfigMap.
 networkPolicy:
   aggregatedAPIServers:
