@@ -43,17 +43,23 @@ func parseValues(text []byte, line int) (values []rawValue, errLine int, err err
 	if err == nil {
 		return values, 0, nil
 	}
-	if len(values) > 0 {
-		return nil, errLine, err // the text began as JSON, so the rest must be JSON too
+
+	// The text is not valid JSON. Either parse it as YAML, or report the JSON error.
+	stoppedAtComment := errLine == 0
+	firstValueWasJSON := len(values) > 0
+	switch {
+	case stoppedAtComment: // {"a": 1} # comment
+		return parseYAMLValue(text, line)
+	case firstValueWasJSON: // {"a": 1} {"b": }, which cannot be one YAML document
+		return nil, errLine, err
+	case !jsonStart.Match(trimmed): // {a: 1}
+		return parseYAMLValue(text, line)
 	}
 
-	// If the text looks like JSON and is not valid YAML either, the JSON parser gives the more precise line.
-	// That parser returns no line when it stops at a YAML comment.
-	hasErrorLine := errLine > 0
-	if jsonStart.Match(trimmed) && hasErrorLine {
-		if _, _, yamlErr := convertYAML(text); yamlErr != nil {
-			return nil, errLine, err
-		}
+	// The text starts like JSON, but may still be YAML, as {"a": b} is. This trial conversion only selects the error:
+	// if the text is neither, the JSON parser gives the more precise line.
+	if _, _, yamlErr := convertYAML(text); yamlErr != nil {
+		return nil, errLine, err
 	}
 	return parseYAMLValue(text, line)
 }

@@ -116,7 +116,8 @@ func New(options Options) *State {
 	servesNoPreviews := options.Extent == PoliciesOnly || options.Extent == TagsOnly
 	s.nodesDeferred.Store(servesNoPreviews && options.keepsWhole(Node))
 
-	// The storage kinds are unread until SetUnread marks them as read.
+	// The storage kinds start as unread, so that a missing claim is not mistaken for one that does not exist. After
+	// loading a kind, the caller clears the mark by passing a nil error to SetUnread.
 	for _, kind := range Storage(options) {
 		s.placement.SetRead(placement.ObjectKind(kind.Kind), false)
 	}
@@ -132,10 +133,15 @@ func (s *State) Set(kind schema.GroupKind, objects ...client.Object) error {
 		return nil
 	}
 
-	// Storing an object has two steps: record and updatePlacement. They take different locks, so they
-	// can process a batch in parallel. Policy kinds do most of their work in record, and gain nothing.
-	// Nodes must be recorded first: while nodesDeferred is true, updatePlacement skips them, and
-	// placeDeferredNodes later finds only those that record has stored.
+	// Storing an object has two steps, record and updatePlacement. Exactly one of them calls entry.set, the kind's own
+	// setter: record for a policy kind, and updatePlacement for any other.
+	//
+	// The steps take different locks, so they can process a batch in parallel, with two exceptions:
+	//
+	//   - Policy kinds do most of their work in record, and gain nothing.
+	//   - Nodes must be recorded first. While nodesDeferred is true, their setter, setNode, does nothing, and relies
+	//     on placeDeferredNodes to copy them from whole. That runs only once, possibly during this call, and would
+	//     miss a node that setNode has skipped and record has not stored yet.
 	inParallel := len(objects) > 1 && entry.category != policyKinds && kind != Node
 	if inParallel {
 		placed := make(chan error)
@@ -296,8 +302,8 @@ func (s *State) Options() Options { return s.options }
 // observer.
 func (s *State) Fork() *State {
 	options := s.options
-	options.Extent = TagsOnly
-	options.Tentative = true
+	options.Extent = TagsOnly // the smallest Extent that has nodes, which binary affinity needs
+	options.Tentative = true  // a hypothetical change may concern a namespace that is not governed yet
 	options.Observe = Observer{}
 	fork := New(options)
 

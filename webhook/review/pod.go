@@ -62,7 +62,7 @@ func decidePod(reads *gather.Reads, req *gather.Request, evaluate evaluator) *ad
 	return o
 }
 
-// evaluator applies the placement rules to a description.
+// evaluator applies the placement rules once to a description, and is either asSubmitted or afterInjection.
 type evaluator func(*gather.Description) *advise.Outcome
 
 // asSubmitted evaluates the Pod as it is.
@@ -76,27 +76,32 @@ func afterInjection(d *gather.Description) *advise.Outcome {
 	return &advise.Outcome{Pod: injected, Plan: plan, Decision: decide.Pod(injected)}
 }
 
-// steps is a function that runs all steps of a decision: decidePod or decideTemplate.
-type steps func(*gather.Reads, *gather.Request, evaluator) *advise.Outcome
+// decisionFunc makes a whole decision, as decidePod and decideTemplate do. It chooses what to read, and may call the
+// evaluator several times, such as on cached data and then on live data.
+type decisionFunc func(*gather.Reads, *gather.Request, evaluator) *advise.Outcome
 
-// decideRequest runs the steps on pod, which was made from req. If req is BeforeMutation, it first applies
-// what the API server and the mutating webhook would.
-func decideRequest(ctx context.Context, g *gather.Gatherer, req *Request, pod *gather.Request, run steps) *advise.Outcome {
-	reads := g.Begin(ctx, pod.Namespace)
+// decideRequest calls run on input, which is req converted by Request.as. From req itself it reads only the flags
+// BeforeMutation and Stored. If req is BeforeMutation, the decision includes what the API server and the mutating
+// webhook would add to the Pod.
+func decideRequest(ctx context.Context, g *gather.Gatherer, req *Request, input *gather.Request, run decisionFunc) *advise.Outcome {
+	reads := g.Begin(ctx, input.Namespace)
 	if !req.BeforeMutation {
-		return run(reads, pod, asSubmitted)
-	}
-	if req.Stored || pod.Pod.Spec.RuntimeClassName == "" { // there is no RuntimeClass to merge
-		return run(reads, pod, afterInjection)
+		return run(reads, input, asSubmitted)
 	}
 
-	pod = g.MergeRuntimeClass(pod)
-	o := run(reads, pod, afterInjection)
+	// The API server merges a RuntimeClass into a Pod when it creates the Pod, so a stored Pod already includes it.
+	needsRuntimeClass := !req.Stored && input.Pod.Spec.RuntimeClassName != ""
+	if !needsRuntimeClass {
+		return run(reads, input, afterInjection)
+	}
+
+	merged := g.MergeRuntimeClass(input)
+	o := run(reads, merged, afterInjection)
 
 	// A RuntimeClass that could not be read may add any toleration, so decide on that worst case too.
 	var worstCase *decide.Decision
 	if decide.NeedsWorstCase(o.Pod, &o.Decision) {
-		tolerant := run(g.Begin(ctx, pod.Namespace), gather.ToleratingAll(pod), afterInjection)
+		tolerant := run(g.Begin(ctx, merged.Namespace), gather.ToleratingAll(merged), afterInjection)
 		worstCase = &tolerant.Decision
 	}
 	injected := o.Plan.Added != nil
@@ -114,10 +119,12 @@ func withDecision(advice Verdict, o *advise.Outcome) Verdict {
 // Template evaluates a workload's Pod template from cached data. The caller only warns with the
 // result, so that the author learns at once how the Pods will be treated.
 func (r *Reviewer) Template(ctx context.Context, req *Request) Verdict {
+	// A template's Pods have yet to be mutated. Set the flag on a copy, because req belongs to the caller.
 	template := *req
 	template.BeforeMutation = true
-	o := decideRequest(ctx, &r.pods, &template, req.as(req.kind()), decideTemplate)
+	o := decideRequest(ctx, &r.pods, &template, template.as(template.kind()), decideTemplate)
 
+	// The advice needs two more lookups in the caches, and decideRequest does not return its Reads.
 	reads := r.pods.Begin(ctx, req.Namespace)
 	advice := advise.OnTemplate(o, reads.FirstOfGroup(o.Pod), reads.InjectionIsOff(o.Pod))
 	return withDecision(advice, o)

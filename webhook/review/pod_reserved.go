@@ -14,18 +14,22 @@ import (
 func reviewReservedNodes(ctx context.Context, g *gather.Gatherer, req *Request, old *Pod) Verdict {
 	kind := req.kind()
 	if old != nil {
-		kind = gather.TolerationChange
+		// Removing the last gate lets the Pod be scheduled, so all its tolerations count. Any other update can
+		// reach reserved nodes only by adding tolerations. It is a TolerationChange, even if it adds none.
 		if removesLastGate(&req.Pod, old) {
 			kind = gather.GateRemoval
+		} else {
+			kind = gather.TolerationChange
 		}
 	}
 
-	// decideRequest passes run an evaluator, which this rule does not need, because it ignores injection.
-	run := func(reads *gather.Reads, pod *gather.Request, _ evaluator) *advise.Outcome {
+	// run is a decisionFunc. It uses input instead of req, because decideRequest may merge the tolerations of a
+	// RuntimeClass into input. It needs no evaluator, because it applies no class and simulates no injection.
+	run := func(reads *gather.Reads, input *gather.Request, _ evaluator) *advise.Outcome {
 		if kind == gather.TolerationChange {
-			return decideReservedNodes(reads, pod, addedTolerations(&pod.Pod, old))
+			return decideReservedNodes(reads, input, addedTolerations(&input.Pod, old))
 		}
-		return decideReservedNodes(reads, pod, pod.Pod.Spec.Tolerations)
+		return decideReservedNodes(reads, input, input.Pod.Spec.Tolerations)
 	}
 	o := decideRequest(ctx, g, req, req.as(kind), run)
 	return withDecision(advise.OnReservedNodes(o), o)

@@ -14,6 +14,12 @@ import (
 // This file simulates one order of drains, so that Make can compare the costs of several orders. Each
 // step drains one group of nodes. It works on an overlay, which holds hypothetical changes to the cluster
 // snapshot. Nodes are given as indexes of Question.Nodes, and an entry is an index of planner.evicted.
+//
+// A placeholder is a Pod that reserves capacity on another node for a Pod that a drain will evict; see package
+// surge. The cluster may still have placeholders from an earlier maintenance, which Question.Standing lists.
+
+// noNode, as the node name for Overlay.Drain, cordons nothing, so that Drain only removes Pods and Machines.
+const noNode = ""
 
 // unplaced is the node name of a Pod or Machine that was evicted and fits nowhere.
 const unplaced = ""
@@ -140,9 +146,10 @@ func (p *planner) isOn(node string, group []int) bool {
 	return slices.ContainsFunc(group, func(i int) bool { return p.Nodes[i].Node.Name == node })
 }
 
-// overlayForStep returns the cluster with the nodes of cordonedAt(g) cordoned. Placeholders from an
-// earlier run are removed, because they give up their capacity. So are the Pods that are evicted up to
-// and including step g, and that no controller recreates.
+// overlayForStep returns the cluster with the nodes of cordonedAt(g) cordoned, and without these Pods:
+//
+//   - the placeholders of an earlier maintenance, because they give up their capacity
+//   - the Pods that are evicted up to and including step g, and that no controller recreates
 func (s *simulation) overlayForStep(g int) *placement.Overlay {
 	o := s.Snapshot.Overlay()
 	o.Scheduler = s.Scheduler
@@ -150,18 +157,18 @@ func (s *simulation) overlayForStep(g int) *placement.Overlay {
 		o.Drain(s.Nodes[node].Node.Name, nil) // without a list of Pods, Drain only cordons the node
 	}
 
-	// Standing holds the placeholders of an earlier run.
-	gone := slices.Collect(maps.Keys(s.Standing))
+	gone := slices.Collect(maps.Keys(s.Standing)) // the old placeholders
 	for _, pod := range s.unreplacedOn(slices.Concat(s.groups[:g+1]...)) {
 		key := types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}
-		// replacements has a nil entry for a Pod that no controller recreates. A per-node Pod has no
-		// entry. It comes back to its node after the maintenance, so it keeps its capacity.
-		if _, goneForGood := s.replacements[key]; goneForGood {
+		// A Pod needs no other node for one of two reasons. If no controller recreates it, it has an entry in
+		// replacements, whose value is nil. If it is a per-node Pod, it has no entry: it comes back to its node
+		// after the maintenance, so it keeps its capacity.
+		_, neverRecreated := s.replacements[key]
+		if neverRecreated {
 			gone = append(gone, key)
 		}
 	}
-	// Without a node name, Drain only removes the Pods.
-	o.Drain("", gone)
+	o.Drain(noNode, gone)
 	return o
 }
 
@@ -194,8 +201,7 @@ func (p *planner) removeFromOverlay(o *placement.Overlay, leaving []int) {
 			pods = append(pods, e.NamespacedName)
 		}
 	}
-	// Without a node name, Drain only removes the Pods and Machines.
-	o.Drain("", pods, machines...)
+	o.Drain(noNode, pods, machines...)
 }
 
 // evictedPods returns the Pods among the given entries of evicted, skipping Machines.

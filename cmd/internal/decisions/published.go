@@ -33,6 +33,9 @@ const (
 	MaxPerOwner      = 100 // a DaemonSet needs one decision for each node
 )
 
+// Decisions are stored in one of two formats, inline or compact. Version 0.4.0 of the server, named below by its
+// commit f84eb808, predates the compact format.
+
 // Spec is the spec of an AffinityReplay.
 type Spec struct {
 	// Settings are those under which the decisions were made. The policies ignore all decisions if the

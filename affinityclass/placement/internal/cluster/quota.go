@@ -42,8 +42,12 @@ func (o *Overlay) QuotasOf(r *podinfo.PodInfo) []*Quota {
 		kind = MachineQuotas
 	}
 
+	// The snapshot keeps quotas in the same object store as volumes and claims. The field o.Storage is something
+	// else: a view of the storage state that includes the overlay's changes.
+	quotas := o.storage.objects[kind]
+
 	var found []*Quota
-	for key, object := range o.storage.objects[kind] {
+	for key, object := range quotas {
 		q, _ := object.(*v1.ResourceQuota)
 		if key.Namespace != r.Object.Namespace || !r.InScopes(&q.Spec) {
 			continue
@@ -95,8 +99,10 @@ func (p *Placed) quotaUsage(limits []podinfo.ResourceAmount) map[string]int64 {
 }
 
 // OwnUsage returns what a request that is already scheduled contributes to quota usage, so that it
-// is not charged twice. It returns nil for a new Pod, and for an evicted Pod, whose usage Rank
-// releases. The snapshot does not store limits, so they are assumed to be unchanged.
+// is not charged twice. The snapshot does not store limits, so they are assumed to be unchanged.
+//
+// It returns nil for a new Pod. It also returns nil for a Pod that was evicted in this overlay. A simulated drain
+// (placement.Overlay.Rank) releases the usage of such a Pod first, so its replacement is charged in full.
 func (o *Overlay) OwnUsage(r *podinfo.PodInfo) map[string]int64 {
 	if self := o.findExisting(r); self != nil {
 		return self.quotaUsage(r.Limits)
@@ -141,15 +147,17 @@ func (o *Overlay) QuotaUsageOf(r *podinfo.PodInfo) map[string]int64 {
 }
 
 // ClaimQuota charges the request's usage to its quotas if times is 1, and releases it if times is -1.
-// It leaves out own, which is what the quotas already count for the request, such as the result of OwnUsage.
-// own may be nil.
+//
+// own is for a charge: it is what the quotas already count for the request, such as the result of OwnUsage. A Pod
+// that needs 3 CPUs and already counts with 2 is charged 1. For a release, pass nil, which releases the whole usage.
 func (o *Overlay) ClaimQuota(r *podinfo.PodInfo, times int64, own map[string]int64) {
 	for _, q := range o.QuotasOf(r) {
 		if o.claimed[q.objectKey] == nil {
 			o.claimed[q.objectKey] = map[string]int64{}
 		}
 		for name, amount := range o.QuotaUsageOf(r) {
-			o.claimed[q.objectKey][name] += times * (amount - own[name])
+			change := amount - own[name]
+			o.claimed[q.objectKey][name] += times * change
 		}
 	}
 }

@@ -17,6 +17,8 @@ import (
 )
 
 // This file collects the samples of one namespace and keeps their decisions current.
+//
+// A batch Pod is one whose restartPolicy is not Always, such as the Pod of a Job. Such Pods come and go quickly.
 
 const (
 	// A namespace's Pods are listed every maxListInterval, to expire samples. They are listed every
@@ -202,8 +204,8 @@ func (w *worker) sync(ctx context.Context) error {
 		w.set.mergeMissing(in.inherited)
 	}
 	w.set.merge(&in.created)
-	// Renewing a known sample makes decide read its owners again. A new Pod does that, but an
-	// update of a Pod only adds a sample that is missing.
+	// merge replaces a known sample, which makes decide read its owners again. That is wanted for a new Pod, but not
+	// for each update of a Pod, so updates only add the samples that are missing.
 	w.set.mergeMissing(&in.updated)
 
 	entries := w.set.trim()
@@ -242,6 +244,13 @@ func (w *worker) sync(ctx context.Context) error {
 
 // decide makes the decisions that are missing or old, and stores them in the entries. complete is true
 // if all owners could be read.
+//
+// A decision expires in two ways, because it has two kinds of input:
+//
+//   - Owners are not watched. After ownerInterval, they are read from the API server again, and the decision is
+//     made again.
+//   - The policy, releases and nodes are watched. The decision is made again when the policy changes, and after
+//     maxDecisionAge for the other two. That reuses the cached owners.
 func (w *worker) decide(ctx context.Context, entries []*entry, policies *policy.Snapshot) (attemptedAny, complete bool) {
 	ctx, cancel := context.WithTimeout(ctx, syncInterval)
 	defer cancel()
@@ -257,7 +266,7 @@ func (w *worker) decide(ctx context.Context, entries []*entry, policies *policy.
 		if decisionIsCurrent && !ownersAreDue {
 			continue
 		}
-		if ownersAreDue {
+		if ownersAreDue { // make BeginAsOf refresh the owners that were cached before now
 			e.ownersAsOf = ticket
 			e.ownersReset = now
 		}

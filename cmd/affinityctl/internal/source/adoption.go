@@ -24,7 +24,13 @@ import (
 // as unknown.
 func (s *Source) LoadForAdoption(ctx context.Context, mode policy.Mode, namespaces []string) (*Inventory, error) {
 	open := func() (*Inventory, error) {
-		return s.OpenInventory(ctx, InventoryOptions{Mode: mode, Hypothetical: true, DryRun: true}, audit.Options{Running: true})
+		options := InventoryOptions{
+			Mode:         mode,
+			Hypothetical: true, // skip the server's Events, which describe the policy before the adoption
+			DryRun:       true, // dry runs of Pods show what other admission plugins would add at a restart
+		}
+		// The workloads exist, so the creator of each Pod can be inferred from its controller.
+		return s.OpenInventory(ctx, options, audit.Options{Running: true})
 	}
 
 	// First try to read the whole cluster.
@@ -53,12 +59,13 @@ func (s *Source) LoadForAdoption(ctx context.Context, mode policy.Mode, namespac
 		}
 	}
 	if in.PodsUnread() {
+		// The Scanner has a note for each read that failed, so there is at least one. Report the first.
 		return nil, exit.Unavailable(errors.New(in.Notes()[0]))
 	}
 
 	// Another governed namespace may have Pods that will move to the same nodes, and its workloads were not read.
-	// Make LoadPlacement fail if there is such a namespace. The scan then reports the result of each restart as
-	// unknown.
+	// The scan calls the hook LoadPlacement before it simulates scheduling. The hook is normally the method
+	// loadPlacement. Extend it to fail if there is such a namespace, so that each restart is reported as unknown.
 	in.LoadPlacement = func(ctx context.Context) error {
 		if err := in.loadPlacement(ctx); err != nil {
 			return err
@@ -98,10 +105,16 @@ func (in *Inventory) loadAllNamespaces(ctx context.Context, adopted []string) er
 		}
 	}
 
-	objects := &trackedLists{Objects: trackedPods{in.Cluster.Objects(), st}}
-	err := in.Load(ctx, objects, in.Cluster.Mirror, "")
+	// Load goes on after a forbidden list, so two wrappers capture the failures. trackedPods records in st that Pods
+	// could not be listed, and trackedLists keeps the first error of the other kinds.
+	withPodErrors := trackedPods{in.Cluster.Objects(), st}
+	objects := &trackedLists{Objects: withPodErrors}
+	loadErr := in.Load(ctx, objects, in.Cluster.Mirror, "")
+	if err := cmp.Or(loadErr, UnreadError(st, state.Pod), objects.firstError); err != nil {
+		return err
+	}
 	in.allPods = true
-	return cmp.Or(err, UnreadError(st, state.Pod), objects.firstError)
+	return nil
 }
 
 // trackedLists keeps the error of the first list that fails. It is needed because a Scanner returns no error for

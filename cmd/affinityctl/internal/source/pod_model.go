@@ -41,7 +41,7 @@ type PodModel struct {
 	ctx          context.Context
 	source       *Source
 	state        *state.State
-	cluster      *Cluster // nil for a snapshot
+	cluster      *Cluster // nil for a snapshot, or if the connection failed
 	evaluator    *audit.Evaluator
 	policyErrors map[string]error // by namespace; an entry is nil if its policy was loaded without error
 	applied      []appliedObject
@@ -68,6 +68,8 @@ func (s *Source) NewPodModel(ctx context.Context, st *state.State) *PodModel {
 		return m
 	}
 
+	// A failure is only a note. If Connect fails, m.cluster stays nil, and the model works with what st already has,
+	// as it does for a snapshot.
 	var err error
 	m.cluster, err = s.Connect()
 	if err == nil {
@@ -80,7 +82,8 @@ func (s *Source) NewPodModel(ctx context.Context, st *state.State) *PodModel {
 	return m
 }
 
-// isSnapshot reports whether the model has no connection to a cluster, as when it reads files.
+// isSnapshot reports whether the model is limited to the objects that are already loaded. That is so if it reads
+// files, and also if NewPodModel could not connect to the cluster.
 func (m *PodModel) isSnapshot() bool { return m.cluster == nil }
 
 // notInSnapshot returns an error if the snapshot has no object of a kind. Passing its nil result to SetUnread marks
@@ -124,8 +127,9 @@ func (m *PodModel) Requests(d *manifest.Document, sample nextpod.Sample, copies 
 		copies.Admit = func(pod *corev1.Pod) podmodel.Result {
 			// The sample is a running Pod of the workload. Remove what was injected into it, because admit injects
 			// the class again under the present policy.
-			running := nextpod.Sample{Pod: nextpod.WithoutInjection(sample.Pod), SameTemplate: sample.SameTemplate}
-			nextpod.Build(pod, nextpod.Spec{Sample: running}, m.state) // FromObject sets the controller's fields
+			uninjected := sample
+			uninjected.Pod = nextpod.WithoutInjection(sample.Pod)
+			nextpod.Build(pod, nextpod.Spec{Sample: uninjected}, m.state) // FromObject sets the controller's fields
 			result, denied := m.admit(pod, template)
 			denial = cmp.Or(denial, denied)
 			return result
@@ -180,40 +184,17 @@ func (m *PodModel) note(text string) {
 // admit modifies a new Pod as admission would. template is the one from which the Pod was built, or nil for a bare
 // Pod. denial is nil unless the webhook denies the Pod.
 func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) (result podmodel.Result, denial *audit.Advice) {
-	namespace, _ := m.state.Policy().Namespace(pod.Namespace)
-	isGoverned := namespace.Mode != ""
-
-	// The webhook function stands in for the server. It stays nil if the server would not be called. review.Predict
-	// calls it, and it stores the verdict here, so that a denial can be explained afterwards.
+	// review.Predict calls the webhook but does not return its verdict, so capture that to explain a denial.
 	var verdict review.Verdict
-	var webhook func(*review.Request) review.Verdict
-	switch {
-	case isGoverned:
-		webhook = func(request *review.Request) review.Verdict {
-			verdict = m.evaluate(request)
-			return verdict
-		}
-	case m.lacksNamespace(pod.Namespace):
-		// Whether the namespace is governed is unknown. That is assumed to matter only for a Pod that names a class.
-		if namesClass(pod, template) {
-			webhook = func(*review.Request) review.Verdict {
-				return unknownVerdict(fmt.Errorf("the snapshot lacks Namespace %s, whose labels decide whether a class applies", pod.Namespace))
-			}
-		}
-	case m.state.Options().Scope.ReservedNodes != "":
-		// The namespace is not governed, but the server keeps every Pod off reserved nodes. So only that rule or a
-		// failed read counts. Any other verdict says what governing the namespace would do, and is dropped.
-		webhook = func(request *review.Request) review.Verdict {
-			evaluated := m.evaluate(request)
-			isPolicyUnread := m.policyErrors[pod.Namespace] != nil
-			if evaluated.Facts.ReservedNodesOnly || isPolicyUnread {
-				verdict = evaluated
-			}
+	var capturing func(*review.Request) review.Verdict
+	if webhook := m.webhookFor(pod, template); webhook != nil {
+		capturing = func(request *review.Request) review.Verdict {
+			verdict = webhook(request)
 			return verdict
 		}
 	}
 
-	result = review.Predict(pod, template, m.state, webhook)
+	result = review.Predict(pod, template, m.state, capturing)
 	if verdict.Kind == review.Denied {
 		denial = &audit.Advice{
 			Problem: fmt.Sprintf("the affinity webhook denies it (%s): %s", verdict.Reason, verdict.Problem),
@@ -223,6 +204,38 @@ func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) (result pod
 
 	m.noteMissingInput(pod, &result)
 	return result, denial
+}
+
+// webhookFor returns the function that stands in for the server when a Pod is created, or nil if the server would not
+// be called.
+func (m *PodModel) webhookFor(pod *corev1.Pod, template *review.Template) func(*review.Request) review.Verdict {
+	namespace, _ := m.state.Policy().Namespace(pod.Namespace)
+	isGoverned := namespace.Mode != ""
+
+	switch {
+	case isGoverned:
+		return m.evaluate
+	case m.lacksNamespace(pod.Namespace):
+		// Whether the namespace is governed is unknown. That is assumed to matter only for a Pod that names a class.
+		if !namesClass(pod, template) {
+			return nil
+		}
+		return func(*review.Request) review.Verdict {
+			return unknownVerdict(fmt.Errorf("the snapshot lacks Namespace %s, whose labels decide whether a class applies", pod.Namespace))
+		}
+	case m.state.Options().Scope.ReservedNodes != "":
+		// The namespace is not governed, but the server keeps every Pod off reserved nodes. So only that rule or a
+		// failed read counts. Any other verdict says what governing the namespace would do, and is dropped.
+		return func(request *review.Request) review.Verdict {
+			verdict := m.evaluate(request)
+			isPolicyUnread := m.policyErrors[pod.Namespace] != nil
+			if verdict.Facts.ReservedNodesOnly || isPolicyUnread {
+				return verdict
+			}
+			return review.Verdict{}
+		}
+	}
+	return nil
 }
 
 // noteMissingInput adds a note for each kind that the admission plugins needed for a Pod, but did not have.

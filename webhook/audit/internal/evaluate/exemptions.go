@@ -144,6 +144,9 @@ func exemptsCreator(ctx context.Context, reviewer *review.Reviewer, request *rev
 	}
 
 	verdict := reviewer.Pod(ctx, &copied)
+
+	// A Pod with a missing owner never gets the reason Exempt. The Reviewer admits it if it would be admitted under
+	// every possible owner, as an exempt Pod is, but the reason stays OwnerBroken.
 	isAdmittedDespiteOwner := verdict.Reason == review.OwnerBroken && verdict.Admits()
 	return verdict.Reason == review.Exempt || isAdmittedDespiteOwner
 }

@@ -81,13 +81,19 @@ func resolveClasses(d *Description) {
 		// A class that cannot be loaded is permitted if the allow-list permits its name, and then becomes Unusable.
 		permitted := d.Tenancy.Allows(name) && (err != nil || d.MayUse(class))
 
+		// A malformed name is reported as malformed, whatever the namespace allows.
+		forbidden := !permitted && !ofRelease && !malformed
+		unusable := malformed || err != nil
+
 		switch {
-		case !malformed && !ofRelease && !permitted:
+		case forbidden:
 			d.Forbidden = append(d.Forbidden, name)
-		case !malformed && err == nil:
+		case unusable:
+			if d.Unusable == nil { // only the first is reported
+				d.Unusable = &UnusableClass{Name: name, Malformed: malformed, Err: err}
+			}
+		default:
 			d.Compiled = append(d.Compiled, class)
-		case d.Unusable == nil:
-			d.Unusable = &UnusableClass{Name: name, Malformed: malformed, Err: err}
 		}
 	}
 }
@@ -121,6 +127,9 @@ func reservedClasses(policies *policy.Snapshot, tenancy *policy.Tenancy) (reserv
 // withClassesAtMutation returns Classes.Former for a new Pod, extended by the classes that the mutating webhook
 // recorded. defaultClass is the default that the Pod would require if it named no class, or "".
 //
+// Former maps a class that the Pod has now to the earlier classes that it may satisfy instead. For example, if the
+// Pod was mutated for class a and its owner now names b, the result maps b to [a].
+//
 // An owner's annotation or a default may have changed since the mutation, or the replica that mutated the
 // Pod had an older cache. Forging the record gains nothing, because the Pod's author could have named
 // the same class in an annotation. A release's class is never replaced.
@@ -141,6 +150,8 @@ func withClassesAtMutation(d *Description, defaultClass string) map[string][]str
 	}
 
 	// If the record has none, the Pod had no such class then, and NoneBefore lets it run without one.
+	// That is plausible only if no default was required. A default applies only to a Pod without any class, so a Pod
+	// with a release's class needed none.
 	hasReleaseClass := len(classes.Names) > 0 && classes.Origins[classes.Names[0]] == FromRelease // such classes come first
 	switch {
 	case len(before) > 0:

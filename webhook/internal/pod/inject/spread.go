@@ -104,7 +104,8 @@ func additionsWithPeers(d *gather.Description, classes []*affinityclass.Class, p
 		return d.Additions(classes)
 	}
 
-	// Compute the additions as if the Pod still had its workload label.
+	// recordedPeers saw the Pod as it was submitted. d is that Pod with its earlier injection reverted, which removed
+	// the workload label. Put the label back: a Pod with neither the label nor a controller gets no spread.
 	workload := peers[affinityclass.WorkloadLabel]
 	labelled := d.Pod
 	labelled.Metadata.Labels = decoded.WithEntry(labelled.Metadata.Labels, affinityclass.WorkloadLabel, workload)
@@ -113,6 +114,8 @@ func additionsWithPeers(d *gather.Description, classes []*affinityclass.Class, p
 		return nil, err
 	}
 
+	// Additions selects by the workload label alone, whereas peers may include the revision. It also takes the label
+	// for the author's own, and so does not add it.
 	for i := range added.TopologySpread {
 		added.TopologySpread[i].LabelSelector = &metav1.LabelSelector{MatchLabels: peers}
 	}

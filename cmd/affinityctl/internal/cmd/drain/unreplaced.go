@@ -31,9 +31,12 @@ func newUnreplaced(pod *corev1.Pod, loss surge.Loss) Unreplaced {
 	}
 }
 
-// FailsByRepeating returns the Pods whose Job survives their first eviction but not a later one. moves
-// lists every eviction of a plan in order, so a Pod that moves twice is in it twice. Only the fields Pod and
-// Node of a move need to be set. A Job counts each eviction as a failure, so a repeat can exceed its backoffLimit.
+// FailsByRepeating returns the Pods whose Job survives their first eviction but not a later one. A Job counts each
+// eviction as a failure, so a repeat can exceed its backoffLimit.
+//
+// moves lists every eviction of a plan in order, so a Pod that moves twice is in it twice. Despite their type, these
+// Pods are expected to be replaced, and only the fields Pod and Node are set. A move that fails its Job gets no
+// replacement after all, and is returned with Fails and Why filled in.
 func (p *Predictor) FailsByRepeating(moves []Unreplaced) []Unreplaced {
 	// Start with the first eviction of each Job's Pods, which NewPredictor has already evaluated.
 	jobPods := map[string]*corev1.Pod{} // by namespace/name

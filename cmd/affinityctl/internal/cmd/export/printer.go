@@ -82,7 +82,9 @@ func writeVAP(w io.Writer, paramNamespace string, static review.Static, modeOf f
 }
 
 // describeFallback describes how the policy treats a namespace without a common selector. entry is the
-// namespace's value in the parameter ConfigMap, in which the selectors come before the first semicolon.
+// namespace's value in the parameter ConfigMap, in the form "selectors;reserved taint keys;Namespace annotations";
+// see review.StaticParameter. Only the selectors limit the Pods to classes. An entry without selectors still keeps
+// them from tolerating the taints of exclusive classes.
 func describeFallback(entry string) string {
 	selectors, _, _ := strings.Cut(entry, ";")
 	switch {

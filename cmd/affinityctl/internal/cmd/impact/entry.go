@@ -12,20 +12,26 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file describes what a change does to one workload.
+// This file describes what a change does to one workload. "The change" is always the edit whose impact is predicted,
+// such as a new version of a class. An audit.ImpactChange is a comparison: the results for one Pod, template or
+// release before and after that edit.
 
-// entry prints what the predicted change does to one workload or release. It uses these embedded fields:
+// entry prints what the change does to one workload or release. It uses these embedded fields:
 //
-//   - Changes has the results Before and After for each affected Pod or template.
-//   - Worst is the element of Changes that the heading describes.
-//   - ByPolicy is true if the predicted change makes something worse. Result is then the worst such thing.
+//   - Changes has one comparison for each affected Pod or template.
+//   - Worst is the comparison that the heading describes.
+//   - Result is the worst thing that the change causes. If nothing gets worse, it is the result after the change.
 type entry struct{ *conclusion.Affected }
 
-// isRelease reports whether the entry is about a HelmRelease. The change of a release has no Workload.
+// isRelease reports whether the entry is about a HelmRelease. The comparison of a release has no Workload.
 func (e *entry) isRelease() bool { return e.Worst.Workload == audit.Object{} }
 
+// getsWorse reports whether the change makes anything worse. In the conclusion on a predicted change, ByPolicy
+// marks a result that the change causes, as opposed to a problem that exists already.
+func (e *entry) getsWorse() bool { return e.ByPolicy }
+
 // isHarmful reports whether the change does something worse than to leave running Pods outside their new class.
-func (e *entry) isHarmful() bool { return e.ByPolicy && e.Result != audit.ResultOutside }
+func (e *entry) isHarmful() bool { return e.getsWorse() && e.Result != audit.ResultOutside }
 
 func (e *entry) text(width int) string {
 	c := e.Worst
@@ -53,7 +59,9 @@ func (e *entry) text(width int) string {
 func (e *entry) heading() string {
 	before, after := &e.Worst.Before, &e.Worst.After
 	// The change is not to blame, but the object still has a violation, a Pending Pod or an unknown result.
-	remainsBad := !e.ByPolicy && cmp.Or(after.Message, after.Pending, after.Unknown) != ""
+	// Each of the three fields explains one such problem, and is empty if the object does not have it.
+	hasProblem := after.Message != "" || after.Pending != "" || after.Unknown != ""
+	remainsBad := hasProblem && !e.getsWorse()
 
 	switch {
 	case e.isRelease() && after.Verdict == review.Denied: // a release has no Pods of its own
@@ -66,13 +74,13 @@ func (e *entry) heading() string {
 		return "is exempt"
 	case before.Class != after.Class:
 		return e.describeMove()
-	case e.ByPolicy: // not harmful, so the result is ResultOutside
+	case e.getsWorse(): // not harmful, so the result is ResultOutside
 		return "moves into its class at its next restart"
 	}
 	return describeHarmless(before, after)
 }
 
-// describeMove describes a change of the class.
+// describeMove describes a move from one class to another, or to or from no class.
 func (e *entry) describeMove() string {
 	from, to := e.Worst.Before.Class, e.Worst.After.Class
 	when := " at its next restart"
@@ -155,18 +163,21 @@ func (e *entry) podLists() []string {
 }
 
 // labelOfPod returns the label of the list in which an entry names a running Pod, or "".
-// The fields Evicted, Mismatch and Reserved hold a text if they apply, and are empty otherwise.
 func labelOfPod(c *audit.ImpactChange) string {
+	isEvicted := c.After.Evicted != ""
+	mismatchesNode := c.After.Mismatch != ""
+	reservedFor := c.After.Reserved // the exclusive class on whose node the Pod may not run, or ""
+
 	switch {
-	case c.After.Evicted != "":
+	case isEvicted:
 		return "Pods that are evicted"
-	case c.After.Mismatch != "":
+	case mismatchesNode:
 		return "Pods that no longer match their node"
 	// An exemption allows the two cases below, but does not protect a Pod from a change of its node.
 	case c.After.Reason == review.Exempt:
 		return ""
-	case c.After.Reserved != "":
-		return "Pods on nodes reserved for class " + c.After.Reserved
+	case reservedFor != "":
+		return "Pods on nodes reserved for class " + reservedFor
 	case c.After.Outside:
 		return "Pods left outside its class"
 	}

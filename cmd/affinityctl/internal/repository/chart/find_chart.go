@@ -42,8 +42,9 @@ func (r Reference) String() string { return strings.TrimSpace(r.Name + " " + r.V
 // version 1.0.0+build as 1.0.0_build. versionRange undoes that.
 func (r Reference) versionRange() string { return strings.ReplaceAll(r.Version, "_", "+") }
 
-// pinnedDir returns the subdirectory of --charts for a reference with a digest or a tag such as latest. Chart.yaml
-// shows neither, so only the directory identifies such a copy. It is "" for any other reference.
+// pinnedDir returns the subdirectory of --charts in which findCandidates looks for a reference with a digest or a tag
+// such as latest, for example redis@latest. Chart.yaml shows neither, so only the directory identifies such a copy.
+// It is "" for any other reference. Unlike downloadName, it does not depend on the repository.
 func (r Reference) pinnedDir() string {
 	if _, err := semver.NewConstraint(r.versionRange()); err == nil || r.Version == "" {
 		return ""
@@ -69,21 +70,24 @@ func (r Reference) address() string {
 	return strings.TrimRight(checkout.WithoutCredentials(r.Repository), "/")
 }
 
-// downloadName returns the subdirectory of --charts into which the chart is pulled. Each repository and
-// version range has its own, because an archive shows neither.
+// downloadName returns the subdirectory of --charts into which the suggested helm pull command saves the chart.
+// It is the chart's name and a hash. Each repository and version range has its own, because an archive shows neither.
 func (r Reference) downloadName() string {
 	return checkout.DownloadName(r.Name, r.address(), r.Name, r.Version)
 }
 
-// Find returns the directory or archive of a chart in the wanted version. It tries a NAME=DIR entry of
-// --charts, then the download for this reference, then any copy in --charts or in the fallbacks.
+// Find returns the directory or archive of a chart in the wanted version. In order of precedence, that is:
+//
+//  1. The NAME=DIR entry of --charts. If there is one, nothing else is considered.
+//  2. The download for exactly this reference; see downloadName.
+//  3. Any copy in --charts or in the fallbacks, unless another repository uses it too.
 func Find(c *checkout.Checkout, wanted Reference, fallbacks ...string) (string, error) {
 	if wanted.Name == "" {
 		return "", check.Omit(check.InvalidInput, "it names no chart; if it is a patch, list it in a kustomization or leave it out with --exclude")
 	}
 
-	// Start with the NAME=DIR entry or the best copy. Unless it is a NAME=DIR entry, the steps below may reject or
-	// replace it.
+	// findCandidates covers both 1 and 3. The download, 2, is looked up last and overrides a copy, so that ClaimChart
+	// records the copy even if there is a download.
 	found, problem := pickNewest(wanted, findCandidates(c, wanted, fallbacks))
 	_, isNamed := c.NamedChart[wanted.Name]
 	hasRepository := wanted.Repository != ""
@@ -144,12 +148,15 @@ func findCandidates(c *checkout.Checkout, wanted Reference, fallbacks []string) 
 		return [][]string{{dir}}
 	}
 
-	// The fallbacks are the chart or file that contains the release, and the directory around it. A directory beside a
-	// release's file is not the chart of a remote repository, even if it has the same name. A chart, however, may
-	// keep the charts of its nested releases there.
+	// The fallbacks are the chart or file that contains the release, and the directory around it. For a chart from a
+	// remote repository, search them only if one of them is a chart, which may bundle the charts of its nested
+	// releases. Beside a plain file, a directory with the same name is not that remote chart.
 	isRemote := wanted.Repository != ""
-	if isRemote && !slices.ContainsFunc(fallbacks, checkout.IsChart) {
-		fallbacks = nil
+	if isRemote {
+		hasEnclosingChart := slices.ContainsFunc(fallbacks, checkout.IsChart)
+		if !hasEnclosingChart {
+			fallbacks = nil
+		}
 	}
 
 	// For the name stable/redis, try both stable/redis and redis. The leading slash keeps ".." from leaving the folder.

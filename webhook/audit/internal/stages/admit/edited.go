@@ -14,7 +14,8 @@ import (
 // pod has the new constraints.
 //
 // Edited returns a copy of the workload and the edited copy of source, which is the Replacement of the workload's
-// Pods. Both are nil if the new Pods would violate the policy.
+// Pods. Both are nil if the new Pods would violate the policy and source is Governed. Otherwise the API server does
+// not call the webhook, so a violation stops no Pod.
 func Edited(ctx context.Context, e *evaluate.Evaluator, r *Result, source *Item, pod *corev1.Pod) (*Workload, *Item) {
 	// 1. Evaluate the source with the new constraints.
 	request := *source.Review.Request
@@ -41,14 +42,18 @@ func Edited(ctx context.Context, e *evaluate.Evaluator, r *Result, source *Item,
 		return nil, nil
 	}
 
-	// 2. Copy the source and the workload. The running Pods count as older, because they lack the new constraints.
+	// 2. Copy the source, and give the copy the new request and verdict.
 	edited := *source
 	edited.Subject = new(*source.Subject) // copied, because the next line sets a field of the embedded Subject
 	edited.Request = &request
+	// Next, the verdict on a new Pod, differs from Verdict only for a gated Pod, and step 1 removed the gates.
 	edited.Review = &Review{Request: &request, Verdict: &v, Next: &v}
 	edited.Replacement = &edited
+	// New Pods are built from the copy, with a running Pod as a sample of what other webhooks add. Setting older
+	// on the copy records that no such sample comes from the edited template; see next_pod.go.
 	edited.older = true
 
+	// 3. Copy the workload. Its running Pods count as older, because they lack the new constraints.
 	w := *source.Workload
 	w.Items = nil
 	w.DaemonPods = nil

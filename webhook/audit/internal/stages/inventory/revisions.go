@@ -14,7 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file extends nextpod.Origin from a Pod's direct controller to the workloads above it.
+// This file determines whether a running Pod comes from the current template of its workload. Package nextpod
+// compares a Pod only with its direct controller. Here the workload may be higher up, such as the Deployment above
+// a ReplicaSet, or the CronJob above a Job.
 
 // KeepsRevision reports whether the controller may create the named Pod again from an older template:
 // the rollout is paused or stuck, or the Pod is below the partition of a StatefulSet.
@@ -43,9 +45,11 @@ func (t *Templates) HasCurrentDaemonPod(pod *Subject) bool {
 }
 
 // IsOlder reports whether a Pod comes from an older revision than the current one of the workload t.
-// If its controllers record no revisions, the Pod is older only if it lacks a constraint of the template:
-// a webhook may have added one, but rarely removes one. controllers lists the Pod's controllers from the direct
-// one upwards, such as a ReplicaSet and then its Deployment.
+//
+// controllers lists the Pod's controllers from the direct one upwards, and t is normally among them. For a Pod of a
+// Deployment, they are the ReplicaSet and the Deployment, and t is the Deployment. IsOlder compares the revisions
+// that controllers record. It uses t only if they record none, or if the list is empty. The Pod is then older only if
+// it lacks a constraint of t's template: a webhook may have added one, but rarely removes one.
 func IsOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
 	origin := nextpod.Unknown
 	if len(controllers) > 1 && controllers[0].Owner.GroupKind == ReplicaSet {
@@ -61,11 +65,12 @@ func IsOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
 	// No revision is known. Remove the Pod's injection, if it has one, and look for a template whose constraints it has.
 	uninjected := cmp.Or(podrequest.WithoutPastInjection(pod), pod)
 	have := &uninjected.Pod
-	return !slices.ContainsFunc(t.Requests, func(template *review.Request) bool {
+	matchesSomeTemplate := slices.ContainsFunc(t.Requests, func(template *review.Request) bool {
 		required := decoded.Required(&template.Pod)
 		hasSelector := labels.SelectorFromValidatedSet(template.Pod.Spec.NodeSelector).Matches(labels.Set(have.Spec.NodeSelector))
 		return hasSelector && (required == nil || reflect.DeepEqual(required, decoded.Required(have)))
 	})
+	return !matchesSomeTemplate
 }
 
 // IsBuiltFrom reports whether a Pod is known to show the current template of the last of its
@@ -83,8 +88,10 @@ func IsBuiltFrom(pod *Subject, controllers []*Templates) bool {
 		return false
 	}
 
-	// The direct controller must be the top one, or have a copy of its template, as a Deployment's current ReplicaSet does.
-	// Digest is the hash of a template's Pod spec. A StatefulSet counts only if it is the top one.
-	copiesTop := kind != StatefulSet && direct.Status.Digest == top.Status.Digest
+	// The direct controller must be the top one, or have a fixed copy of its template. A Deployment's ReplicaSet and a
+	// CronJob's Job are such copies: their templates never change, so equal digests (hashes of the Pod spec) link
+	// their Pods to top. A StatefulSet is edited in place, so its revision vouches only for its own template.
+	isFixedCopy := kind != StatefulSet
+	copiesTop := isFixedCopy && direct.Status.Digest == top.Status.Digest
 	return (direct == top || copiesTop) && direct.originOf(pod.Request) == nextpod.Current
 }
