@@ -18,8 +18,12 @@ import (
 // zone. A constraint also needs a selector for the Pod's peers, which are the Pods that it spreads with.
 // peerLabels builds that selector from the Pod's controller.
 
-// WorkloadLabel groups the Pods that a class's topologySpread spreads together. Injection derives it
-// from the Pod's controller, unless the Pod already has it.
+// WorkloadLabel groups the Pods that a class spreads together. Injection derives it from the Pod's
+// controller, unless the Pod already has it. See docs/reference/injection.md#spread.
+//
+// Type: label. On: Pod. Set by: server or user.
+//
+//reference:table pod-keys
 const WorkloadLabel = "affinity.cozystack.io/workload"
 
 // revisionLabels maps the kinds that roll out through ReplicaSets to the label that tells their

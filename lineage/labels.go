@@ -2,16 +2,45 @@ package lineage
 
 // Labels and annotations that Trace and its callers read.
 const (
-	// LabelFluxName and LabelFluxNamespace are set by helm-controller on every object that a
-	// release deploys. If the namespace label is missing, the object's own namespace is used.
-	LabelFluxName      = "helm.toolkit.fluxcd.io/name"
+	// LabelFluxName links an object to its HelmRelease. helm-controller sets it on every object that a release
+	// deploys.
+	//
+	// Type: label. On: deployed objects. Set by: Flux.
+	//
+	//reference:table release-keys
+	LabelFluxName = "helm.toolkit.fluxcd.io/name"
+
+	// LabelFluxNamespace holds the namespace of the HelmRelease that deployed an object. If the label is
+	// missing, the object's own namespace is used.
+	//
+	// Type: label. On: deployed objects. Set by: Flux.
+	//
+	//reference:table release-keys
 	LabelFluxNamespace = "helm.toolkit.fluxcd.io/namespace"
 
-	// A release with all three application labels represents a whole application. A release
-	// without them may be a component of another release.
+	// LabelApplicationGroup identifies the application, together with the labels for its kind and name. An
+	// object with no other lineage belongs to the release in its namespace that has the same three labels. A
+	// release with all three represents a whole application. A release without them may be a component of
+	// another release.
+	//
+	// Type: label. On: HelmRelease, Pod. Set by: platform; server on Pods.
+	//
+	//reference:table release-keys
 	LabelApplicationGroup = "apps.cozystack.io/application.group"
-	LabelApplicationKind  = "apps.cozystack.io/application.kind"
-	LabelApplicationName  = "apps.cozystack.io/application.name"
+
+	// LabelApplicationKind holds the kind of the application.
+	//
+	// Type: label. On: HelmRelease, Pod. Set by: platform; server on Pods.
+	//
+	//reference:table release-keys
+	LabelApplicationKind = "apps.cozystack.io/application.kind"
+
+	// LabelApplicationName holds the name of the application.
+	//
+	// Type: label. On: HelmRelease, Pod. Set by: platform; server on Pods.
+	//
+	//reference:table release-keys
+	LabelApplicationName = "apps.cozystack.io/application.name"
 
 	// AnnotationMirrorPod marks the mirror of a static Pod. It is untrusted: any user can set it.
 	AnnotationMirrorPod = "kubernetes.io/config.mirror"

@@ -49,7 +49,12 @@ func unlessDeny(mode review.Mode, p failurePolicy) failurePolicy {
 	return nil
 }
 
-// notEvaluated is the reason in the Event and audit annotation of a request that failed open.
+// notEvaluated means that the server was overloaded or could not decode the request, and this kind of
+// request fails open. The reason appears in an Event and in the audit annotation.
+//
+// Verdict: none.
+//
+//reference:table admitted
 const notEvaluated review.Reason = "NotEvaluated"
 
 // failureCauses explains each kind of failure to the sender of a request that failed open.

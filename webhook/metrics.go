@@ -36,6 +36,7 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 		}),
 		failed: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "affinity_review_failed_total",
+			// A panic in a preview does not affect the verdict.
 			Help: "Requests that could not be evaluated, whether denied or admitted (why: malformed, too-large, overload, panic), and previews that panicked (why: preview).",
 		}, []string{"why"}),
 		weights: prometheus.NewCounterVec(prometheus.CounterOpts{

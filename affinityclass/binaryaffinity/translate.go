@@ -105,7 +105,12 @@ func preferredTerms(tags []string) (terms []v1.WeightedPodAffinityTerm) {
 // that the API allows. All terms share it because binary affinity has no weights.
 const PreferredWeight = 100
 
-// TranslatedAnnotation records on a Pod the value whose terms the webhook added.
+// TranslatedAnnotation records the binary affinity rules that the server has translated into Kubernetes
+// affinity terms.
+//
+// Type: annotation. On: Pod. Set by: server.
+//
+//reference:table pod-keys
 const TranslatedAnnotation = "affinity.cozystack.io/translated"
 
 // termForTag returns a term that matches Pods with the tag in the same namespace and on the same

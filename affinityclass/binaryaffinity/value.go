@@ -10,7 +10,11 @@ import (
 // This file defines the parsed value of the binary affinity annotation, with which a Pod requires
 // or prefers a node with, or without, Pods that have certain tags.
 
-// Annotation is the key of the Pod annotation that holds the binary affinity value.
+// Annotation holds the Pod's binary affinity rules, as JSON. See docs/guides/binary-affinity.md.
+//
+// Type: annotation. On: Pod. Set by: user.
+//
+//reference:table pod-keys
 const Annotation = "affinity.cozystack.io/binary"
 
 // Word is one of the four keywords of a value.
@@ -98,7 +102,12 @@ func (v Value) normalize() Value {
 	return v
 }
 
-// TagPrefix is the prefix of the label keys that give a Pod its tags. The label's value is ignored.
+// TagPrefix gives the Pod a tag, which follows this prefix in the key of a label. The label's value is
+// ignored.
+//
+// Type: label. On: Pod. Set by: user.
+//
+//reference:table pod-keys
 const TagPrefix = "tag.affinity.cozystack.io/"
 
 // TagsOf returns the sorted tags in a Pod's labels. It returns nil without allocating if there are

@@ -13,13 +13,35 @@ import (
 // The HelmRelease annotations that control delivery. The server writes RecordAnnotation, and users
 // write the others.
 const (
-	// FormAnnotation selects the Form.
+	// FormAnnotation selects the delivery form: `pod`, `scheduling`, `values`, `postRenderer` or `none`. See
+	// docs/guides/charts.md#charts-that-you-do-not-maintain.
+	//
+	// Type: annotation. On: HelmRelease. Set by: user.
+	//
+	//reference:table release-keys
 	FormAnnotation = "affinity.cozystack.io/delivery"
-	// ValuesAnnotation is a YAML map from paths in spec.values to the Part delivered at each.
+
+	// ValuesAnnotation configures the delivery form `values`. It is a YAML map from paths in the chart's
+	// values to the part of the class's constraints that the server writes at each.
+	//
+	// Type: annotation. On: HelmRelease. Set by: user.
+	//
+	//reference:table release-keys
 	ValuesAnnotation = "affinity.cozystack.io/values"
-	// RecordAnnotation records the delivered class and the values that it replaced.
+
+	// RecordAnnotation records the delivered class and the values that it replaced, so that the user's own
+	// values can be restored.
+	//
+	// Type: annotation. On: HelmRelease. Set by: server.
+	//
+	//reference:table release-keys
 	RecordAnnotation = "affinity.cozystack.io/delivered"
-	// InjectAnnotation set to "false" is the older way to select the None form.
+
+	// InjectAnnotation is an older spelling of the delivery form `none`, if the value is `"false"`.
+	//
+	// Type: annotation. On: HelmRelease. Set by: user.
+	//
+	//reference:table release-keys
 	InjectAnnotation = "affinity.cozystack.io/inject-values"
 )
 

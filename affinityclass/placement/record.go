@@ -62,13 +62,31 @@ type Record struct {
 }
 
 // Records are stored as JSON lines under RecordsKey, in ConfigMaps labelled RecordsLabel in the
-// server's namespace. RecordsAnnotation holds the number of records. LostAnnotation holds the
-// number of Pods that were bound earlier and have no record.
+// server's namespace.
 const (
-	RecordsLabel      = "affinity.cozystack.io/placements"
+	// RecordsLabel marks a ConfigMap that holds placement records.
+	//
+	// Type: label. On: ConfigMap. Set by: server.
+	//
+	//reference:table other-keys
+	RecordsLabel = "affinity.cozystack.io/placements"
+
+	// RecordsAnnotation holds the number of placement records in the ConfigMap.
+	//
+	// Type: annotation. On: ConfigMap. Set by: server.
+	//
+	//reference:table other-keys
 	RecordsAnnotation = "affinity.cozystack.io/placements"
-	LostAnnotation    = "affinity.cozystack.io/placements-lost"
-	RecordsKey        = "records"
+
+	// LostAnnotation holds the number of Pods that were bound earlier and were not recorded.
+	//
+	// Type: annotation. On: ConfigMap. Set by: server.
+	//
+	//reference:table other-keys
+	LostAnnotation = "affinity.cozystack.io/placements-lost"
+
+	// RecordsKey is the key in the data of the ConfigMap.
+	RecordsKey = "records"
 )
 
 // maxBestBytes limits the total length of the names in Record.Best.

@@ -4,8 +4,13 @@ import "k8s.io/apimachinery/pkg/util/validation"
 
 // This file reads the name of the AffinityClass that a HelmRelease specifies.
 
-// ClassLabel is the label that holds the class of a HelmRelease. Admission also sets it on the
-// release's Pods, where it is informational and never used as evidence.
+// ClassLabel holds the class that applies. Outside tenant namespaces, another tool may set this label on a
+// release that names no class. The server then enforces that class, but does not deliver it to the chart.
+// On a Pod, the label is informational and is never used as evidence.
+//
+// Type: label. On: HelmRelease, Pod. Set by: server.
+//
+//reference:table pod-keys
 const ClassLabel = "apps.cozystack.io/affinity-class"
 
 // ClassName returns the value of ClassLabel, or false if the label is missing or empty.

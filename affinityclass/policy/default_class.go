@@ -10,7 +10,12 @@ import (
 
 // This file tracks the default class of the cluster.
 
-// IsDefaultClassAnnotation makes an AffinityClass the default of the cluster if its value is "true".
+// IsDefaultClassAnnotation makes the class the default of the cluster if the value is `"true"`. See
+// docs/guides/classes.md#a-default-for-all.
+//
+// Type: annotation. On: AffinityClass. Set by: admin.
+//
+//reference:table policy-keys
 const IsDefaultClassAnnotation = "affinity.cozystack.io/is-default-class"
 
 // DefaultClasses returns the valid classes that have IsDefaultClassAnnotation and are not being deleted,

@@ -38,11 +38,19 @@ func (m *Mode) String() string { return string(*m) }
 // Type implements pflag.Value.
 func (m *Mode) Type() string { return "mode" }
 
-// EnforceLabel makes a namespace governed. Its value is the Mode, and an unknown value counts as
-// Deny.
+// EnforceLabel governs the namespace in the mode `audit`, `warn` or `deny`. An unknown value counts as
+// `deny`. See docs/concepts.md#modes.
+//
+// Type: label. On: Namespace. Set by: admin.
+//
+//reference:table policy-keys
 const EnforceLabel = "affinity.cozystack.io/enforce"
 
-// systemLabel marks a platform namespace, which is never governed.
+// systemLabel excludes the namespace, whatever its mode, if the value is `"true"`.
+//
+// Type: label. On: Namespace. Set by: platform.
+//
+//reference:table policy-keys
 const systemLabel = "cozystack.io/system"
 
 // Milder returns the action for a violation: the milder of the namespace's mode and the class's

@@ -13,14 +13,28 @@ import (
 // The Namespace keys that select classes and turn on injection. An admission policy restricts who
 // may change them.
 const (
-	// DefaultClassAnnotation names the class of Pods and new HelmReleases that name none. An empty value
-	// opts out of the default class of the cluster.
+	// DefaultClassAnnotation names the class of Pods and new HelmReleases that name none. An empty value opts
+	// out of the cluster's default.
+	//
+	// Type: annotation. On: Namespace. Set by: admin.
+	//
+	//reference:table policy-keys
 	DefaultClassAnnotation = "affinity.cozystack.io/default-class"
-	// AllowedClassesAnnotation lists the classes that make up the namespace's fence, separated by
-	// commas. An empty value allows no class.
+
+	// AllowedClassesAnnotation restricts the namespace to a list of allowed classes, which are separated by
+	// commas. An empty value allows no class. See docs/concepts.md#restricted-namespaces.
+	//
+	// Type: annotation. On: Namespace. Set by: admin.
+	//
+	//reference:table policy-keys
 	AllowedClassesAnnotation = "affinity.cozystack.io/allowed-classes"
-	// InjectLabel turns on injection if its value is "true". Any other value turns it off, even in a
-	// platform namespace.
+
+	// InjectLabel turns on injection if the value is `"true"`. Any other value, such as `"false"`, turns it
+	// off and overrides the chart value `platformNamespaces.inject`. See docs/reference/injection.md.
+	//
+	// Type: label. On: Namespace. Set by: admin.
+	//
+	//reference:table policy-keys
 	InjectLabel = "affinity.cozystack.io/inject"
 )
 

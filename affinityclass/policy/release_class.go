@@ -13,15 +13,36 @@ import (
 
 // The annotations that record and control the class of a HelmRelease.
 const (
-	// ClassAnnotation names the class when the chart's values schema rejects unknown keys. It is
-	// the only one of these annotations that users write.
+	// ClassAnnotation names the class. On a HelmRelease, `spec.values.affinityClass` takes precedence, and the
+	// annotation serves charts whose values schema rejects unknown keys. See
+	// docs/guides/developers.md#choose-a-class.
+	//
+	// Type: annotation. On: HelmRelease, top-level owner, Pod. Set by: user.
+	//
+	//reference:table pod-keys
 	ClassAnnotation = "affinity.cozystack.io/class"
-	// SourceAnnotation records the Source of the class.
+
+	// SourceAnnotation records where the class came from: `explicit`, `default`, `parent` or `valuesFrom`.
+	//
+	// Type: annotation. On: HelmRelease. Set by: server.
+	//
+	//reference:table release-keys
 	SourceAnnotation = "affinity.cozystack.io/class-source"
-	// PreviousAnnotation lists the classes that the release has had since it was last ready, oldest
-	// first and comma-separated.
+
+	// PreviousAnnotation lists the release's classes before a class change, oldest first and separated by
+	// commas. Its Pods may still use them until the release is `Ready`.
+	//
+	// Type: annotation. On: HelmRelease. Set by: server.
+	//
+	//reference:table release-keys
 	PreviousAnnotation = "affinity.cozystack.io/previous-class"
-	// ResolveAnnotation is set to the current time to make admission derive the class again.
+
+	// ResolveAnnotation makes the server derive and deliver the class again whenever it gets a new value. The
+	// leader sets it to the current time. See docs/guides/charts.md#change-the-class-of-a-release.
+	//
+	// Type: annotation. On: HelmRelease. Set by: leader or user.
+	//
+	//reference:table release-keys
 	ResolveAnnotation = "affinity.cozystack.io/resolve"
 )
 

@@ -10,8 +10,13 @@ import (
 // This file stores Tenants, which restrict the AffinityClasses that a namespace may use, in the
 // policy snapshot.
 
-// TenantLabel marks a tenant namespace if its value is "true". If its Tenant is deleted,
-// the namespace then allows no class instead of becoming unrestricted.
+// TenantLabel marks a tenant namespace if the value is `"true"`, even if its Tenant is missing. If the
+// Tenant is deleted, the namespace then allows no class instead of becoming unrestricted. See
+// docs/install/cozystack.md#tenants.
+//
+// Type: label. On: Namespace. Set by: admin.
+//
+//reference:table policy-keys
 const TenantLabel = "affinity.cozystack.io/tenant"
 
 // rootNamespace is the first namespace of every tenant path. Its Tenant is optional.

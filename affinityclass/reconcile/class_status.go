@@ -23,9 +23,13 @@ import (
 
 // This file maintains the status and the finalizer of each AffinityClass.
 
-// InUse is the finalizer that keeps an AffinityClass from being deleted while a release, Tenant or
-// Namespace refers to it. Unlike the webhook's check on deletion, it also covers races and the
-// deletion of the CRD.
+// InUse delays the deletion of a class while a release, Tenant or Namespace refers to it.
+//
+// Unlike the server's admission check on deletion, it also covers races and the deletion of the CRD.
+//
+// Type: finalizer. On: AffinityClass. Set by: server.
+//
+//reference:table policy-keys
 const InUse = "affinity.cozystack.io/in-use"
 
 // The reasons of an AffinityClass's Ready condition.

@@ -47,7 +47,12 @@ func (c *Closed) start(ctx context.Context, q queue) error {
 	return nil
 }
 
-// SchemaClosed is the reason of the Event on such a release.
+// SchemaClosed means that the chart's values schema rejects the class. It is also the reason of an Event
+// on the release.
+//
+// Code: 0. Fix: Choose another delivery form. See docs/guides/charts.md#charts-that-you-do-not-maintain.
+//
+//reference:table affinityctl
 const SchemaClosed = "SchemaClosed"
 
 // closedSchemaReconciler records an Event that explains how to fix the release. Flux's own Event

@@ -3,9 +3,8 @@ package v1alpha1
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // AffinityClass names a set of nodes, as a StorageClass names a kind of storage. An
-// administrator defines the class, and a user selects it by name for an application.
-// The node selector or node affinity of every Pod in that application must then
-// restrict the Pod to those nodes.
+// admin defines the class, and a user names it on a workload. The node selector or node
+// affinity of every Pod of that workload must then keep the Pod on those nodes.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -15,7 +14,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:printcolumn:name="Nodes",type=integer,JSONPath=`.status.nodes.matching`
 // +kubebuilder:printcolumn:name="Releases",type=integer,JSONPath=`.status.releases`
 // +kubebuilder:printcolumn:name="Default",type=string,JSONPath=`.metadata.annotations.affinity\.cozystack\.io/is-default-class`,description="true for the default class of the cluster; if several classes are marked, the newest applies"
-// +kubebuilder:printcolumn:name="Reserved",type=string,JSONPath=`.spec.exclusive.taints[0].key`,description="the key of the first taint that reserves the nodes of an exclusive class"
+// +kubebuilder:printcolumn:name="Reserved",type=string,JSONPath=`.spec.exclusive.taints[0].key`,description="the key of the first taint that reserves the nodes of the class"
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Ready",type=integer,JSONPath=`.status.nodes.ready`,priority=1,description="nodes of the class that are ready and schedulable"
 // +kubebuilder:printcolumn:name="Tenants",type=integer,JSONPath=`.status.tenants`,priority=1
@@ -30,7 +29,7 @@ type AffinityClass struct {
 	// +required
 	Spec AffinityClassSpec `json:"spec"`
 
-	// Status is written by the webhook server.
+	// Status is written by the server.
 	// +optional
 	Status AffinityClassStatus `json:"status,omitzero"`
 }
@@ -48,8 +47,8 @@ type AffinityClass struct {
 type AffinityClassSpec struct {
 	// NodeSelector lists the labels that every node in the class has. A Pod satisfies the
 	// class only if it cannot be scheduled on a node without them. The field is immutable,
-	// because a change would deny the Pods of running applications when they are next
-	// recreated. To move applications to other nodes, create a new class.
+	// because a change would deny the Pods of running workloads when they are next
+	// recreated. To move workloads to other nodes, create a new class.
 	// +optional
 	// +kubebuilder:validation:MinProperties=1
 	// +kubebuilder:validation:MaxProperties=16
@@ -82,7 +81,10 @@ type AffinityClassSpec struct {
 	PreferredNodeSelectorTerms []PreferredNodeSelectorTerm `json:"preferredNodeSelectorTerms,omitempty"`
 
 	// TopologySpread spreads the Pods of each workload inside the class. It reaches Pods as
-	// tolerations do. A Pod's own constraint on the same topologyKey wins.
+	// tolerations do. A Pod's own constraint on the same topologyKey wins, and a Pod that
+	// lacks the constraint is not denied. Each revision of a Deployment is spread separately.
+	// Pods that are not replicas, such as those without an owner, are spread only if they
+	// have the label affinity.cozystack.io/workload. Pods that name their node are never spread.
 	// +optional
 	// +listType=map
 	// +listMapKey=topologyKey
@@ -90,7 +92,10 @@ type AffinityClassSpec struct {
 	TopologySpread []TopologySpread `json:"topologySpread,omitempty"`
 
 	// Exclusive reserves the nodes in the class for the namespaces that it lists, and for
-	// those whose allow-list names the class.
+	// restricted namespaces that have the class among their allowed classes. Exempt Pods and
+	// the Pods of excluded namespaces can still run there. So can node agents, except in a
+	// namespace in deny mode. The chart value reservedNodes.mode decides whether the
+	// reservation is enforced outside the namespaces in deny mode.
 	// +optional
 	Exclusive *Exclusive `json:"exclusive,omitempty"`
 

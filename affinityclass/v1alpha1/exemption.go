@@ -3,7 +3,7 @@ package v1alpha1
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // AffinityExemption exempts Pods that a platform controller creates and that cannot
-// carry their application's node selector, such as disk importers, ACME solvers and
+// have the node selector of their class, such as disk importers, ACME solvers and
 // hot-plug Pods. It matches on the authenticated user that creates the Pod, which
 // cannot be forged.
 // ---
@@ -26,7 +26,7 @@ type AffinityExemption struct {
 	// +required
 	Spec AffinityExemptionSpec `json:"spec"`
 
-	// Status is written by the webhook server.
+	// Status is written by the server.
 	// +optional
 	Status AffinityExemptionStatus `json:"status,omitzero"`
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // NamespaceAffinity shows the users of a governed namespace which policy applies to
-// it: the enforcement mode, the allowed classes and the exemptions. The webhook server
+// it: the enforcement mode, the allowed classes and the exemptions. The server
 // writes it for information only. Editing it has no effect on admission.
 //
 // +kubebuilder:object:root=true
@@ -56,14 +56,14 @@ type NamespaceAffinityStatus struct {
 	// +listType=atomic
 	AllowedClasses []string `json:"allowedClasses,omitempty"`
 
-	// GrantedClasses lists the exclusive classes whose nodes the namespace may use, because
-	// the class lists the namespace or an allow-list grants the class. If restricted is
-	// true, Pods must also stay inside allowedClasses.
+	// GrantedClasses lists the classes whose reserved nodes the namespace may use, because
+	// the class lists the namespace or a list of allowed classes grants the class. If restricted
+	// is true, Pods must also stay inside allowedClasses.
 	// +optional
 	// +listType=atomic
 	GrantedClasses []string `json:"grantedClasses,omitempty"`
 
-	// DefaultClass is assigned to an application that is created without a class. It comes
+	// DefaultClass is the class of Pods and new HelmReleases that name none. It comes
 	// from the Namespace's default-class annotation, or else from the Tenant, or else it is
 	// the default class of the cluster.
 	// +optional

@@ -3,11 +3,13 @@ package v1alpha1
 import corev1 "k8s.io/api/core/v1"
 
 // Exclusive reserves the nodes of a class for the namespaces that it lists, and for
-// those whose allow-list names the class.
+// restricted namespaces that have the class among their allowed classes.
 type Exclusive struct {
-	// Taints are the taints that keep other Pods off the nodes. An administrator sets
-	// them on the nodes. A Pod that tolerates any of them must be in a namespace that may
-	// use the nodes, or have constraints that exclude all nodes of the class.
+	// Taints are the taints that keep other Pods off the nodes. An admin sets them on the
+	// nodes; the server does not taint them. A Pod that tolerates any of them must be in
+	// a namespace that may use the nodes, or have constraints that exclude all nodes of the
+	// class. If a Pod only tolerates them through a toleration without a key, injection adds
+	// such constraints where it can.
 	// +required
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
@@ -15,7 +17,8 @@ type Exclusive struct {
 	Taints []ExclusiveTaint `json:"taints"`
 
 	// Namespaces lists the namespaces that may use the nodes, whether or not they are
-	// governed. It never widens an allow-list, and child Tenants do not inherit it.
+	// governed. It never adds to the allowed classes of a restricted namespace. The namespaces
+	// of child Tenants do not inherit an entry, so list each of them.
 	// Everyone who can read the class can read these names.
 	// +optional
 	// +listType=set
@@ -25,7 +28,7 @@ type Exclusive struct {
 	Namespaces []string `json:"namespaces,omitempty"`
 }
 
-// ExclusiveTaint identifies a taint on the nodes of an exclusive class.
+// ExclusiveTaint identifies a taint that reserves the nodes of a class.
 type ExclusiveTaint struct {
 	// Key is the taint key.
 	// +required
@@ -86,7 +89,10 @@ type TopologySpread struct {
 	MaxSkew int32 `json:"maxSkew,omitempty"`
 
 	// WhenUnsatisfiable is DoNotSchedule, which leaves a Pod pending rather than exceed
-	// maxSkew, or ScheduleAnyway, which only prefers an even spread.
+	// maxSkew, or ScheduleAnyway, which only prefers an even spread. The server injects
+	// DoNotSchedule as ScheduleAnyway if something else may tie the Pod to a domain, such as a
+	// volume or required Pod affinity. A new StatefulSet keeps DoNotSchedule if its StorageClass
+	// has WaitForFirstConsumer and no allowedTopologies.
 	// +optional
 	// +default="DoNotSchedule"
 	// +kubebuilder:validation:Enum=DoNotSchedule;ScheduleAnyway
@@ -94,7 +100,8 @@ type TopologySpread struct {
 
 	// MinDomains is the number of domains that the class is expected to have. While it has
 	// nodes in fewer, each domain takes at most maxSkew Pods of a workload, and the rest stay
-	// pending until an autoscaler adds a node in another domain.
+	// pending until an autoscaler adds a node in another domain. The server omits the field
+	// if a Pod is more restricted than the class, because the Pod may have fewer domains.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	MinDomains int32 `json:"minDomains,omitempty"`

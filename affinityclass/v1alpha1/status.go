@@ -2,12 +2,12 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// Condition types that the webhook server maintains.
+// Condition types that the server maintains.
 const (
 	// ClassReady is true when at least one node belongs to the AffinityClass.
 	ClassReady = "Ready"
-	// ClassTainted is true when every node of an exclusive AffinityClass has all of its
-	// exclusive taints. Other classes do not have this condition.
+	// ClassTainted is true when every node of a class that reserves its nodes has all the
+	// taints in spec.exclusive. Other classes do not have this condition.
 	ClassTainted = "Tainted"
 	// ExemptionActive is false when the AffinityExemption has expired.
 	ExemptionActive = "Active"
@@ -16,8 +16,8 @@ const (
 // AffinityClassStatus is the observed state of an AffinityClass.
 type AffinityClassStatus struct {
 	// Conditions holds the Ready condition, which is true when at least one node belongs
-	// to the class. An exclusive class also has the Tainted condition, which is false when
-	// one of its nodes lacks an exclusive taint.
+	// to the class. A class that reserves its nodes also has the Tainted condition, which is
+	// false when one of its nodes lacks a taint in spec.exclusive.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

@@ -4,6 +4,7 @@
 #   - the chart's copy of the fail-static admission policy from affinityctl's copy
 #   - config/ from the chart, rendered with its default values
 #   - the API, chart value, CLI, server flag, RBAC and webhook pages in docs/reference
+#   - the pages of messages, findings, keys and metrics, from reference/pages and the Go comments
 #
 #   generate.sh [COPY]
 #
@@ -79,9 +80,11 @@ generate_reference() (
 	trap 'rm -rf "$work"' EXIT
 	go -C "$root" build -buildvcs=false -o bin/ ./cmd/affinityctl ./cmd/affinity-webhook ./test/tools/reference
 	"$root/bin/helm" template affinity-webhook "$chart" --namespace affinity-system \
-		--set policyReports=true,placementRecords.enabled=true \
-		--show-only 'templates/rbac/*' --show-only 'templates/readers/*' >"$work/roles.yaml"
+		--set policyReports=true,placementRecords.enabled=true,failStatic=true,failStaticReplay=true \
+		--show-only 'templates/rbac/*' --show-only templates/policy/fail-static.yaml \
+		--show-only templates/policy/replay-storage.yaml --show-only 'templates/readers/*' >"$work/roles.yaml"
 
+	"$root/bin/reference" pages "$work"
 	"$root/bin/affinityctl" reference >"$work/cli.md"
 	{
 		page_header API 'The fields of the custom resources, from their [CRDs](../../config/crd). `kubectl explain` shows the same descriptions.'
@@ -98,7 +101,17 @@ generate_reference() (
 		printf '```\n'
 	} >"$work/server-flags.md"
 	{
-		page_header RBAC 'The roles that the chart creates for a release named `affinity-webhook`. The roles for policy reports and placement records exist only if `policyReports` or `placementRecords.enabled` is set. The `-view` and `-edit` roles are aggregated into the built-in roles of those names. [Permissions](../operations/permissions.md) explains why the server needs each rule.'
+		page_header RBAC 'The roles that the chart creates for a release named `affinity-webhook`, with the purpose of each rule. The `-view` and `-edit` roles are aggregated into the built-in roles of those names. The page on security describes [the admission guards](../security.md#the-servers-permissions) that narrow these permissions, and [the permissions that users of `affinityctl` need](../security.md#permissions-for-affinityctl).
+
+Some permissions depend on chart values:
+
+| Chart value | Effect |
+|---|---|
+| `policyReports` | Adds the `-policy-reports` role. |
+| `placementRecords.enabled` | Adds the `-placement-records` role. |
+| `failStatic` | Adds the `-fail-static` role and, with replay, the permissions for AffinityReplays. |
+| `previews.enabled: false` | Replaces the permissions for previews with `get` on claims and volumes. With `policyReports`, the server may also list those. |
+| `valuesFrom` with `Secret` | Adds `get` on Secrets in every namespace. The server does not cache Secrets. |'
 		"$root/bin/reference" rbac "$work/roles.yaml"
 	} >"$work/rbac.md"
 	{
@@ -109,7 +122,7 @@ generate_reference() (
 - The entries for `platformNamespaces.all` skip the namespaces that `KEY` selects. `reserved-nodes` and `reserved-nodes-closed` skip those that `platformNamespaces` puts in `deny` mode.
 - The last column gives the values that turn the entry on. "Unless" names a value that changes the result when you add it to the first of them.
 - A configuration exists while one of its entries is on. Its other entries then have no rules, and receive nothing.
-- After an [upgrade from 0.6.0 or older](../install/upgrade.md#from-060), entries stay in the configuration `affinity-webhook` if they were there. A default entry that was not there goes into `affinity-webhook-added`.'
+- After an [upgrade from 0.6.0 or older](../../CHANGELOG.md#upgrade-from-060), entries stay in the configuration `affinity-webhook` if they were there. A default entry that was not there goes into `affinity-webhook-added`.'
 		"$root/bin/reference" webhooks "$root/bin/helm" "$chart"
 	} >"$work/webhooks.md"
 	mv "$work"/*.md docs/reference/

@@ -290,5 +290,10 @@ func (a *Audit) groupFor(k diagnose.Group) *Release {
 	return a.groups[k]
 }
 
-// Unread is the verdict reason, and the PolicyReport rule, for something that could not be read.
+// Unread means that an object could not be read or decoded. It is also the rule of such a result in a
+// PolicyReport.
+//
+// Fix: See the message for the object and cause.
+//
+//reference:table affinityctl
 const Unread review.Reason = inventory.ReasonUnread

@@ -29,19 +29,47 @@ type Conclusion struct {
 type Result string
 
 // The results, from worst to best. Only a predicted change has ResultEvicted and ResultMismatched.
+//
+//reference:table results
 const (
-	ResultDenied         Result = "Denied"         // new Pods are denied
-	ResultPending        Result = "Pending"        // Pods are Pending, or new ones would be
-	ResultEvicted        Result = "Evicted"        // running Pods are evicted
-	ResultPreempts       Result = "Preempts"       // new Pods would evict others
-	ResultMismatched     Result = "Mismatched"     // running Pods no longer match the labels of their nodes
-	ResultMayStayPending Result = "MayStayPending" // new Pods find no node now, but that may change
-	ResultUnknown        Result = "Unknown"        // nothing shows that new Pods would run
-	ResultTolerated      Result = "Tolerated"      // Pods are admitted despite a violation
-	ResultForeign        Result = "Foreign"        // Pods run on reserved nodes that they may not use
-	ResultOutside        Result = "Outside"        // Pods run outside their class until they restart
-	ResultAttention      Result = "NeedsAttention" // another finding, such as an annotation without effect
-	ResultRuns           Result = "Runs"           // new Pods would run, and there is no finding
+	// ResultDenied means that new Pods are denied.
+	ResultDenied Result = "Denied"
+
+	// ResultPending means that Pods are Pending (`observed` is true), or new ones would be.
+	ResultPending Result = "Pending"
+
+	// ResultEvicted means that the change evicts running Pods. Only `impact` reports this.
+	ResultEvicted Result = "Evicted"
+
+	// ResultPreempts means that new Pods would evict others.
+	ResultPreempts Result = "Preempts"
+
+	// ResultMismatched means that after the change, running Pods no longer match the labels of their nodes.
+	// Only `impact` reports this.
+	ResultMismatched Result = "Mismatched"
+
+	// ResultMayStayPending means that new Pods find no node now, but that may change. For example, their class
+	// is full.
+	ResultMayStayPending Result = "MayStayPending"
+
+	// ResultUnknown means that nothing shows that new Pods would run. This includes a Job whose `managedBy`
+	// names another controller. If it is only a note, any warning takes its place.
+	ResultUnknown Result = "Unknown"
+
+	// ResultTolerated means that Pods are admitted despite a violation.
+	ResultTolerated Result = "Tolerated"
+
+	// ResultForeign means that Pods run on reserved nodes that they may not use.
+	ResultForeign Result = "Foreign"
+
+	// ResultOutside means that Pods run outside their class until they restart.
+	ResultOutside Result = "Outside"
+
+	// ResultAttention means that the workload has another finding, such as an annotation without effect.
+	ResultAttention Result = "NeedsAttention"
+
+	// ResultRuns means that new Pods would run, and there is no finding.
+	ResultRuns Result = "Runs"
 )
 
 // Compare orders conclusions by severity and then by result, the worst first.

@@ -11,69 +11,189 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// The reasons of a Problem.
+// The reasons of a Problem. "Fails on" gives the value of --fail-on with which the finding makes
+// affinityctl audit fail.
+//
+//reference:table findings
 const (
-	// VolumeOutsideClass means that no node of the class can reach a bound volume.
+	// VolumeOutsideClass means that no node of the class can reach a bound volume. For StatefulSets and known
+	// operators, the check also covers claims that no Pod currently mounts. Name a class that reaches all the
+	// volumes, or opt out of the class if it is a default. Move the data only if neither is possible. Then
+	// delete the Pending Pod. It is only a warning while `audit` or `warn` mode admits the Pod outside its
+	// class.
+	//
+	// Fails on: `pending`.
 	VolumeOutsideClass review.Reason = "VolumeOutsideClass"
-	// PendingInClass means that a Pod is Pending because of its class, or would be if it were recreated.
-	PendingInClass review.Reason = "PendingInClass"
-	// MayStayPending means that a recreated Pod would find its class full, or would be kept Pending by
-	// the constraints with which its author satisfies the class, or that the restart which moves a
-	// workload into its class would stall for another reason.
-	MayStayPending review.Reason = "MayStayPending"
-	// PendingAnyway means that a Pod is Pending, and would be without its class either.
-	PendingAnyway review.Reason = "PendingAnyway"
-	// AwaitingNodePool means that a Pod finds no node, but that a node pool may add one.
-	AwaitingNodePool review.Reason = "AwaitingNodePool"
-	// PodsDenied means that the server has denied the Pods of a workload whose template passes.
-	PodsDenied review.Reason = "PodsDenied"
-	// NoNodeInClass means that a recreated Pod would stay Pending, because its class has no usable node.
+
+	// NoNodeInClass means that a recreated Pod would move into a class without nodes. It is a problem if a Pod
+	// that runs now could not be replaced for this reason.
+	//
+	// Fails on: `pending`, if it is a problem.
 	NoNodeInClass review.Reason = "NoNodeInClass"
-	// ClassChangeRunning means that a release is being upgraded to a new class. It needs only time.
-	ClassChangeRunning review.Reason = "ClassChangeRunning"
-	// ClassChangeStuck means that the upgrade to a new class failed, was rolled back or is suspended.
-	ClassChangeStuck review.Reason = "ClassChangeStuck"
-	// SchemaClosed means that a chart's values schema rejects the values that carry a release's class.
-	SchemaClosed review.Reason = "SchemaClosed"
-	// JobBlocked means that a Job's Pods are denied, and that its template cannot be changed.
-	JobBlocked review.Reason = "JobBlocked"
-	// ClassIgnored means that a class annotation or label has no effect.
-	ClassIgnored review.Reason = "ClassIgnored"
-	// NoPodInRelease means that a release has a class, but no Pod leads to the release.
-	NoPodInRelease review.Reason = "NoPodInRelease"
-	// HookWithoutRelease means that a Helm hook has no Flux label, so its release's class does not apply.
-	HookWithoutRelease review.Reason = "HookWithoutRelease"
-	// ForeignPod means that a Pod runs on a node of an exclusive class that its namespace may not use.
-	ForeignPod review.Reason = "ForeignPod"
-	// SchedulingUnknown means that it could not be determined whether a new Pod would be scheduled.
-	SchedulingUnknown review.Reason = "SchedulingUnknown"
-	// WouldPreempt means that the scheduler would evict other Pods so that a new one fits.
+
+	// PendingInClass means that the class keeps a Pod Pending, now or when the Pod is recreated. For a
+	// DaemonSet, the class leaves no node to run on. The finding covers Pods that would not fit even if the
+	// nodes of the class were empty. It also covers a workload that has no running Pod and needs the nodes of
+	// another class, for example to reach its volume, and one that tolerates every taint and can run only on
+	// reserved nodes. `cause.kind` is `NoNode`, `Selector`, `Taint`, `Cordon`, `Volume`, `Spread`,
+	// `AntiAffinity`, `Affinity`, `Resource`, `Capacity`, `Quota`, `Rollout` or `Other`. `cause.rivals` lists
+	// the workloads that compete for the same nodes, and whose Pods may stay Pending instead.
+	//
+	// Fails on: `pending`.
+	PendingInClass review.Reason = "PendingInClass"
+
+	// MayStayPending means that a recreated Pod would find its class full at the moment, or would be kept
+	// Pending by its template's own constraints for the class. `adopt` also reports a Pod that may take
+	// capacity that another namespace needs. The finding also appears if something other than the class, such
+	// as a full quota, would stall a restart or keep an idle workload from starting.
+	//
+	// Fails on: never.
+	MayStayPending review.Reason = "MayStayPending"
+
+	// WouldPreempt means that the scheduler would evict the named Pods for a new one.
+	//
+	// Fails on: never.
 	WouldPreempt review.Reason = "WouldPreempt"
-	// PodsMissing means that a controller cannot create its Pods, for another reason than their class.
-	PodsMissing review.Reason = "PodsMissing"
-	// NotSpread means that running Pods are not spread as their class asks, and that a restart would spread them.
+
+	// SchedulingUnknown means that the restart could not be predicted. It is a note for a workload without
+	// Pods, and a problem in an adoption. See docs/reference/predictions.md#restarts.
+	//
+	// Fails on: `unknown`, unless it is a note.
+	SchedulingUnknown review.Reason = "SchedulingUnknown"
+
+	// NotSpread means that running Pods predate the spread of their class and exceed its `maxSkew`. Restart
+	// them.
+	//
+	// Fails on: never.
 	NotSpread review.Reason = "NotSpread"
-	// BlocksRecovery means that deny mode makes a workload depend on the server, which may itself need that
-	// workload in order to start.
-	BlocksRecovery review.Reason = "BlocksRecovery"
-	// TemplateOutdated means that a class was edited after it was injected into the template of a DaemonSet.
-	TemplateOutdated review.Reason = "TemplateOutdated"
-	// ConstraintNotInTemplate means that a result depends on a constraint that another admission plugin adds to Pods.
+
+	// ConstraintNotInTemplate means that the result depends on a constraint that another admission plugin
+	// added to the Pods, and that their template lacks. Run `affinityctl why` to find out whether it is still
+	// added. See docs/reference/injection.md#other-admission-plugins.
+	//
+	// Fails on: `unknown`, only in `adopt`.
 	ConstraintNotInTemplate review.Reason = "ConstraintNotInTemplate"
-	// RejectedByAdmission means that another admission plugin rejects a Pod once it has the constraints of its class.
+
+	// RejectedByAdmission means that a dry run by `adopt` or `why` shows that another admission plugin rejects
+	// the Pod once it has the constraints of its class.
+	//
+	// Fails on: `denied`, only in `adopt`.
 	RejectedByAdmission review.Reason = "RejectedByAdmission"
-	// NamespaceAnnotation means that the Namespace annotation of an optional admission plugin had no effect on a dry run.
+
+	// NamespaceAnnotation means that the Namespace has an annotation of an optional admission plugin, which
+	// had no effect on a dry run.
+	//
+	// Fails on: never.
 	NamespaceAnnotation review.Reason = "NamespaceAnnotation"
+
+	// BlocksRecovery means that a node agent or cert-manager is in a `deny` namespace. That workload then
+	// depends on the server, which may itself need the workload in order to recover from an outage. See
+	// docs/guides/tenants.md#node-agents-and-cert-manager.
+	//
+	// Fails on: never.
+	BlocksRecovery review.Reason = "BlocksRecovery"
+
+	// TemplateOutdated means that a class was edited after it was injected into a DaemonSet's template.
+	// Restart the DaemonSet.
+	//
+	// Fails on: never.
+	TemplateOutdated review.Reason = "TemplateOutdated"
+
+	// PodsMissing means that a controller cannot create Pods, for example because of a quota. The class is not
+	// the cause.
+	//
+	// Fails on: never.
+	PodsMissing review.Reason = "PodsMissing"
+
+	// PendingAnyway means that a Pod would be Pending without its class too. This is only a note.
+	//
+	// Fails on: never.
+	PendingAnyway review.Reason = "PendingAnyway"
+
+	// AwaitingNodePool means that a Karpenter NodePool, or the autoscaler of a class with `scalesFromZero`,
+	// may add a node for a Pod. This is only a note, and the pool's limits are not checked.
+	//
+	// Fails on: never.
+	AwaitingNodePool review.Reason = "AwaitingNodePool"
+
+	// PodsDenied means that Events show that a workload's Pods are denied, although its template passes.
+	// Another webhook or a queue changes them. If the Pods' owner is of an unknown kind, any recent denial is
+	// a warning. If a Pod without an owner was denied in the last 17 minutes, the finding is a note.
+	//
+	// Fails on: `missing`, unless it is a note.
+	PodsDenied review.Reason = "PodsDenied"
+
+	// ClassChangeStuck means that the upgrade of a release to a new class failed, was rolled back or is
+	// suspended.
+	//
+	// Fails on: `stuck`.
+	ClassChangeStuck review.Reason = "ClassChangeStuck"
+
+	// ClassChangeRunning means that the upgrade of a release to a new class is in progress. It needs only
+	// time.
+	//
+	// Fails on: never.
+	ClassChangeRunning review.Reason = "ClassChangeRunning"
+
+	// SchemaClosed means that a release with a class has failed, because its chart's values schema rejects
+	// `affinityClass`, `_scheduling` or the tenant's `_namespace`. During a class change, this is reported as
+	// `ClassChangeStuck`.
+	//
+	// Fails on: `stuck`.
+	SchemaClosed review.Reason = "SchemaClosed"
+
+	// JobBlocked means that a Job's Pods are denied, and its template is immutable. Fix its owner, then delete
+	// the Job.
+	//
+	// Fails on: `stuck`.
+	JobBlocked review.Reason = "JobBlocked"
+
+	// ClassIgnored means that a class annotation is in an ungoverned namespace or on an intermediate owner
+	// such as a ReplicaSet, or a key is unknown or misplaced. See docs/reference/messages.md#mistakes.
+	//
+	// Fails on: `ineffective`.
+	ClassIgnored review.Reason = "ClassIgnored"
+
+	// NoPodInRelease means that a release has a class, but no Pod's owners lead to that release. If its
+	// operator sets no owner references, use a default class and injection. A release that only has the
+	// default class is reported only if there are also Pods without a release or class.
+	//
+	// Fails on: `ineffective`.
+	NoPodInRelease review.Reason = "NoPodInRelease"
+
+	// HookWithoutRelease means that a Helm hook has no Flux label and no class, so the class of its release
+	// does not apply. See docs/guides/charts.md#hooks.
+	//
+	// Fails on: `ineffective`.
+	HookWithoutRelease review.Reason = "HookWithoutRelease"
+
+	// ForeignPod means that a Pod runs on a node that is reserved for others. Excluded namespaces, exempt Pods
+	// and ungoverned DaemonSets are left out. `status` warns with `ReservationOpen` about the namespaces from
+	// which that can happen.
+	//
+	// Fails on: `foreign`.
+	ForeignPod review.Reason = "ForeignPod"
 )
 
-// The reasons of the findings that come from verdicts. A workload that is blocked has its verdict's reason.
+// The reasons of the findings that come from verdicts. A workload that is blocked has its verdict's
+// reason.
+//
+//reference:table findings
 const (
-	// WouldBeDenied means that a workload is not blocked now, but would be if it were created again or
+	// WouldBeDenied means that the workload is not blocked now, but would be if it were created again or
 	// scaled up.
+	//
+	// Fails on: `missing`, or `denied` for a running Pod.
 	WouldBeDenied review.Reason = "WouldBeDenied"
-	// Tolerated means that Pods are admitted despite a violation.
+
+	// Tolerated means that the workload's Pods are admitted despite a violation.
+	//
+	// Fails on: `denied`, or `warned` if its class or `--mode` only warns.
 	Tolerated review.Reason = "Tolerated"
+
 	// OutsideClass means that an admitted Pod runs on a node outside its class.
+	//
+	// Fails on: `outside`.
 	OutsideClass review.Reason = "OutsideClass"
 )
 

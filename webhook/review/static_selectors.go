@@ -28,9 +28,15 @@ import (
 // it must pass the validating webhook.
 const StaticMark = decoded.StaticMark
 
-// markLabel repeats StaticMark for the policy's objectSelector, which the API server checks before it
-// needs the policy's parameters. It has its own prefix, because older servers warn about unknown keys
-// under ours.
+// markLabel repeats the annotation `affinity.cozystack.io/asked` as a label, which lets the fail-static
+// policies skip marked Pods. Do not select on it.
+//
+// The policy's objectSelector uses it, because the API server checks that selector before it needs the
+// policy's parameters. It has its own prefix, because older servers warn about unknown keys under ours.
+//
+// Type: label. On: Pod. Set by: server.
+//
+//reference:table pod-keys
 const markLabel = "webhook.affinity.cozystack.io/asked"
 
 // Mark returns the patch that sets StaticMark and its label. It also removes the label that hands a Pod

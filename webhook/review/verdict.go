@@ -33,7 +33,7 @@ type Reason = policy.Reason
 // reasons are also Warned in deny mode if no owner could change the verdict.
 const (
 	MirrorPod       = verdict.MirrorPod       // NotGoverned
-	NodeAgent       = verdict.NodeAgent       // NotGoverned: the API server does not send it to the webhook
+	NodeAgent       = verdict.NodeAgent       // NotGoverned: the API server does not send it to the server
 	NoRelease       = verdict.NoRelease       // NotGoverned
 	NoClass         = verdict.NoClass         // NotGoverned
 	Unchanged       = verdict.Unchanged       // NotGoverned: the update changes nothing relevant
@@ -44,7 +44,7 @@ const (
 	ClassChanging   = verdict.ClassChanging   // Allowed: satisfies the release's previous class during a change
 	FenceKept       = verdict.FenceKept       // Allowed: has no class, and is inside the fence
 	FenceBroken     = verdict.FenceBroken     // Denied 403, Warned, or Allowed in audit
-	ClassReserved   = verdict.ClassReserved   // Denied 403, Warned, or Allowed in audit: could run on an exclusive class's nodes
+	ClassReserved   = verdict.ClassReserved   // Denied 403, Warned, or Allowed in audit: could run on reserved nodes
 	ClassInvalid    = verdict.ClassInvalid    // Denied 403
 	ClassNotAllowed = verdict.ClassNotAllowed // Denied 403: a release, an application or a Tenant
 	ClassOfParent   = verdict.ClassOfParent   // Denied 403: a child release names a different class than its parent

@@ -20,7 +20,12 @@ import (
 // This file finds bound volumes that a class cannot reach. They cause a warning and never a denial,
 // because the Pod does not violate its class.
 
-// VolumeOutsideClass is the reason of the Event about a bound volume that a class cannot reach.
+// VolumeOutsideClass means that no node of the class can reach a bound volume, so the Pod will stay
+// Pending. It is the reason of an Event, and never of a denial.
+//
+// Fix: Move the data, or keep the previous class.
+//
+//reference:table events
 const VolumeOutsideClass Reason = "VolumeOutsideClass"
 
 // Volumes reads bound volumes. Its results may come from a cache.

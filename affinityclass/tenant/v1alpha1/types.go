@@ -32,7 +32,9 @@ const MaxAllowedClasses = 256
 type TenantSpec struct {
 	// AllowedAffinityClasses lists the classes that the tenant may use. A class must also
 	// be allowed by every ancestor. If the field is omitted, this Tenant adds no
-	// restriction. An empty list allows no class.
+	// restriction. An empty list allows no class. The list of the root Tenant or of a
+	// top-level Tenant also grants the reserved nodes of its classes, to that tenant and its
+	// descendants. The list of a child Tenant does not, because its parent can write it.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=256
@@ -41,6 +43,8 @@ type TenantSpec struct {
 	AllowedAffinityClasses []string `json:"allowedAffinityClasses,omitzero"`
 
 	// DefaultAffinityClass is assigned to an application that is created without a class.
+	// A Tenant without a default takes that of the nearest ancestor that has one. A default
+	// that the tenant may not use is skipped.
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:XValidation:rule="size(self) == 0 || !format.dns1123Label().validate(self).hasValue()",message="the default must be the name of an AffinityClass: a DNS label of at most 63 characters"

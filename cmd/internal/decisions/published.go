@@ -104,16 +104,35 @@ type Placement struct {
 type Reason string
 
 // The reasons.
+//
+//reference:table outage
 const (
-	NoOwner         Reason = "NoOwner"
-	BinaryAffinity  Reason = "BinaryAffinity"
-	NodeName        Reason = "NodeName"
-	Gated           Reason = "Gated"
-	Exempt          Reason = "Exempt"
-	Denied          Reason = "Denied"
+	// NoOwner means that the Pod has no owner.
+	NoOwner Reason = "NoOwner"
+
+	// BinaryAffinity means that the Pods use binary affinity.
+	BinaryAffinity Reason = "BinaryAffinity"
+
+	// NodeName means that the Pods set `spec.nodeName`.
+	NodeName Reason = "NodeName"
+
+	// Gated means that the Pods have scheduling gates.
+	Gated Reason = "Gated"
+
+	// Exempt means that the Pods rely on an exemption.
+	Exempt Reason = "Exempt"
+
+	// Denied means that the server would deny a copy of the running Pods.
+	Denied Reason = "Denied"
+
+	// OwnerUnreadable means that the leader could not read the Pods' owners.
 	OwnerUnreadable Reason = "OwnerUnreadable"
-	OverLimit       Reason = "OverLimit"
-	NotPublished    Reason = "NotPublished"
+
+	// OverLimit means that the decisions exceed a limit. See docs/reference/limits.md#fail-static.
+	OverLimit Reason = "OverLimit"
+
+	// NotPublished means that the leader has not published a current decision yet.
+	NotPublished Reason = "NotPublished"
 )
 
 // Lookup returns "" if the sample has a decision, or else the reason why it has none.

@@ -1,10 +1,13 @@
 // Command reference converts CRDs, chart values, RBAC roles and webhook entries to the Markdown
 // tables in docs/reference. test/tools/generate.sh runs it and adds each page's introduction.
+// The pages of reasons, findings, keys and metrics come from the templates in pages/ and from the
+// comments in the source. Run "pages" in the root of the repository.
 //
 //	reference api CRD...
 //	reference values values.schema.json values.yaml
-//	reference rbac MANIFEST...
+//	reference rbac MANIFEST
 //	reference webhooks HELM CHART
+//	reference pages OUTPUT-DIRECTORY
 package main
 
 import (
@@ -14,6 +17,7 @@ import (
 	"log"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -31,12 +35,26 @@ func main() {
 		root := readDocuments[schema](args[1])[0]
 		fmt.Print("\n| Value | Type | Default | Description |\n|---|---|---|---|\n")
 		printValues("", root, root.Definitions, readDocuments[any](args[2])[0])
-	case len(args) > 1 && args[0] == "rbac":
-		printRoles(readDocuments[rbacObject](args[1:]...))
+	case len(args) == 2 && args[0] == "rbac":
+		printRoles(readRBAC(args[1]))
 	case len(args) == 3 && args[0] == "webhooks":
 		printWebhooks(&chart{helm: args[1], path: args[2], renderings: map[string][]entry{}})
+	case len(args) == 2 && args[0] == "pages":
+		writePages(args[1])
 	default:
-		log.Fatal("usage: reference api CRD... | values SCHEMA VALUES | rbac MANIFEST... | webhooks HELM CHART")
+		log.Fatal("usage: reference api CRD... | values SCHEMA VALUES | rbac MANIFEST | webhooks HELM CHART | pages DIRECTORY")
+	}
+}
+
+func writePages(directory string) {
+	pages, err := renderPages(os.DirFS("."))
+	if err != nil {
+		log.Fatal(err)
+	}
+	for name, text := range pages {
+		if err := os.WriteFile(filepath.Join(directory, name), []byte(text), 0o644); err != nil {
+			log.Fatal(err)
+		}
 	}
 }
 
@@ -174,59 +192,22 @@ func printValues(prefix string, parent schema, definitions map[string]schema, de
 	}
 }
 
-// rbacObject holds the fields of a role or a role binding.
-type rbacObject struct {
-	Kind            string
-	Metadata        struct{ Name string }
-	Rules           []struct{ APIGroups, Resources, ResourceNames, Verbs []string }
-	AggregationRule *struct {
-		ClusterRoleSelectors []struct{ MatchLabels map[string]string }
-	}
-	RoleRef  struct{ Kind, Name string }
-	Subjects []struct{ Kind, Name string }
-}
+func printRow(cells ...string) { fmt.Println(formatRow(cells)) }
 
-func printRoles(objects []rbacObject) {
-	for _, role := range objects {
-		if role.Kind != "Role" && role.Kind != "ClusterRole" {
-			continue
-		}
-		fmt.Printf("\n## %s %s\n", role.Kind, role.Metadata.Name)
-		for _, binding := range objects {
-			if binding.RoleRef.Kind == role.Kind && binding.RoleRef.Name == role.Metadata.Name {
-				for _, subject := range binding.Subjects {
-					fmt.Printf("\nBound to %s %s.\n", subject.Kind, code(subject.Name))
-				}
-			}
-		}
-		if role.AggregationRule != nil {
-			for _, selector := range role.AggregationRule.ClusterRoleSelectors {
-				fmt.Printf("\nAggregates the ClusterRoles labelled %s.\n", jsonCode(selector.MatchLabels))
-			}
-			continue
-		}
-		fmt.Print("\n| API group | Resources | Verbs |\n|---|---|---|\n")
-		for _, rule := range role.Rules {
-			resources := strings.Join(rule.Resources, ", ")
-			if len(rule.ResourceNames) > 0 {
-				resources += " named " + code(strings.Join(rule.ResourceNames, ", "))
-			}
-			printRow(cmp.Or(strings.Join(rule.APIGroups, ", "), "core"), resources, strings.Join(rule.Verbs, ", "))
-		}
-	}
-}
-
-func printRow(cells ...string) {
+func formatRow(cells []string) string {
+	var row strings.Builder
 	for _, cell := range cells {
-		fmt.Printf("| %s ", strings.ReplaceAll(cell, "|", `\|`))
+		fmt.Fprintf(&row, "| %s ", strings.ReplaceAll(cell, "|", `\|`))
 	}
-	fmt.Println("|")
+	return row.String() + "|"
 }
+
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 // prose joins the lines of a description, and escapes text outside code spans that Markdown
 // would take for HTML or emphasis.
 func prose(text string) string {
-	parts := strings.Split(strings.Join(strings.Fields(text), " "), "`")
+	parts := strings.Split(oneLine(text), "`")
 	for i := 0; i < len(parts); i += 2 {
 		parts[i] = strings.NewReplacer("<", "&lt;", "*", `\*`).Replace(parts[i])
 	}

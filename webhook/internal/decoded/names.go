@@ -28,12 +28,22 @@ var BinaryField = sync.OnceValue(func() *field.Path { return binaryaffinity.Path
 // KueueQueueLabel marks a workload that Kueue manages.
 const KueueQueueLabel = "kueue.x-k8s.io/queue-name"
 
-// StaticMark is the annotation that the mutating webhook sets on a new Pod when failStatic is on. An
-// admission policy validates the Pods that lack it. Forging it gains nothing, because a Pod that has
-// it must pass the validating webhook.
+// StaticMark marks a Pod that passed through the mutating webhook. It is set in `deny` mode, and in every
+// mode with `failStatic`. The fail-static policies check the Pods that lack the mark. Forging it gains
+// nothing, because a Pod that has it must pass the validating webhook.
+//
+// Type: annotation. On: Pod. Set by: server.
+//
+//reference:table pod-keys
 const StaticMark = "affinity.cozystack.io/asked"
 
-// ReplayedLabel is set by the admission policy that replays decisions while the server is down.
+// ReplayedLabel marks, with the value `"true"`, a Pod that was admitted during an outage by an earlier
+// decision. The server removes it from new Pods, so a controller must not select on it. See
+// docs/operations/outages.md#fail-static.
+//
+// Type: label. On: Pod. Set by: admission policy.
+//
+//reference:table pod-keys
 const ReplayedLabel = "affinity.cozystack.io/replayed"
 
 // LabelSet lists the derived labels that the server manages.

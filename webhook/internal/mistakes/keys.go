@@ -32,6 +32,16 @@ import (
 
 const keyPrefix = "affinity.cozystack.io/"
 
+// ownerKindsLabel adds the role's rules to the server's permission to read owners, if the value is
+// `"true"`.
+//
+// The server does not read it. The aggregation rule of the chart's owner-kinds role does.
+//
+// Type: label. On: ClusterRole. Set by: admin.
+//
+//reference:table other-keys
+const ownerKindsLabel = "affinity.cozystack.io/owner-kinds"
+
 // keyType says which map of an object's metadata holds a key.
 type keyType string
 
@@ -94,7 +104,7 @@ var ownKeys = []ownKey{
 	{name: policy.ResolveAnnotation, typ: annotationKey, on: onRelease},
 	{name: binaryaffinity.Annotation, typ: annotationKey, on: onPod},
 	{name: affinityclass.WorkloadLabel, typ: labelKey, on: onPod},
-	{name: keyPrefix + "owner-kinds", typ: labelKey, on: onOther, hidden: true},
+	{name: ownerKindsLabel, typ: labelKey, on: onOther, hidden: true},
 	{name: delivery.InjectAnnotation, typ: annotationKey, on: onRelease, hidden: true},
 	// Controllers copy metadata between objects, so the keys that the server sets may be anywhere.
 	{name: policy.SourceAnnotation, typ: annotationKey, on: onAnyKind, hidden: true},

@@ -8,10 +8,20 @@ import (
 )
 
 // The reasons of a Mistake.
+//
+//reference:table mistakes
 const (
-	KeyUnknown        Reason = "KeyUnknown"        // a label or annotation under affinity.cozystack.io/ that nothing reads
-	KeyMisplaced      Reason = "KeyMisplaced"      // a known key on the wrong kind, or a label in place of an annotation or the reverse
-	ExemptionUnscoped Reason = "ExemptionUnscoped" // an exemption of a built-in controller in all namespaces
+	// KeyUnknown means that a label or annotation under `affinity.cozystack.io/` is not a known key, such as
+	// `allowed-class`. See docs/reference/labels-and-annotations.md.
+	KeyUnknown Reason = "KeyUnknown"
+
+	// KeyMisplaced means that a known key is on the wrong kind, or is a label in place of an annotation or the
+	// reverse.
+	KeyMisplaced Reason = "KeyMisplaced"
+
+	// ExemptionUnscoped means that an AffinityExemption of a built-in controller has no `namespaces`, so it
+	// covers every user's workloads.
+	ExemptionUnscoped Reason = "ExemptionUnscoped"
 )
 
 // Mistake is a setting that has no effect, or a wider one than intended. It causes a warning and

@@ -31,70 +31,287 @@ import (
 // Kind is the outcome of a review.
 type Kind string
 
-// The verdicts. Warned admits the object with a warning: it violates a class that is not enforced,
-// or it could not be evaluated and that is no reason to deny it. Unknown means that the verdict
-// could not be determined, and admits nothing.
+// The verdicts.
+//
+//reference:table verdicts
 const (
+	// Allowed means that the object is admitted. In `audit` mode, this includes violations.
+	Allowed Kind = "Allowed"
+
+	// Warned means that the object is admitted with a warning. It violates a rule that is not enforced, or it
+	// could not be evaluated and that is no reason to deny it.
+	Warned Kind = "Warned"
+
+	// Denied means that the object is rejected. Before it denies an object, the server confirms the verdict
+	// with data from the API server instead of its cache.
+	Denied Kind = "Denied"
+
+	// Unknown means that the verdict could not be determined, so the object is rejected.
+	Unknown Kind = "Unknown"
+
+	// NotGoverned means that no class applies, and the namespace is not restricted.
 	NotGoverned Kind = "NotGoverned"
-	Allowed     Kind = "Allowed"
-	Warned      Kind = "Warned"
-	Denied      Kind = "Denied"
-	Unknown     Kind = "Unknown"
 )
 
 // Reason identifies why a verdict was reached. The set is fixed, so it can be a metric label.
+//
+// Each reason's comment gives the verdict that it has in deny mode. In warn and audit mode, a Pod is Warned
+// instead of Denied or Unknown, except for the reasons about its binary affinity. In audit mode, a Pod
+// that only breaks a rule is Allowed.
 type Reason = policy.Reason
 
-// The reasons, with the verdict that each has in deny mode. In warn and audit mode, a Pod is Warned
-// instead of Denied or Unknown, except for the reasons about its binary affinity. The three owner
-// reasons are also Warned in deny mode if no owner could change the verdict.
+// The reasons about the class of a Pod, restricted namespaces and reserved nodes.
+//
+//reference:table classes
 const (
-	MirrorPod       Reason = "MirrorPod"       // NotGoverned: a node's mirror of a static Pod
-	NodeAgent       Reason = "NodeAgent"       // NotGoverned: the API server does not send it to the webhook
-	NoRelease       Reason = "NoRelease"       // NotGoverned: a Pod with neither a release nor a class
-	NoClass         Reason = "NoClass"         // NotGoverned: no class applies
-	Unchanged       Reason = "Unchanged"       // NotGoverned: the update changes nothing relevant
-	ContractKept    Reason = "ContractKept"    // Allowed: satisfies its classes
-	ContractBroken  Reason = "ContractBroken"  // Denied 403, Warned, or Allowed in audit: could run outside its class
-	Exempt          Reason = "Exempt"          // Allowed: an AffinityExemption covers it
-	Gated           Reason = "Gated"           // Allowed: evaluated when the last gate is removed
-	ClassChanging   Reason = "ClassChanging"   // Allowed: satisfies the release's previous class during a change
-	FenceKept       Reason = "FenceKept"       // Allowed: has no class, and is inside the fence
-	FenceBroken     Reason = "FenceBroken"     // Denied 403, Warned, or Allowed in audit: could run outside the fence
-	ClassReserved   Reason = "ClassReserved"   // Denied 403, Warned, or Allowed in audit: could run on an exclusive class's nodes
-	ClassInvalid    Reason = "ClassInvalid"    // Denied 403: the class exists, but has no valid selector
-	ClassNotAllowed Reason = "ClassNotAllowed" // Denied 403: a release, application or Tenant names a class outside the allow-list
-	ClassOfParent   Reason = "ClassOfParent"   // Denied 403: a child release names a different class than its parent
-	ClassDerived    Reason = "ClassDerived"    // Allowed: a release has the fields that the mutating webhook derives from its class
-	ClassUnderived  Reason = "ClassUnderived"  // Unknown 503: a release lacks those fields
-	ClassAwaited    Reason = "ClassAwaited"    // Unknown 503: a Pod of a release whose class is not known yet
-	ClassPermitted  Reason = "ClassPermitted"  // Allowed: an application may use the class that it names
-	ClassMalformed  Reason = "ClassMalformed"  // Denied 400: an invalid class name or delivery setting
-	ClassNotFound   Reason = "ClassNotFound"   // Denied 409 for a Pod, else 403
-	ClassesConflict Reason = "ClassesConflict" // Denied 409, Warned, or Allowed in audit: its classes have no node in common
-	ClassWellFormed Reason = "ClassWellFormed" // Allowed: an AffinityClass
-	ClassUnused     Reason = "ClassUnused"     // Allowed: the deletion of an AffinityClass
-	ClassInUse      Reason = "ClassInUse"      // Denied 409: the deletion of an AffinityClass
-	TenantSound     Reason = "TenantSound"     // Allowed: a Tenant
-	TenantMalformed Reason = "TenantMalformed" // Denied 400: its name maps to no namespace
-	TenantInUse     Reason = "TenantInUse"     // Denied 403: the deletion of a Tenant with children
-	OwnerBroken     Reason = "OwnerBroken"     // Denied 409 for a Pod, else 403: a missing owner, or an invalid chain of owners
-	OwnerForbidden  Reason = "OwnerForbidden"  // Unknown 403: an owner cannot be read, and a retry does not help
-	OwnerUnreadable Reason = "OwnerUnreadable" // Unknown 503: an owner cannot be read now
-	BinaryMalformed Reason = "BinaryMalformed" // Denied 400: an invalid binary-affinity annotation
-	BinaryLost      Reason = "BinaryLost"      // Unknown 503: a Pod lacks the terms for its binary affinity
-	BinaryChanged   Reason = "BinaryChanged"   // Allowed: an update of a Pod's binary affinity
-	// The next three concern required binary affinity.
-	RequireUnsatisfied   Reason = "RequireUnsatisfied"   // Denied 409: the required tags leave the Pod no node
-	NeighboursForbidden  Reason = "NeighboursForbidden"  // Unknown 403: the webhook may not read the nodes or Pods
-	NeighboursUnreadable Reason = "NeighboursUnreadable" // Unknown 503: the check failed for another reason
+	// ContractBroken means that the Pod's constraints allow a node outside its class.
+	//
+	// Verdict: Denied. Code: 403.
+	ContractBroken Reason = "ContractBroken"
 
-	RuntimeClassUnread Reason = "RuntimeClassUnread" // Unknown 503: a template whose RuntimeClass could change the verdict
+	// FenceBroken means that the Pod could run outside the allowed classes of its restricted namespace, names
+	// another class, or is pinned to a node that it may not use.
+	//
+	// Verdict: Denied. Code: 403.
+	FenceBroken Reason = "FenceBroken"
 
-	ValuesUnreadable Reason = "ValuesUnreadable" // Unknown 503 or 403: valuesFrom might name a class
+	// ClassReserved means that the Pod could run on reserved nodes that its namespace may not use. See
+	// docs/guides/classes.md#who-may-use-reserved-nodes.
+	//
+	// Verdict: Denied. Code: 403.
+	ClassReserved Reason = "ClassReserved"
 
-	ClassForbidden  Reason = "ClassForbidden"  // Unknown 403: the webhook may not read a class, Tenant, release or node
-	ClassUnreadable Reason = "ClassUnreadable" // Unknown 503: such an object cannot be read now
+	// ClassesConflict means that the Pod has several classes, from annotations or releases, with no node in
+	// common.
+	//
+	// Verdict: Denied. Code: 409.
+	ClassesConflict Reason = "ClassesConflict"
+
+	// ClassNotFound means that the class does not exist or is being deleted. The denial of a Pod has code 409.
+	//
+	// Verdict: Denied. Code: 409, 403.
+	ClassNotFound Reason = "ClassNotFound"
+
+	// ClassMalformed means that the class name or a delivery annotation is invalid (400), or an AffinityClass
+	// violates its CRD (422).
+	//
+	// Verdict: Denied. Code: 400, 422.
+	ClassMalformed Reason = "ClassMalformed"
+
+	// ClassInvalid means that the stored class has no valid selector.
+	//
+	// Verdict: Denied. Code: 403.
+	ClassInvalid Reason = "ClassInvalid"
+
+	// ClassAwaited means that the release's class is not known yet, because an object in `spec.valuesFrom` is
+	// missing.
+	//
+	// Verdict: Unknown. Code: 503.
+	ClassAwaited Reason = "ClassAwaited"
+)
+
+// The reasons about failed reads. The three owner reasons are Warned even in deny mode if no owner could
+// change the verdict.
+//
+//reference:table failed-reads
+const (
+	// OwnerBroken means that an owner is missing or has another UID, or the chain of owners is cyclic or too
+	// long. The denial of a Pod has code 409. Usually the owner is being deleted. See
+	// docs/reference/limits.md#admission.
+	//
+	// Verdict: Denied. Code: 409, 403.
+	OwnerBroken Reason = "OwnerBroken"
+
+	// OwnerForbidden means that the server may not read an owner's kind (see the chart value
+	// `extraOwnerKinds`), or the kind is not installed. A retry does not help.
+	//
+	// Verdict: Unknown. Code: 403.
+	OwnerForbidden Reason = "OwnerForbidden"
+
+	// OwnerUnreadable means that reading an owner or release failed or timed out. The server's log has the
+	// error.
+	//
+	// Verdict: Unknown. Code: 503.
+	OwnerUnreadable Reason = "OwnerUnreadable"
+
+	// ClassForbidden means that the server's roles do not let it read a class, Tenant, release or node. See
+	// docs/reference/rbac.md.
+	//
+	// Verdict: Unknown. Code: 403.
+	ClassForbidden Reason = "ClassForbidden"
+
+	// ClassUnreadable means that the server could not read the policy, or could not list the objects that use
+	// a class.
+	//
+	// Verdict: Unknown. Code: 503.
+	ClassUnreadable Reason = "ClassUnreadable"
+
+	// RuntimeClassUnread means that a template's RuntimeClass was not read, and its selector or tolerations
+	// could change the verdict. Add it to the input, or get permission to list RuntimeClasses.
+	//
+	// Verdict: Unknown. Code: 503.
+	RuntimeClassUnread Reason = "RuntimeClassUnread"
+)
+
+// The reasons about binary affinity, which reject a Pod in every mode.
+//
+//reference:table binary-affinity
+const (
+	// BinaryMalformed means that the binary affinity annotation is invalid.
+	//
+	// Verdict: Denied. Code: 400.
+	BinaryMalformed Reason = "BinaryMalformed"
+
+	// RequireUnsatisfied means that no allowed node meets the Pod's tag requirements.
+	//
+	// Verdict: Denied. Code: 409.
+	RequireUnsatisfied Reason = "RequireUnsatisfied"
+
+	// BinaryLost means that the Pod lacks the translated affinity terms. Our mutating webhook was not called,
+	// or another one overwrote `spec.affinity`.
+	//
+	// Verdict: Unknown. Code: 503.
+	BinaryLost Reason = "BinaryLost"
+
+	// NeighboursForbidden means that the server may not list nodes or Pods.
+	//
+	// Verdict: Unknown. Code: 403.
+	NeighboursForbidden Reason = "NeighboursForbidden"
+
+	// NeighboursUnreadable means that nodes or Pods could not be listed in time.
+	//
+	// Verdict: Unknown. Code: 503.
+	NeighboursUnreadable Reason = "NeighboursUnreadable"
+)
+
+// The reasons for which a release, a Tenant or a class is rejected.
+//
+//reference:table other-objects
+const (
+	// ClassNotAllowed means that a release or application names a class that its namespace may not use, or a
+	// Tenant allows a class that its parent does not allow.
+	//
+	// Verdict: Denied. Code: 403.
+	ClassNotAllowed Reason = "ClassNotAllowed"
+
+	// ClassOfParent means that a child release names a different class than its parent.
+	//
+	// Verdict: Denied. Code: 403.
+	ClassOfParent Reason = "ClassOfParent"
+
+	// ValuesUnreadable means that an object in `spec.valuesFrom` could not be read and might name a class.
+	//
+	// Verdict: Unknown. Code: 503, 403.
+	ValuesUnreadable Reason = "ValuesUnreadable"
+
+	// ClassUnderived means that the release lacks the fields derived from its class. Another webhook may
+	// overwrite them.
+	//
+	// Verdict: Unknown. Code: 503.
+	ClassUnderived Reason = "ClassUnderived"
+
+	// ClassInUse means that releases, Tenants or Namespaces use the class that you are deleting.
+	//
+	// Verdict: Denied. Code: 409.
+	ClassInUse Reason = "ClassInUse"
+
+	// TenantMalformed means that the Tenant maps to no namespace (400) or violates its CRD (422).
+	//
+	// Verdict: Denied. Code: 400, 422.
+	TenantMalformed Reason = "TenantMalformed"
+
+	// TenantInUse means that the Tenant that you are deleting has children.
+	//
+	// Verdict: Denied. Code: 403.
+	TenantInUse Reason = "TenantInUse"
+)
+
+// The reasons for which an object is admitted.
+//
+//reference:table admitted
+const (
+	// ContractKept means that the Pod satisfies its class.
+	//
+	// Verdict: Allowed.
+	ContractKept Reason = "ContractKept"
+
+	// FenceKept means that the Pod has no class, and stays inside the allowed classes of its restricted
+	// namespace.
+	//
+	// Verdict: Allowed.
+	FenceKept Reason = "FenceKept"
+
+	// ClassChanging means that the Pod satisfies its release's previous class, and the upgrade is not
+	// finished.
+	//
+	// Verdict: Allowed.
+	ClassChanging Reason = "ClassChanging"
+
+	// Gated means that the Pod has scheduling gates and is validated when the last one is removed.
+	//
+	// Verdict: Allowed.
+	Gated Reason = "Gated"
+
+	// Exempt means that an AffinityExemption covers the Pod.
+	//
+	// Verdict: Allowed.
+	Exempt Reason = "Exempt"
+
+	// BinaryChanged means that the binary affinity annotation of an existing Pod changed, which has no effect.
+	//
+	// Verdict: Allowed.
+	BinaryChanged Reason = "BinaryChanged"
+
+	// NoRelease means that the Pod has no class and no HelmRelease.
+	//
+	// Verdict: NotGoverned.
+	NoRelease Reason = "NoRelease"
+
+	// NoClass means that the release or application has no class.
+	//
+	// Verdict: NotGoverned.
+	NoClass Reason = "NoClass"
+
+	// NodeAgent means that the Pod is a node agent, which the API server does not send to the server in this
+	// namespace. See docs/concepts.md#glossary.
+	//
+	// Verdict: NotGoverned.
+	NodeAgent Reason = "NodeAgent"
+
+	// MirrorPod means that a node created the Pod for a static Pod.
+	//
+	// Verdict: NotGoverned.
+	MirrorPod Reason = "MirrorPod"
+
+	// Unchanged means that the update changes nothing relevant.
+	//
+	// Verdict: NotGoverned.
+	Unchanged Reason = "Unchanged"
+
+	// ClassDerived means that the release has the fields derived from its class.
+	//
+	// Verdict: Allowed.
+	ClassDerived Reason = "ClassDerived"
+
+	// ClassPermitted means that the application may use the class that it names.
+	//
+	// Verdict: Allowed.
+	ClassPermitted Reason = "ClassPermitted"
+
+	// ClassWellFormed means that the AffinityClass is valid.
+	//
+	// Verdict: Allowed.
+	ClassWellFormed Reason = "ClassWellFormed"
+
+	// ClassUnused means that no release, Tenant or Namespace uses the class that is being deleted.
+	//
+	// Verdict: Allowed.
+	ClassUnused Reason = "ClassUnused"
+
+	// TenantSound means that the Tenant is valid.
+	//
+	// Verdict: Allowed.
+	TenantSound Reason = "TenantSound"
 )
 
 // Verdict is the result of a review.
@@ -235,8 +452,12 @@ func (v *Verdict) StatusReason() metav1.StatusReason {
 	}
 }
 
-// RuntimeClassRejected is the reason for a template whose Pods the API server itself rejects, in every
-// mode, because of their RuntimeClass. The verdict is Denied with code 403.
+// RuntimeClassRejected means that the API server would reject a template's Pods in every mode: its
+// RuntimeClass does not exist, or conflicts with its `nodeSelector`.
+//
+// Verdict: Denied. Code: 403.
+//
+//reference:table classes
 const RuntimeClassRejected Reason = "RuntimeClassRejected"
 
 // Weighted describes a deprecated binary-affinity value with weights that was accepted.

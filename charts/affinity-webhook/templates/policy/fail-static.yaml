@@ -117,6 +117,7 @@ metadata:
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
 rules:
+  # The leader publishes the selectors that the fail-static policy reads while the server is down.
   - apiGroups:
       - ""
     resources:

@@ -86,10 +86,11 @@ metadata:
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
 rules:
+  # The leader publishes the decisions that the API server replays while the server is down.
   - apiGroups: [cozystack.io]
     resources: [affinityreplays]
     verbs: [create, delete, get, list, update]
-  {{- /* The leader writes the format that these policies read. */}}
+  # The leader reads the replay policies, so that it writes decisions in the format that they expect.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingadmissionpolicies, validatingadmissionpolicies]
     resourceNames: [{{ include "affinity-webhook.fullname" . }}-fail-static-replay]

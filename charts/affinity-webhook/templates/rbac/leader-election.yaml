@@ -7,13 +7,14 @@ metadata:
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
 rules:
-  # RBAC cannot restrict create to a name.
+  # The first leader creates the Lease. RBAC cannot restrict this verb to one name.
   - apiGroups:
       - coordination.k8s.io
     resources:
       - leases
     verbs:
       - create
+  # The replicas elect a leader.
   - apiGroups:
       - coordination.k8s.io
     resources:

@@ -22,6 +22,8 @@ metadata:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
     affinity.cozystack.io/owner-kinds: "true"
 rules:
+  # The server reads the metadata of a Pod's owners. The kinds come from the chart values ownerKinds and
+  # extraOwnerKinds.
   {{- range include "affinity-webhook.ownerKinds" . | fromYamlArray }}
   - apiGroups:
       - {{ .group | quote }}

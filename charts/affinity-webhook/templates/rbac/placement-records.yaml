@@ -9,6 +9,8 @@ metadata:
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
 rules:
+  # The leader stores placement records in the server's namespace, and deletes old ones. An admission policy
+  # restricts the writes to those ConfigMaps.
   - apiGroups:
       - ""
     resources:

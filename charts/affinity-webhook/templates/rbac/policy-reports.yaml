@@ -7,7 +7,8 @@ metadata:
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
 rules:
-  # Only the server's own reports: it applies and lists them by name.
+  # The leader writes PolicyReports. It applies and lists them by name, so the rule covers only its own
+  # reports.
   - apiGroups: [wgpolicyk8s.io]
     resources: [policyreports]
     resourceNames: [affinity-webhook]

@@ -9,6 +9,7 @@ metadata:
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
 rules:
+  # The leader publishes the server's settings.
   - apiGroups:
       - ""
     resources:

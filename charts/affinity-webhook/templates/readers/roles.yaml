@@ -18,6 +18,8 @@ metadata:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
     {{- merge (dict "rbac.authorization.k8s.io/aggregate-to-view" "true") (.Values.viewRoleLabels | default dict) | toYaml | nindent 4 }}
 rules:
+  # Viewers read the policy. With a RoleBinding, they can read only the namespaced kinds, such as the
+  # NamespaceAffinity that summarizes the policy of their namespace.
   - apiGroups:
       - cozystack.io
     resources:
@@ -31,6 +33,7 @@ rules:
       - get
       - list
       - watch
+  # Viewers read the allowed classes of Tenants.
   - apiGroups:
       - apps.cozystack.io
     resources:
@@ -48,6 +51,8 @@ metadata:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
+  # Editors read HelmReleases, which may name the class of their Pods. Viewers may not, because the values
+  # of a HelmRelease may contain secrets.
   - apiGroups:
       - helm.toolkit.fluxcd.io
     resources:
@@ -64,6 +69,8 @@ metadata:
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
 rules:
+  # The groups in the chart value classReaders read the classes. Classes are cluster-scoped, so a
+  # RoleBinding cannot grant this.
   - apiGroups:
       - cozystack.io
     resources:

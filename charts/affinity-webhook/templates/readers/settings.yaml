@@ -21,6 +21,7 @@ metadata:
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
 rules:
+  # affinityctl reads the server's published settings.
   - apiGroups:
       - ""
     resources:

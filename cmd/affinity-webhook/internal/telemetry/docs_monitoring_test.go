@@ -11,8 +11,9 @@ import (
 // tableRow matches the first two cells of a Markdown table row.
 var tableRow = regexp.MustCompile(`(?m)^\| ([^|]+) \| ([^|]+) \|`)
 
+// The generator finds metrics by parsing the source, so it could miss one that is created in a new way.
 func TestDocs_ListEveryMetric(t *testing.T) {
-	guide := string(readRepoFile(t, "docs/operations/monitoring.md"))
+	guide := string(readRepoFile(t, "docs/reference/metrics.md"))
 	named := metricCatalog{}
 	for _, cells := range tableRow.FindAllStringSubmatch(guide, -1) {
 		text, ok := strings.CutPrefix(strings.Trim(cells[1], "` "), "affinity_")
@@ -26,22 +27,6 @@ func TestDocs_ListEveryMetric(t *testing.T) {
 		}
 	}
 	if diff := cmp.Diff(servedMetrics(t), named); diff != "" {
-		t.Errorf("metrics of docs/operations/monitoring.md (-served +named):\n%s", diff)
-	}
-}
-
-func TestDocs_ListEveryAlert(t *testing.T) {
-	guide := string(readRepoFile(t, "docs/operations/monitoring.md"))
-	var named, shipped []string
-	for _, cells := range tableRow.FindAllStringSubmatch(guide, -1) {
-		if name := strings.Trim(cells[1], "` "); strings.HasPrefix(name, "Affinity") {
-			named = append(named, name)
-		}
-	}
-	for _, alert := range chartAlerts(t) {
-		shipped = append(shipped, alert.Alert)
-	}
-	if diff := cmp.Diff(shipped, named); diff != "" {
-		t.Errorf("alerts of docs/operations/monitoring.md (-in the chart +named):\n%s", diff)
+		t.Errorf("metrics of docs/reference/metrics.md (-served +named):\n%s", diff)
 	}
 }

@@ -86,6 +86,7 @@ func (u unknownModeCollector) Collect(out chan<- prometheus.Metric) {
 func newInventoryAge(age func() time.Duration) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "affinity_inventory_age_seconds",
+		// The value is normally under ten minutes.
 		Help: "Seconds since the stalest of the node, Pod and namespace watches last received an event from the API server; 0 until all have synced.",
 	}, func() float64 { return age().Seconds() })
 }
@@ -98,6 +99,8 @@ type watchAgeCollector struct {
 
 func newWatchAgeCollector(ages func() map[string]time.Duration) watchAgeCollector {
 	return watchAgeCollector{ages, prometheus.NewDesc("affinity_watch_age_seconds",
+		// There is one series for each of these kinds, and a list or a bookmark counts as an event. The value is
+		// normally under ten minutes, and reconnecting alone does not reset it.
 		"Seconds since the watch of classes, exemptions, Tenants, namespaces or releases last received an event from the API server; absent until that watch has synced.", []string{"resource"}, nil)}
 }
 

@@ -3,7 +3,6 @@ package rbac_test
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -18,8 +17,6 @@ import (
 const (
 	ownersRole      = "ClusterRole affinity-webhook-owner-kinds"
 	knownOwnersRole = "ClusterRole affinity-webhook-owner-kinds-known"
-	permissionsPage = "docs/operations/permissions.md"
-	tableHeading    = "## Default permissions"
 )
 
 func TestRoles_GrantExactlyTheRequiredPermissions(t *testing.T) {
@@ -91,38 +88,6 @@ func (n requirement) covers(used permission, ownerPermissions []permission) bool
 		return slices.Contains(ownerPermissions, permission{used.verb, used.resource, ""})
 	}
 	return n.verb == used.verb && n.resource == used.resource && (n.name == "" || n.name == used.name)
-}
-
-var (
-	// row matches a row of the documented table: verbs, resources and purpose.
-	row = regexp.MustCompile("(?m)^\\| (`[^|]+) \\| (`[^|]+) \\| [^|]+ \\|$")
-	// entry matches a verb, or a resource with an optional object name.
-	entry = regexp.MustCompile("`([^`]+)`(?: `([^`]+)`)?")
-)
-
-// The docs must list the same permissions, each with a purpose. Its wording is not compared.
-func TestDocs_ListEveryPermission(t *testing.T) {
-	_, section, found := strings.Cut(readFile(t, permissionsPage), tableHeading)
-	if !found {
-		t.Fatalf("%s has no section %q", permissionsPage, tableHeading)
-	}
-	section, _, _ = strings.Cut(section, "\n## ")
-	var documented, known []string
-	for _, cells := range row.FindAllStringSubmatch(section, -1) {
-		for _, verb := range entry.FindAllStringSubmatch(cells[1], -1) {
-			for _, resource := range entry.FindAllStringSubmatch(cells[2], -1) {
-				documented = append(documented, permission{verb[1], resource[1], resource[2]}.String())
-			}
-		}
-	}
-	for _, requirement := range requirements {
-		known = append(known, requirement.String())
-	}
-	slices.Sort(known)
-	slices.Sort(documented)
-	if diff := cmp.Diff(known, documented); diff != "" {
-		t.Errorf("the table of %s (-required +documented):\n%s", permissionsPage, diff)
-	}
 }
 
 func readFile(t *testing.T, file string) string {

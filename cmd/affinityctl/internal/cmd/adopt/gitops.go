@@ -14,7 +14,18 @@ import (
 
 // The metadata that Flux and Argo CD leave on a Namespace, besides what package lineage knows.
 const (
-	kustomizationNameLabel      = "kustomize.toolkit.fluxcd.io/name"
+	// kustomizationNameLabel makes `adopt` warn that a Kustomization may revert its changes.
+	//
+	// Type: label. On: Namespace. Set by: Flux.
+	//
+	//reference:table other-keys
+	kustomizationNameLabel = "kustomize.toolkit.fluxcd.io/name"
+
+	// kustomizationNamespaceLabel holds the namespace of the Kustomization that `adopt` warns about.
+	//
+	// Type: label. On: Namespace. Set by: Flux.
+	//
+	//reference:table other-keys
 	kustomizationNamespaceLabel = "kustomize.toolkit.fluxcd.io/namespace"
 	argoFieldManager            = "argocd-controller"
 )

@@ -54,13 +54,24 @@ type Coverage struct {
 }
 
 // The reasons that only status reports.
+//
+//reference:table outage
 const (
+	// replayOff means that replay is off, or the cluster is too old for it.
 	replayOff decisions.Reason = "ReplayOff"
-	noPods    decisions.Reason = "NoPods"
-	newJobs   decisions.Reason = "NewJobs"
-	// nextPodDiffers: the running Pods have a decision, but it would not match their replacements.
+
+	// noPods means that the workload has no Pod from which a decision could be made.
+	noPods decisions.Reason = "NoPods"
+
+	// newJobs means that each run of a CronJob is a new Job, which has no decision.
+	newJobs decisions.Reason = "NewJobs"
+
+	// nextPodDiffers means that the running Pods have a decision, but their replacements would not match it.
 	nextPodDiffers decisions.Reason = "NextPodDiffers"
-	reservedNodes  decisions.Reason = "ReservedNodes"
+
+	// reservedNodes means that the namespace has no enforce label, and the Pods set `spec.nodeName` or
+	// tolerate a taint in `reservedNodes.taints`.
+	reservedNodes decisions.Reason = "ReservedNodes"
 )
 
 // waitCauses explains each reason. Only those that an admin can remove have a fix.

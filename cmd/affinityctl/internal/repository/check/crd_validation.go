@@ -13,8 +13,14 @@ import (
 
 // This file validates objects from files as the API server would validate them against their CRD.
 
-// ExemptionMalformed is the reason for an invalid AffinityExemption in a file. In a cluster, the API
-// server rejects it instead. A valid exemption produces no result.
+// ExemptionMalformed means that an AffinityExemption violates its CRD.
+//
+// Only a file can have such an exemption, because the API server rejects it in a cluster. A valid
+// exemption produces no result.
+//
+// Verdict: Denied. Code: 422.
+//
+//reference:table other-objects
 const ExemptionMalformed review.Reason = "ExemptionMalformed"
 
 // malformedReasons maps each kind to the reason reported when it violates its CRD.

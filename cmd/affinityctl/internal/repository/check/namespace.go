@@ -22,8 +22,14 @@ import (
 // This file validates a Namespace as the admission policies of the server's chart do. It also adds to the State the
 // Namespaces that a check has to assume, and warns about settings that have no effect.
 
-// NamespaceMalformed is the reason for a Namespace in a file with an invalid name, or an invalid value
-// in one of this project's labels or annotations. In a cluster, the API server rejects it instead.
+// NamespaceMalformed means that a Namespace has a name, label or annotation that the API server would
+// reject.
+//
+// Only a file can have such a Namespace. Of the labels and annotations, only this project's are checked.
+//
+// Code: 422. Fix: Correct the value in the message.
+//
+//reference:table affinityctl
 const NamespaceMalformed review.Reason = "NamespaceMalformed"
 
 // maxAllowedClasses is the limit that the admission policy sets for the allowed-classes annotation.

@@ -15,8 +15,12 @@ import (
 
 // This file describes why a part of the input was not evaluated.
 
-// NotChecked is the reason for an object that may create Pods that could not be evaluated. It occurs
-// only for files, because the server sees the Pods themselves.
+// NotChecked means that `check` could not evaluate an object, chart or kustomization that may create Pods.
+// It occurs only for files, because the server sees the Pods themselves.
+//
+// Fix: Supply the missing input. See docs/guides/ci.md#what-is-not-checked.
+//
+//reference:table affinityctl
 const NotChecked review.Reason = "NotChecked"
 
 // Cause classifies the results with the reason NotChecked.

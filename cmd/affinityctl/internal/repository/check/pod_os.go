@@ -20,7 +20,12 @@ import (
 
 // This file finds Pods whose class has no node with the operating system in their spec.os.name.
 
-// OSMismatch is the reason for such a Pod. The server admits it, and the kubelet rejects it.
+// OSMismatch means that `check` found that the Pod's class excludes the operating system in
+// `spec.os.name`. The server admits the Pod, and the kubelet rejects it.
+//
+// Code: 409. Fix: Name a class with such nodes.
+//
+//reference:table affinityctl
 const OSMismatch review.Reason = "OSMismatch"
 
 // findOSNames returns the operating systems that an object names, by the path of their Pod spec.

@@ -91,6 +91,12 @@ func (v *variables) add(values map[string]string, encoded bool) {
 
 func placeholderOf(name string) string { return "${" + name + "}" }
 
+// substituteKey makes `check`, like Flux, leave the object's variables as they are, if the value is
+// `disabled`.
+//
+// Type: label, annotation. On: any. Set by: user.
+//
+//reference:table other-keys
 const substituteKey = "kustomize.toolkit.fluxcd.io/substitute"
 
 var placeholderName = regexp.MustCompile(`\$\{(\w+)\}`)

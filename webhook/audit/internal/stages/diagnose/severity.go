@@ -192,7 +192,15 @@ const (
 	ReasonSchedulingUnknown  review.Reason = "SchedulingUnknown"
 	ReasonPodsDenied         review.Reason = "PodsDenied"
 	ReasonForeignPod         review.Reason = "ForeignPod"
-	ReasonKueueFlavor        review.Reason = "KueueFlavor"
+
+	// ReasonKueueFlavor means that a workload that Kueue admitted is denied or Pending because of its node
+	// constraints, which include those of its flavor. `status` and `why` report it.
+	//
+	// Fix: Put the class's `nodeSelector` in each Pod template, or use a queue whose flavors are inside the
+	// class. See docs/guides/integrations.md#kueue.
+	//
+	//reference:table affinityctl
+	ReasonKueueFlavor review.Reason = "KueueFlavor"
 )
 
 // ruleKind returns the Kind whose rule applies to a fact. A volume that the class cannot reach gets a milder rule
