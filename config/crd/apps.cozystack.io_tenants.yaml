@@ -58,7 +58,9 @@ spec:
                 description: |-
                   AllowedAffinityClasses lists the classes that the tenant may use. A class must also
                   be allowed by every ancestor. If the field is omitted, this Tenant adds no
-                  restriction. An empty list allows no class.
+                  restriction. An empty list allows no class. The list of the root Tenant or of a
+                  top-level Tenant also grants the reserved nodes of its classes, to that tenant and its
+                  descendants. The list of a child Tenant does not, because its parent can write it.
                 items:
                   maxLength: 63
                   type: string
@@ -70,8 +72,10 @@ spec:
                     label of at most 63 characters'
                   rule: self.all(c, !format.dns1123Label().validate(c).hasValue())
               defaultAffinityClass:
-                description: DefaultAffinityClass is assigned to an application that
-                  is created without a class.
+                description: |-
+                  DefaultAffinityClass is assigned to an application that is created without a class.
+                  A Tenant without a default takes that of the nearest ancestor that has one. A default
+                  that the tenant may not use is skipped.
                 maxLength: 63
                 type: string
                 x-kubernetes-validations:

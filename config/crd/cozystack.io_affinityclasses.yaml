@@ -35,8 +35,7 @@ spec:
       jsonPath: .metadata.annotations.affinity\.cozystack\.io/is-default-class
       name: Default
       type: string
-    - description: the key of the first taint that reserves the nodes of an exclusive
-        class
+    - description: the key of the first taint that reserves the nodes of the class
       jsonPath: .spec.exclusive.taints[0].key
       name: Reserved
       type: string
@@ -57,9 +56,8 @@ spec:
       openAPIV3Schema:
         description: |-
           AffinityClass names a set of nodes, as a StorageClass names a kind of storage. An
-          administrator defines the class, and a user selects it by name for an application.
-          The node selector or node affinity of every Pod in that application must then
-          restrict the Pod to those nodes.
+          admin defines the class, and a user names it on a workload. The node selector or node
+          affinity of every Pod of that workload must then keep the Pod on those nodes.
         properties:
           apiVersion:
             description: |-
@@ -101,12 +99,16 @@ spec:
               exclusive:
                 description: |-
                   Exclusive reserves the nodes in the class for the namespaces that it lists, and for
-                  those whose allow-list names the class.
+                  restricted namespaces that have the class among their allowed classes. Exempt Pods and
+                  the Pods of excluded namespaces can still run there. So can node agents, except in a
+                  namespace in deny mode. The chart value reservedNodes.mode decides whether the
+                  reservation is enforced outside the namespaces in deny mode.
                 properties:
                   namespaces:
                     description: |-
                       Namespaces lists the namespaces that may use the nodes, whether or not they are
-                      governed. It never widens an allow-list, and child Tenants do not inherit it.
+                      governed. It never adds to the allowed classes of a restricted namespace. The namespaces
+                      of child Tenants do not inherit an entry, so list each of them.
                       Everyone who can read the class can read these names.
                     items:
                       maxLength: 63
@@ -120,12 +122,14 @@ spec:
                       rule: self.all(n, !format.dns1123Label().validate(n).hasValue())
                   taints:
                     description: |-
-                      Taints are the taints that keep other Pods off the nodes. An administrator sets
-                      them on the nodes. A Pod that tolerates any of them must be in a namespace that may
-                      use the nodes, or have constraints that exclude all nodes of the class.
+                      Taints are the taints that keep other Pods off the nodes. An admin sets them on the
+                      nodes; the server does not taint them. A Pod that tolerates any of them must be in
+                      a namespace that may use the nodes, or have constraints that exclude all nodes of the
+                      class. If a Pod only tolerates them through a toleration without a key, injection adds
+                      such constraints where it can.
                     items:
-                      description: ExclusiveTaint identifies a taint on the nodes
-                        of an exclusive class.
+                      description: ExclusiveTaint identifies a taint that reserves
+                        the nodes of a class.
                       properties:
                         effect:
                           description: Effect is NoSchedule or NoExecute. PreferNoSchedule
@@ -172,8 +176,8 @@ spec:
                 description: |-
                   NodeSelector lists the labels that every node in the class has. A Pod satisfies the
                   class only if it cannot be scheduled on a node without them. The field is immutable,
-                  because a change would deny the Pods of running applications when they are next
-                  recreated. To move applications to other nodes, create a new class.
+                  because a change would deny the Pods of running workloads when they are next
+                  recreated. To move workloads to other nodes, create a new class.
                 maxProperties: 16
                 minProperties: 1
                 type: object
@@ -552,7 +556,10 @@ spec:
               topologySpread:
                 description: |-
                   TopologySpread spreads the Pods of each workload inside the class. It reaches Pods as
-                  tolerations do. A Pod's own constraint on the same topologyKey wins.
+                  tolerations do. A Pod's own constraint on the same topologyKey wins, and a Pod that
+                  lacks the constraint is not denied. Each revision of a Deployment is spread separately.
+                  Pods that are not replicas, such as those without an owner, are spread only if they
+                  have the label affinity.cozystack.io/workload. Pods that name their node are never spread.
                 items:
                   description: TopologySpread spreads the Pods of each workload over
                     the values of a node label.
@@ -569,7 +576,8 @@ spec:
                       description: |-
                         MinDomains is the number of domains that the class is expected to have. While it has
                         nodes in fewer, each domain takes at most maxSkew Pods of a workload, and the rest stay
-                        pending until an autoscaler adds a node in another domain.
+                        pending until an autoscaler adds a node in another domain. The server omits the field
+                        if a Pod is more restricted than the class, because the Pod may have fewer domains.
                       format: int32
                       minimum: 1
                       type: integer
@@ -585,7 +593,10 @@ spec:
                       default: DoNotSchedule
                       description: |-
                         WhenUnsatisfiable is DoNotSchedule, which leaves a Pod pending rather than exceed
-                        maxSkew, or ScheduleAnyway, which only prefers an even spread.
+                        maxSkew, or ScheduleAnyway, which only prefers an even spread. The server injects
+                        DoNotSchedule as ScheduleAnyway if something else may tie the Pod to a domain, such as a
+                        volume or required Pod affinity. A new StatefulSet keeps DoNotSchedule if its StorageClass
+                        has WaitForFirstConsumer and no allowedTopologies.
                       enum:
                       - DoNotSchedule
                       - ScheduleAnyway
@@ -619,13 +630,13 @@ spec:
               rule: has(self.nodeSelectorTerms) == has(oldSelf.nodeSelectorTerms)
                 && (!has(self.nodeSelectorTerms) || self.nodeSelectorTerms == oldSelf.nodeSelectorTerms)
           status:
-            description: Status is written by the webhook server.
+            description: Status is written by the server.
             properties:
               conditions:
                 description: |-
                   Conditions holds the Ready condition, which is true when at least one node belongs
-                  to the class. An exclusive class also has the Tainted condition, which is false when
-                  one of its nodes lacks an exclusive taint.
+                  to the class. A class that reserves its nodes also has the Tainted condition, which is
+                  false when one of its nodes lacks a taint in spec.exclusive.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

@@ -7,15 +7,16 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 rules:
-  # RBAC cannot restrict create to a name.
+  # The first leader creates the Lease. RBAC cannot restrict this verb to one name.
   - apiGroups:
       - coordination.k8s.io
     resources:
       - leases
     verbs:
       - create
+  # The replicas elect a leader.
   - apiGroups:
       - coordination.k8s.io
     resources:
@@ -35,7 +36,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

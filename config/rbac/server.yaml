@@ -6,10 +6,10 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 rules:
-  # Classes and exemptions are cached, and listed again before a denial. An admission policy
-  # restricts the patch to the finalizer that protects a class in use.
+  # The server caches the classes, and lists them again before a denial. It patches a class to set the
+  # finalizer of a class in use. An admission policy restricts the patch to that finalizer.
   - apiGroups:
       - cozystack.io
     resources:
@@ -18,6 +18,7 @@ rules:
       - list
       - patch
       - watch
+  # The server caches the exemptions, and lists them again before a denial.
   - apiGroups:
       - cozystack.io
     resources:
@@ -25,7 +26,8 @@ rules:
     verbs:
       - list
       - watch
-  # The classes that each tenant may use: cached, and read again before a denial.
+  # Tenants list the allowed classes of their namespaces. The server caches them, and reads them again
+  # before a denial.
   - apiGroups:
       - apps.cozystack.io
     resources:
@@ -34,7 +36,7 @@ rules:
       - get
       - list
       - watch
-  # The leader writes status.
+  # The leader writes the status of classes and exemptions.
   - apiGroups:
       - cozystack.io
     resources:
@@ -52,8 +54,9 @@ rules:
       - delete
       - list
       - patch
-  # A namespace's labels determine whether it is governed and whether it belongs to a tenant,
-  # which decides whether its ServiceAccounts can be exempt.
+  # The server caches the settings of namespaces, and reads them again before a denial. A namespace's labels
+  # also determine whether it is governed and whether it belongs to a tenant, which decides whether its
+  # ServiceAccounts can be exempt.
   - apiGroups:
       - ""
     resources:
@@ -62,8 +65,8 @@ rules:
       - get
       - list
       - watch
-  # For the node counts in class status, binary-affinity checks and previews. They are listed
-  # again before a binary-affinity denial.
+  # The server checks binary affinity, previews placement, and counts the nodes and Pods of a class. It
+  # lists nodes and Pods again before a binary-affinity denial.
   - apiGroups:
       - ""
     resources:
@@ -72,9 +75,10 @@ rules:
     verbs:
       - list
       - watch
-  # A Pod's lineage ends at a HelmRelease: cached, and read again before a denial. The leader
-  # patches child releases so that they follow their parent's class. The release-touch webhook
-  # restricts that patch to one annotation.
+  # A Pod's lineage ends at a HelmRelease. The server caches the classes of releases, and reads them again
+  # before a denial. The leader patches an annotation, so that a release passes through admission again and
+  # gets its current class, such as that of its parent. The release-touch webhook restricts the patch to
+  # that annotation.
   - apiGroups:
       - helm.toolkit.fluxcd.io
     resources:
@@ -84,15 +88,15 @@ rules:
       - list
       - patch
       - watch
-  # To find a class name in a HelmRelease's spec.valuesFrom.
+  # The server looks for a class name in a HelmRelease's spec.valuesFrom.
   - apiGroups:
       - ""
     resources:
       - configmaps
     verbs:
       - get
-  # Events report class changes, and denials that users would not otherwise see. A repeated
-  # Event is patched.
+  # Events report class changes, class conditions, and denials that users would not otherwise see. A
+  # repeated Event is patched.
   - apiGroups:
       - ""
     resources:
@@ -122,7 +126,8 @@ rules:
       - cronjobs
     verbs:
       - list
-  # A RuntimeClass adds a node selector and tolerations to the Pods of a template.
+  # A RuntimeClass adds a node selector and tolerations to Pods, so the server includes them when it
+  # evaluates a Pod template.
   - apiGroups:
       - node.k8s.io
     resources:
@@ -130,14 +135,14 @@ rules:
     verbs:
       - list
       - watch
-  # The published settings list the kinds that the server may read as owners.
+  # The server finds out which kinds of owner it may read, and lists them in the published settings.
   - apiGroups:
       - authorization.k8s.io
     resources:
       - selfsubjectrulesreviews
     verbs:
       - create
-  # For the default resource requests and the priority of a previewed Pod.
+  # A preview needs the default resource requests of a Pod.
   - apiGroups:
       - ""
     resources:
@@ -145,6 +150,7 @@ rules:
     verbs:
       - list
       - watch
+  # A preview needs the priority of a Pod.
   - apiGroups:
       - scheduling.k8s.io
     resources:
@@ -152,7 +158,7 @@ rules:
     verbs:
       - list
       - watch
-  # For previews of Pods that use volumes, and to warn about a bound volume outside a class.
+  # The server previews Pods that use volumes, and warns about a bound volume outside a class.
   - apiGroups:
       - ""
     resources:
@@ -161,6 +167,7 @@ rules:
     verbs:
       - list
       - watch
+  # A preview checks where a Pod's volumes can be created and attached.
   - apiGroups:
       - storage.k8s.io
     resources:
@@ -172,14 +179,16 @@ rules:
     verbs:
       - list
       - watch
-  # To check whether the user of a dry run may see node and Pod names in a preview.
+  # The server checks whether the user of a dry run may see node and Pod names in a preview. A replica sends
+  # up to two reviews for each user, and caches the result for a minute.
   - apiGroups:
       - authorization.k8s.io
     resources:
       - subjectaccessreviews
     verbs:
       - create
-  # To find out whether the volume of a new claim follows its Pod, before a hard spread constraint is injected.
+  # Before the server injects a DoNotSchedule spread constraint, it checks that a new volume is created
+  # wherever its Pod is scheduled.
   - apiGroups:
       - storage.k8s.io
     resources:
@@ -195,7 +204,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole

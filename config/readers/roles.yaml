@@ -6,9 +6,11 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
+  # Viewers read the policy. With a RoleBinding, they can read only the namespaced kinds, such as the
+  # NamespaceAffinity that summarizes the policy of their namespace.
   - apiGroups:
       - cozystack.io
     resources:
@@ -19,6 +21,7 @@ rules:
       - get
       - list
       - watch
+  # Viewers read the allowed classes of Tenants.
   - apiGroups:
       - apps.cozystack.io
     resources:
@@ -36,9 +39,11 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
+  # Editors read HelmReleases, which may name the class of their Pods. Viewers may not, because the values
+  # of a HelmRelease may contain secrets.
   - apiGroups:
       - helm.toolkit.fluxcd.io
     resources:
@@ -56,8 +61,10 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 rules:
+  # The groups in the chart value classReaders read the classes. Classes are cluster-scoped, so a
+  # RoleBinding cannot grant this.
   - apiGroups:
       - cozystack.io
     resources:
@@ -75,7 +82,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole

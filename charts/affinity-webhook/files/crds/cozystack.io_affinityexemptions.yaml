@@ -38,7 +38,7 @@ spec:
       openAPIV3Schema:
         description: |-
           AffinityExemption exempts Pods that a platform controller creates and that cannot
-          carry their application's node selector, such as disk importers, ACME solvers and
+          have the node selector of their class, such as disk importers, ACME solvers and
           hot-plug Pods. It matches on the authenticated user that creates the Pod, which
           cannot be forged.
         properties:
@@ -228,7 +228,7 @@ spec:
             - usernames
             type: object
           status:
-            description: Status is written by the webhook server.
+            description: Status is written by the server.
             properties:
               conditions:
                 description: |-

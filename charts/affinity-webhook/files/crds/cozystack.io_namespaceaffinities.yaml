@@ -37,7 +37,7 @@ spec:
       openAPIV3Schema:
         description: |-
           NamespaceAffinity shows the users of a governed namespace which policy applies to
-          it: the enforcement mode, the allowed classes and the exemptions. The webhook server
+          it: the enforcement mode, the allowed classes and the exemptions. The server
           writes it for information only. Editing it has no effect on admission.
         properties:
           apiVersion:
@@ -88,7 +88,7 @@ spec:
                 type: boolean
               defaultClass:
                 description: |-
-                  DefaultClass is assigned to an application that is created without a class. It comes
+                  DefaultClass is the class of Pods and new HelmReleases that name none. It comes
                   from the Namespace's default-class annotation, or else from the Tenant, or else it is
                   the default class of the cluster.
                 type: string
@@ -115,9 +115,9 @@ spec:
                 x-kubernetes-list-type: atomic
               grantedClasses:
                 description: |-
-                  GrantedClasses lists the exclusive classes whose nodes the namespace may use, because
-                  the class lists the namespace or an allow-list grants the class. If restricted is
-                  true, Pods must also stay inside allowedClasses.
+                  GrantedClasses lists the classes whose reserved nodes the namespace may use, because
+                  the class lists the namespace or a list of allowed classes grants the class. If restricted
+                  is true, Pods must also stay inside allowedClasses.
                 items:
                   type: string
                 type: array
