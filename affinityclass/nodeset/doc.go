@@ -31,4 +31,23 @@
 // The problem is coNP-hard and the inner formula is untrusted, so all work is counted in steps and
 // stops at Budget. Counting steps instead of time makes results repeatable. The package uses no
 // clock, randomness, global state or I/O, and does not depend on map order.
+//
+// # Why a proof
+//
+// A class restricts where a Pod can run, so the check must not depend on how the Pod's YAML is
+// written. Some operators expose only a node selector and others only affinity, and a node selector
+// cannot express an OR. A Pod whose proof exceeds the budget counts as a violation.
+//
+// Simpler checks are not enough:
+//
+//   - A literal comparison of the selectors would reject correct Pods that use affinity. The server
+//     tries it first only because it is fast.
+//   - A check against the current nodes misses a node that is added later, matches the Pod and is
+//     outside the class.
+//   - Injecting the selector does not replace checking it. Package webhook/internal/pod/inject
+//     explains why.
+//   - CEL and Rego compare fields, but do not prove that one formula implies another.
+//
+// The formulas are too small to need a SAT solver, and untrusted input would still need a step
+// limit.
 package nodeset

@@ -15,4 +15,29 @@
 // inputs. Results do not depend on the order in which the snapshot was filled. It makes no
 // admission decisions. Restart simulates rollouts and preemption, and packages surge and maintenance
 // simulate drains.
+//
+// The package comments of internal/filter and internal/score list the stages and the scores.
+// docs/reference/predictions.md lists what is not modelled.
+//
+// # Why the filters are our own
+//
+// kube-scheduler's plugins are in k8s.io/kubernetes, which pins hundreds of modules and changes its
+// internal interfaces in each minor version. If we imported them, or the cluster autoscaler's
+// simulator, the server would inherit the scheduler's size, dependencies and informers. The plugins
+// also handle one Pod at a time and explain failures in prose, while previews need many
+// hypothetical Pods, drained nodes, structured reasons and deterministic results. Asking the
+// scheduler with a trial Pod would need permission to create Pods, leave Events, and cover only one
+// Pod.
+//
+// The cost is that this package must follow each Kubernetes version.
+// test/integration/prediction/conformance compares it with the real plugins on random clusters.
+//
+// # Kairon Machines
+//
+// A Machine (kairon.zyvor.dev/v1alpha1) is a virtual machine of Kairon, a separate project with its
+// own scheduler. A MachineSet stands for one Machine per replica. Machines have their own filter
+// stages, and are ranked with the LeastLoaded profile.
+//
+// A neighbour is a scheduled Pod that has not finished. Machines have only other Machines as
+// neighbours, unless the caller asks to count Pods, as "affinityctl preview --count-pods" does.
 package placement

@@ -12,9 +12,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
 )
 
-func readModelPage(t *testing.T) string {
+func readPredictionsPage(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/reference/scheduling-model.md")
+	text, err := os.ReadFile("../../docs/reference/predictions.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,22 +22,27 @@ func readModelPage(t *testing.T) string {
 }
 
 func TestDocs_ListEveryStageInOrder(t *testing.T) {
-	_, pods, _ := strings.Cut(readModelPage(t), "### Pods\n")
-	pods, machines, _ := strings.Cut(pods, "### Machines\n")
-	machines, _, _ = strings.Cut(machines, "### Quotas\n")
+	comment, err := os.ReadFile("internal/filter/doc.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, pods, _ := strings.Cut(string(comment), "// # Stages for Pods\n")
+	pods, machines, _ := strings.Cut(pods, "// # Stages for Machines\n")
+	pods, _, _ = strings.Cut(pods, "// These details apply:\n")
+	machines, _, _ = strings.Cut(machines, "// # Quotas\n")
 	s := cluster(node("a"))
 	for section, r := range map[string]*placement.Request{
 		pods: request(t, pod("new")), machines: machineRequest(t, wants("")),
 	} {
-		rows := slices.DeleteFunc(strings.Split(section, "\n| `")[1:], func(row string) bool {
-			return strings.Contains(row, "` (if needed)") // these stages run only for some Pods
+		rows := slices.DeleteFunc(strings.Split(section, "\n//   - ")[1:], func(row string) bool {
+			return strings.Contains(row, " (if needed):") // these stages run only for some Pods
 		})
 		stages := s.Preview(r, placement.Options{Explain: true}).Stages
 		if len(rows) != len(stages) {
-			t.Fatalf("the guide has %d stages, there are %d", len(rows), len(stages))
+			t.Fatalf("internal/filter/doc.go has %d stages, there are %d", len(rows), len(stages))
 		}
 		for i, stage := range stages {
-			if !strings.HasPrefix(rows[i], stage.Name+"` |") {
+			if !strings.HasPrefix(rows[i], stage.Name+":") {
 				t.Errorf("row %d is not the stage %s: %.20s", i, stage.Name, rows[i])
 			}
 		}
@@ -48,8 +53,8 @@ func TestDocs_ShowRealSummaryOfReasons(t *testing.T) {
 	east := label("zone", "us-east")
 	s := cluster(node("a"), node("b"), node("c", east), node("d", east, taint("dedicated", "gpu", v1.TaintEffectNoSchedule)))
 	got := ask(t, s, pod("new", selects("zone", "us-east"), asks(v1.ResourceCPU, "8"))).Aggregate()
-	if !strings.Contains(readModelPage(t), "\n"+got+"\n") {
-		t.Errorf("docs/reference/scheduling-model.md needs\n%s", got)
+	if !strings.Contains(readPredictionsPage(t), "\n"+got+"\n") {
+		t.Errorf("docs/reference/predictions.md needs\n%s", got)
 	}
 }
 
@@ -70,8 +75,8 @@ func TestDocs_ListUnmodelledFeatures(t *testing.T) {
 		t.Errorf("the Pod uses every unmodelled feature, but the preview lists only %v", named)
 	}
 	for _, name := range named {
-		if !strings.Contains(readModelPage(t), "\n| `"+name+"` |") {
-			t.Errorf("docs/reference/scheduling-model.md does not explain %s", name)
+		if !strings.Contains(readPredictionsPage(t), "\n| `"+name+"` |") {
+			t.Errorf("docs/reference/predictions.md does not explain %s", name)
 		}
 	}
 }

@@ -1,9 +1,31 @@
 {{/*
 Which webhook configuration holds which entry.
 
-A configuration has the same entries for as long as it exists. cert-manager's CA injector co-owns each entry,
-so server-side apply cannot remove one: the API server rejects the stub that would remain. A rollback removes
-what the upgrade added, so an upgrade must not add one either. See docs/adr/0011-webhook-configurations.md.
+A configuration has the same entries for as long as it exists. Since 1.21, cert-manager's CA injector applies
+the name and caBundle of each entry server-side. If Helm 4 then drops an entry, those two fields remain, and the
+API server rejects the whole object. Adding an entry has the same effect later, because a rollback drops it.
+Deleting a whole object always works.
+
+The values platformNamespaces, reservedNodes and server.podLabels=false therefore each have configurations of
+their own, which exist only while the value is on. Within a configuration, an entry that is off has no rules and
+selects no namespace. platformNamespaces.labelKey and platformNamespaces.all share their configurations, because
+a value can move a namespace from one to the other. In one object, that move is atomic.
+
+We do not keep every entry in the main configuration, without rules when it is off. The default installation
+would have more than twice as many entries, most of them unused, and no rollback to 0.6.0 would work without a
+flag.
+
+Releases up to 0.6.0 put every entry in the main configuration. An upgrade reads the installed one, and keeps
+its entries there. Moving them would need a flag, and would reject valid Pods until the injector had filled the
+new objects.
+
+This layout has costs, and docs/install/server.md describes those that an admin meets:
+
+- Two configurations never change at the same instant. Where a value moves Pods from an entry of one to an entry
+  of another, the two must overlap. The entry reserved-nodes-platform-deny exists for that reason.
+- With cert-manager, a new configuration does not work until the injector has filled it.
+- Disabling enforcement deletes several objects, and a GitOps tool must prune.
+- A release that adds an entry to an existing configuration makes the rollback to its predecessor need a flag.
 */}}
 
 {{/* The names of our entries in the installed main configuration, as a JSON list. Takes root and kind. */}}

@@ -1,6 +1,26 @@
 {{/*
 What an upgrade reads from the running installation, and the changes that it refuses. lookup finds
-nothing offline (helm template, Argo CD). docs/adr/0010-fail-static.md explains the transitions.
+nothing offline (helm template, Argo CD).
+
+Turning failStatic on or off changes several objects, and not all at once. Helm updates the webhooks before the
+policies, and deletes the ConfigMap before its policy. The API server loads policies up to a second late, and a
+stuck rollout can leave old replicas running. For a while, the webhooks and the policy may therefore disagree
+about which of them validates an unmarked Pod. The chart avoids that problem by having every Pod marked during
+the change:
+
+- In deny mode, a replica marks Pods even if it runs without failStatic. The mark includes a label, so the
+  policy's objectSelector skips the Pod before the API server looks for the ConfigMap.
+- If some Pods would not be marked, the chart refuses to change failStatic.
+- When a chart value takes a namespace out of deny, its Pods stop being marked while the old policy binding
+  still selects them. The policy therefore also reads its scope from the ConfigMap, which Helm updates first.
+- Nothing validates such an unmarked Pod until the validating webhook has changed too. With "reservedNodes.mode:
+  deny", the entry reserved-nodes-platform-deny keeps it off the reserved nodes in the meantime.
+- The API server stops watching ConfigMaps when the last policy that reads one is deleted, and does not resume
+  until it restarts. A policy that is installed later would therefore see stale data. To keep the watch running,
+  the chart leaves behind a policy that reads a ConfigMap and matches no request (policy/configmap-watch.yaml).
+
+These measures work only if a replica of the server responds while the API server loads the changed policies,
+which takes up to a second.
 */}}
 
 {{/*

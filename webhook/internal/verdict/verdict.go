@@ -1,7 +1,3 @@
-// Package verdict defines the result of a review, and builds denials and warnings.
-//
-// Package review exports the types of the result as aliases, so their fields and methods are public API.
-// Helpers for those types are therefore functions.
 package verdict
 
 import (

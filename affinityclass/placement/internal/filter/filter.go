@@ -1,13 +1,3 @@
-// Package filter decides whether a Pod can run on a node. Each plugin is in its own file, is named
-// after its kube-scheduler counterpart, and implements PreFilter and Filter. Plugins are
-// independent of each other. To add one, create a file and add a Row in Plugins.
-//
-// A caller gets a list of plugins from Plugins, WithQuotas or BinaryAffinityPlugins, and uses it in one of two
-// ways. Run evaluates all nodes, and reports what each stage dropped. To evaluate single nodes, call
-// RunPreFilters once, and then FirstFailure for each node.
-//
-// The Pod that is being placed is also called the request. A stage is one filter, under the name that reports
-// use. The work is counted in steps, which Spend charges to a limit (see cluster.Overlay.Spend).
 package filter
 
 import (

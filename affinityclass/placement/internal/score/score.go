@@ -1,6 +1,3 @@
-// Package score ranks the nodes that passed the filters. The plugins are named after their
-// kube-scheduler counterparts and implement PreScore, Score and optionally NormalizeScore. A
-// Profile selects the set of plugins.
 package score
 
 import (

@@ -2,7 +2,15 @@
 The first policy rejects invalid values of the labels enforce and inject and of the annotations
 default-class and allowed-classes, from any user. An update that keeps an invalid value is admitted,
 so that finalizers are not blocked. An invalid mode that was set before the policy existed counts as
-deny (docs/adr/0005-unknown-mode.md), and the second policy warns everyone who writes in that namespace.
+deny, and the second policy warns everyone who writes in that namespace. affinityctl audit and the
+metric affinity_unknown_mode report it too.
+
+Any value other than audit and warn counts as deny, including "off" and an empty value, because a typo must not
+silently disable enforcement. If the namespace were unchecked or in audit mode instead, a typo would let a
+tenant leave its allowed classes. An unknown value can be set only while the chart's admission policies are
+absent, so an unauthorized user may have set it. Pod Security treats an unknown level as restricted for the same
+reason. The mode of platformNamespaces is no fallback either: it applies only to some namespaces, so the same
+typo would mean different things in different namespaces.
 */}}
 {{- $name := printf "%s-namespace-mode" (include "affinity-webhook.fullname" .) -}}
 {{- $modes := include "affinity-webhook.modes" . | fromYamlArray | toJson -}}

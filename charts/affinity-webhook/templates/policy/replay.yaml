@@ -1,11 +1,16 @@
 {{- if include "affinity-webhook.replays" . }}
 {{- /*
 Replays the leader's published decisions on Pods that the server did not see. The policies only compare
-and copy fields; cmd/internal/decisions defines the format, and docs/adr/0010-fail-static.md the design.
+and copy fields; cmd/internal/decisions defines the format, and the package comment of
+cmd/affinity-webhook/internal/failstatic explains the design.
 
 The mutating policy runs twice. Before the webhooks, it only sets the replayed label to "pending", which
 makes the API server invoke it again after them. If the server has marked the Pod by then, it has also
 removed the label. Otherwise the policy applies a decision and sets the label to "true", or removes it.
+
+The replay waits for the second run because, before the webhooks, a policy cannot know whether the server is up.
+As a result, a running server never has to undo a stale decision, and the "before" fields of a decision include
+what other webhooks add.
 
 The API server encodes and parses the whole AffinityReplay for a policy's match conditions, and again for
 each mutation. So this policy has no match condition and one mutation, and its objectSelector skips the

@@ -1,8 +1,3 @@
-// Package failstatic publishes what the admission policies read while no replica of the server responds.
-//
-// Publisher writes the decisions that they replay on the Pods of known owners. Any other Pod needs a
-// nodeSelector that satisfies every class in use in its namespace. Writer lists those selectors in a
-// ConfigMap, in the format of review.StaticParameter.
 package failstatic
 
 import (

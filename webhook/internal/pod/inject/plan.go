@@ -1,6 +1,3 @@
-// Package inject is the third stage of a Pod review. It turns a gather.Description into a changed Pod, the
-// record of that change and a JSON patch. It reads only through Description.Lookups, and never denies:
-// validation checks its result like any other Pod.
 package inject
 
 import (

@@ -1,8 +1,3 @@
-// Package chart renders a Helm chart the way Flux would for a release that has an AffinityClass, and
-// maps rendered lines back to the lines of the templates.
-//
-// It uses Helm's own engine and includes hooks and subcharts. Template lookups are served by a
-// [Lookup]. Package check evaluates the rendered objects.
 package chart
 
 import (

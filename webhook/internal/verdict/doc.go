@@ -1,0 +1,30 @@
+// Package verdict defines the result of a review, and builds denials and warnings.
+//
+// Package review exports the types of the result as aliases, so their fields and methods are public API.
+// Helpers for those types are therefore functions.
+//
+// # Status codes
+//
+// The status code of a denied Pod says what kind of problem it has:
+//
+//	400  The input is malformed.
+//	403  Someone must change the Pod or the policy.
+//	409  The same Pod may be admitted later.
+//	503  The server could not determine the verdict.
+//
+// For a Warned verdict, affinityctl shows the code that a denial would have.
+//
+// Controllers back off on every error alike, so the code is for people and tools. It tells them
+// whether waiting can help. With 403 alone, users could not distinguish an error that they must fix
+// from one that clears when a missing class is created. A denied HelmRelease gets 403 instead of
+// 409, because for 409 "kubectl apply --server-side" would report a field conflict and suggest
+// --force-conflicts.
+//
+// A denial never has any of these:
+//
+//   - retryAfterSeconds. With that field set, client-go would wait inside the controller's worker,
+//     so one tenant's denied Pods would delay other tenants.
+//   - A code below 400, which the API server treats as a webhook error.
+//   - The code 422, which means that the object is invalid. The Pod is valid.
+//   - The reason AlreadyExists, which some controllers treat as success.
+package verdict
