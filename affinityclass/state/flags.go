@@ -39,7 +39,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	f.BoolVar(&o.Scope.PlatformInject, "platform-inject", false, "inject classes into the Pods of the namespaces selected by --platform-label or --platform-all")
 	f.Var(&optionalModeFlag{&o.Scope.AllMode, policy.Modes()}, "platform-all", "govern all other namespaces that are not excluded, in this mode: off, deny, warn or audit")
 	f.Var(&optionalModeFlag{&o.Scope.ReservedNodes, []policy.Mode{policy.Deny, policy.Warn}}, "reserved-nodes",
-		"how the webhook configurations protect the nodes of exclusive classes from namespaces that are not in deny mode: off, deny or warn")
+		"how the webhook configurations protect reserved nodes from namespaces that are not in deny mode: off, deny or warn")
 	f.StringSliceVar(&o.Scope.Excluded, "excluded-namespaces", []string{"kube-system"}, "namespaces that the webhook configurations exclude by name")
 }
 

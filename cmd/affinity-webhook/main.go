@@ -1,5 +1,5 @@
-// Command affinity-webhook is the admission server. It checks that the Pods of an application can
-// run only on the nodes of the application's AffinityClass.
+// Command affinity-webhook is the admission server. It adds the constraints of an AffinityClass to
+// each new Pod, and checks that the Pod can run only on the nodes that it may use.
 package main
 
 import (

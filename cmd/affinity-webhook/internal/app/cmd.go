@@ -8,11 +8,16 @@ import (
 	"github.com/spf13/cobra"
 )
 
-const longHelp = `affinity-webhook is the admission server for AffinityClasses. It follows each
-new Pod's owners to the HelmRelease that deployed it, and checks that the Pod can
-run only on the nodes of that release's class. It also derives the class of each
-HelmRelease, translates binary affinity annotations, and previews placement for
-dry runs. The Helm chart runs the server and sets most of these flags.
+const longHelp = `affinity-webhook is the server of affinityclass. The API server calls it for each
+new Pod. It finds the Pod's AffinityClass, which the Pod, its top-level owner or
+a default names, and adds that class's node constraints to the Pod. It then checks
+that the Pod can run only inside its class and the allowed classes of its
+namespace, and not on nodes that are reserved for others. The namespace's mode
+decides whether a violation is denied, warned about or only recorded.
+
+The server also passes classes to the charts of Flux HelmReleases, translates
+binary affinity annotations, and previews placement for dry runs. The Helm chart
+runs the server and sets most of these flags.
 
 Environment variables:
   KUBECONFIG    kubeconfig file. If unset, the server uses its in-cluster
@@ -26,7 +31,7 @@ func NewCommand() *cobra.Command {
 	o := &options{}
 	cmd := &cobra.Command{
 		Use:           "affinity-webhook",
-		Short:         "Admission server that keeps each application's Pods inside its AffinityClass",
+		Short:         "Admission server that keeps Pods on the nodes of their AffinityClass",
 		Long:          longHelp,
 		Version:       version(),
 		Args:          cobra.NoArgs,

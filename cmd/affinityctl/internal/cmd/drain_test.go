@@ -9,7 +9,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
@@ -396,7 +395,12 @@ func TestDrain_StoppedMachineDoesNotMove(t *testing.T) {
 // The snapshot command in the help must name every kind that the simulation can depend on.
 func TestSnapshotHelp_ListsEveryKind(t *testing.T) {
 	t.Parallel()
-	words := strings.FieldsFunc(drain.SnapshotHelp, func(r rune) bool { return !unicode.IsLetter(r) })
+	_, help, _ := clitest.Invoke(t, "", "help", "snapshots")
+	help, _, found := strings.Cut(help, "\nIMPACT\n") // the section after that of drain
+	if !found {
+		t.Fatalf("the help has no section for impact:\n%s", help)
+	}
+	words := strings.FieldsFunc(help, func(r rune) bool { return !unicode.IsLetter(r) })
 	for _, kind := range state.Kinds(state.New(state.Options{}).Options()) {
 		if !slices.Contains(words, kind.Resource) {
 			t.Errorf("the help does not list %s", kind.Resource)

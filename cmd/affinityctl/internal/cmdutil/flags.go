@@ -118,5 +118,5 @@ func (f *Flags) AddConnectionFlags(cmd *cobra.Command, namespaceUsage string) {
 
 // AddSchedulerFlag adds --scheduler-config, for commands that score nodes.
 func AddSchedulerFlag(f *pflag.FlagSet, file *string) {
-	f.StringVar(file, "scheduler-config", "", "file with the cluster's KubeSchedulerConfiguration, - for standard input (default: the admission server's, or else the kube-scheduler defaults)")
+	f.StringVar(file, "scheduler-config", "", "KubeSchedulerConfiguration file, - for standard input (default: the server's, or else kube-scheduler's)")
 }

@@ -30,7 +30,7 @@ func printHelp(cmd *cobra.Command, _ []string) {
 	b.WriteString(reflow(cmp.Or(cmd.Long, cmd.Short), width))
 
 	b.WriteString("\nUsage:\n")
-	if cmd.HasSubCommands() {
+	if cmd.HasAvailableSubCommands() {
 		fmt.Fprintf(&b, "  %s COMMAND [flags]\n", cmd.CommandPath())
 		writeCommands(&b, cmd, width)
 	} else {
@@ -44,29 +44,46 @@ func printHelp(cmd *cobra.Command, _ []string) {
 		fmt.Fprintf(&b, "\nExamples:\n%s\n", cmd.Example)
 	}
 
-	own, overrides, connection := splitFlags(cmd)
-	if cmd.HasSubCommands() {
-		b.WriteString("\n" + output.Wrap(fmt.Sprintf("Use \"%s COMMAND --help\" for more about a command.", cmd.CommandPath()), width, 0))
-	} else {
-		b.WriteString("\nFlags:\n" + formatFlags(own, width))
+	flags := splitFlags(cmd)
+	if !cmd.HasAvailableSubCommands() && flags.own.HasFlags() {
+		b.WriteString("\nFlags:\n" + formatFlags(flags.own, width))
 	}
-	if overrides.HasFlags() {
-		b.WriteString("\n" + output.Wrap("Server settings (read from the cluster; set them for files, or to override):", width, 0))
-		b.WriteString(formatFlags(overrides, width))
-	}
-	if connection.HasFlags() {
+	if pointers := furtherHelp(cmd, flags); len(pointers) > 0 {
 		b.WriteString("\n")
-	}
-	if connection.HasFlags() || !cmd.HasParent() {
-		b.WriteString(output.Wrap(fmt.Sprintf("Use \"%s options\" for the connection flags, such as --context.", cmd.Root().DisplayName()), width, 0))
+		for _, line := range pointers {
+			b.WriteString(output.Wrap(line, width, 0))
+		}
 	}
 	fmt.Fprint(w, b.String())
+}
+
+// furtherHelp returns the last lines of a command's help, which say where its subcommands and its shared flags
+// are described.
+func furtherHelp(cmd *cobra.Command, flags flagGroups) []string {
+	program := cmd.Root().DisplayName()
+	var lines []string
+	if cmd.HasAvailableSubCommands() {
+		lines = append(lines, fmt.Sprintf(`Use "%s COMMAND --help" for more about a command.`, cmd.CommandPath()))
+	}
+	if !cmd.HasParent() {
+		lines = append(lines, fmt.Sprintf(`Use "%s help TOPIC" to read a topic.`, program))
+	}
+	if flags.directory.HasFlags() {
+		lines = append(lines, fmt.Sprintf(`Use "%s help input" for the rules on files, -R and --exclude.`, program))
+	}
+	if flags.overrides.HasFlags() {
+		lines = append(lines, fmt.Sprintf(`Use "%s help %s" for flags that override the server.`, program, serverSettingsTopic))
+	}
+	if flags.connection.HasFlags() || !cmd.HasParent() {
+		lines = append(lines, fmt.Sprintf(`Use "%s options" for the connection flags, such as --context.`, program))
+	}
+	return lines
 }
 
 // writeCommands lists the subcommands of parent. Those in a group are only named, on the line of
 // their group.
 func writeCommands(b *strings.Builder, parent *cobra.Command, width int) {
-	const indent = 14
+	const indent, topicIndent = 14, 19
 	writeItem := func(name, text string) {
 		b.WriteString(output.Wrap(fmt.Sprintf("  %-*s%s", indent-2, name, text), width, indent))
 	}
@@ -96,6 +113,13 @@ func writeCommands(b *strings.Builder, parent *cobra.Command, width int) {
 	}
 	for _, group := range parent.Groups() {
 		writeItem(group.Title, strings.Join(byGroup[group.ID], ", "))
+	}
+
+	if !parent.HasParent() {
+		b.WriteString("\nHelp Topics:\n")
+		for _, t := range topics {
+			b.WriteString(output.Wrap(fmt.Sprintf("  %-*s%s", topicIndent-2, t.name, t.summary), width, topicIndent))
+		}
 	}
 }
 
@@ -139,29 +163,60 @@ func reflowDefinitions(list string, width int) string {
 	return b.String()
 }
 
-// formatFlags is like pflag's FlagUsagesWrapped, which stops wrapping at a long word.
+// flagColumn is where the description of a flag starts. A longer flag pushes only its own first line to the right.
+const flagColumn = 26
+
+// formatFlags lists flags with their descriptions. It replaces pflag's FlagUsagesWrapped, which stops wrapping at a
+// long word, and indents every description by the length of the longest flag.
 func formatFlags(flags *pflag.FlagSet, width int) string {
-	return reflowDefinitions(flags.FlagUsages(), width)
+	var b strings.Builder
+	for line := range strings.Lines(flags.FlagUsages()) {
+		term := termPattern.FindString(line)
+		description := strings.TrimSpace(line[len(term):])
+		term = strings.TrimRight(term, " ")
+		if name, isArray := strings.CutSuffix(term, " stringArray"); isArray {
+			term = name + " string" // the description says that it may be repeated
+		}
+		b.WriteString(output.Wrap(fmt.Sprintf("%-*s  %s", flagColumn-2, term, description), width, flagColumn))
+	}
+	return b.String()
 }
 
-// splitFlags separates a command's own flags from those that override the server's settings, and from
-// kubectl's connection flags.
-func splitFlags(cmd *cobra.Command) (own, overrides, connection *pflag.FlagSet) {
+// flagGroups separates a command's own flags from those that many commands share, which the help lists only once.
+type flagGroups struct {
+	own        *pflag.FlagSet
+	directory  *pflag.FlagSet // --recursive and --exclude
+	overrides  *pflag.FlagSet // those that override the server's settings
+	connection *pflag.FlagSet // kubectl's
+}
+
+func splitFlags(cmd *cobra.Command) flagGroups {
 	newSet := func() *pflag.FlagSet { return pflag.NewFlagSet("", pflag.ContinueOnError) }
-	own, overrides, connection = newSet(), newSet(), newSet()
+	groups := flagGroups{own: newSet(), directory: newSet(), overrides: newSet(), connection: newSet()}
 	cmd.NonInheritedFlags().VisitAll(func(flag *pflag.Flag) {
 		_, isConnection := flag.Annotations[cmdutil.ConnectionAnnotation]
 		_, isOverride := flag.Annotations[cmdutil.OverrideAnnotation]
 		switch {
 		case isConnection:
-			connection.AddFlag(flag)
+			groups.connection.AddFlag(flag)
 		case isOverride:
-			overrides.AddFlag(flag)
-		default:
-			own.AddFlag(flag)
+			groups.overrides.AddFlag(flag)
+		case flag.Name == "recursive", flag.Name == "exclude":
+			groups.directory.AddFlag(flag)
+		case flag.Name != "help":
+			groups.own.AddFlag(flag)
 		}
 	})
-	return own, overrides, connection
+	return groups
+}
+
+// sharedFlags returns the flags of the command why, which has all shared flags.
+func sharedFlags(root *cobra.Command) (flagGroups, error) {
+	why, _, err := root.Find([]string{"why"})
+	if err != nil {
+		return flagGroups{}, err
+	}
+	return splitFlags(why), nil
 }
 
 // newOptions returns the command that lists the connection flags of example.
@@ -174,7 +229,7 @@ func newOptions(example *cobra.Command) *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			const intro = "Every command that reads a cluster accepts these flags, as kubectl does:"
-			_, _, connection := splitFlags(example)
+			connection := splitFlags(example).connection
 			width := helpWidth(cmd.OutOrStdout())
 			_, err := fmt.Fprint(cmd.OutOrStdout(), output.Wrap(intro, width, 0)+"\n"+formatFlags(connection, width))
 			return err

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/root"
@@ -40,9 +41,37 @@ func TestHelp_FitsEightyColumns(t *testing.T) {
 	}
 }
 
+func TestHelp_FitsTwoScreens(t *testing.T) {
+	t.Parallel()
+	const maxLines = 80
+	for _, cmd := range leafCommands(root.New()) {
+		help := invokeAs(t, "affinityctl", append(strings.Fields(commandName(cmd)), "--help")...)
+		if lines := strings.Count(help, "\n"); lines > maxLines {
+			t.Errorf("%s --help has %d lines; move details to a help topic", commandName(cmd), lines)
+		}
+	}
+}
+
+// A flag is in the help of its command, or in the output of a command that this help names.
+func TestHelp_LeadsToEveryFlag(t *testing.T) {
+	t.Parallel()
+	pointer := regexp.MustCompile(`(?m)^Use "affinityctl (.*?)"`)
+	for _, cmd := range leafCommands(root.New()) {
+		help := invokeAs(t, "affinityctl", append(strings.Fields(commandName(cmd)), "--help")...)
+		for _, match := range pointer.FindAllStringSubmatch(help, -1) {
+			help += invokeAs(t, "affinityctl", strings.Fields(match[1])...)
+		}
+		cmd.Flags().VisitAll(func(flag *pflag.Flag) {
+			if !flag.Hidden && !strings.Contains(help, " --"+flag.Name+" ") {
+				t.Errorf("%s: no help describes --%s", commandName(cmd), flag.Name)
+			}
+		})
+	}
+}
+
 func TestHelp_MainCommandsComeFirst(t *testing.T) {
 	t.Parallel()
-	commands, _, _ := strings.Cut(invokeAs(t, "affinityctl", "--help"), "Examples:")
+	commands, _, _ := strings.Cut(invokeAs(t, "affinityctl", "--help"), "Help Topics:")
 	var described []string
 	for _, match := range regexp.MustCompile(`(?m)^  ([a-z]+)  +[A-Z]`).FindAllStringSubmatch(commands, -1) {
 		described = append(described, match[1])

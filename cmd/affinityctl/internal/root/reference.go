@@ -22,9 +22,8 @@ Exit statuses differ by command and are listed with each one. In general, 0 is s
 const referenceFoot = `
 ## Server settings
 
-A command that reads a cluster takes these settings from the admission server, which publishes them. Set a flag to override the server's value, or if there is none to read: for files, for snapshots, and for a server that does not publish its settings. The defaults below apply only then.
+[The topic server-settings](#affinityctl-help-server-settings) lists the flags that override the server's settings, or supply them for files and snapshots.
 
-` + "```\n%s\n```\n" + `
 ## Connection flags
 
 Every command that reads a cluster accepts these flags, which work as in kubectl:
@@ -42,18 +41,30 @@ func newReference() *cobra.Command {
 func writeReference(w io.Writer, root *cobra.Command) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, referenceHead, root.Short)
+	b.WriteString("\nThese help topics follow the commands:\n\n")
+	for _, t := range topics {
+		fmt.Fprintf(&b, "- [`%s`](#affinityctl-help-%[1]s): %s.\n", t.name, t.summary)
+	}
+
 	for _, cmd := range root.Commands() {
 		if cmd.IsAvailableCommand() && cmd.Name() != "help" && cmd.Name() != "completion" {
 			describeCommand(&b, cmd)
 		}
 	}
 
-	why, _, err := root.Find([]string{"why"}) // it has all shared flags
+	for _, t := range topics {
+		text, err := t.text(root, maxHelpWidth)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(&b, "\n## %s help %s\n\n%s.\n\n```text\n%s```\n", root.Name(), t.name, t.summary, text)
+	}
+
+	shared, err := sharedFlags(root)
 	if err != nil {
 		return err
 	}
-	_, overrides, kubectl := splitFlags(why)
-	fmt.Fprintf(&b, referenceFoot, strings.TrimRight(overrides.FlagUsages(), "\n"), strings.TrimRight(kubectl.FlagUsages(), "\n"))
+	fmt.Fprintf(&b, referenceFoot, strings.TrimRight(shared.connection.FlagUsages(), "\n"))
 	_, err = io.WriteString(w, b.String())
 	return err
 }
@@ -67,14 +78,16 @@ func describeCommand(b *strings.Builder, cmd *cobra.Command) {
 		fmt.Fprintf(b, "\nExamples:\n\n```sh\n%s\n```\n", unindent(cmd.Example))
 	}
 
-	own, overrides, kubectl := splitFlags(cmd)
+	flags := splitFlags(cmd)
+	own := flags.own
+	own.AddFlagSet(flags.directory) // the reference has room for them
 	if own.HasAvailableFlags() {
 		fmt.Fprintf(b, "\nFlags:\n\n```\n%s\n```\n", strings.TrimRight(own.FlagUsages(), "\n"))
 	}
 	switch {
-	case overrides.HasFlags():
-		fmt.Fprintf(b, "\nIt also accepts flags for the [server settings](#server-settings), and the [connection flags](#connection-flags).\n")
-	case kubectl.HasFlags():
+	case flags.overrides.HasFlags():
+		fmt.Fprintf(b, "\nIt also accepts flags for the [server settings](#affinityctl-help-server-settings), and the [connection flags](#connection-flags).\n")
+	case flags.connection.HasFlags():
 		fmt.Fprintf(b, "\nIt also accepts the [connection flags](#connection-flags).\n")
 	}
 

@@ -139,7 +139,7 @@ func renameInHelp(cmd *cobra.Command, from, to string) {
 // counts as invalid usage.
 func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 	addCompletionCommand(root)
-	root.InitDefaultHelpCmd()
+	addHelpCommand(root)
 	rejectUnknownCommands(root)
 	if err := registerCompletions(root); err != nil {
 		output.Error(stderr, err)

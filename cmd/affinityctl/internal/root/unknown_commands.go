@@ -3,6 +3,7 @@ package root
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -13,7 +14,7 @@ import (
 // rejectUnknownCommands makes every command group fail on an unknown subcommand. By default cobra
 // prints the help and exits with status 0, so a typo in a pipeline would go unnoticed.
 func rejectUnknownCommands(cmd *cobra.Command) {
-	if !cmd.HasSubCommands() {
+	if !cmd.HasAvailableSubCommands() {
 		return
 	}
 	cmd.SuggestionsMinimumDistance = 2
@@ -47,13 +48,17 @@ func unknownCommandError(cmd *cobra.Command, name string) error {
 	if closest := cmd.SuggestionsFor(name); len(closest) > 0 {
 		return fmt.Errorf("%s; did you mean %q?", text, closest[0])
 	}
+	isTopic := slices.ContainsFunc(topics, func(t topic) bool { return t.name == name })
+	if isTopic && !cmd.HasParent() {
+		return fmt.Errorf("%s; to read that help topic, run '%s help %s'", text, cmd.CommandPath(), name)
+	}
 	return fmt.Errorf("%s; run '%s --help' for a list of commands", text, cmd.CommandPath())
 }
 
 // flagError improves a flag parsing error. It reports an unknown command instead of that command's
 // flags, and suggests the closest name for a misspelled flag.
 func flagError(cmd *cobra.Command, err error) error {
-	if args := cmd.Flags().Args(); cmd.HasSubCommands() && len(args) > 0 {
+	if args := cmd.Flags().Args(); cmd.HasAvailableSubCommands() && len(args) > 0 {
 		return unknownCommandError(cmd, args[0])
 	}
 

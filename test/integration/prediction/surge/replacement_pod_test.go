@@ -24,10 +24,11 @@ import (
 type forecast struct{ verdict, node, blocker string }
 
 // expectForecast checks both commands on the cluster, and on a snapshot that is taken with the
-// command in their help.
+// command in the help topic snapshots.
 func expectForecast(t *testing.T, node string, want forecast) {
 	t.Helper()
-	help := strings.ReplaceAll(string(program(t, "affinityctl", nil, "drain", "--help")), "\\\n", "")
+	help := strings.ReplaceAll(string(program(t, "affinityctl", nil, "help", "snapshots")), "\\\n", "")
+	_, help, _ = strings.Cut(help, "DRAIN AND MAINTAIN")
 	kinds := strings.Split(regexp.MustCompile(`kubectl get -A -o yaml (\S+)`).FindStringSubmatch(help)[1], ",")
 	if !bytes.Contains(program(t, "kubectl", nil, "get", "crds"), []byte("affinityclasses")) {
 		kinds = slices.DeleteFunc(kinds, func(kind string) bool { return strings.HasPrefix(kind, "affinity") })

@@ -31,46 +31,19 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "adopt NAMESPACE... | -l SELECTOR",
 		Short: "Turn on enforcement in a namespace step by step, or undo it",
-		Long: `Report what governing a namespace would change: which HelmReleases get their class, what
-deny mode would reject, and which mode comes next. The order is audit, warn, deny. In audit
-mode the releases get their classes, so Flux upgrades those whose charts apply the class.
-Neither audit nor warn rejects a Pod for its placement.
+		Long: `Report what deny mode would reject in a namespace, whether its workloads could still
+restart, and which mode comes next. The order is audit, warn, deny. Without --apply,
+nothing is written.
 
-With --apply, the command sets the label affinity.cozystack.io/enforce to each mode in turn.
-After each step it waits for the releases to be upgraded and evaluates the namespace again.
-It stops if something would be denied or a Pod is Pending because of its class; fix that and
-run it again. It simulates a restart of the workloads that would move, together and among
-the Pods of all namespaces. It takes no step if a Pod would then stay Pending or preempt
-another, or if that could not be determined. --force goes on if the class is only full at the
-moment, Pods would be preempted, or the result is unknown.
+With --apply, the command sets each mode in turn, and evaluates the namespace again after
+each step. It stops if a Pod would be denied, stay Pending or preempt another, or if that
+could not be determined. Fix the cause, and run it again.
 
-It stops before deny in a namespace with node agents or cert-manager, because the admission
-server may need them to recover from an outage. --force goes on.
+"affinityctl help adoption" describes the steps, --force and --undo.
 
-The simulation includes the Pods that other governed namespaces have yet to move into their
-classes. Several namespaces are placed together: none becomes governed or gets injection while
-the Pods of another cannot move. With several names or -l, -o json prints the reports in "items".
-
-With --inject, Pods are evaluated as they would be after injection, and the first step also
-sets the label affinity.cozystack.io/inject. Running Pods move only when they are recreated.
-
-Removing the label does not remove the values that the server added to HelmReleases, so
-their Pods stay pinned. --undo lists those values, and --undo --apply removes both labels,
-the values, and the namespace's default class and allow-list (except a tenant's). Flux then
-upgrades the affected releases, which restarts their Pods. It lists the workloads that
-still name a class.
---undo --inject turns off only injection, unless deny mode would then reject Pods.
-A namespace is not undone if a recreated Pod would then be denied or stay Pending, for example
-because it needs the toleration of its class. Several namespaces are evaluated together.
-
-If another admission plugin seems to change the Pods of a namespace, the command sends the next
-Pod of each workload to the API server as a dry run. That needs permission to create Pods.
-
-Without --apply, nothing is written.
-
-Exit status: 0 if the next mode rejects nothing, deny is reached, or --undo succeeded; 1 if
-something must be fixed first; 2 for invalid usage; 4 if the cluster could not be read or written.
-With --fail-on, only the listed findings cause status 1. That flag does not change which steps are taken.`,
+Exit codes: 0 if the next mode rejects nothing, deny is reached, or --undo succeeded; 1 if
+something must be fixed first, or with --fail-on only for the listed findings; 2 if the
+usage is invalid; 4 if the cluster could not be read or written.`,
 		Example: `  # Show what governing the namespace would change
   affinityctl adopt shop
 

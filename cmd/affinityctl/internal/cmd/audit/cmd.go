@@ -34,49 +34,25 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "audit",
 		Short: "List running Pods that would be denied, or are outside their class",
-		Long: `Evaluate every unfinished Pod as if it were created now. Pods are evaluated in deny
-mode, whatever the labels of their namespace, unless you set --mode. Where injection is
-on, they are evaluated as they would be after injection. Run this command before you
-switch a namespace or a class to deny.
+		Long: `Evaluate every unfinished Pod as if it were created now. Pods are evaluated in deny mode,
+whatever the labels of their namespace, unless you set --mode. Where injection is on, they
+are evaluated as they would be after injection. Run this command before you switch a
+namespace or a class to deny, and after a rollout. It changes nothing.
 
-The first line is the answer. An entry follows for each workload with Pods that would be
-denied or get a warning, whose verdict could not be determined, or that are on a node
-outside their class, for example because the node was relabelled. A Pod with required
-binary affinity is checked for whether it could be recreated.
+The first line is the answer. An entry follows for each workload with a finding, such as
+Pods that would be denied, are Pending because of their class, or run outside it.
+"affinityctl help fail-on" lists the findings, and the Pods that are skipped.
 
-The report also lists workloads whose missing or future Pods would be denied, releases
-that name a class but have not received it, and these problems (by --fail-on value):
-
-  pending      Pods that are Pending because of their class, or would be if recreated,
-               and bound volumes that their Pod's class cannot reach
-  stuck        failed or suspended class changes, releases whose chart rejects the class
-               in its values schema, and Jobs whose Pods are denied
-  ineffective  class annotations without effect, releases with a class to which no Pod
-               leads, and Helm hooks without a Flux label
-  foreign      Pods on the nodes of an exclusive class that their namespace may not use
-
-Two kinds of Pods are skipped: those that are due to terminate within ten minutes, and
-those from an older revision of a workload that is rolling out a valid template.
-
-AffinityExemptions depend on the user who creates a Pod. For a Pod of a built-in
-workload, that user is the workload's controller. For other Pods, if an exemption
-selects the Pod by ownerKind or podSelector, the exemption's user is assumed, and a note
-counts these Pods. If an exemption sets neither field, a violating Pod that it might
-cover is reported as unknown.
-
-The command reads with your credentials, lists Pods and releases in pages, and changes
-nothing. With --snapshot it reads files instead, such as the output of
-"kubectl get -A -o yaml" for affinityclasses, affinityexemptions, tenants, namespaces,
-nodes, helmreleases, pods, workloads, pvc and pv. It then covers all namespaces unless
-you set -n.
+The command reads with your credentials, and lists Pods and releases in pages. For
+--snapshot, see "affinityctl help snapshots".
 
 Exit codes: 0 if nothing in --fail-on was found; 1 if something was; 2 if the usage is
 invalid; 4 if the cluster could not be read.`,
 		Example: `  # Audit the namespace of the current context
   affinityctl audit
 
-  # Audit all namespaces, and also fail on Pods outside their class
-  affinityctl audit -A --fail-on denied,outside,unknown -o json
+  # Check a rollout, and also fail on Pods outside their class
+  affinityctl audit -A --fail-on denied,missing,outside,pending,unknown
 
   # Publish the findings as PolicyReports
   affinityctl audit -A -o policyreport | kubectl apply --server-side -f -`,

@@ -38,40 +38,14 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check (-f FILE | -k DIR | --chart DIR)...",
 		Short: "Check manifests, a kustomization or a chart against classes",
-		Long: `Evaluate every Pod and Pod template in manifests, in a kustomization or in a rendered
-Helm chart, as the admission server would. No cluster is needed.
+		Long: `Evaluate every Pod and Pod template in manifests, a kustomization, a Helm chart, or a Flux
+or Argo CD repository, as the server would. No cluster is needed, and nothing is fetched.
+A namespace is in deny mode unless the input sets another mode. What cannot be evaluated
+is Unknown: see "affinityctl help unknown".
 
-The AffinityClasses, Tenants, HelmReleases, Namespaces and RuntimeClasses in the input
-apply to all other objects, in any order. AffinityClasses, AffinityExemptions, Tenants,
-HelmReleases and Namespaces are also validated as the cluster would validate them.
-
-Without --class, a Pod has the classes that its HelmRelease, its annotation, its
-top-level owner or its Namespace names. A namespace is evaluated in deny mode unless the
-input sets another mode for it. If the Namespace turns on injection, or with --inject,
-Pods are evaluated as they would be after injection; -o yaml shows the patch.
-
-For the custom resources of known operators, the fields that become the Pods' scheduling
-constraints are evaluated. Use --paths to add kinds. An unknown kind that appears to
-create Pods is reported as not checked, and counts as unknown.
-
-A chart is rendered as Flux would install and upgrade it in the class, with hooks and
-subcharts. Results point to lines in the templates. A chart that knows nothing about
-classes needs --inject, or a --delivery that matches its HelmRelease. The charts of
-HelmReleases are rendered if they are in --charts or next to the parent chart.
-
-In a directory, Flux Kustomizations and Argo CD Applications are followed, and each file
-is evaluated as they deploy it. Kustomizations and charts that nothing deploys are
-rendered as they are. A file or a chart that cannot be read is one unknown result.
-
-Nothing is fetched. Missing charts, other repositories, remote bases, unknown fields and
-variables without a value count as unknown. The report groups them by cause, prints the
-commands that download what is missing into a directory for --charts, and ends with the
-coverage.
-
-Exit codes: 0 if everything is admitted; 1 if something is denied or could not be
-determined; 2 if the usage or input is invalid. The input is invalid if a file that
-you name cannot be read, if it has no objects, or if no file defines the class named by
---class.`,
+Exit codes: 0 if everything is admitted; 1 if something is denied or Unknown; 2 if the
+usage is invalid, a file that you name cannot be read, the input has no objects, or no
+file defines the class of --class.`,
 		Example: `  # Check a Deployment against class dc1
   affinityctl check -f deployment.yaml --classes classes/ --class dc1
 
@@ -80,26 +54,8 @@ you name cannot be read, if it has no objects, or if no file defines the class n
   affinityctl check --chart . --classes classes.yaml --class dc1 \
     --inject --strict
 
-  # Check a chart that renders the class itself
-  affinityctl check --chart . --values values-ci.yaml \
-    --classes classes/ --class dc1
-
   # Check a Flux or Argo CD repository
-  affinityctl check -R -f . --classes classes.yaml --class dc1 --inject --strict
-
-  # Build and check a kustomization
-  affinityctl check -k overlays/prod --classes classes/ --class dc1
-
-  # Check the output of another program in a pipeline
-  kustomize build . | affinityctl check -f - --classes classes.yaml -o json
-
-  # Write the results as SARIF, to annotate the lines of the templates
-  affinityctl check --chart . --classes classes/ --class dc1 \
-    -o sarif > affinity.sarif
-
-  # Check a custom resource of an operator that is not built in
-  affinityctl check -f cache.yaml --paths paths.yaml \
-    --classes classes/ --class dc1`,
+  affinityctl check -R -f . --classes classes.yaml --class dc1 --inject --strict`,
 		Args: cmdutil.RejectArgs(cmdutil.UseFileFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
@@ -112,10 +68,10 @@ func (o *command) addFlags(cmd *cobra.Command) {
 	o.AddFileFlags(cmd, "filename", "f", "file or directory to check, - for standard input; may be repeated")
 	f.StringArrayVarP(&o.Kustomizations, "kustomize", "k", nil, "directory of a kustomization to build and check, without remote bases; may be repeated")
 	f.StringArrayVar(&o.ClassFiles, "classes", nil, "file or directory of AffinityClasses and other objects that are used but not checked; may be repeated")
-	f.StringArrayVar(&o.Classes, "class", nil, "check every Pod against this AffinityClass, instead of the class of its release; may be repeated, to check against each")
+	f.StringArrayVar(&o.Classes, "class", nil, "check every Pod against this AffinityClass instead of its own; may be repeated, to check against each")
 	f.BoolVar(&o.Inject, "inject", false, "evaluate Pods as if their namespace had the label "+policy.InjectLabel+"=true")
-	f.StringArrayVar(&o.PathFiles, "paths", nil, "file that locates the Pod scheduling fields of custom resources; may be repeated")
-	f.StringArrayVar(&o.CRDFiles, "crds", nil, "file or directory of CustomResourceDefinitions, whose schemas are searched for Pod scheduling fields; may be repeated")
+	f.StringArrayVar(&o.PathFiles, "paths", nil, `file that describes custom resources, as in "help paths"; may be repeated`)
+	f.StringArrayVar(&o.CRDFiles, "crds", nil, "file or directory of CRDs, whose schemas are searched for Pod scheduling fields; may be repeated")
 	f.StringVar(&o.ServerConfig, "server-config", "", "the server's configuration file, which sets how classes are delivered to charts")
 	f.BoolVar(&o.Strict, "strict", false, "treat misspelled, unknown and duplicate fields as errors, and fail if no Pod was checked against a class")
 	f.StringVar(&o.Creator, "creator", "", "user who creates the Pods, for matching AffinityExemptions, such as system:serviceaccount:ci:deployer")
@@ -128,15 +84,15 @@ func (o *command) addFlags(cmd *cobra.Command) {
 // addChartFlags adds --chart and the flags that depend on it.
 func (o *command) addChartFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&o.Chart.Dir, "chart", "", "chart to render and check, as the platform would install it in the class")
+	f.StringVar(&o.Chart.Dir, "chart", "", "chart to render as Flux would, and check")
 	f.StringArrayVar(&o.Chart.Values, "values", nil, "values file for the chart; may be repeated, and later files take precedence")
 	f.StringArrayVar(&o.Chart.Set, "set", nil, "chart value as key=value; may be repeated")
 	f.StringVar(&o.Chart.Release, "release-name", "", "name of the release (default: the name of the chart)")
 	f.StringVar(&o.Chart.KubeVersion, "kube-version", "", "Kubernetes version for Capabilities.KubeVersion")
 	f.StringArrayVar(&o.Chart.APIVersions, "api-versions", nil, "additional API version for Capabilities.APIVersions, such as monitoring.coreos.com/v1; may be repeated")
-	f.StringVar(&o.Delivery, "delivery", "", "how the class is passed to the chart: pod, scheduling, values, postRenderer, none, or a file written by the deliver command")
-	f.StringArrayVar(&o.ChartDirs, "charts", nil, "directory of downloaded charts, repositories and kustomize output, or NAME=DIR for a single chart; may be repeated")
-	f.StringArrayVar(&o.PlatformValues, "platform-values", nil, "file of values that the platform passes to every chart, such as _cluster and _namespace; may be repeated")
+	f.StringVar(&o.Delivery, "delivery", "", `how the class reaches the chart: pod, scheduling, values, postRenderer, none, or a file from "deliver"`)
+	f.StringArrayVar(&o.ChartDirs, "charts", nil, "directory of downloaded charts and other sources, or NAME=DIR for one chart; may be repeated")
+	f.StringArrayVar(&o.PlatformValues, "platform-values", nil, "values file that the platform passes to every chart, such as _cluster; may be repeated")
 	f.StringArrayVar(&o.LookupFiles, "lookup", nil, "file or directory of all objects that the lookup template function can find; may be repeated")
 	f.BoolVar(&o.Live, "live", false, "let the lookup template function read the cluster with your credentials")
 }

@@ -19,8 +19,8 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewListFlags(), Options: Options{Evaluate: true}}
 	cmd := &cobra.Command{
 		Use:   "denials",
-		Short: "List recent denials and warnings from the admission server",
-		Long: `List recent denials and warnings, from the Events that the admission server recorded.
+		Short: "List recent denials and warnings from the server",
+		Long: `List recent denials and warnings, from the Events that the server recorded.
 Each message appears once, with the objects that it applies to, a count and the time
 since it was last recorded. By default the API server keeps Events for one hour.
 

@@ -33,36 +33,17 @@ func New() *cobra.Command {
 		Use:   "drain NODE",
 		Short: "Show where the Pods of a drained node can go, and size a placeholder for them",
 		Long: `Simulate the drain of a node. The report shows whether the evicted Pods fit on other
-nodes, and describes a placeholder: an idle Pod that you create before the drain to
-reserve capacity for them. It lists the nodes that fit the placeholder, and whether
-the evicted Pods could really run on each.
-
-Each evicted Pod is replaced by the Pod that its controller would create now: from the
-controller's template, after admission and injection. A replacement that would be
-denied, or that would return to the node, blocks the drain. So does a Pod whose eviction
-makes its Job or workflow fail.
-
+nodes, and describes a placeholder: an idle Pod that reserves capacity for them. It lists
+the nodes that fit the placeholder, and whether the evicted Pods could really run on each.
 Nothing is changed or evicted. -o manifest prints the placeholder; apply it after you
-cordon the node. You must choose its image with --image. The images in node status
-are never used, because anyone who can run a Pod can add to them.
+cordon the node.
 
-By default the placeholder requests the sum of the evicted Pods' requests. With
---whole-node it requests the node's whole capacity, minus its DaemonSets. The
-placeholder is then less likely to land on an occupied node where an evicted Pod
-cannot run. The report lists the nodes where that can still happen. --whole-node is
-the default if every AffinityClass that contains the node sets
-spec.surge.wholeNodeReservation.
+See "affinityctl help drain-verdicts" for the verdicts and the placeholder, and
+"affinityctl help snapshots" for --snapshot.
 
-The command reads the cluster or, with --snapshot, the output of:
-
-` + SnapshotHelp + `
-Missing kinds are reported in notes, and a snapshot without Pods is an error.
-
-Exit codes: 0 if the drain was simulated, whatever the result; 2 if the usage or input
-is invalid; 4 if the cluster could not be read. With -o manifest, 1 if no placeholder
-can be made. With --require-absorb, 1 if the drain is blocked, a Pod may not fit,
-nothing can be reserved, or PodDisruptionBudgets, Machines, Namespaces that an affinity
-term selects or the node's NodePool were not read; -o manifest then prints nothing.`,
+Exit codes: 0 if the drain was simulated, whatever the result; 1 with -o manifest if no
+placeholder can be made, or with --require-absorb if the drain is blocked or uncertain; 2
+if the usage or input is invalid; 4 if the cluster could not be read.`,
 		Example: `  # Show what would happen to the Pods of node n1
   affinityctl drain n1
 

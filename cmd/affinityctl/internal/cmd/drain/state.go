@@ -16,17 +16,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// SnapshotHelp is the part of the help that says how to take a snapshot.
-const SnapshotHelp = `  kubectl get -A -o yaml nodes,pods,namespaces,resourcequotas,limitranges,\
-priorityclasses,runtimeclasses,poddisruptionbudgets,deployments,replicasets,\
-statefulsets,jobs,cronjobs,replicationcontrollers,persistentvolumeclaims,\
-persistentvolumes,storageclasses,csinodes,csidrivers,csistoragecapacities,\
-volumeattachments,affinityclasses,affinityexemptions
-
-Add the kinds that your cluster uses: helmreleases, tenants, operators' resources that own
-Pods, nodepools.karpenter.sh, machines and machinequotas of kairon.zyvor.dev, and for devices
-resourceclaims, resourceclaimtemplates, resourceslices, deviceclasses and devicetaintrules.`
-
 // Load reads the kinds that a simulated drain needs. Those that cannot be read are recorded in the
 // State. NewPredictor adds the owners and the policy.
 func Load(ctx context.Context, src *source.Source, options state.Options) (*state.State, error) {

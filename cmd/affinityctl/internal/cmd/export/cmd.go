@@ -13,8 +13,8 @@ import (
 func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export",
-		Short: "Export policies that enforce AffinityClasses without the webhook",
-		Long: `Export the subset of the admission server's rules that a simpler policy engine can
+		Short: "Export policies that enforce AffinityClasses without the server",
+		Long: `Export the subset of the server's rules that a simpler policy engine can
 enforce. Use it where the server is not installed, or while it is unavailable.`,
 	}
 	cmd.AddCommand(newVAP())
@@ -38,15 +38,15 @@ enforces AffinityClasses without a webhook.
 The policy cannot determine which application a Pod belongs to. It therefore admits a
 Pod only if its nodeSelector satisfies the classes of all releases that deploy into the
 namespace, and the namespace's default and allowed classes. The Pod must not name a class
-by annotation, nor tolerate the taints of an exclusive class that is not allowed there.
-The admission server would admit such a Pod too, provided that it can read the Pod's
+by annotation, nor tolerate the taints of reserved nodes that the namespace may not use.
+The server would admit such a Pod too, provided that it can read the Pod's
 owners and they name no class. Any other Pod is denied, warned about or audited according
 to the namespace's mode, even if the server would admit it.
 
 If no single nodeSelector satisfies all applications in a namespace, for example because
 they run in two datacenters, or if classes are injected there, the namespace is listed in
 a comment. It is then bound only to its default class, its allowed classes and the
-exclusive classes, if there are any. If no nodeSelector can satisfy those, every Pod is
+classes that reserve nodes, if there are any. If no nodeSelector can satisfy those, every Pod is
 denied.
 
 The output reflects the current releases and policy. Export it again when they

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -30,27 +29,20 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "maintain NODE... | --class NAME | -l SELECTOR",
 		Short: "Plan the maintenance of several nodes, one after another",
-		Long: `Plan how to cordon, drain, maintain and uncordon several nodes. The plan starts with
-anything that blocks it. It then shows the order of the nodes, the placeholder Pods
-that reserve capacity before each drain, where Pods and Machines go, and how many
-rounds of evictions the PodDisruptionBudgets need.
+		Long: `Plan how to cordon, drain, maintain and uncordon several nodes. The plan shows what blocks
+it, the order of the nodes, the placeholder Pods that reserve capacity, where Pods and
+Machines go, and how many rounds of evictions the PodDisruptionBudgets need. Nothing is
+changed: -o script prints the kubectl commands for you to run.
 
-All selected nodes are cordoned at the start, so that no Pod moves twice. For
-comparison, the plan also shows the cost of draining the nodes in the order given and
-cordoning each only just before its drain.
+All selected nodes are cordoned at the start, so that no Pod moves twice. For comparison,
+the plan also shows the cost of draining the nodes in the order given and cordoning each
+only just before its drain.
 
-Each evicted Pod is replaced by the Pod that its controller would create now: from the
-controller's template, after admission and injection.
-
-Nothing is changed: -o script prints the kubectl commands for you to run. The command
-reads the cluster with your credentials or, with --snapshot, the output of:
-
-` + drain.SnapshotHelp + `
-Kinds that could not be read are reported in notes, and make the plan uncertain.
+See "affinityctl help drain-verdicts" and "affinityctl help snapshots".
 
 Exit codes: 0 if a plan was made, even a blocked one; 1 with --require-absorb if the plan
-is blocked or uncertain (-o script then prints nothing); 2 if the usage or input is
-invalid; 4 if the cluster could not be read.`,
+is blocked or uncertain; 2 if the usage or input is invalid; 4 if the cluster could not be
+read.`,
 		Example: `  # Plan the maintenance of two nodes
   affinityctl maintain n1 n2
 

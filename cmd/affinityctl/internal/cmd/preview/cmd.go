@@ -28,43 +28,12 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "preview (-f FILE... | KIND/NAME | --pending)",
 		Short: "Show which nodes Pods can be scheduled on, and why not on the others",
-		Long: `Show which nodes the Pods of manifests can be scheduled on, which node the scheduler
-would choose, and why the other nodes are ruled out. Nothing is changed.
+		Long: `Show which nodes the Pods of manifests or of an existing workload can be scheduled on,
+which node the scheduler would choose, and why the other nodes are ruled out. Each Pod is
+previewed as it would be created, with its injected class. Nothing is changed.
 
-Each Pod is previewed as it would be created: with the defaults of LimitRanges, its
-PriorityClass and RuntimeClass, and its injected AffinityClasses. A Pod that the API server
-or the affinity webhook would reject fits nowhere.
-
-The command reads the cluster or, with --snapshot, the output of:
-
-  kubectl get -A -o yaml nodes,pods,namespaces,resourcequotas,limitranges,\
-priorityclasses,runtimeclasses,affinityclasses,affinityexemptions,deployments,\
-replicasets,statefulsets,daemonsets,jobs,pv,pvc,storageclasses,csinodes,\
-csidrivers,csistoragecapacities,volumeattachments
-
-Add helmreleases and tenants if the cluster has them. Objects that are needed but missing
-from the snapshot are reported.
-
-A workload is previewed with its number of replicas, a DaemonSet with one Pod per node,
-and a Pod or Machine once. --replicas N sets that number for everything but DaemonSets;
-copies of a Pod or Machine are named NAME-0, NAME-1 and so on. If a workload in a manifest
-exists already, the output starts with the conclusion of "affinityctl impact" about it, which
-also decides the exit code. --replicas, --node, --priority and --scheduler-config turn that
-off, and then only its update strategy decides which old Pods make room.
-
-Namespaces, AffinityClasses, claims and other objects in the manifests that affect placement
-are assumed to be applied first. The
-Pods of a HelmRelease, an operator resource or another custom kind in a manifest are not
-known, and are reported as not evaluated.
-
-KIND/NAME previews an existing workload: the Pods that it lacks or has yet to update. For a
-HelmRelease or an operator resource, it previews the workloads and Pods that belong to it.
-pod/NAME and machine/NAME preview an existing object as if it were scheduled again, with
-its current resources freed. --elsewhere excludes its current node. --pending previews
-every Pod and Machine that has no node, one after another in the scheduler's order.
-
-An object without a namespace gets the one from -n. The default is the namespace of the
-current context, or "default" with --snapshot.
+See "affinityctl help previews" for the Pods that are placed, and "affinityctl help
+snapshots" for --snapshot.
 
 Exit codes: 0 if every Pod fits; 1 if one is unsatisfiable or its fit could not be
 determined; 2 if the usage or input is invalid; 3 if one lacks only free resources; 4 if

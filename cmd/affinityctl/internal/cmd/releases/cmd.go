@@ -37,10 +37,8 @@ workloads without one, also list each Pod and template. Under the alias "release
 -o name prints only HelmReleases. Nothing is changed.
 
 The command reads all namespaces with your credentials, or only the one from -n. If you
-may not read all namespaces, it reads the namespace of the current context. With
---snapshot, it reads files such as the output of "kubectl get -A -o yaml" for
-affinityclasses, affinityexemptions, tenants, namespaces, nodes, helmreleases, pods,
-workloads, pvc and pv. Kinds that were not read are reported in notes.
+may not read all namespaces, it reads the namespace of the current context. For --snapshot,
+see "affinityctl help snapshots".
 
 Exit codes: 0 on success, even if you may not read nodes or other kinds than Pods; 1 if
 other data could not be read or a verdict could not be determined; 2 if the usage or input

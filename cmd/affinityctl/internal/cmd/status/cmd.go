@@ -1,4 +1,4 @@
-// Package status implements "affinityctl status", which reports whether the admission server works
+// Package status implements "affinityctl status", which reports whether the server works
 // and what needs attention.
 package status
 
@@ -20,14 +20,14 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show whether it is working, and what needs attention",
-		Long: `Show whether the admission server is working, and what needs attention. The first line is
+		Long: `Show whether the server is working, and what needs attention. The first line is
 the answer. Each problem follows with its fix, and then the result of each check:
 
   server       its replicas are available
   certificate  it is valid for at least three more days
   webhook      the API server can call it, as shown by a dry run
-  namespaces   each allow-list, default class and injection setting has an effect
-  classes      each has ready nodes, and an exclusive class has its taints
+  namespaces   their allowed classes, default class and injection have an effect
+  classes      each has ready nodes, and reserved nodes have their taints
   owners       the server may read every kind that owns Pods
   workloads    none is blocked by a denial, or stuck inside its class
 

@@ -21,7 +21,8 @@ func New() *cobra.Command {
 		Short: "Serve a web UI for the status, applications, classes and nodes",
 		Long: `Serve a read-only web UI. It opens on an overview of what needs attention, and also
 shows applications and their lineage, namespaces, AffinityClasses, nodes, Tenants,
-denials, placement previews, drains and the impact of a change.
+denials, placement previews, drains and the impact of a change. "affinityctl help ui-api"
+lists the paths of these views, and shows how to get one as JSON.
 
 The UI reads the cluster with your credentials. With --snapshot it reads files instead,
 such as the output of "kubectl get -A -o yaml". It listens on a loopback address and

@@ -24,7 +24,7 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "why KIND/NAME | KIND NAME | -f FILE...",
 		Short: "Explain why a Pod is denied or Pending, and how to fix it",
-		Long: `Explain the state of a Pod or workload, and the admission server's verdict on its next Pod.
+		Long: `Explain the state of a Pod or workload, and the server's verdict on its next Pod.
 The first line is the conclusion about the workload, as in status and audit. The cause and
 the fix follow, and then the present state, the class, where it is named, and what
 injection adds. For a Pending Pod, the output quotes the scheduler's reason
