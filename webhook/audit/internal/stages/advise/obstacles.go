@@ -43,24 +43,14 @@ func (o *Obstacles) Describe(it *admit.Item) (pending *Advice, waiting string) {
 	return nil, ""
 }
 
-// describeObstacle describes a result of Diagnosis.Obstacle. For a Pod without a class, it mostly just quotes the
-// scheduler's reason.
+// describeObstacle describes a result of Diagnosis.Obstacle.
 func describeObstacle(f *diagnose.Fact) Advice {
 	if f.Kind == diagnose.VolumeUnreachable {
 		return newAdvice(f.Volume.String(), moveData)
 	}
-	if f.Kind == diagnose.EmptyClass {
-		return describeCause(f)
-	}
 
-	// The texts of describeCause name the class, except those about rivals, quotas and rollouts.
-	advice := newAdvice("no node fits: " + f.Restart.Failure.Reason.Summary())
-	needsNoClass := len(f.Cause.Rivals) > 0 || f.Cause.Kind == restart.CauseQuota || f.Cause.Kind == restart.CauseRollout
-	hasClass := !f.Limit.IsEmpty()
-	if hasClass || needsNoClass {
-		advice = describeCause(f)
-	}
-	if f.Restart.Failure.NoDaemonNodes {
+	advice := describeCause(f)
+	if f.Kind != diagnose.EmptyClass && f.Restart.Failure.NoDaemonNodes {
 		advice.Problem = "the DaemonSet would run on no node: " + advice.Problem
 	}
 	return advice

@@ -35,6 +35,12 @@ func describeCause(f *diagnose.Fact) Advice {
 		return newAdvice(problem, raiseQuota)
 	}
 
+	// The texts below name the class, except those about quotas and rollouts.
+	namesClass := c.Kind != restart.CauseQuota && c.Kind != restart.CauseRollout
+	if namesClass && limit.IsEmpty() && f.Restart.Failure != nil {
+		return describeWithoutClass(f.Restart)
+	}
+
 	addNodes := func(text string) fix.Fix { return fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: text} }
 	switch c.Kind {
 	case restart.CauseQuota:
@@ -79,6 +85,15 @@ func describeCause(f *diagnose.Fact) Advice {
 	}
 	return newAdvice(fmt.Sprintf("no node in %s fits (%s)", limit, c.Detail),
 		fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: previewText})
+}
+
+// describeWithoutClass quotes the scheduler's reason for a Pod that has no class and finds no node.
+func describeWithoutClass(r restart.Result) Advice {
+	reason := r.Failure.Reason.Summary()
+	if r.Displaced {
+		return newAdvice("no node fits after other workloads have restarted: " + reason)
+	}
+	return newAdvice("no node fits: " + reason)
 }
 
 // describeSymptom returns the clause that comes before the cause.

@@ -66,7 +66,7 @@ func checkRestart(d *Diagnosis, it *admit.Item) {
 	// The policy can be the cause of a failure through the Pod's own class, through other workloads that move
 	// into theirs, or through a reservation.
 	hasClass := !d.LimitOf(it).IsEmpty()
-	if result.Failure != nil && (hasClass || len(result.Failure.Cause.Rivals) > 0) {
+	if result.Failure != nil && (hasClass || result.Displaced) {
 		checkFailure(d, it)
 	} else if class := neededReservation(d, it); class != nil {
 		d.add(Fact{Kind: NeedsReserved, Item: it, Restart: result, Class: class})
@@ -99,11 +99,11 @@ func doubtNeedsFinding(d *Diagnosis, it *admit.Item) bool {
 		return hasClass || isRunning
 	}
 
-	// A bystander is in doubt only if it would be safe without the other restarts, so it needs no class of its own.
-	isBystander := d.RestartOf(it).Trigger == restart.Bystander
+	// A Pod needs no class of its own if it is in doubt only because other workloads move into theirs.
+	mayBeCausedByPolicy := hasClass || d.RestartOf(it).Displaced
 
 	// Unread Pods are reported once for the whole scan.
-	return (hasClass || isBystander) && d.Cluster.State.Unread("", state.Pod) == nil
+	return mayBeCausedByPolicy && d.Cluster.State.Unread("", state.Pod) == nil
 }
 
 // neededReservation returns the exclusive class whose exclusion leaves the new Pod of a Pod or template no node,

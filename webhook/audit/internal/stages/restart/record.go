@@ -53,6 +53,7 @@ func (r *run) record(p *plan, result *placement.RestartResult) {
 	for _, it := range items {
 		own := r.resultOf(it)
 		own.Trigger = p.trigger
+		own.Displaced = own.Displaced || result.Displaced
 		own.NeedsClass = own.NeedsClass || needsClass
 		if victims != nil {
 			own.Victims = victims

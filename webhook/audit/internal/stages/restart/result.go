@@ -37,6 +37,8 @@ type Result struct {
 	// Doubt says why the Outcome of its workload could not be determined, mostly in the words of the placement engine.
 	Doubt   string
 	Victims []inventory.Object // the Pods that its workload would preempt
+	// Displaced is true if its restart is not safe, but would be if no other workload restarted.
+	Displaced bool
 	// NeedsClass is true if its workload has Pending Pods, whose replacements fit only because of their class.
 	NeedsClass bool
 	// Displaces is a workload of another namespace that has yet to move to the same nodes, and may then not fit.
