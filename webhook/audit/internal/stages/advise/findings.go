@@ -56,6 +56,10 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 		diagnose.PendingBeforeTolerations, diagnose.PendingNarrowerInjection:
 		problem := fmt.Sprintf(staleInjectionFormats[f.Kind], f.Limit)
 		return newAdvice(problem, a.replacePending(targetOf(a.Cluster, it)))
+	case diagnose.AwaitsVolume:
+		problem := fmt.Sprintf("Pod %s is Pending, and its claim %s has no volume yet", it.Object.Name, f.Claim)
+		return newAdvice(problem, fix.Fix{Kind: fix.Inspect, Actor: fix.User,
+			Text: "if that lasts, read the Events of the claim, and check the provisioner of its StorageClass"})
 
 	// Events show that Pods were not created.
 	case diagnose.DeniedDespiteTemplate:

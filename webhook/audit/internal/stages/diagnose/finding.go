@@ -39,6 +39,7 @@ type Fact struct {
 	Cause    *restart.Cause // why a Pod finds no node
 	Observed bool           // the Pod is Pending now, for that Cause
 	Volume   *volume.Conflict
+	Claim    string   // the PersistentVolumeClaim that has no volume yet
 	Pools    []string // the node pools that may add a node; empty if the class has scalesFromZero
 	// HasPinnedVolume is true if the Cause is a volume, and the Pod has a bound one that only some nodes can reach.
 	HasPinnedVolume bool

@@ -39,6 +39,7 @@ func CheckPod(d *Diagnosis, it *admit.Item) {
 	checkHook(d, it)
 	checkReservedNode(d, it)
 	checkAgainstClass(d, it)
+	checkUnboundClaims(d, it)
 }
 
 // checkReservedNode finds a Pod on a node of an exclusive class that it may not use. It skips the Pods of

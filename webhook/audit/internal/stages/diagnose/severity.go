@@ -64,6 +64,7 @@ const (
 	PendingBeforeClass
 	PendingBeforeTolerations // it needs the tolerations that its replacement gets
 	PendingNarrowerInjection // an earlier injection keeps it off nodes of its class, and its replacement fits
+	AwaitsVolume             // the scheduler has not rejected it, but one of its claims has no volume yet
 
 	// Events show that Pods were not created.
 	DeniedDespiteTemplate
@@ -147,6 +148,7 @@ var rules = map[Kind]struct {
 	PendingBeforeClass:        {ResultPending, ReasonPendingInClass, Problem, Problem},
 	PendingBeforeTolerations:  {ResultPending, ReasonPendingInClass, Problem, Problem},
 	PendingNarrowerInjection:  {ResultPending, ReasonPendingInClass, Problem, Problem},
+	AwaitsVolume:              {ResultUnknown, ReasonSchedulingUnknown, Note, Note}, // the volume may be only seconds away
 
 	DeniedDespiteTemplate: {ResultDenied, ReasonPodsDenied, Problem, Problem},
 	DeniedUnknownOwner:    {ResultUnknown, ReasonPodsDenied, Warning, Warning}, // it may have been fixed since

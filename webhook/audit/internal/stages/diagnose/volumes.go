@@ -72,6 +72,24 @@ func checkVolumes(d *Diagnosis, it *admit.Item, limit nodelimit.Limit, claims []
 	noteUnreadVolumes(d, it, unread)
 }
 
+// checkUnboundClaims finds a Pod that waits for a volume. While a volume is provisioned, the scheduler neither
+// assigns the Pod to a node nor marks it as unschedulable. The simulation assumes that provisioning succeeds.
+func checkUnboundClaims(d *Diagnosis, it *admit.Item) {
+	awaitsNode := it.Node == "" && !it.Gated && !it.IsUnschedulable()
+	if !awaitsNode || d.Restarts.Of(it).Outcome != restart.Runs {
+		return
+	}
+
+	for _, claim := range it.Claims {
+		bound, err := d.Lookups.BoundVolume(it.Object.Namespace, claim)
+		isKnownToBeUnbound := bound == nil && err == nil
+		if isKnownToBeUnbound {
+			d.add(Fact{Kind: AwaitsVolume, Item: it, Claim: claim})
+			return
+		}
+	}
+}
+
 // hasPinnedVolume reports whether a Pod has a bound volume that only some nodes can reach.
 func hasPinnedVolume(d *Diagnosis, pod *corev1.Pod) bool {
 	return slices.ContainsFunc(controller.ClaimsOf(&pod.Spec), func(claim string) bool {
