@@ -178,9 +178,16 @@ func (t *tally) recordUnknowns(c *cluster.Cycle, chosen *cluster.NodeInfo) {
 		t.addUnknown("not read: " + kind)
 	}
 
+	// Each Pod of a StatefulSet has its own claim. Keep the first, so that all Pods add the same text.
+	t.immediateClaim = cmp.Or(t.immediateClaim, c.ImmediateClaim)
+
 	unscored, _ := score.Unmodelled(c, KubeScheduler)
 	for _, feature := range append(c.Unmodelled(), unscored...) {
-		if feature != podinfo.Preemption { // unlike a preview, a restart simulates preemption
+		switch feature {
+		case podinfo.Preemption: // unlike a preview, a restart simulates preemption
+		case filter.UnmodelledImmediateBinding:
+			t.addUnknown("not evaluated: " + feature + ", such as " + t.immediateClaim + ", which does not use WaitForFirstConsumer")
+		default:
 			t.addUnknown("not evaluated: " + feature)
 		}
 	}

@@ -55,6 +55,8 @@ type tally struct {
 	// Two workloads can compete only if they have an entry in common.
 	used map[string]bool
 
+	immediateClaim string // the first new claim that is bound before its Pod has a node
+
 	otherScheduler bool // no known profile has the Pods' schedulerName
 	exceededLimit  bool // a trial exceeded Options.Limit
 }

@@ -40,6 +40,8 @@ type Cycle struct {
 	// The plugins record here why the result is incomplete.
 	unread     map[ObjectKind]bool // kinds that a plugin needed and the snapshot lacks
 	unmodelled map[string]bool     // features that a plugin could not evaluate
+	// ImmediateClaim is the namespace and name of a new claim that is bound before the Pod has a node, or "".
+	ImmediateClaim string
 
 	// The remaining fields only save work.
 	usePodTotal   bool // Others can return the node's Pod total unchanged

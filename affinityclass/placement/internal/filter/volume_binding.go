@@ -171,6 +171,7 @@ func (f *volumeBinding) addUnboundClaim(claim *v1.PersistentVolumeClaim) *Reason
 	// volume whose location cannot be predicted. An existing claim that is still unbound blocks the Pod.
 	if isNewClaim(claim) {
 		f.Unsure(UnmodelledImmediateBinding)
+		f.ImmediateClaim = claim.Namespace + "/" + claim.Name
 		return nil
 	}
 	return claimReason(claim, "is not bound and does not use WaitForFirstConsumer")
