@@ -88,6 +88,9 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 			advice.Fixes = a.findFixes(f.Fact, advice.Fixes)
 		}
 		advice.Fixes = a.offer(f.Item, advice.Fixes)
+		if f.IsObserved() {
+			advice = withNextStep(d.Cluster, f.Item, advice)
+		}
 
 		advised := &Finding{
 			Finding:  f,

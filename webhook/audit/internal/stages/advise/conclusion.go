@@ -16,7 +16,9 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 
 	// The deciding finding is not among those that Run has advised on, so describe it here.
 	switch deciding.Kind {
-	case diagnose.Unschedulable, diagnose.AwaitsAutoscaler:
+	case diagnose.Unschedulable:
+		return withNextStep(d.Cluster, deciding.Item, describeUnschedulable(d, deciding.Item))
+	case diagnose.AwaitsAutoscaler:
 		return describeUnschedulable(d, deciding.Item)
 	case diagnose.Unverified:
 		return describeUnverified(deciding.Fact)

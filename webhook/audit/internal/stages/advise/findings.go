@@ -51,7 +51,7 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 
 	// A Pod is Pending now.
 	case diagnose.PendingWithoutClass:
-		return newAdvice("Pending, but not because of its class: " + bounded.Shorten(f.Restart.Failure.Reason.Summary(), 256))
+		return describePendingAnyway(f.Restart.Failure)
 	case diagnose.PendingOlderInjection, diagnose.PendingWithoutTolerations, diagnose.PendingBeforeClass,
 		diagnose.PendingBeforeTolerations, diagnose.PendingNarrowerInjection:
 		problem := fmt.Sprintf(staleInjectionFormats[f.Kind], f.Limit)

@@ -7,6 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -94,6 +95,26 @@ func describeWithoutClass(r restart.Result) Advice {
 		return newAdvice("no node fits after other workloads have restarted: " + reason)
 	}
 	return newAdvice("no node fits: " + reason)
+}
+
+// describePendingAnyway explains a Pending Pod that would find no node without its class either.
+func describePendingAnyway(failure *restart.Failure) Advice {
+	problem := "Pending, but not because of its class: " + bounded.Shorten(failure.Reason.Summary(), 256)
+
+	// The first obstacle on the nodes of the class, such as a taint, can hide one that the other nodes have too.
+	other := failure.ReasonWithoutClass
+	if other != nil && other.Stage != failure.Reason.Stage {
+		problem += "; without the class: " + bounded.Shorten(other.Summary(), 256)
+	}
+	return newAdvice(problem)
+}
+
+// withNextStep offers a preview for a Pod that is Pending now, if its advice has no other fix.
+func withNextStep(c *inventory.Cluster, it *admit.Item, advice Advice) Advice {
+	if len(advice.Fixes) > 0 || !it.IsUnschedulable() {
+		return advice
+	}
+	return newAdvice(advice.Problem, previewFix(c, it))
 }
 
 // describeSymptom returns the clause that comes before the cause.

@@ -63,7 +63,7 @@ func (r *run) record(p *plan, result *placement.RestartResult) {
 
 // recordFailures sets the Failure of each Pod or template whose new Pod finds no node.
 func (r *run) recordFailures(p *plan, result *placement.RestartResult) {
-	blame := r.blameFor(p, result)
+	blame, reasonWithoutClass := r.blameFor(p, result)
 	var rivals []inventory.Object
 	for _, i := range result.Rivals {
 		rivals = append(rivals, r.plans[i].workload.Object)
@@ -87,14 +87,15 @@ func (r *run) recordFailures(p *plan, result *placement.RestartResult) {
 		cause := causeOf(r.Admitted, next, r.Admitted.LimitOf(it), reason, result)
 		cause.Rivals = rivals
 		own.Failure = &Failure{
-			Cause:         cause,
-			Blame:         blame,
-			Reason:        reason,
-			Pod:           r.Admitted.NextPod(next, admit.WithPolicy),
-			Trigger:       p.trigger,
-			Unplaced:      result.Pending,
-			FullForNow:    result.Full && !result.Exceeds,
-			NoDaemonNodes: slices.Contains(p.workload.DaemonPods, it),
+			Cause:              cause,
+			Blame:              blame,
+			Reason:             reason,
+			ReasonWithoutClass: reasonWithoutClass,
+			Pod:                r.Admitted.NextPod(next, admit.WithPolicy),
+			Trigger:            p.trigger,
+			Unplaced:           result.Pending,
+			FullForNow:         result.Full && !result.Exceeds,
+			NoDaemonNodes:      slices.Contains(p.workload.DaemonPods, it),
 		}
 	}
 }

@@ -48,11 +48,13 @@ type Result struct {
 
 // Failure explains why no node fits a new Pod.
 type Failure struct {
-	Cause   *Cause
-	Blame   Blame
-	Reason  *placement.Reason
-	Pod     *corev1.Pod // as the scheduler sees it
-	Trigger Trigger     // of the restart that fails
+	Cause  *Cause
+	Blame  Blame
+	Reason *placement.Reason
+	// ReasonWithoutClass is why the Pod would find no node without its class. It may be set only for BlameOther.
+	ReasonWithoutClass *placement.Reason
+	Pod                *corev1.Pod // as the scheduler sees it
+	Trigger            Trigger     // of the restart that fails
 	// Unplaced counts the Pods of the workload that find no node even if all its old ones are deleted first.
 	Unplaced int
 	// FullForNow is true if the Pod would fit once Pods that do not restart have freed their resources.

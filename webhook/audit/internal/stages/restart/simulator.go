@@ -204,30 +204,38 @@ func (s Simulator) newRequest(r replica, with admit.Variant) (*placement.Request
 // The first repetition leaves out what the policy adds to the Pod. The second also leaves out the constraints
 // that the author wrote to satisfy the class. A Displaced plan is blamed on the policy without a repetition,
 // because it fails only when other workloads restart too.
-func (s Simulator) blameFor(p *plan, failed *placement.RestartResult) Blame {
-	p = planner{s.Admitted}.withStayingPods(p)
-	// A variant does better if it succeeds, or if it leaves fewer Pods without a node. Conflicts are compared
-	// in preference to Pending, because they count the Pods that find no node however much capacity is free.
-	doesBetter := func(with admit.Variant) bool {
-		other, err := s.simulateAlone(p, with)
-		switch {
-		case err != nil:
-			return false
-		case other.Reasons == nil:
-			return true
-		case failed.Conflicts > 0:
-			return other.Conflicts < failed.Conflicts
-		}
-		return other.Pending < failed.Pending
+// For BlameOther, blameFor also returns why a Pod finds no node without the class, if that is known.
+func (s Simulator) blameFor(p *plan, failed *placement.RestartResult) (Blame, *placement.Reason) {
+	if failed.Displaced {
+		return BlamePolicy, nil
 	}
 
-	switch {
-	case failed.Displaced || doesBetter(admit.WithoutPolicy):
-		return BlamePolicy
-	case doesBetter(admit.WithoutClass):
-		return BlameConstraint
+	p = planner{s.Admitted}.withStayingPods(p)
+	withoutPolicy, err := s.simulateAlone(p, admit.WithoutPolicy)
+	if err == nil && doesBetter(withoutPolicy, failed) {
+		return BlamePolicy, nil
 	}
-	return BlameOther
+
+	withoutClass, err := s.simulateAlone(p, admit.WithoutClass)
+	switch {
+	case err != nil:
+		return BlameOther, nil
+	case doesBetter(withoutClass, failed):
+		return BlameConstraint, nil
+	}
+	return BlameOther, cmp.Or(withoutClass.Reasons...)
+}
+
+// doesBetter reports whether a variant of a failed restart succeeds, or leaves fewer Pods without a node. Conflicts are
+// compared in preference to Pending, because they count the Pods that find no node however much capacity is free.
+func doesBetter(variant, failed *placement.RestartResult) bool {
+	switch {
+	case variant.Reasons == nil:
+		return true
+	case failed.Conflicts > 0:
+		return variant.Conflicts < failed.Conflicts
+	}
+	return variant.Pending < failed.Pending
 }
 
 // unreadNeighbours returns why the State may lack Pods or quotas, or nil. Files without quotas count as
