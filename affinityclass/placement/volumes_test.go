@@ -248,6 +248,31 @@ func TestDevices_AllocatedOnce(t *testing.T) {
 	}
 }
 
+func TestDevices_FreedByRollout(t *testing.T) {
+	held := &resourcev1.ResourceClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "train-old-gpu"}}
+	held.Status.ReservedFor = []resourcev1.ResourceClaimConsumerReference{{Resource: "pods", Name: "train-old"}}
+	held.Status.Allocation = &resourcev1.AllocationResult{Devices: resourcev1.DeviceAllocationResult{
+		Results: []resourcev1.DeviceRequestAllocationResult{{Request: "one", Driver: "gpu.example.com", Pool: "b", Device: "gpu-0"}},
+	}}
+	s := zones(append(gpu("b"), held, pod("train-old", app("train"), on("b"), withGPUClaim))...)
+	s.SetRead(placement.DeviceTaintRules, true)
+
+	const deployment = `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"namespace":"shop","name":"train"},"spec":{
+		"strategy":{"type":%q},"selector":{"matchLabels":{"app":"train"}},"template":{"metadata":{"labels":{"app":"train"}},
+		"spec":{"containers":[{"name":"main"}],"resourceClaims":[{"name":"gpu","resourceClaimTemplateName":"gpu"}]}}}}`
+
+	// Only Recreate deletes the old Pod, which holds the only GPU, before the new one runs.
+	for strategy, want := range map[string]placement.Verdict{"Recreate": placement.Fits, "RollingUpdate": placement.NoCapacity} {
+		requests, _, err := placement.FromObject(fmt.Appendf(nil, deployment, strategy), placement.Copies{Update: &placement.Update{}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if p := placement.Rank(s, requests, placement.Options{})[0]; p.Verdict != want {
+			t.Errorf("%s: got %s, want %s: %s", strategy, p.Verdict, want, p.Aggregate())
+		}
+	}
+}
+
 // Bound claims do not affect the score. Unbound claims score by how much they would use of a
 // matching volume, or of the capacity for new volumes.
 func TestVolumes_Score(t *testing.T) {

@@ -74,15 +74,14 @@ func sortForDeletion(old, current []*Placed) {
 // maxGeneratedPrefix is the length to which the API server shortens a generateName.
 const maxGeneratedPrefix = 58
 
-// Retire deletes an old Pod of the workload of r, and releases its quota usage. The snapshot does
+// Retire deletes an old Pod of the workload of r, and releases its quota usage and its devices. The snapshot does
 // not store limits, so they are assumed to be those of r.
 func (o *Overlay) Retire(p *Placed, r *podinfo.PodInfo) {
 	// ClaimQuota takes only requests. Charging r minus p, and then releasing r, releases the usage of p.
 	o.ClaimQuota(r, 1, p.quotaUsage(r.Limits))
 	o.ClaimQuota(r, -1, nil)
 
+	// A Placed does not record whether its Pod has devices. Left changes nothing if it has none.
 	o.evict(p)
-	if p.Extra != nil && len(p.Extra.Volumes) > 0 {
-		o.Storage = o.Storage.Left([]types.NamespacedName{p.Key()})
-	}
+	o.Storage = o.Storage.Left([]types.NamespacedName{p.Key()})
 }
