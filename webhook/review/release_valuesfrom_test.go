@@ -3,6 +3,7 @@ package review_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -63,6 +64,8 @@ func TestRelease_ClassFromValuesFrom(t *testing.T) {
 		{name: "a source that is too long is unknown", object: take("", from("long")), code: 503, message: "ConfigMap shop/long", reads: true},
 		{name: "a source whose aliases expand too far is unknown", object: take("", from("repeating")), code: 503, message: "ConfigMap shop/repeating", reads: true},
 		{name: "an alias", object: take("", from("anchored")), class: "dc2", reads: true},
+		{name: "too many references", object: take("", slices.Repeat([]string{from("one")}, 17)...), code: 503,
+			message: "spec.valuesFrom has 17 references, and the affinity webhook reads at most 16"},
 		{name: "a name that is not a string", object: take("", from("seven")), code: 400, message: "spec.valuesFrom[0], ConfigMap shop/seven: affinityClass: it is a number", reads: true},
 		{name: "Secrets are left alone", object: take("", `{"kind":"Secret","name":"hidden"}`), warning: "spec.valuesFrom[0], Secret shop/hidden, is not read, so an AffinityClass named there is ignored"},
 		{name: "the platform's own Secret causes no warning", object: take("", `{"kind":"Secret","name":"cozystack-values"}`)},

@@ -88,8 +88,11 @@ func (r *Reviewer) readValuesFrom(ctx context.Context, req *Request, parent *par
 
 	var references []ValuesReference
 	err := bounded.Unmarshal(req.Object.Spec.ValuesFrom, &references, 0)
-	if err != nil || len(references) > maxReferences {
+	if err != nil {
 		return valuesUnread("spec.valuesFrom", fmt.Errorf("it must be a list of at most %d references: %w", maxReferences, err))
+	}
+	if len(references) > maxReferences {
+		return tooManyReferences(len(references))
 	}
 
 	// A later entry overrides an earlier one.
@@ -229,6 +232,14 @@ func findClassInValues(text []byte, targetPath string, valuesLeft *int) (class j
 func valuesUnread(field string, err error) *verdict.Denial {
 	d := &verdict.Denial{Reason: verdict.ValuesUnreadable, Cause: verdict.CauseClass, Field: "spec.valuesFrom", Problem: bounded.Shorten(field, message.MaxQuotedLength*2)}
 	return d.Unread(err, verdict.ByUser(useAnnotationAdvice), verdict.ValuesUnreadable)
+}
+
+// tooManyReferences is the verdict when valuesFrom exceeds maxReferences. It replaces the text of valuesUnread,
+// which suggests that a later attempt may succeed.
+func tooManyReferences(count int) *verdict.Denial {
+	d := valuesUnread("spec.valuesFrom", errors.New("too many references"))
+	d.Problem = fmt.Sprintf("spec.valuesFrom has %d references, and the affinity webhook reads at most %d", count, maxReferences)
+	return d
 }
 
 // useAnnotationAdvice is a fix that works for every chart, whatever its values schema.
