@@ -28,11 +28,14 @@ func RunningKinds() []schema.GroupKind {
 }
 
 // ListKinds calls list for each wanted kind that the cluster serves. It returns Forbidden errors in
-// unlisted, and fails only if every kind is forbidden or another error occurs.
+// unlisted, and fails only if no kind is served, every kind is forbidden or another error occurs.
 func (c *Cluster) ListKinds(wanted []schema.GroupKind, list func(feed.Resource) error) (unlisted []error, err error) {
 	kinds, err := feed.Served(c.Kinds, wanted...)
 	if err != nil {
 		return nil, exit.Unavailable(err)
+	}
+	if len(kinds) == 0 {
+		return nil, exit.Unavailable(errors.New("the API server serves none of the workload kinds; check that the kubeconfig selects the right cluster"))
 	}
 
 	for _, kind := range kinds {

@@ -1,0 +1,19 @@
+package source
+
+import (
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+)
+
+func TestListKinds_NoKindIsServed(t *testing.T) {
+	cluster := &Cluster{Kinds: meta.NewDefaultRESTMapper(nil)}
+
+	_, err := cluster.ListKinds(RunningKinds(), nil)
+	if exit.CodeOf(err) != exit.CodeUnavailable || !strings.Contains(err.Error(), "serves none of the workload kinds") {
+		t.Errorf("got exit status %d and error %v", exit.CodeOf(err), err)
+	}
+}
