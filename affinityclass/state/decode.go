@@ -30,7 +30,7 @@ const (
 	UnknownField   Problem = "unknown field"
 	UnknownValue   Problem = "unknown value" // Path ends with the value
 	DuplicateField Problem = "duplicate field"
-	Illegible      Problem = "taken for the worst, since this cannot be read:" // an invalid value; see ClampQuantities
+	Illegible      Problem = "invalid field" // the worst case is assumed for the object; see ClampQuantities
 )
 
 func (f Finding) String() string {

@@ -19,9 +19,9 @@ const (
 	TooFew = "it allows fewer evictions than the drain takes"
 	// Stale means that the budget's status is out of date. Evictions are rejected until its
 	// controller catches up.
-	Stale = "its status is older than its specification, and until that is mended it allows none"
+	Stale = "its status is out of date, so it allows no eviction until its controller updates the status"
 	// Shared means that several budgets select the same Pod, which makes its eviction always fail.
-	Shared = "another budget speaks of the same Pods, and the eviction of a Pod of two always fails"
+	Shared = "another budget selects the same Pods, and a Pod that has two budgets cannot be evicted"
 )
 
 // Hold is a PodDisruptionBudget that blocks or slows the drain.
