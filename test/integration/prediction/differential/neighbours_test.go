@@ -9,6 +9,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/test/framework/harness"
 )
 
 // This file finds the harm that a printed command does to a workload that it is not about. Such harm shows only
@@ -87,6 +89,7 @@ func (c *cluster) restartNeighbours(advised []*scenario) (found []harm) {
 		return nil
 	}
 
+	c.recycleVolumes()
 	for _, w := range neighbours {
 		c.patch(w.object, fmt.Sprintf(restartPatch, time.Now().Format(time.RFC3339Nano)))
 	}
@@ -106,10 +109,31 @@ func (c *cluster) restartNeighbours(advised []*scenario) (found []harm) {
 	return found
 }
 
-// lacksRoom reports whether a restart failed because of where other Pods are. A workload that has restarted once
+// recycleVolumes makes the released volumes available again, as a provisioner of local volumes would. Each restart
+// of a Pod with an ephemeral volume releases one, so the test's own restarts would otherwise use them all up.
+func (c *cluster) recycleVolumes() {
+	c.t.Helper()
+	var volumes corev1.PersistentVolumeList
+	must(c.t, c.api.List(c.t.Context(), &volumes))
+
+	for i := range volumes.Items {
+		volume := &volumes.Items[i]
+		if volume.Status.Phase != corev1.VolumeReleased {
+			continue
+		}
+
+		must(c.t, c.api.Patch(c.t.Context(), volume, mergePatch(`{"spec":{"claimRef":null}}`)))
+		harness.Holds(c.t, "volume "+volume.Name+" is recycled", func() bool {
+			c.refresh(volume)
+			return volume.Status.Phase != corev1.VolumeReleased
+		})
+	}
+}
+
+// lacksRoom reports whether a restart failed because of other Pods. A workload that has restarted once
 // can fail in this way at its second restart without any command, so the failure proves nothing.
 func lacksRoom(failure string) bool {
-	causes := []string{"Insufficient", "free ports", "pod affinity", "anti-affinity", "topology spread", "allocate all claims", multiAttach}
+	causes := []string{"Insufficient", "free ports", "pod affinity", "anti-affinity", "topology spread", "allocate all claims", "exceeded quota", multiAttach}
 	return slices.ContainsFunc(causes, func(cause string) bool { return strings.Contains(failure, cause) })
 }
 

@@ -435,9 +435,25 @@ func (c *cluster) observeRestart(w *restarted, pods []corev1.Pod, stalled map[ty
 	current := stored.GetKind() == "Job" || number("status", "observedGeneration") == stored.GetGeneration()
 	if w.broken = ""; !current || updated != wanted || scheduled != wanted {
 		w.broken = fmt.Sprintf("of %d Pods, %d are updated and %d scheduled", wanted, updated, scheduled)
+		if failure := replicaFailure(stored); failure != "" {
+			w.broken += ": " + failure
+		}
 		c.wake(stored, selector)
 	}
 	return w.broken == ""
+}
+
+// replicaFailure returns why the API server has rejected a Pod of a Deployment, or "". The other kinds that the test
+// restarts have no such condition.
+func replicaFailure(workload *unstructured.Unstructured) string {
+	conditions, _, _ := unstructured.NestedSlice(workload.Object, "status", "conditions")
+	for _, item := range conditions {
+		condition, _ := item.(map[string]any)
+		if condition["type"] == string(appsv1.DeploymentReplicaFailure) {
+			return fmt.Sprint(condition["message"])
+		}
+	}
+	return ""
 }
 
 // wake ends the backoff of a controller that could not create a Pod, for example until a quota was released.
