@@ -59,3 +59,20 @@ spec:
   containers: [{name: main, image: "app:1"}]
   volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]
 status: {phase: Pending, nominatedNodeName: n1}
+---
+apiVersion: storage.k8s.io/v1
+kind: CSINode
+metadata: {name: n1}
+spec:
+  drivers: [{name: disk.example.com, nodeID: n1}]
+---
+apiVersion: storage.k8s.io/v1
+kind: CSIDriver
+metadata: {name: disk.example.com}
+spec: {attachRequired: false}
+---
+# An unrelated attachment, so that this kind counts as read.
+apiVersion: storage.k8s.io/v1
+kind: VolumeAttachment
+metadata: {name: other}
+spec: {attacher: other.example.com, nodeName: n1, source: {persistentVolumeName: other}}
