@@ -76,8 +76,8 @@ func sortForDeletion(old, current []*Placed) {
 // maxGeneratedPrefix is the length to which the API server shortens a generateName.
 const maxGeneratedPrefix = 58
 
-// Retire deletes the old Pod p, and releases its quota usage. r is a new Pod of the same workload. The snapshot does
-// not store resource limits, so those of p are assumed to be those of r.
+// Retire deletes the old Pod p, and releases its quota usage and its devices. r is a new Pod of the same workload.
+// The snapshot does not store resource limits, so those of p are assumed to be those of r.
 func (o *Overlay) Retire(p *Placed, r *podinfo.PodInfo) {
 	// ClaimQuota takes a PodInfo, and p is not one. So release the usage of p in two steps: (r - p) - r = -p.
 	const charge, release = 1, -1
@@ -85,9 +85,7 @@ func (o *Overlay) Retire(p *Placed, r *podinfo.PodInfo) {
 	o.ClaimQuota(r, charge, oldUsage) // r - p
 	o.ClaimQuota(r, release, nil)     // -r
 
+	// A Placed does not record whether its Pod has devices. Left changes nothing if it has none.
 	o.evict(p)
-	if p.Extra != nil && len(p.Extra.Volumes) > 0 {
-		// Left frees the ResourceClaims that were reserved only for this Pod.
-		o.Storage = o.Storage.Left([]types.NamespacedName{p.Key()})
-	}
+	o.Storage = o.Storage.Left([]types.NamespacedName{p.Key()})
 }

@@ -40,6 +40,7 @@ type Fact struct {
 	Cause    *restart.Cause   // why it finds none; may be nil
 	Observed bool             // the Pod is Pending now, for that Cause
 	Volume   *volume.Conflict // VolumeUnreachable
+	Claim    string           // AwaitsVolume: the PersistentVolumeClaim that has no volume yet
 	Pools    []string         // AwaitsAutoscaler: the node pools that may add a node; empty if the class has scalesFromZero
 	// HasPinnedVolume is true if the Cause is a volume, and the Pod has a bound one that only some nodes can reach.
 	HasPinnedVolume bool

@@ -37,6 +37,8 @@ type Result struct {
 	// Doubt says why the Outcome of its workload could not be determined, mostly in the words of the placement engine.
 	Doubt   string
 	Victims []inventory.Object // the Pods that its workload would preempt
+	// Displaced is true if its restart is not safe, but would be if no other workload restarted.
+	Displaced bool
 	// NeedsClass is true if its workload has Pending Pods, whose replacements fit only because of their class.
 	NeedsClass bool
 	// Displaces is a workload of another namespace that has yet to move to the same nodes, and may then not fit.
@@ -46,11 +48,13 @@ type Result struct {
 
 // Failure explains why no node fits a new Pod.
 type Failure struct {
-	Cause   *Cause
-	Blame   Blame
-	Reason  *placement.Reason
-	Pod     *corev1.Pod // as the scheduler sees it
-	Trigger Trigger     // of the restart that fails
+	Cause  *Cause
+	Blame  Blame
+	Reason *placement.Reason
+	// ReasonWithoutClass is why the Pod would find no node without its class. It may be set only for BlameOther.
+	ReasonWithoutClass *placement.Reason
+	Pod                *corev1.Pod // as the scheduler sees it
+	Trigger            Trigger     // of the restart that fails
 	// Unplaced counts the Pods of the workload that find no node even if all its old ones are deleted first.
 	Unplaced int
 	// FullForNow is true if the Pod would fit once Pods that do not restart have freed their resources.
