@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -50,8 +51,8 @@ func TestTwin_DaemonSetHasTheNodesOfItsTwinWithinItsClass(t *testing.T) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			random, mode := rand.New(rand.NewPCG(seed, uint64(i))), []string{"deny", "warn", "audit"}[i%3]
 			b := &twinBatch{Platform: cluster, deployer: tools[i%len(tools)], governed: fmt.Sprint(mode, "-", i), plain: fmt.Sprint("plain-", i)}
-			must(t, cluster.ControlPlane.CreateNamespace(t.Context(), b.governed, map[string]string{policy.EnforceLabel: mode, policy.InjectLabel: "true"}))
-			must(t, cluster.ControlPlane.CreateNamespace(t.Context(), b.plain, nil))
+			objects.Must(t, cluster.ControlPlane.CreateNamespace(t.Context(), b.governed, map[string]string{policy.EnforceLabel: mode, policy.InjectLabel: "true"}))
+			objects.Must(t, cluster.ControlPlane.CreateNamespace(t.Context(), b.plain, nil))
 			for n := range size {
 				first := twinManifest{class: []string{"a", "b", "ab", "b-or-c"}[n%4], classInTemplate: random.IntN(2) == 0}
 				b.sequences = append(b.sequences, &twinSequence{name: fmt.Sprintf("agent-%02d", n), manifest: first})
@@ -59,8 +60,8 @@ func TestTwin_DaemonSetHasTheNodesOfItsTwinWithinItsClass(t *testing.T) {
 			for range steps {
 				write := b.step(t, random)
 				var governed, plain appsv1.DaemonSetList // sorted by name
-				must(t, cluster.Client.List(t.Context(), &governed, client.InNamespace(b.governed)))
-				must(t, cluster.Client.List(t.Context(), &plain, client.InNamespace(b.plain)))
+				objects.Must(t, cluster.Client.List(t.Context(), &governed, client.InNamespace(b.governed)))
+				objects.Must(t, cluster.Client.List(t.Context(), &plain, client.InNamespace(b.plain)))
 				for n, s := range b.sequences {
 					outcomes[s.check(t, twinState{write, &governed.Items[n], &plain.Items[n]})]++
 				}
@@ -81,15 +82,15 @@ func TestTwin_DaemonSetHasTheNodesOfItsTwinWithinItsClass(t *testing.T) {
 func startTwinCluster(t *testing.T) *platform.Platform {
 	t.Helper()
 	plane, err := controlplane.Start(t.Context(), controlplane.Options{Components: controlplane.APIOnly()})
-	must(t, err)
-	t.Cleanup(func() { must(t, plane.Stop()) })
+	objects.Must(t, err)
+	t.Cleanup(func() { objects.Must(t, plane.Stop()) })
 	cluster, err := platform.Install(t.Context(), plane, platform.Options{})
-	must(t, err)
+	objects.Must(t, err)
 	for name, class := range twinClasses {
 		if name != "" {
 			var object v1alpha1.AffinityClass
-			must(t, yaml.Unmarshal(fmt.Appendf(nil, "{metadata: {name: %s}, spec: {%s}}", name, class.spec), &object))
-			must(t, cluster.Client.Create(t.Context(), &object))
+			objects.Must(t, yaml.Unmarshal(fmt.Appendf(nil, "{metadata: {name: %s}, spec: {%s}}", name, class.spec), &object))
+			objects.Must(t, cluster.Client.Create(t.Context(), &object))
 		}
 	}
 	return cluster

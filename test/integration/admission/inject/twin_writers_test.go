@@ -17,6 +17,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -166,9 +167,9 @@ func (b *twinBatch) deploy(t *testing.T) twinWrite {
 		return write
 	}
 	chart := t.TempDir()
-	must(t, os.Mkdir(filepath.Join(chart, "templates"), 0o700))
-	must(t, os.WriteFile(filepath.Join(chart, "Chart.yaml"), []byte("{apiVersion: v2, name: twins, version: 1.0.0}"), 0o600))
-	must(t, os.WriteFile(filepath.Join(chart, "templates", "all.yaml"), []byte(b.manifests()), 0o600))
+	objects.Must(t, os.Mkdir(filepath.Join(chart, "templates"), 0o700))
+	objects.Must(t, os.WriteFile(filepath.Join(chart, "Chart.yaml"), []byte("{apiVersion: v2, name: twins, version: 1.0.0}"), 0o600))
+	objects.Must(t, os.WriteFile(filepath.Join(chart, "templates", "all.yaml"), []byte(b.manifests()), 0o600))
 	return b.helm(t, "upgrade --install --disable-openapi-validation twins "+chart)
 }
 
@@ -188,11 +189,11 @@ func (b *twinBatch) undo(t *testing.T, step int) twinWrite {
 		for _, set := range []*appsv1.DaemonSet{s.history[step].governed, s.history[step].plain} {
 			template := map[string]any{"$patch": "replace", "metadata": set.Spec.Template.ObjectMeta, "spec": set.Spec.Template.Spec}
 			patch, err := json.Marshal(map[string]any{"spec": map[string]any{"template": template}})
-			must(t, err)
+			objects.Must(t, err)
 			revision := &appsv1.ControllerRevision{Revision: int64(step + 1), Data: runtime.RawExtension{Raw: patch}}
 			revision.Namespace, revision.Name, revision.Labels = set.Namespace, fmt.Sprint(set.Name, "-", step), set.Spec.Template.Labels
 			revision.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("DaemonSet"))}
-			must(t, client.IgnoreAlreadyExists(b.Client.Create(t.Context(), revision)))
+			objects.Must(t, client.IgnoreAlreadyExists(b.Client.Create(t.Context(), revision)))
 		}
 	}
 	return b.run(t, "kubectl", fmt.Sprint("rollout undo -f - --to-revision=", step+1))
@@ -205,7 +206,7 @@ func (b *twinBatch) run(t *testing.T, program, args string) twinWrite {
 	if !filepath.IsAbs(program) {
 		path, err = controlplane.Binary(program)
 	}
-	must(t, err)
+	objects.Must(t, err)
 	command := exec.CommandContext(t.Context(), path, strings.Fields(args)...)
 	command.Env = []string{"HOME=" + b.ControlPlane.Dir(), "KUBECONFIG=" + b.ControlPlane.Kubeconfig()}
 	command.Stdin = strings.NewReader(b.manifests())
@@ -214,11 +215,4 @@ func (b *twinBatch) run(t *testing.T, program, args string) twinWrite {
 		t.Fatalf("%s %s: %v\n%s", program, args, err, out)
 	}
 	return twinWrite{command: program + " " + args, output: string(out)}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // This file finds out by experiment why Pods are Pending.
@@ -60,12 +61,12 @@ func (c *cluster) isDownInWrongClass(n *namespace, w *workload) bool {
 		return false
 	}
 	var classes v1alpha1.AffinityClassList
-	must(c.t, c.api.List(c.t.Context(), &classes))
+	objects.Must(c.t, c.api.List(c.t.Context(), &classes))
 	control := *c
 	control.namespaces = nil
 	for i := range classes.Items {
 		compiled, err := affinityclass.Compile(&classes.Items[i])
-		must(c.t, err)
+		objects.Must(c.t, err)
 		copied := c.copyWorkload(n, w)
 		_, spec := templateOf(copied.workloads[0].object)
 		pod := &corev1.Pod{Spec: *spec}
@@ -106,7 +107,7 @@ func (c *cluster) copyWithoutClass(n *namespace, w *workload) *namespace {
 		class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: name}}
 		c.refresh(class)
 		compiled, err := affinityclass.Compile(class)
-		must(c.t, err)
+		objects.Must(c.t, err)
 		if len(compiled.Check(affinityclass.ConstraintsOf(spec))) > 0 {
 			continue
 		}

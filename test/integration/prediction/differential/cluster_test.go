@@ -21,6 +21,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -60,13 +61,6 @@ type cluster struct {
 	counts      map[string]int    // of the scenarios' results
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // unusedControllers turns off controllers that react to every node, namespace or Pod, and do not affect placement.
 const unusedControllers = "-ttl,-root-ca-cert-publisher,-endpoint,-endpointslice"
 
@@ -86,8 +80,8 @@ func startCluster(t *testing.T, resourceTolerations bool) *cluster {
 	}
 	c := &cluster{t: t, cp: controlplane.ForTest(t, controlplane.Options{Flags: flags})}
 	p, err := platform.Prepare(t.Context(), c.cp)
-	must(t, err)
-	must(t, p.Serve(t.Context(), platform.Options{}))
+	objects.Must(t, err)
+	objects.Must(t, p.Serve(t.Context(), platform.Options{}))
 	c.api, c.platform, c.programs = p.Client, p, linkPrograms(t)
 	c.kubeconfigs, c.counts = map[string]string{admin: c.cp.Kubeconfig()}, map[string]int{}
 	return c
@@ -99,9 +93,9 @@ func newCluster(t *testing.T, g generator, namespaces int, resourceTolerations b
 	t.Helper()
 	c := startCluster(t, resourceTolerations)
 	c.denials = newDenialLog(t, c.platform)
-	must(t, c.platform.Webhooks(t.Context(), c.denials.url))
+	objects.Must(t, c.platform.Webhooks(t.Context(), c.denials.url))
 	c.nodes = g.nodes()
-	must(t, c.cp.AddNodes(t.Context(), c.nodes))
+	objects.Must(t, c.cp.AddNodes(t.Context(), c.nodes))
 	c.create(sharedPolicy()...)
 	for i := range namespaces {
 		c.namespaces = append(c.namespaces, g.namespace(fmt.Sprintf("n%d", i)))
@@ -128,7 +122,7 @@ func (c *cluster) runNamespaces() {
 	}
 	harness.Holds(t, "the claims are bound", func() bool {
 		var claims corev1.PersistentVolumeClaimList
-		must(t, c.api.List(t.Context(), &claims))
+		objects.Must(t, c.api.List(t.Context(), &claims))
 		return !slices.ContainsFunc(claims.Items, func(claim corev1.PersistentVolumeClaim) bool { return claim.Status.Phase != corev1.ClaimBound })
 	})
 	for _, w := range c.workloads() {
@@ -140,10 +134,10 @@ func (c *cluster) runNamespaces() {
 	}
 }
 
-func (c *cluster) create(objects ...client.Object) {
+func (c *cluster) create(all ...client.Object) {
 	c.t.Helper()
-	for _, object := range objects {
-		must(c.t, c.api.Create(c.t.Context(), object))
+	for _, object := range all {
+		objects.Must(c.t, c.api.Create(c.t.Context(), object))
 	}
 }
 
@@ -159,14 +153,14 @@ func (c *cluster) refresh(object client.Object) {
 	c.t.Helper()
 	key := client.ObjectKeyFromObject(object)
 	reflect.ValueOf(object).Elem().SetZero() // decoding would keep the fields that the stored version lacks
-	must(c.t, c.api.Get(c.t.Context(), key, object))
+	objects.Must(c.t, c.api.Get(c.t.Context(), key, object))
 }
 
 // apply makes a change.
 func (c *cluster) apply(change change) {
 	c.t.Helper()
 	for _, e := range change.edits {
-		must(c.t, retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+		objects.Must(c.t, retry.RetryOnConflict(retry.DefaultBackoff, func() error {
 			c.refresh(e.object)
 			e.apply()
 			return c.api.Update(c.t.Context(), e.object)
@@ -177,8 +171,8 @@ func (c *cluster) apply(change change) {
 // clearServerCaches restarts the server, which would otherwise use an owner's old class for some seconds.
 func (c *cluster) clearServerCaches() {
 	c.t.Helper()
-	must(c.t, c.cp.Kill(platform.Server))
-	must(c.t, c.cp.Restart(c.t.Context(), platform.Server))
+	objects.Must(c.t, c.cp.Kill(platform.Server))
+	objects.Must(c.t, c.cp.Restart(c.t.Context(), platform.Server))
 }
 
 var removeGates = client.RawPatch(types.MergePatchType, []byte(`{"spec":{"schedulingGates":null}}`))
@@ -197,7 +191,7 @@ func (c *cluster) queueBarePods() {
 			continue
 		}
 		pod := template.DeepCopy()
-		must(c.t, client.IgnoreNotFound(c.api.Delete(c.t.Context(), pod)))
+		objects.Must(c.t, client.IgnoreNotFound(c.api.Delete(c.t.Context(), pod)))
 		err := c.api.Create(c.t.Context(), pod)
 		if err == nil {
 			err = c.api.Patch(c.t.Context(), pod, removeGates, client.DryRunAll)
@@ -205,7 +199,7 @@ func (c *cluster) queueBarePods() {
 		if w.now = (outcome{kind: gated}); isDenial(err) {
 			w.now = outcome{kind: denied, detail: err.Error(), cause: byPolicy}
 		} else {
-			must(c.t, err)
+			objects.Must(c.t, err)
 		}
 	}
 }
@@ -215,10 +209,10 @@ func (c *cluster) recreatePods() {
 	c.t.Helper()
 	ctx := c.t.Context()
 	var pods corev1.PodList
-	must(c.t, c.api.List(ctx, &pods, client.HasLabels{workloadKey}))
+	objects.Must(c.t, c.api.List(ctx, &pods, client.HasLabels{workloadKey}))
 	for i := range pods.Items {
 		if pod := &pods.Items[i]; len(pod.OwnerReferences) > 0 {
-			must(c.t, client.IgnoreNotFound(c.api.Delete(ctx, pod, client.Preconditions{UID: &pod.UID})))
+			objects.Must(c.t, client.IgnoreNotFound(c.api.Delete(ctx, pod, client.Preconditions{UID: &pod.UID})))
 		}
 	}
 	c.denials.messages.Clear()
@@ -227,16 +221,16 @@ func (c *cluster) recreatePods() {
 	// the status is written, because the server may change the template of an updated workload.
 	wake := client.RawPatch(types.MergePatchType, []byte(`{"status":{"observedGeneration":0}}`))
 	var sets appsv1.ReplicaSetList
-	must(c.t, c.api.List(ctx, &sets))
+	objects.Must(c.t, c.api.List(ctx, &sets))
 	for i := range sets.Items {
-		must(c.t, c.api.Status().Patch(ctx, &sets.Items[i], wake))
+		objects.Must(c.t, c.api.Status().Patch(ctx, &sets.Items[i], wake))
 	}
 	for _, w := range c.workloads() {
 		switch object := w.object.DeepCopyObject().(type) {
 		case *appsv1.StatefulSet, *appsv1.DaemonSet:
-			must(c.t, c.api.Status().Patch(ctx, object.(client.Object), wake))
+			objects.Must(c.t, c.api.Status().Patch(ctx, object.(client.Object), wake))
 		case *batchv1.Job:
-			must(c.t, c.api.Patch(ctx, object, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{"example.com/woken":%q}}}`, pods.ResourceVersion))))
+			objects.Must(c.t, c.api.Patch(ctx, object, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{"example.com/woken":%q}}}`, pods.ResourceVersion))))
 		}
 	}
 	c.settle()
@@ -269,7 +263,7 @@ func (c *cluster) awaitScheduler() {
 	probe.Spec.Containers = []corev1.Container{{Name: "main", Image: "example.com/app:1"}}
 	c.create(probe)
 	harness.Holds(c.t, "the probe Pod is scheduled", func() bool { c.refresh(probe); return probe.Spec.NodeName != "" })
-	must(c.t, c.api.Delete(c.t.Context(), probe, client.GracePeriodSeconds(0)))
+	objects.Must(c.t, c.api.Delete(c.t.Context(), probe, client.GracePeriodSeconds(0)))
 }
 
 // observe sets the outcome of each workload, and returns their kinds. The error names a workload that
@@ -277,7 +271,7 @@ func (c *cluster) awaitScheduler() {
 func (c *cluster) observe() (kinds map[*workload]string, unsettled error) {
 	c.t.Helper()
 	var list corev1.PodList
-	must(c.t, c.api.List(c.t.Context(), &list, client.HasLabels{workloadKey}))
+	objects.Must(c.t, c.api.List(c.t.Context(), &list, client.HasLabels{workloadKey}))
 	pods := map[string][]*corev1.Pod{}
 	for i := range list.Items {
 		if pod := &list.Items[i]; pod.DeletionTimestamp == nil {

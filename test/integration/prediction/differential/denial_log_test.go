@@ -18,6 +18,7 @@ import (
 	admissionv1 "k8s.io/api/admission/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -31,11 +32,11 @@ type denialLog struct {
 func newDenialLog(t *testing.T, p *platform.Platform) *denialLog {
 	t.Helper()
 	target, err := url.Parse(p.URL)
-	must(t, err)
+	objects.Must(t, err)
 	pair, err := p.ControlPlane.CA().IssueServing("127.0.0.1", "loopback."+platform.Namespace+".svc")
-	must(t, err)
+	objects.Must(t, err)
 	certificate, err := tls.X509KeyPair(pair.Cert, pair.Key)
-	must(t, err)
+	objects.Must(t, err)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(p.ControlPlane.CA().CertPEM())
 	proxy := httputil.NewSingleHostReverseProxy(target)

@@ -26,6 +26,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 func TestPredictions_MatchReality(t *testing.T) {
@@ -146,7 +147,7 @@ func (c *cluster) describe(n *namespace, w *workload) string {
 	fmt.Fprintf(&text, "\nnamespace: %v %v\n", n.object.Labels, n.object.Annotations)
 	write := func(name string, value any) {
 		encoded, err := json.Marshal(value)
-		must(c.t, err)
+		objects.Must(c.t, err)
 		fmt.Fprintf(&text, "%s: %s\n", name, encoded)
 	}
 	for _, class := range n.classes {

@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // This file finds the harm that an action does to the workloads of all namespaces.
@@ -58,12 +59,12 @@ type podHistory struct {
 func (c *cluster) watchPods(action func()) podHistory {
 	c.t.Helper()
 	config, err := c.cp.RESTConfig()
-	must(c.t, err)
+	objects.Must(c.t, err)
 	pods := corev1client.NewForConfigOrDie(config).Pods(metav1.NamespaceAll)
 	list, err := pods.List(c.t.Context(), metav1.ListOptions{})
-	must(c.t, err)
+	objects.Must(c.t, err)
 	watcher, err := watchtools.NewRetryWatcherWithContext(c.t.Context(), list.ResourceVersion, &cache.ListWatch{WatchFuncWithContext: pods.Watch})
-	must(c.t, err)
+	objects.Must(c.t, err)
 	defer watcher.Stop()
 
 	// Events arrive in order, so the history is complete when a Pod that is created after the action appears.
@@ -84,7 +85,7 @@ func (c *cluster) watchPods(action func()) podHistory {
 	marker := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceDefault, Name: markerName}, Spec: probeDeployment().Spec.Template.Spec}
 	marker.Spec.SchedulerName = "none"
 	c.create(marker)
-	must(c.t, c.api.Delete(c.t.Context(), marker))
+	objects.Must(c.t, c.api.Delete(c.t.Context(), marker))
 	if !<-complete {
 		c.t.Fatal("the watch of the Pods ended early")
 	}
@@ -157,7 +158,7 @@ func (c *cluster) readInventory() inventory {
 		namespaces   corev1.NamespaceList
 	)
 	for _, list := range []client.ObjectList{&deployments, &statefulSets, &daemonSets, &jobs, &nodes, &namespaces} {
-		must(c.t, c.api.List(c.t.Context(), list))
+		objects.Must(c.t, c.api.List(c.t.Context(), list))
 	}
 	in := inventory{map[objectName]int{}, map[objectName]string{}, sets.New[objectName](), sets.New[objectName](), map[string]corev1.Node{}}
 	defaults := map[string]string{}
@@ -172,7 +173,7 @@ func (c *cluster) readInventory() inventory {
 	}
 	scale := func(value *intstr.IntOrString, total int32, roundUp bool) int32 {
 		scaled, err := intstr.GetScaledValueFromIntOrPercent(value, int(total), roundUp)
-		must(c.t, err)
+		objects.Must(c.t, err)
 		return int32(scaled)
 	}
 	for _, d := range deployments.Items {

@@ -8,6 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // This file stands in for a CSI driver, and for the kubelet of the Pods with the label unmanagedKey. KWOK
@@ -20,7 +22,7 @@ func mergePatch(text string) client.Patch { return client.RawPatch(types.MergePa
 func (c *cluster) enableAttachment(node string) {
 	c.t.Helper()
 	patch := mergePatch(`{"metadata":{"annotations":{"volumes.kubernetes.io/controller-managed-attach-detach":"true"}}}`)
-	must(c.t, c.api.Patch(c.t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node}}, patch))
+	objects.Must(c.t, c.api.Patch(c.t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node}}, patch))
 }
 
 // startPods starts the scheduled Pods whose disks are attached. It returns the Multi-Attach error of each Pod
@@ -57,13 +59,13 @@ type attachment struct{ volume, node string }
 func (c *cluster) attachDisks() map[attachment]bool {
 	c.t.Helper()
 	var list storagev1.VolumeAttachmentList
-	must(c.t, c.api.List(c.t.Context(), &list))
+	objects.Must(c.t, c.api.List(c.t.Context(), &list))
 	attached := map[attachment]bool{}
 	for i := range list.Items {
 		item := &list.Items[i]
 		attached[attachment{*item.Spec.Source.PersistentVolumeName, item.Spec.NodeName}] = true
 		if !item.Status.Attached {
-			must(c.t, client.IgnoreNotFound(c.api.Status().Patch(c.t.Context(), item, mergePatch(`{"status":{"attached":true}}`))))
+			objects.Must(c.t, client.IgnoreNotFound(c.api.Status().Patch(c.t.Context(), item, mergePatch(`{"status":{"attached":true}}`))))
 		}
 	}
 	return attached
@@ -100,7 +102,7 @@ const multiAttach = "Multi-Attach error: "
 func (c *cluster) multiAttachError(pod *corev1.Pod) string {
 	c.t.Helper()
 	var events corev1.EventList
-	must(c.t, c.api.List(c.t.Context(), &events, client.InNamespace(pod.Namespace), client.MatchingFields{"reason": "FailedAttachVolume"}))
+	objects.Must(c.t, c.api.List(c.t.Context(), &events, client.InNamespace(pod.Namespace), client.MatchingFields{"reason": "FailedAttachVolume"}))
 	for _, event := range events.Items {
 		if workloadName.FindString(event.InvolvedObject.Name) == workloadName.FindString(pod.Name) {
 			return multiAttach + event.Message

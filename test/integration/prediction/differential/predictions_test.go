@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // This file reads what affinityctl predicts from its JSON output. It imports none of the report types,
@@ -114,19 +116,19 @@ func (c *cluster) predict(n *namespace, change change) prediction {
 // manifest returns the objects as they will be after the change.
 func (c *cluster) manifest(change change) []byte {
 	c.t.Helper()
-	var objects []client.Object
+	var edited []client.Object
 	for _, e := range change.edits {
-		if !slices.Contains(objects, e.object) {
+		if !slices.Contains(edited, e.object) {
 			c.refresh(e.object)
-			objects = append(objects, e.object)
+			edited = append(edited, e.object)
 		}
 		e.apply()
 		kind, err := c.api.GroupVersionKindFor(e.object)
-		must(c.t, err)
+		objects.Must(c.t, err)
 		e.object.GetObjectKind().SetGroupVersionKind(kind)
 	}
-	text, err := json.Marshal(map[string]any{"apiVersion": "v1", "kind": "List", "items": objects})
-	must(c.t, err)
+	text, err := json.Marshal(map[string]any{"apiVersion": "v1", "kind": "List", "items": edited})
+	objects.Must(c.t, err)
 	return text
 }
 

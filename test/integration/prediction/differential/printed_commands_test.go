@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // This file collects the commands that affinityctl prints, and pastes them into a shell.
@@ -47,7 +48,7 @@ func (c *cluster) addUsers(all []*scenario) {
 	}
 	for _, user := range []string{developer, operator} {
 		path, err := c.platform.Kubeconfig(user, user)
-		must(c.t, err)
+		objects.Must(c.t, err)
 		c.kubeconfigs[user] = path
 	}
 }
@@ -58,10 +59,10 @@ func linkPrograms(t *testing.T) string {
 	dir := t.TempDir()
 	for name, override := range map[string]string{"kubectl": "", "affinityctl": os.Getenv("AFFINITYCLASS_TEST_CLI")} {
 		path, err := controlplane.Binary(name)
-		must(t, err)
+		objects.Must(t, err)
 		path, err = filepath.Abs(cmp.Or(override, path))
-		must(t, err)
-		must(t, os.Symlink(path, filepath.Join(dir, name)))
+		objects.Must(t, err)
+		objects.Must(t, os.Symlink(path, filepath.Join(dir, name)))
 	}
 	return dir
 }
@@ -108,7 +109,7 @@ func (c *cluster) ask(s *scenario, user string, report any, args ...string) (fai
 		return true
 	}
 	if report != nil {
-		must(c.t, json.Unmarshal([]byte(result.stdout), report))
+		objects.Must(c.t, json.Unmarshal([]byte(result.stdout), report))
 	}
 	c.counts["reports for the "+user]++
 	s.collectCommands(tree, user, args[0]+" for the "+user)

@@ -11,6 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // This file writes the files of a scenario, and applies them with kubectl.
@@ -36,12 +38,12 @@ func (c *cluster) kubectl(args string) string {
 	return result.stdout
 }
 
-func toYAML(t *testing.T, objects []*unstructured.Unstructured) string {
+func toYAML(t *testing.T, list []*unstructured.Unstructured) string {
 	t.Helper()
 	var documents []string
-	for _, object := range objects {
+	for _, object := range list {
 		text, err := yaml.Marshal(object)
-		must(t, err)
+		objects.Must(t, err)
 		documents = append(documents, string(text))
 	}
 	return strings.Join(documents, "---\n")
@@ -50,7 +52,7 @@ func toYAML(t *testing.T, objects []*unstructured.Unstructured) string {
 func (c *cluster) writeFile(name, text string) string {
 	c.t.Helper()
 	path := filepath.Join(c.cp.Dir(), name)
-	must(c.t, os.WriteFile(path, []byte(text), 0o600))
+	objects.Must(c.t, os.WriteFile(path, []byte(text), 0o600))
 	return path
 }
 
@@ -73,13 +75,13 @@ func (c *cluster) createObjects(all []*scenario, selected func(*unstructured.Uns
 			}
 		}
 	}
-	for apply, objects := range byApply {
-		c.kubectl(apply + " -f " + c.writeFile("before.yaml", toYAML(c.t, objects)))
+	for apply, list := range byApply {
+		c.kubectl(apply + " -f " + c.writeFile("before.yaml", toYAML(c.t, list)))
 	}
 	for _, s := range all {
 		for _, e := range s.handEdits {
 			if selected(e.object) {
-				must(c.t, c.api.Patch(c.t.Context(), e.object.DeepCopy(), client.RawPatch(types.StrategicMergePatchType, []byte(e.patch)), client.FieldOwner("kubectl-patch")))
+				objects.Must(c.t, c.api.Patch(c.t.Context(), e.object.DeepCopy(), client.RawPatch(types.StrategicMergePatchType, []byte(e.patch)), client.FieldOwner("kubectl-patch")))
 			}
 		}
 	}

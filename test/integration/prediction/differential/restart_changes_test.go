@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // This file generates changes to workloads and to Nodes.
@@ -37,7 +38,7 @@ func (b *scenarioBuilder) changeWorkloads() {
 func (b *scenarioBuilder) changeWorkload(old *unstructured.Unstructured) *unstructured.Unstructured {
 	changed := old.DeepCopy()
 	set := func(object *unstructured.Unstructured, value any, path ...string) {
-		must(b.t, unstructured.SetNestedField(object.Object, value, path...))
+		objects.Must(b.t, unstructured.SetNestedField(object.Object, value, path...))
 	}
 	replicas, _, _ := unstructured.NestedInt64(old.Object, "spec", "replicas")
 	class := []string{"metadata", "annotations", policy.ClassAnnotation}

@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // This file restarts the workloads of scenarios on a real control plane, and observes their Pods.
@@ -59,28 +60,28 @@ func newRestarted(object *unstructured.Unstructured) *restarted {
 
 func (c *cluster) applyObject(object *unstructured.Unstructured) {
 	c.t.Helper()
-	must(c.t, c.api.Apply(c.t.Context(), client.ApplyConfigurationFromUnstructured(object.DeepCopy()), client.FieldOwner("test"), client.ForceOwnership))
+	objects.Must(c.t, c.api.Apply(c.t.Context(), client.ApplyConfigurationFromUnstructured(object.DeepCopy()), client.FieldOwner("test"), client.ForceOwnership))
 }
 
 func (c *cluster) patch(object *unstructured.Unstructured, patch string) {
 	c.t.Helper()
-	must(c.t, c.api.Patch(c.t.Context(), object.DeepCopy(), mergePatch(patch)))
+	objects.Must(c.t, c.api.Patch(c.t.Context(), object.DeepCopy(), mergePatch(patch)))
 }
 
 // setUp creates the objects of the scenarios. The Pods without a controller come before the workloads.
 func (c *cluster) setUp(all []*scenario) {
 	c.t.Helper()
 	var nodes []controlplane.NodeSpec
-	var objects []*unstructured.Unstructured
+	var initial []*unstructured.Unstructured
 	for _, s := range all {
-		nodes, objects = append(nodes, s.nodeSpecs...), append(objects, s.before...)
+		nodes, initial = append(nodes, s.nodeSpecs...), append(initial, s.before...)
 	}
 	if s := all[0]; s.settings != nil {
 		c.installSettings(s, s.settings.before)
 	} else {
-		must(c.t, c.platform.Webhooks(c.t.Context(), c.platform.URL))
+		objects.Must(c.t, c.platform.Webhooks(c.t.Context(), c.platform.URL))
 	}
-	must(c.t, c.cp.AddNodes(c.t.Context(), nodes))
+	objects.Must(c.t, c.cp.AddNodes(c.t.Context(), nodes))
 	for _, s := range all {
 		if slices.ContainsFunc(s.before, hasKind("CSIDriver")) {
 			for _, node := range s.nodeSpecs {
@@ -94,7 +95,7 @@ func (c *cluster) setUp(all []*scenario) {
 	c.createObjects(all, isNamespace)
 	c.createObjects(all, func(o *unstructured.Unstructured) bool { return o.GetNamespace() != "" && !isWorkload(o) })
 	c.clearServerCaches()
-	for _, object := range objects {
+	for _, object := range initial {
 		if object.GetKind() == "Namespace" {
 			harness.Eventually(c.t, func() error {
 				return c.api.Get(c.t.Context(), client.ObjectKey{Namespace: object.GetName(), Name: "default"}, &corev1.ServiceAccount{})
@@ -143,7 +144,7 @@ func (c *cluster) recordTemplates(all []*scenario) {
 func (c *cluster) storedTemplate(w *restarted) any {
 	c.t.Helper()
 	stored := w.object.DeepCopy()
-	must(c.t, c.api.Get(c.t.Context(), client.ObjectKeyFromObject(stored), stored))
+	objects.Must(c.t, c.api.Get(c.t.Context(), client.ObjectKeyFromObject(stored), stored))
 	template, _, _ := unstructured.NestedFieldNoCopy(stored.Object, "spec", "template")
 	return template
 }
@@ -176,7 +177,7 @@ func (c *cluster) dropBroken(all []*scenario) {
 			}
 			c.counts["workloads that were deleted, because they failed before the change"]++
 			dropped = append(dropped, w)
-			must(c.t, c.api.Delete(c.t.Context(), w.object.DeepCopy(), client.PropagationPolicy(metav1.DeletePropagationForeground)))
+			objects.Must(c.t, c.api.Delete(c.t.Context(), w.object.DeepCopy(), client.PropagationPolicy(metav1.DeletePropagationForeground)))
 			s.change = slices.DeleteFunc(s.change, func(o *unstructured.Unstructured) bool { return o.GetName() == w.object.GetName() })
 			s.changeText = toYAML(c.t, s.change)
 		}
@@ -287,7 +288,7 @@ func (c *cluster) stop(w *restarted) {
 	c.t.Helper()
 	switch w.object.GetKind() {
 	case "CronJob":
-		must(c.t, c.api.Delete(c.t.Context(), w.running, client.PropagationPolicy(metav1.DeletePropagationBackground)))
+		objects.Must(c.t, c.api.Delete(c.t.Context(), w.running, client.PropagationPolicy(metav1.DeletePropagationBackground)))
 	case "Job":
 		c.patch(w.object, `{"spec":{"suspend":true}}`)
 	default:
@@ -304,7 +305,7 @@ func (c *cluster) start(w *restarted) {
 		spec, _, _ := unstructured.NestedMap(w.object.Object, "spec", "jobTemplate", "spec")
 		spec["parallelism"] = int64(1)
 		owner := w.object.DeepCopy()
-		must(c.t, c.api.Get(c.t.Context(), client.ObjectKeyFromObject(owner), owner))
+		objects.Must(c.t, c.api.Get(c.t.Context(), client.ObjectKeyFromObject(owner), owner))
 		w.running = &unstructured.Unstructured{Object: map[string]any{"apiVersion": "batch/v1", "kind": "Job", "spec": spec}}
 		w.running.SetNamespace(owner.GetNamespace())
 		w.running.SetName(owner.GetName() + "-manual")
@@ -334,7 +335,7 @@ func (c *cluster) awaitControllers() {
 	c.t.Helper()
 	for _, replicas := range []int32{1, 0} {
 		probe := probeDeployment()
-		must(c.t, c.api.Patch(c.t.Context(), probe, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, replicas))))
+		objects.Must(c.t, c.api.Patch(c.t.Context(), probe, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, replicas))))
 		harness.Holds(c.t, "the probe is scaled", func() bool {
 			c.refresh(probe)
 			return probe.Status.ObservedGeneration == probe.Generation && probe.Status.Replicas == replicas && probe.Status.AvailableReplicas == replicas
@@ -354,7 +355,7 @@ func (c *cluster) awaitRest(workloads []*restarted) {
 	for deadline := time.Now().Add(10 * time.Minute); ; {
 		c.awaitControllers()
 		var pods corev1.PodList
-		must(c.t, c.api.List(c.t.Context(), &pods))
+		objects.Must(c.t, c.api.List(c.t.Context(), &pods))
 		stalled := c.startPods(pods.Items)
 		state, busy := describePods(pods.Items, stalled)
 		if unchanged++; state != last || busy != "" {
@@ -409,7 +410,7 @@ func describePods(pods []corev1.Pod, stalled map[types.UID]string) (state, busy 
 func (c *cluster) observeRestart(w *restarted, pods []corev1.Pod, stalled map[types.UID]string) (explained bool) {
 	c.t.Helper()
 	stored := w.running.DeepCopy()
-	must(c.t, c.api.Get(c.t.Context(), client.ObjectKeyFromObject(stored), stored))
+	objects.Must(c.t, c.api.Get(c.t.Context(), client.ObjectKeyFromObject(stored), stored))
 	number := func(path ...string) int64 { n, _, _ := unstructured.NestedInt64(stored.Object, path...); return n }
 	selector, _, _ := unstructured.NestedStringMap(stored.Object, "spec", "selector", "matchLabels")
 	scheduled := int64(0)
@@ -445,9 +446,9 @@ func (c *cluster) wake(workload *unstructured.Unstructured, selector map[string]
 	c.t.Helper()
 	touch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"labels":{"example.com/woken":"%d"}}}`, time.Now().UnixNano()))
 	var sets appsv1.ReplicaSetList
-	must(c.t, c.api.List(c.t.Context(), &sets, client.InNamespace(workload.GetNamespace()), client.MatchingLabels(selector)))
+	objects.Must(c.t, c.api.List(c.t.Context(), &sets, client.InNamespace(workload.GetNamespace()), client.MatchingLabels(selector)))
 	for i := range sets.Items {
-		must(c.t, client.IgnoreNotFound(c.api.Patch(c.t.Context(), &sets.Items[i], touch)))
+		objects.Must(c.t, client.IgnoreNotFound(c.api.Patch(c.t.Context(), &sets.Items[i], touch)))
 	}
 }
 
@@ -455,7 +456,7 @@ func (c *cluster) wake(workload *unstructured.Unstructured, selector map[string]
 func (c *cluster) preemptions() map[types.UID]string {
 	c.t.Helper()
 	var events corev1.EventList
-	must(c.t, c.api.List(c.t.Context(), &events, client.MatchingFields{"reason": "Preempted"}))
+	objects.Must(c.t, c.api.List(c.t.Context(), &events, client.MatchingFields{"reason": "Preempted"}))
 	found := map[types.UID]string{}
 	for i := range events.Items {
 		found[events.Items[i].InvolvedObject.UID] = events.Items[i].Namespace

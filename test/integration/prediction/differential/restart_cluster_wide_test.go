@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -161,7 +162,7 @@ func (c *cluster) installSettings(s *scenario, wanted clusterSettings) {
 	if wanted.reservesNodes {
 		values = append(values, platform.ReservedNodes()...)
 	}
-	must(c.t, c.platform.Upgrade(c.t.Context(), platform.Options{Values: values}))
+	objects.Must(c.t, c.platform.Upgrade(c.t.Context(), platform.Options{Values: values}))
 
 	harness.Holds(c.t, "the server has published its settings", func() bool {
 		stored := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespacePublic, Name: "affinity-webhook-settings"}}

@@ -23,6 +23,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // This file generates scenarios in which workloads move onto small nodes that others use too.
@@ -137,22 +138,22 @@ func removeEmptyFields(value any) {
 	}
 }
 
-func (b *scenarioBuilder) add(objects ...client.Object) {
-	for _, object := range objects {
+func (b *scenarioBuilder) add(added ...client.Object) {
+	for _, object := range added {
 		b.before = append(b.before, b.toUnstructured(object))
 	}
 }
 
 func (b *scenarioBuilder) toUnstructured(object client.Object) *unstructured.Unstructured {
 	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(object)
-	must(b.t, err)
+	objects.Must(b.t, err)
 	delete(content, "status")
 	removeEmptyFields(content)
 	kind, err := apiutil.GVKForObject(object, scheme.Scheme)
 	if _, isClass := object.(*v1alpha1.AffinityClass); isClass {
 		kind, err = v1alpha1.GroupVersion.WithKind("AffinityClass"), nil
 	}
-	must(b.t, err)
+	objects.Must(b.t, err)
 	converted := &unstructured.Unstructured{Object: content}
 	converted.SetGroupVersionKind(kind)
 	return converted

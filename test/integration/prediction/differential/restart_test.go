@@ -24,6 +24,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // This file compares the predictions for a change with what a restart of the workloads does.
@@ -168,7 +169,7 @@ func readScenario(t *testing.T, dir string) *scenario {
 	t.Helper()
 	change := filepath.Join(dir, "change.yaml")
 	text, err := os.ReadFile(change)
-	must(t, err)
+	objects.Must(t, err)
 	s := &scenario{name: filepath.Base(dir), change: readObjects(t, change), changeText: string(text), apply: serverSideApply, editor: developer}
 	for _, object := range readObjects(t, filepath.Join(dir, "before.yaml")) {
 		if object.GetKind() != "Node" {
@@ -176,26 +177,26 @@ func readScenario(t *testing.T, dir string) *scenario {
 			continue
 		}
 		var node corev1.Node
-		must(t, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &node))
+		objects.Must(t, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &node))
 		s.nodeSpecs = append(s.nodeSpecs, controlplane.NodeSpec{Name: node.Name, Labels: node.Labels, Taints: node.Spec.Taints, Capacity: node.Status.Allocatable})
 	}
 	return s
 }
 
-func readObjects(t *testing.T, path string) (objects []*unstructured.Unstructured) {
+func readObjects(t *testing.T, path string) (decoded []*unstructured.Unstructured) {
 	t.Helper()
 	file, err := os.Open(path)
-	must(t, err)
+	objects.Must(t, err)
 	defer file.Close()
 	for decoder := utilyaml.NewYAMLToJSONDecoder(file); ; {
 		var text json.RawMessage
 		err := decoder.Decode(&text)
 		if errors.Is(err, io.EOF) {
-			return objects
+			return decoded
 		}
 		if err == nil && len(text) > 0 && string(text) != "null" {
-			objects = append(objects, &unstructured.Unstructured{})
-			err = objects[len(objects)-1].UnmarshalJSON(text)
+			decoded = append(decoded, &unstructured.Unstructured{})
+			err = decoded[len(decoded)-1].UnmarshalJSON(text)
 		}
 		if err != nil {
 			t.Fatalf("%s: %v", path, err)
@@ -287,7 +288,7 @@ func (c *cluster) fault(s *scenario, what, detail string) {
 	if !s.logged {
 		s.logged = true
 		text, err := json.Marshal([]any{s.nodeSpecs, s.before, s.change, cmp.Or(s.command, s.apply), fmt.Sprintf("%+v", s.settings)})
-		must(c.t, err)
+		objects.Must(c.t, err)
 		c.t.Logf("%s: nodes, objects and change: %s", s.name, text)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -25,12 +26,12 @@ func TestServerReports_FollowTheSettings(t *testing.T) {
 	t.Parallel()
 	ctx, cp := t.Context(), controlplane.ForTest(t, controlplane.Options{Components: controlplane.APIOnly()})
 	p, err := platform.Prepare(ctx, cp)
-	must(t, err)
+	objects.Must(t, err)
 	crds, err := platform.Manifests("test/testdata/published")
-	must(t, err)
+	objects.Must(t, err)
 	roles, err := platform.Rendered(ctx, []string{"policyReports=true", "placementRecords.enabled=true"}, "rbac/policy-reports.yaml", "rbac/placement-records.yaml")
-	must(t, err)
-	must(t, p.Apply(ctx, append(crds, roles...)...))
+	objects.Must(t, err)
+	objects.Must(t, p.Apply(ctx, append(crds, roles...)...))
 
 	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "a"}}
 	class.Spec.NodeSelector = map[string]string{zoneKey: "a"}
@@ -41,31 +42,31 @@ func TestServerReports_FollowTheSettings(t *testing.T) {
 		Name: "shop", Labels: map[string]string{policy.EnforceLabel: "deny"}, Annotations: map[string]string{policy.DefaultClassAnnotation: "a"},
 	}}
 	for _, object := range []client.Object{class, exemption, shop} {
-		must(t, p.Client.Create(ctx, object))
+		objects.Must(t, p.Client.Create(ctx, object))
 	}
-	must(t, cp.AddNodes(ctx, []controlplane.NodeSpec{{Name: "a", Labels: class.Spec.NodeSelector}}))
-	must(t, p.Serve(ctx, platform.Options{Flags: []string{
+	objects.Must(t, cp.AddNodes(ctx, []controlplane.NodeSpec{{Name: "a", Labels: class.Spec.NodeSelector}}))
+	objects.Must(t, p.Serve(ctx, platform.Options{Flags: []string{
 		"--pod-labels=false", "--lineage-labels=false", "--policy-reports=200ms", "--placement-records=1h", "--placement-records-namespace=" + platform.Namespace,
 	}}))
-	must(t, p.Webhooks(ctx, p.URL))
+	objects.Must(t, p.Webhooks(ctx, p.URL))
 	newPod := func(name string) *corev1.Pod {
 		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "main", Image: "example.com/app:1"}}}}
 	}
 
 	t.Run("a PolicyReport matches exemptions on external application labels", func(t *testing.T) {
 		config, err := cp.ConfigFor("importer", "system:masters")
-		must(t, err)
+		objects.Must(t, err)
 		importer, err := client.New(config, client.Options{})
-		must(t, err)
+		objects.Must(t, err)
 		exempt := newPod("exempt")
 		exempt.Labels = external
-		must(t, importer.Create(ctx, exempt))
+		objects.Must(t, importer.Create(ctx, exempt))
 		// This Pod is reported once it names a missing class, which shows that the report has seen both Pods.
 		later := newPod("later")
 		later.Spec.NodeSelector = class.Spec.NodeSelector
-		must(t, p.Client.Create(ctx, later))
+		objects.Must(t, p.Client.Create(ctx, later))
 		later.Annotations = map[string]string{policy.ClassAnnotation: "missing"}
-		must(t, p.Client.Update(ctx, later))
+		objects.Must(t, p.Client.Update(ctx, later))
 
 		report := &unstructured.Unstructured{}
 		report.SetAPIVersion("wgpolicyk8s.io/v1alpha2")
@@ -88,7 +89,7 @@ func TestServerReports_FollowTheSettings(t *testing.T) {
 		attempt := 0
 		harness.Eventually(t, func() error { // the leader records only the Pods that are bound after its election
 			view := &v1alpha1.NamespaceAffinityList{}
-			must(t, p.Client.List(ctx, view, client.InNamespace("shop")))
+			objects.Must(t, p.Client.List(ctx, view, client.InNamespace("shop")))
 			if len(view.Items) > 0 && len(view.Items[0].Status.Placements) > 0 {
 				placed = view.Items[0].Status.Placements[0]
 				return nil
@@ -96,8 +97,8 @@ func TestServerReports_FollowTheSettings(t *testing.T) {
 			attempt++
 			pod := newPod(fmt.Sprint("placed-", attempt))
 			pod.Spec.NodeSelector = class.Spec.NodeSelector
-			must(t, p.Client.Create(ctx, pod))
-			must(t, p.Client.SubResource("binding").Create(ctx, pod, &corev1.Binding{Target: corev1.ObjectReference{Name: "a"}}))
+			objects.Must(t, p.Client.Create(ctx, pod))
+			objects.Must(t, p.Client.SubResource("binding").Create(ctx, pod, &corev1.Binding{Target: corev1.ObjectReference{Name: "a"}}))
 			return errors.New("no placement is recorded")
 		})
 		if placed.Class != class.Name {
