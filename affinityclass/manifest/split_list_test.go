@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"errors"
 	"io"
 	"slices"
 	"strings"
@@ -103,18 +104,26 @@ func TestRead_StreamsSingleLineList(t *testing.T) {
 }
 
 func TestRead_SplitListErrors(t *testing.T) {
-	tests := []struct{ name, input, want string }{
-		{"an item that does not parse", "apiVersion: v1\nitems:\n" + podB + "- a: b\n   c: d\n  e: f\nkind: List\n", "f.yaml: document 2, line 7: "},
-		{"something else with items", "apiVersion: v1\nitems:\n" + podB + "kind: Basket\n", "f.yaml: document 2, line 1: the object has an items field"},
-		{"JSON that ends too soon", "{\"apiVersion\":\"v1\",\n\"items\":[\n" + jsonA + ",\n", "f.yaml: document 2, line 3: read: unexpected EOF"},
-		{"JSON that does not parse", "{\"apiVersion\":\"v1\",\n\"items\":[\n" + jsonA + ",\n{]}", "f.yaml: document 2, line 4: read: invalid character"},
-		{"something else with items in JSON", "{\"apiVersion\":\"v1\",\n\"items\":[\n" + jsonA + "],\n\"kind\":\"Basket\"}", "f.yaml: document 2, line 1: the object has an items field"},
-		{"no kind", "apiVersion: v1\nitems:\n" + podB, "f.yaml: document 2, line 1: the object has no kind"},
+	tests := []struct {
+		name, input string
+		prefix      string
+		cause       error // nil for an error of the parser
+	}{
+		{"an item that does not parse", "apiVersion: v1\nitems:\n" + podB + "- a: b\n   c: d\n  e: f\nkind: List\n", "f.yaml: document 2, line 7: ", nil},
+		{"something else with items", "apiVersion: v1\nitems:\n" + podB + "kind: Basket\n", "f.yaml: document 2, line 1: ", ErrNoList},
+		{"JSON that ends too soon", "{\"apiVersion\":\"v1\",\n\"items\":[\n" + jsonA + ",\n", "f.yaml: document 2, line 3: read: unexpected EOF", nil},
+		{"JSON that does not parse", "{\"apiVersion\":\"v1\",\n\"items\":[\n" + jsonA + ",\n{]}", "f.yaml: document 2, line 4: read: invalid character", nil},
+		{"something else with items in JSON", "{\"apiVersion\":\"v1\",\n\"items\":[\n" + jsonA + "],\n\"kind\":\"Basket\"}", "f.yaml: document 2, line 1: ", ErrNoList},
+		{"no kind", "apiVersion: v1\nitems:\n" + podB, "f.yaml: document 2, line 1: ", ErrNoKind},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if _, err := readSplit(strings.NewReader(tt.input), 30); err == nil || !strings.HasPrefix(err.Error(), tt.want) {
-				t.Errorf("got %v, want %s", err, tt.want)
+			_, err := readSplit(strings.NewReader(tt.input), 30)
+			if err == nil || !strings.HasPrefix(err.Error(), tt.prefix) {
+				t.Errorf("got %v, want the prefix %q", err, tt.prefix)
+			}
+			if tt.cause != nil && !errors.Is(err, tt.cause) {
+				t.Errorf("got %v, want the cause %v", err, tt.cause)
 			}
 		})
 	}

@@ -79,7 +79,13 @@ func TestAdopt_CountsMovesOfOtherNamespaces(t *testing.T) {
 
 func TestAdopt_UnreadWorkloadsOfOtherNamespaces(t *testing.T) {
 	t.Parallel()
-	for labels, want := range map[string]string{"": "is ready for mode audit", clitest.Injecting: "other governed namespaces were not read"} {
+	for labels, want := range map[string]struct {
+		code   int
+		report string // a jq expression
+	}{
+		"":                {0, `.next == "audit"`},
+		clitest.Injecting: {1, `.next == "" and any(.audit | .. | strings; contains("other governed namespaces were not read"))`},
+	} {
 		cluster := servePools(t, team{"shop", "", "new", "old", 1, 6}.manifests(), team{"other", labels, "new", "old", 1, 6}.manifests())
 		cluster.Refuse(func(path string) *apierrors.StatusError {
 			if path != "/apis/apps/v1/statefulsets" {
@@ -87,10 +93,7 @@ func TestAdopt_UnreadWorkloadsOfOtherNamespaces(t *testing.T) {
 			}
 			return apierrors.NewForbidden(schema.GroupResource{Group: "apps", Resource: "statefulsets"}, "", errors.New("not in all namespaces"))
 		})
-		code, out, errs := clitest.Invoke(t, "", "adopt", "shop", "--inject", "--kubeconfig", cluster.Kubeconfig(t, ""))
-		if (code == 0) != (labels == "") || !strings.Contains(out, want) {
-			t.Errorf("labels %q: exit code %d, want %q in\n%s%s", labels, code, want, out, errs)
-		}
+		clitest.ExpectJSON(t, "", want.code, want.report, "adopt", "shop", "--inject", "--kubeconfig", cluster.Kubeconfig(t, ""))
 	}
 }
 

@@ -47,11 +47,12 @@ func TestAdopt_FirstStepRejectsNothing(t *testing.T) {
 	t.Parallel()
 	const namespace = "{apiVersion: v1, kind: Namespace, metadata: {name: cdi}}\n---\n"
 	for _, tt := range []struct {
-		name, world, forbidden, want string
-		code                         int
+		name, world, forbidden string
+		want                   string // a part of the text; if it is empty, the next mode must be audit
+		code                   int
 	}{
-		{"nothing", "", "", "is ready for mode audit", 0},
-		{"a release with a missing class", "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: a, namespace: cdi}, spec: {values: {affinityClass: dc9}}}", "", "is ready for mode audit", 0},
+		{"nothing", "", "", "", 0},
+		{"a release with a missing class", "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: a, namespace: cdi}, spec: {values: {affinityClass: dc9}}}", "", "", 0},
 		{"a value that cannot be read", "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: cdi, annotations: {affinity.cozystack.io/binary: '{'}}}", "", "in every mode", 1},
 		{"releases that were not read", "", "helmreleases", "in every mode", 1},
 		{"exemptions that were not read", "", "affinityexemptions", "list affinityexemptions", 4},
@@ -60,7 +61,13 @@ func TestAdopt_FirstStepRejectsNothing(t *testing.T) {
 	} {
 		cluster := apiserver.New(t, namespace+tt.world)
 		cluster.Forbid(tt.forbidden)
-		code, out, errs := clitest.Invoke(t, "", "adopt", "cdi", "--kubeconfig", cluster.Kubeconfig(t, ""))
+		args := []string{"adopt", "cdi", "--kubeconfig", cluster.Kubeconfig(t, "")}
+		if tt.want == "" {
+			clitest.ExpectJSON(t, "", tt.code, `.next == "audit"`, args...)
+			continue
+		}
+
+		code, out, errs := clitest.Invoke(t, "", args...)
 		if code != tt.code || !strings.Contains(out+errs, tt.want) {
 			t.Errorf("%s: exit code %d: %s%s", tt.name, code, out, errs)
 		}
@@ -75,31 +82,40 @@ func TestAdopt_RunningReleases(t *testing.T) {
 		upgraded = `{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","metadata":{"name":"web","namespace":"shop","uid":"hr-web","generation":2,
 		"labels":{"apps.cozystack.io/affinity-class":"dc1"},"annotations":{"affinity.cozystack.io/class-source":"explicit"}},
 		"spec":{"valuesFrom":[{"kind":"ConfigMap","name":"common"}]},"status":{"observedGeneration":1,"conditions":[{"type":"Ready","status":"True"}]}}`
+
+		denied    = `([.conclusions[] | select(.result == "Denied")] | length)`
+		awaitsWeb = `.next == "" and .awaited == ["web"]`
 	)
 	for _, tt := range []struct {
-		name string
-		more []string
-		code int
-		want []string
+		name   string
+		more   []string
+		code   int
+		report string // a jq expression
+		texts  []string
 	}{
-		{"a class that comes from a ConfigMap", nil, 0, []string{
-			"is ready for mode audit, but in deny mode 2 workloads would be denied", "HelmRelease web: it has not received class dc1", "its namespace is not governed",
+		{"a class that comes from a ConfigMap", nil, 0, `.next == "audit" and ` + denied + ` == 2`, []string{
+			"but in deny mode 2 workloads would be denied", "HelmRelease web: it has not received class dc1", "its namespace is not governed",
 			"exempt DaemonSet agent", "exempt Cluster ledger", "namespaces: [shop]",
 		}},
-		{"its operator would now create valid Pods", []string{fixed}, 0, []string{
-			"1 workload would be denied", "1 Pods were created from an older template; their replacements will satisfy their class",
+		{"its operator would now create valid Pods", []string{fixed}, 0, denied + ` == 1`, []string{
+			"1 Pods were created from an older template; their replacements will satisfy their class",
 		}},
-		{"it is derived", []string{clitest.GovernedShop}, 1, []string{"is in mode audit", "These releases are getting their class or being upgraded; run this again when they are ready: web"}},
-		{"its chart is upgraded", []string{clitest.GovernedShop, upgraded}, 1, []string{"run this again when they are ready: web"}},
+		{"it is derived", []string{clitest.GovernedShop}, 1, `.mode == "audit" and ` + awaitsWeb, []string{"run this again when they are ready: web"}},
+		{"its chart is upgraded", []string{clitest.GovernedShop, upgraded}, 1, awaitsWeb, nil},
 		{"its upgrade has failed, and its Pods are admitted under the previous class", []string{clitest.GovernedShop, strings.NewReplacer(`"observedGeneration":1`, `"observedGeneration":2`, `"True"`, `"False"`,
-			`"explicit"`, `"explicit","affinity.cozystack.io/previous-class":"-"`).Replace(upgraded)}, 1, []string{"run this again when they are ready: web"}},
-		{"every violating Pod is exempt", []string{clitest.GovernedShop, strings.Replace(upgraded, `"observedGeneration":1`, `"observedGeneration":2`, 1), clitest.Exemption("agents", clitest.DaemonSetExemptionSpec), clitest.Exemption("databases", clitest.DatabaseExemptionSpec)}, 0, []string{
-			"and ready for mode warn.", "1 Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption agents: ours", "enforce=warn",
+			`"explicit"`, `"explicit","affinity.cozystack.io/previous-class":"-"`).Replace(upgraded)}, 1, awaitsWeb, nil},
+		{"every violating Pod is exempt", []string{clitest.GovernedShop, strings.Replace(upgraded, `"observedGeneration":1`, `"observedGeneration":2`, 1), clitest.Exemption("agents", clitest.DaemonSetExemptionSpec), clitest.Exemption("databases", clitest.DatabaseExemptionSpec)}, 0, `.next == "warn"`, []string{
+			"1 Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption agents: ours", "enforce=warn",
 		}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			code, out := clitest.InvokeOnRunningShop(t, "adopt", tt.more...)
-			for _, want := range tt.want {
+			code, out := clitest.InvokeOnRunningShop(t, "adopt shop -o json", tt.more...)
+			if err := clitest.CheckJQ(tt.report, out); code != tt.code || err != nil {
+				t.Errorf("exit code %d, want %d; %s: %v:\n%s", code, tt.code, tt.report, err, out)
+			}
+
+			code, out = clitest.InvokeOnRunningShop(t, "adopt", tt.more...)
+			for _, want := range tt.texts {
 				if code != tt.code || !strings.Contains(out, want) {
 					t.Errorf("exit code %d, want %d and %q in\n%s", code, tt.code, want, out)
 				}

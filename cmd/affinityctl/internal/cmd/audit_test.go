@@ -76,8 +76,6 @@ func TestAudit_ForbiddenReadFails(t *testing.T) {
 		{"affinityclasses", 4, "list affinityclasses: "},
 		{"namespaces", 4, "list namespaces: "},
 		{"tenants", 4, "list tenants: "},
-		{"replicasets", 1, "could not be determined (OwnerForbidden)\n  read owner ReplicaSet shop/web-7c: forbidden"},
-		{"helmreleases", 1, "could not be determined (OwnerForbidden)\n  read release shop/web: forbidden"},
 		{"nodes", 1, "note: could not determine which Pods are on a node outside their class"},
 	} {
 		t.Run(tt.forbidden, func(t *testing.T) {
@@ -89,6 +87,16 @@ func TestAudit_ForbiddenReadFails(t *testing.T) {
 			}
 		})
 	}
+
+	for forbidden, owner := range map[string]string{"replicasets": "ReplicaSet shop/web-7c", "helmreleases": "release shop/web"} {
+		t.Run(forbidden, func(t *testing.T) {
+			cluster := clitest.Serve(t, clitest.ShopSnapshot)
+			cluster.Forbid(forbidden)
+			want := fmt.Sprintf(`any(.conclusions[]; .result == "Unknown" and .reason == "OwnerForbidden" and (.problem | contains(%q)))`, owner+": forbidden")
+			clitest.ExpectJSON(t, "", 1, want, "audit", "-A", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+		})
+	}
+
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Forbid("nodes")
 	if code, _, errs := clitest.Invoke(t, "", "audit", "--fail-on", "outside", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 4 || !strings.Contains(errs, "list nodes: ") {

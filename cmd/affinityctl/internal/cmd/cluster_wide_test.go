@@ -27,14 +27,34 @@ affinity.cozystack.io/injected: '{"classes":["gpu"],"sources":{"gpu":"annotation
 		return "{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {pool: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}}\n---\n" +
 			clitest.Object("v1", "Pod", "helper", metadata, "spec: {nodeName: n3, hostNetwork: true, containers: [{name: c, image: i}]}")
 	}
+	snapshotWith := func(object string) string {
+		return strings.ReplaceAll(clitest.TwoZones("", "", general, gpu, object), "kind: Node,", `kind: Node, status: {conditions: [{type: Ready, status: "True"}]},`)
+	}
+
+	const deniedAsReserved = `any(.results[]; .verdict == "Denied" and .reason == "ClassReserved")`
+	for _, tc := range []struct {
+		object, command string
+		code            int
+		want            string // a jq expression
+	}{
+		{tolerant, "status --snapshot - --reserved-nodes=warn", 0, `any(.conclusions[]; .result == "Tolerated" and .reason == "ClassReserved")`},
+		{tolerant, "status --snapshot - --reserved-nodes=deny", 1,
+			`any(.conclusions[]; .object.name == "web" and .result == "Denied" and .reason == "ClassReserved") and [.blocked[] | [.object.name, .missing]] == [["web", 1]]`},
+		{helper(`annotations: {affinity.cozystack.io/injected: '{"node":"n3","sources":{}}'}`), "audit -A --snapshot -" + all, 1, ".summary.denied == 1"},
+		{tolerant, "check -f - --platform-all=deny", 1, deniedAsReserved},
+		{revoked, "status --snapshot - --reserved-nodes=deny" + all, 0, `any(.conclusions[]; .object.name == "train" and .result == "Tolerated")`},
+		{workload("DaemonSet", "tolerations: [{operator: Exists}]"), "check -f - --platform-all=deny", 1, deniedAsReserved},
+	} {
+		clitest.ExpectJSON(t, snapshotWith(tc.object), tc.code, tc.want, strings.Fields(tc.command)...)
+	}
+
+	// These cases check an explanation or a fix, which only the text has.
 	for _, tc := range []struct {
 		object, command string
 		code            int
 		want            string
 	}{
 		{tolerant, "status --snapshot -", 0, "set the chart value reservedNodes.mode to deny"},
-		{tolerant, "status --snapshot - --reserved-nodes=warn", 0, "new Pods would be admitted, but violate the policy (ClassReserved)"},
-		{tolerant, "status --snapshot - --reserved-nodes=deny", 1, "shop/web is missing 1 Pod: new Pods would be denied (ClassReserved)"},
 		{tolerant, "status --snapshot - --reserved-nodes=deny --excluded-namespaces=shop", 0, "The policy is not known to block any Pod now"},
 		{running, "status --snapshot -" + all, 0, "(OutsideClass) it was created before its class applied fix: apply the settings first"},
 		{tolerant, "why deployment/web -n shop --snapshot - --reserved-nodes=deny", 1, "the cluster reserves nodes in every namespace"},
@@ -42,20 +62,15 @@ affinity.cozystack.io/injected: '{"classes":["gpu"],"sources":{"gpu":"annotation
 		{tolerant, "why deployment/web -n shop --snapshot -", 0, "settings for the whole cluster were not read"},
 		{running, "status --snapshot - --platform-all=warn", 0, "Pods do not get it where injection is off: shop"},
 		{helper(""), "status --snapshot - --reserved-nodes=warn" + all, 0, "create an AffinityExemption"},
-		{helper(`annotations: {affinity.cozystack.io/injected: '{"node":"n3","sources":{}}'}`), "audit -A --snapshot -" + all, 1, "1 denied"},
 		{elsewhere, "check -f -", 0, ""},
 		{elsewhere, "check -f - --platform-all=deny --platform-inject", 0, "a preference for the default class general"},
-		{tolerant, "check -f - --platform-all=deny", 1, "reserved for other"},
 		{strings.Replace(tolerant, "shop", "new", 1), "check -f - --platform-all=deny", 1, "Namespace new is not in the input"},
 		{tolerant, "audit -A --snapshot - --mode deny", 1, "it tolerates the taint"},
-		{revoked, "status --snapshot - --reserved-nodes=deny" + all, 0, "shop/train: new Pods would be admitted, but violate the policy"},
 		{needsPool, "status --snapshot - --reserved-nodes=deny" + all, 1, `kept off the reserved nodes of class "gpu"`},
 		{workload("DaemonSet", "hostNetwork: true, tolerations: [{operator: Exists}]"), "check -f - --platform-all=deny", 0, ""},
-		{workload("DaemonSet", "tolerations: [{operator: Exists}]"), "check -f - --platform-all=deny", 1, "reserved for other"},
 		{tolerant, "status --snapshot - --reserved-nodes=audit", 2, "must be one of off, deny, warn"},
 	} {
-		input := strings.ReplaceAll(clitest.TwoZones("", "", general, gpu, tc.object), "kind: Node,", `kind: Node, status: {conditions: [{type: Ready, status: "True"}]},`)
-		code, out, errs := clitest.Invoke(t, input, strings.Fields(tc.command)...)
+		code, out, errs := clitest.Invoke(t, snapshotWith(tc.object), strings.Fields(tc.command)...)
 		if code != tc.code || !strings.Contains(strings.Join(strings.Fields(out+errs), " "), tc.want) {
 			t.Errorf("%s: got exit code %d, want %d and %q:\n%s%s", tc.command, code, tc.code, tc.want, out, errs)
 		}

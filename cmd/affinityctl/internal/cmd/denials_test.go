@@ -85,9 +85,9 @@ func TestStatus_NotesDeniedPodsWithoutOwner(t *testing.T) {
 	for _, labels := range []string{"", clitest.Denying} {
 		cluster := apiserver.New(t, clitest.TwoZones(labels, "", denial("helper", time.Minute), denial("forgotten", time.Hour),
 			denial("corrected", time.Minute), clitest.Object("v1", "Pod", "corrected", "", "spec: {nodeName: n1}")))
-		_, out, errs := clitest.Invoke(t, "", "status", "-n", "shop", "--kubeconfig", cluster.Kubeconfig(t, ""))
-		if !strings.Contains(out, "Note: Pod shop/helper") || strings.Contains(out, "forgotten") || strings.Contains(out, "corrected") {
-			t.Errorf("labels %q: want a note about only the Pod helper in\n%s%s", labels, out, errs)
-		}
+		const notesOnlyHelper = `any(.checks[].findings[]?; .result == "Note" and (.object | .kind == "Pod" and .namespace == "shop" and .name == "helper")) and
+			(.checks | tostring | test("forgotten|corrected") | not)`
+		// The exit status is 1 because the cluster has no admission server.
+		clitest.ExpectJSON(t, "", 1, notesOnlyHelper, "status", "-n", "shop", "--kubeconfig", cluster.Kubeconfig(t, ""))
 	}
 }

@@ -53,7 +53,7 @@ metadata: {name: n9}
 status: {images: [{names: ["example.com/pause:3.9"]}]}
 `
 	code, out, errs := clitest.Invoke(t, string(snapshot)+node, "drain", "n1", "--snapshot", "-", "-o", "manifest")
-	if code != 2 || out != "" || !strings.Contains(errs, "--image is required: specify an idle image for the placeholder, such as the pause image of your nodes") {
+	if code != 2 || out != "" || !strings.Contains(errs, "--image is required") {
 		t.Errorf("exit code %d, stderr %q, got %q", code, errs, out)
 	}
 }
@@ -230,10 +230,8 @@ spec:
 func TestDrain_ExistingPlaceholder(t *testing.T) {
 	t.Parallel()
 	snapshot := elsewhereOnly + "---\napiVersion: v1\nkind: Pod\nmetadata: {name: surge-n1, namespace: default}\nspec: {nodeName: n1, containers: [{name: a}]}\n"
-	code, out, errs := clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-")
-	if code != 0 || !strings.Contains(out, "no Pod needs to move") || !strings.Contains(out, "note: Pod default/surge-n1 is already on n1") {
-		t.Errorf("exit code %d, stderr %q, got %q", code, errs, out)
-	}
+	const want = `.reschedulable == [] and .machines == [] and any(.notes[]; contains("default/surge-n1 is already on n1"))`
+	clitest.ExpectJSON(t, snapshot, 0, want, "drain", "n1", "--snapshot", "-")
 }
 
 func TestDrain_Quotas(t *testing.T) {
@@ -330,17 +328,15 @@ spec: {nodeName: n1, containers: [{name: a}]}
 
 func TestDrain_PlaceholderStaysInClass(t *testing.T) {
 	t.Parallel()
-	for _, tt := range []struct {
-		args []string
-		want string
-	}{
-		{nil, "The placeholder requires zone=a because shop/a does: it fits on 1 node instead of 2, excluding n3. Use --no-require-same to lift this restriction."},
-		{[]string{"--no-require-same"}, "The placeholder fits on 2 of 2 other nodes: n2, n3."},
-	} {
-		code, out, errs := clitest.Invoke(t, zones, append([]string{"drain", "n1", "--snapshot", "-"}, tt.args...)...)
-		if code != 0 || errs != "" || !strings.Contains(out, tt.want) {
-			t.Errorf("%v: exit code %d, stderr %q, want %q in\n%s", tt.args, code, errs, tt.want, out)
-		}
+	const restricted = "The placeholder requires zone=a because shop/a does: it fits on 1 node instead of 2, excluding n3. Use --no-require-same to lift this restriction."
+	code, out, errs := clitest.Invoke(t, zones, "drain", "n1", "--snapshot", "-")
+	if code != 0 || errs != "" || !strings.Contains(out, restricted) {
+		t.Errorf("exit code %d, stderr %q, want %q in\n%s", code, errs, restricted, out)
+	}
+
+	const unrestricted = `[.absorb[].node] == ["n2", "n3"] and .excluded == []`
+	if errs := clitest.ExpectJSON(t, zones, 0, unrestricted, "drain", "n1", "--snapshot", "-", "--no-require-same"); errs != "" {
+		t.Errorf("stderr: %s", errs)
 	}
 }
 

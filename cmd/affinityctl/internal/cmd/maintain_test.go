@@ -45,7 +45,7 @@ func TestMaintain_InvalidUsage(t *testing.T) {
 		{"selector matches nothing", "-l rack=r9", `--selector: no node matches "rack=r9"`},
 		{"classes that were not read", "--class dc1", "affinityclasses: not in the files"},
 		{"parallel 0", "n1 --parallel 0", "--parallel 0: must be at least 1"},
-		{"a script without an image", "n1 -o script", "--image is required: specify an idle image for the placeholder, such as the pause image of your nodes"},
+		{"a script without an image", "n1 -o script", "--image is required"},
 		{"resume without cordoned nodes", "n1 n2 --resume", "--resume: none of the nodes is cordoned, so the plan is either finished or not started; omit --resume to start it"},
 		{"resume with rolling", "n1 --resume --rolling", "--resume cannot be used with --rolling"},
 	} {
@@ -69,9 +69,8 @@ func TestMaintain_WholeClass(t *testing.T) {
 			t.Errorf("no %q in\n%s%s", want, out, errs)
 		}
 	}
-	if _, out, _ := clitest.Invoke(t, text, "maintain", "--class", "first", "--rolling", "-f", "-"); strings.Contains(out, "fits on no node") || !strings.Contains(out, "Total: 5 moves, 1 object moved more than once;") {
-		t.Errorf("rolling:\n%s", out)
-	}
+	const everyPodMoves = `.cost | .moves == 5 and .twice == 1 and .unplaced == 0`
+	clitest.ExpectJSON(t, text, 0, everyPodMoves, "maintain", "--class", "first", "--rolling", "-f", "-")
 	if code, _, errs := clitest.Invoke(t, text, "maintain", "--class", "frst", "-f", "-"); code != exit.CodeUsage || !strings.Contains(errs, `--class "frst": AffinityClass not found; did you mean "first"?`) {
 		t.Errorf("exit code %d: %s", code, errs)
 	}

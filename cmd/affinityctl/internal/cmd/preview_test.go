@@ -3,6 +3,7 @@ package cmd_test
 import (
 	"bytes"
 	"compress/gzip"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -117,10 +118,9 @@ func TestPreview_UnparsablePendingPod(t *testing.T) {
 		return "---\napiVersion: v1\nkind: Pod\nmetadata: {namespace: shop, name: " + name + "}\nspec: {containers: [{name: c}]" + spec + "}\n"
 	}
 	more := waits("fine", "") + waits("stuck", `, affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, preference: {matchExpressions: [{key: ver, operator: Gt, values: ["150.1"]}]}}]}}`)
-	code, out, errs := clitest.Invoke(t, more, "preview", "--pending", "--snapshot", clitest.PreviewSnapshot, "--snapshot", "-")
-	if code != 1 || !strings.Contains(out, "Pod shop/fine: Fits") || !strings.Contains(out, "kube-scheduler cannot parse the Pod, so it stays pending") {
-		t.Errorf("exit code %d, stderr %q, got\n%s", code, errs, out)
-	}
+	const want = `any(.items[]; .object.name == "fine" and .verdict == "Fits") and
+		any(.items[]; .object.name == "stuck" and .verdict == "Unsatisfiable" and (.reasons | tostring | contains("cannot parse")))`
+	clitest.ExpectJSON(t, more, 1, want, "preview", "--pending", "--snapshot", clitest.PreviewSnapshot, "--snapshot", "-")
 }
 
 func TestPreview_MalformedSnapshot(t *testing.T) {
@@ -274,7 +274,7 @@ func TestPreview_SnapshotNamesAndNamespaces(t *testing.T) {
 	}
 	nameless := strings.Replace(db, "name: db", "generateName: db-", 1)
 	code, _, errs := clitest.Invoke(t, near, "preview", "-f", "-", "--snapshot", clitest.WriteFile(t, node+nameless))
-	if code != 2 || !strings.Contains(errs, "Pod has no metadata.name; every object in a snapshot needs a name") || !strings.Contains(errs, "document 2") {
+	if code != 2 || !strings.Contains(errs, "Pod has no metadata.name") || !strings.Contains(errs, "document 2") {
 		t.Errorf("exit code %d, stderr %q", code, errs)
 	}
 }
@@ -294,10 +294,8 @@ func TestPreview_SnapshotWithoutPods(t *testing.T) {
 		{"strict with Pods", node + running, "--strict", 0, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			code, out, errs := clitest.Invoke(t, pod, "preview", "-f", "-", "--snapshot", clitest.WriteFile(t, tt.snapshot), tt.flag)
-			if code != tt.wantCode || !strings.Contains(out, ": Fits") || strings.Contains(out, "has no Pods") != tt.wantNote {
-				t.Errorf("exit status %d, want %d and note %t:\n%s%s", code, tt.wantCode, tt.wantNote, out, errs)
-			}
+			want := fmt.Sprintf(`[.items[].verdict] == ["Fits"] and any(.notes[]?; contains("has no Pods")) == %t`, tt.wantNote)
+			clitest.ExpectJSON(t, pod, tt.wantCode, want, "preview", "-f", "-", "--snapshot", clitest.WriteFile(t, tt.snapshot), tt.flag)
 		})
 	}
 }

@@ -37,10 +37,8 @@ func TestReleases_UnknownVerdict(t *testing.T) {
 
 func TestReleases_AdmittedViolations(t *testing.T) {
 	t.Parallel()
-	code, out, errs := clitest.Invoke(t, strings.Replace(clitest.ExemptedRelease, "enforce: deny", "enforce: audit", 1), "releases", "--snapshot", "-")
-	if code != 0 || !strings.Contains(out, "2 violate their class") {
-		t.Errorf("exit code %d: %s%s", code, out, errs)
-	}
+	audited := strings.Replace(clitest.ExemptedRelease, "enforce: deny", "enforce: audit", 1)
+	clitest.ExpectJSON(t, audited, 0, `[.releases[].spared] == [2]`, "releases", "--snapshot", "-")
 }
 
 func TestReleases_PlainWorkloads(t *testing.T) {

@@ -68,7 +68,6 @@ func TestWhy_Descendants(t *testing.T) {
 	}{
 		{"helmrelease/web", 1, []string{"Deployment late/web: new Pods would be denied", "StatefulSet late/db: new Pods would run now: 1 Pod is missing", "Cluster late/db: new Pods would be denied (ContractBroken",
 			`note: HelmRelease late/web names AffinityClass "dc1" but has not received it: the affinity webhook has not processed the release yet`}},
-		{"cluster/db", 1, []string{"Cluster late/db: new Pods would be denied (ContractBroken"}},
 		{"helmrelease/idle", 1, []string{"no Pod, workload or operator resource in namespace late belongs to HelmRelease late/idle", "names no AffinityClass"}},
 	} {
 		code, out, errs := clitest.Invoke(t, "", "why", tt.object, "--kubeconfig", kubeconfig)
@@ -82,6 +81,12 @@ func TestWhy_Descendants(t *testing.T) {
 			t.Errorf("%s: an operator's Pod is listed in addition to its resource:\n%s", tt.object, out)
 		}
 	}
+
+	const onlyTheResource = `[.conclusions[] | [.object.kind, .object.name, .result, .reason]] == [["Cluster", "db", "Denied", "ContractBroken"]]`
+	if errs := clitest.ExpectJSON(t, "", 1, onlyTheResource, "why", "cluster/db", "--kubeconfig", kubeconfig); errs != "" {
+		t.Errorf("stderr: %s", errs)
+	}
+
 	cluster.Forbid("pods", "deployments", "statefulsets", "daemonsets", "jobs", "cronjobs", "replicationcontrollers", "clusters")
 	if code, _, errs := clitest.Invoke(t, "", "why", "helmrelease/web", "--kubeconfig", kubeconfig); code != 4 || !strings.Contains(errs, "could not determine which workloads belong to HelmRelease late/web") {
 		t.Errorf("exit code %d: %s", code, errs)

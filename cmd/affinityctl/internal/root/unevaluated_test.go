@@ -1,6 +1,7 @@
 package root_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -12,10 +13,11 @@ func TestRelease_DescendantsInOtherNamespaces(t *testing.T) {
 	t.Parallel()
 	const part = `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: part, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web}}, spec: {targetNamespace: far}}`
 	cluster := apiserver.New(t, clitest.CrossNamespaceRelease+part)
-	for command, want := range map[string]string{"why": "Pod far/cache: new Pods would be denied (ContractBroken)", "depends": "far/user"} {
-		if code, out, errs := clitest.Invoke(t, "", command, "helmrelease/web", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 1 || !strings.Contains(out, want) {
-			t.Errorf("%s: exit code %d: %s%s", command, code, out, errs)
-		}
+	for command, want := range map[string]string{
+		"why":     `any(.conclusions[]; [.object.kind, .object.namespace, .object.name, .result, .reason] == ["Pod", "far", "cache", "Denied", "ContractBroken"])`,
+		"depends": `any(.dependents[]; .namespace == "far" and .pod == "user")`,
+	} {
+		clitest.ExpectJSON(t, "", 1, want, command, "helmrelease/web", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
 	}
 	cluster.ForbidLists("helmreleases")
 	for _, command := range []string{"why", "depends"} {
@@ -30,18 +32,16 @@ func TestWhy_PartlyReadableReleaseIsUnknown(t *testing.T) {
 	const operated = `{apiVersion: v1, kind: Pod, metadata: {name: vm, namespace: shop, ownerReferences: [{apiVersion: acme.cert-manager.io/v1, kind: Challenge, name: c, uid: c, controller: true}]}}`
 	for forbidden, want := range map[string]struct {
 		code       int
-		conclusion string
+		conclusion string // a jq expression
 	}{
-		"nodes":      {0, "new Pods would be admitted, but may not be scheduled (SchedulingUnknown)"},
-		"cronjobs":   {4, "new Pods would run"},
-		"challenges": {4, "new Pods would run"},
+		"nodes":      {0, `.result == "Unknown" and .reason == "SchedulingUnknown"`},
+		"cronjobs":   {4, `.result == "Runs"`},
+		"challenges": {4, `.result == "Runs"`},
 	} {
 		cluster := apiserver.New(t, clitest.CrossNamespaceRelease+operated)
 		cluster.Forbid(forbidden)
-		code, out, errs := clitest.Invoke(t, "", "why", "helmrelease/web", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
-		if code != want.code || !strings.Contains(out, "Pod shop/good: "+want.conclusion+"\n") || strings.Contains(out, "not evaluated") != (want.code == 4) {
-			t.Errorf("without %s: exit code %d: %s%s", forbidden, code, out, errs)
-		}
+		report := fmt.Sprintf(`any(.conclusions[]; .object.name == "good" and %s) and any(.notes[]?; contains("not evaluated")) == %t`, want.conclusion, want.code == 4)
+		clitest.ExpectJSON(t, "", want.code, report, "why", "helmrelease/web", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
 	}
 }
 

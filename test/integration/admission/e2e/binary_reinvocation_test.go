@@ -9,11 +9,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 	registrationv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 const antiAffinityValue = `{"require_without_tag":["a","b","c"],"prefer_without_tag":["d","e"]}`
@@ -102,7 +104,8 @@ func TestBinaryTerms_PodWithoutRequiredTermsIsDenied(t *testing.T) {
 	pod := podWithBinaryAffinity(ns, "web", antiAffinityValue)
 	harness.Eventually(t, func() error {
 		err := env.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll)
-		if err == nil || !strings.Contains(err.Error(), "spec.affinity has no matching terms") {
+		cause, _ := apierrors.StatusCause(err, review.CauseBinary)
+		if !apierrors.IsServiceUnavailable(err) || cause.Field != "spec.affinity" {
 			return fmt.Errorf("creating the Pod returned %v", err)
 		}
 		return called()

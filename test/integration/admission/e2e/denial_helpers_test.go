@@ -129,15 +129,15 @@ func awaitAdmitted(t *testing.T, pod *corev1.Pod) {
 	harness.Eventually(t, func() error { return env.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll) })
 }
 
-// awaitDenial waits until the Pod is denied with a message that contains words. It can be called
-// during cleanup.
-func awaitDenial(t testing.TB, pod *corev1.Pod, words string) {
+// awaitDenial waits until the Pod is denied with the code and the cause. It can be called during cleanup.
+func awaitDenial(t testing.TB, pod *corev1.Pod, code int32, cause metav1.CauseType) {
 	t.Helper()
 	ctx := context.WithoutCancel(t.Context())
 	harness.Eventually(t, func() error {
 		err := env.Client.Create(ctx, pod.DeepCopy(), client.DryRunAll)
-		if err == nil || !strings.Contains(err.Error(), words) {
-			return fmt.Errorf("creating the Pod returned %v, want %q", err, words)
+		denied, ok := errors.AsType[*apierrors.StatusError](err)
+		if !ok || denied.ErrStatus.Code != code || !apierrors.HasStatusCause(err, cause) {
+			return fmt.Errorf("creating the Pod returned %v, want code %d and the cause %s", err, code, cause)
 		}
 		return nil
 	})

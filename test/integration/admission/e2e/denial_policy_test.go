@@ -64,12 +64,12 @@ func removeClassValidation(t *testing.T) {
 func TestDenial_ClassReadForbidden(t *testing.T) {
 	ns := governed(t, "codes-rights")
 	pod := deploy(t, release{ns, "web", "dc1"}).pod()
-	t.Cleanup(func() { awaitDenial(t, pod, lacksZone("dc1")) }) // runs after the roles are restored
+	t.Cleanup(func() { awaitDenial(t, pod, 403, review.CauseViolation) }) // runs after the roles are restored
 	// The second role lets every authenticated user read classes, including the webhook.
 	for _, name := range []string{"affinity-webhook", "affinity-webhook-classes"} {
 		revokeClassReads(t, name)
 	}
-	awaitDenial(t, pod, "may not be read")
+	awaitDenial(t, pod, 403, review.CauseClass)
 	expectDenied(t, pod, denial{403, metav1.StatusReasonForbidden, []metav1.CauseType{review.CauseClass},
 		"Pod codes-rights/web (Bucket web): its AffinityClass or Tenant may not be read by the affinity webhook; as an admin, restore the webhook's ClusterRole"})
 }

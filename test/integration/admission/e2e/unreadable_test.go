@@ -36,9 +36,9 @@ func TestDenial_UnavailableClassIsRetryable(t *testing.T) {
 	serve(t.Context(), "null", `{"namespace":"default","name":"nowhere","port":443}`)
 	t.Cleanup(func() {
 		serve(context.WithoutCancel(t.Context()), `"true"`, "null")
-		awaitDenial(t, pod, lacksZone("dc1"))
+		awaitDenial(t, pod, 403, review.CauseViolation)
 	})
-	awaitDenial(t, pod, "could not be read now")
+	awaitDenial(t, pod, 503, review.CauseClass)
 	expectDenied(t, pod, denial{503, metav1.StatusReasonServiceUnavailable, []metav1.CauseType{review.CauseClass},
 		"Pod codes-away/web (Bucket web): its AffinityClass or Tenant could not be read now; try again"})
 }

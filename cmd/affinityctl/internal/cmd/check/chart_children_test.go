@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -239,9 +240,7 @@ func TestCheck_MissingValuesFromIsUnknown(t *testing.T) {
 	for optional, want := range map[string]int{"true": 0, "false": exit.CodeNegative} {
 		release := "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: web, namespace: shop}\nspec: {valuesFrom: [{kind: ConfigMap, name: common, optional: " + optional + "}]}\n"
 		pod := "---\napiVersion: v1\nkind: Pod\nmetadata: {name: p, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web}}\nspec: {containers: [{name: c, image: i}]}\n"
-		code, out, errs := clitest.Invoke(t, release+pod, "check", "-f", "-")
-		if unknown := strings.Contains(out, "AffinityClass of its release is not known"); code != want || unknown != (want != 0) {
-			t.Errorf("optional %s: exit code %d, %s%s", optional, code, out, errs)
-		}
+		awaitsClass := fmt.Sprintf(`any(.results[]; .verdict == "Unknown" and .reason == "ClassAwaited") == %t`, want != 0)
+		clitest.ExpectJSON(t, release+pod, want, awaitsClass, "check", "-f", "-")
 	}
 }
