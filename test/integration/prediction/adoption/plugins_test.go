@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 const (
@@ -27,6 +28,24 @@ func (n namespace) expect(command string, code int, texts ...string) string {
 		}
 	}
 	return out
+}
+
+// expectOneDenied fails the test unless affinityctl exits with 1, and concludes that exactly one workload would
+// be denied.
+func (n namespace) expectOneDenied(command string) {
+	n.t.Helper()
+	var report struct{ Conclusions []audit.Conclusion }
+	code := n.affinityctl("", &report, strings.Fields(command)...)
+
+	denied := 0
+	for _, conclusion := range report.Conclusions {
+		if conclusion.Result == audit.ResultDenied {
+			denied++
+		}
+	}
+	if code != 1 || denied != 1 {
+		n.t.Errorf("affinityctl %s exits with %d, want 1 and one denied workload: %+v", command, code, report.Conclusions)
+	}
 }
 
 // deployWithPlugin runs the Deployment web, whose Pod gets its zone from PodNodeSelector.
@@ -58,7 +77,7 @@ func TestPlugins_RetiredSelectorWasNeeded(t *testing.T) {
 	}
 	n.expect("why deployment/web", 1, "new Pods would be denied", "a dry run shows that it no longer does")
 	n.expect("why "+n.kubectl("", "get", "pods", "-o", "name"), 1, "of Deployment web: new Pods would be denied")
-	n.expect("adopt", 1, "1 workload would be denied")
+	n.expectOneDenied("adopt")
 	n.expect("why deployment/web "+n.grant("view"), 0, "ConstraintNotInTemplate", "a dry run failed")
 
 	n.kubectl("", "delete", "pods", "--all")
