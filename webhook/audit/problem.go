@@ -55,8 +55,8 @@ const (
 	// Fails on: never.
 	WouldPreempt review.Reason = "WouldPreempt"
 
-	// SchedulingUnknown means that the restart could not be predicted. It is a note for a workload without
-	// Pods, and a problem in an adoption. See docs/reference/predictions.md#restarts.
+	// SchedulingUnknown means that the restart could not be predicted. It is a note for a workload without Pods and for
+	// a Pod whose claim has no volume yet. Otherwise it is a problem in an adoption. See docs/reference/predictions.md#restarts.
 	//
 	// Fails on: `unknown`, unless it is a note.
 	SchedulingUnknown review.Reason = "SchedulingUnknown"

@@ -195,7 +195,7 @@ const (
 	// Verdict: Denied. Code: 403.
 	ClassOfParent Reason = "ClassOfParent"
 
-	// ValuesUnreadable means that an object in `spec.valuesFrom` could not be read and might name a class.
+	// ValuesUnreadable means that an object in `spec.valuesFrom` could not be read and might name a class. At most 16 are read.
 	//
 	// Verdict: Unknown. Code: 503, 403.
 	ValuesUnreadable Reason = "ValuesUnreadable"

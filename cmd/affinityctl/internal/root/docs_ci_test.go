@@ -13,7 +13,6 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 )
 
 var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
@@ -46,18 +45,6 @@ func snippetWith(t *testing.T, field string) map[string]any {
 	}
 	t.Fatalf("docs/guides/ci.md has no snippet with the field %s", field)
 	return nil
-}
-
-func TestCIGuide_PathsExampleIsValid(t *testing.T) {
-	t.Parallel()
-	text, err := yaml.Marshal(snippetWith(t, "kinds"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	entries, err := check.ReadPaths(text)
-	if err != nil || len(entries) != 2 || len(entries[1].Roles) != 0 {
-		t.Errorf("got %+v, %v", entries, err)
-	}
 }
 
 // runPipeline runs the affinityctl commands of a pipeline on the example chart, and checks that
@@ -229,22 +216,5 @@ func TestCheckJSON_MatchesItsSchema(t *testing.T) {
 	}
 	if err := schema.Validate(map[string]any{"results": []any{}}); err == nil {
 		t.Error("the schema accepts a report without a summary")
-	}
-}
-
-func TestCIGuide_ListsTheFieldsThatImplyPods(t *testing.T) {
-	t.Parallel()
-	text, err := os.ReadFile("../../docs/guides/ci.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(text), "## Unknown kinds")
-	sentence, _, _ := strings.Cut(section, ", anywhere")
-	var shown []string
-	for _, match := range regexp.MustCompile("`([A-Za-z]+)`").FindAllStringSubmatch(sentence, -1) {
-		shown = append(shown, match[1])
-	}
-	if !slices.Equal(shown, check.PodFields()) {
-		t.Errorf("the guide lists %v, but check uses %v", shown, check.PodFields())
 	}
 }

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // This file finds the harm that a printed command does to a workload that it is not about. Such harm shows only
@@ -114,7 +115,7 @@ func (c *cluster) restartNeighbours(advised []*scenario) (found []harm) {
 func (c *cluster) recycleVolumes() {
 	c.t.Helper()
 	var volumes corev1.PersistentVolumeList
-	must(c.t, c.api.List(c.t.Context(), &volumes))
+	objects.Must(c.t, c.api.List(c.t.Context(), &volumes))
 
 	for i := range volumes.Items {
 		volume := &volumes.Items[i]
@@ -122,7 +123,7 @@ func (c *cluster) recycleVolumes() {
 			continue
 		}
 
-		must(c.t, c.api.Patch(c.t.Context(), volume, mergePatch(`{"spec":{"claimRef":null}}`)))
+		objects.Must(c.t, c.api.Patch(c.t.Context(), volume, mergePatch(`{"spec":{"claimRef":null}}`)))
 		harness.Holds(c.t, "volume "+volume.Name+" is recycled", func() bool {
 			c.refresh(volume)
 			return volume.Status.Phase != corev1.VolumeReleased
