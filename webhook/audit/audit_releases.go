@@ -41,7 +41,7 @@ func (a *Audit) addPolicyNotes(namespace string) {
 
 	for _, exemption := range slices.Sorted(maps.Keys(a.exempt)) {
 		exemptPods := a.exempt[exemption]
-		a.Note(fmt.Sprintf("%d Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption %s", exemptPods, exemption))
+		a.Note(fmt.Sprintf("%d Pods violate their class or the allowed classes and are admitted only if created by a user named in AffinityExemption %s", exemptPods, exemption))
 	}
 
 	for _, name := range a.state.Policy().UnknownModes() {

@@ -176,7 +176,7 @@ func (w *Workload) Lacks() string {
 func (f *Finding) Sentence() string {
 	switch {
 	case f.Reason == review.Exempt:
-		return "an AffinityExemption allows it outside its class or tenant fence"
+		return "an AffinityExemption allows it outside its class or the allowed classes"
 	case f.Verdict == review.Unknown && f.Outside:
 		return "its node is outside every class that its tenant allows; verdict unknown: " + f.Message
 	case f.Verdict == review.Unknown:

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"go/parser"
@@ -137,11 +138,17 @@ func formatTable(rows [][]string) string {
 	return strings.Join(lines, "\n")
 }
 
-var pagePath = regexp.MustCompile(`docs/((?:\w+/)?[\w-]+\.md(?:#[\w-]+)?)`)
+var pagePath = regexp.MustCompile(`docs/((?:\w+/)?([\w-]+)\.md(?:#([\w-]+))?)`)
 
-// linkPages replaces each path of a page with a link from docs/reference.
+// linkPages replaces each path of a page with a link from docs/reference. The link is named after its section, or
+// else after its page.
 func linkPages(text string) string {
-	text = pagePath.ReplaceAllString(text, "[$1](../$1)")
+	text = pagePath.ReplaceAllStringFunc(text, func(path string) string {
+		parts := pagePath.FindStringSubmatch(path)
+		target, page, section := parts[1], parts[2], parts[3]
+		name := strings.ReplaceAll(cmp.Or(section, page), "-", " ")
+		return "[" + name + "](../" + target + ")"
+	})
 	return strings.ReplaceAll(text, "](../reference/", "](")
 }
 

@@ -50,7 +50,7 @@ var age = prometheus.NewDesc("age_seconds", "Age.", nil, nil)
 	}
 	want := strings.ReplaceAll(`| Reason | Code | Meaning |
 |---|---|---|
-| 'Broken' | <a id="409-broken"></a><a id="403-broken"></a>409, 403 | The Pod violates its class. See [concepts.md#which-class-applies](../concepts.md#which-class-applies). |
+| 'Broken' | <a id="409-broken"></a><a id="403-broken"></a>409, 403 | The Pod violates its class. See [which class applies](../concepts.md#which-class-applies). |
 
 | Metric | Meaning |
 |---|---|

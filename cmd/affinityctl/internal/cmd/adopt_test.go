@@ -105,7 +105,7 @@ func TestAdopt_RunningReleases(t *testing.T) {
 		{"its upgrade has failed, and its Pods are admitted under the previous class", []string{clitest.GovernedShop, strings.NewReplacer(`"observedGeneration":1`, `"observedGeneration":2`, `"True"`, `"False"`,
 			`"explicit"`, `"explicit","affinity.cozystack.io/previous-class":"-"`).Replace(upgraded)}, 1, awaitsWeb, nil},
 		{"every violating Pod is exempt", []string{clitest.GovernedShop, strings.Replace(upgraded, `"observedGeneration":1`, `"observedGeneration":2`, 1), clitest.Exemption("agents", clitest.DaemonSetExemptionSpec), clitest.Exemption("databases", clitest.DatabaseExemptionSpec)}, 0, `.next == "warn"`, []string{
-			"1 Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption agents: ours", "enforce=warn",
+			"1 Pods violate their class or the allowed classes and are admitted only if created by a user named in AffinityExemption agents: ours", "enforce=warn",
 		}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -49,7 +49,7 @@ func (r *Reviewer) NamespaceWarnings(ctx context.Context, scope policy.Scope, na
 	// Unlabelled means that only the chart value platformNamespaces.all governs the namespace. Restricted means that
 	// it has an allow-list.
 	if settings.Unlabelled && settings.Restricted {
-		warnings = append(warnings, fmt.Sprintf("only the label %s=deny makes its allow-list a fence; platformNamespaces.all does not", policy.EnforceLabel))
+		warnings = append(warnings, fmt.Sprintf("only the label %s=deny makes its allowed classes a security boundary; platformNamespaces.all does not", policy.EnforceLabel))
 	}
 	warnings = append(warnings, r.namespaceClassWarnings(ctx, meta.Name, settings)...)
 

@@ -206,7 +206,7 @@ func (w *writer) explainRuntimeClass(v verdict.Verdict) verdict.Verdict {
 			v.Code = http.StatusServiceUnavailable
 		}
 	case decide.MayReachReserved:
-		warning += ", and its tolerations may reach the nodes of an exclusive AffinityClass"
+		warning += ", and its tolerations may reach reserved nodes"
 		v = verdict.Deny(v, &verdict.Denial{Code: http.StatusServiceUnavailable, Problem: warning})
 	case decide.MayContradictClass:
 		warning += ", and its nodeSelector may contradict the injected class"

@@ -190,7 +190,7 @@ func (c *Class) optionalFields() []field {
 		if len(c.Exclusive.Namespaces) > 0 {
 			reserved += strings.Join(c.Exclusive.Namespaces, ", ") + " and "
 		}
-		reserved += "namespaces whose allow-list names the class"
+		reserved += "namespaces that have it among their allowed classes"
 		if c.NodeCounts != nil && c.NodeCounts.Untainted > 0 {
 			reserved += fmt.Sprintf("; a taint is missing on %s", output.Plural(int(c.NodeCounts.Untainted), "node"))
 		}

@@ -91,7 +91,7 @@ func describeFallback(entry string) string {
 	case entry == "":
 		return "Not bound"
 	case selectors == "":
-		return "Kept only off exclusive classes"
+		return "Kept only off reserved nodes"
 	case selectors == review.NoSelector:
 		return "Every Pod is denied"
 	default:

@@ -182,7 +182,7 @@ func whyNotEnforced(n *tenants.Namespace, unlabelled bool) (result Result, probl
 	case n.HasRules() && !n.Governed():
 		return Warning, "has a default class or injection, but it is not governed, so they have no effect"
 	case n.Restricted && unlabelled:
-		return Warning, restricted + "only the label " + policy.EnforceLabel + "=deny makes that a fence"
+		return Warning, restricted + "only the label " + policy.EnforceLabel + "=deny makes that a security boundary"
 	case n.Restricted && n.Mode != string(policy.Deny):
 		return Warning, restricted + n.Mode + " mode admits Pods outside these classes"
 	}

@@ -19,7 +19,7 @@ func (r *Report) Listing() output.Listing {
 	list := output.Listing{
 		Header: []string{"NAMESPACE", "MODE", "CLASSES", "DECIDED BY", "DEFAULT", "INJECT", "TENANT"},
 		Wide:   1, // TENANT needs -o wide
-		Empty:  "No Tenants found, and no namespace has an allow-list, a default class or injection.",
+		Empty:  "No Tenants found, and no namespace has allowed classes, a default class or injection.",
 		Notes:  slices.Concat(r.Warnings, r.Notes),
 	}
 	if len(r.Notes) > 0 { // something was not read, so make no claim about the namespaces

@@ -119,7 +119,7 @@ func (i *Item) summary() string {
 	case i.Verdict == review.NotGoverned:
 		return "it names no class, and its namespace has no list of allowed classes"
 	case i.Reason == review.Exempt:
-		return "it violates its class or fence, and is admitted only if created by a user named in AffinityExemption " + i.exemption
+		return "it violates its class or the allowed classes, and is admitted only if created by a user named in AffinityExemption " + i.exemption
 	case i.Outside || i.Outdated:
 		return cmp.Or(i.Problem, "it is not inside its class")
 	case i.Reason == review.ClassChanging:

@@ -36,12 +36,12 @@ const (
 	gapSchemas          gap = "the values schemas of the charts NAMES refer to other documents, which are not read, so the values were not validated"
 	gapExcluded         gap = "the server does not check Pods in these excluded namespaces: NAMES"
 	gapExcludedReleases gap = "these releases were not checked, but install their charts into excluded namespaces: NAMES"
-	gapGranted          gap = "the class of --class is exclusive, and the allow-lists of these namespaces are assumed to grant it: NAMES"
+	gapGranted          gap = "the class of --class reserves its nodes, and these namespaces are assumed to allow it: NAMES"
 	gapKept             gap = "these objects are assumed to keep the labels and annotations that only their copies in --classes have: NAMES"
 	gapRemote           gap = "these releases were not evaluated, because spec.kubeConfig deploys them to another cluster: NAMES"
 	gapOptionalValues   gap = "these optional sources of values are not in the input, and are assumed not to exist: NAMES; if one exists, pass it with --classes"
 	gapLookups          gap = "charts look up these objects, which are not in --lookup and are assumed not to exist: NAMES"
-	gapExclusive        gap = "--class with manifests ignores allow-lists, so the nodes that NAMES reserves were not checked; name the class in an annotation instead"
+	gapExclusive        gap = "--class with manifests ignores allowed classes, so the nodes that NAMES reserves were not checked; name the class in an annotation instead"
 )
 
 // maxGapNames is the number of names in one note.

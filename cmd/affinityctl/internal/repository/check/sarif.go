@@ -167,8 +167,8 @@ func describeRule(reason review.Reason) (summary, detail, fix string) {
 			"The namespace allows only some classes, and every Pod in it must stay on their nodes.",
 			"Name one of the allowed classes, or add its nodeSelector to the Pod."
 	case review.ClassReserved:
-		return "A Pod may be placed on the nodes of an exclusive AffinityClass.",
-			"It tolerates the taints of the class or names one of its nodes, and the namespace's allow-list does not name the class.",
+		return "A Pod may be placed on nodes that an AffinityClass reserves.",
+			"It tolerates the taints of the class or names one of its nodes, and its namespace may not use those nodes.",
 			"Remove the toleration or nodeName, or ask an administrator to allow the class in the namespace."
 	case NotChecked:
 		return "The input may create Pods that were not checked.",

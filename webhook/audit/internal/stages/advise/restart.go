@@ -50,7 +50,7 @@ func isAdmittedElsewhere(it *admit.Item) bool {
 func (r *Result) explainOutside(it *admit.Item) Advice {
 	switch it.Reason {
 	case review.Exempt:
-		return newAdvice("an AffinityExemption allows it outside its class or tenant fence")
+		return newAdvice("an AffinityExemption allows it outside its class or the allowed classes")
 	case review.ClassChanging:
 		return newAdvice("it satisfies a previous class of its release, which is accepted until the release is Ready")
 	}
