@@ -249,12 +249,14 @@ func TestDevices_AllocatedOnce(t *testing.T) {
 }
 
 func TestDevices_FreedByRollout(t *testing.T) {
-	held := &resourcev1.ResourceClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "train-old-gpu"}}
-	held.Status.ReservedFor = []resourcev1.ResourceClaimConsumerReference{{Resource: "pods", Name: "train-old"}}
+	held := &resourcev1.ResourceClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "train-old-a-gpu"}}
+	held.Status.ReservedFor = []resourcev1.ResourceClaimConsumerReference{{Resource: "pods", Name: "train-old-a"}}
 	held.Status.Allocation = &resourcev1.AllocationResult{Devices: resourcev1.DeviceAllocationResult{
 		Results: []resourcev1.DeviceRequestAllocationResult{{Request: "one", Driver: "gpu.example.com", Pool: "b", Device: "gpu-0"}},
 	}}
-	s := zones(append(gpu("b"), held, pod("train-old", app("train"), on("b"), withGPUClaim))...)
+	old := pod("train-old-a", app("train"), on("b"), withGPUClaim)
+	old.Labels["pod-template-hash"] = "old"
+	s := zones(append(gpu("b"), held, old)...)
 	s.SetRead(placement.DeviceTaintRules, true)
 
 	const deployment = `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"namespace":"shop","name":"train"},"spec":{
