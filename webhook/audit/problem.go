@@ -274,7 +274,7 @@ const (
 	CauseAntiAffinity CauseKind = "AntiAffinity"
 	CauseAffinity     CauseKind = "Affinity"
 	CauseCapacity     CauseKind = "Capacity" // a node would fit if its resources were free
-	CauseResource     CauseKind = "Resource" // no node has enough of a resource, even when it is empty
+	CauseResource     CauseKind = "Resource" // no node that the Pod can use has enough of a resource, even when it is empty
 	CauseQuota        CauseKind = "Quota"
 	CauseRollout      CauseKind = "Rollout" // the new Pods would fit if the old ones were deleted first
 	CauseOther        CauseKind = "Other"

@@ -24,6 +24,13 @@ func NodeAccepts(node *corev1.Node, tolerations []corev1.Toleration, required no
 	return matches && toleratesAll(taints, tolerations)
 }
 
+// Untolerated returns the taints that keep a new Pod with the given tolerations off a node.
+func Untolerated(node *corev1.Node, tolerations []corev1.Toleration) []corev1.Taint {
+	return slices.DeleteFunc(slices.Clone(node.Spec.Taints), func(t corev1.Taint) bool {
+		return toleratesAll([]corev1.Taint{t}, tolerations)
+	})
+}
+
 // toleratesAll reports whether the tolerations match every taint that keeps new Pods off a node.
 func toleratesAll(taints []corev1.Taint, tolerations []corev1.Toleration) bool {
 	blocks := func(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }

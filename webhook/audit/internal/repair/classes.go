@@ -21,7 +21,8 @@ import (
 // a class, because a change would also move the other workloads of that release.
 func (f *Search) otherClasses() []*affinityclass.Class {
 	releaseHasClass := f.Release != nil && policy.OfRelease(f.Release).Class != ""
-	if f.Limit.IsEmpty() || releaseHasClass {
+	staysWithoutClass := f.Limit.IsEmpty() && !f.MayGainClass
+	if staysWithoutClass || releaseHasClass {
 		return nil
 	}
 
@@ -45,6 +46,8 @@ func (f *Search) keepFitting(classes []*affinityclass.Class) []*affinityclass.Cl
 
 func isExclusive(class *affinityclass.Class) bool { return len(class.ExclusiveTaints()) > 0 }
 
+func hasTolerations(class *affinityclass.Class) bool { return len(class.Scheduling().Tolerations) > 0 }
+
 // isReserved reports whether a node belongs to an exclusive class other than the given ones.
 func (f *Search) isReserved(node *corev1.Node, own ...*affinityclass.Class) bool {
 	return slices.ContainsFunc(f.Policy.Exclusive(), func(class *affinityclass.Class) bool { return class.Has(node) && !slices.Contains(own, class) })
@@ -60,7 +63,7 @@ func (f *Search) ClassWithResource(resource corev1.ResourceName) []fix.Fix {
 		})
 	}
 	if provides(f.Limit.Has) {
-		return nil // its class has the resource, so the Pod requests more of it than one node has
+		return nil // its class has the resource, but too little on each node, or only on tainted nodes
 	}
 
 	classes := slices.DeleteFunc(f.otherClasses(), func(class *affinityclass.Class) bool {
@@ -86,12 +89,15 @@ func (f *Search) chooseAmong(classes []*affinityclass.Class, caveat string) []fi
 
 	podNamesClass := f.Own.Annotations[policy.ClassAnnotation] != ""
 	choice := f.Target.ChooseClass(f.Target.NameClass(classes[0].Name(), podNamesClass), names)
-	hasClassToLeave := !f.Limit.Fence // with only a fence, the Pod has no class of its own
+	hasClassToLeave := !f.Limit.IsEmpty() && !f.Limit.Fence // with only a fence, the Pod has no class of its own
 	if hasClassToLeave {
 		choice.Text = fmt.Sprintf("if it may leave %s, %s", f.Limit, choice.Text)
 	}
 	if !f.Injects {
 		choice.Text += "; also select the nodes of that class"
+		if slices.ContainsFunc(classes, hasTolerations) {
+			choice.Text += ", and copy its tolerations"
+		}
 	}
 	choice = f.ThenReplacePending(choice)
 	if len(reserved) > 0 {

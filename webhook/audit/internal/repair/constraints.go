@@ -6,11 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -140,11 +138,7 @@ func (f *Search) ownClasses() []*affinityclass.Class {
 
 // untolerated returns the taints that keep the Pending Pod off a node.
 func (f *Search) untolerated(node *corev1.Node) []corev1.Taint {
-	const enableComparisonOperators = false // Gt and Lt are off by default in Kubernetes
-	return slices.DeleteFunc(slices.Clone(node.Spec.Taints), func(t corev1.Taint) bool {
-		return t.Effect == corev1.TaintEffectPreferNoSchedule ||
-			schedulinghelpers.TolerationsTolerateTaint(logr.Discard(), f.Pending.Spec.Tolerations, &t, enableComparisonOperators)
-	})
+	return constraints.Untolerated(node, f.Pending.Spec.Tolerations)
 }
 
 // protectedTaintPrefixes mark the nodes that are unhealthy, starting, leaving or part of the control plane.

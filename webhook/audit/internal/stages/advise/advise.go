@@ -63,7 +63,8 @@ type Result struct {
 
 	cluster  *inventory.Cluster
 	restarts restarts
-	verdicts map[*admit.Item]Advice // of each Pod or template that violates the policy
+	verdicts map[*admit.Item]Advice        // of each Pod or template that violates the policy
+	classes  map[*admit.Workload][]fix.Fix // see findClassesForUnschedulable
 }
 
 // Run advises on all findings of a Diagnosis.
@@ -77,6 +78,7 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 		cluster:    d.Cluster,
 		restarts:   a.restarts,
 		verdicts:   a.adviseOnVerdicts(),
+		classes:    a.findClassesForUnschedulable(),
 	}
 
 	// Describe each finding. For Pods that find no node, a simulation may find a better fix. offer then removes the

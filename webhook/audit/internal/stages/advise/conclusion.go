@@ -3,6 +3,7 @@ package advise
 import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // OnConclusion explains the finding that decides the conclusion about a workload. The workload must have one.
@@ -17,7 +18,9 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 	// The deciding finding is not among those that Run has advised on, so describe it here.
 	switch deciding.Kind {
 	case diagnose.Unschedulable:
-		return withNextStep(d.Cluster, deciding.Item, describeUnschedulable(d, deciding.Item))
+		advice := describeUnschedulable(d, deciding.Item)
+		advice.Fixes = r.classes[w]
+		return withNextStep(d.Cluster, deciding.Item, advice)
 	case diagnose.AwaitsAutoscaler:
 		return describeUnschedulable(d, deciding.Item)
 	case diagnose.Unverified:
@@ -29,6 +32,26 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 		return newAdviser(d, noTrials).describe(deciding)
 	}
 	return r.OnItem(deciding.Item)
+}
+
+// findClassesForUnschedulable returns the fixes that name a class for the workloads whose conclusion is Unschedulable,
+// and whose Pods request a resource that only tainted nodes have. The policy is not the cause, so Run has no finding
+// to advise on, but a class may tolerate the taints.
+func (a *adviser) findClassesForUnschedulable() map[*admit.Workload][]fix.Fix {
+	fixes := map[*admit.Workload][]fix.Fix{}
+	for w, summary := range a.Summaries {
+		deciding := summary.Conclusion.Finding
+		if deciding == nil || deciding.Kind != diagnose.Unschedulable {
+			continue
+		}
+
+		obstacle := a.Obstacle(deciding.Item)
+		needsToleration := obstacle.Cause != nil && len(obstacle.Cause.Taints) > 0
+		if needsToleration {
+			fixes[w] = a.offer(deciding.Item, a.findFixes(&obstacle, nil))
+		}
+	}
+	return fixes
 }
 
 // describeUnschedulable explains a Pod that finds no node, if the policy is not known to be the cause.

@@ -155,7 +155,8 @@ func detailsOf(f *diagnose.Finding) []string {
 	var details []string
 	for _, fact := range f.Facts {
 		c := fact.Cause
-		failsOnConstraint := c != nil && slices.Contains(constraintCauses, c.Kind)
+		// If the cause has Taints, its Detail is about a node without the resource, and would contradict the text.
+		failsOnConstraint := c != nil && slices.Contains(constraintCauses, c.Kind) && len(c.Taints) == 0
 		if failsOnConstraint {
 			// Keep one detail for each constraint. That of a later Pod overwrites that of an earlier one.
 			key := constraint{c.Kind, c.Term, fact.Observed}

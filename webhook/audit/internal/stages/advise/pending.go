@@ -36,6 +36,10 @@ func describeCause(f *diagnose.Fact) Advice {
 		return newAdvice(problem, raiseQuota)
 	}
 
+	if len(c.Taints) > 0 {
+		return describeTaintedResource(f)
+	}
+
 	// The texts below name the class, except those about quotas and rollouts.
 	namesClass := c.Kind != restart.CauseQuota && c.Kind != restart.CauseRollout
 	if namesClass && limit.IsEmpty() && f.Restart.Failure != nil {
@@ -86,6 +90,18 @@ func describeCause(f *diagnose.Fact) Advice {
 	}
 	return newAdvice(fmt.Sprintf("no node in %s fits (%s)", limit, c.Detail),
 		fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: previewText})
+}
+
+// describeTaintedResource explains a Pod that requests a resource which only tainted nodes have. It offers no fix.
+// Such a taint usually reserves the nodes, so a toleration must come from a class that findFixes has tried.
+func describeTaintedResource(f *diagnose.Fact) Advice {
+	nodes := "every node"
+	if !f.Limit.IsEmpty() {
+		nodes += " in " + f.Limit.String()
+	}
+
+	taints := bounded.JoinTruncated(f.Cause.Taints, MaxNames, len(f.Cause.Taints))
+	return newAdvice(fmt.Sprintf("%s with the %s that it requests has a taint that it does not tolerate (%s)", nodes, f.Cause.Term, taints))
 }
 
 // describeWithoutClass quotes the scheduler's reason for a Pod that has no class and finds no node.

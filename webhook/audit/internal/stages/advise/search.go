@@ -87,6 +87,7 @@ func (a *adviser) searchByCause(f *diagnose.Fact, source *admit.Item) []fix.Fix 
 	case restart.CauseVolume:
 		return slices.Concat(search.RelaxInjectedSpread(), search.OtherClass())
 	case restart.CauseResource:
+		search.MayGainClass = source.Governed && len(f.Cause.Taints) > 0
 		if found := search.OtherClass(); found != nil {
 			return found
 		}

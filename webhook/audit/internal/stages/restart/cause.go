@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
@@ -22,6 +24,8 @@ type Cause struct {
 	Fence       bool // the Pod may use the nodes that are in any of the Classes, instead of in all
 	Rivals      []inventory.Object
 	VolumeInUse bool // another Pod holds one of its volumes, so more nodes would not help
+	// Taints keep the Pod off all nodes that have enough of the resource in Term. Only CauseResource can have them.
+	Taints []string
 }
 
 // CauseKind names the filter that rejects the nodes of a class.
@@ -38,7 +42,7 @@ const (
 	CauseAntiAffinity CauseKind = "AntiAffinity"
 	CauseAffinity     CauseKind = "Affinity"
 	CauseCapacity     CauseKind = "Capacity" // a node would fit if its resources were free
-	CauseResource     CauseKind = "Resource" // no node has enough of a resource, even when it is empty
+	CauseResource     CauseKind = "Resource" // no node that the Pod can use has enough of a resource, even when it is empty
 	CauseQuota        CauseKind = "Quota"
 	CauseRollout      CauseKind = "Rollout" // the new Pods would fit if the old ones were deleted first
 	CauseOther        CauseKind = "Other"
@@ -117,7 +121,45 @@ func causeOf(admitted *admit.Result, next admit.Replica, limit nodelimit.Limit, 
 	case CauseAntiAffinity, CauseAffinity:
 		c.Term = reason.TopologyKey
 	}
+
+	// The reason describes only the node that passed the most filters. A tainted node may have the resource.
+	if c.Kind == CauseResource {
+		pod := admitted.NextPod(next, admit.WithPolicy)
+		c.Taints = taintsOfProviders(admitted.Cluster.Nodes(), limit, pod, reason.Short[0])
+	}
 	return c
+}
+
+// taintsOfProviders returns the taints that keep a Pod off the nodes of a limit that have enough of a resource. It
+// returns nil if there is no such node, or if the Pod tolerates the taints of one.
+func taintsOfProviders(nodes []*corev1.Node, limit nodelimit.Limit, pod *corev1.Pod, request placement.Amount) []string {
+	var taints []string
+	for _, node := range nodes {
+		isProvider := limit.Has(node) && allocatable(node, corev1.ResourceName(request.Resource)) >= request.Need
+		if !isProvider {
+			continue
+		}
+
+		untolerated := constraints.Untolerated(node, pod.Spec.Tolerations)
+		if len(untolerated) == 0 {
+			return nil
+		}
+		for _, taint := range untolerated {
+			taints = append(taints, taint.ToString())
+		}
+	}
+
+	slices.Sort(taints)
+	return slices.Compact(taints)
+}
+
+// allocatable returns how much of a resource a node has, in the unit of placement.Amount.
+func allocatable(node *corev1.Node, name corev1.ResourceName) int64 {
+	quantity := node.Status.Allocatable[name]
+	if name == corev1.ResourceCPU {
+		return quantity.MilliValue()
+	}
+	return quantity.Value()
 }
 
 // Rejection is what the real scheduler reports about a Pending Pod.
