@@ -9,7 +9,7 @@ import (
 )
 
 // This file records, for every field of a PodSpec, whether predictions take it into account. A
-// prediction says whether and where a Pod would be scheduled. Three functions read the table by reflection:
+// prediction reports whether and where a Pod would be scheduled. Three functions read the table by reflection:
 // Reduce drops the irrelevant fields, Unmodelled reports the fields that make a prediction unknown, and
 // fillUnset copies the relevant fields from a running Pod.
 

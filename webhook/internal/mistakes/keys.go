@@ -27,7 +27,7 @@ import (
 
 // This file finds labels and annotations under affinity.cozystack.io/ that have no effect. The table ownKeys says
 // where each key is read. Keys and PodKeys call keyedMetadata.mistakes, which finds and describes the keys that are
-// not read where they are. For example, the annotation affinity.cozystack.io/clas on a Deployment gets the fix to
+// not read where they are. For example, the annotation affinity.cozystack.io/klass on a Deployment gets the fix to
 // replace it with affinity.cozystack.io/class.
 
 const keyPrefix = "affinity.cozystack.io/"

@@ -22,7 +22,7 @@ import (
 // This file compares the command's flags with the rules that the server enforces in each namespace.
 // That is needed only without the server's settings: for snapshots, and for servers that publish none.
 //
-// The server writes a NamespaceAffinity into each governed namespace, which says whether the namespace has a fence:
+// The server writes a NamespaceAffinity into each governed namespace, which reports whether the namespace has a fence:
 // an allow-list of classes. If the State, which was built with the command's flags, shows that namespace as not
 // governed or as without a fence, the command would be more lenient than the server.
 

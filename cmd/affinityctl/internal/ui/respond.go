@@ -48,7 +48,7 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 	}
 
 	if v.namespaced {
-		req.readAccess() // sets req.access, which says whether the user may read only some namespaces
+		req.readAccess() // sets req.access, which reports whether the user may read only some namespaces
 	}
 	if wantsStream {
 		req.streamUpdates(w)

@@ -10,8 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/cozystack/affinityclass/test/framework/harness/entries"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/entries"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"

@@ -82,7 +82,7 @@ func (d *derivation) deliver(config delivery.Config, injected bool) *verdict.Den
 	req := d.req
 	hasClass := d.derived.Class != ""
 
-	// Release.Given is the _scheduling value that the server set earlier. Target.Given only says whether there is such a
+	// Release.Given is the _scheduling value that the server set earlier. Target.Given only reports whether there is such a
 	// key. Elsewhere says that the release has more values in spec.valuesFrom.
 	submitted := delivery.Release{
 		Values:        req.Object.Spec.Values,

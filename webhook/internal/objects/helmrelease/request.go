@@ -19,7 +19,7 @@ import (
 // mutating webhook derives further fields from that class: a label, annotations and the values for the chart. This
 // file reads what a request names, and whether an update changes that or the derived fields.
 //
-// The second result of readValues, which says whether spec.values is an object, is ignored here. Values that are not
+// The second result of readValues, which reports whether spec.values is an object, is ignored here. Values that are not
 // an object name no class.
 
 // Request is a create or update of a HelmRelease. Old is nil for a create.

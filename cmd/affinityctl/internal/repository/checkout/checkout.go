@@ -115,7 +115,7 @@ func (c *Checkout) useKustomization(file string, seen sets.Set[string]) {
 func (c *Checkout) References(file string) []string {
 	listed, known := c.references[file]
 	if !known && c.Confine(file) == nil {
-		listed, _ = kustomize.References(file) // the second result says whether it is a component
+		listed, _ = kustomize.References(file) // the second result reports whether it is a component
 		for i := range listed {
 			listed[i] = kustomize.Resolve(listed[i])
 		}
