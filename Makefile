@@ -131,7 +131,7 @@ test-integration: check-tiers control-plane programs bin/chromium
 	@failed=0; \
 	$(step) "scheduler conformance: up to 3 minutes" \
 		$(run_tests) conformance $(conformance_module) -count=1 -timeout 20m ./... || failed=1; \
-	$(step) "control plane and browser tests: up to 25 minutes" \
+	$(step) "control plane and browser tests: up to 45 minutes" \
 		$(run_tests) integration . -count=1 -p $(jobs) -timeout 40m $(integration_packages) || failed=1; \
 	exit $$failed
 
