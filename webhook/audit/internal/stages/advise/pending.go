@@ -125,9 +125,11 @@ func describePendingAnyway(failure *restart.Failure) Advice {
 	return newAdvice(problem)
 }
 
-// withNextStep offers a preview for a Pod that is Pending now, if its advice has no other fix.
+// withNextStep offers a preview for a Pod that is Pending now, if its advice has no other fix. A preview
+// needs the nodes, so it is not offered to a user who may not read them.
 func withNextStep(c *inventory.Cluster, it *admit.Item, advice Advice) Advice {
-	if len(advice.Fixes) > 0 || !it.IsUnschedulable() {
+	canPreview := c.UnreadNodes() == nil
+	if len(advice.Fixes) > 0 || !it.IsUnschedulable() || !canPreview {
 		return advice
 	}
 	return newAdvice(advice.Problem, previewFix(c, it))
