@@ -26,8 +26,9 @@ func program(t *testing.T, name string, input []byte, args ...string) []byte {
 		t.Fatal(err)
 	}
 	var out, problems bytes.Buffer
-	command := exec.CommandContext(t.Context(), path, append(args, "--kubeconfig", cp.Kubeconfig())...)
-	command.Stdin, command.Stdout, command.Stderr, command.Env = bytes.NewReader(input), &out, &problems, []string{"HOME=" + t.TempDir()}
+	command := exec.CommandContext(t.Context(), path, args...)
+	command.Stdin, command.Stdout, command.Stderr = bytes.NewReader(input), &out, &problems
+	command.Env = []string{"HOME=" + t.TempDir(), "KUBECONFIG=" + cp.Kubeconfig()}
 	if err := command.Run(); err != nil {
 		t.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, problems.String())
 	}
