@@ -68,11 +68,15 @@ type chunk struct {
 	list *streamedList // the List that it belongs to, or nil
 	// envelope is true for the remainder of a List after its items were split off.
 	envelope bool
-	// afterJSONList is true if it follows a JSON List without a marker, which only JSON may do.
+	// afterJSONList is true if the chunk follows JSON that was split off, either a List or plain objects, with
+	// no document marker in between. Such a chunk must be JSON too.
 	afterJSONList bool
 }
 
 // next returns the next chunk, skipping documents that hold only comments. It returns io.EOF at the end.
+//
+// startList, startJSONList and splitJSONValues take over the text that they are given if they succeed. They put
+// the items or objects that are still to be returned back into the stream, so next can then discard row and doc.
 func (s *splitter) next() (chunk, error) {
 	if s.list != nil {
 		return s.nextItem()
@@ -83,6 +87,7 @@ func (s *splitter) next() (chunk, error) {
 	defer func() { s.size = len(doc.text) }()
 
 	for {
+		// 1. Read a line.
 		row, err := s.readLineUpTo(s.listThreshold)
 		if errors.Is(err, bufio.ErrBufferFull) {
 			// The line is very long. An API server writes a whole List on one line, so try to split that.
@@ -97,6 +102,7 @@ func (s *splitter) next() (chunk, error) {
 			row, err = s.readRestOfLine(row, MaxObjectBytes)
 		}
 
+		// 2. Stop at the size limit, at the end of the stream, or at the end of the document.
 		if len(doc.text)+len(row) > MaxObjectBytes {
 			return chunk{line: cmp.Or(doc.line, s.line)}, ErrTooLarge
 		}
@@ -113,12 +119,11 @@ func (s *splitter) next() (chunk, error) {
 			return s.finish(&doc), nil
 		}
 
+		// 3. Add the line. Once the document is large, split it if it is a List or a sequence of JSON values.
 		s.appendLine(&doc, row)
 		if len(doc.text) <= s.listThreshold {
 			continue
 		}
-
-		// The document is large. Split it if it is a List or a sequence of JSON values.
 		if !doc.triedList {
 			doc.triedList = true
 			if s.startList(doc.text, doc.line) {

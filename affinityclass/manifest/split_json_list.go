@@ -26,7 +26,7 @@ type lineCounter struct {
 	in      io.Reader
 	offset  int64
 	pending []int64 // offsets of the newlines not yet counted in passed
-	passed  int     // the result of the last call of the method before
+	passed  int     // the number of newlines before the offset last given to lineCounter.before
 	limit   int64   // reading beyond this offset fails with ErrTooLarge
 }
 

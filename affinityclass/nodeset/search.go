@@ -11,12 +11,15 @@ import (
 //
 //	witness        the counterexample
 //	box            one selector term, as the groups of label values (atoms) that it allows for each key
-//	side           the part of a box that is about one key
+//	side           the part of a box that is about one key: side.in has the atoms that it allows, side.out the rest
 //	state          the nodes of the inner term that are still candidates, also as atoms for each key
 //	absent         the atom for a node that lacks the label
 //	exit           a side of an outer box on which the state has atoms that are outside that box
 //	refuted        an outer box that has no node in common with the state
-//	minimal point  the node of the state that omits every label that it can omit
+//	minimal point  a node of the state that omits every label that it can omit
+//
+// The minimal point fixes only which labels are absent. A required label may still have several atoms, some
+// inside a box and some outside. Its side is then an exit that needs no additional label.
 
 // search looks for the node with the fewest labels that is inside an inner term and outside all
 // boxes of the outer set. It works like a DPLL solver: it takes every exit that is forced (propagate),
@@ -95,7 +98,7 @@ func (s *search) shouldPrune() bool { return s.m.exhausted() || s.labels >= s.be
 
 // propagate drops refuted boxes, and narrows the state wherever a box has only one exit. It returns:
 //   - open: the boxes that are not refuted
-//   - next: the open box with the fewest exits, or none if the minimal point is outside every box
+//   - next: the open box with the fewest exits, or none if minimalPointEscapes holds for every open box
 //   - alive: false if the state is inside some box, or the search should be pruned
 func (s *search) propagate(boxes []int32) (open []int32, next int32, alive bool) {
 	for {
@@ -160,9 +163,9 @@ func (s *search) countExits(b box) (exits int, exit *side, refuted bool) {
 	return exits, exit, false
 }
 
-// minimalPointEscapes reports whether the minimal point is outside the box.
+// minimalPointEscapes reports whether the minimal point is outside the box because it omits a label that the
+// box requires. It ignores the values of the other labels, so false does not mean that the point is inside.
 func (s *search) minimalPointEscapes(b box) bool {
-	// The minimal point escapes through a side that requires a label which the state can omit.
 	i := slices.IndexFunc(b, func(d side) bool { return d.out.has(absent) && s.state[d.key].has(absent) })
 	escapes := i >= 0
 
@@ -196,7 +199,7 @@ func (s *search) branch(b box, open []int32) {
 	}
 }
 
-// orderExits returns the exits of a box that contains the minimal point. Exits that need no
+// orderExits returns the exits of a box for which minimalPointEscapes is false. Exits that need no
 // additional label come first, because they lead to smaller witnesses.
 func (s *search) orderExits(b box) []*side {
 	var sameLabels, moreLabels []*side
@@ -207,7 +210,7 @@ func (s *search) orderExits(b box) []*side {
 			continue // not an exit
 		}
 
-		// The minimal point omits this label and is inside the box, so leaving through this side takes the label.
+		// If the state can omit this label, the box allows that too, so a node needs the label to leave on this side.
 		if state.has(absent) {
 			moreLabels = append(moreLabels, side)
 		} else {

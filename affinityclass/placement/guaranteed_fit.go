@@ -28,8 +28,11 @@ import (
 // candidates than that.
 func (d *Overlay) Assured(r *Request, others []*Request) bool {
 	o := d.overlay()
+
+	// The quotas still count the evicted Pod that r replaces, so the quota filter would count both Pods.
+	// Release the evicted Pod's usage first. If r.Replaces is nil, assume that this usage equals that of r.
 	const release = -1
-	o.ClaimQuota(cmp.Or(r.Replaces, r), release, nil) // the quota of the Pod that r replaces, or else that of r
+	o.ClaimQuota(cmp.Or(r.Replaces, r), release, nil)
 
 	// Find the candidates among all nodes.
 	const (
@@ -101,8 +104,9 @@ func mayConflictAcrossNodes(c *cluster.Cycle, other *Request) bool {
 // distributed. conflicts is the number of nodes from which they can also exclude the request regardless of
 // resources. It must not exceed len(nodes).
 //
-// To fill a node, the others must spend some fraction of their total demand for one resource there. They
-// can spend at most 1 for each resource, so the request fits if the fractions add up to more than that.
+// To fill a node, the others must spend some fraction of their total demand for one resource there. Across all
+// nodes they can spend at most 1 for each contested resource, which is one that both they and the request need.
+// So the request fits if the sum of the fractions over the nodes exceeds the number of contested resources.
 //
 // For example, the others request 4 CPUs in total, and each of three nodes is full once they put 3 CPUs
 // on it. Filling all nodes costs 3 × 0.75 = 2.25. With CPUs and Pod slots they have only 2 to spend.

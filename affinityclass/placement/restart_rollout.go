@@ -14,6 +14,10 @@ import (
 //
 // The trial calls startRollout once, then step until no rollout makes progress, and finally recordOutcome. Each
 // step runs createPods, placeOne and deletePods. An idle workload gets tryIdle instead of steps.
+//
+// Some old Pods are evicted before the restart begins. The Pod that is created in place of an evicted Pod is its
+// interim replacement. trial.replaceEvicted places those in separate, earlier rollouts, and the restart then
+// treats each interim replacement as the old Pod.
 
 // rollout is the progress of one workload in one trial. A Pod counts as available as soon as it has a node.
 //
@@ -62,7 +66,7 @@ func (t *trial) startRollout(workload *Restart, into *tally) *rollout {
 	var toReplace []int
 	for i, replica := range workload.Replicas {
 		switch {
-		case !replica.runs() || t.lacksInterim(replica.Old): // missing: it has no node, or lost it in an eviction
+		case !replica.runs() || t.lacksInterim(replica.Old): // missing: it, or its interim replacement, has no node
 			t.deleteOld(replica.Old)
 			if replica.Request != nil {
 				r.toCreate = append(r.toCreate, i)
@@ -130,7 +134,9 @@ func (t *trial) recordSpentWork(r *rollout) {
 
 // mayCreate reports whether the strategy allows the controller to create another Pod now.
 func (r *rollout) mayCreate() bool {
-	surge := len(r.toDelete) - len(r.toCreate) // the Pods that exist beyond the wanted number
+	oldPods := len(r.toDelete)
+	newPods := r.wanted - len(r.toCreate)
+	surge := oldPods + newPods - r.wanted
 	waitsForPrevious := r.Ordered && len(r.waiting) > 0
 	return len(r.toCreate) > 0 && surge < r.MaxSurge && !waitsForPrevious
 }
@@ -249,27 +255,29 @@ func (t *trial) deletePods(r *rollout) {
 }
 
 // deleteOld frees the node, the devices and the quota of an existing Pod, which may be nil. If that Pod was
-// evicted earlier in the trial, deleteOld frees those of its interim replacement, the Pod created in its place.
+// evicted earlier in the trial, deleteOld frees those of its interim replacement instead.
 func (t *trial) deleteOld(old *Request) {
 	if old == nil {
 		return
 	}
 
 	o := t.overlay
+	pod := old // the Pod to delete
 	placed := cluster.Scheduled(o.Snapshot, old)
 	if replacement, wasEvicted := t.interims[old]; wasEvicted {
-		if slices.Contains(replacement.rollout.toCreate, replacement.index) {
+		earlier := replacement.rollout // the rollout of the interim replacements, which has already run
+		if slices.Contains(earlier.toCreate, replacement.index) {
 			return // the replacement was never created
 		}
-		old = replacement.rollout.Replicas[replacement.index].Request
-		placed = replacement.rollout.placed[replacement.index]
+		pod = earlier.Replicas[replacement.index].Request
+		placed = earlier.placed[replacement.index]
 	}
 
-	o.ClaimQuota(old, -1, nil) // release the whole usage of one Pod
+	o.ClaimQuota(pod, -1, nil) // release the whole usage of one Pod
 	cluster.Evict(o, placed)
-	usesDevices := len(old.Claims) > 0
+	usesDevices := len(pod.Claims) > 0
 	if usesDevices {
-		o.Storage = o.Storage.Left([]types.NamespacedName{{Namespace: old.Object.Namespace, Name: old.Object.Name}})
+		o.Storage = o.Storage.Left([]types.NamespacedName{{Namespace: pod.Object.Namespace, Name: pod.Object.Name}})
 	}
 	t.changes++
 }

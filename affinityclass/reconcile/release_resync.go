@@ -128,9 +128,15 @@ func (r *resyncReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Requ
 // delayAfterTouches returns when to check that the touches worked, and to touch the next batch. That is
 // normally the request's backoff, which each call doubles.
 //
-// Some releases are also checked periodically, such as those that may name a class in valuesFrom. The
-// periodic delay is used instead if it is shorter. It is also used if only one release was stale, because no
-// other release is then waiting for a touch.
+// Some releases are also checked periodically, and the periodic delay is used if it is shorter than the backoff:
+//
+//   - An underived release names a class that admission has not applied yet. Its periodic delay is the second
+//     argument of recheckDelay, here the backoff, capped at underivedInterval.
+//   - A release that may name a class in valuesFrom has a fixed interval, which can be shorter or longer than
+//     the backoff.
+//
+// If only one release was stale, even a longer interval is used. No batch is left to touch, so an earlier check
+// would cost a dry run only to confirm one touch. If that touch had no effect, the periodic check repeats it.
 func (r *resyncReconciler) delayAfterTouches(req ctrlreconcile.Request, release *lineage.Object, staleCount int) time.Duration {
 	backoff := r.backoff.When(req)
 	periodic := r.adopt.recheckDelay(release, backoff)

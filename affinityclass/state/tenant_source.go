@@ -173,8 +173,11 @@ func (s *State) SetTenant(tenant *tenantv1.Tenant) error {
 	return s.setTenant(tenant)
 }
 
-// SetTenantsKnown records that the State has all Tenants of a namespace. That remains true if they
-// are read from HelmReleases, and the namespace's other releases cannot be read.
+// SetTenantsKnown records that the State has all Tenants of a namespace.
+//
+// Clearing the unread mark is not enough. If Tenants are read from HelmReleases, a later failure to list the
+// namespace's other releases sets the same mark again. So the namespace is also added to tenantsKnown, which
+// overrides the mark in UnreadTenants.
 func (s *State) SetTenantsKnown(namespace string) {
 	s.SetUnread(s.options.Tenants.Kind().GroupKind(), namespace, nil) // a nil reason marks the kind as read
 	s.mu.Lock()

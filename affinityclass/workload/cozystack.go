@@ -14,7 +14,8 @@ func cozystackEntries() []Entry {
 	return slices.Concat(
 		[]Entry{
 			{Group: "controlplane.cluster.x-k8s.io", Kind: "KamajiControlPlane", Roles: []Role{podSpec("spec", "deployment")}},
-			// The template is immutable, so no post renderer may patch it. That is why Role.At is not "spec".
+			// The template is immutable, so no post renderer may patch it. Post renderers patch only the roles whose
+			// At is "spec" (see Role.settable), so At, the first argument of podSpec, is "spec.template" here.
 			{Group: clusterAPIInfra, Kind: "KubevirtMachineTemplate", Roles: []Role{
 				podSpec("spec.template", "spec.virtualMachineTemplate.spec.template.spec"),
 			}},

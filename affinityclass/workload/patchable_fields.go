@@ -82,6 +82,8 @@ func fieldsOfPodSpec(kind schema.GroupKind, path string) Fields {
 
 // settable returns the role's fields if they have the same path in every object of the kind.
 func (r *Role) settable() (Fields, bool) {
+	// A role has Pods only if the object has the path r.At. Only "spec" always counts as present. Any other path
+	// is treated as an optional section or a list entry, which an object may lack.
 	hasCondition := r.Enabled != "" || len(r.Unless) > 0 // other fields can turn the role's Pods on or off
 	podsAlwaysExist := r.At == specPath && !hasCondition
 	hasNoSchedulingFields := r.Bare != ""

@@ -37,6 +37,11 @@
 //   - deviceHint: +30 if the node holds the Pod's allocated devices.
 //   - nodeAffinity: the weight of each matching preferred term.
 //
-// In either profile, a preview reports that binary affinity has no effect ("informative: false" in
-// JSON) if there were fewer than two candidates, or if a node with a better tier was dropped.
+// In either profile, binary affinity preferences can only choose among the candidates, the nodes that
+// passed the filters. A preview reports that the preferences could not take effect ("informative: false"
+// in JSON) in two cases:
+//
+//   - There were fewer than two candidates, so there was no choice.
+//   - A filter rejected a node whose tier is higher than that of every candidate, so the Pod cannot get
+//     the node that it prefers most.
 package score

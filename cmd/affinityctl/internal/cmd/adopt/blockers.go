@@ -32,8 +32,8 @@ func (r *Report) blocked() bool {
 	return releasesUnsettled || hasDenials(summary) || r.hasDeniedWorkload() || r.mayStrandPods()
 }
 
-// hasDeniedWorkload reports whether the scan concludes that a workload is denied. An Event can show that although
-// every verdict admits it.
+// hasDeniedWorkload reports whether the scan concludes that a workload is denied. An Event can show a denial
+// even if every verdict admits the workload.
 func (r *Report) hasDeniedWorkload() bool {
 	return slices.ContainsFunc(r.Audit.Workloads, func(w *audit.WorkloadRecord) bool { return w.Conclusion.Result == audit.ResultDenied })
 }

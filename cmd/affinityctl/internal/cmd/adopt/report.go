@@ -34,14 +34,15 @@ type Report struct {
 	// Injecting is true if injection is on now. InjectNext is true if the next step sets the inject label.
 	Injecting  bool `json:"injecting,omitempty"`
 	InjectNext bool `json:"injectNext,omitempty"`
-	// BlockedBy lists the namespaces of the same command whose Pods cannot move. They were placed
-	// together with this one, so it takes no step that moves Pods.
+	// BlockedBy lists the namespaces of the same command whose Pods cannot move. The scheduling
+	// simulation moved the Pods of all namespaces together, so this namespace may rely on capacity that
+	// those Pods would have freed. It therefore takes no step that moves Pods.
 	BlockedBy []string `json:"blockedBy,omitempty"`
 
 	changed         bool // this command has set a label
 	hasInjectLabel  bool // injection is on by the label, and not only by a chart value
 	injectBlocked   bool // injection was asked for, but something must be fixed first
-	unlabelled      bool // only platformNamespaces.all governs the namespace, so it is not a fence yet
+	unlabelled      bool // the chart value platformNamespaces.all governs the namespace, which has no enforce label
 	allowEmptyClass bool
 	force           bool
 }

@@ -168,9 +168,10 @@ func (in *inputs) isEmpty() bool {
 // full, and notes for the other skipped entries. renderedCharts has the charts that the evaluation rendered
 // for HelmReleases.
 func (in *inputs) reportOmissions(report *check.Report, renderedCharts []string) {
-	// Sources has the kustomizations and charts that expand handled, each with its error. A chart in that
-	// list may have been rendered again since: for example, the chart of a HelmRelease that another chart
-	// creates, which expand could not see. The report already has the results of that rendering.
+	// Sources has the kustomizations and charts that expand handled, each with its error. Skip a chart that the
+	// evaluation has since rendered for a HelmRelease, because the report already has those results.
+	// For example, if chart A creates the HelmRelease of chart B, expand does not see that release and handles
+	// B alone. The evaluation later finds the release, and renders B for it.
 	for _, s := range in.expansion.Sources {
 		isSameChart := func(chart string) bool { return sameFile(chart, s.Object.Name) }
 		isRendered := s.Object.Kind == check.ChartKind && slices.ContainsFunc(renderedCharts, isSameChart)

@@ -45,8 +45,9 @@ func (s *coverage) loadFiles(ctx context.Context, src *source.Source, forNamespa
 	}
 	for _, each := range needed {
 		// If the files have no object of a kind (Held is 0), the cluster may have none, or the kind may not have
-		// been exported. Other objects can settle that: for example, the Namespaces show whether there are Tenants.
-		// If the files lack the Namespaces too, assume that the kind was left out.
+		// been exported. LoadInventory has already decided that from the other objects, and read.Unread has the
+		// result. For example, absent Tenants count as unread only if some Namespace belongs to a tenant.
+		// mayBeOmitted is the fallback for files that lack the Namespaces too: assume that the kind was left out.
 		mayBeOmitted := s.unread[state.Namespace] && read.Held(each.from) == 0
 		if read.Unread("", each.from) != nil || mayBeOmitted {
 			s.markUnread(each.kind, each.note)
@@ -106,7 +107,8 @@ func (s *coverage) loadClusterState(ctx context.Context, src *source.Source, for
 	if err := s.markForbiddenKinds(read, forNamespace); err != nil {
 		return nil, err
 	}
-	// If the server is stricter than the policy that was read here, the Tenants of a class cannot be trusted.
+	// The server may govern or restrict a namespace that this command does not, because its --platform-label or
+	// --tenant-source differs. The command may then have overlooked Tenants, so show them as unknown.
 	if differs := source.RulesMismatch(read, ""); differs != nil {
 		s.markUnread(state.Tenant, differs.Error())
 	}

@@ -81,6 +81,9 @@ func (o *Options) addChange(ctx context.Context, in *source.Inventory, c *change
 }
 
 // getStored returns the object that applying a document changes, or nil if there is none.
+//
+// The document is an element of change.applications: a HelmRelease, a workload or a Cozystack application.
+// check.IsApplication is true only for a Cozystack application, which is stored as a HelmRelease.
 func getStored(ctx context.Context, in *source.Inventory, d *manifest.Document) (*manifest.Document, error) {
 	if check.IsApplication(d.Object.GroupKind) {
 		return storedRelease(ctx, in, d)
@@ -88,7 +91,7 @@ func getStored(ctx context.Context, in *source.Inventory, d *manifest.Document) 
 	return in.Evaluator.Objects().Get(ctx, d.Object.GroupKind, d.Object.Namespace, d.Object.Name)
 }
 
-// merge returns one possible result of a change. stored has the current version of each application, or nil.
+// merge returns one possible result of a change. stored[i] is the result of getStored for c.applications[i].
 func (o *Options) merge(ctx context.Context, s *state.State, c *change, stored []*manifest.Document, variant int) (*merged, error) {
 	merger := &apply.Merger{Variant: variant, Patch: o.Patch}
 	policies, warnings, err := check.Changes(ctx, s, c.policies, o.Delete, merger)
