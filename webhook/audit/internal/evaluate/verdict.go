@@ -238,8 +238,10 @@ func (e *Evaluator) applyClusterSettings(ctx context.Context, request *review.Re
 		reserved = e.reservedNodesVerdict(ctx, request, &v, governed)
 	}
 
-	// 3. In a namespace that is not governed, v only says what governing it would do. The second review replaces
-	// v if it finds a violation, or if v is about nothing but reserved nodes.
+	// 3. In a namespace that is not governed, v only says what governing it would do, while the second review is the
+	// one that the server really makes. A violation in the second review therefore replaces v. If v is about nothing
+	// but reserved nodes, both reviews check the same rule, so the second one counts even if the Pod passes it, as a
+	// node agent does.
 	if !governed {
 		isOnlyAboutReservation := len(v.Facts.Classes) == 0 && v.Reason == review.ClassReserved
 		if reserved.Wrong() || isOnlyAboutReservation {
@@ -270,23 +272,30 @@ func (e *Evaluator) ReservesNodes(namespace string) bool {
 	return e.Namespace(namespace) != nil && !e.IsExcluded(namespace)
 }
 
-// reservedNodesVerdict applies the rule for reserved nodes alone. In a governed namespace, the Pod first gets
-// the injection of its verdict.
+// reservedNodesVerdict applies the rule for reserved nodes alone. v is the Pod's verdict in the mode of its namespace.
+// The rule depends on tolerations, which injection can add or remove, so the Pod is evaluated in one of three forms:
+//
+//   - as the mutating webhook leaves it, if that webhook injects a class or removes tolerations;
+//   - otherwise without its earlier injection, if its replacement would lack that injection;
+//   - otherwise unchanged.
 func (e *Evaluator) reservedNodesVerdict(ctx context.Context, request *review.Request, v *review.Verdict, governed bool) review.Verdict {
 	sent := *request
 	sent.ReservedNodesOnly = true
 
-	// A Pod whose class was revoked gets no injection, and loses the tolerations of its earlier one.
+	// The mutating webhook can change a Pod even if it injects nothing, because it first removes the earlier injection
+	// (Reverted). For example, a Pod loses the tolerations of a class that its namespace may no longer use.
 	losesTolerations := v.Facts.Reverted != nil && len(v.Facts.Reverted.Tolerations) > 0
 	if governed && (v.Facts.Injection != nil || losesTolerations) {
 		// Either of the two Injections may be nil, and then changes nothing.
 		decoded.Edit(&sent.Pod, v.Facts.Reverted.Revert)
 		decoded.Edit(&sent.Pod, v.Facts.Injection.Apply)
-		return e.evaluate(ctx, &sent) // verdictInMode would also try a stored Pod without its injection
+
+		// Call evaluate directly, to skip the retry in VerdictOnCreation, which would remove the injection again.
+		return e.evaluate(ctx, &sent)
 	}
 
-	// The replacement of an existing Pod gets no injection here, so it lacks what the Pod got earlier. A DaemonSet
-	// keeps its injection in its template, and a gated Pod is evaluated as it is.
+	// Nothing is injected, so the replacement of an existing Pod would lack the Pod's earlier injection. There are two
+	// exceptions: a DaemonSet keeps its injection in its template, and a gated Pod is evaluated as it is.
 	keepsInjection := podrequest.IsDaemonPod(request) || podrequest.IsGated(request)
 	original := podrequest.WithoutPastInjection(&sent)
 	if original != nil && !keepsInjection {

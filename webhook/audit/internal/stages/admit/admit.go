@@ -159,15 +159,19 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 	mayBeExempt := request.Stored && len(e.State.Policy().Exemptions()) > 0
 	switch {
 	case mayBeExempt && slices.ContainsFunc(in.ControllersOf(s), hasGates):
-		// No exemption covers a Pod that is created with scheduling gates. An existing Pod may have lost its
-		// gates, so its template decides.
+		// No exemption covers a Pod that is created with scheduling gates. An existing Pod may have lost its gates,
+		// so its template decides. To turn exemptions off, name a creator that has none: AnyUser is a made-up user.
+		// The Evaluator then does not infer a creator, which might be exempt.
 		e = e.WithCreator(assumed.AnyUser)
 	case e.Change != nil && e.IsCreatorOpen(request) && !e.Options.AssumeNoCreator:
-		// The creator cannot be inferred. The scan of a change then runs once for each possible creator; see
-		// Scanner.scanSide in package audit.
+		// The scan predicts a change, and the creator cannot be inferred (it is open). Such a scan runs once for each
+		// possible creator, so use the creator of this run; see Scanner.scanSide in package audit. AssumeNoCreator
+		// rules that out, because it forbids assuming that an unknown creator is exempt.
 		e = e.WithCreator(e.Change.Creator)
 
-		// Exemptions apply to a template only if Maker is set. It stays unset for a template with scheduling gates.
+		// The creator of a template is normally the user who writes the workload, whose exemptions do not cover its
+		// Pods. Setting Maker, the kind of the Pods' controller, states that the creator is that controller's account,
+		// so its exemptions apply. Maker stays unset if the template has scheduling gates, as gated Pods are never exempt.
 		if request.Template != nil && len(request.Pod.Spec.SchedulingGates) == 0 {
 			request.Maker = podrequest.ControllerKind(request)
 		}

@@ -92,9 +92,15 @@ func verdictOfDaemonPods(ctx context.Context, e *evaluate.Evaluator, daemonSet *
 //
 // For example, a DaemonSet has Pods on the nodes a and b, and its template now selects b and c. The Pod on a is
 // marked as Deleted, the Pod on b gets a Replacement, and a Pod for c is added to w.DaemonPods.
+//
+// It sets the Replacement of each existing Pod to one of three values:
+//
+//   - the Pod itself, if a new Pod can be modelled as a copy of it;
+//   - another Item, which step 3 builds from the template for the Pod's node;
+//   - nil, if the Pod would be deleted or no new Pod could be built.
 func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Workload) {
-	// 1. Index the existing Pods by node. A Pod stays its own Replacement only if it shows the current template.
-	// The other Pods get a Replacement in step 3.
+	// 1. Index the existing Pods by node. Clear the Replacement of each Pod that may differ from the template from
+	// which new Pods would be built. Step 3 builds a new Pod for it.
 	existing := map[string]*Item{}
 	for _, it := range w.Items {
 		if !it.IsDaemonPod() {
@@ -103,8 +109,8 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Wo
 
 		awaitsClass := r.chartAwaitsClass(it)
 		isStale := it.Replacement != it // as set by linkReplacements
-		showsTemplate := !isStale && !it.isReplacedByChange() && !awaitsClass
-		if !showsTemplate {
+		mayDifferFromTemplate := isStale || it.isReplacedByChange() || awaitsClass
+		if mayDifferFromTemplate {
 			it.Replacement = nil
 		}
 
@@ -136,9 +142,11 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Wo
 		w.DaemonPods = []*Item{template}
 	}
 
-	// 3. Build a Pod for each chosen node, unless the existing Pod stands for it. That is never so if the template
-	// has injected tolerations, because a Pod's injection record does not distinguish the tolerations of its
-	// template from those that were added to the Pod itself.
+	// 3. Build a Pod for each chosen node, unless the new Pod can be a copy of the existing one.
+	//
+	// A Pod's injection record does not distinguish the tolerations that were injected into its template from those
+	// that were injected into the Pod itself. If the template has injected tolerations, the existing Pod therefore
+	// cannot show which tolerations a new Pod would get, and a Pod is built for every node.
 	injected := affinityclass.RecordedInjection(pod.Annotations)
 	hasInjectedTolerations := injected != nil && len(injected.Tolerations) > 0
 	// remaining is the number of Pods that may still be built.
@@ -146,7 +154,8 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Wo
 	for _, node := range chosen {
 		old := existing[node.Name]
 		delete(existing, node.Name)
-		if old != nil && old.Replacement == old && !hasInjectedTolerations {
+		canCopyOld := old != nil && old.Replacement == old && !hasInjectedTolerations
+		if canCopyOld {
 			continue
 		}
 

@@ -63,27 +63,38 @@ func dryRunAll(ctx context.Context, e *evaluate.Evaluator, r *Result, families [
 
 // markSuperseded marks each running Pod whose node constraints differ from those of the dry run. Such a Pod no longer
 // shows what its replacement would be. If either the Pod or its replacement violates the class, but not both, the Pod
-// also gets the verdict of its replacement.
+// also gets the verdict of its replacement, unless it belongs to a DaemonSet.
 func (f *family) markSuperseded(c *inventory.Cluster) {
 	observed := f.template.Plugins().observed
 	if observed == nil {
 		return // no dry run has revised the template's verdict
 	}
 
+	// A Pod can be in the families of both its ReplicaSet and its Deployment. Only the topmost template counts,
+	// because linkReplacements replaces a superseded Pod with that template.
+	if len(f.pods) == 0 || f.template.Templates.Controlled {
+		return
+	}
+
 	next := f.template.Review.Verdict
 	for _, it := range f.pods {
-		if f.template.Templates.Controlled || !f.differs(specWithoutInjection(it), observed) {
+		if !f.differs(specWithoutInjection(it), observed) {
 			continue
 		}
 
 		it.superseded = true
-		onlyOneViolates := next.Wrong() != it.Review.Verdict.Wrong()
-		if onlyOneViolates && !f.isDaemonSet() {
+		if f.isDaemonSet() {
+			continue // the verdict on the replacement depends on its node, so planDaemonPods evaluates it
+		}
+
+		onlyPodViolates := it.Review.Verdict.Wrong() && !next.Wrong()
+		onlyReplacementViolates := next.Wrong() && !it.Review.Verdict.Wrong()
+		if onlyPodViolates || onlyReplacementViolates {
 			revised := *it.Review
 			revised.Verdict = next
 			revised.Next = next
 			it.setReview(c, &revised)
-			it.Outdated = !next.Wrong()
+			it.Outdated = onlyPodViolates
 		}
 	}
 }
@@ -112,13 +123,15 @@ func (f *family) reviseByDryRun(ctx context.Context, e *evaluate.Evaluator, r *R
 		return nil // the controller chooses the nodes without the additions, so only its running Pods show the result
 	}
 
-	// 2. Evaluate the template with the constraints of the dry run, unless the guess from the running Pods was right.
-	// Evaluate it too if the added constraints violate the class, because the guess never makes a verdict worse.
+	// 2. Evaluate the template with the constraints of the dry run. That is not needed if the guess from the running
+	// Pods was right, with one exception. assumeAdditions never makes a verdict worse, so if the guessed constraints
+	// violate the class, the template's Review does not show that violation yet.
 	differingIndex := slices.IndexFunc(f.pods, func(it *Item) bool { return f.differs(specWithoutInjection(it), observed) })
 	somePodDiffers := differingIndex >= 0
 	confirmsGuess := len(f.pods) > 0 && !somePodDiffers
-	found := template.Plugins() // the guess, until the dry run replaces it below
-	if !confirmsGuess || found.Violates {
+	guess := template.Plugins()
+	found := guess
+	if !confirmsGuess || guess.Violates {
 		revised := f.asWritten
 		if !added.IsEmpty() {
 			revised = f.reviewAs(ctx, e, r, observed)

@@ -14,8 +14,8 @@ import (
 // pod has the new constraints.
 //
 // Edited returns a copy of the workload and the edited copy of source, which is the Replacement of the workload's
-// Pods. Both are nil if the new Pods would violate the policy and source is Governed. Otherwise the API server does
-// not call the webhook, so a violation stops no Pod.
+// Pods. Both are nil if the new Pods would violate the policy. A violation is ignored if source is not Governed,
+// because the API server then does not call the webhook.
 func Edited(ctx context.Context, e *evaluate.Evaluator, r *Result, source *Item, pod *corev1.Pod) (*Workload, *Item) {
 	// 1. Evaluate the source with the new constraints.
 	request := *source.Review.Request
@@ -49,8 +49,8 @@ func Edited(ctx context.Context, e *evaluate.Evaluator, r *Result, source *Item,
 	// Next, the verdict on a new Pod, differs from Verdict only for a gated Pod, and step 1 removed the gates.
 	edited.Review = &Review{Request: &request, Verdict: &v, Next: &v}
 	edited.Replacement = &edited
-	// New Pods are built from the copy, with a running Pod as a sample of what other webhooks add. Setting older
-	// on the copy records that no such sample comes from the edited template; see next_pod.go.
+	// On the source of new Pods, older has a second meaning: no running Pod was built from this version of it.
+	// Without the flag, completePod could mistake a running Pod's old constraints for additions of other webhooks.
 	edited.older = true
 
 	// 3. Copy the workload. Its running Pods count as older, because they lack the new constraints.

@@ -87,7 +87,7 @@ func (r *Result) NextPod(replica Replica, with Variant) *corev1.Pod {
 // AdmitNextPod is like NextPod, and also returns the result of built-in admission.
 func (r *Result) AdmitNextPod(replica Replica, with Variant) (*corev1.Pod, podmodel.Result) {
 	from := cmp.Or(replica.Of.Replacement, replica.Of)
-	request := from.Review.Request
+	request := from.Review.Request              // the request that was evaluated, which can differ from from.Request
 	reverted := from.Review.Next.Facts.Reverted // an earlier injection that the webhook would remove
 
 	// A gated Pod without a controller is never created again, so the scheduler gets it as it is.
@@ -117,9 +117,11 @@ func (r *Result) AdmitNextPod(replica Replica, with Variant) (*corev1.Pod, podmo
 		}
 
 	default:
-		// The node of a DaemonSet's Pod was chosen with the injection in its template, so the Pod keeps
-		// that injection even without the policy.
-		keepsInjection := with != WithPolicy && podrequest.IsDaemonTemplate(from.Request)
+		// planDaemonPods builds an Item for each node of a DaemonSet. In such an Item, from.Request is still the
+		// template, while request is the Pod for that node. The node was chosen with the injection in the template,
+		// so the Pod keeps that injection even without the policy.
+		isBuiltDaemonPod := podrequest.IsDaemonTemplate(from.Request)
+		keepsInjection := with != WithPolicy && isBuiltDaemonPod
 
 		pod = podrequest.Pod(request, from.Needs).DeepCopy()
 		if webhookMutates && !keepsInjection {
@@ -182,8 +184,13 @@ func (r *Result) completePod(pod *corev1.Pod, t *inventory.Templates, replica Re
 		sample = replica.Of
 	}
 	if sample != nil && sample.ExistingPod().Spec.Containers != nil {
-		// The field older is true for a Pod of an older revision. IsOlder is also true if a predicted change replaces
-		// the template.
+		// If the sample was built from this same template, its differences from the template count as the work of
+		// other webhooks. That does not hold in these cases:
+		//
+		//   - The sample is of an older revision, or a predicted change replaces its template.
+		//   - Edited has changed the template, and has set older on it. IsOlder would be the wrong test for a
+		//     template, because it is also true if a predicted change applies the template unchanged.
+		//   - The sample belongs to a DaemonSet, whose controller rewrites the node affinity of each Pod.
 		sameTemplate := !sample.IsOlder() && !replica.Of.older && t.Owner.GroupKind != inventory.DaemonSet
 		if sameTemplate && t.Owner.GroupKind == inventory.CronJob { // a Job keeps the template that its CronJob had
 			sameTemplate = inventory.IsBuiltFrom(sample.Subject, r.Inventory.ControllersOf(sample.Subject))

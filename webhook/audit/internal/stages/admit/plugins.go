@@ -158,7 +158,9 @@ func (f *family) assumeAdditions(ctx context.Context, e *evaluate.Evaluator, r *
 		if onlyPodPasses && !f.isDaemonSet() {
 			revised := f.reviewAs(ctx, e, r, pod)
 			if !revised.Verdict.Wrong() {
-				revised.Request.Pod.Spec = f.asWritten.Request.Pod.Spec // NextPod adds the constraints itself
+				// Keep the new verdict, but restore the spec that reviewAs has changed. NextPod starts from that spec,
+				// and copies the additions from a running Pod itself.
+				revised.Request.Pod.Spec = f.asWritten.Request.Pod.Spec
 				template.setReview(r.Cluster, revised)
 			}
 		}
@@ -196,7 +198,12 @@ func (f *family) reviewAs(ctx context.Context, e *evaluate.Evaluator, r *Result,
 }
 
 // describe reports whether the template needs the added constraints, or violates its class because of them.
-// v is the verdict on a Pod that has them.
+// It compares three verdicts:
+//
+//   - v is the verdict on a Pod that has the constraints.
+//   - f.asWritten has the verdict on the template without them.
+//   - f.template.Review starts as f.asWritten. If the constraints make the template pass, the caller must have
+//     replaced it with the passing Review before this call.
 func (f *family) describe(r *Result, added constraints.Additions, v *review.Verdict) *Plugins {
 	if added.IsEmpty() {
 		return &Plugins{}

@@ -56,11 +56,11 @@ func PredatesInjection(c *inventory.Cluster, pod *review.Pod, v *review.Verdict)
 // OutsideChecker returns a function that reports whether a node is outside the verdict's class. For
 // a Pod without a class, it reports whether the node is outside every class that the tenant allows.
 func OutsideChecker(c *inventory.Cluster, namespace string, v *review.Verdict) func(node string) bool {
-	// For most Unknown verdicts, Verdict.Outside reports no node as outside. That is too cautious for these three
-	// reasons, which do not put the Pod's classes in doubt. If the Tenants were read, the fence is known as well.
-	// A copy of the verdict that has only the facts is no longer Unknown, so Outside checks the nodes.
-	failedOnPod := v.Reason == inventory.ReasonUnread || v.Reason == review.BinaryLost || v.Reason == evaluate.CreatorUnknown
-	if failedOnPod && inventory.UnreadTenants(c.State, namespace) == nil {
+	// For the three Reason values below, replace the Unknown verdict with a copy that has only its facts. Otherwise
+	// Verdict.Outside would report no node as outside. The copy is safe to check, because these reasons do not put
+	// the Pod's classes in doubt. The classes that the tenant allows are known too, provided that the Tenants were read.
+	leavesClassesKnown := v.Reason == inventory.ReasonUnread || v.Reason == review.BinaryLost || v.Reason == evaluate.CreatorUnknown
+	if leavesClassesKnown && inventory.UnreadTenants(c.State, namespace) == nil {
 		v = &review.Verdict{Facts: v.Facts}
 	}
 

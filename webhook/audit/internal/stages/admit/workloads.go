@@ -36,8 +36,12 @@ func groupByWorkload(r *Result) map[owners.Key]*Workload {
 		w.Release = cmp.Or(w.Release, v.Facts.Release)
 		w.Missing = max(w.Missing, it.Missing())
 
-		// A controlled template, such as that of a ReplicaSet, is listed only if it shows a new denial. A Job
-		// always does, because a fix to its CronJob does not change the Job.
+		// A controlled template, such as that of a ReplicaSet, is listed only if it is denied and the denial is new.
+		// A denial is not new if the top-level owner is denied too. The denial of a Job always counts as new, because
+		// a fix to its CronJob does not change the Job.
+		//
+		// hasDeniedTemplate has only the templates that the loop has reached. r.Items lists ReplicaSets and Jobs after
+		// all other templates (see Kinds.WorkloadKinds), so a Deployment is recorded before its ReplicaSets.
 		if t := it.Templates; t != nil {
 			if !v.Admits() {
 				hasDeniedTemplate[t.Key()] = true

@@ -147,8 +147,9 @@ func costOfEdit(w *admit.Workload, patch workloadPatch) string {
 	running := runningPods(w)
 	switch {
 	case w.Kind == inventory.DaemonSet:
-		// This cost applies even if no Pod runs yet. Denials only delay the Pods on the allowed nodes, so those may
-		// run by the time of the edit.
+		// This cost applies even if no Pod runs yet, because some may start before the user makes the edit. For
+		// example, the webhook denies a DaemonSet's Pods on the nodes outside its namespace's allowed classes. The
+		// controller then backs off, so the Pods on the other nodes start late, but they do start.
 		return fixbuilder.RestartsDaemonSet
 	case !patch.editsPods() || len(running) == 0:
 		return ""

@@ -65,16 +65,24 @@ func (a *adviser) offer(it *admit.Item, proposed []fix.Fix) []fix.Fix {
 	return offered
 }
 
-// offerPatch keeps the patch of a fix only if all Pods of the workload are known to run with it. The fix also gets
-// a command if the change:
+// offerPatch returns a fix as a report may print it. Only the best fix is tried, and the outcome of the trial decides
+// what the fix keeps:
+//
+//   - Pending: some Pod would not run. The fix loses its patch, and its text says that it is not enough.
+//   - Unknown, which includes a fix that was not tried: the fix loses its patch, but its text still gets the further
+//     steps and the cost of the change (step 2).
+//   - Runs: all Pods would run. The fix keeps its patch, and its text gets the same additions.
+//
+// With the outcome Runs, the fix also gets a command if the change:
 //
 //   - stops no running Pod;
 //   - gives up nothing that somebody chose;
 //   - would not be reverted by a chart or a GitOps tool that deploys the workload.
 func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 	// 1. Try the patch.
-	edited := w.editable()
-	patch, understood := splitPatch(f.Patch, edited.Template)
+	editable := w.editable()
+	templatePath := editable.Template // such as spec.template; empty if w.Template() is nil
+	patch, understood := splitPatch(f.Patch, templatePath)
 	outcome := restart.Unknown
 	if isBest && understood {
 		key := triedPatch{w.Workload, f.Patch}
@@ -84,19 +92,22 @@ func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 		outcome = a.patches[key]
 	}
 
-	if outcome != restart.Runs {
+	allPodsRun := outcome == restart.Runs
+	if !allPodsRun {
 		f.Patch = ""
 	}
 	if outcome == restart.Pending {
 		f.Text += "; that alone would not let all its Pods run"
 		return f
 	}
+
+	// The remaining steps need the template of a built-in workload, and a patch that splitPatch understands.
 	if w.Template() == nil || !understood {
 		return f
 	}
 
 	// 2. Add what else the change requires and costs.
-	wouldBeReverted := edited.Source != ""                    // Source says where to make the change instead
+	wouldBeReverted := editable.Source != ""                  // Source says where to make the change instead
 	isEditable := !wouldBeReverted && w.Kind != inventory.Job // the template of a Job is immutable
 
 	// A Deployment and a DaemonSet replace their Pending Pods themselves. Deleting the Pods of a CronJob would not
@@ -111,12 +122,12 @@ func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 	}
 
 	// 3. Add the command, if it is harmless.
-	if outcome != restart.Runs || !isEditable || a.overridesChoice(w, f.Kind) {
+	if !allPodsRun || !isEditable || a.overridesChoice(w, f.Kind) {
 		return f
 	}
 	if patch.editsPods() {
 		f.Command = f.Object.PatchCommand(f.Patch)
-	} else {
+	} else { // the patch only sets the class annotation of the workload
 		f.Command = f.Object.Kubectl("annotate --overwrite", policy.ClassAnnotation+"="+patch.class)
 	}
 	if deletesPending {

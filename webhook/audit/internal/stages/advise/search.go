@@ -37,7 +37,8 @@ func (a *adviser) findFixes(f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
 		return slices.Concat(leave, fallback)
 	}
 
-	// describeCause proposes an inspection only for a cause that it has no advice on. Add the command for that.
+	// describeCause proposes an inspection only for a cause that it has no advice on. Replace all advice with
+	// previewFix, which is the same inspection with the command that runs it.
 	if len(fallback) > 0 && fallback[0].Kind == fix.Inspect {
 		return []fix.Fix{previewFix(a.Cluster, f.Item)}
 	}
@@ -117,17 +118,18 @@ func (a *adviser) leaveDefault(f *diagnose.Fact) []fix.Fix {
 		return nil
 	}
 
-	// A restricted namespace limits a Pod to its allowed classes even without a default, so leaving the default
-	// helps only if another allowed class fits. searchByCause tries those classes itself, unless the default comes
-	// from a release: package repair never changes the class of a release.
+	// In a restricted namespace, offer the fixes only if the default comes from a release and the namespace allows
+	// several classes. Such a namespace limits a Pod to its allowed classes even without a default, so only another
+	// allowed class can help. searchByCause tries those classes for any other default, but package repair never
+	// changes the class of a release.
 	namespace := f.Item.Object.Namespace
 	comesFromRelease := !f.Item.Review.Verdict.Facts.DefaultClass // the other case of hasDefaultClass
 	tenancy := a.Cluster.State.Policy().Tenancy(namespace)
 	hasUntriedClasses := comesFromRelease && len(tenancy.Allowed) > 1
-	if tenancy.Restricted && !hasUntriedClasses {
-		return nil
+	if !tenancy.Restricted || hasUntriedClasses {
+		return fixbuilder.LeaveDefault(namespace, comesFromRelease)
 	}
-	return fixbuilder.LeaveDefault(namespace, comesFromRelease)
+	return nil
 }
 
 // newSearch returns the repair.Search for the workload of a fact. source is the template to change, or else the Pod.
