@@ -65,21 +65,27 @@ func reviewReservedNodes(ctx context.Context, reviewer *review.Reviewer, req *re
 	return reviewer.Judge(ctx, pod, old), nil
 }
 
-// withoutSecondReport admits a violating Pod silently in warn and audit mode if ValidateReservedNodes reports the
-// same request. Otherwise one request would count twice, and a denied Pod would also be reported as admitted.
-func withoutSecondReport(config *Config, mode review.Mode, decide podDecider) podDecider {
+// withoutSecondReport wraps the decider of ValidatePod. In warn and audit mode it admits a violating Pod silently if
+// ValidateReservedNodes reports the same request. That handler has its own mode, config.ReservedNodes. A report from
+// ValidatePod is unwanted in two cases:
+//
+//   - Both handlers report ClassReserved, so one request would count twice.
+//   - ValidateReservedNodes denies the Pod, so ValidatePod would report a denied Pod as admitted.
+func withoutSecondReport(config *Config, namespaceMode review.Mode, decide podDecider) podDecider {
 	// The API server does not call ValidateReservedNodes for a namespace in deny mode.
-	checksReservedNodes := config.ReservedNodes != "" && !lookup.Enforces(mode)
-	if !checksReservedNodes {
+	otherHandlerIsCalled := config.ReservedNodes != "" && !lookup.Enforces(namespaceMode)
+	if !otherHandlerIsCalled {
 		return decide
 	}
 
 	return func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
 		v, err := decide(ctx, req)
 
-		// Reporting an admitted violation is redundant if ValidateReservedNodes reports the same reason, or denies the Pod.
+		// Evaluate the Pod a second time only if this verdict fits one of the two cases.
 		admitsViolation := v.Admits() && v.Wrong()
-		mayBeRedundant := admitsViolation && (v.Reason == review.ClassReserved || config.ReservedNodes == policy.Deny)
+		mayReportTwice := v.Reason == review.ClassReserved
+		otherHandlerMayDeny := config.ReservedNodes == policy.Deny
+		mayBeRedundant := admitsViolation && (mayReportTwice || otherHandlerMayDeny)
 		if err != nil || !mayBeRedundant {
 			return v, err
 		}
@@ -87,9 +93,9 @@ func withoutSecondReport(config *Config, mode review.Mode, decide podDecider) po
 		// Find out whether ValidateReservedNodes reports the Pod. The API server does not send it node agents, which
 		// are the Pods of a DaemonSet that use the host's network or files.
 		isNodeAgent := slices.Contains(review.Creators(decoded.DaemonSetKind), req.UserInfo.Username) && withHostVolumes(req).Spec.Host
-		reserved, err := reviewReservedNodes(ctx, config.Reviewer, req, policy.Warn) // warn mode reads only caches
-		isReportedThere := !isNodeAgent && reserved.Reason == review.ClassReserved
-		if !isReportedThere {
+		otherVerdict, err := reviewReservedNodes(ctx, config.Reviewer, req, policy.Warn) // warn mode reads only caches
+		otherHandlerReports := !isNodeAgent && otherVerdict.Reason == review.ClassReserved
+		if !otherHandlerReports {
 			return v, err
 		}
 

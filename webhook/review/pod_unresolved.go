@@ -20,14 +20,15 @@ const (
 	confirmLive              // read that owner and the policy again, if the mode is deny
 )
 
-// decideUnresolved returns the decision of the outcome, revised if the Pod's owner is unresolved. The decision is
-// unchanged if there is no Deployers lookup, which lists the releases that could own the Pod.
+// decideUnresolved returns the decision of o, revised if the Pod's owner is unresolved. The caller got o by calling
+// evaluate. The decision is unchanged if there is no Deployers lookup, which lists the releases that could own the Pod.
 func decideUnresolved(reads *gather.Reads, o *advise.Outcome, evaluate evaluator, confirm confirmation) decide.Decision {
 	if !o.Pod.Owners.Unresolved || o.Pod.Lookups.Deployers == nil {
 		return o.Decision
 	}
 
-	// With a policy, the first evaluation has already simulated any injection into o.Pod, which must not happen again.
+	// If evaluate is afterInjection, o.Pod already has the simulated injection, and must not be injected again. The
+	// exception is a nil Policy: the policy could not be read, so nothing has been injected yet.
 	if o.Pod.Policy != nil {
 		evaluate = asSubmitted
 	}

@@ -14,7 +14,8 @@ import (
 // uses cached data, and never denies. If the class cannot be used, the verdict has the warning that a
 // Deployment would get. Otherwise its Facts.Classes are those of the object's Pods.
 func (r *Reviewer) Resource(ctx context.Context, object *lineage.Object) Verdict {
-	// The constraints of the Pods are not known. Assuming injection keeps them out of the advice.
+	// The constraints of the Pods are not known. Turn injection on, so that the advice does not ask the author to add
+	// the constraints of the class.
 	pods := r.pods // a copy, so the setting applies only to this call
 	pods.Settings.Inject = true
 	// A Fields map that is not nil marks the template as that of an operator's resource, whose Pod spec is not known.
@@ -23,8 +24,8 @@ func (r *Reviewer) Resource(ctx context.Context, object *lineage.Object) Verdict
 		Template: &Template{Owner: object, Path: "spec", Fields: map[string]string{}},
 	}
 	o := decideRequest(ctx, &pods, req, req.as(gather.PodTemplate), decideTemplate)
-	var firstOfGroup []string  // not looked up, so it adds no warning
-	const injectionOff = false // assumed above
+	var firstOfGroup []string // not looked up, so it adds no warning
+	injectionOff := !pods.Settings.Inject
 	v := withDecision(advise.OnTemplate(o, firstOfGroup, injectionOff), o)
 
 	isUnusable := o.Pod.Unusable != nil || len(o.Pod.Forbidden) > 0 || decide.Contradictory(o.Pod.Compiled)

@@ -46,19 +46,24 @@ func enforce(d *gather.Description, f Finding) Decision {
 	}
 
 	// A Pod that could not be evaluated may have no class to take an action from, so report the action of the mode.
-	switch {
-	case decision.Waiver == ModeNotEnforced:
+	// An exempt Pod needs none, because it is admitted in every mode.
+	switch decision.Waiver {
+	case ModeNotEnforced:
 		decision.Action = d.Mode.Milder(v1alpha1.Deny) // Warn in warn mode, and Audit in audit mode
-	case f.awaitsClass() && decision.Waiver != Exempted:
-		// The mode is deny, because any other would have given the waiver ModeNotEnforced.
-		decision.Action = v1alpha1.Deny
+	case NoWaiver, StillGated: // findWaiver returns these only in deny mode
+		if f.awaitsClass() {
+			decision.Action = v1alpha1.Deny
+		}
 	}
 	return decision
 }
 
 // findWaiver returns the first waiver that applies to a Pod whose finding is Denied or Unknown, or NoWaiver.
-// The decision must already have its Action and its Exemption. A scheduling gate comes last, because it only
-// postpones a denial: a gated Pod that another waiver admits keeps that waiver.
+// The decision must already have its Action and its Exemption.
+//
+// A scheduling gate only postpones a denial, so StillGated comes last: a gated Pod that the action or the mode admits
+// gets that waiver instead. A gated Pod is never Exempted, because it is evaluated again in the update that removes
+// its last gate, and no exemption covers an update.
 func findWaiver(d *gather.Description, decision *Decision) Waiver {
 	f := &decision.Finding
 	switch {

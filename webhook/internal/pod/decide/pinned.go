@@ -96,8 +96,15 @@ func provenByNode(d *gather.Description) bool {
 
 	node, _ := d.Lookups.Node(d.PinnedNode) // an unread node is not usable
 	fit := FitNode(d, node, d.Compiled)
-	_, contradiction := d.Additions(fit.Inside)
-	return fit.Usable() && contradiction == nil
+	contradicts := contradictsClasses(d, fit.Inside)
+	return fit.Usable() && !contradicts
+}
+
+// contradictsClasses reports whether the classes cannot be injected into the Pod, for example because its nodeSelector
+// has zone=a and a class requires zone=b.
+func contradictsClasses(d *gather.Description, classes []*affinityclass.Class) bool {
+	_, err := d.Additions(classes)
+	return err != nil
 }
 
 // wrongNode describes a pinned node that the Pod may not use, or that could not be read.
@@ -106,8 +113,8 @@ type wrongNode struct {
 	err error
 }
 
-// checkPinnedNode applies the rule. It returns nil if the Pod may use its node, or if the result of the other rules
-// stands whatever the node is.
+// checkPinnedNode applies the rule. A wrongNode replaces the result of the other rules. nil leaves that result as it
+// is, whether it admits or denies the Pod, and so does not imply that the Pod may use its node.
 func checkPinnedNode(d *gather.Description, passedOtherRules bool) *wrongNode {
 	if !isPinned(d) || !NodeMatters(d) || violatesOnAnyNode(d) {
 		return nil
@@ -130,11 +137,11 @@ func checkPinnedNode(d *gather.Description, passedOtherRules bool) *wrongNode {
 		return nil
 	}
 
-	// A Pod that contradicts its classes violates them on any node, so an unreadable node does not make it Unknown.
-	if err != nil && !passedOtherRules {
-		if _, contradiction := d.Additions(d.Compiled); contradiction != nil {
-			return nil
-		}
+	// wrongNode.finding reports an unreadable node as Unknown. A Pod that contradicts its classes violates them on any
+	// node, so keep the definite denial of the other rules instead.
+	nodeUnread := err != nil
+	if nodeUnread && !passedOtherRules && contradictsClasses(d, d.Compiled) {
+		return nil
 	}
 	return &wrongNode{fit: fit, err: err}
 }

@@ -18,8 +18,9 @@ import (
 // checkEntitlement returns a violation for each exclusive class that the Pod has without a grant. violated
 // lists the classes that the Pod does not satisfy.
 //
-// A class that the Pod gets from an annotation or a default always counts. A class that it gets from its release is
-// not injected without a grant, and counts only if the Pod's own constraints do not satisfy it.
+// A class from an annotation or a default is always reported. A class from the Pod's release is reported only if the
+// Pod violates it: the class is not injected without a grant, so the missing grant explains that violation. A Pod that
+// selects the nodes of that class itself still needs a toleration to reach them, which checkTolerations reports.
 func checkEntitlement(d *gather.Description, violated []*affinityclass.Class) (violations []Violation) {
 	for _, name := range d.Classes.Names {
 		if !d.Tenancy.Allows(name) {
@@ -28,11 +29,12 @@ func checkEntitlement(d *gather.Description, violated []*affinityclass.Class) (v
 
 		// d.Forbidden lists the annotated and default classes that the namespace may not use. The allow-list
 		// permits this name, so the cause can only be a missing grant.
-		annotatedOrDefault := slices.Contains(d.Forbidden, name)
-		ofRelease := slices.ContainsFunc(violated, func(class *affinityclass.Class) bool {
+		requestedWithoutGrant := slices.Contains(d.Forbidden, name)
+		// A forbidden class is never checked, so only a release's class can be both violated and not granted.
+		violatedWithoutGrant := slices.ContainsFunc(violated, func(class *affinityclass.Class) bool {
 			return class.Name() == name && !d.MayUse(class)
 		})
-		if annotatedOrDefault || ofRelease {
+		if requestedWithoutGrant || violatedWithoutGrant {
 			violations = append(violations, Violation{Rule: ReservedClass, Class: name})
 		}
 	}

@@ -120,14 +120,19 @@ func (c *Classes) addFormer(name, previous string) {
 // application now has the given class. A parent release becomes ready before its children follow.
 func previousClasses(release *lineage.Object, class string) (previous []string) {
 	derived := policy.ReadDerived(release.Labels, release.Annotations)
+	label := derived.Class // the value of the release's class label
 
-	// The release should have the class, but its label still has the old one. derived.Class is the value of that label.
+	// The release should have the class if it inherits from its parent, or if it names that class itself.
 	inherits := derived.Source == policy.Parent
 	wasDerived := derived.Source != "" // admission always records a source, so a label without one does not count
 	namesClass := wasDerived && policy.OfRelease(release).Class == class
-	labelIsOutdated := derived.Class != class && policy.MalformedName(derived.Class) == ""
-	if (inherits || namesClass) && labelIsOutdated {
-		previous = append(previous, derived.Class)
+	shouldHaveClass := inherits || namesClass
+
+	// Until its label is updated, the release's workloads use the class in that label. An empty or malformed label
+	// names no class.
+	labelHasOtherClass := label != class && policy.MalformedName(label) == ""
+	if shouldHaveClass && labelHasOtherClass {
+		previous = append(previous, label)
 	}
 
 	// The label has changed, but the chart may not have been rendered again yet.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/walk"
 )
@@ -71,12 +72,15 @@ func (s *OwnerSearch) Live(owner PossibleOwner) (*Description, error) {
 	return d, d.PolicyErr
 }
 
-// assume describes the Pod in deny mode as if it belonged to the possible owner. get reads that owner's own owners.
-// If those are unresolved too, assume adds their namespaces to s.namespaces, which extends the loop in All.
+// assume describes the Pod in deny mode as if it belonged to the possible owner. get reads that release and the owners
+// above it. If those are unresolved too, assume adds their namespaces to s.namespaces, which extends the loop in All.
 func (s *OwnerSearch) assume(owner PossibleOwner, get lineage.Getter) (*Description, error) {
 	var outcome lineage.Outcome = lineage.Unmanaged{}
 	if owner.release != nil {
-		outcome = lineage.Trace(s.reads.ctx, PodOfRelease(owner.namespace, owner.release).Subject(), get)
+		// A walk from the real Pod ends at its unresolved owner. So start at an imaginary Pod whose Flux labels lead
+		// straight to the release.
+		imaginaryPod := PodOfRelease(owner.namespace, owner.release).Subject()
+		outcome = lineage.Trace(s.reads.ctx, imaginaryPod, get)
 	}
 
 	// If the release's own owner is unresolved, use the part of the chain that is known, and search above it later.
@@ -91,10 +95,10 @@ func (s *OwnerSearch) assume(owner PossibleOwner, get lineage.Getter) (*Descript
 
 	req := *s.pod.Request
 	req.Mode = policy.Deny
-	// The walk started at a Pod, so describeOwners gets no template.
+	var noTemplate *decoded.Template // the walk started at the imaginary Pod, even if the request is for a template
 	d := &Description{
 		Request: &req, Settings: s.pod.Settings, Record: s.pod.Record, PinnedNode: s.pod.PinnedNode,
-		Owners: describeOwners(outcome, nil), Lookups: Lookups{Node: s.pod.Lookups.Node},
+		Owners: describeOwners(outcome, noTemplate), Lookups: Lookups{Node: s.pod.Lookups.Node},
 	}
 	d.Owners.Assumed = true
 	d.Classes = requestedClasses(d)

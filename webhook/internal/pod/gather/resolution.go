@@ -63,7 +63,8 @@ func resolveClasses(d *Description) {
 		return
 	}
 
-	// 3. Accept the classes that the mutating webhook saw a moment ago, if they have changed since.
+	// 3. The Pod's classes may have changed since the mutating webhook injected it a moment ago. Let the Pod satisfy
+	// the classes of that time instead.
 	if d.Injects && d.Kind == MutatedPod {
 		var defaultClass string
 		if rule == requiredDefault {
@@ -124,19 +125,19 @@ func reservedClasses(policies *policy.Snapshot, tenancy *policy.Tenancy) (reserv
 	return reserved
 }
 
-// withClassesAtMutation returns Classes.Former for a new Pod, extended by the classes that the mutating webhook
-// recorded. defaultClass is the default that the Pod would require if it named no class, or "".
+// withClassesAtMutation returns Classes.Former for a new Pod, extended by the classes that the mutating webhook saw.
+// defaultClass is the default that the Pod would require if it named no class, or "".
 //
-// Former maps a class that the Pod has now to the earlier classes that it may satisfy instead. For example, if the
-// Pod was mutated for class a and its owner now names b, the result maps b to [a].
+// Mutation and validation can see different classes: an owner's annotation or a default may change between the two,
+// or the replica that mutated the Pod may have an older cache. A Pod that was injected for class a would then be denied
+// because its owner now names b. The result maps b to [a], which lets the Pod satisfy a instead.
 //
-// An owner's annotation or a default may have changed since the mutation, or the replica that mutated the
-// Pod had an older cache. Forging the record gains nothing, because the Pod's author could have named
-// the same class in an annotation. A release's class is never replaced.
+// The earlier classes come from Sources in the injection record, the annotation that the mutating webhook writes on
+// the Pod. Forging the record gains nothing, because the Pod's author could have named the same class in an
+// annotation. A release's class is never replaced.
 func withClassesAtMutation(d *Description, defaultClass string) map[string][]string {
 	classes := &d.Classes
-	// The record is the annotation that lists what was injected, and its Sources are the classes at that time. A class
-	// in the Pod's own annotation needs no allowance, because it does not depend on any cache.
+	// A class in the Pod's own annotation is the same in both webhooks, because it does not depend on any cache.
 	if d.Record == nil || d.Record.Sources == nil || d.AnnotatedClass() != "" {
 		return classes.Former
 	}
@@ -149,21 +150,22 @@ func withClassesAtMutation(d *Description, defaultClass string) map[string][]str
 		}
 	}
 
-	// If the record has none, the Pod had no such class then, and NoneBefore lets it run without one.
-	// That is plausible only if no default was required. A default applies only to a Pod without any class, so a Pod
-	// with a release's class needed none.
 	hasReleaseClass := len(classes.Names) > 0 && classes.Origins[classes.Names[0]] == FromRelease // such classes come first
 	switch {
 	case len(before) > 0:
+		// The Pod's author can write the record, so limit the number of classes to check.
 		slices.Sort(before)
 		before = before[:min(len(before), maxRecordedClasses)]
 	case defaultClass == "" || hasReleaseClass:
+		// The Pod was mutated without such a class, and may run without one. No default requires otherwise: either
+		// there is none, or the Pod has a release's class, which takes the place of the default.
 		before = []string{policy.NoneBefore}
 	default:
-		before = []string{defaultClass} // an empty record must not let a Pod escape a required default
+		// The Pod would have had the required default. An empty record must not let it escape that class.
+		before = []string{defaultClass}
 	}
 
-	// Those stand in for each annotated or default class that the Pod has gained since.
+	// The classes in before stand in for each annotated or default class that the Pod has gained since.
 	former := classes.Former
 	for name, origin := range classes.Origins {
 		if origin != FromRelease && d.Record.Sources[name] == "" {

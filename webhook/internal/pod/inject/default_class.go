@@ -15,6 +15,17 @@ import (
 // class of the cluster or of a Tenant that validation does not require. The rule reads no nodes and no volumes, so
 // the server, the CLI and replay agree.
 
+// outcome is what the allow-list and the reservations mean for a Pod, from the best to the worst. A lower
+// value is better.
+type outcome int
+
+const (
+	admitted outcome = iota
+	reported         // admitted with a warning or an audit annotation
+	denied
+	impossible // the selection cannot be injected
+)
+
 // chooseDefault returns what to inject into a Pod that has an optional default, and no earlier injection. There are
 // four choices: to require the default, to prefer it, to prefer it and exclude reserved nodes, or to leave it out.
 //
@@ -47,18 +58,20 @@ func chooseDefault(d *gather.Description) selection {
 	}
 
 	// 3. Find the best choice that requires nothing, called loose. The default's own tolerations may be what reaches
-	// reserved nodes, and the Pod then does better without the default. A lower outcome is better.
+	// reserved nodes, and the Pod then does better without the default.
+	ifNothing := predict(d, selection{})
 	loose, ifLoose := preferred, ifPreferred
-	if ifNothing := predict(d, selection{}); ifNothing < ifPreferred {
+	if ifNothing < ifPreferred {
 		loose, ifLoose = selection{}, ifNothing
 	}
 
-	// 4. Compare that choice with requiring the default.
+	// 4. Decide whether requiring the default is better.
 	ifRequired := predict(d, required)
 	var needsRequirement bool
 	if isClusterDefault {
-		// The requirement wins a tie with leaving the default out, because the Pod may need its tolerations.
-		needsRequirement = ifRequired < ifPreferred && ifRequired <= ifLoose
+		// The requirement must beat the preference. It wins a tie with leaving the default out, because the Pod may
+		// need the default's tolerations.
+		needsRequirement = ifRequired < ifPreferred && ifRequired <= ifNothing
 	} else {
 		// A release may have run for a long time without its Tenant's default, so only a denial justifies moving it.
 		needsRequirement = ifLoose == denied && ifRequired < denied
@@ -67,8 +80,9 @@ func chooseDefault(d *gather.Description) selection {
 		return loose
 	}
 
-	// 5. Where the reservation only warns, excluding the reserved nodes may avoid the warning too, and leaves the
-	// Pod more nodes.
+	// 5. A preference that also excludes the reserved nodes leaves the Pod more nodes than the requirement, so use it
+	// if both are admitted. That can happen only where the reservation is not enforced. Where it is enforced, the
+	// preference of step 2 already included the exclusions.
 	excluding := selection{preferred: class, alwaysExcludes: true}
 	if ifRequired == admitted && predict(d, excluding) == admitted {
 		return excluding
@@ -90,10 +104,11 @@ func hasNodeConstraints(d *gather.Description) bool {
 	hasClaims := len(spec.Claims)+len(spec.ResourceClaims) > 0
 	// An operator's resource does not show the volumes of its Pods, and most have some.
 	mayHaveClaims := d.Template != nil && d.Template.Fields != nil
-	// A stored Pod no longer shows its scheduling gates. Its record then has preferences, but no class.
-	preferredBefore := d.Kind == gather.StoredPod && d.Record != nil && len(d.Record.Classes) == 0 && len(d.Record.Preferred) > 0
+	// Scheduling gates count as a constraint in constraintTie, but a stored Pod may have lost its gates. A record with
+	// preferences and no class shows that the Pod only preferred its default, so it had a constraint at its creation.
+	hadConstraint := d.Kind == gather.StoredPod && d.Record != nil && len(d.Record.Classes) == 0 && len(d.Record.Preferred) > 0
 	// constraintTie returns the field that may tie the Pod to a topology domain, or "".
-	if hasNodeAffinity || hasClaims || mayHaveClaims || preferredBefore || constraintTie(d) != "" {
+	if hasNodeAffinity || hasClaims || mayHaveClaims || hadConstraint || constraintTie(d) != "" {
 		return true
 	}
 
@@ -114,16 +129,6 @@ func releaseMayHave(d *gather.Description, class string) bool {
 	}
 	return false
 }
-
-// outcome is what the allow-list and the reservations mean for a Pod, from the best to the worst.
-type outcome int
-
-const (
-	admitted outcome = iota
-	reported         // admitted with a warning or an audit annotation
-	denied
-	impossible // the selection cannot be injected
-)
 
 // predict returns the outcome for the Pod with a selection injected.
 func predict(d *gather.Description, s selection) outcome {

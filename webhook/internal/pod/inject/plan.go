@@ -47,10 +47,12 @@ func Classes(d *gather.Description) Plan {
 	earlier := earlierInjection(d)
 	plan := reinject(d, earlier)
 
-	// d.Manifest has the fields that a template's author sets. A manifest that MayBeInjected can also include
-	// what an earlier call of the webhook has put back, so it is ignored as long as the plan keeps the same record.
-	useManifest := d.Manifest != nil && (!d.Manifest.MayBeInjected || !sameRecord(&d.Pod, &plan.Pod))
-	if useManifest {
+	// d.Manifest has the fields that a template's author sets. If it MayBeInjected, it was read from the submitted
+	// template, to which an earlier call of the webhook for this request may have added the injected constraints again.
+	// Those would pass for the author's. So ignore such a manifest if the record stays the same: the plan then adds
+	// back all that it removes, and the author loses nothing.
+	ignoreManifest := d.Manifest == nil || (d.Manifest.MayBeInjected && sameRecord(&d.Pod, &plan.Pod))
+	if !ignoreManifest {
 		// A constraint that is both in the record and in the manifest belongs to the author, so plan again without
 		// removing it.
 		earlier = keepManifestFields(earlier, &d.Pod, d.Manifest)
@@ -81,21 +83,22 @@ func reinject(d *gather.Description, earlier *affinityclass.Injection) Plan {
 		selected = chooseDefault(original)
 	}
 
-	// 3. Compute what they add. Most errors do not end the plan: they become Plan.Err in step 4.
+	// 3. Compute what they add. Leave the Pod alone if the node that it is pinned to could not be read.
 	added, err := additions(original, selected, recordedPeers(&d.Pod, earlier))
-
-	// Leave the Pod alone if the node that it is pinned to could not be read, or if injection is off and adds nothing.
-	_, nodeUnread := errors.AsType[*policy.Unread](err)
-	nothingToRecord := !d.Injects && added == nil
-	if nodeUnread || nothingToRecord {
+	if _, nodeUnread := errors.AsType[*policy.Unread](err); nodeUnread {
 		return Plan{Pod: d.Pod}
 	}
-	// In warn and audit mode without injection, a pinned Pod gets at most a record of its node.
-	if d.KeepsSchedulingFields() {
+
+	// Where injection is off, only a pinned Pod gets this far. It goes on to step 4 only if there is something to add
+	// and the mode is deny.
+	if !d.Injects && added == nil {
+		return Plan{Pod: d.Pod}
+	}
+	if d.KeepsSchedulingFields() { // injection is off, and the mode is warn or audit
 		return recordNode(d)
 	}
 
-	// 4. Apply the additions, and record them.
+	// 4. Apply the additions, and record them. Any other error of step 3 becomes Plan.Err.
 	plan := Plan{Decided: true, Reverted: earlier, Added: added, Err: err, Pod: original.Pod}
 	if err == nil {
 		plan.Classes = selected.classes

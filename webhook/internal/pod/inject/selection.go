@@ -30,7 +30,7 @@ func (s selection) additions(d *gather.Description, peers map[string]string) (*a
 	}
 	added, err := additionsWithPeers(d, injected, peers)
 	if err != nil {
-		// The classes cannot be injected, so only the exclusions below can still be added.
+		// The classes cannot be injected, and added is nil. Go on without them, so that added gets at most the exclusions.
 		injected = nil
 		requiredCount = 0
 	}
@@ -48,6 +48,7 @@ func (s selection) additions(d *gather.Description, peers map[string]string) (*a
 		// Preferences and exclusions are injected as classes too, after the required ones. Drop their names,
 		// because the Pod does not satisfy those classes.
 		added.Classes = added.Classes[:requiredCount]
+		// After an error the preference is missing from added, but chooseDefault never picks a preference that fails.
 		if s.preferred != nil {
 			added.PreferredClass = s.preferred.Name()
 		}
@@ -63,22 +64,22 @@ func withExclusions(d *gather.Description, added *affinityclass.Injection, injec
 		return added
 	}
 
-	pod := d.Pod
-	decoded.Edit(&pod, added.Apply)
+	injectedPod := d.Pod // a copy; d.Pod stays as its author wrote it
+	decoded.Edit(&injectedPod, added.Apply)
 
 	// A toleration that names the key of a reserved taint shows that the author wants those nodes, so they are not
 	// excluded. A wildcard shows no such intent, and nor do the tolerations that an optional default adds.
-	requested := pod.Spec.Tolerations
+	requested := injectedPod.Spec.Tolerations
 	if d.Optional != nil {
-		requested = d.Pod.Spec.Tolerations
+		requested = d.Pod.Spec.Tolerations // without those of the default
 	}
 	byKey := slices.DeleteFunc(slices.Clone(requested), func(t corev1.Toleration) bool { return t.Key == "" })
 
-	constraints := affinityclass.Ask(pod.Spec.Constraints)
+	constraints := affinityclass.Ask(injectedPod.Spec.Constraints)
 	all := slices.Clip(injected)
 	var excluded []string
 	for _, class := range d.Reserved {
-		_, reachesNodes := constraints.Intrudes(class, pod.Spec.Tolerations)
+		_, reachesNodes := constraints.Intrudes(class, injectedPod.Spec.Tolerations)
 		if !reachesNodes {
 			continue
 		}

@@ -19,7 +19,8 @@ import (
 // annotation that lists what was injected, is kept in the template, so a rollback restores both together.
 //
 // review.Reviewer.MutateTemplate calls these functions. "submitted" is the template in the admission request, and
-// "stored" is the one that the API server has.
+// "stored" is the one that the API server has. The manifest is what the workload's author applied. A request does not
+// always show it, and gather.Request.Manifest is then nil.
 
 // WritesTemplate reports whether classes are injected into the template of a workload.
 func WritesTemplate(owner *lineage.Object) bool {
@@ -63,9 +64,10 @@ type TemplateResult int
 
 // The results of writing a template.
 const (
-	// Injected means that the template has its classes, or needs none, and has lost nothing.
+	// Injected means that the template has its classes, or needs none, and has lost nothing that its author sets.
 	Injected TemplateResult = iota
-	// Replaced means that constraints of an earlier class were removed, and the manifest is not known to lack them.
+	// Replaced means that the class changed, and the constraints of the earlier class were removed. The manifest is
+	// not known, so the author may have set some of those constraints too.
 	Replaced
 	// Removed means that an injection that no longer applies was removed.
 	Removed
@@ -134,8 +136,8 @@ func injectionPatch(d *gather.Description, plan *Plan, stored *decoded.Pod) ([]p
 	}
 	ops := schedulingPatch(&d.Pod, &result)
 
-	// d.Manifest holds the fields that the author is known to set. Without it, it is not known whether the author also
-	// sets the constraints that were just removed.
+	// A change of class removes the constraints of the earlier class. If the manifest is known, the plan has kept those
+	// that the author also sets. Otherwise it may have removed some of them, and Replaced causes a warning about that.
 	changesClass := stored != nil && d.Record != nil && !maps.Equal(d.Record.Sources, d.Classes.Origins)
 	manifestIsKnown := d.Manifest != nil
 	if changesClass && !manifestIsKnown {

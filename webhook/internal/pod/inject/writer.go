@@ -18,18 +18,20 @@ const (
 	replaceManager         = "kubectl-replace"
 )
 
-// ReplacesTemplate reports whether an update is known to replace the whole template. The record of the injection
-// into the stored template then says nothing about the new template. before describes the stored workload.
+// ReplacesTemplate reports whether an update is known to replace the whole template. The stored injection record then
+// says nothing about the new template, so the caller skips RecoverRecord. before describes the stored workload.
 func ReplacesTemplate(req, before *gather.Request, manager string) bool {
 	if manager != "" {
 		return manager == replaceManager
 	}
 
 	// "kubectl rollout undo" replaces the template, names no manager, and leaves the workload's own metadata alone.
-	// A patch by a controller often looks the same. So an update counts as an undo only if it changes the class
-	// through the template, because only then does the answer decide the nodes.
-	changesMetadata := changesAnnotation(req, before, policy.ClassAnnotation) || changesAnnotation(req, before, corev1.LastAppliedConfigAnnotation)
-	return !changesMetadata && req.AnnotatedClass() != before.AnnotatedClass()
+	// A patch by a controller often looks the same. So an update counts as an undo only if it also changes the class
+	// annotation of the template. If the class stays, the template gets the same nodes with or without the stored record.
+	changesWorkloadMetadata := changesAnnotation(req, before, policy.ClassAnnotation) ||
+		changesAnnotation(req, before, corev1.LastAppliedConfigAnnotation)
+	changesTemplateClass := req.AnnotatedClass() != before.AnnotatedClass()
+	return changesTemplateClass && !changesWorkloadMetadata
 }
 
 // ManifestOf returns the manifest that this request applies, or nil if the request does not show one. before is
