@@ -51,7 +51,8 @@ type Details struct {
 	absent  bool       // the object is new, or is a release without a class
 	idle    bool       // it is the template of a workload that wants no Pods
 	// stall is why the rollout of its workload fails, and is set only for a change of Nodes. The scan before the change
-	// sets it too if the rollout fails already, but does not report that rollout as Pending.
+	// simulates that rollout only to set this field, so it does not report the failure as Pending. If both scans have
+	// the same stall, changesByCreator does not blame the change.
 	stall restart.CauseKind
 }
 
@@ -60,8 +61,11 @@ type Details struct {
 type doubtedPod struct {
 	specDigest     [sha256.Size]byte
 	onChangedNodes bool
-	class          string // with hints, it stands in for a spec that only an operator knows
-	hints          classHints
+
+	// class and hints together replace specDigest if no new Pod can be built, for example because a Kubernetes
+	// operator builds the Pods from a custom resource.
+	class string
+	hints classHints
 }
 
 // absentAssessment is the result for an object that does not exist, or a release that has no class.
@@ -120,12 +124,15 @@ func (a *Assessment) equivalent(after *Assessment) bool {
 	return sameVerdict && sameClass && sameRestart
 }
 
-// ChangesClass reports whether an object gets another class, other than by becoming governed.
+// ChangesClass reports whether an object gets another class. A new object with a class counts as a change. An existing
+// object counts only if the webhook evaluates it both before and after the change, so it does not count if its
+// namespace only becomes governed.
 func (a *Assessment) ChangesClass(after *Assessment) bool {
-	// The Reason is empty if the webhook is not called for the object. A new object counts as one that had no class.
-	wasEvaluated := a.Reason != "" || a.details().absent
+	// The Reason is empty if the webhook is not called for the object.
+	wasEvaluated := a.Reason != ""
 	isEvaluated := after.Reason != ""
-	return wasEvaluated && isEvaluated && a.Class != after.Class
+	wasAbsent := a.details().absent
+	return (wasEvaluated || wasAbsent) && isEvaluated && a.Class != after.Class
 }
 
 // changedHints names the classHints that change in an object's class, or returns "".

@@ -76,7 +76,9 @@ func (c *Change) Causes(result diagnose.Result) bool {
 	switch result {
 	case diagnose.ResultUnknown:
 		return c.isUnevaluated() || c.addsDoubt()
-	case diagnose.ResultTolerated: // a warning is worse than a record, and better than a denial
+	case diagnose.ResultTolerated:
+		// The ranks ascend in this order: no violation, only audited, admitted with a warning, denied. So a warning
+		// is a regression for an object that was only audited, but not for one that was denied.
 		return c.After.Has(result) && c.After.rank() > c.Before.rank()
 	case diagnose.ResultDenied, diagnose.ResultPending, diagnose.ResultPreempts:
 		if c.startsWorkload() {
@@ -111,16 +113,19 @@ func (c *Change) isUnevaluated() bool {
 	return c.InDoubt || c.Before.Verdict == review.Unknown || c.After.Verdict == review.Unknown
 }
 
-// addsDoubt reports whether the change may decide a result that is unknown: whether a new Pod is scheduled.
+// addsDoubt reports whether the change may keep a new Pod from being scheduled. That is so if the simulation after the
+// change has no result, and the change may have made that simulation worse.
 func (c *Change) addsDoubt() bool {
 	hasDoubt := c.After.Unknown != ""
 	if c.startsWorkload() {
 		return hasDoubt
 	}
 
-	// The change cannot make things worse for a Pod that would be Pending already, or whose simulation stays the same.
+	// The change cannot make things worse for a Pod that would be Pending already. The same holds if both scans have
+	// no result for the same simulation, which the field doubted identifies.
 	wasPending := c.Before.Pending != ""
-	hadSameDoubt := c.Before.Unknown != "" && c.Before.details().doubted == c.After.details().doubted
+	isSameSimulation := c.Before.details().doubted == c.After.details().doubted
+	hadSameDoubt := c.Before.Unknown != "" && isSameSimulation
 	return hasDoubt && !wasPending && !hadSameDoubt
 }
 

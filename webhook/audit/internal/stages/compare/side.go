@@ -169,14 +169,17 @@ func (s *Side) assessExisting(scan Scan, it *admit.Item, details *Details) Asses
 	return assessment
 }
 
-// isInjectedThroughTemplate reports whether an applied DaemonSet replaces a Pod from an injected template. Such a Pod
-// has the verdict of the template, which shows no injection because admission has already added the class.
+// isInjectedThroughTemplate reports whether the change gives the DaemonSet of a Pod a new template, into which a class
+// was injected. The Pod is then evaluated as that template. Its verdict shows no injection, because the template
+// already has the class.
 func isInjectedThroughTemplate(c *inventory.Cluster, it *admit.Item) bool {
 	isReplacedDaemonPod := it.IsDaemonPod() && it.Before != nil
 	if !isReplacedDaemonPod || !c.Settings(it.Object.Namespace).Inject {
 		return false
 	}
-	return affinityclass.RecordedInjection(it.Request.Pod.Metadata.Annotations) != nil
+
+	newTemplate := &it.Request.Pod // the existing Pod is in it.Before
+	return affinityclass.RecordedInjection(newTemplate.Metadata.Annotations) != nil
 }
 
 // addRestart adds what would happen to the new Pod of a Pod or template. It edits both assessment and details, and

@@ -149,9 +149,12 @@ func checkFailure(d *Diagnosis, it *admit.Item) {
 	}
 }
 
-// isDownInWrongClass reports whether a workload has no running Pod, and another class has the nodes that it asks
-// for or that reach its volumes. Without any class it may be Pending too, because only that class tolerates their
-// taints.
+// isDownInWrongClass reports whether a workload has no running Pod, and another class has the nodes that the workload
+// asks for or that reach its volumes.
+//
+// For example, a Pod requests a GPU, but its class has no GPU nodes. Those nodes are tainted, and only the class gpu
+// adds the toleration. The Pod would be Pending without any class too, so its class seems not to be the cause. Yet it
+// would run in the class gpu.
 func isDownInWrongClass(d *Diagnosis, f *Fact) bool {
 	isScheduled := func(it *admit.Item) bool { return it.Node != "" }
 	if !f.Cause.LacksSuitableNodes() || slices.ContainsFunc(f.Item.Workload.Items, isScheduled) {
@@ -342,11 +345,14 @@ func kindOfStaleInjection(d *Diagnosis, it *admit.Item, rejection restart.Reject
 	fitsOnlyWithClass := d.Restarts.Of(it).NeedsClass
 	replacementFits := d.Restarts.Of(it).Outcome == restart.Runs
 
+	// The first case that matches wins, so the order decides the severity: PendingOlderInjection and
+	// PendingWithoutTolerations are Notes, and the other kinds are Problems (see rules).
 	switch {
 	case fitsOnlyWithClass && hasOlderInjection:
 		return PendingOlderInjection, true
-	// If injection is only assumed, the Pod could not have had the tolerations. A problem would then block the
-	// very adoption that lets it run.
+	// The Pod was never injected, and needs the tolerations of its class. If AwaitsSettings is true, the scan only
+	// assumes the settings that inject them, so the Pod could not have had them. A Problem would then block the very
+	// change that lets the Pod run, so such a Pod is left to the next case.
 	case fitsOnlyWithClass && gainsTolerations && !d.Cluster.AwaitsSettings(it.Object.Namespace):
 		return PendingBeforeTolerations, true
 	// The Pod was never injected, and its replacement would get tolerations.
@@ -357,6 +363,7 @@ func kindOfStaleInjection(d *Diagnosis, it *admit.Item, rejection restart.Reject
 			return PendingBeforeClass, true
 		}
 		return 0, true
+	// Unlike in the second case, the Pod was injected, but with fewer tolerations than its replacement would get.
 	case rejection.ByTaint && gainsTolerations:
 		return PendingBeforeTolerations, true
 	case rejection.ByAffinity && replacementFits && hasNarrowerInjection(d, it):

@@ -14,7 +14,7 @@ import (
 
 // checkPlugins reports the results that depend on other admission plugins.
 func checkPlugins(d *Diagnosis) {
-	cleared := map[string]*Finding{} // by namespace
+	inactiveFindings := map[string]*Finding{} // the AnnotationInactive finding of each namespace
 	for _, w := range d.Workloads {
 		if len(w.Items) == 0 || !w.Items[0].Governed {
 			continue
@@ -34,16 +34,18 @@ func checkPlugins(d *Diagnosis) {
 		}
 
 		name := w.Object.Namespace
-		if cleared[name] == nil {
+		finding := inactiveFindings[name]
+		if finding == nil {
 			namespace := inventory.Object{APIVersion: "v1", Kind: state.Namespace.Kind, Name: name}
-			cleared[name] = d.addFinding(Fact{Kind: AnnotationInactive, Item: w.Items[0]}, Group{Namespace: name}, namespace)
+			finding = d.addFinding(Fact{Kind: AnnotationInactive, Item: w.Items[0]}, Group{Namespace: name}, namespace)
+			inactiveFindings[name] = finding
 		}
-		cleared[name].Objects = append(cleared[name].Objects, w.Object)
+		finding.Objects = append(finding.Objects, w.Object)
 	}
 }
 
 // kindOfPlugins returns the Kind of finding for what other admission plugins do to a workload, or zero. The first
-// case that matches wins. IsAssumed is Needed without a confirming dry run, so it must come before Needed.
+// case that matches wins.
 func kindOfPlugins(d *Diagnosis, w *admit.Workload) Kind {
 	plugins := w.Plugins()
 	findsNoNode := func(it *admit.Item) bool {
@@ -54,6 +56,8 @@ func kindOfPlugins(d *Diagnosis, w *admit.Workload) Kind {
 		return RejectedByPlugin
 	case plugins.Violates && d.Cluster.Injection[w.Object.Namespace]:
 		return ConflictsWithInjection
+	// In the next two cases, the Pod needs a constraint that a plugin adds. In the first, no dry run has confirmed that
+	// the plugin still adds it.
 	case plugins.IsAssumed():
 		return NeedsAssumedConstraint
 	case plugins.Needed:
@@ -68,7 +72,11 @@ func kindOfPlugins(d *Diagnosis, w *admit.Workload) Kind {
 // repeats the class does not.
 func mayNarrowClass(d *Diagnosis, it *admit.Item, added constraints.Additions) bool {
 	limit := d.LimitOf(it)
+	if limit.IsEmpty() { // no class limits the Pod, so there is none to narrow
+		return false
+	}
+
 	selector := added.Selector.AsSelectorPreValidated()
 	isExcluded := func(node *corev1.Node) bool { return limit.Has(node) && !selector.Matches(labels.Set(node.Labels)) }
-	return !limit.IsEmpty() && (added.Affinity || slices.ContainsFunc(d.Cluster.Nodes(), isExcluded))
+	return added.Affinity || slices.ContainsFunc(d.Cluster.Nodes(), isExcluded)
 }

@@ -39,17 +39,17 @@ const (
 	Unverified     // nothing shows that its new Pod would run
 
 	// A new Pod finds no node.
-	VolumeUnreachable
-	VolumeOutside  // no finding has this Kind; it names the milder rule that ruleKind may choose for VolumeUnreachable
-	NoFit          // the policy is the cause, and waiting does not help
-	ClassFull      // it would fit if other Pods freed their resources
-	OwnConstraints // the cause is the constraints with which its author satisfies the class
-	CannotMove     // it must restart to enter its class, which fails for another reason
-	CannotStart    // it is idle, and could not start for another reason than its class
-	NeedsReserved  // it has no class, and injection keeps its wildcard toleration off the nodes that it needs
-	EmptyClass
-	EmptyClassWhileRunning
-	AwaitsAutoscaler
+	VolumeUnreachable      // its class has no node that can mount one of its volumes
+	VolumeOutside          // no finding has this Kind; it names the milder rule that ruleKind may choose for VolumeUnreachable
+	NoFit                  // the policy is the cause, and waiting does not help
+	ClassFull              // it would fit if other Pods freed their resources
+	OwnConstraints         // its author wrote constraints to select the class's nodes, and those cause the failure
+	CannotMove             // it must restart to enter its class, but that restart would fail even without the class
+	CannotStart            // it is idle, and could not start even without its class
+	NeedsReserved          // it has no class, and injection keeps its wildcard toleration off the nodes that it needs
+	EmptyClass             // its class has no nodes
+	EmptyClassWhileRunning // its class has no nodes, but it still runs on another node
+	AwaitsAutoscaler       // an autoscaler may add a node for it
 
 	// A restart is not known to be safe.
 	Displaces // it may take the capacity that a workload of another namespace needs
@@ -58,14 +58,18 @@ const (
 	InDoubtWhileIdle
 
 	// A Pod is Pending now.
-	LacksResource // it would be without its class too, but another class may have the resource
-	PendingWithoutClass
-	PendingOlderInjection     // its injection is outdated; it would be Pending without a class too, and its replacement fits
-	PendingWithoutTolerations // it was never injected, and its replacement gets tolerations that it may not need
-	PendingBeforeClass
-	PendingBeforeTolerations // it needs the tolerations that its replacement gets
-	PendingNarrowerInjection // an earlier injection keeps it off nodes of its class, and its replacement fits
-	AwaitsVolume             // the scheduler has not rejected it, but one of its claims has no volume yet
+	LacksResource       // it lacks a resource, and would be Pending without its class too; another class may have the resource
+	PendingWithoutClass // it would be Pending without its class too, for another reason than a resource
+
+	// A Pod is Pending now, and its replacement would get another injection. kindOfStaleInjection chooses the Kind.
+	PendingOlderInjection     // it was injected with other classes or fewer tolerations, and fits only with its current class
+	PendingWithoutTolerations // it was never injected; the tolerations of its class may or may not help
+	PendingBeforeClass        // it lacks the constraints of its class, and the scheduler ruled out nodes by affinity
+	PendingBeforeTolerations  // it lacks tolerations of its class, and is known to need them
+	PendingNarrowerInjection  // an earlier injection keeps it off nodes of its class, and its replacement fits
+
+	// A Pod is Pending now, but the scheduler has not rejected it.
+	AwaitsVolume // one of its claims has no volume yet
 
 	// Events show that Pods were not created.
 	DeniedDespiteTemplate
@@ -81,7 +85,7 @@ const (
 
 	// The result depends on another admission plugin.
 	NeedsAssumedConstraint   // running Pods got a constraint that it needs, and its template lacks
-	NeedsAddedConstraint     // a dry run gets that constraint too
+	NeedsAddedConstraint     // it needs such a constraint, and a dry run confirms that a plugin adds it
 	LimitedByAddedConstraint // it finds no node, and such a constraint may be the cause
 	ConflictsWithInjection   // such a constraint contradicts a class that is about to be injected
 	RejectedByPlugin

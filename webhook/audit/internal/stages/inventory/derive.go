@@ -61,6 +61,7 @@ func (in *Inventory) WithApplied(applied Templates, owns func(*Subject) bool) *I
 	after.Workloads[t.Key()] = t
 
 	// 1. Replace the stored templates, and add the new ones.
+	changesStoredTemplate := false
 	for _, request := range t.Requests {
 		next := TemplateSubject(t, request)
 		at := slices.IndexFunc(after.Subjects, func(s *Subject) bool {
@@ -76,28 +77,33 @@ func (in *Inventory) WithApplied(applied Templates, owns func(*Subject) bool) *I
 		after.Subjects[at] = next
 
 		isUnchanged := reflect.DeepEqual(current.Request.Pod, request.Pod) && reflect.DeepEqual(current.Needs, t.Needs)
-		hasOneTemplate := len(t.Requests) == 1 // with several, it is not known which Pods are replaced
-		t.replacesPods = hasOneTemplate && !isUnchanged
+		if !isUnchanged {
+			changesStoredTemplate = true
+		}
 	}
 
-	// The existing Pods stay. Keep the stored digest, so that IsBuiltFrom still matches them with this template.
+	// A new workload has no Pods to replace. With several templates, it is not known which Pods are replaced.
+	t.replacesPods = changesStoredTemplate && len(t.Requests) == 1
 	if !t.replacesPods {
+		// The existing Pods stay. Keep the stored digest, so that IsBuiltFrom still matches them with this template.
 		if stored := in.Workloads[t.Key()]; stored != nil {
 			t.Status.Digest = stored.Status.Digest
 		}
 		return &after
 	}
 
-	// 2. Give the template what other webhooks add, and put it in the place of each of its Pods.
-	// replacesPods is true here, so t has exactly one request.
+	// 2. Give the only template what other webhooks add. keepMutations may replace the request and the needs of t, so
+	// update the subject that step 1 created for t. The original Inventory does not share that subject.
 	keepMutations(in, t)
-	for i, s := range after.Subjects {
-		// keepMutations may have replaced the request and the needs. This subject is new, so it can be edited in place.
+	for _, s := range after.Subjects {
 		if s.Templates == t {
 			s.Request = t.Requests[0]
 			s.Needs = t.Needs
 		}
-		// A Pod's subject is shared with the original Inventory, so it is copied.
+	}
+
+	// 3. Put the template in the place of each of its Pods. The original Inventory shares their subjects, so copy them.
+	for i, s := range after.Subjects {
 		if s.IsPod() && s.Object.Namespace == t.Owner.Namespace && owns(s) {
 			pod := *s
 			pod.Before = cmp.Or(s.Before, s)

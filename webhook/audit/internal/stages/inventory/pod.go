@@ -65,7 +65,7 @@ func (p *Pod) readIdentity(whole *corev1.Pod) {
 	p.Node = whole.Spec.NodeName
 	p.Generation = whole.Generation
 
-	// p may still hold the values of the previous Pod, so every field is reset.
+	// AddCachedPod reuses one Pod value for consecutive siblings, so each of the following fields is reset first.
 	p.Ends = time.Time{}
 	if whole.DeletionTimestamp != nil {
 		p.Ends = whole.DeletionTimestamp.Time
@@ -132,7 +132,7 @@ func (i *podItem[Spec]) object(spec *corev1.PodSpec) *corev1.Pod {
 // ReadPod decodes a Pod from JSON and reports whether it has finished. A Pod can be too large to decode, so
 // ReadPod tries three times, each time with fewer fields.
 func ReadPod(text []byte) (Pod, bool, error) {
-	const wholeText = 0 // the depth at which bounded.Unmarshal applies its size limit
+	const wholeText = 0 // with depth 0, bounded.Unmarshal applies its size limit to the document as a whole
 
 	// 1. The whole spec.
 	var item podItem[corev1.PodSpec]
@@ -222,7 +222,10 @@ func podFromObject(whole *corev1.Pod) Pod {
 	if mayBePinned {
 		pod.Spec.NodeName = whole.Spec.NodeName // the review compares it with the record
 	}
-	decoded.SetTies(&pod.Spec, &whole.Spec) // the fields that tie the Pod to nodes relax an injected spread
+
+	// Copy the fields that may tie the Pod to some nodes, such as its volume claims. A hard topology spread could leave
+	// such a Pod Pending, so injection may turn the class's DoNotSchedule into ScheduleAnyway.
+	decoded.SetTies(&pod.Spec, &whole.Spec)
 	return pod
 }
 

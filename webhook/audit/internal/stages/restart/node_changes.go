@@ -20,14 +20,22 @@ func (p planner) changesNodes() bool {
 	return p.Cluster.Change != nil && len(p.Cluster.Change.Nodes) > 0
 }
 
-// isUnaffected reports whether a change of Nodes gives the Pods of a plan no reason to move. That is so in the scan
-// before the change, and if the change concerns only other nodes.
-func (p planner) isUnaffected(own *plan) bool {
-	// Any other trigger, and any Pod that is certain to be replaced, is a reason to move whatever the change does.
-	if !p.changesNodes() || own.trigger != NeedsNodes || !p.isOptional(own) {
+// staysDespiteNodeChange reports whether the scan predicts a change of Nodes, and the Pods of a plan stay on their
+// nodes all the same. Such a plan only tests whether the Pods could be replaced.
+func (p planner) staysDespiteNodeChange(own *plan) bool {
+	if !p.changesNodes() {
 		return false
 	}
-	return !p.isAfterChange() || !p.nodesChangeFor(own.workload)
+
+	// Any other trigger, and any Pod that is certain to be replaced, is a reason to move whatever the change does.
+	onlyTestsReplacement := own.trigger == NeedsNodes && p.isOptional(own)
+	if !onlyTestsReplacement {
+		return false
+	}
+
+	// The Pods stay in the scan before the change, and if the change concerns only other nodes.
+	isAffected := p.isAfterChange() && p.nodesChangeFor(own.workload)
+	return !isAffected
 }
 
 // nodesChangeFor reports whether the Scenario changes the nodes that a workload can use, their capacity, or its

@@ -16,7 +16,11 @@ import (
 // constraint that the running Pods have although their template lacks it.
 func pluginDoubt(c *inventory.Cluster, w *admit.Workload) string {
 	plugins := w.Plugins()
-	// The Pod needs a constraint that some plugin added earlier, and no Namespace annotation accounts for it.
+	predictsChange := c.Change != nil
+
+	// The two fields about annotations differ. w.PluginAnnotations lists those that would change or reject the next Pod.
+	// plugins.Annotation is one that accounts for a node selector that the Pod already has. A plugin is expected to add
+	// that selector again, so it causes no doubt.
 	needsUnexplainedConstraint := plugins.Needed && plugins.Annotation == ""
 
 	var doubt string
@@ -29,9 +33,10 @@ func pluginDoubt(c *inventory.Cluster, w *admit.Workload) string {
 		key := w.PluginAnnotations[0]
 		value := bounded.Shorten(c.Namespace(w.Object.Namespace).Annotations[key], 100)
 		doubt = fmt.Sprintf("another admission plugin may change or reject it, because its Namespace has the annotation %s=%s", key, value)
-	// Other scans report this case as the finding NeedsAssumedConstraint. The prediction of a change compares restart
-	// results, so it needs a doubt. All Items share one namespace, so the first shows whether the webhook is called.
-	case c.Change != nil && needsUnexplainedConstraint && w.Items[0].Governed:
+	// A plain scan reports this case as the finding NeedsAssumedConstraint. The prediction of a change compares restart
+	// results instead, so it needs a doubt. Like that finding, the doubt applies only where the webhook is called,
+	// because no class is enforced elsewhere.
+	case predictsChange && needsUnexplainedConstraint && w.Items[0].Governed: // all Items share one namespace
 		doubt = fmt.Sprintf("it needs %s, which its template lacks and another admission plugin may no longer add", plugins.Added)
 	default:
 		return ""

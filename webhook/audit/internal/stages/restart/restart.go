@@ -44,7 +44,7 @@ func Run(s Simulator) Results {
 	// The plans that a change of Nodes does not concern are simulated apart from the others: see checkOwnConstraints.
 	var unaffected, together []*plan
 	for _, p := range r.planner.planAll() {
-		if r.planner.isUnaffected(p) {
+		if r.planner.staysDespiteNodeChange(p) {
 			unaffected = append(unaffected, p)
 		} else {
 			together = append(together, p)
@@ -155,9 +155,12 @@ func (r *run) buildInputs(plans []*plan) (valid []*plan, inputs []placement.Rest
 	return valid, inputs
 }
 
-// checkOwnConstraints tests whether Pods that stay on their nodes could be replaced. It keeps them out of
-// the joint restart, where their replacements could make another workload fail. Such a false failure in the scan
-// before a change would hide a real one in the scan after it.
+// checkOwnConstraints tests whether Pods that stay on their nodes could be replaced.
+//
+// These Pods do not really restart. In the joint restart, their replacements could still take the capacity that
+// another workload needs, and make it fail. A change is predicted by comparing a scan before it with a scan after it,
+// and only new failures count. A false failure in the first scan would thus hide a real one in the second, so these
+// plans are simulated separately.
 func (r *run) checkOwnConstraints(plans []*plan) {
 	valid, inputs := r.buildInputs(plans)
 	for i, result := range r.simulate(inputs...) {
@@ -185,23 +188,30 @@ func (r *run) restartTogether(plans []*plan) {
 	}
 	r.checkAfterEvictions(results)
 
-	displaced := r.findDisplaced(r.plans[scanned:], results[scanned:])
-	isUnscanned := func(rival int) bool { return rival >= scanned }
-	for i, result := range results[:scanned] {
-		// Exceeds means that the restarting workloads alone need more resources than the nodes have.
-		if slices.ContainsFunc(result.Rivals, isUnscanned) {
-			result.Exceeds = false // the other namespace may never restart, so an admin can accept the risk
+	// A failure that involves an unscanned namespace is only a risk, because that namespace may never restart. An admin
+	// can accept the risk, so clear Exceeds, which says that the restarting workloads alone need more resources than the
+	// nodes have. Rivals has the indexes in r.plans of the competing workloads.
+	isUnscanned := func(planIndex int) bool { return planIndex >= scanned }
+	for i := range scanned {
+		if slices.ContainsFunc(results[i].Rivals, isUnscanned) {
+			results[i].Exceeds = false
 		}
+	}
 
-		// A bystander restarts only because its namespace does. Its result counts only if it is Displaced, which means
-		// that it would succeed if no other workload restarted. Its other faults are not caused by the policy.
+	// A restart is Displaced if it would succeed if no other workload restarted. displacedElsewhere has such workloads
+	// of the unscanned namespaces, by the nodes that they may use.
+	displacedElsewhere := r.findDisplaced(r.plans[scanned:], results[scanned:])
+	for i, result := range results[:scanned] {
+		// A bystander restarts only because its namespace does. The policy causes its failure only if it is Displaced.
 		p := r.plans[i]
 		if p.trigger != Bystander || result.Displaced {
 			r.record(p, &result)
 		}
+
+		// A workload that fits may do so at the expense of one in an unscanned namespace.
 		allPodsFit := result.Reasons == nil
 		if allPodsFit {
-			r.recordDisplacing(p, displaced)
+			r.recordDisplacing(p, displacedElsewhere)
 		}
 	}
 }

@@ -60,9 +60,13 @@ func (p planner) planAll() []*plan {
 	return slices.DeleteFunc(slices.Concat(plans, followers, bystanders), isEmpty)
 }
 
-// planEachWorkload returns the plans that the workloads need regardless of each other. leaders are the plans
-// whose Pods may move to other nodes. staying are the plans, possibly empty, of the workloads whose Pods all run
-// and that have no reason of their own to roll out.
+// planEachWorkload plans each workload regardless of the others. It returns three lists, and one plan can be in all
+// of them:
+//
+//   - plans has those to simulate.
+//   - leaders has those whose Pods may move to other nodes.
+//   - staying has those of the workloads that have Pods, and may keep them. Such a plan is empty or, in the scan after a
+//     change, optional.
 func (p planner) planEachWorkload() (plans, leaders, staying []*plan) {
 	for _, w := range p.Workloads {
 		candidate := p.planWorkload(w)
@@ -74,8 +78,9 @@ func (p planner) planEachWorkload() (plans, leaders, staying []*plan) {
 			}
 		}
 
-		// An optional plan only tests whether the running Pods could be replaced, so the workload still counts as
-		// staying. It is then in both plans and staying, and planFollowers may replace its plan with a rollout.
+		// An optional plan, even a NodesChange rollout, only tests whether the running Pods could be replaced (see
+		// planWorkload). Its workload therefore counts as staying too. If the workload has to follow a leader,
+		// planFollowers empties this plan and adds a rollout instead.
 		mayStayAfterChange := candidate.optional && p.isAfterChange()
 		if w.Pods > 0 && (!hasReplicas || mayStayAfterChange) {
 			staying = append(staying, candidate)
@@ -116,7 +121,8 @@ func (p planner) planFollowers(leaders, staying []*plan) (followers, stillStayin
 
 // planBystanders returns a rollout for each staying workload whose namespace the user restarts because of a leader.
 func (p planner) planBystanders(leaders, staying []*plan) (bystanders []*plan) {
-	// Bystanders compete only for free capacity, which the server's own reports do not cover.
+	// Bystanders compete only for free capacity, which the server's reports on the current state do not cover. A scan
+	// that predicts a change covers it even in the server, because users restart whole namespaces after that change.
 	coversCapacity := !p.Cluster.InServer || p.Cluster.RestartsNamespaces()
 
 	restarted := map[string]bool{} // by namespace
@@ -129,7 +135,7 @@ func (p planner) planBystanders(leaders, staying []*plan) (bystanders []*plan) {
 
 	for _, candidate := range staying {
 		w := candidate.workload
-		keepsPods := len(candidate.replicas) == 0 || p.isUnaffected(candidate)
+		keepsPods := len(candidate.replicas) == 0 || p.staysDespiteNodeChange(candidate)
 		if restarted[w.Object.Namespace] && w.RollsOut() && keepsPods {
 			bystanders = append(bystanders, p.planRollout(w, Bystander, everyPod))
 		}
@@ -140,14 +146,19 @@ func (p planner) planBystanders(leaders, staying []*plan) (bystanders []*plan) {
 // isAfterChange reports whether this is the scan after a predicted change.
 func (p planner) isAfterChange() bool { return p.Cluster.Change != nil && p.Cluster.Change.Applied }
 
-// isOptional reports whether the Pods of a plan may never be replaced. Unlike the field plan.optional, it also
-// considers evictions: a Pod that the change evicts is certain to be replaced.
+// isOptional reports whether the Pods of a plan may never be replaced, so that no other workload can rely on the
+// capacity that they free. Use it instead of the field plan.optional, which ignores evictions: a Pod that the change
+// evicts is certain to be replaced.
 func (p planner) isOptional(candidate *plan) bool {
 	return candidate.optional && !slices.ContainsFunc(candidate.replicas, p.isEvicted)
 }
 
-// staysInRollouts reports whether the Pods of a plan may stay even if every affected workload rolls out. It is
-// narrower than isOptional: it is false for the optional rollout of a workload whose nodes change.
+// staysInRollouts reports whether the Pods of a plan may stay even if every workload whose nodes change rolls out.
+// restartTogether omits these plans to check that those rollouts fit without them.
+//
+// For example, a change removes a node that the Deployment web could use, but none of its Pods runs there. The
+// NodesChange rollout of web may never happen, so isOptional is true. It is one of the rollouts to check, so
+// staysInRollouts is false.
 func (p planner) staysInRollouts(candidate *plan) bool {
 	return (candidate.trigger == NeedsNodes || candidate.trigger == Bystander) && p.isOptional(candidate)
 }
