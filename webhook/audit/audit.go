@@ -120,7 +120,8 @@ func (a *Audit) collectReport(found *stages, findings []*advise.Finding, release
 	reportsAllNamespaces := namespace == ""
 	isReported := func(name string) bool { return reportsAllNamespaces || name == namespace }
 
-	// 1. Add the Pods. A Pod counts as outdated if it would be denied as it is, but its replacement is admitted.
+	// 1. Add the Pods. Count as outdated those that would be denied as they are, but that addPod reports as admitted
+	// because their replacements are.
 	hasDeniedPod := map[*admit.Workload]bool{}
 	outdated := 0
 	for _, it := range found.admitted.Items {
@@ -163,9 +164,14 @@ func (a *Audit) collectReport(found *stages, findings []*advise.Finding, release
 
 // addPod counts a Pod in the summary, adds a Finding if it has a problem, and returns the verdict that it reports.
 func (a *Audit) addPod(found *stages, it *admit.Item) *review.Verdict {
-	// An Item has two results. it.Review.Verdict is what the webhook would answer if it were called. it.Kind and
-	// it.Reason are what really happens, which is nothing in a namespace that is not governed. An audit shows what
-	// governing the namespace would do, so it reports the first result, with two exceptions.
+	// An Item has two results:
+	//
+	//   - it.Review.Verdict is what the webhook would answer for this Pod, even in a namespace that is not governed.
+	//   - it.Kind and it.Reason are the practical effect. In a namespace that is not governed, that is usually
+	//     NotGoverned. For an Outdated Pod, which violates its class although its replacement would not, they describe
+	//     the replacement.
+	//
+	// An audit shows what governing the namespace would do, so it reports the first result, with two exceptions.
 	v := it.Review.Verdict
 	outside := it.Outside
 	isExcludedNamespace := a.evaluator.Never(it.Object.Namespace)
@@ -228,12 +234,13 @@ func (a *Audit) shouldListTemplate(found *stages, it *admit.Item, hasDeniedPod b
 	kind := t.Owner.GroupKind
 
 	// A Deployment and its ReplicaSet lack the same Pods, so leave the ReplicaSet out if the Deployment is listed for
-	// them. worst is the Item with the workload's worst result, which is then the Deployment's template.
+	// them. The two belong to one workload. If the Item with that workload's worst result is a template other than
+	// this one, it is taken to be the Deployment's.
 	if kind == inventory.ReplicaSet && t.Controlled {
 		worst := found.diagnosis.Summaries[it.Workload].Worst
-		isOtherTemplate := worst != nil && worst != it && !worst.IsPod()
-		controllerShowsIt := isOtherTemplate && worst.Missing() > 0 && !worst.Review.Verdict.Admits()
-		return !controllerShowsIt
+		worstIsDeployment := worst != nil && worst != it && !worst.IsPod()
+		deploymentIsListed := worstIsDeployment && worst.Missing() > 0 && !worst.Review.Verdict.Admits()
+		return !deploymentIsListed
 	}
 
 	// Only the template can account for Pods that do not exist.

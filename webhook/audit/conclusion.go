@@ -53,7 +53,8 @@ const (
 	ResultMayStayPending Result = "MayStayPending"
 
 	// ResultUnknown means that nothing shows that new Pods would run. This includes a Job whose `managedBy`
-	// names another controller. If it is only a note, any warning takes its place.
+	// names another controller. If this finding has the severity `note` and the workload also has one with the
+	// severity `warning`, the warning decides the result.
 	ResultUnknown Result = "Unknown"
 
 	// ResultTolerated means that Pods are admitted despite a violation.

@@ -29,10 +29,15 @@ func (d *Decision) matchesMetadata(pod *corev1.Pod) bool {
 		}
 	}
 
-	// The Pod may lack an application label that the decision adds. Compare the value that the Pod would have after
-	// the decision with the value that the decision expects.
 	for _, key := range applicationLabels {
-		actual := firstValue(key, pod.Labels, d.AddLabels) // AddLabels does not overwrite a label of the Pod
+		actual := firstValue(key, pod.Labels)
+		_, decisionAddsLabel := d.AddLabels[key]
+		if !actual.found && decisionAddsLabel {
+			continue
+		}
+
+		// A replay never overwrites a label, so the Pod must already have the value that the decision would add. If
+		// the decision adds none, the label must be as it was in the Pod for which the decision was made.
 		expected := firstValue(key, d.AddLabels, d.Labels)
 		if actual != expected {
 			return false
@@ -81,7 +86,8 @@ func (d *Decision) matchesSpec(pod *corev1.Pod) bool {
 	return sameSelector && sameAffinity && sameTolerations && sameSpread
 }
 
-// matchesTolerations reports whether the Pod has the wanted tolerations, and no others that will remain.
+// matchesTolerations reports whether the Pod has all the wanted tolerations, and no others that would change the result
+// of the replay.
 func (d *Decision) matchesTolerations(spec *corev1.PodSpec, wanted []corev1.Toleration) bool {
 	for _, toleration := range wanted {
 		if !containsToleration(spec.Tolerations, toleration) {
@@ -90,14 +96,15 @@ func (d *Decision) matchesTolerations(spec *corev1.PodSpec, wanted []corev1.Tole
 	}
 
 	for _, toleration := range spec.Tolerations {
-		// After injection, the RuntimeClass plugin drops a toleration that a wider one covers.
-		dropped := spec.RuntimeClassName != nil && slices.ContainsFunc(d.After.Tolerations, func(wider corev1.Toleration) bool {
+		// After the replay, the Pod has d.After.Tolerations. The RuntimeClass admission plugin then runs again, and
+		// drops each toleration that an equal or wider one covers. An extra toleration of that sort changes nothing.
+		isRedundant := spec.RuntimeClassName != nil && slices.ContainsFunc(d.After.Tolerations, func(wider corev1.Toleration) bool {
 			coversKey := wider.Key == "" || wider.Key == toleration.Key
 			coversEffect := wider.Effect == "" || wider.Effect == toleration.Effect
 			coversValue := wider.Operator == corev1.TolerationOpExists || wider.Value == toleration.Value
 			return coversKey && coversEffect && coversValue
 		})
-		if !dropped && !containsToleration(wanted, toleration) {
+		if !isRedundant && !containsToleration(wanted, toleration) {
 			return false
 		}
 	}

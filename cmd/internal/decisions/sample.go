@@ -32,16 +32,20 @@ const kueueManagedLabel = "kueue.x-k8s.io/managed"
 //
 // A tenant controls all of it, so it is only a guess at a future request, and no evidence that the Pod
 // was admitted. Decide evaluates it like any new Pod.
+//
+// Pods with the same ID share one decision, but may differ in fields that the admission policies do not compare when
+// they replay it. MayBeTied and Devices describe such fields. NewSample sees only one Pod, so package failstatic
+// carries both fields over from earlier samples with the same ID.
 type Sample struct {
 	ID    string // equal for the samples with the same Input
 	Owner types.UID
 	Size  int // in bytes of JSON
 	// MayBeTied is set if a volume or another field may tie some Pod with this ID to a topology domain, such as a zone.
-	// A hard spread constraint could keep such a Pod Pending. The admission policies that replay a decision do not
-	// compare those fields, so the decision then has no hard spread constraint for any Pod.
+	// A hard spread constraint could keep such a Pod Pending, so the shared decision then has none.
 	MayBeTied bool
-	// Devices are the extended resources that some Pod with this ID requests. The policies do not compare them
-	// either, so the decision then only prefers the cluster's default.
+	// Devices are the extended resources, such as GPUs, that some Pod with this ID requests. The caller of NewSample
+	// sets them. The nodes of the cluster's default class may lack those devices, so the shared decision then normally
+	// prefers that class instead of requiring it.
 	Devices []string
 
 	input    Input

@@ -74,12 +74,16 @@ func (r ServerRules) Compare(st *state.State) {
 	for _, published := range r {
 		_, namespaceWasRead := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: published.namespace})
 		ungoverned, unfenced := unrestricted(st, published.namespace)
-		missesMode := ungoverned && namespaceWasRead
-		// The labels of a Namespace that was not read may explain a closed fence. The difference then does not
-		// show that the settings differ.
-		canCompareFence := namespaceWasRead || !published.closed
-		missesFence := unfenced && published.restricted && canCompareFence
-		if missesMode || missesFence {
+
+		// If a Tenant is missing, the server closes the fence of a namespace that has policy.TenantLabel. Without the
+		// Namespace object, the State cannot see that label, so it may have no fence even with the server's settings.
+		if published.closed && !namespaceWasRead {
+			continue
+		}
+
+		onlyServerGoverns := ungoverned && namespaceWasRead
+		onlyServerFences := unfenced && published.restricted
+		if onlyServerGoverns || onlyServerFences {
 			differing = append(differing, published.namespace)
 		}
 	}

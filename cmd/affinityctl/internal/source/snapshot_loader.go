@@ -66,11 +66,12 @@ func (s *Source) loadSnapshot(o InventoryOptions, use snapshotUse) (*Snapshot, e
 		return nil, err
 	}
 
-	// Lacking marks the kinds that the files lack as unread. A scan adds a note for each of snapshot.Kinds that is
-	// unread. RuntimeClass is not among those, because few templates need one, and their verdicts report it.
+	// Mark each kind that the files lack as unread. A scan adds a note for each unread kind in snapshot.Kinds. The
+	// optional kinds matter only to some Pods, such as those with a volume or a RuntimeClass, so they get no such note.
 	snapshot.Kinds = snapshot.neededKinds(o)
-	l.files.Lacking(slices.Concat(state.Storage(st.Options()), state.Admission(), []schema.GroupKind{state.ResourceQuota})...)
-	l.files.Lacking(append(slices.Clip(snapshot.Kinds), state.RuntimeClass)...)
+	optionalKinds := slices.Concat(state.Storage(st.Options()), state.Admission(), []schema.GroupKind{state.ResourceQuota})
+	l.files.Lacking(optionalKinds...)
+	l.files.Lacking(snapshot.Kinds...)
 
 	// Record the namespaces in which the server's published rules are stricter than those of the State.
 	l.serverRules.Compare(st)
@@ -174,7 +175,9 @@ func (s *Snapshot) neededKinds(o InventoryOptions) []schema.GroupKind {
 	if slices.ContainsFunc(state.Objects[*corev1.Namespace](s.State, state.Namespace), audit.OfTenant) {
 		kinds = append(kinds, s.State.Options().Tenants.Kind().GroupKind())
 	}
-	// When an exemption changes, its missing old version may cover more Pods than the new one.
+
+	// For "affinityctl impact", o.Needed has the kinds in the proposed change. A changed exemption may cover fewer Pods
+	// than its current version does, and a snapshot without exemptions would hide that.
 	if slices.Contains(o.Needed, state.AffinityExemption) {
 		kinds = append(kinds, state.AffinityExemption)
 	}

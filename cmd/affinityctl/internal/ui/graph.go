@@ -78,6 +78,8 @@ func lineageGraph(parts []releases.Part) graph {
 
 // addPart adds a Pod or template below its chain of owners, and a Pod's node below the Pod.
 func (t *tree) addPart(part *releases.Part) {
+	// Hops starts with the part's own object and ends with its topmost owner, so the backward loop leaves leaf at the
+	// box of the part. A part without a lineage gets no box: leaf stays at the root, which is not drawn.
 	leaf := t
 	if branches := branchesOf(part); len(branches) > 0 { // of an ambiguous lineage, only the first branch is drawn
 		for _, hop := range slices.Backward(branches[0].Hops) {

@@ -16,11 +16,14 @@ import (
 // This file keeps an open page current. The browser opens a stream of server-sent events, which streamUpdates serves.
 // When a watch reports a change, refresh waits for a cooldown, renders the view again, and the stream sends the result.
 //
-// One viewRequest serves the whole stream, and each refresh resets its timing fields:
+// One viewRequest serves the whole stream. Each refresh resets its timing fields, and req.renderContent then runs the
+// view's queries, which read req.since and update req.at and req.took:
 //
-//   - req.since is the earliest start of a query whose cached result may be used.
-//   - req.at is the time of the displayed data.
-//   - req.began and req.took are the start and the duration of the last refresh, which determine the next cooldown.
+//   - req.since is the earliest start of a query whose cached result may be used. If it is zero, the cache applies its
+//     own age limit, as it does when a page is loaded.
+//   - req.at is the time of the displayed data. The queries lower it to the start of the oldest result.
+//   - req.took is the duration of the slowest query. Together with req.began, the start of the last refresh, it
+//     determines the next cooldown.
 
 // update is a server-sent event with the new content of a view, or the reason why it could not be
 // refreshed.
@@ -64,8 +67,8 @@ func (req *viewRequest) streamUpdates(w http.ResponseWriter) {
 	w.Header().Set("Content-Type", "text/event-stream")
 
 	signal := &watchSignal{pending: make(chan struct{}, 1)}
-	// Start with one refresh, because the browser may be showing an older version. This also makes the pointers of
-	// the signal non-nil.
+	// Start with one refresh, because the browser may be showing an older version. No change is known yet, so its time
+	// is zero. This call also makes the pointers of the signal non-nil.
 	signal.notify(time.Time{}, nil)
 	if req.access.Limited { // the user may not watch all namespaces, so poll instead
 		go wait.UntilWithContext(req.Context(), func(context.Context) { signal.notify(time.Now(), nil) }, pollInterval)
@@ -73,10 +76,10 @@ func (req *viewRequest) streamUpdates(w http.ResponseWriter) {
 		go req.Backend.Watch(req.Context(), req.user, req.view.watch, signal.notify)
 	}
 
-	// Accept a cached result of any age, because the watch reports later changes. The zero time would accept only
-	// a recent one.
+	// Render once only to set req.at and req.took, which the first cooldown needs. A cached result of any age will do
+	// for that, and every result is newer than the Unix epoch.
 	req.since = time.Unix(0, 0)
-	_, _, _ = req.renderContent() // learn how long a refresh takes, which sets the first cooldown
+	_, _, _ = req.renderContent()
 
 	heartbeat := time.NewTicker(heartbeatInterval)
 	defer heartbeat.Stop()
@@ -92,7 +95,7 @@ func (req *viewRequest) streamUpdates(w http.ResponseWriter) {
 				next = req.refresh(signal, time.Now())
 			}
 		case <-signal.pending:
-			next = req.refresh(signal, time.Time{}) // results need only be newer than the change
+			next = req.refresh(signal, time.Time{}) // only the time of the last change limits the age of the results
 		}
 
 		if err := sendUpdate(w, next, next == last); err != nil {
@@ -102,19 +105,20 @@ func (req *viewRequest) streamUpdates(w http.ResponseWriter) {
 	}
 }
 
-// refresh renders the view again, from results that are newer than both the last change and since. It resets the
-// timing fields of req, which the view's queries then update. On failure the update keeps the timestamp of the
-// displayed content.
-func (req *viewRequest) refresh(signal *watchSignal, since time.Time) update {
+// refresh renders the view again, from results that are newer than both the last change and notBefore. If both times
+// are zero, as they may be in the first refresh, the cache's own age limit applies. On failure the update keeps the
+// timestamp of the displayed content.
+func (req *viewRequest) refresh(signal *watchSignal, notBefore time.Time) update {
 	if err := req.waitForCooldown(signal); err != nil {
 		return update{At: req.at.Format(time.TimeOnly), Lost: err.Error()}
 	}
 
 	shown := req.at
-	req.since = slices.MaxFunc([]time.Time{since, *signal.changed.Load()}, time.Time.Compare)
+	lastChange := *signal.changed.Load()
+	req.since = slices.MaxFunc([]time.Time{notBefore, lastChange}, time.Time.Compare)
 	req.began = time.Now()
 	req.at = time.Now() // the queries lower this to the start of the oldest result
-	req.took = 0
+	req.took = 0        // the queries raise this to the duration of the slowest one
 
 	_, content, err := req.renderContent()
 	if err != nil {

@@ -44,7 +44,8 @@ func findPodField(object []byte) podField {
 	delete(fields, "metadata")
 	delete(fields, "status")
 
-	constrainsNodes := findField(fields, selectsNodes) != ""
+	// Any node constraint counts here, even one that does not prove that the object creates Pods.
+	selectsNodes := findField(fields, isNodeConstraint) != ""
 
 	podFields := PodFields()
 	isPodField := func(name string, value any) bool {
@@ -54,12 +55,12 @@ func findPodField(object []byte) podField {
 		return slices.Contains(podFields, name) && isObjectOrList(value)
 	}
 	if path := findField(fields, isPodField); path != "" {
-		return podField{path: path, certain: true, selectsNodes: constrainsNodes}
+		return podField{path: path, certain: true, selectsNodes: selectsNodes}
 	}
-	if path := findField(fields, selectsPodNodes); path != "" {
-		return podField{path: path, certain: true, selectsNodes: constrainsNodes}
+	if path := findField(fields, isPodOnlyConstraint); path != "" {
+		return podField{path: path, certain: true, selectsNodes: selectsNodes}
 	}
-	return podField{path: findField(fields, suggestsWorkload), selectsNodes: constrainsNodes}
+	return podField{path: findField(fields, suggestsWorkload), selectsNodes: selectsNodes}
 }
 
 // isLabelSelector reports whether a value is a label selector. A Pod's nodeSelector is not, so such a
@@ -84,8 +85,8 @@ var (
 	embeddedNodeName   = regexp.MustCompile(`\bnodeName"?\s*:`)
 )
 
-// selectsNodes reports whether a field restricts the nodes of a Pod. Preferences do not.
-func selectsNodes(name string, value any) bool {
+// isNodeConstraint reports whether a field restricts the nodes of a Pod. Preferences do not.
+func isNodeConstraint(name string, value any) bool {
 	switch value := value.(type) {
 	case string:
 		if value != "" && (nodeNameField.MatchString(name) || constraintName.MatchString(name)) {
@@ -113,14 +114,15 @@ func isConstraintText(text string) bool {
 	return isFlag || embeddedConstraint.MatchString(text)
 }
 
-// selectsPodNodes is like selectsNodes, without the fields that also occur in objects that create no
-// Pods: node names and label selectors.
-func selectsPodNodes(name string, value any) bool {
-	// Unlike selectsNodes, ignore a nodeName, whether it is this field or inside its text.
-	if text, ok := value.(string); ok && !constraintName.MatchString(name) {
-		return embeddedConstraint.MatchString(text)
+// isPodOnlyConstraint reports whether a field is a node constraint that proves that its object creates Pods. Node
+// names and label selectors prove nothing, because objects that create no Pods have them too.
+func isPodOnlyConstraint(name string, value any) bool {
+	// This is the string case of isNodeConstraint without nodeNameField and embeddedNodeName.
+	if text, ok := value.(string); ok {
+		isConstraintField := text != "" && constraintName.MatchString(name)
+		return isConstraintField || embeddedConstraint.MatchString(text)
 	}
-	return selectsNodes(name, value) && !isLabelSelector(value)
+	return isNodeConstraint(name, value) && !isLabelSelector(value)
 }
 
 // suggestsWorkload reports whether a field is an image, a number of replicas, or compute resources.

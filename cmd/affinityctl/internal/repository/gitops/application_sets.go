@@ -62,7 +62,10 @@ func (e *expander) findGenerated(x *Expansion, clusters []*cluster) sets.Set[str
 }
 
 // markApplicationSet records in the item of an ApplicationSet whether its Applications are in the input. It
-// ignores other items.
+// ignores other items. generated is the result of findGenerated.
+//
+// The caller must not pass a set that was followed. findGenerated skips such a set, so its Applications would be
+// reported as missing.
 func (e *expander) markApplicationSet(item *check.Item, generated sets.Set[string]) {
 	d := item.Document()
 	if !isApplicationSet(d) {

@@ -72,18 +72,32 @@ type lookupKey struct {
 	check.Key
 }
 
+// find searches the four places that the comment on lookups lists. destination names the cluster that the object must
+// be in, where "" is the default cluster.
 func (l *lookups) find(t *tree, destination string, key check.Key) *manifest.Document {
+	// 1. Search the objects that the user gave.
 	if d := l.given(key); d != nil {
 		return d
 	}
 
-	// Search the tree's own parts, and then the clusters of the previous pass that include the tree's entry.
-	for _, c := range slices.Concat(t.parts, l.clusters) {
+	// 2. Search the tree, which has one part for each cluster that it deploys to.
+	for _, part := range t.parts {
+		d := part.index[key]
+		if d != nil && part.destination == destination {
+			return d
+		}
+	}
+
+	// 3. Search the cluster into which the previous pass merged the tree. A cluster identifies each of its trees by
+	// the entry, which is the file or directory that the tree was rendered from.
+	for _, c := range l.clusters {
 		d := c.index[key]
 		if d != nil && c.destination == destination && slices.Contains(c.entries, t.entry) {
 			return d
 		}
 	}
+
+	// 4. Search the files that nothing deploys.
 	entryPath := t.entry.key
 	return l.nearestFile(key, entryPath)
 }

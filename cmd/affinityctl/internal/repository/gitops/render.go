@@ -89,9 +89,10 @@ func (e *expander) buildFound(t *tree) ([]manifest.Document, error) {
 	return e.Build(t.entry.path, e.Namespace, kustomize.Options{})
 }
 
-// renderSelfManaged returns the tree of the Flux Kustomization that deploys the kustomization in which
-// it is defined, or nil if there is none. The directory flux-system of a bootstrapped cluster is such a case. Only that
-// tree has the variables and patches of the cluster, so it replaces the plain build in documents.
+// renderSelfManaged handles a directory that deploys itself, such as flux-system in a bootstrapped cluster. documents
+// is the plain build of the entry n. If it has a Flux Kustomization object whose spec.path includes n, Flux applies that
+// object's variables and patches, which the plain build lacks. renderSelfManaged then returns the tree that the object
+// deploys, to be used instead of documents. Otherwise it returns nil.
 func (e *expander) renderSelfManaged(n *entry, documents []manifest.Document) *tree {
 	lookup := flux.LookupIn(documents)
 	for i := range documents {
@@ -107,12 +108,16 @@ func (e *expander) renderSelfManaged(n *entry, documents []manifest.Document) *t
 			continue
 		}
 
-		// The Kustomization is only queued, not added, because following it deploys it too.
+		// Queue the Flux Kustomization without adding it to the tree. The build of its spec.path contains its own
+		// manifest, so follow adds it.
 		t := newTree(n)
 		t.queue = []pending{{object: &object{Document: documents[i], origin: check.Origin{Discovered: true}}}}
 		e.follow(t)
-		// Use this tree only if the Kustomization did deploy the entry, and a deployer was among the results.
-		if t.covers(n) && len(t.deployers) > 0 {
+
+		// covers is also true if the source's ignore rules leave the entry out. So check that the build produced a
+		// deployer too, as it must if the Flux Kustomization deploys its own manifest.
+		producedDeployer := len(t.deployers) > 0
+		if t.covers(n) && producedDeployer {
 			return t
 		}
 	}

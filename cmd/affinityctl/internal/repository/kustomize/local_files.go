@@ -174,29 +174,32 @@ func (f *localFiles) rewrite(path string, text []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w", f.display(path), err)
 	}
 
-	// dirToSave is the directory that a RemoteError tells the user to build and save. It is the directory of this
-	// file if the user can build that alone, and output that is saved already then replaces the kustomization.
-	// Otherwise, as for a component, it is the directory being built.
-	file := f.display(path)
+	resolvedDir := filepath.Dir(path)
+	displayPath := f.display(path)
+
+	// The user cannot run kustomize build on a component, or on a kustomization that exists only in Options.Generated.
+	canBeBuiltAlone := original["kind"] != types.ComponentKind && FindFile(resolvedDir) != ""
+
+	// Choose the directory that a RemoteError tells the user to build and save.
 	dirToSave := f.savableDir()
-	// FindFile finds nothing if the kustomization exists only in Options.Generated.
-	canBeBuiltAlone := original["kind"] != types.ComponentKind && FindFile(filepath.Dir(path)) != ""
 	if canBeBuiltAlone {
-		dirToSave = filepath.Dir(file)
-		if f.builder.Saved != nil {
-			settings = useSaved(f.builder.Saved(dirToSave), filepath.Dir(path), original, settings)
-		}
+		dirToSave = filepath.Dir(displayPath)
+	}
+
+	// If the user has already saved the output of this kustomization, read that file instead of building it again.
+	if canBeBuiltAlone && f.builder.Saved != nil {
+		settings = useSaved(f.builder.Saved(dirToSave), resolvedDir, original, settings)
 	}
 
 	// The build goes on without remote resources. Any other remote reference, such as a patch, ends it.
 	for _, reference := range removeRemote(settings) {
-		f.remote = append(f.remote, &RemoteError{File: file, Reference: reference, Dir: dirToSave})
+		f.remote = append(f.remote, &RemoteError{File: displayPath, Reference: reference, Dir: dirToSave})
 	}
 	if reference := firstRemote(pathsIn(settings, "")); reference != "" {
-		return nil, &RemoteError{File: file, Reference: reference, Dir: dirToSave}
+		return nil, &RemoteError{File: displayPath, Reference: reference, Dir: dirToSave}
 	}
 
-	f.noteResources(filepath.Dir(path), settings)
+	f.noteResources(resolvedDir, settings)
 	f.warnings.startIfDeprecated(settings)
 	return json.Marshal(settings)
 }
