@@ -63,26 +63,23 @@ func asNote(c audit.Conclusion) audit.Conclusion {
 func (a *Affected) add(change *audit.ImpactChange) {
 	a.Changes = append(a.Changes, change)
 
-	regressions := change.Conclusions() // what gets worse for this Pod or template, the worst first
-	hasEarlierRegression := a.ByPolicy  // the note that a starts with does not set ByPolicy
+	// A template replaces a Pod as a.Worst if their results are equally bad. Only a template has a Path.
+	isTemplateAfterPod := change.Path != "" && a.Worst.Path == ""
 
-	var candidate audit.Conclusion
-	switch {
-	case regressions != nil:
-		candidate = regressions[0]
-	case hasEarlierRegression:
+	regressions := change.Conclusions() // what gets worse for this Pod or template, the worst first
+	if regressions == nil {
+		// Every regression has ByPolicy set, and the note that an Affected starts with does not.
+		hasEarlierRegression := a.ByPolicy
+		if isTemplateAfterPod && !hasEarlierRegression {
+			a.Worst = change
+		}
 		return
-	default:
-		// Nothing has got worse so far. Force a tie, so that a template can still replace a Pod as a.Worst.
-		candidate = a.Conclusion
 	}
 
-	// In a tie, a template replaces a Pod. Only a template has a Path.
-	order := candidate.Compare(a.Conclusion)
+	order := regressions[0].Compare(a.Conclusion)
 	isWorse := order < 0
-	isFirstTemplate := change.Path != "" && a.Worst.Path == ""
-	if isWorse || (order == 0 && isFirstTemplate) {
-		a.Conclusion = candidate
+	if isWorse || (order == 0 && isTemplateAfterPod) {
+		a.Conclusion = regressions[0]
 		a.Worst = change
 	}
 }

@@ -49,7 +49,8 @@ func (o *Options) addOthers(ctx context.Context, in *source.Inventory, c *change
 	return created, caveats
 }
 
-// whyUnknown explains an unknown effect. An unchanged object has one too, if the snapshot leaves out its kind.
+// whyUnknown explains an unknown effect. If a snapshot leaves out a kind, effectOf takes every object of that kind for
+// a new one, even if it exists and is unchanged. The explanation then suggests adding the kind to the snapshot.
 func whyUnknown(in *source.Inventory, kind schema.GroupKind) string {
 	const notEvaluated = "this change to it is not evaluated"
 	// Cached is set only for the web UI. Its cache keeps few documents, so a kind without any may still have been read.

@@ -154,8 +154,11 @@ func namesClass(outcome lineage.Outcome) bool {
 	return slices.ContainsFunc(hops, func(hop lineage.Hop) bool { return hasClass(hop.Object) || hasClass(hop.Bypassed) })
 }
 
-// isAdmittedInDenyMode reports whether a Pod satisfies its classes whatever its owner is. The other modes admit every
-// Pod whose owner is unreadable, so their verdict does not show that.
+// isAdmittedInDenyMode reports whether a Pod satisfies its classes whatever its owner is.
+//
+// The evaluator may read only the kinds of owners that the server may read, so the owner stays unreadable in this
+// review. Deny mode then admits the Pod only if it would be admitted under every owner that it could have. The other
+// modes admit it in any case, so their verdict does not answer the question.
 func isAdmittedInDenyMode(ctx context.Context, evaluator *audit.Evaluator, request review.Request) bool {
 	request.Mode = policy.Deny
 	request.BeforeMutation = true // the Reviewer then injects the classes before it evaluates the Pod

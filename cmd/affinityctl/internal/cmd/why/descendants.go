@@ -76,7 +76,8 @@ func (e *explainer) explainNamed(report *Report, d *manifest.Document) error {
 	explained[audit.ObjectOf(d)] = true
 
 	if d.Object.GroupKind != state.Pod {
-		e.addDescendants(report, scan, d.Object, explained)
+		const noteUnknownOwners = false // the named object has its own verdict, even if a descendant is missed
+		e.addDescendants(report, scan, d.Object, explained, noteUnknownOwners)
 	}
 	report.addUnread(scan)
 	const noRelease = ""
@@ -143,10 +144,14 @@ func (e *explainer) loadTargets(report *Report, ancestor *lineage.Object) ([]str
 		if err := e.loadNamespace(report, namespaces[i]); err != nil {
 			return nil, err
 		}
+		// If the releases could not be listed, their target namespaces are missed. Despite its name, Unread is not a
+		// query: it adds a note about that to the scan. A snapshot gets no note, because there an unread kind only
+		// means that the files contain no object of that kind.
 		readsCluster := e.inventory.Snapshot == nil
 		if readsCluster {
-			e.inventory.Unread(namespaces[i], state.HelmRelease) // adds a note to the scan if the releases could not be read
+			e.inventory.Unread(namespaces[i], state.HelmRelease)
 		}
+
 		releases := e.inventory.State().Releases().Releases(namespaces[i : i+1])
 		namespaces = lineagecmd.AppendTargets(namespaces, releases, ancestor, e.trace)
 	}
@@ -180,7 +185,8 @@ func (e *explainer) explainDescendants(report *Report, ancestor *lineage.Object)
 	report.addUnread(scan, unevaluated...)
 
 	explained := map[audit.Object]bool{}
-	e.addDescendants(report, scan, ancestor, explained)
+	const noteUnknownOwners = true // the descendants are the whole report, so a missed one makes it incomplete
+	e.addDescendants(report, scan, ancestor, explained, noteUnknownOwners)
 	report.addProblems(scan, explained, release)
 
 	switch {
@@ -194,11 +200,15 @@ func (e *explainer) explainDescendants(report *Report, ancestor *lineage.Object)
 }
 
 // addDescendants adds the objects whose lineage passes through ancestor to explained, and their items to the report.
-// An object with a controller gets an item only if it has a problem that its controller's item does not show.
-func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *lineage.Object, explained map[audit.Object]bool) {
+// The objects that are in explained before the call get no further item.
+//
+// An object is controlled if its top-level owner has a Pod template, as with the ReplicaSets and Pods of a Deployment.
+// A controlled object gets an item only if it has a problem that the items of its owners do not show.
+//
+// An object whose owners could not be determined may be a descendant too. If noteUnknownOwners is set, the report
+// lists such an object as not evaluated.
+func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *lineage.Object, explained map[audit.Object]bool, noteUnknownOwners bool) {
 	hadItem := maps.Clone(explained)
-	// explained starts empty for explainDescendants. For explainNamed it holds the named object.
-	hasOnlyDescendants := len(hadItem) == 0
 
 	for _, s := range scan.Standings {
 		request, _ := s.Review()
@@ -219,9 +229,8 @@ func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *l
 			if !controlled || report.showsNewProblem(&item) {
 				report.Items = append(report.Items, item)
 			}
-		// The owners of this object could not be determined, so it may be a descendant that the report lacks. The
-		// note on a top-level owner covers the objects that it controls.
-		case chain.Outcome == "Unknown" && !controlled && hasOnlyDescendants:
+		// A controlled object needs no note, because the note on its top-level owner covers it.
+		case noteUnknownOwners && chain.Outcome == "Unknown" && !controlled:
 			report.noteUnevaluated(fmt.Sprintf("%s %s/%s, which may belong to it: %s", s.Object.Kind, s.Object.Namespace, s.Object.Name, chain.Why))
 		}
 	}

@@ -134,12 +134,15 @@ func (p *printer) fixes(fixes []review.Fix) {
 
 // entry prints the conclusion about a workload, and then the facts behind it.
 func (p *printer) entry(e *entry) {
-	// 1. The conclusion about the workload.
 	c := e.conclusion
+	workloadProblem := c.Problem
+	objectProblem := e.Problem
+
+	// 1. The conclusion about the workload.
 	p.line(e.title() + ": " + conclusion.Phrase(c))
 	// If the cause is this object's own problem, use summary, which may add context to it.
-	cause := c.Problem
-	if cause != "" && cause == e.Problem {
+	cause := workloadProblem
+	if cause != "" && cause == objectProblem {
 		cause = e.summary()
 	}
 	// If scheduling could not be checked and the nodes were not read, the report's notes already give the cause.
@@ -157,29 +160,24 @@ func (p *printer) entry(e *entry) {
 		p.line("  scheduler: " + e.Unschedulable)
 	}
 
-	// 3. The verdict on this object, unless the conclusion has said the same.
+	// 3. The verdict on this object.
 	enforcement := e.enforcementNote()
-	isHeadingForVerdict := enforcement != "" // the note ends in a colon, so the verdict must follow it
-	if isHeadingForVerdict {
-		p.line("  " + enforcement)
+	hasEnforcementNote := enforcement != ""
+	if hasEnforcementNote {
+		p.line("  " + enforcement) // ends in a colon, so the verdict must follow
 	}
-	// Observed means that Pods are Pending now. If this object has no node and its verdict has no message, step 1
-	// has printed all that is wrong with it.
-	isOnlyPending := c.Observed && e.Message == "" && e.Node == ""
-	hasOwnProblem := e.Problem != "" && e.Problem != c.Problem && !isOnlyPending
-	hasNoFinding := c.Result == audit.ResultRuns || conclusion.IsUnverified(c)
-	if hasOwnProblem || isHeadingForVerdict || hasNoFinding {
+	if hasEnforcementNote || e.verdictAddsToConclusion() {
 		p.line("  " + e.summary())
 		p.fixes(e.Fixes)
 	}
 
 	// 4. The other findings, and the details.
-	for _, problem := range e.problems {
-		// Step 1 has covered the problem that decided the conclusion, so print only its details.
-		if problem.Problem == c.Problem {
-			p.problemDetails(problem, e.Record.Object)
+	for _, finding := range e.problems {
+		// Step 1 has covered the finding that decided the conclusion, so print only its details.
+		if finding.Problem == workloadProblem {
+			p.problemDetails(finding, e.Record.Object)
 		} else {
-			p.problem("  ", problem, e.Record.Object)
+			p.problem("  ", finding, e.Record.Object)
 		}
 	}
 	p.children(e.children)
@@ -191,6 +189,29 @@ func (p *printer) entry(e *entry) {
 		}
 	}
 	p.details(e.Item)
+}
+
+// verdictAddsToConclusion reports whether the verdict on the entry's object says something that the conclusion about
+// its workload does not.
+func (e *entry) verdictAddsToConclusion() bool {
+	// A conclusion without a finding does not say why the Pods are admitted. The verdict does, for example with "it
+	// satisfies all requirements after injection".
+	c := e.conclusion
+	hasNoFinding := c.Result == audit.ResultRuns || conclusion.IsUnverified(c)
+	if hasNoFinding {
+		return true
+	}
+
+	// Observed means that Pods are Pending now. If this object has no node and its verdict has no message, the
+	// conclusion covers all that is wrong with it.
+	isOnlyPending := c.Observed && e.Message == "" && e.Node == ""
+	if isOnlyPending {
+		return false
+	}
+
+	objectProblem := e.Problem
+	workloadProblem := c.Problem
+	return objectProblem != "" && objectProblem != workloadProblem
 }
 
 func (p *printer) problem(prefix string, problem *audit.Problem, subject audit.Object) {

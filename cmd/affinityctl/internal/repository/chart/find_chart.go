@@ -61,10 +61,6 @@ func (r Reference) accepts(version string) bool {
 	return acceptsAny || chartutil.IsCompatibleRange(r.versionRange(), version)
 }
 
-// siblings returns the fallbacks for Find: parent, which contains a release, and the directory around parent. A chart
-// may keep the charts of its nested releases in either.
-func siblings(parent string) []string { return []string{parent, filepath.Dir(parent)} }
-
 // address returns the URL of the repository in a form that may be printed and compared.
 func (r Reference) address() string {
 	return strings.TrimRight(checkout.WithoutCredentials(r.Repository), "/")
@@ -81,25 +77,29 @@ func (r Reference) downloadName() string {
 //  1. The NAME=DIR entry of --charts. If there is one, nothing else is considered.
 //  2. The download for exactly this reference; see downloadName.
 //  3. Any copy in --charts or in the fallbacks, unless another repository uses it too.
+//
+// The fallbacks are further directories, which are searched after those of --charts; see siblings.
 func Find(c *checkout.Checkout, wanted Reference, fallbacks ...string) (string, error) {
 	if wanted.Name == "" {
 		return "", check.Omit(check.InvalidInput, "it names no chart; if it is a patch, list it in a kustomization or leave it out with --exclude")
 	}
 
-	// findCandidates covers both 1 and 3. The download, 2, is looked up last and overrides a copy, so that ClaimChart
-	// records the copy even if there is a download.
+	// Look for 1 or, if there is no such entry, for 3.
 	found, problem := pickNewest(wanted, findCandidates(c, wanted, fallbacks))
+
 	_, isNamed := c.NamedChart[wanted.Name]
 	hasRepository := wanted.Repository != ""
 	if !isNamed && hasRepository {
-		// A copy does not show which repository it came from. ClaimChart records that this repository uses the copy,
-		// and returns false if another repository uses it too.
+		// A copy does not show which repository it came from, so drop it if another repository claims it too. Claim it
+		// even if there is a download. Otherwise a second repository with a chart of this name would be the only one
+		// to claim the copy, and would use it although it may have come from this repository.
 		if found != "" && !c.ClaimChart(found, wanted.address()) {
 			problem = found + " may be the chart of that name from another repository"
 			found = ""
 		}
-		// The download for exactly this reference takes precedence. Its directory is specific to the version, so the
-		// version of the chart in it is not checked, and pickNewest has no problem to report.
+
+		// Look for 2, which replaces the copy. The directory of a download is specific to the version, so the version
+		// of the chart in it is not checked, and pickNewest has no problem to report.
 		if dir := c.FindDownload(wanted.downloadName()); dir != "" {
 			anyVersion := Reference{}
 			downloaded := c.ListByPrefix(dir, "")
@@ -116,6 +116,10 @@ func Find(c *checkout.Checkout, wanted Reference, fallbacks ...string) (string, 
 	}
 	return "", missingChart(c, wanted, detail)
 }
+
+// siblings returns the fallbacks for Find. parent is the file that contains a release, or the chart that renders it.
+// A chart may keep the charts of its nested releases inside its own directory, or next to it.
+func siblings(parent string) []string { return []string{parent, filepath.Dir(parent)} }
 
 // pickNewest returns the newest acceptable chart of the first group that has one. Otherwise it describes
 // a copy of another version, if there is one.
@@ -148,9 +152,8 @@ func findCandidates(c *checkout.Checkout, wanted Reference, fallbacks []string) 
 		return [][]string{{dir}}
 	}
 
-	// The fallbacks are the chart or file that contains the release, and the directory around it. For a chart from a
-	// remote repository, search them only if one of them is a chart, which may bundle the charts of its nested
-	// releases. Beside a plain file, a directory with the same name is not that remote chart.
+	// For a chart from a remote repository, search the fallbacks only if one of them is a chart, which may bundle the
+	// charts of its nested releases. Beside a plain file, a directory with the same name is not that remote chart.
 	isRemote := wanted.Repository != ""
 	if isRemote {
 		hasEnclosingChart := slices.ContainsFunc(fallbacks, checkout.IsChart)

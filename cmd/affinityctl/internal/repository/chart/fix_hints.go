@@ -220,16 +220,22 @@ func (c *Chart) includeHint(r *check.Result, found region) string {
 
 	// The helper for a custom resource depends on how its scheduling fields are arranged.
 	selector := r.Place.NodeSelector
-	affinity := enclosingPath(r.Place.NodeAffinity)
+	selectorParent := enclosingPath(selector)
+	affinityParent := enclosingPath(r.Place.NodeAffinity) // the object that holds nodeAffinity
 	switch {
-	case selector == affinity: // the resource has no scheduling fields
+	// The resource has no scheduling fields for these Pods. Both paths then point to the field that the user has
+	// to set instead (workload.Role.Bare), such as spec.defaults.templates.podTemplate.
+	case selector == affinityParent:
 		return fmt.Sprintf("no cozy-lib helper covers these Pods: set %s, see docs/guides/charts.md", selector)
-	case enclosingPath(selector)+".affinity" == affinity: // as in a Pod spec
-		return podSpecHint(enclosingPath(selector), indent, found)
-	case enclosingPath(selector) == affinity && strings.HasSuffix(selector, ".nodeSelector"): // nodeSelector and nodeAffinity are siblings
-		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.nodeSelector" $ | nindent %d }}; a class with nodeSelectorTerms also needs "cozy-lib.scheduling.nodeAffinity" there`, affinity, indent)
+	// The fields are arranged as in a Pod spec: spec.nodeSelector and spec.affinity.nodeAffinity.
+	case selectorParent+".affinity" == affinityParent:
+		return podSpecHint(selectorParent, indent, found)
+	// The fields are siblings: spec.affinity.nodeSelector and spec.affinity.nodeAffinity.
+	case selectorParent == affinityParent && strings.HasSuffix(selector, ".nodeSelector"):
+		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.nodeSelector" $ | nindent %d }}; a class with nodeSelectorTerms also needs "cozy-lib.scheduling.nodeAffinity" there`, affinityParent, indent)
+	// Any other arrangement, such as spec.template.pod.affinity.nodeAffinity in a resource without a nodeSelector.
 	default:
-		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.nodeAffinity" $ | nindent %d }}`, affinity, indent)
+		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.nodeAffinity" $ | nindent %d }}`, affinityParent, indent)
 	}
 }
 

@@ -25,6 +25,10 @@ import (
 // ancestors is the chain that led to this release. It is empty for the release of --chart. Otherwise it starts with
 // the file of the outermost release, or with the directory of --chart, and has one more chart directory for each
 // level of nesting.
+//
+// The caller decides what an error means. addObject records it as an omission on the release's item, and the check
+// continues, unless a query of the cluster has failed or ctx is done. Check, which installs the release of --chart,
+// ends with the error.
 func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Document, ancestors []string) error {
 	spec, err := readSpec(release)
 	if err != nil {
@@ -72,14 +76,15 @@ func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Docu
 		}
 	}
 
-	// 4. Report what may make the objects differ in a cluster. addObject attaches the returned error to the
-	// release's item as an omission.
+	// 4. Report what may make the objects differ in a cluster.
 	incomplete = errors.Join(incomplete, c.findUnknownValue(p.origin.Variables, documents))
-	isFromFile := len(ancestors) == 1
+	mayBeFromFile := len(ancestors) == 1
 	isFromChartFlag := len(ancestors) == 0
 	switch {
 	// Flux substitutes variables only in the release from a file, and not in the releases that its chart renders.
-	case isFromFile:
+	// A release that the chart of --chart renders also has one ancestor. That is harmless: with --chart there are no
+	// variables, so FindConsumed returns nil.
+	case mayBeFromFile:
 		return errors.Join(incomplete, flux.FindConsumed(p.origin.Variables, documents))
 	// The release of --chart has no item, so the omission goes directly into the report. After a failed query of
 	// the cluster, the error is returned instead, which ends the check.

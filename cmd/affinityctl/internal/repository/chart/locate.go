@@ -121,9 +121,12 @@ func (l locator) bySpec(spec *flux.ChartSpec, namespace string) (Options, error)
 	// The source is not local, or the user named another copy of the chart.
 	options.defaults.chartPath = spec.Chart
 	options.Dir, err = Find(l.Checkout, Reference{Name: spec.Chart}, l.fallbacks...)
+
+	// If Find fails, --charts has no entry for the chart, because Find would accept an entry of any version. Without
+	// an entry, this point is reached only if Open has failed, so there are two errors to choose from. For a source
+	// that is in the input, the error of Open is better, because it can say how to download the source. For any other
+	// source the URL is unknown, so the error of Find is better, which asks for a copy with --charts.
 	if err != nil && source.Found {
-		// Find accepts a --charts entry of any version here, so there is no entry, and Open has failed too.
-		// The error of Open is the better one, because it says how to download the source.
 		return options, openErr
 	}
 	return options, err

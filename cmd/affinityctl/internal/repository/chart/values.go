@@ -124,11 +124,16 @@ type valuesSource struct {
 // composeValues merges the platform's values, each source and the inline values, in increasing
 // precedence.
 //
-// The inline values are merged before each targetPath is set, and again at the end. That imitates helm-controller,
-// whose documentation says that a targetPath overrides inline values, although it does so only in one case. The first
-// merge shares the nested maps of the inline values, so setting a path in such a map changes the inline values too.
-// A targetPath therefore wins only if it is the first one, and is below a top-level key of the inline values that no
-// earlier source has.
+// The documentation of helm-controller says that a targetPath overrides the inline values, but it does so only in one
+// case. To get the same result, composeValues takes the same steps:
+//
+//  1. For a source with a targetPath, mergeOver merges the inline values into the values so far, and sets the path.
+//  2. After the last source, the inline values are merged again, which normally undoes an override.
+//
+// The exception comes from loader.MergeMaps. It copies a nested map that both sides have, but shares one that only one
+// side has. Setting a path in a map that is shared with the inline values changes them too, so step 2 cannot undo it.
+// A targetPath therefore wins only if it is below a top-level key of the inline values that the values so far lack.
+// That can hold only for the first targetPath, because step 1 adds all those keys.
 //
 // For example, with the inline values {db: {host: a}, port: 1}, a first targetPath db.host overrides the host. The
 // targetPath port has no effect, because the last merge restores the inline value.

@@ -229,9 +229,9 @@ func (r *Report) addOmissions(item *Item, omissions []Omission) {
 
 // addUnknownKind reports a custom resource whose Pod templates are unknown. Its real Pods cannot be evaluated, so a
 // Pod without constraints stands in for them. The object is Unknown in these cases, and otherwise only a gap:
-//   - It appears to create Pods and selects nodes itself, which injection cannot override.
-//   - It appears to create Pods, and their verdict may depend on the unknown template.
-//   - It has a class annotation or tolerations that would get a Pod denied.
+//  1. It appears to create Pods and selects nodes itself, which injection cannot override.
+//  2. It appears to create Pods, and their verdict may depend on the unknown template.
+//  3. It has a class annotation or tolerations that would get a Pod denied.
 func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item) {
 	object := item.document.Object
 	note := gapUnknownKinds
@@ -239,20 +239,25 @@ func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item
 	// A sign is a field which suggests that the object creates Pods. A certain sign is a Pod field such as
 	// containers. A weak sign is a field such as image or replicas.
 	sign := item.podField
-	hasSign := sign.certain || sign.path != ""
-	if hasSign {
+	hasWeakSign := !sign.certain && sign.path != ""
+	if sign.certain || hasWeakSign {
 		blankPod := &review.Request{Namespace: object.Namespace, Template: &review.Template{Owner: object, Path: "spec"}}
 		blank := c.podVerdict(ctx, report, item, blankPod)
 
-		// Injection gives the Pods their class whatever their template is, unless the object itself selects nodes.
-		injected := blank.Admits() && blank.Facts.Injection != nil
-		noClassToInject := c.in.Inject && blank.Kind == review.NotGoverned
-		templateMatters := !injected && !noClassToInject
 		// A weak sign counts only if the blank Pod has a problem: a denial, an unknown verdict, or a violation that
 		// the mode tolerates (Wrong).
-		isSuspect := sign.certain || blank.Wrong() || !blank.Admits()
-		mayBeDenied := templateMatters && isSuspect
-		if sign.selectsNodes || mayBeDenied {
+		signCounts := sign.certain || blank.Wrong() || !blank.Admits()
+
+		// Injection gives the Pods their class whatever their template is.
+		injected := blank.Admits() && blank.Facts.Injection != nil
+		// No class applies to the blank Pod, but the real template may name one. With --inject, that class would be
+		// injected too. Without --inject, the template would have to satisfy the class itself.
+		wouldBeInjected := c.in.Inject && blank.Kind == review.NotGoverned
+		isCoveredByInjection := injected || wouldBeInjected
+
+		// Cases 1 and 2.
+		dependsOnTemplate := signCounts && !isCoveredByInjection
+		if sign.selectsNodes || dependsOnTemplate {
 			report.Add(item.notChecked(sign.path, item.unknownWorkload()))
 			return
 		}
@@ -263,6 +268,7 @@ func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item
 		}
 	}
 
+	// Case 3.
 	if denied := c.findDeniedSetting(ctx, report, item); denied != nil {
 		report.Add(*denied)
 		return

@@ -142,7 +142,7 @@ func (k *Kinds) classifyWithoutTemplate(item *Item, document *manifest.Document)
 	kind := document.Object.GroupKind
 	switch {
 	// The Pod templates of this kind were only inferred from its CRD, so finding none does not prove that the object
-	// creates no Pods.
+	// creates no Pods. Setting certain makes the check treat the object as if one of its fields proved that it does.
 	case k.Custom.Bare(kind):
 		item.unknownKind = true
 		item.podField = findPodField(document.JSON)
@@ -160,14 +160,17 @@ func (k *Kinds) classifyWithoutTemplate(item *Item, document *manifest.Document)
 		item.Omit(Omit(InvalidInput, "a kustomization must be built; pass its directory with -k"))
 
 	default:
-		// It is not known whether the kind creates Pods, so guess from the fields of the object, and then from the
-		// other kinds of its API group.
-		isInTable := k.Custom.Has(kind)
+		// The cases above leave only one sort of entry in the table: one that was inferred from a CRD without
+		// scheduling fields. Such a kind is taken to create no Pods, unless a field of the object proves otherwise.
+		hasCRDWithoutScheduling := k.Custom.Has(kind)
 		item.podField = findPodField(document.JSON)
 		fieldProvesPods := item.podField.certain
-		item.unknownKind = fieldProvesPods || !isInTable
-		// Operates reports whether another kind of the group is known to create Pods.
-		if !fieldProvesPods && !isInTable && k.Custom.Operates(kind.Group) {
+		item.unknownKind = fieldProvesPods || !hasCRDWithoutScheduling
+
+		// If neither a field nor a CRD decides, but another kind of the API group creates Pods (Operates), this kind
+		// may do so too. That is no proof, but to be safe the check treats it as one.
+		isUndecided := !fieldProvesPods && !hasCRDWithoutScheduling
+		if isUndecided && k.Custom.Operates(kind.Group) {
 			item.podField.certain = true
 			item.podField.why = "could not determine whether kind " + kind.String() + " creates Pods, as other kinds of its operator do"
 		}

@@ -24,6 +24,8 @@ func DocumentKeyWarnings(ctx context.Context, evaluator *audit.Evaluator, d *man
 		return KeyWarnings(d.Object)
 	}
 
+	// The verdict on a template also covers the keys of its top-level owner, such as the Deployment that has the
+	// template, so calling KeyWarnings too would repeat those warnings.
 	for _, request := range requests {
 		verdict := evaluator.Verdict(ctx, request)
 		warnings = append(warnings, podKeyWarnings(audit.ObjectOf(d), &verdict)...)

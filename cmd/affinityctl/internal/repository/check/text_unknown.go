@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file writes the Unknown results as text, grouped by cause. The omission of a result describes the input
-// that the check lacked. It is empty for an Unknown result that comes from the server's rules.
+// This file writes the Unknown results as text, grouped by cause. The field Result.omission describes the input that
+// the check lacked. That field is empty for an Unknown result that comes from the server's rules.
 
 // maxExamples limits the lines that describe the members of one group.
 const maxExamples = 3
