@@ -14,7 +14,14 @@ import (
 // This file defines the result of a scan. A Scan has a WorkloadRecord for each workload, and the record has a
 // Standing for each of the workload's Pods and Pod templates.
 //
-// The type Problem holds any finding of a scan, whatever its severity. Even a note is a Problem value.
+// A finding is anything that a scan reports, from a note to a denial. Every finding has the type Problem, whatever its
+// severity. The lists of findings differ in what they include:
+//
+//	list                      notes   findings about a release   findings from a verdict, such as a denial
+//	Scan.Problems             no      yes                        no
+//	Scan.Notes                only    yes                        no
+//	WorkloadRecord.Problems   yes     yes                        no
+//	WorkloadRecord.Findings   yes     no                         yes
 
 // Scan describes every workload: what is observed now, and what would happen if its Pods were
 // created again.
@@ -27,7 +34,7 @@ type Scan struct {
 	// the policy does not cause, and Problems has the rest. Both are sorted by reason and message, except that
 	// the findings about Kueue come last.
 	Problems, Notes []Problem
-	// Unread lists what could not be read, so that a problem may have been missed.
+	// Unread lists what could not be read, so that a finding may have been missed.
 	Unread []error
 }
 
@@ -61,11 +68,12 @@ type WorkloadRecord struct {
 	// Worst is the Pod or template with the worst prediction, preferably a template.
 	Worst     *Standing
 	Standings []*Standing // its templates, then its Pods
-	// Problems has the entries of Scan.Problems and Scan.Notes that name the workload or one of its Pods.
+	// Problems has the findings in Scan.Problems and Scan.Notes that name the workload or one of its Pods. Unlike
+	// Scan.Problems, it therefore includes notes.
 	Problems []*Problem
-	// Findings lists all that needs attention, the most severe first. It overlaps with Problems: it adds what
-	// the workload's verdicts show, and leaves out what is about its release. Reports take the reason and
-	// the severity from here.
+	// Findings has the entries of Problems that are about the workload itself and not about its release. It also has
+	// the findings from the workload's verdicts, such as a denial. The most severe finding is first. Reports take the
+	// reason and the severity from here.
 	Findings []*Problem
 
 	workload *admit.Workload
@@ -78,9 +86,9 @@ func (r *WorkloadRecord) Includes(object Object) bool {
 	return r.advice != nil && r.advice.Owners[object] == r.workload
 }
 
-// Advice returns the most urgent problem of the workload and its fixes.
+// Advice returns the text and the fixes of the workload's most urgent finding.
 func (r *WorkloadRecord) Advice() Advice {
-	// Search both lists: only Findings has what the verdicts show, and only Problems has the problems of the release.
+	// Search both lists: only Findings covers the verdicts, and only Problems covers the release.
 	var worst *Problem
 	for _, p := range slices.Concat(r.Findings, r.Problems) {
 		if worst == nil || p.Severity.rank() > worst.Severity.rank() {
@@ -88,11 +96,14 @@ func (r *WorkloadRecord) Advice() Advice {
 		}
 	}
 
-	// A verdict has a message only if something is wrong. If that has caused no finding, the verdict is Unknown, which
-	// is more urgent than a note. The exception is Gated, which only postpones the verdict until the gates are removed.
-	if worst == nil || worst.Severity == SeverityNote {
+	// An Unknown verdict adds no finding to either list, but is more urgent than a note.
+	hasOnlyNotes := worst == nil || worst.Severity == SeverityNote
+	if hasOnlyNotes {
 		for _, st := range r.Standings {
-			if st.Message != "" && st.Reason != review.Gated {
+			// A verdict has a message only if something is wrong. A denial or a violation would have caused a finding,
+			// so the verdict is Unknown, or it is only postponed until the Pod's scheduling gates are removed.
+			isUnknown := st.Message != "" && st.Reason != review.Gated
+			if isUnknown {
 				return st.Advice()
 			}
 		}

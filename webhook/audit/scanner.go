@@ -33,8 +33,10 @@ import (
 type Scanner struct {
 	// Adopting treats namespaces as governed, so that their annotations and releases count.
 	Adopting bool
-	// AssumedSettings is true if the server may not have the State's settings for the whole cluster yet. The scan then
-	// has the severities of an adoption, and offers no command that restarts a workload.
+	// AssumedSettings is true if the State has cluster-wide settings that the server may not have yet, for example
+	// because the user passed --platform-all to affinityctl. Users restart their workloads after such a change, so some
+	// findings become more severe: a full class, for example, is a problem instead of a warning. The scan also offers
+	// no command that restarts a workload, because a restart helps only after the server has the settings.
 	AssumedSettings bool
 	// RequireClassNodes reports NoNodeInClass for every Pod and workload whose class has no node.
 	RequireClassNodes bool

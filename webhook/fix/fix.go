@@ -2,21 +2,25 @@
 // CLI's own findings carry the same type, so every message and report offers the same advice.
 package fix
 
-// Fix is one change that resolves a problem. A Command that edits the cluster is known to be safe to run unread,
-// because a scan has tried it on every Pod that it affects. Any other Command shows the effect of the change, or
-// more about the problem. Text says what the change would cost.
+// Fix is one change that resolves a problem. A Fix can come from a verdict, which sees only one Pod or template, or
+// from a scan, which sees all Pods of a workload and can simulate the change.
+//
+// A Command that edits the cluster is safe to run without review, because a scan has tried the change on every Pod
+// that it affects. Any other Command only shows the effect of the change, or more about the problem.
 type Fix struct {
 	Kind  Kind  `json:"kind"`
 	Actor Actor `json:"actor"`
-	// Text is the change as an imperative phrase. It does not repeat Command.
+	// Text is the change as an imperative phrase. It may end with what the change would cost, such as
+	// stopping running Pods. It does not repeat Command.
 	Text string `json:"text"`
 	// Command is a shell command that makes the change, or that checks it.
 	Command string `json:"command,omitempty"`
 	// Object is the object to edit, and Field the path in it, such as spec.template.spec.nodeSelector.
 	Object Object `json:"object,omitzero"`
 	Field  string `json:"field,omitempty"`
-	// Patch is the edit as a JSON merge patch of Object. A Pod or a Job must be created again with it. The
-	// patch of a verdict is meant for a manifest. A scan keeps it only after it has tried it.
+	// Patch is the edit as a JSON merge patch of Object. A Pod or a Job must be created again with it.
+	// A patch from a verdict is untested, and is meant for a manifest. For a workload in a cluster, a scan sets Patch
+	// only if a simulation shows that all Pods of the workload would run with it.
 	Patch string `json:"patch,omitempty"`
 }
 

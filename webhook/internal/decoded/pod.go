@@ -40,12 +40,15 @@ type Spec struct {
 	// Host is set for a Pod with hostNetwork. Outside an admission request, it is also set for a Pod with a
 	// hostPath volume.
 	Host bool `json:"hostNetwork,omitzero"`
-	// Claims holds the volumes that may limit the Pod's nodes. It takes the place of Bulk.Volumes.
+	// Claims holds the volumes that may limit the Pod's nodes. The embedded Bulk also has a field with the JSON name
+	// "volumes", but the decoder prefers an outer field to an embedded one. The volumes are therefore decoded here.
 	Claims claimVolumes `json:"volumes,omitzero"`
 	Bulk
 }
 
-// Bulk names the largest PodSpec fields, so that the decoder skips them.
+// Bulk names the largest PodSpec fields, so that the decoder skips them. Several structs embed it. Those that
+// need the volumes, such as Spec, hide Volumes with a field of their own. The others, such as the spec of
+// review.Unfinished, rely on Volumes to skip them.
 type Bulk struct {
 	Containers     bounded.Unread `json:"containers,omitzero"`
 	InitContainers bounded.Unread `json:"initContainers,omitzero"`

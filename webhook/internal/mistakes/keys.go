@@ -195,9 +195,12 @@ func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
 		known = ownKeys[at]
 	}
 
-	// In a Namespace or an AffinityClass, the author of a class annotation probably meant a key with another name,
-	// such as the default class. nearestKey finds that below.
-	belongsOnOtherKind := isKnown && !known.hidden && name != policy.ClassAnnotation
+	// A valid key on the wrong kind of object normally gets the fix to set it on the right kind. Two sorts of key go on
+	// to nearestKey instead:
+	//   - A hidden key, because no fix suggests setting one.
+	//   - The class annotation, which is read on every kind except Namespace and AffinityClass. On those two, its
+	//     author probably meant a key with another name, such as the annotation for the default class.
+	canSuggestOtherKind := isKnown && !known.hidden && name != policy.ClassAnnotation
 	switch {
 	case strings.HasPrefix(name, binaryaffinity.TagPrefix): // a tag as an annotation
 		found.Problem += " has no effect"
@@ -205,13 +208,13 @@ func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
 	case isKnown && known.isReadOn(m.holder): // a label as an annotation, or the reverse
 		found.Problem += " has no effect"
 		return m.withReplacementFix(found, name, known)
-	case belongsOnOtherKind:
+	case canSuggestOtherKind: // a valid key on the wrong kind of object
 		found.Problem += " has no effect here"
 		found.Fix.Text = fmt.Sprintf("set it as %s of %s", known.typ.withArticle(), holderNames[known.on])
 		return found
 	}
 
-	// The key is a typo, or its counterpart on this kind has another name.
+	// The key is a typo, or one of the two exceptions above.
 	if !isKnown {
 		found.Reason = verdict.KeyUnknown
 		found.Problem += " is unknown and"

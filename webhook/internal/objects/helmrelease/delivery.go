@@ -23,12 +23,13 @@ import (
 // deliveryTarget returns the facts that select the delivery. injected says that injection is on in the release's
 // target namespace.
 func (req *Request) deliveryTarget(injected bool) delivery.Target {
-	values, _ := req.Object.readValues() // deliver handles values that are not an object
+	values, _ := req.Object.readValues()                    // deliver handles values that are not an object
+	hasSchedulingValue := !patch.IsEmpty(values.Scheduling) // set by either the user or the server
 	target := delivery.Target{
 		Chart:       req.Object.chart(),
 		Annotations: map[string]string{},
 		Injected:    injected,
-		Given:       !patch.IsEmpty(values.Scheduling),
+		Given:       hasSchedulingValue,
 	}
 	maps.Copy(target.Annotations, classAnnotations(req.Object.Metadata.Annotations))
 	target.Annotations[delivery.RecordAnnotation] = req.deliveryRecord()
@@ -36,13 +37,14 @@ func (req *Request) deliveryTarget(injected bool) delivery.Target {
 		return target
 	}
 
-	// Given says that the values contain _scheduling. The stored values count too.
+	// A _scheduling value in the stored release counts too.
 	stored, _ := req.Old.readValues()
 	if !patch.IsEmpty(stored.Scheduling) {
 		target.Given = true
 	}
 
-	// The status comes from the stored release, because the API server discards the one in a request after mutation.
+	// Closed comes from the status. Use that of the stored release, so that both webhooks select the same form: the API
+	// server discards the status in a request after mutation.
 	target.Closed = req.Old.object(req.Namespace).Release.Closed
 	target.InstalledChart = req.InstalledChart
 	return target
@@ -82,14 +84,14 @@ func (d *derivation) deliver(config delivery.Config, injected bool) *verdict.Den
 	req := d.req
 	hasClass := d.derived.Class != ""
 
-	// Release.Given is the _scheduling value that the server set earlier. Target.Given only reports whether there is such a
-	// key. Elsewhere says that the release has more values in spec.valuesFrom.
+	schedulingSetByServer := req.deliveredScheduling(config)
+	hasValuesFrom := !patch.IsEmpty(req.Object.Spec.ValuesFrom)
 	submitted := delivery.Release{
 		Values:        req.Object.Spec.Values,
 		PostRenderers: req.Object.Spec.PostRenderers,
 		Record:        req.deliveryRecord(),
-		Given:         req.deliveredScheduling(config),
-		Elsewhere:     !patch.IsEmpty(req.Object.Spec.ValuesFrom),
+		Given:         schedulingSetByServer,
+		Elsewhere:     hasValuesFrom,
 	}
 	target := req.deliveryTarget(injected)
 	if hasClass {
@@ -128,8 +130,10 @@ func (d *derivation) deliver(config delivery.Config, injected bool) *verdict.Den
 			})
 		}
 	case delivery.Scheduling:
-		// Closed means that the chart's values schema has rejected the key _scheduling.
-		if hasClass && req.Object.object("").Release.Closed {
+		// Closed means that the chart's values schema has rejected the key _scheduling. Unlike deliveryTarget, this can
+		// read the status in the request: only the validating webhook returns the notes, and by then the API server has
+		// replaced that status with the stored one.
+		if hasClass && req.Object.object(req.Namespace).Release.Closed {
 			d.notes = append(d.notes, delivery.ClosedSchemaAdvice)
 		}
 	case delivery.Pod:

@@ -179,37 +179,43 @@ func (d *derivation) labelIsAllowed() bool {
 // parentClass is empty unless the release has a parent with a class.
 func (d *derivation) resolveClass(parentClass string, policies *policy.Snapshot) *verdict.Denial {
 	// Check what the release names.
-	ref := d.req.classRef()
-	if ref.Malformed() && !d.req.Object.remote() {
-		return classref.MalformedName(&ref)
+	named := d.req.classRef()
+	if named.Malformed() && !d.req.Object.remote() {
+		return classref.MalformedName(&named)
 	}
 	if d.derived.Class == "" {
 		return nil
 	}
-	differsFromParent := parentClass != "" && ref.Class != "" && ref.Class != parentClass
+	differsFromParent := parentClass != "" && named.Class != "" && named.Class != parentClass
 	if differsFromParent && !d.inputsUnchanged() {
-		return parentDiffers(&ref, parentClass)
+		return parentDiffers(&named, parentClass)
 	}
 
-	// Hidden means that the name comes from a Secret. The denials below would show it, which is safe only if it is
-	// the name of a class.
-	_, namedClassErr := policies.Class(ref.Class)
-	if ref.Hidden && ref.Class == d.derived.Class && namedClassErr != nil {
-		return hiddenClass(&ref)
+	// The denials of resolveDerivedClass quote the name of the class. If that name comes from a Secret and matches no
+	// class, it could be confidential, so it gets a denial that does not quote it.
+	comesFromSecret := named.Hidden && named.Class == d.derived.Class
+	_, namedClassErr := policies.Class(named.Class)
+	if comesFromSecret && namedClassErr != nil {
+		return hiddenClass(&named)
 	}
+	return d.resolveDerivedClass(&named, policies)
+}
 
-	// Check the derived class, which may be a default or the parent's. ref is a copy, and now describes that class.
-	ref.Field = d.classOrigin(&ref)
+// resolveDerivedClass is the part of resolveClass that checks the derived class, which may be a default or the parent's
+// instead of the named one. It overwrites ref, so that the denials describe the derived class.
+func (d *derivation) resolveDerivedClass(ref *classref.Ref, policies *policy.Snapshot) *verdict.Denial {
+	ref.Field = d.classOrigin(ref)
 	ref.Class = d.derived.Class
-	if denied := classref.CheckAllowed(d.req.Namespace, &ref, policies); denied != nil {
+
+	if denied := classref.CheckAllowed(d.req.Namespace, ref, policies); denied != nil {
 		return denied
 	}
 	class, err := policies.Class(d.derived.Class)
 	if err != nil {
-		return classref.Unavailable(&ref, err)
+		return classref.Unavailable(ref, err)
 	}
 	if class.Terminating() && !d.alreadyHas(class.Name()) {
-		return classref.Terminating(&ref)
+		return classref.Terminating(ref)
 	}
 
 	if !d.req.ClassOnly {
@@ -247,7 +253,8 @@ func (d *derivation) keepStored() {
 	d.keepsStored = true
 	d.derived = d.req.Old.derived()
 
-	// The class as it was delivered is in the record. The Scheduling form leaves no record, but a value.
+	// The class may no longer exist, so take its JSON from the stored release. A delivery normally saves that JSON in
+	// RecordAnnotation. A delivery through spec.values._scheduling writes no such annotation, but that value is the JSON.
 	d.scheduling = delivery.Delivered(d.req.Old.Metadata.Annotations[delivery.RecordAnnotation])
 	if patch.IsEmpty(d.scheduling) {
 		stored, _ := d.req.Old.readValues()

@@ -89,9 +89,11 @@ func (r *Reviewer) readValuesFrom(ctx context.Context, req *Request, parent *par
 		return nil
 	}
 
+	// Two limits apply. Unmarshal stops decoding at bounded.Elements elements, and maxReferences is checked afterwards.
+	// Both errors name maxReferences, because it is the lower limit and the one that the user must meet.
 	var references []ValuesReference
-	const limitDepth = 0 // the limit on elements applies to the whole text
-	err := bounded.Unmarshal(req.Object.Spec.ValuesFrom, &references, limitDepth)
+	const countingDepth = 0 // the depth at which Unmarshal counts elements; 0 means one count for the whole list
+	err := bounded.Unmarshal(req.Object.Spec.ValuesFrom, &references, countingDepth)
 	if err != nil {
 		return valuesUnread("spec.valuesFrom", fmt.Errorf("it must be a list of at most %d references: %w", maxReferences, err))
 	}
@@ -276,7 +278,8 @@ func (d *derivation) missingClassWarnings(title string) []string {
 		return warn(message.Quoted(req.skippedEntry) + ", is not read, so an AffinityClass named there is ignored; " + useAnnotationAdvice)
 	}
 
-	// d.derived is the class that this review derives, and req.Object.derived() the one that the object records.
+	// This review derived no class, but the release may still have one: outside a tenant, a platform may set the class
+	// label itself, and derive leaves that label alone. req.Object.derived reads the label.
 	if d.tenancy.Restricted && !req.Object.remote() && req.Object.derived().Class == "" {
 		return warn("the release has no AffinityClass, so its Pods must select an allowed class themselves; set a class in " + classref.ValuesField)
 	}

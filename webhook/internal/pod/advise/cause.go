@@ -185,42 +185,54 @@ func (a *adviser) explainClasses() (string, []fix.Fix) {
 			break
 		}
 	}
+
+	// A fix can say "the class's selector" only if the cause names that one class. That is not so for several classes,
+	// or for a pinned Pod, whose cause explainPinned replaces. The fix then lists the constraints.
 	selector := "the class's selector"
 	if len(a.Compiled) > 1 || a.isPinned() {
 		selector = describeClasses(a.Compiled)
 	}
 
-	// fullEdit satisfies the classes without injection, and remainingEdit is what injection would leave to the author.
+	// 1. Find out what is wrong. An edit without injection shows which constraints conflict with the classes. An edit
+	// with injection is empty if injection alone would make the Pod valid.
 	fullEdit := a.planEdit(a.Compiled, withoutInjection)
-	remainingEdit := a.planEdit(a.Compiled, withInjection)
 	if fullEdit.err != nil {
 		return fullEdit.err.Error(), a.editFixes(fullEdit, selector)
 	}
-	injectionSuffices := len(remainingEdit.fields()) == 0
-	// If the author has to edit the Pod anyway, the fix leaves out what injection will add afterwards.
+	conflicts := fullEdit.conflict() != ""
+	injectionSuffices := len(a.planEdit(a.Compiled, withInjection).fields()) == 0
 	needsEditAndInjection := !injectionSuffices && a.getsClassesByInjection()
-	fixes := a.editFixes(a.planEditForNodes(a.Compiled, needsEditAndInjection), selector)
+
+	// 2. Build the fixes from an edit that also considers the current nodes. If the author has to edit the Pod although
+	// injection reaches it, that edit leaves out what injection will add afterwards.
+	assumeInjection := withoutInjection
+	if needsEditAndInjection {
+		assumeInjection = withInjection
+	}
+	advisedEdit := a.planEditForNodes(a.Compiled, assumeInjection)
+	fixes := a.editFixes(advisedEdit, selector)
 
 	// What the author wrote outranks a default.
-	conflicts := fullEdit.conflict() != ""
 	dropsOwnConstraint := conflicts || a.isPinned()
 	if dropsOwnConstraint && a.isDefault(class.Name()) {
 		fixes = append(a.leaveDefault(class.Name()), fixes...)
 	}
 
+	// 3. Choose the cause. Without a conflict, the Pod only lacks constraints, and the cause depends on injection.
 	if conflicts {
 		with := fmt.Sprintf("%s (%s)", a.className(class.Name()), message.Quoted(class.String()))
 		return a.explainConflict(fullEdit, with, fixes)
 	}
-
-	// Nothing conflicts, so the Pod only lacks constraints. The cause depends on whether injection would add them.
 	intrusions := decide.ReachedReservations(a.Description, a.written.Spec.Tolerations)
 	switch {
 	case needsEditAndInjection && len(intrusions) > 0: // injection adds the constraints, but keeps the toleration
 		return "it tolerates the taint of " + reservedNodes(intrusions[0].Class), fixes
-	case !injectionSuffices || a.isCustomPerNode():
+	case !injectionSuffices:
+		return a.describeMissing(), fixes
+	case a.isCustomPerNode(): // the template of such a controller is never injected, so only an edit helps
 		return a.describeMissing(), fixes
 	case a.Injects:
+		// Injection is on in the namespace. Unlike getsClassesByInjection, this includes a DaemonSet that names no class.
 		return a.explainMissedInjection(class, fixes)
 	}
 	return a.describeMissing(), a.withAutomaticFix(fixes)
@@ -258,7 +270,8 @@ func (a *adviser) withAutomaticFix(edits []fix.Fix) []fix.Fix {
 		return append([]fix.Fix{deliver}, edits...)
 	}
 
-	// The edits come first for a tenant: it cannot label its namespace, and the Tenant's default would move other Pods.
+	// The edits come first for a tenant, which cannot label its own namespace. Injection could also move its other Pods:
+	// if the Tenant has a default class, injection applies that class to Pods that name none.
 	if a.Tenancy.Tenant {
 		return append(edits, a.enableInjection())
 	}

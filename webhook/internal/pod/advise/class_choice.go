@@ -56,22 +56,26 @@ func (a *adviser) suitableClasses() (classes []*affinityclass.Class, fits bool) 
 	if !keepsConstraints {
 		pod.Spec.Constraints = affinityclass.Constraints{} // the fix removes them
 	}
+
+	// The steps below search the nodes. They never drop the last class, and only a missing device makes fits false.
 	if len(classes) == 1 && len(a.devices()) == 0 {
-		return classes, true // the nodes can change neither result
+		return classes, true
 	}
 
-	// Prefer those with a node for the Pod. A class without nodes may be a pool that has scaled to zero, so it remains
+	// Prefer the classes with a node for the Pod. An empty class may be a pool that has scaled to zero, so it remains
 	// a candidate.
-	hasNode := func(class *affinityclass.Class) bool { return a.hasNodeFor(&pod, class) }
+	hasNodeForPod := func(class *affinityclass.Class) bool { return a.hasNodeFor(&pod, class) }
 	classes, _ = narrow(classes, func(class *affinityclass.Class) bool {
-		return hasNode(class) || !slices.ContainsFunc(a.nodes(), class.Has)
+		return hasNodeForPod(class) || !slices.ContainsFunc(a.nodes(), class.Has)
 	})
 	if len(a.devices()) == 0 || len(a.nodes()) == 0 {
 		return classes, true // there is no device to look for, or no known node to look at
 	}
 
-	// Only an existing node can show that a class has the Pod's devices.
-	return narrow(classes, hasNode)
+	// The Pod requests devices, and only an existing node can show that a class has them. Narrow again, this time
+	// without the exception for empty classes.
+	classes, someClassHasDevices := narrow(classes, hasNodeForPod)
+	return classes, someClassHasDevices
 }
 
 // narrow returns the classes that meet a criterion. If none does, it returns all of them, and false.
@@ -108,7 +112,8 @@ func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix 
 		selectors = append(selectors, fmt.Sprintf("%s (%s)", class.Name(), message.Quoted(class.String())))
 	}
 
-	// If neither injection nor a chart would apply a class that the workload names, it must select the nodes itself.
+	// Naming a first class has no effect unless injection or an application's chart applies that class. Without either,
+	// the workload must select the nodes of a class itself.
 	if old == "" && !a.wouldGetNamedClass() && !a.isOfApplication() {
 		field := a.workload.Path(affinityclass.NodeSelectorField)
 		text := "select the nodes of a class that suits it in " + field + ": " + fixbuilder.ListClasses(selectors)

@@ -151,12 +151,16 @@ func (a *adviser) selectAllFixes(classes []*affinityclass.Class) []fix.Fix {
 	e := &podEdit{before: a.written, after: a.written}
 	e.added.NodeAffinity = &affinityclass.AffinityChange{After: &corev1.NodeSelector{NodeSelectorTerms: terms}}
 	decoded.Edit(&e.after, e.added.Apply)
-	// The fix adds no tolerations, so it does not help if the Pod needs those of a class to find a node.
-	// The edited Pod already selects the classes, so hasNodeFor gets none.
-	if len(a.nodes()) > 0 && !a.hasNodeFor(&e.after, nil) {
+
+	// The edit adds the node affinity of the classes, but not their tolerations. Offer no fix if the edited Pod would
+	// find no node, for example because the nodes of all the classes are tainted.
+	var noExtraClass *affinityclass.Class // given a class, hasNodeFor would add its tolerations to the Pod
+	if len(a.nodes()) > 0 && !a.hasNodeFor(&e.after, noExtraClass) {
 		return nil
 	}
 
-	e.avoid(a.Reserved, nil) // nil, because no injection follows the edit
+	// Extend the edit so that it keeps the Pod off the nodes that are reserved for other namespaces.
+	var noInjection *affinityclass.Injection // the Pod still names no class after the edit
+	e.avoid(a.Reserved, noInjection)
 	return a.editFixes(e, message.Quoted(strings.Join(texts, " or ")))
 }

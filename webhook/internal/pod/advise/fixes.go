@@ -64,26 +64,35 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 	}
 
 	// The Pod's constraints need an edit too. Decide whether to offer the naming, the edit, either one, or both.
-	edit := a.editFixes(e, class.String())[0] // editFixes returns exactly one fix
-	isFirstClass := old == ""
-	// Naming a first class has no effect on the constraints if injection would not apply it.
-	namingHasNoEffect := isFirstClass && !injects
+	edit := a.editFixes(e, class.String())[0]       // editFixes returns exactly one fix
 	onlyAdds := e.conflict() == "" && !a.isPinned() // the edit removes neither a constraint nor the name of a node
-	switch {
-	case namingHasNoEffect && a.isOfApplication() && onlyAdds:
-		return []fix.Fix{naming, edit} // the application's chart applies a named class, so either will do
-	case namingHasNoEffect:
+
+	// Without injection, only an application's chart would apply a first class that the user names.
+	isFirstClass := old == ""
+	if isFirstClass && !injects {
+		if a.isOfApplication() && onlyAdds {
+			return []fix.Fix{naming, edit} // the chart adds the same constraints as the edit, so either will do
+		}
 		return []fix.Fix{edit}
-	case edit.Actor == fix.Admin, edit.Kind == fix.ChooseClass:
-		return []fix.Fix{edit} // no edit gets the Pod into this class, and this fix is the alternative
-	case naming.Object != edit.Object && onlyAdds:
-		return []fix.Fix{naming} // the class is named on another object, such as the release, and nothing conflicts
-	case a.Classes.Origins[old] == gather.FromRelease:
-		return []fix.Fix{naming} // the release's chart writes the constraints
+	}
+
+	// If no edit can get the Pod into the class, editFixes returns an alternative instead, such as a grant by an admin or
+	// the choice of another class. Offer that alternative alone.
+	isAlternative := edit.Actor == fix.Admin || edit.Kind == fix.ChooseClass
+	if isAlternative {
+		return []fix.Fix{edit}
+	}
+
+	// Naming is enough if the class is named on another object, such as the release, and nothing has to be removed. It is
+	// also enough if the old class comes from the release, because the release's chart writes the constraints.
+	namedOnOtherObject := naming.Object != edit.Object
+	replacesReleaseClass := a.Classes.Origins[old] == gather.FromRelease
+	if (namedOnOtherObject && onlyAdds) || replacesReleaseClass {
+		return []fix.Fix{naming}
 	}
 
 	// Neither change is enough alone.
-	if naming.Object == edit.Object {
+	if !namedOnOtherObject {
 		naming.Text = strings.TrimSuffix(naming.Text, a.workload.Source) // the edit's text names that source for both
 	}
 	both := naming.And(edit)
