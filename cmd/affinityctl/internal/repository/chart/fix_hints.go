@@ -230,7 +230,8 @@ func (c *Chart) includeHint(r *check.Result, found region) string {
 	// The fields are arranged as in a Pod spec: spec.nodeSelector and spec.affinity.nodeAffinity.
 	case selectorParent+".affinity" == affinityParent:
 		return podSpecHint(selectorParent, indent, found)
-	// The fields are siblings: spec.affinity.nodeSelector and spec.affinity.nodeAffinity.
+	// The fields are siblings: spec.affinity.nodeSelector and spec.affinity.nodeAffinity. A resource with only a
+	// nodeSelector matches too, because a missing field gets the path of the other one.
 	case selectorParent == affinityParent && strings.HasSuffix(selector, ".nodeSelector"):
 		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.nodeSelector" $ | nindent %d }}; a class with nodeSelectorTerms also needs "cozy-lib.scheduling.nodeAffinity" there`, affinityParent, indent)
 	// Any other arrangement, such as spec.template.pod.affinity.nodeAffinity in a resource without a nodeSelector.
