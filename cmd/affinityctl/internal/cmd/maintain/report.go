@@ -93,7 +93,7 @@ func newReport(plan *maintenance.Plan, predictor *drain.Predictor, parallel int,
 		Steps:    output.MapSlice(plan.Steps, newStep),
 		Cost:     newCost(plan.Cost),
 		Given:    newCost(plan.Given),
-		Notes:    slices.Concat([]string{}, unread, notes, preemptionNotes(plan), admissionNotes(plan)),
+		Notes:    output.NonNil(slices.Concat(unread, notes, preemptionNotes(plan), admissionNotes(plan))),
 		plan:     plan,
 	}
 
