@@ -94,13 +94,33 @@ func (r Repository) cloneCommands(dir string) [][]string {
 	return [][]string{{"git", "clone", "--depth=1", "--branch=" + r.Revision, "--", address, dir}}
 }
 
-// WithoutCredentials returns a URL without its user and password, so that it may be printed. An ssh URL is returned
-// as it is, because its user, such as git, is needed to connect. So is an address that does not parse as a URL.
+// WithoutCredentials returns a URL without its user and password, so that it may be printed. An ssh URL keeps its
+// user, such as git, which is needed to connect. An address without "://", such as git@host:repo, cannot have a
+// password, and is returned as it is.
 func WithoutCredentials(address string) string {
-	parsed, err := url.Parse(address)
-	if err != nil || parsed.User == nil || parsed.Scheme == "ssh" {
+	scheme, rest, isURL := strings.Cut(address, "://")
+	if !isURL {
 		return address
 	}
-	parsed.User = nil
-	return parsed.String()
+	parsed, err := url.Parse(address)
+	if err == nil && parsed.User == nil {
+		return address
+	}
+
+	// The credentials end at the last @ before the path. A URL often fails to parse because its password has an
+	// unescaped character such as a slash, so the start of its path is unknown. Use its last @ then.
+	beforePath := rest
+	if err == nil {
+		beforePath, _, _ = strings.Cut(rest, "/")
+	}
+	end := strings.LastIndex(beforePath, "@")
+	if end < 0 {
+		return address
+	}
+
+	if strings.EqualFold(scheme, "ssh") {
+		user, _, _ := strings.Cut(rest[:end], ":")
+		return scheme + "://" + user + rest[end:]
+	}
+	return scheme + "://" + rest[end+1:]
 }

@@ -35,7 +35,7 @@ type Repository struct {
 
 // name returns the last element of the URL. Forks and SSH URLs share it, and it holds no credentials.
 func (r Repository) name() string {
-	address := strings.TrimSuffix(strings.TrimRight(strings.ToLower(r.URL), "/"), ".git")
+	address := strings.TrimSuffix(strings.TrimRight(strings.ToLower(WithoutCredentials(r.URL)), "/"), ".git")
 	return address[strings.LastIndexAny(address, "/:")+1:]
 }
 
