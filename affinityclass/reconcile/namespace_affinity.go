@@ -59,9 +59,9 @@ func (v *Views) Run(ctx context.Context, writer client.Client, log logr.Logger) 
 			return nil
 		}
 		if err != nil && err.Error() != lastError { // log a repeated error, such as a missing CRD, once
-			lastError = err.Error()
-			log.Info("failed to sync NamespaceAffinity objects; they may be out of date", "error", lastError)
+			log.Info("failed to sync NamespaceAffinity objects; they may be out of date", "error", err.Error())
 		}
+		lastError = fmt.Sprint(err) // "<nil>" after a success, so the next error is logged again
 
 		select {
 		case <-ctx.Done():

@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/go-logr/logr/funcr"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -55,6 +57,45 @@ func TestViews_IgnoresObjectsWithOtherNames(t *testing.T) {
 		}}).Build()
 	if err := (&Views{Reader: c}).loadExisting(t.Context()); err != nil || read != 1 {
 		t.Errorf("%d are read, %v", read, err)
+	}
+}
+
+func TestViews_LogsErrorOncePerOutage(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+
+	// Each sync writes once, because the mode changes after the third write, which is the only one that succeeds.
+	modes := []policy.Mode{policy.Deny, policy.Deny, policy.Deny, policy.Warn, policy.Warn}
+	syncs := 0
+	nextPolicy := func() *policy.Snapshot {
+		if syncs == len(modes) {
+			cancel()
+			return policy.New()
+		}
+		syncs++
+		return policy.New().WithNamespace("shop", policy.Namespace{Mode: modes[syncs-1]})
+	}
+	write := func() error {
+		if syncs == 3 {
+			return nil
+		}
+		return errors.New("connection refused")
+	}
+	c := newViewClient(t).WithInterceptorFuncs(interceptor.Funcs{
+		Create: func(context.Context, client.WithWatch, client.Object, ...client.CreateOption) error { return write() },
+		Patch: func(context.Context, client.WithWatch, client.Object, client.Patch, ...client.PatchOption) error {
+			return write()
+		},
+	}).Build()
+
+	var loggedAt []int
+	log := funcr.New(func(string, string) { loggedAt = append(loggedAt, syncs) }, funcr.Options{})
+	views := &Views{Policy: nextPolicy, Reader: c, Every: time.Millisecond}
+	if err := views.Run(ctx, c, log); err != nil {
+		t.Fatal(err)
+	}
+	if want := []int{1, 4}; !slices.Equal(loggedAt, want) {
+		t.Errorf("the error was logged at the syncs %v, want %v", loggedAt, want)
 	}
 }
 
