@@ -29,8 +29,7 @@ func FindMissingToleration(class *affinityclass.Class, nodes []*corev1.Node) *Mi
 
 	for _, taint := range class.ExclusiveTaints() {
 		tolerates := func(t corev1.Toleration) bool {
-			value := cmp.Or(taint.Value, t.Value)  // an exclusive taint without a value stands for any
-			const enableComparisonOperators = true // Lt and Gt
+			value := cmp.Or(taint.Value, t.Value) // an exclusive taint without a value stands for any
 			return t.ToleratesTaint(logr.Discard(), &corev1.Taint{Key: taint.Key, Value: value, Effect: taint.Effect}, enableComparisonOperators)
 		}
 		if !slices.ContainsFunc(tolerationsOf(class), tolerates) {

@@ -12,6 +12,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 )
 
+// enableComparisonOperators has no effect here, because the schema of a class rejects the toleration operators Gt
+// and Lt. It is true to match the packages that evaluate the tolerations of Pods.
+const enableComparisonOperators = true
+
 // IsTransient reports whether a taint describes a node's condition or lifecycle. Source: the well-known
 // taints of Kubernetes, its cloud providers, Karpenter and the cluster autoscaler.
 func IsTransient(key string) bool {
@@ -27,7 +31,9 @@ func Blocking(class *affinityclass.Class, node *corev1.Node) []corev1.Taint {
 	tolerations := tolerationsOf(class)
 	var blocking []corev1.Taint
 	for _, taint := range node.Spec.Taints {
-		tolerates := func(t corev1.Toleration) bool { return t.ToleratesTaint(logr.Discard(), &taint, true) }
+		tolerates := func(t corev1.Toleration) bool {
+			return t.ToleratesTaint(logr.Discard(), &taint, enableComparisonOperators)
+		}
 		if taint.Effect != corev1.TaintEffectPreferNoSchedule && !slices.ContainsFunc(tolerations, tolerates) {
 			blocking = append(blocking, taint)
 		}

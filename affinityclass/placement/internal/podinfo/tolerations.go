@@ -8,10 +8,12 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1"
 )
 
-// Tolerates reports whether any of the tolerations matches the taint. The Gt and Lt operators are
-// disabled, as they are by default in Kubernetes.
+// Tolerates reports whether any of the tolerations matches the taint. It evaluates the operators Gt and Lt,
+// although their feature gate is off by default. The API server rejects them while the gate is off, so a Pod
+// that has one runs in a cluster where they work.
 func Tolerates(tolerations []v1.Toleration, taint *v1.Taint) bool {
-	return corev1.TolerationsTolerateTaint(logr.Discard(), tolerations, taint, false)
+	const enableComparisonOperators = true
+	return corev1.TolerationsTolerateTaint(logr.Discard(), tolerations, taint, enableComparisonOperators)
 }
 
 // Untolerated returns the taints with one of the given effects that no toleration matches.

@@ -49,7 +49,7 @@ func MatchingNodePools(s *state.State, pod *corev1.Pod) (names []string) {
 // suits reports whether the pool could create a node that the Pod tolerates and selects.
 func (t *nodeTemplate) suits(pool string, pod *corev1.Pod) bool {
 	blocks := func(taint *corev1.Taint) bool { return taint.Effect != corev1.TaintEffectPreferNoSchedule }
-	const enableComparisonOperators = false // the Gt and Lt operators of tolerations
+	const enableComparisonOperators = true // the API server accepts Gt and Lt only in a cluster where they work
 	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), t.Spec.Taints, pod.Spec.Tolerations, blocks, enableComparisonOperators)
 	if untolerated {
 		return false

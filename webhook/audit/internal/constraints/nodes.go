@@ -10,8 +10,9 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
-// enableComparisonOperators is false because the toleration operators Gt and Lt are off by default in Kubernetes.
-const enableComparisonOperators = false
+// enableComparisonOperators is true because the API server accepts the toleration operators Gt and Lt only in a
+// cluster where they work. Ignoring them would hide the Pods that a DaemonSet has on tainted nodes.
+const enableComparisonOperators = true
 
 // NodeAccepts reports whether the labels and taints of a node suit a new Pod.
 func NodeAccepts(node *corev1.Node, tolerations []corev1.Toleration, required nodeaffinity.RequiredNodeAffinity) bool {

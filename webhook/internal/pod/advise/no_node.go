@@ -55,7 +55,7 @@ func (m *nodeMatcher) match(node *corev1.Node) mismatch {
 	blocks := func(taint *corev1.Taint) bool {
 		return taint.Effect != corev1.TaintEffectPreferNoSchedule && !taints.IsTransient(taint.Key)
 	}
-	const enableComparisonOperators = true // tolerations may use Gt and Lt
+	const enableComparisonOperators = true // the API server accepts Gt and Lt only in a cluster where they work
 	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, m.tolerations, blocks, enableComparisonOperators)
 	if untolerated {
 		return hasTaints
