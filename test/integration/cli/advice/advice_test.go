@@ -262,8 +262,11 @@ func (c *problemCase) follow(n *namespace, fix review.Fix) {
 	case c.kind == "ChooseClass":
 		class := c.candidates[strings.LastIndex(c.candidates, " ")+1:]
 		then := "kubectl rollout restart -n $NS deployment app"
-		if strings.Contains(fix.Text, "wait ten seconds, and delete the Pending Pods") {
-			then = "sleep 10 && kubectl delete pods -n $NS --field-selector status.phase=Pending"
+		if strings.Contains(fix.Text, "delete the Pending Pods") {
+			then = "kubectl delete pods -n $NS --field-selector status.phase=Pending"
+		}
+		if strings.Contains(fix.Text, "wait ten seconds") {
+			then = "sleep 10 && " + then
 		}
 		n.run(actor, "kubectl annotate --overwrite -n $NS "+o.Kind+" "+o.Name+" "+prefix+"class="+class+" && "+then, "")
 	case fix.Patch == "":

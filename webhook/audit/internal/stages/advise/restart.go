@@ -6,6 +6,7 @@ import (
 
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -125,7 +126,8 @@ func (w target) thenReplacePending(f fix.Fix) fix.Fix {
 		return f
 	}
 
-	if f.Kind == fix.ChooseClass { // the server caches an owner's class for five seconds
+	// The server caches an owner's class for five seconds, but reads that of a StatefulSet live.
+	if f.Kind == fix.ChooseClass && w.Kind != inventory.StatefulSet {
 		f.Text += "; then wait ten seconds"
 	}
 	f.Text += ", and delete the Pending Pods"
