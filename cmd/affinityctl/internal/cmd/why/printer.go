@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -113,6 +114,8 @@ type printer struct {
 	strings.Builder
 	width   int
 	printed map[review.Fix]bool
+	// printedPreview is true once a fix has printed the command for a preview.
+	printedPreview bool
 }
 
 func (p *printer) line(text string) { p.WriteString(output.Wrap(text, p.width, 4)) }
@@ -125,6 +128,9 @@ func (p *printer) fixes(fixes []review.Fix) {
 			continue
 		case i == 0:
 			p.WriteString(output.Fix(fixes, "  ", p.width))
+			if f.Kind == fix.Inspect && f.Command != "" { // the other inspections have no command
+				p.printedPreview = true
+			}
 		default:
 			p.line("  other fix: " + f.Instruction())
 		}
@@ -252,7 +258,8 @@ func (p *printer) details(i *Item) {
 	for _, row := range i.rows() {
 		p.line("  " + row)
 	}
-	if i.Next != "" {
+	repeatsPreview := p.printedPreview && i.Scheduling != "" // Next is a preview for a Pod without a node
+	if i.Next != "" && !repeatsPreview {
 		p.WriteString(output.Wrap("  next: "+i.Next, 0, 0)) // not wrapped, so that it can be copied
 	}
 
