@@ -65,8 +65,10 @@ func (c *Checkout) readRemotes() {
 	}
 }
 
-// Mention records that a source names a path in a repository. A Git remote identifies the checkout only
-// once it is mentioned, because the checkout may come from a mirror.
+// Mention records that a source names a path in a repository.
+//
+// The name of a Git remote counts as the checkout's own name only after a source has used it. The checkout may be a
+// clone of a mirror whose name no source uses, and trusting that name would make every source foreign (see isForeign).
 func (c *Checkout) Mention(r Repository, path string) {
 	if c.remotes.Has(r.name()) {
 		c.ownNames.Insert(r.name())
@@ -138,11 +140,14 @@ func (c *Checkout) FindRoot(r Repository, path string, moreRoots ...string) (str
 		return clone, nil
 	}
 
-	// 2. Rule out the checkout if it holds another repository or another revision. The path "." exists in every
-	// checkout, so it proves nothing. If the root of another repository was already found here, an unidentified
-	// repository with that path counts as remote.
+	// 2. Rule out the checkout if it holds another repository or another revision.
+	//
+	// The path "." exists in every checkout, so finding it does not identify a repository. If the checkout already
+	// holds the paths of another repository, an unidentified repository that only asks for "." counts as remote.
 	_, isKnownLocal := c.KnownRoot(r)
-	mayBeOtherRoot := hasURL && !isKnownLocal && isRoot(path) && len(c.roots) > 0
+	isUnidentified := hasURL && !isKnownLocal
+	holdsSomeRepository := len(c.roots) > 0
+	mayBeOtherRoot := isUnidentified && isRoot(path) && holdsSomeRepository
 	switch {
 	case len(c.Dirs) == 0:
 		return "", check.Omit(check.RemoteSource, "no directory was given; pass the root of the repository with -f DIR")
@@ -161,7 +166,7 @@ func (c *Checkout) FindRoot(r Repository, path string, moreRoots ...string) (str
 	// 4. Explain why the path is missing.
 	isDefaultBranch := slices.Contains([]string{"", "HEAD", "main", "master"}, r.Revision)
 	switch {
-	case hasURL && !isKnownLocal:
+	case isUnidentified:
 		return "", c.needsClone(r, fmt.Sprintf("path %s of repository %s is not in the checked directory, and remote sources are not fetched", path, r.name()))
 	case hasURL && !isDefaultBranch:
 		return "", c.needsRevision(r, path)

@@ -87,12 +87,15 @@ func (r *Result) explainOutside(it *admit.Item) Advice {
 	return newAdvice(problem, r.restarts.fixFor(targetOf(r.cluster, it)))
 }
 
-// forScenario adapts advice that rests on settings which a namespace does not have yet. For example, in the scan
-// for an adoption, "restart it" becomes "adopt the namespace first, and only then restart it", and loses its command.
+// forScenario adapts the advice of a scan that assumes other settings than the namespace has, in two ways:
+//   - If the scan assumes that injection is off, the fix that turns it on is removed.
+//   - A restart is postponed until the settings apply. For example, in the scan for an adoption, "restart it"
+//     becomes "adopt the namespace first, and only then restart it", and loses its command.
 func (r *Result) forScenario(namespace string, advice Advice) Advice {
-	assumedOn, injectionIsAssumed := r.cluster.Injection[namespace]
-	if injectionIsAssumed && !assumedOn {
-		// The scan only assumes that injection is off. In the cluster it is still on, so turning it on is no fix.
+	// In the cluster, injection is still on, so turning it on is no fix.
+	injects, isOverridden := r.cluster.Injection[namespace]
+	assumesInjectionOff := isOverridden && !injects
+	if assumesInjectionOff {
 		advice.Fixes = without(advice.Fixes, fix.EnableInjection)
 	}
 	if !r.cluster.AwaitsSettings(namespace) {
