@@ -87,10 +87,14 @@ func violatesOnAnyNode(d *gather.Description) bool {
 // isPinned reports whether the Pod's author has limited it to one node.
 func isPinned(d *gather.Description) bool { return d.PinnedNode != "" }
 
-// provenByNode reports whether a pinned Pod lacks only the constraints that the mutating webhook would add in deny
-// mode. In warn and audit mode without injection it adds none, so the Pod's node decides.
+// provenByNode reports whether a pinned Pod is accepted because of its node, even if it lacks the required constraints.
+// The Pod must be allowed to use the node, and must not contradict its classes.
+//
+// This applies only in warn and audit mode without injection. In all other cases the mutating webhook can add the
+// constraints to a pinned Pod, so the other rules decide.
 func provenByNode(d *gather.Description) bool {
-	if !d.KeepsSchedulingFields() || !isPinned(d) || violatesOnAnyNode(d) {
+	warnOrAuditWithoutInjection := d.KeepsSchedulingFields()
+	if !warnOrAuditWithoutInjection || !isPinned(d) || violatesOnAnyNode(d) {
 		return false
 	}
 

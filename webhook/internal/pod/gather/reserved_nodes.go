@@ -89,9 +89,11 @@ func withReservations(d *Description, policies *policy.Snapshot, err error) *Des
 		return &result
 	}
 
-	// An allow-list grants a class only in a governed namespace, so only the class's own grants count here.
-	// The policy of a scan may list this namespace although it is not governed. Remove it, to match the server's policy.
+	// The namespace is not governed, so the server's policy does not list it. In the policy of a scan, it may be
+	// listed with an empty mode. Remove that entry, so that the two policies match.
 	result.Policy = policies.WithoutNamespace(d.Namespace)
+
+	// An allow-list grants a class only in a governed namespace, so only the class's own grants count here.
 	result.Reserved = slices.DeleteFunc(slices.Clone(policies.Exclusive()), func(class *affinityclass.Class) bool {
 		return class.Grants(d.Namespace)
 	})

@@ -47,14 +47,9 @@ func Classes(d *gather.Description) Plan {
 	earlier := earlierInjection(d)
 	plan := reinject(d, earlier)
 
-	// d.Manifest has the fields that a template's author sets. If it MayBeInjected, it was read from the submitted
-	// template, to which an earlier call of the webhook for this request may have added the injected constraints again.
-	// Those would pass for the author's. So ignore such a manifest if the record stays the same: the plan then adds
-	// back all that it removes, and the author loses nothing.
-	ignoreManifest := d.Manifest == nil || (d.Manifest.MayBeInjected && sameRecord(&d.Pod, &plan.Pod))
-	if !ignoreManifest {
-		// A constraint that is both in the record and in the manifest belongs to the author, so plan again without
-		// removing it.
+	// d.Manifest has the fields that a template's author sets. A constraint that is both in the record and in the
+	// manifest belongs to the author, so plan again without removing it.
+	if manifestApplies(d, &plan.Pod) {
 		earlier = keepManifestFields(earlier, &d.Pod, d.Manifest)
 		plan = reinject(d, earlier)
 	}
@@ -64,6 +59,23 @@ func Classes(d *gather.Description) Plan {
 		return reinject(d, keepWorkloadLabel(earlier))
 	}
 	return plan
+}
+
+// manifestApplies reports whether the constraints in d.Manifest should be kept as the author's. planned is the Pod as
+// it would be if the manifest were ignored.
+func manifestApplies(d *gather.Description, planned *decoded.Pod) bool {
+	if d.Manifest == nil {
+		return false
+	}
+	if !d.Manifest.MayBeInjected {
+		return true
+	}
+
+	// This manifest was read from the submitted template. The API server can call the webhook more than once for a
+	// request, so the manifest may include constraints that an earlier call injected. To avoid mistaking those for the
+	// author's, use the manifest only if the record changes. If the record stays the same, the plan adds back every
+	// constraint that it removes, so the author loses nothing.
+	return !sameRecord(&d.Pod, planned)
 }
 
 // reinject removes an injection, which may be nil, and adds the Pod's classes.

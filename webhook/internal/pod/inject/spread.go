@@ -114,11 +114,13 @@ func additionsWithPeers(d *gather.Description, classes []*affinityclass.Class, p
 		return nil, err
 	}
 
-	// Additions selects by the workload label alone, whereas peers may include the revision. It also takes the label
-	// for the author's own, and so does not add it.
+	// Additions selects Pods by the workload label alone. Select by peers instead, which may also include the revision.
 	for i := range added.TopologySpread {
 		added.TopologySpread[i].LabelSelector = &metav1.LabelSelector{MatchLabels: peers}
 	}
+
+	// Additions saw the label that we put back, and so left Workload empty. That label is only on our copy of the Pod.
+	// Set Workload, so that the injection adds the label to the real Pod.
 	if len(added.TopologySpread) > 0 {
 		added.Workload = workload
 	}
