@@ -199,8 +199,10 @@ func (s *search) branch(b box, open []int32) {
 	}
 }
 
-// orderExits returns the exits of a box for which minimalPointEscapes is false. Exits that need no
-// additional label come first, because they lead to smaller witnesses.
+// orderExits returns the exits of a box. Exits that need no additional label come first, because they lead to
+// smaller witnesses.
+//
+// As a precondition, minimalPointEscapes(b) must be false: b requires no label that the state can omit.
 func (s *search) orderExits(b box) []*side {
 	var sameLabels, moreLabels []*side
 	for i := range b {
@@ -210,7 +212,8 @@ func (s *search) orderExits(b box) []*side {
 			continue // not an exit
 		}
 
-		// If the state can omit this label, the box allows that too, so a node needs the label to leave on this side.
+		// By the precondition, omitting an optional label keeps a node inside the box on this side. To take
+		// this exit, the node must add the label.
 		if state.has(absent) {
 			moreLabels = append(moreLabels, side)
 		} else {

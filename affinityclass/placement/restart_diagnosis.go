@@ -28,24 +28,28 @@ var (
 // whether the failure is certain, which means that workload i or one of its rivals fails in every trial.
 func findRivals(workloads []Restart, tallies []*tally, i int) (rivals []int, certain bool) {
 	own := tallies[i]
-	alwaysFails := allTrue(own.failedInTrial)
+	ownIsIdle := workloads[i].Idle
+	ownAlwaysFails := allTrue(own.failedInTrial)
 	anyFailedInTrial := slices.Clone(own.failedInTrial)
 
 	for j, other := range tallies {
-		// A rival must get a node, or use a quota, that workload i also uses.
-		if j == i || workloads[j].Idle || !overlaps(own.used, other.used) {
+		// A rival must get a node, or use a quota, that our own workload also uses.
+		otherIsIdle := workloads[j].Idle
+		if j == i || otherIsIdle || !overlaps(own.used, other.used) {
 			continue
 		}
-		// The other can have taken the room only if it succeeds in some trial in which workload i fails.
-		if !failsWithout(own, other) {
+		// The other workload can have taken the room only if it succeeds in a trial in which ours fails.
+		onlyOwnFails := failsWithout(own, other)
+		if !onlyOwnFails {
 			continue
 		}
 
-		// If workload i sometimes succeeds, the other is a rival only if it then fails instead. A workload
-		// that has no running Pod loses nothing by failing, and an idle one takes nobody's room.
-		hasRunningPod := slices.ContainsFunc(workloads[j].Replicas, Replica.runs)
-		failsInstead := failsWithout(other, own) && hasRunningPod && !workloads[i].Idle
-		if !alwaysFails && !failsInstead {
+		// If our workload sometimes succeeds, the other is a rival only if it then loses its room to ours.
+		// The other has no room to lose without a running Pod, and ours takes no room if it is idle.
+		onlyOtherFails := failsWithout(other, own)
+		otherHasRunningPod := slices.ContainsFunc(workloads[j].Replicas, Replica.runs)
+		otherLosesRoom := onlyOtherFails && otherHasRunningPod && !ownIsIdle
+		if !ownAlwaysFails && !otherLosesRoom {
 			continue
 		}
 
@@ -90,8 +94,9 @@ func (sim *restartSimulation) diagnose(workload *Restart, joint *tally, result *
 	underLoad := sim.replaceAtOnce(workload, withActualLoad)
 	withRoom := sim.replaceAtOnce(workload, withFreeResources)
 
-	// The other workloads do not move in those trials. If the Pod's affinity selects one of them, it fails
-	// there for a reason that the joint restart does not have, so keep the joint reasons.
+	// replaceAtOnce leaves the other workloads on their old nodes, which can cause a false affinity conflict.
+	// Suppose that web must run next to db, and both move to another zone. In the joint restart web can follow
+	// db, but alone it finds no db in the new zone. So keep the joint reasons if they name another stage.
 	conflict := firstReason(withRoom)
 	isAffinityConflict := conflict != nil && (conflict.Stage == StageAffinity || conflict.Stage == StageTags)
 	if isAffinityConflict && conflict.Stage != jointStage {

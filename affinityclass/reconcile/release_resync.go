@@ -125,18 +125,18 @@ func (r *resyncReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Requ
 	return ctrlreconcile.Result{RequeueAfter: r.delayAfterTouches(req, release, len(stale))}, nil
 }
 
-// delayAfterTouches returns when to check that the touches worked, and to touch the next batch. That is
-// normally the request's backoff, which each call doubles.
+// delayAfterTouches returns when to check that the touches worked, and to touch the next batch. Each call
+// doubles the request's backoff. The delay depends on the release:
 //
-// Some releases are also checked periodically, and the periodic delay is used if it is shorter than the backoff:
+//   - If it is underived (it names a class that admission has not applied yet), the delay is the shorter of the
+//     backoff and underivedInterval.
+//   - If it may name a class in valuesFrom, it is checked at a fixed interval: valuesFromInterval, or
+//     unresolvedInterval while its class is unknown. The delay is the shorter of the backoff and that interval.
+//   - Otherwise the delay is the backoff.
 //
-//   - An underived release names a class that admission has not applied yet. Its periodic delay is the second
-//     argument of recheckDelay, here the backoff, capped at underivedInterval.
-//   - A release that may name a class in valuesFrom has a fixed interval, which can be shorter or longer than
-//     the backoff.
-//
-// If only one release was stale, even a longer interval is used. No batch is left to touch, so an earlier check
-// would cost a dry run only to confirm one touch. If that touch had no effect, the periodic check repeats it.
+// The valuesFrom case has one exception. If only one release was stale, the delay is the fixed interval even if
+// the backoff is shorter. No batch is left to touch, so an earlier check would cost a dry run only to confirm one
+// touch. If that touch had no effect, the periodic check repeats it.
 func (r *resyncReconciler) delayAfterTouches(req ctrlreconcile.Request, release *lineage.Object, staleCount int) time.Duration {
 	backoff := r.backoff.When(req)
 	periodic := r.adopt.recheckDelay(release, backoff)

@@ -18,7 +18,11 @@ import (
 // server. The evaluation of one request is called a review. Reads.Get may use the caches. The Getter from Reads.Live
 // returns only data that was read after the review began, and the review uses it before it denies a Pod.
 //
-// A Ticket is a point in time, by which reads and reviews are ordered.
+// A Ticket is a point in time, by which reads and reviews are ordered. A readResult has three times:
+//
+//	begun    when the read began, as a Ticket; compared with Reads.began and Reads.asOf
+//	at       the same moment as a time.Time, but zero if no request was sent; Reads.newest is the latest of these
+//	checked  in a cached entry, equal to at until a failed refresh advances it; decides when to refresh the entry
 
 // objectKey identifies an object. The namespace is that of the referring object.
 type objectKey struct {
@@ -112,6 +116,7 @@ const (
 //
 // If that read fails, the cached owner is used, and the next attempt is topLevelOwnerTTL later.
 func (r *Reads) revalidate(ctx context.Context, ref lineage.Ref, key flightKey, cached readResult) (*lineage.Object, error) {
+	// A review walks upwards from an object to its owners, so the owners that it has used so far are below this one.
 	r.mu.Lock()
 	newestBelow := r.newest
 	r.mu.Unlock()
@@ -168,8 +173,8 @@ func isReadFailure(err error) bool {
 	return err != nil && !errors.Is(err, lineage.ErrNotFound)
 }
 
-// noteRead advances r.newest to the time when an owner that this review uses was read. A walk goes upwards, so
-// revalidate can then detect a top-level owner whose entry is older than an object below it.
+// noteRead advances r.newest to the time when an owner that this review uses was read. revalidate refreshes a
+// top-level owner whose entry is older than that time.
 func (r *Reads) noteRead(read readResult) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

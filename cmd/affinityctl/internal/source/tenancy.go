@@ -69,7 +69,8 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 
 	// If the server's settings are unknown, it may restrict a namespace that the command's flags do not.
 	ungoverned, unfenced := unrestricted(into, namespace)
-	serverMayBeStricter := c.settings == nil && (ungoverned || unfenced)
+	settingsUnknown := c.settings == nil
+	serverMayBeStricter := settingsUnknown && (ungoverned || unfenced)
 	if !anyForbidden && !serverMayBeStricter {
 		return nil
 	}
@@ -81,7 +82,9 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 
 	// Only a governed namespace has a NamespaceAffinity, so the server governs this one. It is stricter if the State
 	// has no mode for the namespace, or if the server has an allow-list that the State lacks.
-	serverIsStricter := serverMayBeStricter && (ungoverned || published.Status.Restricted)
+	lacksServerAllowList := unfenced && published.Status.Restricted
+	serverIsStricter := settingsUnknown && (ungoverned || lacksServerAllowList)
+
 	// If the Tenants are forbidden, synthesizeTenants below adopts the server's rules, which removes the difference.
 	if serverIsStricter && !tenantsForbidden {
 		return stricterServerError{namespace}
