@@ -20,8 +20,7 @@ import (
 // This file reads one owner object from the API server. Start reading at readLive. It finds the API resource of the
 // kind, waits for the rate limit of the requesting namespace, fetches the object and caches it.
 //
-// A readResult has two times. begun is a Ticket from this package's Now, and is compared with the start of a review.
-// at decides when the cache entry expires, and is set only if a request was sent.
+// The top of reads.go explains the times in a readResult.
 
 // maxNameLength is the maximum length of a real name, kind or group. The API server does not
 // enforce it in owner references.

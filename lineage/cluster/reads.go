@@ -21,7 +21,8 @@ import (
 // A Ticket is a point in time, by which reads and reviews are ordered. A readResult has three times:
 //
 //	begun    when the read began, as a Ticket; compared with Reads.began and Reads.asOf
-//	at       the same moment as a time.Time, but zero if no request was sent; Reads.newest is the latest of these
+//	at       the same moment as a time.Time, but zero if no request was sent; decides when the cache entry expires,
+//	         and Reads.newest is the latest of these
 //	checked  in a cached entry, equal to at until a failed refresh advances it; decides when to refresh the entry
 
 // objectKey identifies an object. The namespace is that of the referring object.
