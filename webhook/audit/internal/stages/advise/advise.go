@@ -61,10 +61,10 @@ type Result struct {
 	// Owners has the workload of each object that a Finding names.
 	Owners map[inventory.Object]*admit.Workload
 
-	cluster       *inventory.Cluster
-	restarts      restarts
-	verdicts      map[*admit.Item]Advice        // of each Pod or template that violates the policy
-	unschedulable map[*admit.Workload][]fix.Fix // see findFixesForUnschedulable
+	cluster  *inventory.Cluster
+	restarts restarts
+	verdicts map[*admit.Item]Advice        // of each Pod or template that violates the policy
+	classes  map[*admit.Workload][]fix.Fix // see findClassesForUnschedulable
 }
 
 // Run advises on all findings of a Diagnosis.
@@ -73,12 +73,12 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 	// This must come first: it fills a.restarts, which the fixes that advise a restart read.
 	a.examineRestarts()
 	r := &Result{
-		ByWorkload:    map[*admit.Workload][]*Finding{},
-		Owners:        map[inventory.Object]*admit.Workload{},
-		cluster:       d.Cluster,
-		restarts:      a.restarts,
-		verdicts:      a.adviseOnVerdicts(),
-		unschedulable: a.findFixesForUnschedulable(),
+		ByWorkload: map[*admit.Workload][]*Finding{},
+		Owners:     map[inventory.Object]*admit.Workload{},
+		cluster:    d.Cluster,
+		restarts:   a.restarts,
+		verdicts:   a.adviseOnVerdicts(),
+		classes:    a.findClassesForUnschedulable(),
 	}
 
 	// Describe each finding. For Pods that find no node, a simulation may find a better fix. offer then removes the

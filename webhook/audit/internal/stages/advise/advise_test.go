@@ -66,7 +66,7 @@ func TestOnItem_PodOutsideItsClass(t *testing.T) {
 	type change func(*diagnose.Diagnosis)
 	finding := func(kind diagnose.Kind, reason review.Reason, cause *restart.Cause) change {
 		return func(d *diagnose.Diagnosis) {
-			fact := &diagnose.Fact{Kind: kind, Item: d.Items[1], Cause: cause, Restart: restart.Result{Failure: &restart.Failure{Cause: cause}}}
+			fact := &diagnose.Fact{Kind: kind, Item: d.Items[1], Cause: cause, Restart: restart.Result{Failure: &restart.Failure{}}}
 			d.Findings = append(d.Findings, &diagnose.Finding{Fact: fact, Reason: reason, Objects: []inventory.Object{fact.Item.Object}})
 		}
 	}

@@ -6,13 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	resourcehelpers "k8s.io/component-helpers/resource"
 
 	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -46,31 +43,6 @@ func addCapacity(it *admit.Item, failure *restart.Failure) fix.Fix {
 		text += each + strings.Join(amounts[:min(len(amounts), MaxNames)], " and ")
 	}
 	return fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: text}
-}
-
-// requestLess returns the fix for a Pod that requests more of a resource than any node of the cluster has, so that no
-// class can help. It returns nil for any other fact, and if no node has the resource at all.
-func (a *adviser) requestLess(f *diagnose.Fact) []fix.Fix {
-	failure := f.Restart.Failure
-	if failure == nil || failure.Cause.Kind != restart.CauseResource {
-		return nil
-	}
-
-	name := corev1.ResourceName(failure.Cause.Term)
-	var largest resource.Quantity
-	for _, node := range a.Cluster.Nodes() {
-		if amount := node.Status.Allocatable[name]; amount.Cmp(largest) > 0 {
-			largest = amount
-		}
-	}
-	request := resourcehelpers.PodRequests(failure.Pod, resourcehelpers.PodResourcesOptions{})[name]
-	if largest.IsZero() || request.Cmp(largest) <= 0 {
-		return nil
-	}
-
-	w := targetOf(a.Cluster, f.Item)
-	less := correctIn(w.Object, "request less "+string(name)+w.editable().Source)
-	return []fix.Fix{w.thenReplacePending(less)}
 }
 
 // countArriving returns the number of Pods that a workload has yet to start in its class: those that are missing,

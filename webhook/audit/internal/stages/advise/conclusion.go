@@ -19,7 +19,7 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 	switch deciding.Kind {
 	case diagnose.Unschedulable:
 		advice := describeUnschedulable(d, deciding.Item)
-		advice.Fixes = r.unschedulable[w]
+		advice.Fixes = r.classes[w]
 		return withNextStep(d.Cluster, deciding.Item, advice)
 	case diagnose.AwaitsAutoscaler:
 		return describeUnschedulable(d, deciding.Item)
@@ -34,10 +34,10 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 	return r.OnItem(deciding.Item)
 }
 
-// findFixesForUnschedulable returns the fixes for the workloads whose conclusion is Unschedulable. The policy is not
-// the cause, so Run has no finding to advise on. If only tainted nodes have a resource that the Pods request, a class
-// may tolerate the taints. If no node has enough of it, the Pods must request less.
-func (a *adviser) findFixesForUnschedulable() map[*admit.Workload][]fix.Fix {
+// findClassesForUnschedulable returns the fixes that name a class for the workloads whose conclusion is Unschedulable,
+// and whose Pods request a resource that only tainted nodes have. The policy is not the cause, so Run has no finding
+// to advise on, but a class may tolerate the taints.
+func (a *adviser) findClassesForUnschedulable() map[*admit.Workload][]fix.Fix {
 	fixes := map[*admit.Workload][]fix.Fix{}
 	for w, summary := range a.Summaries {
 		deciding := summary.Conclusion.Finding
@@ -49,8 +49,6 @@ func (a *adviser) findFixesForUnschedulable() map[*admit.Workload][]fix.Fix {
 		needsToleration := obstacle.Cause != nil && len(obstacle.Cause.Taints) > 0
 		if needsToleration {
 			fixes[w] = a.offer(deciding.Item, a.findFixes(&obstacle, nil))
-		} else {
-			fixes[w] = a.requestLess(&obstacle)
 		}
 	}
 	return fixes

@@ -32,7 +32,7 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 	case diagnose.NoFit, diagnose.ClassFull, diagnose.OwnConstraints, diagnose.CannotMove, diagnose.CannotStart,
 		diagnose.EmptyClass, diagnose.EmptyClassWhileRunning, diagnose.LacksResource:
 		cause := describeCause(f.Fact)
-		return Advice{describeSymptom(f.Fact) + ": " + cause.Problem, slices.Concat(a.requestLess(f.Fact), cause.Fixes)}
+		return Advice{describeSymptom(f.Fact) + ": " + cause.Problem, cause.Fixes}
 	case diagnose.NeedsReserved:
 		problem := fmt.Sprintf("its new Pods would stay Pending: they tolerate every taint, but are kept off the reserved nodes of class %q, and no other node suits them", f.Class.Name())
 		return newAdvice(problem, classref.Grant(object.Namespace, f.Class.Name()))
@@ -51,7 +51,7 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 
 	// A Pod is Pending now.
 	case diagnose.PendingWithoutClass:
-		return Advice{describePendingAnyway(f.Restart.Failure), a.requestLess(f.Fact)}
+		return describePendingAnyway(f.Restart.Failure)
 	case diagnose.PendingOlderInjection, diagnose.PendingWithoutTolerations, diagnose.PendingBeforeClass,
 		diagnose.PendingBeforeTolerations, diagnose.PendingNarrowerInjection:
 		problem := fmt.Sprintf(staleInjectionFormats[f.Kind], f.Limit)

@@ -114,7 +114,7 @@ func describeWithoutClass(r restart.Result) Advice {
 }
 
 // describePendingAnyway explains a Pending Pod that would find no node without its class either.
-func describePendingAnyway(failure *restart.Failure) string {
+func describePendingAnyway(failure *restart.Failure) Advice {
 	problem := "Pending, but not because of its class: " + bounded.Shorten(failure.Reason.Summary(), 256)
 
 	// The first obstacle on the nodes of the class, such as a taint, can hide one that the other nodes have too.
@@ -122,7 +122,7 @@ func describePendingAnyway(failure *restart.Failure) string {
 	if other != nil && other.Stage != failure.Reason.Stage {
 		problem += "; without the class: " + bounded.Shorten(other.Summary(), 256)
 	}
-	return problem
+	return newAdvice(problem)
 }
 
 // withNextStep offers a preview for a Pod that is Pending now, if its advice has no other fix. A preview
