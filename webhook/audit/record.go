@@ -17,11 +17,14 @@ import (
 // A finding is anything that a scan reports, from a note to a denial. Every finding has the type Problem, whatever its
 // severity. The lists of findings differ in what they include:
 //
-//	list                      notes   findings about a release   findings from a verdict, such as a denial
+//	list                      notes   findings about a release   verdict summaries
 //	Scan.Problems             no      yes                        no
 //	Scan.Notes                only    yes                        no
 //	WorkloadRecord.Problems   yes     yes                        no
 //	WorkloadRecord.Findings   yes     no                         yes
+//
+// A verdict summary reports that a workload is denied, tolerated or outside its class. Other findings about denials,
+// such as JobBlocked and PodsDenied, are in Scan.Problems too.
 
 // Scan describes every workload: what is observed now, and what would happen if its Pods were
 // created again.

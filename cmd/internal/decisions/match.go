@@ -96,8 +96,8 @@ func (d *Decision) matchesTolerations(spec *corev1.PodSpec, wanted []corev1.Tole
 	}
 
 	for _, toleration := range spec.Tolerations {
-		// After the replay, the Pod has d.After.Tolerations. The RuntimeClass admission plugin then runs again, and
-		// drops each toleration that an equal or wider one covers. An extra toleration of that sort changes nothing.
+		// The decision was made from a stored Pod. After that Pod's injection, the RuntimeClass admission plugin dropped
+		// each toleration that an equal or wider one covers. A new Pod still has such a toleration, so ignore it.
 		isRedundant := spec.RuntimeClassName != nil && slices.ContainsFunc(d.After.Tolerations, func(wider corev1.Toleration) bool {
 			coversKey := wider.Key == "" || wider.Key == toleration.Key
 			coversEffect := wider.Effect == "" || wider.Effect == toleration.Effect

@@ -42,6 +42,6 @@
 // in JSON) in two cases:
 //
 //   - There were fewer than two candidates, so there was no choice.
-//   - A filter rejected a node whose tier is higher than that of every candidate, so the Pod cannot get
-//     the node that it prefers most.
+//   - A node that a filter rejected, or that was not among the selected nodes, has a higher tier than
+//     every candidate. The Pod then cannot get the node that it prefers most.
 package score

@@ -105,7 +105,7 @@ func hasNodeConstraints(d *gather.Description) bool {
 	// An operator's resource does not show the volumes of its Pods, and most have some.
 	mayHaveClaims := d.Template != nil && d.Template.Fields != nil
 	// Scheduling gates count as a constraint in constraintTie, but a stored Pod may have lost its gates. A record with
-	// preferences and no class shows that the Pod only preferred its default, so it had a constraint at its creation.
+	// preferences and no class shows that the Pod only preferred its default, so assume that it had a constraint.
 	hadConstraint := d.Kind == gather.StoredPod && d.Record != nil && len(d.Record.Classes) == 0 && len(d.Record.Preferred) > 0
 	// constraintTie returns the field that may tie the Pod to a topology domain, or "".
 	if hasNodeAffinity || hasClaims || mayHaveClaims || hadConstraint || constraintTie(d) != "" {

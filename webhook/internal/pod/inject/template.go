@@ -64,7 +64,7 @@ type TemplateResult int
 
 // The results of writing a template.
 const (
-	// Injected means that the template has its classes, or needs none, and has lost nothing that its author sets.
+	// Injected means that the template has its classes, or needs none, and that Replaced does not apply.
 	Injected TemplateResult = iota
 	// Replaced means that the class changed, and the constraints of the earlier class were removed. The manifest is
 	// not known, so the author may have set some of those constraints too.

@@ -157,8 +157,8 @@ func namesClass(outcome lineage.Outcome) bool {
 // isAdmittedInDenyMode reports whether a Pod satisfies its classes whatever its owner is.
 //
 // The evaluator may read only the kinds of owners that the server may read, so the owner stays unreadable in this
-// review. Deny mode then admits the Pod only if it would be admitted under every owner that it could have. The other
-// modes admit it in any case, so their verdict does not answer the question.
+// review. Deny mode then admits the Pod only if it would be admitted both without a release and under each release
+// that could own it. The other modes admit it in any case, so their verdict does not answer the question.
 func isAdmittedInDenyMode(ctx context.Context, evaluator *audit.Evaluator, request review.Request) bool {
 	request.Mode = policy.Deny
 	request.BeforeMutation = true // the Reviewer then injects the classes before it evaluates the Pod

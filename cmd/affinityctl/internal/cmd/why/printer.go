@@ -128,7 +128,7 @@ func (p *printer) fixes(fixes []review.Fix) {
 			continue
 		case i == 0:
 			p.WriteString(output.Fix(fixes, "  ", p.width))
-			if f.Kind == fix.Inspect && f.Command != "" { // the other inspections have no command
+			if f.Kind == fix.Inspect && f.Command != "" { // for an existing Pod, only the preview has a command
 				p.printedPreview = true
 			}
 		default:

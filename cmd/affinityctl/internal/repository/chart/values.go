@@ -132,8 +132,8 @@ type valuesSource struct {
 //
 // The exception comes from loader.MergeMaps. It copies a nested map that both sides have, but shares one that only one
 // side has. Setting a path in a map that is shared with the inline values changes them too, so step 2 cannot undo it.
-// A targetPath therefore wins only if it is below a top-level key of the inline values that the values so far lack.
-// That can hold only for the first targetPath, because step 1 adds all those keys.
+// A targetPath therefore wins only if it is inside a map of the inline values, at any depth, that the values so far
+// lack. That normally holds only for the first targetPath, because step 1 adds all those maps.
 //
 // For example, with the inline values {db: {host: a}, port: 1}, a first targetPath db.host overrides the host. The
 // targetPath port has no effect, because the last merge restores the inline value.

@@ -251,7 +251,7 @@ func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item
 		// Injection gives the Pods their class whatever their template is.
 		injected := blank.Admits() && blank.Facts.Injection != nil
 		// No class applies to the blank Pod, but the real template may name one. With --inject, that class would be
-		// injected too. Without --inject, the template would have to satisfy the class itself.
+		// injected too. Only the flag counts here, although a namespace or a release can also turn on injection.
 		wouldBeInjected := c.in.Inject && blank.Kind == review.NotGoverned
 		isCoveredByInjection := injected || wouldBeInjected
 

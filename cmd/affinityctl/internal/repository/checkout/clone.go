@@ -95,8 +95,8 @@ func (r Repository) cloneCommands(dir string) [][]string {
 }
 
 // WithoutCredentials returns a URL without its user and password, so that it may be printed. An ssh URL keeps its
-// user, such as git, which is needed to connect. An address without "://", such as git@host:repo, cannot have a
-// password, and is returned as it is.
+// user, such as git, which is needed to connect. An address without "://", such as git@host:repo, is returned
+// as it is, because that syntax has no field for a password.
 func WithoutCredentials(address string) string {
 	scheme, rest, isURL := strings.Cut(address, "://")
 	if !isURL {

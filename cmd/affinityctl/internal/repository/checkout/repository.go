@@ -67,7 +67,7 @@ func (c *Checkout) readRemotes() {
 
 // Mention records that a source names a path in a repository.
 //
-// The name of a Git remote counts as the checkout's own name only after a source has used it. The checkout may be a
+// It counts the name of a Git remote as the checkout's own name only if the source uses it. The checkout may be a
 // clone of a mirror whose name no source uses, and trusting that name would make every source foreign (see isForeign).
 func (c *Checkout) Mention(r Repository, path string) {
 	if c.remotes.Has(r.name()) {

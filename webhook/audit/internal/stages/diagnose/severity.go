@@ -65,7 +65,7 @@ const (
 	PendingOlderInjection     // it was injected with other classes or fewer tolerations, and fits only with its current class
 	PendingWithoutTolerations // it was never injected; the tolerations of its class may or may not help
 	PendingBeforeClass        // it lacks the constraints of its class, and the scheduler ruled out nodes by affinity
-	PendingBeforeTolerations  // it lacks tolerations of its class, and is known to need them
+	PendingBeforeTolerations  // it lacks tolerations of its class; it fits only with the class, or the scheduler reports a taint
 	PendingNarrowerInjection  // an earlier injection keeps it off nodes of its class, and its replacement fits
 
 	// A Pod is Pending now, but the scheduler has not rejected it.
