@@ -88,7 +88,7 @@ func (c *scaleCluster) measureAdoption(ctx context.Context) error {
 		return fmt.Errorf("affinityctl status: %w", err)
 	}
 	adopt, err := medianRun(3, func() (usage, error) {
-		return c.runReport(ctx, fmt.Sprintf("Deployment service-%d: it has %d Pods outside its class", adoptedWorkloads-1, replicas), "adopt", namespace, "--inject")
+		return c.runReport(ctx, fmt.Sprintf("Deployment service-%d: it has Pods outside its class", adoptedWorkloads-1), "adopt", namespace, "--inject")
 	})
 	if err != nil {
 		return fmt.Errorf("affinityctl adopt: %w", err)
