@@ -38,18 +38,18 @@ func findRivals(workloads []Restart, tallies []*tally, i int) (rivals []int, cer
 		if j == i || otherIsIdle || !overlaps(own.used, other.used) {
 			continue
 		}
-		// The other workload can have taken the room only if it succeeds in a trial in which ours fails.
+		// The other workload can have taken the capacity only if it succeeds in a trial in which ours fails.
 		onlyOwnFails := failsWithout(own, other)
 		if !onlyOwnFails {
 			continue
 		}
 
-		// If our workload sometimes succeeds, the other is a rival only if it then loses its room to ours.
-		// The other has no room to lose without a running Pod, and ours takes no room if it is idle.
+		// If our workload sometimes succeeds, the other is a rival only if it then loses its capacity to ours.
+		// That needs the other to have a running Pod, and ours not to be idle.
 		onlyOtherFails := failsWithout(other, own)
 		otherHasRunningPod := slices.ContainsFunc(workloads[j].Replicas, Replica.runs)
-		otherLosesRoom := onlyOtherFails && otherHasRunningPod && !ownIsIdle
-		if !ownAlwaysFails && !otherLosesRoom {
+		otherLosesCapacity := onlyOtherFails && otherHasRunningPod && !ownIsIdle
+		if !ownAlwaysFails && !otherLosesCapacity {
 			continue
 		}
 
