@@ -6,20 +6,33 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// This file derives classes that exist only to be injected: a preference for a class, and its exclusion.
+// This file derives classes that exist only to be injected: a preference for a class, its tolerations, and its
+// exclusion.
 
 // maxPreferenceWeight is the highest weight that Kubernetes accepts for a preferred term.
 const maxPreferenceWeight = 100
 
-// AsPreference returns a class that has every node, and prefers the nodes of c. It keeps the tolerations and
-// preferences of c. Its spread is ScheduleAnyway, so injecting it never takes a node from a Pod.
+// AsPreference returns a class that has every node, and prefers the nodes of c. It keeps the tolerations of c, and its
+// preferences among those nodes. Its spread is ScheduleAnyway, so injecting it never takes a node from a Pod.
 func (c *Class) AsPreference() *Class {
 	scheduling := Scheduling{Tolerations: c.scheduling.Tolerations}
 
-	preferred := slices.Clone(c.scheduling.NodeAffinity.Preferred)
-	for _, term := range c.scheduling.NodeAffinity.Required.NodeSelectorTerms {
-		if !isEmptyTerm(term) {
-			preferred = append(preferred, corev1.PreferredSchedulingTerm{Weight: maxPreferenceWeight, Preference: term})
+	terms := slices.DeleteFunc(slices.Clone(c.scheduling.NodeAffinity.Required.NodeSelectorTerms), isEmptyTerm)
+	var preferred []corev1.PreferredSchedulingTerm
+	for _, term := range terms {
+		preferred = append(preferred, corev1.PreferredSchedulingTerm{Weight: maxPreferenceWeight, Preference: term})
+	}
+
+	// A preference of c could draw a Pod to nodes outside c, so combine it with each term. The product is limited,
+	// because a record with too many items cannot be read back.
+	for _, own := range c.scheduling.NodeAffinity.Preferred {
+		if isEmptyTerm(own.Preference) || len(preferred)+len(terms) > MaxInjectedTerms {
+			continue
+		}
+		for _, term := range terms {
+			term.MatchExpressions = appendMissing(term.MatchExpressions, own.Preference.MatchExpressions)
+			term.MatchFields = appendMissing(term.MatchFields, own.Preference.MatchFields)
+			preferred = append(preferred, corev1.PreferredSchedulingTerm{Weight: own.Weight, Preference: term})
 		}
 	}
 	scheduling.NodeAffinity.Preferred = preferred
@@ -29,6 +42,11 @@ func (c *Class) AsPreference() *Class {
 		scheduling.TopologySpread = append(scheduling.TopologySpread, spread)
 	}
 	return &Class{name: c.name, scheduling: scheduling}
+}
+
+// AsTolerations returns a class that has every node, and only the tolerations of c.
+func (c *Class) AsTolerations() *Class {
+	return &Class{name: c.name, scheduling: Scheduling{Tolerations: c.scheduling.Tolerations}}
 }
 
 // Exclusions returns classes that, injected together, leave a Pod exactly the nodes outside c. There is one for

@@ -37,8 +37,8 @@ func (e *InjectionError) Error() string { return e.message }
 // Inject returns what must be added to a Pod so that it matches exactly the nodes that match both
 // its own constraints and all of the classes. It only narrows: it overwrites nothing, and adds
 // nothing that the Pod already implies. It also adds the classes' tolerations, preferences and
-// spread, and their tolerationSeconds replace the API server's default. The result is nil if there is
-// nothing to add. The error is an *InjectionError.
+// spread, and their tolerationSeconds replace the API server's default. It leaves out a preference that the Pod
+// rules out. The result is nil if there is nothing to add. The error is an *InjectionError.
 //
 // For a template, give the Pod a controller reference to the workload.
 func Inject(pod *corev1.Pod, classes ...*Class) (*Injection, error) {
@@ -60,6 +60,7 @@ func Inject(pod *corev1.Pod, classes ...*Class) (*Injection, error) {
 		in.added.Classes = append(in.added.Classes, class.name)
 	}
 	in.spread(classes)
+	in.dropImpossiblePreferences()
 
 	if in.terms != required { // narrowTerms replaces the pointer when it changes a term
 		in.added.NodeAffinity = &AffinityChange{Before: required, After: in.terms, Digest: digestOf(in.terms)}
@@ -259,6 +260,20 @@ func (in *injector) prefer(class *Class) {
 	missing := without(class.scheduling.NodeAffinity.Preferred, own, samePreference)
 	missing = without(missing, in.added.Preferred, samePreference)
 	in.added.Preferred = append(in.added.Preferred, missing...)
+}
+
+// dropImpossiblePreferences removes the added preferences that no node of the Pod can match. The scheduler would
+// ignore them, but Karpenter first treats the heaviest one as a requirement, and may then ignore the Pod.
+func (in *injector) dropImpossiblePreferences() {
+	hasOnlyClassSelector := len(in.pod.Spec.NodeSelector) == 0 && in.terms == nil
+	isTooLarge := in.terms != nil && len(in.terms.NodeSelectorTerms) > MaxInjectedTerms
+	if hasOnlyClassSelector || isTooLarge {
+		return
+	}
+
+	in.added.Preferred = slices.DeleteFunc(in.added.Preferred, func(term corev1.PreferredSchedulingTerm) bool {
+		return in.matchesNothing(intersectSelectors(in.terms, selectorOf(term.Preference)))
+	})
 }
 
 // withPair returns a copy of pairs in which key has the value.

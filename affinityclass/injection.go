@@ -55,8 +55,8 @@ type Injection struct {
 	// PreferredClass is the default class whose nodes the Pod only prefers, if any. The admission server sets it,
 	// and it is not recorded.
 	PreferredClass string `json:"-"`
-	// ExcludedClasses are the exclusive classes that NodeAffinity keeps the Pod out of, because it has a wildcard
-	// toleration. The admission server sets them, and they are not recorded.
+	// ExcludedClasses are the exclusive classes that NodeAffinity keeps the Pod out of, because it tolerates their
+	// taints. The admission server sets them, and they are not recorded.
 	ExcludedClasses []string `json:"-"`
 }
 
