@@ -59,8 +59,11 @@ func IsApplication(release *Object) bool {
 func OwnerLabels(labels map[string]string) map[string]string {
 	return filterKeys(labels, append(projectKeys(labels),
 		LabelFluxName, LabelFluxNamespace, LabelApplicationGroup, LabelApplicationKind, LabelApplicationName, classKey,
-		argoInstanceLabel, kustomizationLabel, managedByLabel, instanceLabel)...)
+		argoInstanceLabel, kustomizationLabel, managedByLabel, instanceLabel, queueLabel)...)
 }
+
+// queueLabel marks a workload whose nodes Kueue chooses.
+const queueLabel = "kueue.x-k8s.io/queue-name"
 
 // classKey is the annotation that names an AffinityClass.
 const classKey = "affinity.cozystack.io/class"

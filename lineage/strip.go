@@ -15,7 +15,7 @@ import (
 var (
 	releaseLabels = []string{
 		LabelFluxName, LabelFluxNamespace, LabelApplicationGroup, LabelApplicationKind, LabelApplicationName, "apps.cozystack.io/affinity-class",
-		kustomizationLabel, argoInstanceLabel,
+		kustomizationLabel, argoInstanceLabel, queueLabel,
 	}
 	releaseAnnotations = []string{
 		classKey, "affinity.cozystack.io/class-source", "affinity.cozystack.io/previous-class", "affinity.cozystack.io/resolve",

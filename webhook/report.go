@@ -38,20 +38,32 @@ func withReporting[T any](config *Config, resource string, decide func(context.C
 		config.Metrics.observeVerdict(info, &verdict)
 		logVerdict(config.Log, info, &verdict)
 
-		hasProblem := verdict.Wrong() // a denial, or a violation that was admitted
-		if hasProblem && !verdict.Facts.DryRun {
-			// The Event is recorded on the top-level owner or the release. If neither could be read, take the object from
-			// the request. For a denied Pod, the Recorder itself falls back on an Event that names the Pod.
-			hasEventTarget := verdict.Facts.Top != nil || verdict.Facts.Release != nil
-			if verdict.Kind == review.Warned && !hasEventTarget {
-				verdict.Facts.Top = summarize(req.body).eventTarget()
-			}
-			config.Recorder.Record(&verdict)
+		if verdict.Wrong() { // a denial, or a violation that was admitted
+			recordEvent(config.Recorder, &verdict, req.body)
+		}
+		if keptOff := verdict.Facts.KeptOff; keptOff != nil {
+			warning := review.Verdict{Kind: review.Warned, Reason: review.ClassReserved, Message: keptOff.Message, Facts: verdict.Facts}
+			recordEvent(config.Recorder, &warning, req.body)
 		}
 		recordWeights(config.Recorder, &verdict)
 
 		return verdictResponse(req.UID, &verdict), nil
 	}
+}
+
+// recordEvent records the message of a verdict in an Event, unless the request is a dry run. body is that request.
+func recordEvent(recorder Recorder, v *review.Verdict, body []byte) {
+	if v.Facts.DryRun {
+		return
+	}
+
+	// The Event is recorded on the top-level owner or the release. If neither could be read, take the object from
+	// the request. For a denied Pod, the Recorder itself falls back on an Event that names the Pod.
+	hasEventTarget := v.Facts.Top != nil || v.Facts.Release != nil
+	if v.Kind == review.Warned && !hasEventTarget {
+		v.Facts.Top = summarize(body).eventTarget()
+	}
+	recorder.Record(v)
 }
 
 // recordWeights records an Event if a deprecated weighted binary affinity value was accepted.

@@ -34,7 +34,7 @@ const (
 	// PendingInClass means that the class keeps a Pod Pending, now or when the Pod is recreated. For a
 	// DaemonSet, the class leaves no node to run on. The finding covers Pods that would not fit even if the
 	// nodes of the class were empty. It also covers a workload that has no running Pod and needs the nodes of
-	// another class, for example to reach its volume, and one that tolerates every taint and can run only on
+	// another class, for example to reach its volume, and one that can run only on
 	// reserved nodes. `cause.kind` is `NoNode`, `Selector`, `Taint`, `Cordon`, `Volume`, `Spread`,
 	// `AntiAffinity`, `Affinity`, `Resource`, `Capacity`, `Quota`, `Rollout` or `Other`. `cause.rivals` lists
 	// the workloads that compete for the same nodes, and whose Pods may stay Pending instead.

@@ -55,14 +55,15 @@ func planInjection(reads *gather.Reads, req *gather.Request) (*gather.Descriptio
 	d := reads.Cached(reads.Owners(req))
 	plan := inject.Classes(d)
 
-	// Plan again from live data in three cases:
+	// Plan again from live data in four cases:
 	//   - The request writes a DaemonSet. That is rare, so a class that a stale cache has missed would stay missing.
 	//   - The Pod's class may have just changed.
 	//   - The plan would end in a denial. Validation also reads live data before it denies.
+	//   - The plan keeps the Pod off the only nodes that suit it. The Pod would stay Pending despite a recent grant.
 	isDaemonSetWrite := req.Kind == gather.TemplateWrite && req.IsDaemonSetTemplate()
 	mayBeOutdated := d.Injects && d.ClassMayBeOutdated()
 	policyWasRead := d.Policy != nil
-	needsLive := policyWasRead && (isDaemonSetWrite || mayBeOutdated || inject.WouldBeDenied(d, &plan))
+	needsLive := policyWasRead && (isDaemonSetWrite || mayBeOutdated || inject.WouldBeDenied(d, &plan) || needsReservedNodes(d, &plan))
 	if needsLive {
 		live := reads.Live(d)
 		if live.Policy != nil && !live.Owners.Unresolved { // otherwise the cached plan is the best there is
@@ -72,6 +73,12 @@ func planInjection(reads *gather.Reads, req *gather.Request) (*gather.Descriptio
 	}
 
 	return d.WithClassesOf(&plan.Pod), plan
+}
+
+// needsReservedNodes reports whether the exclusions of a plan leave the Pod no current node.
+func needsReservedNodes(d *gather.Description, plan *inject.Plan) bool {
+	excludes := plan.Added != nil && len(plan.Added.ExcludedClasses) > 0
+	return excludes && advise.NeededReservation(d.WithPod(plan.Pod, plan.Added)) != nil
 }
 
 // Restore returns the patch for an update that drops what was injected into the stored Pod or template.

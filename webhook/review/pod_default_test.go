@@ -1,6 +1,7 @@
 package review_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -48,6 +49,16 @@ func (c *defaultCase) setDefault(t *testing.T, spec string) {
 	class := classFromJSON(t, "general", spec)
 	class.Annotations = map[string]string{policy.IsDefaultClassAnnotation: "true"}
 	c.classes = c.classes.With(class)
+}
+
+// setSpec gives the Pod these fields in YAML, and decodes them as the server does.
+func (c *defaultCase) setSpec(t *testing.T, spec string) {
+	t.Helper()
+	text := []byte(toJSON(t, fromYAML[map[string]any](t, "spec: {"+spec+"}")))
+	if err := json.Unmarshal(text, &c.req.Pod); err != nil {
+		t.Fatal(err)
+	}
+	c.req.Devices = func() []string { return review.Devices(text) }
 }
 
 func (c *defaultCase) warn() {
@@ -114,11 +125,13 @@ func TestDefaultClass_RequiredOrPreferred(t *testing.T) {
 		preferred = "general* spare gpu"
 		anywhere  = "general spare gpu"
 
-		zone     = "nodeSelector: {zone: a}, "
-		claim    = "volumes: [{persistentVolumeClaim: {claimName: data}}], "
-		wildcard = "tolerations: [{operator: Exists}], "
-		gpuKey   = "tolerations: [{key: gpu, operator: Exists}], "
+		zone         = "nodeSelector: {zone: a}, "
+		claim        = "volumes: [{persistentVolumeClaim: {claimName: data}}], "
+		wildcard     = "tolerations: [{operator: Exists}], "
+		gpuKey       = "tolerations: [{key: gpu, operator: Exists}], "
+		prefersSpare = "affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, preference: {matchExpressions: [{key: pool, operator: In, values: [spare]}]}}]}}"
 	)
+	optOut := func(c *defaultCase) { c.deployment.Annotations = classAnnotation("") }
 	tolerantDefault := func(c *defaultCase) {
 		c.setDefault(t, `{"nodeSelector":{"pool":"general","disk":"any"},"tolerations":[{"key":"gpu","operator":"Exists"}]}`)
 	}
@@ -160,6 +173,39 @@ func TestDefaultClass_RequiredOrPreferred(t *testing.T) {
 			change: func(c *defaultCase) { c.setDefault(t, `{"nodeSelector":{"kubernetes.io/os":"windows"}}`) },
 			nodes:  anywhere, kind: review.NotGoverned,
 		},
+		"queue of the owner": {
+			change: func(c *defaultCase) { c.deployment.Labels = map[string]string{"kueue.x-k8s.io/queue-name": "batch"} },
+			nodes:  preferred, kind: review.NotGoverned,
+		},
+		"the default's own preference matches other nodes too": {
+			spec: claim,
+			change: func(c *defaultCase) {
+				c.setDefault(t, `{"nodeSelector":{"pool":"general"},"preferredNodeSelectorTerms":[{"weight":100,"preference":{"matchExpressions":[{"key":"zone","operator":"Exists"}]}}]}`)
+			},
+			nodes: preferred, kind: review.NotGoverned,
+		},
+
+		"prefers other nodes":  {spec: prefersSpare, nodes: "general spare* gpu", kind: review.NotGoverned},
+		"opt-out of the owner": {change: optOut, nodes: anywhere, kind: review.NotGoverned},
+		"opt-out of the Pod": {
+			change: func(c *defaultCase) { c.req.Pod.Metadata.Annotations = classAnnotation("") },
+			nodes:  anywhere, kind: review.NotGoverned,
+		},
+		"opt-out of the Pod, and a class on the owner": {
+			change: func(c *defaultCase) {
+				c.req.Pod.Metadata.Annotations = classAnnotation("")
+				c.deployment.Annotations = classAnnotation("spare")
+			},
+			nodes: "spare", class: "spare", kind: review.Allowed,
+		},
+		"opt-out, and a default of the namespace": {
+			change: func(c *defaultCase) { optOut(c); c.namespace.DefaultClass = "spare" },
+			nodes:  "spare", class: "spare", kind: review.Allowed,
+		},
+		"opt-out, and an allow-list": {
+			change: func(c *defaultCase) { optOut(c); c.allow("general,spare") },
+			nodes:  required, class: "general", kind: review.Allowed,
+		},
 		"injection is off": {change: func(c *defaultCase) { c.namespace.Inject = false }, nodes: anywhere, kind: review.NotGoverned},
 
 		"default of the namespace": {
@@ -188,7 +234,15 @@ func TestDefaultClass_RequiredOrPreferred(t *testing.T) {
 			change: func(c *defaultCase) { c.inTenantRelease("spare"); c.warn() },
 			nodes:  "general spare* gpu", kind: review.Warned,
 		},
-		"needed for a reservation": {spec: claim + gpuKey, nodes: required, class: "general", kind: review.Allowed},
+		"tolerates the reserved taint": {spec: claim + gpuKey, nodes: "general* spare", kind: review.NotGoverned},
+		"needed for a reservation that cannot be excluded": {
+			spec: claim + gpuKey,
+			change: func(c *defaultCase) {
+				c.classes = c.classes.With(classFromJSON(t, "gpu", `{"nodeSelector":{"pool":"gpu"},"exclusive":{"taints":[{"key":"gpu","effect":"NoSchedule"}]},
+					"nodeSelectorTerms":[{"matchExpressions":[{"key":"gpus","operator":"Gt","values":["0"]}]}]}`))
+			},
+			nodes: required, class: "general", kind: review.Allowed,
+		},
 		"its toleration reaches reserved nodes of a plain Pod": {
 			change: func(c *defaultCase) {
 				c.setDefault(t, `{"nodeSelector":{"zone":"a"},"tolerations":[{"key":"gpu","operator":"Exists"}]}`)
@@ -200,7 +254,7 @@ func TestDefaultClass_RequiredOrPreferred(t *testing.T) {
 		},
 
 		"wildcard":               {spec: claim + wildcard, nodes: "general* spare", kind: review.NotGoverned},
-		"wildcard in warn mode":  {spec: claim + wildcard, change: (*defaultCase).warn, nodes: "general* spare", kind: review.NotGoverned},
+		"wildcard in warn mode":  {spec: claim + wildcard, change: (*defaultCase).warn, nodes: preferred, kind: review.Warned},
 		"wildcard and no class":  {spec: wildcard, change: func(c *defaultCase) { c.namespace.NoClusterDefault = true }, nodes: "general spare", kind: review.NotGoverned},
 		"wildcard and that pool": {spec: wildcard + "nodeSelector: {pool: gpu, zone: a}", nodes: "gpu", kind: review.Denied},
 		"wildcard, and the reservation only warns": {
@@ -276,6 +330,38 @@ func TestDefaultClass_PreferenceHasTolerationsAndSoftSpread(t *testing.T) {
 	}
 	if spread := spec.TopologySpreadConstraints[0]; spread.WhenUnsatisfiable != corev1.ScheduleAnyway || spread.MinDomains != nil {
 		t.Errorf("got the constraint %+v, want ScheduleAnyway without minDomains", spread)
+	}
+}
+
+// Karpenter ignores a Pod whose heaviest preference contradicts its requirements.
+func TestInjection_AddsNoPreferenceThatThePodRulesOut(t *testing.T) {
+	const class = `{"nodeSelector":{"pool":"general"},"tolerations":[{"key":"general","operator":"Exists"}],"topologySpread":[{"topologyKey":"zone"}],
+		"preferredNodeSelectorTerms":[{"weight":100,"preference":{"matchExpressions":[{"key":"price","operator":"In","values":["spot"]}]}}]}`
+
+	for name, tt := range map[string]struct {
+		selector    string
+		isNamed     bool
+		preferences int
+		isSpread    bool
+	}{
+		"rules out nothing":                         {selector: "{disk: ssd}", preferences: 2, isSpread: true},
+		"rules out the default":                     {selector: "{pool: spare}"},
+		"rules out a preference of the default":     {selector: "{price: full}", preferences: 1, isSpread: true},
+		"rules out the preference of a named class": {selector: "{price: full}", isNamed: true, isSpread: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newDefaultCase(t)
+			c.setDefault(t, class)
+			c.req.Pod.Spec.NodeSelector = fromYAML[map[string]string](t, tt.selector)
+			if tt.isNamed {
+				c.deployment.Annotations = classAnnotation("general")
+			}
+
+			got := c.reviewer().Mutate(t.Context(), c.req, nil).Injection
+			if len(got.Preferred) != tt.preferences || len(got.Tolerations) != 1 || (len(got.TopologySpread) > 0) != tt.isSpread {
+				t.Errorf("got %+v, want the toleration, %d preferences, and spread: %t", got, tt.preferences, tt.isSpread)
+			}
+		})
 	}
 }
 

@@ -75,7 +75,7 @@ func (r *Request) as(kind gather.Kind) *gather.Request {
 	}
 }
 
-// Devices returns the extended resources that a Pod in JSON requests, for Request.Devices.
+// Devices returns the extended resources and huge pages that a Pod in JSON requests, for Request.Devices.
 func Devices(pod []byte) []string { return fixbuilder.Devices(pod) }
 
 // ErrNoTemplate is returned for a kind that has no Pod template.

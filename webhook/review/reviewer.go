@@ -39,7 +39,7 @@ type Options struct {
 	// NoPodDelivery is set if the installation rejects "delivery: pod", so that no fix recommends it.
 	NoPodDelivery bool
 	// ReservedNodes is the mode of the chart value reservedNodes, or "" if that is off. With Deny, injection keeps
-	// a Pod with a wildcard toleration off reserved nodes in warn and audit mode too.
+	// a Pod off reserved nodes in warn and audit mode too.
 	ReservedNodes Mode
 	// OlderReplicas, if set, reports whether a server of release 0.6.0 may validate the Pods that this one mutates.
 	// Pods in deny mode then get the defaults that such a server requires.
@@ -71,7 +71,8 @@ type Options struct {
 	Namespaces func(context.Context) ([]string, error)
 	// BoundVolumes returns the volumes that claims are bound to. It is called before a DoNotSchedule
 	// spread constraint is injected into a Pod with claims of its own. A volume or an error makes the
-	// constraint ScheduleAnyway. If it is nil, no claim is bound.
+	// constraint ScheduleAnyway. It is also called for a Pod that is kept off reserved nodes, to warn if its
+	// volumes are there. If it is nil, no claim is bound.
 	BoundVolumes func(ctx context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error)
 	policy.Binary
 	// State is used for required binary affinity and for previews. NotAsked turns both off.

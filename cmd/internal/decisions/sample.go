@@ -86,9 +86,16 @@ func NewSample(stored *review.Pod) (*Sample, Reason) {
 	// Only the spread constraints that the author wrote can tie the Pod to a domain, so leave out the injected ones.
 	written := stored.Spec
 	written.TopologySpreadConstraints = pod.Spec.TopologySpreadConstraints
+	hasTie := len(written.Claims)+len(written.ResourceClaims) > 0 || written.DomainTie() != ""
+
+	// The policies compare neither the scheduler nor the presence of an empty class annotation. Treat both like a tie,
+	// so that the decision does not require the cluster's default.
+	class, isAnnotated := meta.Annotations[policy.ClassAnnotation]
+	mayLeaveDefault := class == "" && (isAnnotated || written.HasOtherScheduler())
+
 	s := &Sample{
 		Owner:     meta.OwnerReferences[0].UID,
-		MayBeTied: len(written.Claims)+len(written.ResourceClaims) > 0 || written.DomainTie() != "",
+		MayBeTied: hasTie || mayLeaveDefault,
 		input:     inputOf(meta, pod),
 		labels:    map[string]string{},
 		injected:  record != nil,

@@ -1,4 +1,4 @@
-// Package defaults_test checks that no Pod is worse off than under release 0.6.0, whose defaults were stricter.
+// Package defaults_test checks that no Pod is worse off than under release 0.7.0, whose defaults were stricter.
 //
 // It admits a grid of Pods with package review, and compares the nodes on which each could run with a recording
 // of that release. A recording has a line for each namespace, and in it a cell for each of gridPods. A cell holds
@@ -22,6 +22,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
@@ -32,12 +33,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-var record = flag.Bool("record", false, "write the recording; use it in a checkout of release 0.6.0, without Options.ReservedNodes")
+var record = flag.Bool("record", false, "write the recording; use it in a checkout of release 0.7.0")
 
-const recording = "testdata/0.6.0.txt"
+const recording = "testdata/0.7.0.txt"
 
 func TestUpgrade_NoPodIsWorseOff(t *testing.T) {
-	pods, rows := gridPods(t), gridRows(t)
+	pods := gridPods(t)
+	rows := slices.Concat(gridRows(t, onePool), gridRows(t, sharedTaint), gridRows(t, unexcludable))
 	if *record {
 		writeRecording(t, rows, pods)
 		return
@@ -63,7 +65,7 @@ func TestUpgrade_NoPodIsWorseOff(t *testing.T) {
 
 	t.Logf("compared %d Pods, of which %d could not run before and can now", len(rows)*len(pods), repaired)
 	if repaired == 0 {
-		t.Error("no Pod can run that could not before, so the recording is not that of release 0.6.0")
+		t.Error("no Pod can run that could not before, so the recording is not that of release 0.7.0")
 	}
 }
 
@@ -104,7 +106,7 @@ type gridRow struct {
 	nodes           []*corev1.Node
 }
 
-func gridRows(t *testing.T) (rows []*gridRow) {
+func gridRows(t *testing.T, cluster string) (rows []*gridRow) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/classes.yaml")
 	objects.Must(t, err)
@@ -116,14 +118,17 @@ func gridRows(t *testing.T) (rows []*gridRow) {
 			if class.Name == defaultClass {
 				class.Annotations = map[string]string{policy.IsDefaultClassAnnotation: "true"}
 			}
+			if class.Name == "gpu" && cluster == unexcludable {
+				objects.Must(t, yaml.UnmarshalStrict([]byte(`nodeSelectorTerms: [{matchExpressions: [{key: gpus, operator: Gt, values: ["0"]}]}]`), &class.Spec))
+			}
 			policies = policies.With(&class)
 		}
 
 		// reservedNodes makes no difference in deny mode.
 		for _, modes := range [][2]policy.Mode{{policy.Deny, ""}, {policy.Warn, ""}, {policy.Warn, policy.Deny}} {
 			for _, kind := range gridNamespaces {
-				row := &gridRow{gridNamespace: kind, mode: modes[0], reservedNodes: modes[1], nodes: gridNodes()}
-				row.setUp(policies, defaultClass)
+				row := &gridRow{gridNamespace: kind, mode: modes[0], reservedNodes: modes[1], nodes: gridNodes(cluster)}
+				row.setUp(policies, cluster, defaultClass)
 				rows = append(rows, row)
 			}
 		}
@@ -131,8 +136,8 @@ func gridRows(t *testing.T) (rows []*gridRow) {
 	return rows
 }
 
-func (r *gridRow) setUp(policies *policy.Snapshot, defaultClass string) {
-	r.name = defaultClass + "/" + string(r.mode) + "/" + r.kind
+func (r *gridRow) setUp(policies *policy.Snapshot, cluster, defaultClass string) {
+	r.name = cluster + "/" + defaultClass + "/" + string(r.mode) + "/" + r.kind
 	if r.reservedNodes != "" {
 		r.name += "/reservedNodes"
 	}
@@ -200,10 +205,10 @@ func (r *gridRow) nodesOf(t *testing.T, p gridPod) string {
 // admit returns the Pod as it would be stored, or nil if it is denied. node is set for the Pod of a DaemonSet.
 func (r *gridRow) admit(t *testing.T, p gridPod, node string) *corev1.PodSpec {
 	t.Helper()
-	sent := &corev1.Pod{Spec: *p.spec.DeepCopy()}
+	sent := &corev1.Pod{ObjectMeta: *p.metadata.DeepCopy(), Spec: *p.spec.DeepCopy()}
 	sent.Name = "p"
 	if r.tenant {
-		sent.Labels = map[string]string{lineage.LabelFluxName: "app"}
+		metav1.SetMetaDataLabel(&sent.ObjectMeta, lineage.LabelFluxName, "app")
 	}
 	if p.daemonSet {
 		owner := &metav1.ObjectMeta{Name: "agent", UID: "agent"}
@@ -215,9 +220,7 @@ func (r *gridRow) admit(t *testing.T, p gridPod, node string) *corev1.PodSpec {
 	text, err := json.Marshal(sent)
 	objects.Must(t, err)
 	objects.Must(t, json.Unmarshal(text, &req.Pod))
-	if needsDevice(p.spec) {
-		req.Devices = func() []string { return []string{device} }
-	}
+	req.Devices = func() []string { return review.Devices(text) }
 
 	options := review.Options{State: review.NotAsked{}, Nodes: func() []*corev1.Node { return r.nodes }}
 	options.ReservedNodes = r.reservedNodes
@@ -242,17 +245,16 @@ func (r *gridRow) admit(t *testing.T, p gridPod, node string) *corev1.PodSpec {
 
 func (p gridPod) isNodeAgent() bool { return p.daemonSet && affinityclass.IsHostPod(p.spec) }
 
-func needsDevice(spec *corev1.PodSpec) bool {
-	_, requested := spec.Containers[0].Resources.Limits[device]
-	return requested
-}
-
-// canRun applies the scheduler's filters for labels, taints and the grid's device.
+// canRun applies the scheduler's filters for labels, taints, devices and huge pages.
 func canRun(spec *corev1.PodSpec, node *corev1.Node) bool {
 	matches, _ := nodeaffinity.GetRequiredNodeAffinity(&corev1.Pod{Spec: *spec}).Match(node)
 	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, spec.Tolerations, nil, false)
-	_, hasDevice := node.Status.Allocatable[device]
-	return matches && !untolerated && (hasDevice || !needsDevice(spec))
+	for name := range spec.Containers[0].Resources.Limits {
+		if _, found := node.Status.Allocatable[name]; !found {
+			return false
+		}
+	}
+	return matches && !untolerated
 }
 
 // findRegression compares two cells, and returns "" if the second is acceptable.

@@ -2,10 +2,12 @@ package parity_test
 
 import (
 	"encoding/json"
+	"strings"
 	"sync/atomic"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -26,7 +28,9 @@ func (s *server) replayRecording(t *testing.T) func(*review.Recording) {
 			t.Fatal(err)
 		}
 		verdict := line.Review.Replay(t.Context(), line.Basis.Policy.Snapshot(), line.Basis.Options())
-		if diff := cmp.Diff(rec.Answer, verdict.Answer()); diff != "" {
+		// A recording does not list the cluster's nodes, so a replay cannot repeat a warning about them.
+		aboutNodes := cmpopts.IgnoreSliceElements(func(warning string) bool { return strings.Contains(warning, "no other node suits it") })
+		if diff := cmp.Diff(rec.Answer, verdict.Answer(), aboutNodes); diff != "" {
 			t.Errorf("replay differs (-recorded +replayed):\n%s%s", diff, text)
 		}
 		replayed.Add(1)

@@ -12,6 +12,7 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
 	admissionv1 "k8s.io/api/admission/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -65,6 +66,7 @@ func newServer(t *testing.T, w *scenario) *server {
 		Record: s.replayRecording(t),
 		Reviewer: review.New(review.RecordReads(func(namespace string) review.Reads { return reads.Begin(namespace) }), policies, review.Options{
 			Deployers: policies,
+			Nodes:     func() []*corev1.Node { return s.state.Placement().NodeObjects() },
 			Releases:  s.state.Releases(), State: state.Neighbours{Fixed: state.Fixed{State: s.state}}, Values: valuesFrom{live}, Binary: s.state.Options().Binary,
 		}),
 		Recorder: discardRecorder{}, Metrics: webhook.NewMetrics(prometheus.NewRegistry()), Limits: webhook.DefaultLimits(), Log: logr.Discard(),

@@ -35,6 +35,7 @@ type Spec struct {
 
 	TopologySpreadConstraints []corev1.TopologySpreadConstraint `json:"topologySpreadConstraints,omitempty"`
 	RuntimeClassName          string                            `json:"runtimeClassName,omitempty"`
+	SchedulerName             string                            `json:"schedulerName,omitempty"`
 	ResourceClaims            []ResourceClaim                   `json:"resourceClaims,omitempty"`
 	SchedulingGroup           *corev1.PodSchedulingGroup        `json:"schedulingGroup,omitempty"`
 	// Host is set for a Pod with hostNetwork. Outside an admission request, it is also set for a Pod with a

@@ -46,10 +46,18 @@ func (s *Spec) DomainTie() string {
 	return ""
 }
 
+// HasOtherScheduler reports whether the Pod names a scheduler other than kube-scheduler. That scheduler may have nodes
+// of its own, as the one for AWS Fargate does.
+func (s *Spec) HasOtherScheduler() bool {
+	const gkeScheduler = "gke.io/optimize-utilization-scheduler" // GKE can give this name to every Pod
+	return !slices.Contains([]string{"", corev1.DefaultSchedulerName, gkeScheduler}, s.SchedulerName)
+}
+
 // SetTies copies from a core PodSpec the fields that may tie a Pod to some nodes: Claims, ResourceClaims,
-// SchedulingGroup and Host. Host is set for a Pod with hostNetwork or a hostPath volume.
+// SchedulerName, SchedulingGroup and Host. Host is set for a Pod with hostNetwork or a hostPath volume.
 func SetTies(spec *Spec, from *corev1.PodSpec) {
 	spec.Claims = claimsOf(from.Volumes)
+	spec.SchedulerName = from.SchedulerName
 	spec.SchedulingGroup = from.SchedulingGroup
 	spec.Host = affinityclass.IsHostPod(from)
 

@@ -15,23 +15,25 @@ import (
 // maxDevices limits the work that the author of a Pod can cause.
 const maxDevices = 8
 
-// mayLimitDevice matches resource limits that contain a slash, as the name of every extended resource does.
-var mayLimitDevice = regexp.MustCompile(`"limits"\s*:\s*\{[^}]*/`)
+// mayLimitDevice matches resource limits that have huge pages or a slash. The name of every extended resource has a slash.
+var mayLimitDevice = regexp.MustCompile(`"limits"\s*:\s*\{[^}]*(/|"hugepages-)`)
 
 // MayHaveDevices is true for all JSON that contains a Pod with a device. Most Pods then need not be decoded.
 func MayHaveDevices(text []byte) bool { return mayLimitDevice.Match(text) }
 
-// Devices returns the sorted names of the extended resources, such as nvidia.com/gpu, that a Pod or Pod
-// template in JSON requests. Kubernetes requires a limit for each. No verdict depends on them, so a Pod that
-// cannot be decoded has none.
+// Devices returns the sorted names of the resources that a Pod or Pod template in JSON requests, and that only some
+// nodes have: huge pages, and extended resources such as nvidia.com/gpu. Kubernetes requires a limit for each. No
+// verdict depends on them, so a Pod that cannot be decoded has none.
 func Devices(pod []byte) (names []string) {
+	type resources struct {
+		Limits map[string]jsontext.Value `json:"limits"`
+	}
 	type container struct {
-		Resources struct {
-			Limits map[string]jsontext.Value `json:"limits"`
-		} `json:"resources"`
+		Resources resources `json:"resources"`
 	}
 	var decoded struct {
 		Spec struct {
+			Resources      resources   `json:"resources"`
 			Containers     []container `json:"containers"`
 			InitContainers []container `json:"initContainers"`
 		} `json:"spec"`
@@ -41,11 +43,12 @@ func Devices(pod []byte) (names []string) {
 		return nil
 	}
 
-	for _, c := range slices.Concat(decoded.Spec.Containers, decoded.Spec.InitContainers) {
+	wholePod := []container{{decoded.Spec.Resources}}
+	for _, c := range slices.Concat(wholePod, decoded.Spec.Containers, decoded.Spec.InitContainers) {
 		for name, amount := range c.Resources.Limits {
-			isExtended := strings.Contains(name, "/")
+			isDevice := strings.Contains(name, "/") || strings.HasPrefix(name, corev1.ResourceHugePagesPrefix)
 			isZero := strings.Trim(string(amount), `"`) == "0" // a quantity is a JSON string or a number
-			if isExtended && !isZero {
+			if isDevice && !isZero {
 				names = append(names, name)
 			}
 		}
@@ -58,6 +61,7 @@ func Devices(pod []byte) (names []string) {
 
 // DevicesOf is like Devices for a decoded Pod.
 func DevicesOf(spec *corev1.PodSpec) []string {
-	text, _ := json.Marshal(corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: spec.Containers, InitContainers: spec.InitContainers}}) // these types always encode
+	reduced := corev1.PodSpec{Resources: spec.Resources, Containers: spec.Containers, InitContainers: spec.InitContainers}
+	text, _ := json.Marshal(corev1.PodTemplateSpec{Spec: reduced}) // these types always encode
 	return Devices(text)
 }

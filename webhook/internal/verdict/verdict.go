@@ -71,7 +71,8 @@ const (
 	// Verdict: Denied. Code: 403.
 	FenceBroken Reason = "FenceBroken"
 
-	// ClassReserved means that the Pod could run on reserved nodes that its namespace may not use. See
+	// ClassReserved means that the Pod could run on reserved nodes that its namespace may not use. It is also the
+	// reason of the Event about an admitted Pod that is kept off those nodes, and that no other node suits. See
 	// docs/guides/classes.md#who-may-use-reserved-nodes.
 	//
 	// Verdict: Denied. Code: 403.
@@ -338,7 +339,7 @@ type Facts struct {
 	// Release is the Pod's release, or nil.
 	Release *lineage.Object
 	// Top is the top-level owner below the first release, where users look when Pods are missing.
-	// Top and Chain are set only if the verdict has a Message.
+	// Top and Chain are set if the verdict has a Message. Top is also set with KeptOff and Weighted.
 	Top   *Owner
 	Chain string
 	// Labels are the Pod's labels as an exemption's podSelector sees them. They are set together
@@ -348,6 +349,10 @@ type Facts struct {
 	Sources map[string]string
 	// DefaultClass is true if the Pod has a default class, because neither it nor its release has another.
 	DefaultClass bool
+	// OptOut is the Pod, workload or owner whose empty class annotation declines the cluster's default, or nil.
+	OptOut *lineage.Object
+	// KeptOff is set if injection keeps an admitted Pod off reserved nodes, and no other current node suits it.
+	KeptOff *KeptOff
 	// Injection is what the mutating webhook would add to a Pod that has not passed it yet, or nil.
 	// InjectionPatch is the same as a patch of the Pod.
 	Injection      *affinityclass.Injection
@@ -466,6 +471,12 @@ type Weighted struct {
 	// identical Pods. For a workload it identifies the generation, which a client may send again after a
 	// conflict. If it is empty, every request is reported.
 	Once string
+}
+
+// KeptOff describes the reservation that leaves an admitted Pod no node.
+type KeptOff struct {
+	Class   string // the class that reserves the nodes which suit the Pod
+	Message string // for an Event; includes the fix
 }
 
 // Outside returns a function that reports whether a node is outside the Pod's class or its tenant's

@@ -13,7 +13,8 @@ import (
 )
 
 // This file decides whether a Pod's volumes may tie it to one place. The mutating webhook asks before it injects
-// a class's topology spread constraint, which such a Pod might be unable to satisfy.
+// a class's topology spread constraint, which such a Pod might be unable to satisfy. The warning about a Pod that only
+// reserved nodes suit needs the volumes too.
 
 // volumeReadTimeout limits the reads of one Pod's claims and volumes.
 const volumeReadTimeout = 700 * time.Millisecond
@@ -23,8 +24,8 @@ const selectedNodeAnnotation = "volume.kubernetes.io/selected-node"
 
 var errVolumeMayBeElsewhere = errors.New("the volume of an unbound claim may not be created where its Pod is scheduled")
 
-// claimReader reads the claims of a Pod that would get a DoNotSchedule spread constraint. The reads from the
-// API server count against the rate limit of the namespace's tenant.
+// claimReader reads the claims of a Pod that would get a DoNotSchedule spread constraint, or that is kept off reserved
+// nodes. The reads from the API server count against the rate limit of the namespace's tenant.
 type claimReader struct {
 	volumes review.Volumes
 	reader  client.Reader                                                           // uncached, because a StatefulSet creates a claim just before its Pod

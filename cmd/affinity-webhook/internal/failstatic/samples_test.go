@@ -126,3 +126,22 @@ func TestSampleSet_InheritedSampleExpiresAndYieldsToAPod(t *testing.T) {
 		t.Errorf("got %v, want only the sample that has a Pod", set.byID)
 	}
 }
+
+// A decision that requires the cluster's default would strand a Pod on Fargate, and ignore an opt-out.
+func TestNewEntry_MarksPodsThatMayLeaveTheDefault(t *testing.T) {
+	const pod = `{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","name":"web","uid":"web"}],"annotations":{%s}},"spec":{"schedulerName":%q}}`
+	for _, tt := range []struct {
+		annotations, scheduler string
+		want                   bool
+	}{
+		{"", "default-scheduler", false},
+		{"", "fargate-scheduler", true},
+		{`"affinity.cozystack.io/class":""`, "default-scheduler", true},
+		{`"affinity.cozystack.io/class":"dc1"`, "fargate-scheduler", false},
+	} {
+		e := newEntry(fmt.Appendf(nil, pod, tt.annotations, tt.scheduler), time.Now())
+		if e.MayBeTied != tt.want {
+			t.Errorf("%+v: got MayBeTied=%t", tt, e.MayBeTied)
+		}
+	}
+}

@@ -76,9 +76,9 @@ func TestDefaultClass_InEveryNamespace(t *testing.T) {
 		c.createNamespace(t, "free", `annotations: {affinity.cozystack.io/default-class: ""}`)
 		c.expect(t, 0, "^pool=<>", pod("free", "p", ""), selector)
 		for _, command := range []string{dryRun, "affinityctl why -f -", c.checkCommand(t, "--platform-all=warn --platform-inject")} {
-			c.expect(t, 0, "", pod("system", "p", toleratesAll), command) // the default keeps it off the reserved node
-			c.expect(t, 0, "", pod("free", "p", toleratesAll), command)   // an exclusion does
-			c.expect(t, 1, "reserved for other", pod("free", "p", toleratesGPU), command)
+			c.expect(t, 0, "", pod("system", "p", toleratesAll), command) // an exclusion keeps it off the reserved node
+			c.expect(t, 0, "", pod("free", "p", toleratesGPU), command)
+			c.expect(t, 1, "reserved for other", pod("free", "p", toleratesGPU+"nodeSelector: {pool: gpu}"), command)
 		}
 	})
 	t.Run("the default does not take a Pod from what it asks for", func(t *testing.T) {
@@ -93,10 +93,12 @@ func TestDefaultClass_InEveryNamespace(t *testing.T) {
 		c.await(t, 0, "^No problems found[.;]", "", "affinityctl status -n asking")
 		c.expect(t, 0, "a preference for the nodes of the default class general", "", "affinityctl why -n asking deployment/ledger")
 	})
+	t.Run("an owner's opt-out and queue reach its Pods", c.checkOwnerMetadata)
+	t.Run("a Pod that only reserved nodes suit", c.checkKeptOff)
 	t.Run("a required default that leaves no node gets a warning", func(t *testing.T) {
 		c.createNamespace(t, "own", "annotations: {affinity.cozystack.io/default-class: general}")
 		c.await(t, 0, `Warning: .*no node of default class "general" matches`, workload("Deployment", "own", "web", "nodeSelector: {kubernetes.io/hostname: spare}"), dryRun)
-		c.expect(t, 0, `Warning: .*default class "general" has nvidia.com/gpu`, withDevice(workload("Deployment", "system", "render", toleratesGPU)), dryRun)
+		c.expect(t, 0, `Warning: .*default class "general" has nvidia.com/gpu`, withDevice(workload("Deployment", "own", "render", toleratesGPU)), dryRun)
 		c.expect(t, 0, "Warning: .*rollouts will stall", workload("DaemonSet", "own", "tolerant", toleratesAll), dryRun)
 	})
 	t.Run("an injected Pod that tolerates everything stays valid", func(t *testing.T) {
@@ -172,4 +174,23 @@ func TestDefaultClass_InDenyModeWithFailStatic(t *testing.T) {
 	const owned = "p, ownerReferences: [{apiVersion: apps/v1, kind: DaemonSet, name: agent, uid: any}]"
 	c.expect(t, 1, "did not answer", pod("system", owned, toleratesAll+hostPath), dryRun)
 	c.expect(t, 1, "did not answer", pod("fenced", owned, toleratesAll+hostPath), dryRun+" --as=system:serviceaccount:kube-system:daemon-set-controller")
+}
+
+// checkOwnerMetadata checks the keys that the server must keep when it caches an owner.
+func (c cluster) checkOwnerMetadata(t *testing.T) {
+	const (
+		optOut = `{apiVersion: apps/v1, kind: Deployment, metadata: {namespace: owners, name: free, annotations: {affinity.cozystack.io/class: ""}},
+spec: {selector: {matchLabels: {app: free}}, template: {metadata: {labels: {app: free}}, spec: {containers: [{name: c, image: i}]}}}}`
+		queued = `{apiVersion: batch/v1, kind: Job, metadata: {namespace: owners, name: queued, labels: {kueue.x-k8s.io/queue-name: batch}},
+spec: {template: {metadata: {labels: {app: queued}}, spec: {restartPolicy: Never, containers: [{name: c, image: i}]}}}}`
+		placement = "kubectl get pods -n owners -o jsonpath={.items[0].kind}<{.items[0].spec.nodeSelector}><{.items[0].spec.affinity}> -l app="
+	)
+	c.createNamespace(t, "owners", "")
+
+	c.expect(t, 0, "^deployment.apps/free created$", optOut, create)
+	c.await(t, 0, "^Pod<><>$", "", placement+"free")
+
+	c.expect(t, 0, "^<>$", queued, create+" -o jsonpath=<{.spec.template.spec.nodeSelector}>")
+	c.await(t, 0, "^Pod<><.*preferredDuringScheduling.*general", "", placement+"queued")
+	c.expect(t, 0, "deleted", "", "kubectl delete -n owners deployment/free job/queued")
 }

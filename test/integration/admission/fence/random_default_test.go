@@ -14,8 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
-// With the recommended installation, a Pod may only prefer the cluster's default, and a wildcard toleration gets
-// an exclusion instead of a denial. Neither may take a Pod out of a fence or onto the reserved node.
+// With the recommended installation, a Pod may only prefer the cluster's default or opt out of it, and a toleration gets
+// an exclusion instead of a denial. None of these may take a Pod out of a fence or onto the reserved node.
 func TestClusterDefault_HoldsAgainstRandomPrograms(t *testing.T) {
 	sharedPlane, sharedEnv := cp, env
 	t.Cleanup(func() { cp, env = sharedPlane, sharedEnv })
@@ -35,6 +35,11 @@ func TestClusterDefault_HoldsAgainstRandomPrograms(t *testing.T) {
 	tolerant.Spec.Tolerations = []v1alpha1.Toleration{{Key: gpu, Operator: corev1.TolerationOpExists}}
 	objects.Must(t, env.Client.Create(t.Context(), tolerant))
 
+	// This class has an open pool with the taint of the reserved node. Its selector does not rule that node out.
+	open := objects.Class(openGPU, map[string]string{"pool": openGPU})
+	open.Spec.Tolerations = tolerant.Spec.Tolerations
+	objects.Must(t, env.Client.Create(t.Context(), open))
+
 	// dc1 has the reserved node.
 	for _, class := range []string{"dc1", "tolerant"} {
 		t.Run(class, func(t *testing.T) {
@@ -43,9 +48,10 @@ func TestClusterDefault_HoldsAgainstRandomPrograms(t *testing.T) {
 
 			monitor.mu.Lock()
 			defer monitor.mu.Unlock()
-			t.Logf("%d Pod versions prefer the default, and %d exclude the reserved node", monitor.preferring, monitor.excluding)
-			if monitor.preferring == 0 || monitor.excluding == 0 {
-				t.Error("the programs must produce both kinds of Pod, or they prove nothing")
+			counts := []int{monitor.preferring, monitor.excluding, monitor.optingOut, monitor.sharingTaint}
+			t.Logf("Pod versions that prefer the default, exclude the reserved node, opt out, and reach the open pool: %v", counts)
+			if slices.Contains(counts, 0) {
+				t.Error("the programs must produce each kind of Pod, or they prove nothing")
 			}
 		})
 	}
@@ -102,4 +108,20 @@ func hasInjectedExclusion(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(required.NodeSelectorTerms, func(term corev1.NodeSelectorTerm) bool {
 		return len(term.MatchFields) == 0 && slices.ContainsFunc(term.MatchExpressions, excludes)
 	})
+}
+
+const openGPU = "open-gpu"
+
+// reachesOpenPool reports whether a Pod that tolerates the reserved taint by its key was kept off the reserved node,
+// and can still use an open node with that taint.
+func reachesOpenPool(pod *corev1.Pod) bool {
+	open := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: openGPU, Labels: map[string]string{zone: "dc1", "pool": openGPU}}}
+	namesTaint := func(t corev1.Toleration) bool { return t.Key == gpu && t.Value != "false" }
+	return hasInjectedExclusion(pod) && slices.ContainsFunc(pod.Spec.Tolerations, namesTaint) && canRunOn(pod, open)
+}
+
+// optsOut reports whether a Pod has an empty class annotation, and neither requires nor prefers a class.
+func optsOut(pod *corev1.Pod) bool {
+	class, isAnnotated := pod.Annotations[policy.ClassAnnotation]
+	return isAnnotated && class == "" && pod.Labels[policy.ClassLabel] == "" && !hasInjectedPreference(pod)
 }

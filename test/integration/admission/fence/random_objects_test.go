@@ -85,7 +85,8 @@ func drawLabels(rng *rand.Rand) any {
 
 func drawAnnotations(rng *rand.Rand) any {
 	return pick[any](rng, nil, nil, object{"kubernetes.io/config.mirror": "x"}, object{"affinity.cozystack.io/class": "dc3"},
-		object{"affinity.cozystack.io/class": pick(rng, "dc1", "dc2", "lenient", gpu, gpu, farGPU, "dc1,dc3", "")},
+		object{"affinity.cozystack.io/class": pick(rng, "dc1", "dc2", "lenient", gpu, gpu, farGPU, "dc1,dc3")},
+		object{"affinity.cozystack.io/class": ""}, object{"affinity.cozystack.io/class": openGPU},
 		object{"affinity.cozystack.io/class": pick(rng, "dc1", "dc3", gpu), "affinity.cozystack.io/delivery": "pod"},
 		object{"affinity.cozystack.io/injected": drawRecord(rng)}, object{"affinity.cozystack.io/injected": drawRecord(rng)},
 		object{"affinity.cozystack.io/allowed-classes": "dc3,gpu", "affinity.cozystack.io/default-class": "dc3"},

@@ -47,7 +47,9 @@ type podMonitor struct {
 	// preferring and excluding count the versions to which the server has added a preference for the default class,
 	// or an exclusion of the reserved node.
 	preferring, excluding int
-	watchErr              error // set if the watch may have missed a Pod
+	// optingOut and sharingTaint count the versions for which optsOut and reachesOpenPool are true.
+	optingOut, sharingTaint int
+	watchErr                error // set if the watch may have missed a Pod
 }
 
 func (g *podMonitor) observe(pod *corev1.Pod) {
@@ -62,6 +64,12 @@ func (g *podMonitor) observe(pod *corev1.Pod) {
 	}
 	if hasInjectedExclusion(pod) {
 		g.excluding++
+	}
+	if optsOut(pod) {
+		g.optingOut++
+	}
+	if reachesOpenPool(pod) {
+		g.sharingTaint++
 	}
 	if canRunOnReserved(pod) && g.intruded[pod.Namespace] == "" {
 		g.intruded[pod.Namespace] = pod.Name + " could run on the reserved node"

@@ -25,6 +25,11 @@ items:
   - metadata: {name: spare}
     spec:
       nodeSelector: {pool: spare}
+  # Its selector does not prove that it avoids the reserved node.
+  - metadata: {name: open-gpu}
+    spec:
+      nodeSelector: {zone: b}
+      tolerations: [{key: gpu, operator: Exists, effect: NoSchedule}]
   - metadata: {name: gpu}
     spec:
       nodeSelector: {pool: gpu}

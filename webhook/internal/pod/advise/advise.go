@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
@@ -25,9 +26,10 @@ import (
 // They build a verdict from some or all of these steps, in this order:
 //
 //  1. explainFinding writes the message about the placement rules.
-//  2. addNotices adds the warnings that do not depend on the decision, such as one about a misspelled key.
-//  3. explainRequirement adds a warning or a denial for required binary affinity that is not met.
-//  4. explainRuntimeClass revises the result for a RuntimeClass that could not be applied.
+//  2. explainExclusion adds a warning if only reserved nodes suit the Pod.
+//  3. addNotices adds the warnings that do not depend on the decision, such as one about a misspelled key.
+//  4. explainRequirement adds a warning or a denial for required binary affinity that is not met.
+//  5. explainRuntimeClass revises the result for a RuntimeClass that could not be applied.
 //
 // A finding is what the rules say about a Pod. A waiver is the reason why the Pod is admitted despite its finding,
 // such as an exemption or warn mode.
@@ -48,6 +50,8 @@ type writer struct {
 	decision decide.Decision // a copy
 	// classes are the classes that the verdict names.
 	classes []string
+	// keptOff is the reserved class whose exclusion leaves an admitted Pod no node, or nil.
+	keptOff *affinityclass.Class
 }
 
 func newWriter(o *Outcome) *writer {
@@ -62,6 +66,11 @@ func newWriter(o *Outcome) *writer {
 			return errors.Is(err, policy.ErrClassNotFound)
 		})
 	}
+
+	// A Pod that names a reserved class is already told to ask for the grant.
+	if o.Decision.Admits() && o.Decision.Finding.Reason != verdict.ClassReserved {
+		w.keptOff = NeededReservation(o.Pod)
+	}
 	return w
 }
 
@@ -75,6 +84,7 @@ func OnPod(o *Outcome, earlier []string) verdict.Verdict {
 	case verdict.MirrorPod, verdict.BinaryMalformed, verdict.BinaryLost:
 		// The review ended before the policy was read, so there are no notices and no unmet requirement to add.
 	default:
+		v = w.explainExclusion(v)
 		v = w.addNotices(v, earlier)
 		v = w.explainRequirement(v)
 	}
@@ -100,6 +110,7 @@ func OnTemplate(o *Outcome, firstOfGroup []string, injectionOff bool) verdict.Ve
 		v = verdict.PrependWarning(v, fmt.Sprintf("%s: %s; %s", title(w.Description), firstOfGroupProblem(firstOfGroup), firstOfGroupAdvice))
 	}
 
+	v = w.explainExclusion(v)
 	v = w.addNotices(v, nil)
 	return w.explainRuntimeClass(v)
 }
@@ -129,9 +140,9 @@ func (w *writer) explainFinding() verdict.Verdict {
 	// A Pod that violates no rule, or that an exemption covers, gets no message.
 	switch {
 	case finding.Reason == verdict.ContractKept: // the Pod satisfies its classes
-		// It may still be unschedulable. A missing toleration is the more specific cause, so it takes precedence.
+		// It may still be unschedulable. A missing toleration or a reservation is the more specific cause.
 		warnings := missingTolerationWarnings(w.Description)
-		if warnings == nil {
+		if warnings == nil && w.keptOff == nil {
 			warnings = noNodeWarnings(w.Description)
 		}
 		return verdict.Verdict{Facts: w.facts(), Warnings: warnings}

@@ -145,7 +145,8 @@ func (a *adviser) explainContradiction() (string, []fix.Fix) {
 func (a *adviser) explainIntrusion(intrusion affinityclass.Violation) (string, []fix.Fix) {
 	grant := a.grant(intrusion.Class)
 	nodes := reservedNodes(intrusion.Class)
-	edit := a.planEdit(a.Compiled, a.getsClassesByInjection())
+	// Injection has not kept this Pod off those nodes, so the edit must not rely on an exclusion.
+	edit := planEdit(a.written, editTarget{classes: a.Compiled}, a.Reserved, a.getsClassesByInjection())
 	runtimeClass := a.runtimeClassBehind(edit)
 
 	switch {

@@ -30,7 +30,8 @@ const (
 
 // podEdit is a change to a Pod's scheduling fields. Its methods copy the maps and slices that they change.
 type podEdit struct {
-	before, after decoded.Pod
+	before, after  decoded.Pod
+	getsExclusions bool // as in editTarget
 
 	removedPairs    map[string]string                // nodeSelector entries that conflict with a class
 	removedAffinity []corev1.NodeSelectorRequirement // required node affinity that conflicts with a class
@@ -47,6 +48,8 @@ type podEdit struct {
 type editTarget struct {
 	classes []*affinityclass.Class
 	nodes   func() []*corev1.Node // those of the classes; nil if they are not considered
+	// getsExclusions is set if injection will keep the edited Pod off reserved nodes, so it can keep its tolerations.
+	getsExclusions bool
 }
 
 // isRuledOutBy reports whether constraints contradict a class, or match none of the nodes.
@@ -72,7 +75,7 @@ func (t editTarget) lacksNodeFor(constraints affinityclass.Constraints) bool {
 // For example, a Pod with the nodeSelector {zone: a, disk: ssd} must get a class that selects zone=b. The edit
 // removes zone=a and keeps disk=ssd. It also adds zone=b, unless injection is assumed to do that.
 func planEdit(pod decoded.Pod, target editTarget, reserved []*affinityclass.Class, assumeInjection bool) *podEdit {
-	e := &podEdit{before: pod, after: pod}
+	e := &podEdit{before: pod, after: pod, getsExclusions: target.getsExclusions}
 	injection, err := affinityclass.Inject(decoded.Core(&e.after), target.classes...)
 
 	// Remove more and more of the Pod's own constraints, until the classes can be added. Only a contradiction starts
@@ -156,6 +159,9 @@ func (e *podEdit) avoid(reserved []*affinityclass.Class, injection *affinityclas
 		if selectsOnlyClass {
 			e.blockedBy = class
 			return
+		}
+		if e.getsExclusions && class.Exclusions() != nil {
+			continue
 		}
 
 		// Remove the author's tolerations that name a taint of the class, if that is enough.
@@ -255,7 +261,7 @@ func (e *podEdit) conflict() string {
 // a.unpinned, which lacks the name of a node that the Pod may not use. It then replaces the edit's starting point
 // with a.written, which still has that name, so that the edit includes the removal of the name.
 func (a *adviser) planEdit(classes []*affinityclass.Class, assumeInjection bool) *podEdit {
-	e := planEdit(a.unpinned, editTarget{classes: classes}, a.Reserved, assumeInjection)
+	e := planEdit(a.unpinned, a.targetFor(classes, assumeInjection), a.Reserved, assumeInjection)
 	e.before = a.written
 	return e
 }
@@ -264,7 +270,7 @@ func (a *adviser) planEdit(classes []*affinityclass.Class, assumeInjection bool)
 // leave the Pod no node in the classes. The current nodes are not considered if a class scales from zero,
 // because an autoscaler may add one that matches.
 func (a *adviser) planEditForNodes(classes []*affinityclass.Class, assumeInjection bool) *podEdit {
-	target := editTarget{classes: classes}
+	target := a.targetFor(classes, assumeInjection)
 	if !slices.ContainsFunc(classes, (*affinityclass.Class).ScalesFromZero) {
 		target.nodes = sync.OnceValue(func() []*corev1.Node { return nodesOf(classes, a.nodes()) })
 	}
@@ -272,6 +278,12 @@ func (a *adviser) planEditForNodes(classes []*affinityclass.Class, assumeInjecti
 	e := planEdit(a.unpinned, target, a.Reserved, assumeInjection)
 	e.before = a.written
 	return e
+}
+
+// targetFor returns the target of an edit that puts the Pod into the classes. The template of a per-node workload gets
+// no exclusions.
+func (a *adviser) targetFor(classes []*affinityclass.Class, assumeInjection bool) editTarget {
+	return editTarget{classes: classes, getsExclusions: assumeInjection && a.EnforcesReservations() && !a.isPerNode()}
 }
 
 // nodesOf returns the nodes that are in all of the classes.

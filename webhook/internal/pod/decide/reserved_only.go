@@ -19,6 +19,11 @@ var usualTaints = []string{
 	corev1.TaintNodeDiskPressure, corev1.TaintNodePIDPressure, corev1.TaintNodeNetworkUnavailable,
 }
 
+// HasCustomToleration reports whether there is a toleration other than those that Kubernetes adds by itself.
+func HasCustomToleration(tolerations []corev1.Toleration) bool {
+	return slices.ContainsFunc(tolerations, func(t corev1.Toleration) bool { return !slices.Contains(usualTaints, t.Key) })
+}
+
 // ReservedNodesOnly decides whether a Pod could reach reserved nodes. tolerations are those of the Pod, or
 // the added ones for a TolerationChange.
 func ReservedNodesOnly(d *gather.Description, tolerations []corev1.Toleration) Decision {
@@ -32,8 +37,7 @@ func checkReservedNodes(d *gather.Description, tolerations []corev1.Toleration) 
 	// The API server sends only the Pods that could get past a taint. Skip the others here too, so that the CLI agrees.
 	authorSetNodeName := isPinned(d) && d.Pod.Spec.NodeName != "" // isPinned is false if the scheduler set it
 	bypassesScheduler := authorSetNodeName && !isUpdate
-	isUnusual := func(t corev1.Toleration) bool { return !slices.Contains(usualTaints, t.Key) }
-	if !bypassesScheduler && !slices.ContainsFunc(tolerations, isUnusual) {
+	if !bypassesScheduler && !HasCustomToleration(tolerations) {
 		return staysOff
 	}
 

@@ -1,8 +1,6 @@
 package inject
 
 import (
-	corev1 "k8s.io/api/core/v1"
-
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
@@ -11,108 +9,69 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
-// This file decides whether a Pod requires its optional default, or only prefers it. An optional default is a default
-// class of the cluster or of a Tenant that validation does not require. The rule reads no nodes and no volumes, so
-// the server, the CLI and replay agree.
+// This file decides how much a Pod gets of its optional default, which is a default class of the cluster or of a Tenant
+// that validation does not require. The rule reads no nodes and no volumes, so the server, the CLI and replay agree.
 
-// outcome is what the allow-list and the reservations mean for a Pod, from the best to the worst. A lower
-// value is better.
+// outcome is what the allowed classes and the reservations mean for a Pod.
 type outcome int
 
 const (
-	admitted outcome = iota
-	reported         // admitted with a warning or an audit annotation
-	denied
-	impossible // the selection cannot be injected
+	admitted       outcome = iota
+	mayUseReserved         // it violates only a reservation that is not enforced
+	mayLeaveFence          // it can leave its allowed classes, which are not enforced
+	denied                 // it would be denied, or the selection cannot be injected
 )
 
-// chooseDefault returns what to inject into a Pod that has an optional default, and no earlier injection. There are
-// four choices: to require the default, to prefer it, to prefer it and exclude reserved nodes, or to leave it out.
-//
-// For example, take the cluster default "general". A Pod without constraints requires it. A Pod with a volume only
-// prefers it, because the volume may be bound to a node outside the class. If that Pod's namespace allows only
-// "general", a preference would get it denied, so it requires the class after all.
+// chooseDefault returns what to inject into a Pod that has an optional default, and no earlier injection. Whatever it
+// chooses, selection.additions then keeps the Pod off reserved nodes, and validation denies the Pod if that fails.
 func chooseDefault(d *gather.Description) selection {
 	class := d.Optional.Class
 	required := selection{classes: []*affinityclass.Class{class}}
-	preferred := selection{preferred: class}
 	isClusterDefault := d.Tenancy.DefaultByCluster
+	choosesItself := prefersNodes(d) || d.OptOut() != nil
 
-	// 1. Require the default if the Pod already selects its nodes. Also require the cluster's default of a Pod that
-	// has no constraints, or that may belong to a release with the same class.
-	alreadySatisfies := len(d.Compiled) > 0 // Compiled lists an optional default only in that case
-	safeToRequire := alreadySatisfies
-	if !safeToRequire && isClusterDefault {
-		safeToRequire = !hasNodeConstraints(d) || releaseMayHave(d, class.Name())
-	}
-	if safeToRequire {
+	// 1. A plain Pod must run in the cluster's default. So must a Pod that selects the default anyway, or whose unknown
+	// owner may be a release with that class.
+	isPlain := !choosesItself && !asksOfNodes(d)
+	selectsDefault := len(d.Compiled) > 0 // Compiled lists an optional default only if the Pod satisfies it
+	if selectsDefault || (isClusterDefault && (isPlain || releaseMayHave(d, class.Name()))) {
 		if _, err := d.Additions(required.classes); err == nil {
 			return required
 		}
 	}
 
-	// 2. Any other Pod prefers it, unless that would violate an allow-list or a reservation.
-	ifPreferred := predict(d, preferred)
-	if ifPreferred == admitted {
-		return preferred
+	// 2. A Pod that says anything about its nodes only prefers the default.
+	loose := selection{optional: class.AsPreference()}
+
+	// 3. A Pod that has made its own choice, or that rules the default out, gets only the tolerations. It needs those
+	// if every node that suits it has the taints of the default.
+	constraints := affinityclass.Ask(d.Pod.Spec.Constraints)
+	if choosesItself || constraints.Avoids(class) {
+		loose = selection{optional: class.AsTolerations()}
 	}
 
-	// 3. Find the best choice that requires nothing, called loose. The default's own tolerations may be what reaches
-	// reserved nodes, and the Pod then does better without the default.
-	ifNothing := predict(d, selection{})
-	loose, ifLoose := preferred, ifPreferred
-	if ifNothing < ifPreferred {
-		loose, ifLoose = selection{}, ifNothing
+	// 4. The default is required after all if only that keeps the Pod inside its allowed classes, or saves it from a
+	// denial. A release may have run for a long time without its Tenant's default, so only a denial justifies moving it.
+	ifLoose := predict(d, loose)
+	if ifLoose == mayLeaveFence && isClusterDefault && predict(d, required) == admitted {
+		return required
 	}
-
-	// 4. Decide whether requiring the default is better.
-	ifRequired := predict(d, required)
-	var needsRequirement bool
-	if isClusterDefault {
-		// The requirement must beat the preference. It wins a tie with leaving the default out, because the Pod may
-		// need the default's tolerations.
-		needsRequirement = ifRequired < ifPreferred && ifRequired <= ifNothing
-	} else {
-		// A release may have run for a long time without its Tenant's default, so only a denial justifies moving it.
-		needsRequirement = ifLoose == denied && ifRequired < denied
-	}
-	if !needsRequirement {
+	if ifLoose != denied {
 		return loose
 	}
 
-	// 5. A preference that also excludes the reserved nodes leaves the Pod more nodes than the requirement, so use it
-	// if both are admitted. That can happen only where the reservation is not enforced. Where it is enforced, the
-	// preference of step 2 already included the exclusions.
-	excluding := selection{preferred: class, alwaysExcludes: true}
-	if ifRequired == admitted && predict(d, excluding) == admitted {
-		return excluding
+	// The default's own tolerations can cause the denial, so injecting nothing may save the Pod too.
+	nothing := selection{}
+	alternatives := []selection{required, nothing}
+	if !isClusterDefault {
+		alternatives = []selection{nothing, required}
 	}
-	return required
-}
-
-// hasNodeConstraints reports whether anything but free CPU and memory may limit the nodes of a Pod. A selector
-// for Linux does not count.
-func hasNodeConstraints(d *gather.Description) bool {
-	spec := &d.Pod.Spec
-	for key, value := range spec.NodeSelector {
-		if key != corev1.LabelOSStable || value != string(corev1.Linux) {
-			return true
+	for _, alternative := range alternatives {
+		if predict(d, alternative) != denied {
+			return alternative
 		}
 	}
-
-	hasNodeAffinity := decoded.Required(&d.Pod) != nil
-	hasClaims := len(spec.Claims)+len(spec.ResourceClaims) > 0
-	// An operator's resource does not show the volumes of its Pods, and most have some.
-	mayHaveClaims := d.Template != nil && d.Template.Fields != nil
-	// Scheduling gates count as a constraint in constraintTie, but a stored Pod may have lost its gates. A record with
-	// preferences and no class shows that the Pod only preferred its default, so assume that it had a constraint.
-	hadConstraint := d.Kind == gather.StoredPod && d.Record != nil && len(d.Record.Classes) == 0 && len(d.Record.Preferred) > 0
-	// constraintTie returns the field that may tie the Pod to a topology domain, or "".
-	if hasNodeAffinity || hasClaims || mayHaveClaims || hadConstraint || constraintTie(d) != "" {
-		return true
-	}
-
-	return d.Devices != nil && len(d.Devices()) > 0
+	return loose
 }
 
 // releaseMayHave reports whether a Pod with an unresolved owner may belong to a release with the class.
@@ -134,7 +93,7 @@ func releaseMayHave(d *gather.Description, class string) bool {
 func predict(d *gather.Description, s selection) outcome {
 	added, err := s.additions(d, nil)
 	if err != nil {
-		return impossible
+		return denied
 	}
 	pod := d.Pod
 	decoded.Edit(&pod, added.Apply)
@@ -151,8 +110,10 @@ func predict(d *gather.Description, s selection) outcome {
 		return denied
 	case reachesReserved && d.EnforcesReservations():
 		return denied
-	case leavesFence, reachesReserved:
-		return reported
+	case leavesFence:
+		return mayLeaveFence
+	case reachesReserved:
+		return mayUseReserved
 	}
 	return admitted
 }

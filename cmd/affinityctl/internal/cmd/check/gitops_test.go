@@ -233,7 +233,8 @@ func TestCheck_CustomResourceSettings(t *testing.T) {
 		"a.org/v1, kind: A, spec: {tolerations: [{key: other, operator: Exists}]}":                                                 0,
 		"monitoring.coreos.com/v1, kind: Prometheus, spec: {}":                                                                     0,
 		"monitoring.coreos.com/v1, kind: Prometheus, spec: {podMetadata: " + missing + "}":                                         1,
-		"monitoring.coreos.com/v1, kind: Prometheus, spec: {tolerations: [{key: gpu, operator: Exists}]}":                          1,
+		"monitoring.coreos.com/v1, kind: Prometheus, spec: {tolerations: [{key: gpu, operator: Exists}]}":                          0,
+		"monitoring.coreos.com/v1, kind: Prometheus, spec: {nodeSelector: {pool: gpu}, tolerations: [{key: gpu}]}":                 1,
 		"elasticsearch.k8s.elastic.co/v1, kind: Elasticsearch, spec: {nodeSets: [{}, {podTemplate: {metadata: " + missing + "}}]}": 1,
 	} {
 		enterRepo(t, repoFiles{"../policy.yaml": policy, "a.yaml": "{metadata: {name: a}, apiVersion: " + object + "}"})

@@ -106,6 +106,9 @@ func (p *presentVerdicts) objectState(d *Denial, object string) State {
 		case isChild && d.Verdict == review.Denied && observed != nil && observed.Reason == d.Reason:
 			d.Advice = s.Workload.Advice()
 			return Current
+		case isStillKeptOff(d, s):
+			d.Advice = s.Workload.Advice()
+			return Current
 		case isSame && hasViolation(s):
 			return StateUnknown // it has another problem, which may hide this one
 		}
@@ -155,6 +158,15 @@ func repeats(d *Denial, s *audit.Standing) bool {
 	// nothing about the server, so it counts only if RefusedOwner names a kind that the server may not read.
 	onlyUserIsForbidden := s.Verdict == review.Unknown && s.Reason == review.OwnerForbidden && s.RefusedOwner() == ""
 	return hasViolation(s) && string(s.Reason) == d.Reason && !onlyUserIsForbidden
+}
+
+// isStillKeptOff reports whether a warning about reserved nodes still applies to an admitted Pod or template. After a
+// grant, it applies until the Pending Pods are replaced.
+func isStillKeptOff(d *Denial, s *audit.Standing) bool {
+	conclusion := s.Workload.Conclusion
+	_, v := s.Review()
+	hasNoNode := v.Facts.KeptOff != nil || (conclusion.Result == audit.ResultPending && conclusion.ByPolicy)
+	return d.Verdict == review.Warned && d.Reason == string(review.ClassReserved) && hasNoNode
 }
 
 // dependsOnCreation reports whether a reason is about the Pod that a controller sent, which its

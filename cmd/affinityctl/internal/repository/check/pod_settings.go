@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -71,9 +72,11 @@ func (c *checker) findDeniedSetting(ctx context.Context, report *Report, item *I
 		if setting.class != "" {
 			request.Pod.Metadata.Annotations = map[string]string{policy.ClassAnnotation: setting.class}
 		}
-		if verdict := c.podVerdict(ctx, report, item, request); !verdict.Admits() {
+		verdict := c.podVerdict(ctx, report, item, request)
+		if !verdict.Admits() {
 			return setting.denied(item, &verdict)
 		}
+		report.noteExclusions(item, &verdict)
 	}
 	return nil
 }
@@ -88,11 +91,24 @@ func (c *checker) findDeniedTolerations(ctx context.Context, report *Report, ite
 
 		request := *role
 		request.Pod.Spec.Tolerations = setting.tolerations
-		if verdict := c.podVerdict(ctx, report, item, &request); !verdict.Admits() {
+		verdict := c.podVerdict(ctx, report, item, &request)
+		if !verdict.Admits() {
 			return setting.denied(item, &verdict)
 		}
+		report.noteExclusions(item, &verdict)
 	}
 	return nil
+}
+
+// noteExclusions names the reserved classes that a Pod with one of the item's settings is kept off. The results of a
+// custom resource do not show them, because they are evaluated without those settings.
+func (r *Report) noteExclusions(item *Item, verdict *review.Verdict) {
+	injection := verdict.Facts.Injection
+	if injection == nil || len(injection.ExcludedClasses) == 0 {
+		return
+	}
+	object := item.document.Object
+	r.addGap(gapKeptOff, fmt.Sprintf("%s %s/%s (class %s)", object.Kind, object.Namespace, object.Name, strings.Join(injection.ExcludedClasses, " and ")))
 }
 
 // isInRole reports whether a role is the innermost one that contains a field.

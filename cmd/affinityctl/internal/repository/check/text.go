@@ -76,7 +76,9 @@ func detailsOf(v *review.Verdict) (details []string) {
 			}
 		}
 		add("nodeSelector "+labels.Set(injection.NodeSelector).String(), len(injection.NodeSelector) > 0)
-		add("required node affinity", injection.NodeAffinity != nil)
+		excluded := strings.Join(injection.ExcludedClasses, " and ")
+		add("required node affinity", injection.NodeAffinity != nil && excluded == "")
+		add("node affinity that avoids the reserved nodes of "+excluded, excluded != "")
 		add("preferred node affinity", len(injection.Preferred) > 0 && injection.PreferredClass == "")
 		add("a preference for the default class "+injection.PreferredClass, injection.PreferredClass != "")
 		add("tolerations", len(injection.Tolerations) > 0)

@@ -34,7 +34,7 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 		cause := describeCause(f.Fact)
 		return Advice{describeSymptom(f.Fact) + ": " + cause.Problem, cause.Fixes}
 	case diagnose.NeedsReserved:
-		problem := fmt.Sprintf("its new Pods would stay Pending: they tolerate every taint, but are kept off the reserved nodes of class %q, and no other node suits them", f.Class.Name())
+		problem := fmt.Sprintf("its new Pods would stay Pending: they are kept off the reserved nodes of class %q, and no other node suits them", f.Class.Name())
 		return newAdvice(problem, classref.Grant(object.Namespace, f.Class.Name()))
 	case diagnose.AwaitsAutoscaler:
 		return newAdvice(describeScaling(f.Fact))
@@ -53,9 +53,11 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 	case diagnose.PendingWithoutClass:
 		return describePendingAnyway(f.Restart.Failure)
 	case diagnose.PendingOlderInjection, diagnose.PendingWithoutTolerations, diagnose.PendingBeforeClass,
-		diagnose.PendingBeforeTolerations, diagnose.PendingNarrowerInjection:
+		diagnose.PendingBeforeTolerations:
 		problem := fmt.Sprintf(staleInjectionFormats[f.Kind], f.Limit)
 		return newAdvice(problem, a.replacePending(targetOf(a.Cluster, it)))
+	case diagnose.PendingNarrowerInjection:
+		return newAdvice("Pending: an earlier injection keeps it off nodes that its replacement may use", a.replacePending(targetOf(a.Cluster, it)))
 	case diagnose.AwaitsVolume:
 		problem := fmt.Sprintf("Pod %s is Pending, and its claim %s has no volume yet", it.Object.Name, f.Claim)
 		return newAdvice(problem, fix.Fix{Kind: fix.Inspect, Actor: fix.User,
@@ -135,7 +137,6 @@ var staleInjectionFormats = map[diagnose.Kind]string{
 	diagnose.PendingWithoutTolerations: "Pending: it lacks the tolerations of %s, which its replacement gets",
 	diagnose.PendingBeforeClass:        "Pending: it was created before %s applied, and its replacement fits",
 	diagnose.PendingBeforeTolerations:  "Pending: it was created before %s got its tolerations",
-	diagnose.PendingNarrowerInjection:  "Pending: it still has the node constraints of an earlier injection, and its replacement fits in %s",
 }
 
 // constraintCauses are the causes for which one Pod is enough to explain a constraint of the whole workload.

@@ -58,11 +58,15 @@ func checkReservedNode(d *Diagnosis, it *admit.Item) {
 // are elsewhere, or the scheduler rejects the Pod.
 func checkAgainstClass(d *Diagnosis, it *admit.Item) {
 	limit := d.LimitOf(it)
+	v := it.Review.Verdict
 	if limit.IsEmpty() {
+		// Even a Pod without a class may have been injected. It keeps its exclusion of reserved nodes after a grant.
+		if it.IsUnschedulable() && v.Admits() && d.Restarts.Of(it).Failure == nil && hasNarrowerInjection(d, it) {
+			d.add(Fact{Kind: PendingNarrowerInjection, Item: it, Observed: true})
+		}
 		return
 	}
 
-	v := it.Review.Verdict
 	isScheduled := it.Node != ""
 	// A Pod that predates its class lacks constraints that its replacement will get. It runs now, but its replacement
 	// needs a node in the class. RequireClassNodes asks for that check for every running Pod.

@@ -69,10 +69,10 @@ func checkRestart(d *Diagnosis, it *admit.Item) {
 	// The policy can be the cause of a failure through the Pod's own class, through other workloads that move
 	// into theirs, or through a reservation.
 	hasClass := !d.LimitOf(it).IsEmpty()
-	if result.Failure != nil && (hasClass || result.Displaced) {
+	if class := neededReservation(d, it); class != nil {
+		checkReservation(d, it, class)
+	} else if result.Failure != nil && (hasClass || result.Displaced) {
 		checkFailure(d, it)
-	} else if class := neededReservation(d, it); class != nil {
-		d.add(Fact{Kind: NeedsReserved, Item: it, Restart: result, Class: class})
 	}
 
 	// An adoption restarts whole namespaces, so it can cause preemption through a Pod without a class too.
@@ -107,22 +107,6 @@ func doubtNeedsFinding(d *Diagnosis, it *admit.Item) bool {
 
 	// Unread Pods are reported once for the whole scan.
 	return mayBeCausedByPolicy && d.Cluster.State.Unread("", state.Pod) == nil
-}
-
-// neededReservation returns the exclusive class whose exclusion leaves the new Pod of a Pod or template no node,
-// or nil. If several are excluded, it prefers the one in which the Pod runs now.
-func neededReservation(d *Diagnosis, it *admit.Item) *affinityclass.Class {
-	failure := d.RestartOf(it).Failure
-	injection := it.Review.Next.Facts.Injection
-	if failure == nil || failure.Blame != restart.BlamePolicy || injection == nil || len(injection.ExcludedClasses) == 0 {
-		return nil
-	}
-
-	if current := d.Cluster.ReservedFor(it.Subject); current != nil {
-		return current
-	}
-	class, _ := d.Cluster.State.Policy().Class(injection.ExcludedClasses[0]) // only valid classes are excluded
-	return class
 }
 
 // checkFailure reports a Pod or template whose new Pod finds no node.
@@ -163,7 +147,6 @@ func isDownInWrongClass(d *Diagnosis, f *Fact) bool {
 
 	// Inject each class in turn into the Pod without its present class, and look for a node that suits the result.
 	classless := d.NextPod(admit.Replica{Of: f.Item}, admit.WithoutClass)
-	requests := resourcehelpers.PodRequests(classless, resourcehelpers.PodResourcesOptions{})
 	policies := d.Cluster.State.Policy()
 	return slices.ContainsFunc(policies.Names(), func(name string) bool {
 		class, err := policies.Class(name)
@@ -177,11 +160,17 @@ func isDownInWrongClass(d *Diagnosis, f *Fact) bool {
 			return false
 		}
 		injection.Apply(pod)
+		return hasSuitableNode(d, class, pod)
+	})
+}
 
-		required := nodeaffinity.GetRequiredNodeAffinity(pod)
-		return slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool {
-			return isLargeEnough(node, requests) && constraints.NodeAccepts(node, pod.Spec.Tolerations, required) && !losesVolume(d, pod, node)
-		})
+// hasSuitableNode reports whether a node of the class could run the Pod if it ran no others.
+func hasSuitableNode(d *Diagnosis, class *affinityclass.Class, pod *corev1.Pod) bool {
+	requests := resourcehelpers.PodRequests(pod, resourcehelpers.PodResourcesOptions{})
+	required := nodeaffinity.GetRequiredNodeAffinity(pod)
+	return slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool {
+		isCandidate := class.Has(node) && isLargeEnough(node, requests)
+		return isCandidate && constraints.NodeAccepts(node, pod.Spec.Tolerations, required) && !losesVolume(d, pod, node)
 	})
 }
 
@@ -334,7 +323,11 @@ func kindOfStaleInjection(d *Diagnosis, it *admit.Item, rejection restart.Reject
 	// past is what was injected into this Pod, and next is what its replacement would get. Either may be nil.
 	past := affinityclass.RecordedInjection(pod.Metadata.Annotations)
 	next := it.Review.Verdict.Facts.Injection
+	isNarrower := rejection.ByAffinity && hasNarrowerInjection(d, it)
 	if next == nil {
+		if isNarrower {
+			return PendingNarrowerInjection, true
+		}
 		return 0, false
 	}
 
@@ -343,7 +336,6 @@ func kindOfStaleInjection(d *Diagnosis, it *admit.Item, rejection restart.Reject
 	})
 	hasOlderInjection := past != nil && (gainsTolerations || !slices.Equal(past.Classes, next.Classes))
 	fitsOnlyWithClass := d.Restarts.Of(it).NeedsClass
-	replacementFits := d.Restarts.Of(it).Outcome == restart.Runs
 
 	// The first case that matches wins, so the order decides the severity: PendingOlderInjection and
 	// PendingWithoutTolerations are Notes, and the other kinds are Problems (see rules).
@@ -366,23 +358,26 @@ func kindOfStaleInjection(d *Diagnosis, it *admit.Item, rejection restart.Reject
 	// Unlike in the second case, the Pod was injected, but with fewer tolerations than its replacement would get.
 	case rejection.ByTaint && gainsTolerations:
 		return PendingBeforeTolerations, true
-	case rejection.ByAffinity && replacementFits && hasNarrowerInjection(d, it):
+	case isNarrower:
 		return PendingNarrowerInjection, true
 	}
 	return 0, false
 }
 
-// hasNarrowerInjection reports whether the recorded injection of a Pod excludes a node that both the Pod's own
-// constraints and its current class allow.
+// hasNarrowerInjection reports whether the recorded injection of a Pod excludes a node that the Pod may use if it is
+// injected again.
 func hasNarrowerInjection(d *Diagnosis, it *admit.Item) bool {
 	pod := it.ExistingPod()
-	withInjection := nodeaffinity.GetRequiredNodeAffinity(pod)
-	withoutInjection := nodeaffinity.GetRequiredNodeAffinity(nextpod.WithoutInjection(pod))
+	reinjected := nextpod.WithoutInjection(pod).DeepCopy()
+	it.Review.Verdict.Facts.Injection.Apply(reinjected)
+
+	now := nodeaffinity.GetRequiredNodeAffinity(pod)
+	next := nodeaffinity.GetRequiredNodeAffinity(reinjected)
 	limit := d.LimitOf(it)
 
 	return slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool {
-		matchesNow, _ := withInjection.Match(node) // invalid terms match no node
-		wouldMatch, _ := withoutInjection.Match(node)
+		matchesNow, _ := now.Match(node) // invalid terms match no node
+		wouldMatch, _ := next.Match(node)
 		return limit.Has(node) && wouldMatch && !matchesNow
 	})
 }

@@ -46,7 +46,7 @@ const (
 	OwnConstraints         // its author wrote constraints to select the class's nodes, and those cause the failure
 	CannotMove             // it must restart to enter its class, but that restart would fail even without the class
 	CannotStart            // it is idle, and could not start even without its class
-	NeedsReserved          // it has no class, and injection keeps its wildcard toleration off the nodes that it needs
+	NeedsReserved          // injection keeps it off the reserved nodes that it needs
 	EmptyClass             // its class has no nodes
 	EmptyClassWhileRunning // its class has no nodes, but it still runs on another node
 	AwaitsAutoscaler       // an autoscaler may add a node for it
@@ -66,7 +66,7 @@ const (
 	PendingWithoutTolerations // it was never injected; the tolerations of its class may or may not help
 	PendingBeforeClass        // it lacks the constraints of its class, and the scheduler ruled out nodes by affinity
 	PendingBeforeTolerations  // it lacks tolerations of its class; it fits only with the class, or the scheduler reports a taint
-	PendingNarrowerInjection  // an earlier injection keeps it off nodes of its class, and its replacement fits
+	PendingNarrowerInjection  // an earlier injection keeps it off nodes that its replacement may use
 
 	// A Pod is Pending now, but the scheduler has not rejected it.
 	AwaitsVolume // one of its claims has no volume yet

@@ -1,4 +1,4 @@
-# db moves into the cluster's default class. cache has no class, because it selects another pool, and must run next to db.
+# db moves into the cluster's default class. cache has no class, because it selects another node, and must run next to db.
 # cache prefers the default class, so it restarts too, and may do so before db has left.
 apiVersion: v1
 kind: Namespace
@@ -61,7 +61,7 @@ spec:
       labels: {app: cache}
     spec:
       containers: [{name: main, image: "app:1"}]
-      nodeSelector: {pool: general}
+      nodeSelector: {kubernetes.io/hostname: general}
       affinity:
         podAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -79,7 +79,7 @@ metadata:
 spec:
   nodeName: general
   containers: [{name: main, image: "app:1"}]
-  nodeSelector: {pool: general}
+  nodeSelector: {kubernetes.io/hostname: general}
   affinity:
     podAffinity:
       requiredDuringSchedulingIgnoredDuringExecution:

@@ -1,0 +1,107 @@
+package advise
+
+import (
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/component-helpers/storage/volume"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// This file warns about a Pod that injection keeps off reserved nodes, if no other node suits it. Such a Pod is not
+// denied, because the verdict would rest on cached nodes, and a denied Pod cannot make an open pool scale from zero.
+
+// explainExclusion adds the warning about w.keptOff to a verdict.
+func (w *writer) explainExclusion(v verdict.Verdict) verdict.Verdict {
+	if w.keptOff == nil {
+		return v
+	}
+
+	grant := newAdviser(w.Description).grant(w.keptOff.Name())
+	grant.Text += ", and then delete the Pending Pods" // a Pod keeps its exclusion after a grant
+	cause := verdict.Denial{
+		Problem: fmt.Sprintf("it is kept off the reserved nodes of class %q, and no other node suits it", w.keptOff.Name()),
+		Fixes:   []fix.Fix{grant},
+	}
+	explained := cause.Apply(verdict.Verdict{Facts: v.Facts}, title(w.Description))
+
+	v.Facts.KeptOff = &verdict.KeptOff{Class: w.keptOff.Name(), Message: explained.Message}
+	v.Facts.Top = topOwner(w.Owners.Chain)
+	for _, warning := range slices.Backward(verdict.MessageWarnings(&explained)) {
+		v = verdict.PrependWarning(v, warning)
+	}
+	return v
+}
+
+// NeededReservation returns the reserved class whose exclusion leaves an injected Pod no current node, or nil. It
+// considers labels, taints, devices and bound volumes, but not CPU, memory or resource claims.
+func NeededReservation(d *gather.Description) *affinityclass.Class {
+	unexcluded, excluded := withoutExclusions(d)
+	mayGetNodes := slices.ContainsFunc(d.Compiled, (*affinityclass.Class).ScalesFromZero)
+	if len(excluded) == 0 || d.Caches.Nodes == nil || mayGetNodes {
+		return nil
+	}
+
+	var bound []*corev1.PersistentVolume
+	if d.Lookups.Volumes != nil {
+		bound, _ = d.Lookups.Volumes() // an unread volume causes no warning
+	}
+	suits := func(matcher *nodeMatcher, node *corev1.Node) bool {
+		isElsewhere := func(v *corev1.PersistentVolume) bool { return volume.CheckNodeAffinity(v, node.Labels) != nil }
+		return matcher.match(node) == noMismatch && !slices.ContainsFunc(bound, isElsewhere)
+	}
+
+	nodes := d.Caches.Nodes()
+	asInjected := matcherFor(d)
+	if len(nodes) == 0 || slices.ContainsFunc(nodes, func(node *corev1.Node) bool { return suits(asInjected, node) }) {
+		return nil
+	}
+
+	// Name a class only if a grant may help: one of its nodes suits the Pod, or else it is scaled to zero.
+	ifGranted := matcherFor(unexcluded)
+	var empty *affinityclass.Class
+	for _, class := range excluded {
+		if slices.ContainsFunc(nodes, func(node *corev1.Node) bool { return class.Has(node) && suits(ifGranted, node) }) {
+			return class
+		}
+		if !slices.ContainsFunc(nodes, class.Has) {
+			empty = class
+		}
+	}
+	return empty
+}
+
+// withoutExclusions returns an injected Pod as it would be without its exclusions, and the classes that they keep it
+// out of. The record does not list those classes. The description may be nil if there are none.
+func withoutExclusions(d *gather.Description) (*gather.Description, []*affinityclass.Class) {
+	tolerations := d.Pod.Spec.Tolerations
+	gotNodeAffinity := d.Injects && d.Record != nil && d.Record.NodeAffinity != nil && d.PinnedNode == ""
+	if !gotNodeAffinity || len(d.Reserved) == 0 || !decide.HasCustomToleration(tolerations) {
+		return nil, nil
+	}
+
+	// Remove the whole injection, and put back the required classes and the tolerations.
+	pod := d.Pod
+	decoded.Edit(&pod, d.Record.Revert)
+	classes, _ := affinityclass.Inject(decoded.Core(&pod), lookup.ExistingClasses(d.Policy, d.Record.Classes)...) // nil on error
+	decoded.Edit(&pod, classes.Apply)
+	pod.Spec.Tolerations = tolerations
+
+	before := affinityclass.Ask(pod.Spec.Constraints)
+	after := affinityclass.Ask(d.Pod.Spec.Constraints)
+	var excluded []*affinityclass.Class
+	for _, class := range d.Reserved {
+		if _, reaches := before.Intrudes(class, tolerations); reaches && after.Avoids(class) {
+			excluded = append(excluded, class)
+		}
+	}
+	return d.WithPod(pod, nil), excluded
+}

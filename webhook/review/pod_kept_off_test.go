@@ -1,0 +1,124 @@
+package review_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+const (
+	toleratesGPU = "tolerations: [{key: gpu, operator: Exists}], "
+	requestsGPU  = "containers: [{resources: {limits: {nvidia.com/gpu: 1}}}], "
+)
+
+func TestKeptOff_WarnsIfOnlyReservedNodesSuitThePod(t *testing.T) {
+	const claim = "volumes: [{persistentVolumeClaim: {claimName: data}}]"
+	volumeIn := func(pool string) func(*defaultCase) {
+		volume := fromYAML[corev1.PersistentVolume](t, "spec: {nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: In, values: ["+pool+"]}]}]}}}")
+		return func(c *defaultCase) {
+			c.options.BoundVolumes = func(context.Context, string, []string) ([]*corev1.PersistentVolume, error) {
+				return []*corev1.PersistentVolume{&volume}, nil
+			}
+		}
+	}
+	names := func(spec string) func(*defaultCase) {
+		return func(c *defaultCase) {
+			c.classes = c.classes.With(classFromJSON(t, "named", spec))
+			c.deployment.Annotations = classAnnotation("named")
+		}
+	}
+
+	for name, tt := range map[string]struct {
+		spec   string
+		change func(*defaultCase)
+		warns  bool
+	}{
+		"other nodes suit it": {},
+		"no node suits it":    {spec: "nodeSelector: {disk: none}"},
+		"device":              {spec: requestsGPU, warns: true},
+		"host name":           {spec: "nodeSelector: {kubernetes.io/hostname: gpu}", warns: true},
+		"volume":              {spec: claim, change: volumeIn("gpu"), warns: true},
+		"volume elsewhere":    {spec: claim, change: volumeIn("general")},
+		"named class":         {spec: requestsGPU, change: names(`{"nodeSelector":{"zone":"a"}}`), warns: true},
+		"class that scales":   {spec: requestsGPU, change: names(`{"nodeSelector":{"zone":"a"},"scalesFromZero":true}`)},
+		"the reserved pool is scaled to zero": {
+			spec: requestsGPU, warns: true,
+			change: func(c *defaultCase) { c.options.Nodes = func() []*corev1.Node { return poolNodes()[:2] } },
+		},
+		"another reservation comes first": {
+			spec: requestsGPU, warns: true,
+			change: func(c *defaultCase) {
+				c.classes = c.classes.With(classFromJSON(t, "a", `{"nodeSelector":{"pool":"spare"},"exclusive":{"taints":[{"key":"gpu","effect":"NoSchedule"}]}}`))
+			},
+		},
+		"the exclusion puts it into the default": {
+			spec: requestsGPU + "nodeSelector: {zone: a}", warns: true,
+			change: func(c *defaultCase) {
+				c.setDefault(t, `{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"NotIn","values":["gpu"]}]}]}`)
+			},
+		},
+		"its owner is missing": {
+			spec: requestsGPU, warns: true,
+			change: func(c *defaultCase) { c.req.Pod.Metadata.OwnerReferences[0].Name = "gone" },
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newDefaultCase(t)
+			c.warn()
+			c.options.ReservedNodes = policy.Deny
+			c.setSpec(t, toleratesGPU+tt.spec)
+			if tt.change != nil {
+				tt.change(c)
+			}
+			r := c.reviewer()
+
+			predicted := *c.req
+			predicted.BeforeMutation = true
+			c.req.Pod = r.Mutate(t.Context(), c.req, nil).Pod
+			if nodes := describePlacement(t, &c.req.Pod); strings.Contains(nodes, "gpu") {
+				t.Errorf("its nodes are %q", nodes)
+			}
+
+			for source, v := range map[string]review.Verdict{"validation": r.Pod(t.Context(), c.req), "the prediction": r.Pod(t.Context(), &predicted)} {
+				namesClass := v.Facts.KeptOff != nil && v.Facts.KeptOff.Class == "gpu"
+				saysToDelete := strings.Contains(strings.Join(v.Warnings, " "), "delete the Pending Pods")
+				if !v.Admits() || namesClass != tt.warns || saysToDelete != tt.warns {
+					t.Errorf("%s gives %s, %+v and the warnings %q; want the warning: %t", source, v.Kind, v.Facts.KeptOff, v.Warnings, tt.warns)
+				}
+			}
+		})
+	}
+}
+
+// A Pod keeps its exclusion for life, so a grant that the cache has missed would leave it Pending.
+func TestKeptOff_ReadsTheGrantLive(t *testing.T) {
+	c := newDefaultCase(t)
+	c.setSpec(t, toleratesGPU+requestsGPU)
+	r := c.reviewer()
+	c.liveClasses = c.classes.With(classFromJSON(t, "gpu",
+		`{"nodeSelector":{"pool":"gpu","zone":"a"},"exclusive":{"taints":[{"key":"gpu","effect":"NoSchedule"}],"namespaces":["`+c.req.Namespace+`"]}}`))
+
+	pod := r.Mutate(t.Context(), c.req, nil).Pod
+	if nodes := describePlacement(t, &pod); !strings.Contains(nodes, "gpu") {
+		t.Errorf("its nodes are %q, want the granted one too", nodes)
+	}
+}
+
+// The Pod may need its toleration for an open pool with the same taint.
+func TestKeptOff_FixForAConflictKeepsTheToleration(t *testing.T) {
+	c := newDefaultCase(t)
+	c.classes = c.classes.With(classFromJSON(t, "zone-a", `{"nodeSelector":{"zone":"a"}}`))
+	c.deployment.Annotations = classAnnotation("zone-a")
+	c.setSpec(t, toleratesGPU+"nodeSelector: {zone: b}")
+	c.req.BeforeMutation = true
+
+	v := c.reviewer().Pod(t.Context(), c.req)
+	if text := firstFix(v).Text; v.Reason != review.ContractBroken || !strings.Contains(text, "zone") || strings.Contains(text, "toleration") {
+		t.Errorf("got %s: %s", v.Reason, v.Message)
+	}
+}
