@@ -90,13 +90,16 @@ func (w *scenario) compareWorkloadWebhook(t *testing.T, s *server, all []*evalua
 		tally.compare(j, routeWorkloadWebhook, got)
 		wrong := got.Verdict == string(review.Denied) || got.Verdict == string(review.Warned)
 		unfounded := func(text string) bool {
-			return !wrong && !strings.Contains(text, " has weights") && !strings.Contains(text, "start the group with a Pod")
+			return !wrong && !isKeptOffWarning(text) && !strings.Contains(text, " has weights") && !strings.Contains(text, "start the group with a Pod")
 		}
 		if !response.Allowed || wrong && len(response.Warnings) == 0 || slices.ContainsFunc(response.Warnings, unfounded) {
 			t.Errorf("%v: %s, allowed %t, with warnings %q", j.key, got.short(), response.Allowed, response.Warnings)
 		}
 	}
 }
+
+// isKeptOffWarning reports whether a warning is about an admitted Pod that only reserved nodes suit.
+func isKeptOffWarning(text string) bool { return strings.Contains(text, "no other node suits it") }
 
 // verdictFromMetrics returns the verdict and reason of the only review that the registry counted.
 func verdictFromMetrics(t *testing.T, registry *prometheus.Registry) (verdict, reason string) {

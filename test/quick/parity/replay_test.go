@@ -2,7 +2,7 @@ package parity_test
 
 import (
 	"encoding/json"
-	"strings"
+	"slices"
 	"sync/atomic"
 	"testing"
 
@@ -29,8 +29,9 @@ func (s *server) replayRecording(t *testing.T) func(*review.Recording) {
 		}
 		verdict := line.Review.Replay(t.Context(), line.Basis.Policy.Snapshot(), line.Basis.Options())
 		// A recording does not list the cluster's nodes, so a replay cannot repeat a warning about them.
-		aboutNodes := cmpopts.IgnoreSliceElements(func(warning string) bool { return strings.Contains(warning, "no other node suits it") })
-		if diff := cmp.Diff(rec.Answer, verdict.Answer(), aboutNodes); diff != "" {
+		want := rec.Answer
+		want.Warnings = slices.DeleteFunc(slices.Clone(want.Warnings), isKeptOffWarning)
+		if diff := cmp.Diff(want, verdict.Answer(), cmpopts.EquateEmpty()); diff != "" {
 			t.Errorf("replay differs (-recorded +replayed):\n%s%s", diff, text)
 		}
 		replayed.Add(1)
