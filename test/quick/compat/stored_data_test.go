@@ -30,9 +30,9 @@ import (
 
 // The files in testdata/<release> were written by that release's server; see ./capture.
 // 9f3baeb had no NamespaceAffinities, placement records or review records. Injection, Namespace
-// annotations and published settings came with ca90d1fc, AffinityReplays with f84eb808, and the
-// cluster's default class with f5771330. Package cmd/internal/settings tests the settings, and
-// cmd/internal/decisions the AffinityReplays.
+// annotations and published settings came with ca90d1fc, AffinityReplays with f84eb808, the
+// cluster's default class with f5771330, and grants and preferred defaults with 64fbcfea. Package
+// cmd/internal/settings tests the settings, and cmd/internal/decisions the AffinityReplays.
 
 // forEachFixture runs test for each release that has the named file. The name may be a glob pattern.
 func forEachFixture(t *testing.T, name string, test func(t *testing.T, path string)) {
@@ -263,7 +263,7 @@ func TestStoredData_ReviewRecordsLoadAndReplay(t *testing.T) {
 				basis = line.Basis
 			}
 			// Other namespaces hold only the probe that waits for the webhook to start.
-			if line.Review == nil || !slices.Contains([]string{"tenant-acme", "shop", "open"}, line.Review.Namespace) {
+			if line.Review == nil || !slices.Contains([]string{"tenant-acme", "shop", "open", "granted"}, line.Review.Namespace) {
 				continue
 			}
 			verdict := line.Review.Replay(t.Context(), basis.Policy.Snapshot(), basis.Options())

@@ -43,6 +43,7 @@ spec:
     - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
   exclusive:
     taints: [{key: pool, value: team, effect: NoSchedule}]
+    namespaces: [granted]
   preferredNodeSelectorTerms:
     - weight: 50
       preference:
@@ -80,6 +81,12 @@ metadata:
   name: opted-out
   labels: {affinity.cozystack.io/enforce: warn}
   annotations: {affinity.cozystack.io/default-class: ""}
+---
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: granted
+  labels: {affinity.cozystack.io/enforce: deny}
 ---
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityExemption
@@ -259,5 +266,15 @@ spec:
   template:
     metadata: {labels: {app: selective}}
     spec:
-      nodeSelector: {disk: ssd}
+      nodeSelector: {disk: ssd} # so that the default is only preferred
+      tolerations: [{operator: Exists}] # so that injection excludes the reserved nodes
       containers: [{name: app, image: app}]
+---
+apiVersion: v1
+kind: Pod
+metadata:
+  name: reserved
+  namespace: granted
+  annotations: {affinity.cozystack.io/class: pool}
+spec:
+  containers: [{name: app, image: app}]
