@@ -1,9 +1,4 @@
 # Only the namespace ml may use the GPU nodes. Its workloads ask for them by naming the class gpu.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: ml
----
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
 metadata:

@@ -1,4 +1,4 @@
-# Every Pod of the namespace clinic runs in the EU. A Pod that could run elsewhere is denied.
+# The class of a tenant that must stay in the EU. docs/guides/tenants.md restricts a namespace to it.
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
 metadata:
@@ -7,14 +7,3 @@ spec:
   description: Nodes in the EU
   nodeSelector:
     topology.kubernetes.io/region: eu
----
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: clinic
-  labels:
-    affinity.cozystack.io/enforce: deny
-    affinity.cozystack.io/inject: "true"
-  annotations:
-    affinity.cozystack.io/allowed-classes: eu
-    affinity.cozystack.io/default-class: eu

@@ -1,4 +1,4 @@
-# The Pods of the namespace reports run in the batch pool, and no other namespace may use that pool.
+# Only the namespace reports may use the batch pool. docs/guides/classes.md makes this class its default.
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
 metadata:
@@ -14,10 +14,3 @@ spec:
     taints:
       - {key: batch, effect: NoSchedule}
     namespaces: [reports]
----
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: reports
-  annotations:
-    affinity.cozystack.io/default-class: batch

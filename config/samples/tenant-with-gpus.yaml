@@ -1,5 +1,5 @@
-# The namespace research stays in the EU, and may use the GPU nodes there. The namespace ml may use
-# all GPU nodes, as in reserved-gpus.yaml.
+# The namespaces ml and research may use the GPU nodes. docs/guides/tenants.md restricts research to
+# the classes eu and eu-gpu, so that it can use only those in the EU.
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
 metadata:
@@ -21,23 +21,6 @@ spec:
     node.kubernetes.io/gpu: "true"
   tolerations:
     - {key: gpu, operator: Exists, effect: NoSchedule}
----
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: research
-  labels:
-    affinity.cozystack.io/enforce: deny
-    affinity.cozystack.io/inject: "true"
-  annotations:
-    # Do not add gpu to this list. That would also allow the GPU nodes outside the EU.
-    affinity.cozystack.io/allowed-classes: eu,eu-gpu
-    affinity.cozystack.io/default-class: eu
----
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: ml
 ---
 # If you already have a class that reserves the pool, add research to its namespaces instead.
 apiVersion: cozystack.io/v1alpha1

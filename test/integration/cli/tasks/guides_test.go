@@ -36,7 +36,7 @@ func TestGuides_WorkOnControlPlane(t *testing.T) {
 			page := "docs/guides/" + name + ".md"
 			requireRecommendedInstallation(t, page)
 			setUpExample(admin.in(t), name)
-			admin.in(t).follow(textFrom(t, page, "## 1. "))
+			admin.in(t).keepingPodSecurity(func() { admin.in(t).follow(textFrom(t, page, "## 1. ")) })
 		})
 	}
 	// No Pod may be denied while its class is replaced.
@@ -76,9 +76,9 @@ func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 	if err := charts.RunOperator(t.Context(), cp); err != nil {
 		t.Fatal(err)
 	}
-	admin.succeed("affinityctl status")
+	admin.await("affinityctl status")
 	admin.follow(section(t, "README.md", "## Example"))
-	admin.succeed("affinityctl status")
+	admin.await("affinityctl status")
 	// The namespace goes first, because a Pod on a deleted node takes a minute to disappear.
 	admin.succeed("kubectl delete --ignore-not-found namespace/orders")
 	admin.succeed("kubectl delete --ignore-not-found node/node-1 node/node-2 affinityclass/standard affinityclass/fast")
@@ -96,15 +96,18 @@ func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 		admin.succeed("kubectl scale deployment web --replicas=1")
 		admin.expect("kubectl get pods -l app=web -o 'jsonpath={.items[*].spec.nodeName}'", "dc3-arm")
 	})
+
+	setUpExample(admin, "neighbours")
 	t.Run("classes", func(t *testing.T) {
-		const page = "docs/guides/classes.md"
-		requireRecommendedInstallation(t, page)
 		admin := admin.in(t)
 		setUpExample(admin, "classes")
-		admin.follow(readPage(t, page))
-		admin.succeed("kubectl apply -f dc12.yaml")
+		admin.keepingNeighbours(func() { followClassesGuide(admin) })
 	})
-	t.Run("tenants", func(t *testing.T) { followTenantsGuide(admin.in(t)) })
+	t.Run("tenants", func(t *testing.T) {
+		admin := admin.in(t)
+		setUpExample(admin, "tenants")
+		admin.keepingNeighbours(func() { followTenantsGuide(admin) })
+	})
 	t.Run("samples", func(t *testing.T) { checkSamples(admin.in(t)) })
 	admin.succeed("kubectl annotate namespaces --all affinity.cozystack.io/default-class- affinity.cozystack.io/allowed-classes-")
 	admin.succeed("kubectl delete deployments,replicasets,pods -A --all --wait=false")
@@ -113,7 +116,27 @@ func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 	const guide = "docs/guides/whole-cluster.md"
 	requireRecommendedInstallation(t, guide)
 	setUpExample(admin, "whole-cluster")
-	admin.follow(textFrom(t, guide, "## 1. "))
+	admin.keepingPodSecurity(func() { admin.follow(textFrom(t, guide, "## 1. ")) })
+}
+
+// followClassesGuide first checks that the guide does not taint a node that another team's workload needs.
+func followClassesGuide(admin clusterShell) {
+	const page = "docs/guides/classes.md"
+	const taints = "kubectl get nodes -l pool=batch -o 'jsonpath={.items[*].spec.taints[*].key}'"
+	t := admin.t
+	requireRecommendedInstallation(t, page)
+
+	preparePool := fencedBlock.FindStringSubmatch(readPage(t, page))[2]
+	output, err := admin.run(preparePool)
+	if err == nil || !strings.Contains(output, "other-team/pinned") {
+		t.Fatalf("the commands that taint the pool must stop for other-team/pinned, but got error %v and:\n%s", err, output)
+	}
+	admin.expect(taints, "")
+	admin.succeed("kubectl delete deployment pinned -n other-team --cascade=foreground")
+
+	admin.follow(readPage(t, page))
+	admin.expect(taints, "batch batch")
+	admin.succeed("kubectl apply -f dc12.yaml")
 }
 
 // followTenantsGuide follows the sections whose examples are complete. The other sections name files
@@ -121,7 +144,6 @@ func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 func followTenantsGuide(admin clusterShell) {
 	t := admin.t
 	requireRecommendedInstallation(t, tenantsGuide)
-	setUpExample(admin, "tenants")
 	for _, heading := range []string{"## A new namespace", "## A namespace with workloads", "## An EU-only tenant", "## Change the allowed classes"} {
 		admin.follow(section(t, tenantsGuide, heading))
 	}

@@ -32,7 +32,7 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	requireRecommendedInstallation(t, "docs/guides/charts.md")
 	shell.follow(section(t, "docs/guides/charts.md", "## Try it with Flux"))
 	shell.expect(`kubectl get pods -n shop -o 'jsonpath={.items[*].spec.nodeName}' | cut -d- -f1`, "dc1\n")
-	shell.succeed(`test -n "$(kubectl get affinityclass dc1 -o 'jsonpath={.metadata.finalizers}')"`)
+	shell.await(`test -n "$(kubectl get affinityclass dc1 -o 'jsonpath={.metadata.finalizers}')"`)
 
 	// This stands in for helm uninstall. The other steps must work without the server.
 	if err := cp.Kill(platform.Server); err != nil {

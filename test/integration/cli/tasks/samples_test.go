@@ -87,7 +87,8 @@ var samples = []struct {
 	}},
 }
 
-// checkSamples applies each sample to the example cluster, and creates its Pods.
+// checkSamples applies each sample to the example cluster, and creates its Pods. The guides to classes and
+// tenants must have set up the namespaces.
 func checkSamples(admin clusterShell) {
 	untested, err := filepath.Glob(filepath.Join(admin.dir, "config/samples/*.yaml"))
 	if err != nil {

@@ -65,8 +65,7 @@ func splitAt(t *testing.T, text, prefix string) (before, after string) {
 	return before, after
 }
 
-// clusterShell runs shell commands as a user of a cluster. It retries them, because caches and
-// controllers need a moment after each step.
+// clusterShell runs shell commands as a user of a cluster.
 type clusterShell struct {
 	t          *testing.T
 	kubeconfig string
@@ -115,6 +114,7 @@ func (s clusterShell) save(name, content string) {
 }
 
 // follow saves the files of a text, runs its sh blocks, and compares the output of its console blocks.
+// It runs each sh block once, so a page that lacks a necessary wait fails.
 func (s clusterShell) follow(text string) {
 	s.t.Helper()
 	for _, block := range fencedBlock.FindAllStringSubmatch(text, -1) {
@@ -130,7 +130,7 @@ func (s clusterShell) follow(text string) {
 		case language == "console":
 			for _, step := range prompt.Split(body, -1)[1:] {
 				command, output, _ := strings.Cut(step, "\n")
-				s.expect(command, output)
+				s.checkTranscript(command, output)
 			}
 		default:
 			s.t.Fatalf("cannot run a block of type %q:\n%s", language, body)
@@ -138,7 +138,67 @@ func (s clusterShell) follow(text string) {
 	}
 }
 
-func (s clusterShell) succeed(script string) {
+// maxRepeats limits how often a reader is expected to repeat a command that only shows the state of the cluster.
+const maxRepeats = 15
+
+// checkTranscript compares the output of a page's command. It repeats only a command that changes nothing, because
+// the controllers and the scheduler need a moment to act on the previous step.
+func (s clusterShell) checkTranscript(command, want string) {
+	s.t.Helper()
+	for repeats := 0; ; repeats++ {
+		output, _ := s.run("set +e; " + command)
+		if matchesTranscript(output, want) {
+			if repeats > 0 {
+				s.t.Logf("repeated %d times: %s", repeats, command)
+			}
+			return
+		}
+
+		if !onlyShowsState(command) || repeats == maxRepeats {
+			s.t.Fatalf("after %d repeats, %s printed\n%s\nwant\n%s", repeats, command, output, want)
+		}
+		time.Sleep(time.Second)
+	}
+}
+
+var showsState = regexp.MustCompile(`^(kubectl get|affinityctl (why|classes|workloads)|jq) |^kubectl .* --dry-run=server`)
+
+// onlyShowsState reports whether a command neither changes the cluster nor decides whether the reader goes on.
+func onlyShowsState(command string) bool {
+	hasNextStep := strings.Contains(command, "&&") || strings.Contains(command, "-f -")
+	return showsState.MatchString(command) && !hasNextStep
+}
+
+func TestOracle_OnlyShowsState(t *testing.T) {
+	for command, want := range map[string]bool{
+		"kubectl get pods -o name | sort":                  true,
+		"kubectl run plain --image=nginx --dry-run=server": true,
+		"affinityctl why deployment/web":                   true,
+		"kubectl run train --image=nginx":                  false,
+		"kubectl get pod web -o yaml | kubectl apply -f -": false,
+		"kubectl get pod web && kubectl delete pod web":    false,
+		"affinityctl adopt shop --apply":                   false,
+		"affinityctl impact -f classes.yaml":               false,
+		"affinityctl audit -n shop":                        false,
+	} {
+		if got := onlyShowsState(command); got != want {
+			t.Errorf("%s: got %t, want %t", command, got, want)
+		}
+	}
+}
+
+// succeed runs a script once, and returns its output.
+func (s clusterShell) succeed(script string) string {
+	s.t.Helper()
+	output, err := s.run(script)
+	if err != nil {
+		s.t.Fatalf("%s: %v\n%s", script, err, output)
+	}
+	return output
+}
+
+// await repeats one of the test's own checks until it succeeds.
+func (s clusterShell) await(script string) {
 	s.t.Helper()
 	harness.Eventually(s.t, func() error {
 		if output, err := s.run(script); err != nil {
@@ -148,7 +208,7 @@ func (s clusterShell) succeed(script string) {
 	})
 }
 
-// expect ignores the exit status, which is 1 when affinityctl reports a denial.
+// expect is like await for the output of a check. It ignores the exit status, which is 1 when affinityctl reports a denial.
 func (s clusterShell) expect(command, want string) {
 	s.t.Helper()
 	harness.Eventually(s.t, func() error {

@@ -10,6 +10,12 @@ zone_class() {
 	class "$1" "nodeSelector: {topology.kubernetes.io/zone: $2}"
 }
 
+# labelled_namespace NAME
+# It uses kubectl apply, so a later apply of a partial Namespace would remove the label.
+labelled_namespace() {
+	echo "{apiVersion: v1, kind: Namespace, metadata: {name: $1, labels: {pod-security.kubernetes.io/enforce: baseline}}}" | kubectl apply -f -
+}
+
 # govern NAMESPACE DEFAULT ALLOWED
 govern() {
 	kubectl create namespace "$1"

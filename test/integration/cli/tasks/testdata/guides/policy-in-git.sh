@@ -1,6 +1,7 @@
 zone_class blue dc1
 zone_class green dc2
-govern media blue blue,green
+labelled_namespace media
+restrict media blue blue,green
 deploy media player
 cp -R config/samples/policy-repo/. .
 git init

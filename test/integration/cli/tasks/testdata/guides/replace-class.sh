@@ -1,3 +1,4 @@
+kubectl create namespace reports
 kubectl apply -f config/samples/team-pool.yaml
 restrict reports batch batch
 deploy reports render

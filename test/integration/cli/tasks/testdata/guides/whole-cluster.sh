@@ -1,4 +1,3 @@
-kubectl get namespace ml || kubectl create namespace ml
 deploy ml train 'nodeSelector: {node.kubernetes.io/gpu: "true"}, tolerations: [{key: gpu, operator: Exists}]'
 kubectl create namespace gpu-operator
 deploy gpu-operator validator 'nodeName: dc1-gpu'
