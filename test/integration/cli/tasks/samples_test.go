@@ -11,12 +11,13 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/harness"
 )
 
-// samplePod is a Pod that shows what a sample does. It must either run on a node, or be denied.
+// samplePod is a Pod that shows what a sample does. It must run on a node, be denied, or get a warning.
 type samplePod struct {
 	namespace string
 	flags     string // for kubectl run
 	node      string // a regular expression for the node's name
 	denial    string // a part of the denial
+	warning   string // a part of the warning
 }
 
 const (
@@ -35,8 +36,9 @@ var samples = []struct {
 	pods []samplePod
 }{
 	{"default-class.yaml", []samplePod{
-		// Only the default keeps this Pod off the spot node, which it prefers.
-		{namespace: "default", node: generalPool, flags: withSpec(`"tolerations":[{"key":"spot","operator":"Exists"}],` +
+		{namespace: "default", flags: "--labels=sample=default", node: generalPool},
+		// The default yields to a Pod's own preference.
+		{namespace: "default", node: "dc3-spot", flags: withSpec(`"tolerations":[{"key":"spot","operator":"Exists"}],` +
 			`"affinity":{"nodeAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[{"weight":100,` +
 			`"preference":{"matchExpressions":[{"key":"karpenter.sh/capacity-type","operator":"In","values":["spot"]}]}}]}}`)},
 	}},
@@ -83,7 +85,7 @@ var samples = []struct {
 		{namespace: "clinic", flags: "--labels=app=containerized-data-importer" + withSpec(`"nodeName":"dc3-a"`), denial: "pinned to node dc3-a"},
 	}},
 	{"all-fields.yaml", []samplePod{
-		{namespace: "default", flags: withSpec(`"nodeSelector":{"example.com/pool":"databases"},"tolerations":[{"key":"dedicated","operator":"Exists"}]`), denial: "reserved"},
+		{namespace: "default", flags: withSpec(`"nodeSelector":{"example.com/pool":"databases"},"tolerations":[{"key":"dedicated","operator":"Exists"}]`), warning: `kept off the reserved nodes of class "databases"`},
 	}},
 }
 
@@ -112,12 +114,20 @@ func checkSamples(admin clusterShell) {
 		admin.t.Errorf("samples without a test: %v", untested)
 	}
 	admin.expect("kubectl get pods -l sample=failover -o 'jsonpath={.items[*].spec.tolerations[*].tolerationSeconds}'", "30 30")
+	admin.expect("kubectl get pods -l sample=default -o 'jsonpath={.items[*].spec.nodeSelector.pool}'", "general")
 }
 
 // check creates the Pod. If the result is wrong, check deletes the Pod so that the caller can try
 // again, because the server may not have seen the sample yet.
 func (p samplePod) check(admin clusterShell, name string) error {
 	create := fmt.Sprintf("kubectl run %s -n %s --image=nginx %s", name, p.namespace, p.flags)
+	if p.warning != "" {
+		output, err := admin.run(create + " --dry-run=server")
+		if err != nil || !strings.Contains(output, p.warning) {
+			return fmt.Errorf("%s: want a warning with %q, got:\n%s", create, p.warning, output)
+		}
+		return nil
+	}
 	if p.denial != "" {
 		output, _ := admin.run(create + " --dry-run=server")
 		_, denial, _ := strings.Cut(output, "denied the request")
