@@ -9,3 +9,13 @@ platformNamespaces:
 
 reservedNodes:
   mode: deny
+
+# These add-ons must reach every node, but do not count as node agents. Their namespaces are never
+# governed. Put your own names in excludedNamespaces.
+providerNamespaces:
+  - gke-gmp-system                 # GKE Autopilot: the collector of Managed Service for Prometheus
+  - gmp-system                     # GKE Standard: the same collector
+  - local-path-storage             # kind: the helper Pods that create volumes
+  - mount-s3                       # EKS: the mount Pods of the CSI driver for Amazon S3
+  - openshift-multus               # OpenShift: the DaemonSet for network metrics
+  - openshift-network-diagnostics  # OpenShift: the DaemonSet for connectivity checks

@@ -234,6 +234,10 @@ platformNamespaces:
 # Namespaces that are never governed, in addition to kube-system and the release namespace.
 excludedNamespaces: []
 
+# Namespaces of Kubernetes providers' add-ons, which are never governed either. values-cluster.yaml
+# fills this list, so put your own names in excludedNamespaces.
+providerNamespaces: []
+
 # Who may set, change or remove the namespace labels that decide what is governed
 # (affinity.cozystack.io/enforce, affinity.cozystack.io/inject, affinity.cozystack.io/tenant,
 # cozystack.io/system and platformNamespaces.labelKey) and the annotations

@@ -96,9 +96,11 @@ func (c *cluster) upgradeWithProfile(t *testing.T, previousImage, image string) 
 	}
 	_, _, withProfile := clusterWideProbes()
 
-	c.helm(t, "install", filepath.Join(*previous, "charts", release), helmProvider, previousImage, c.profileFlag(), taintsFlag)
+	// The schema of an older chart rejects the newer keys of the profile.
+	const olderProfile = "--set=platformNamespaces.all=true,platformNamespaces.inject=true"
+	c.helm(t, "install", filepath.Join(*previous, "charts", release), helmProvider, previousImage, olderProfile, taintsFlag)
 	c.withClusterWideClasses(t, func() {
-		c.helmStep(t, "upgrade", withProfile, "upgrade", c.chart(), "--reset-then-reuse-values", image)
+		c.helmStep(t, "upgrade", withProfile, "upgrade", c.chart(), "--reset-then-reuse-values", c.profileFlag(), image)
 		c.helmStep(t, "rollback", withProfile, "rollback")
 
 		c.run(t, "bin/helm", "uninstall", release)

@@ -45,7 +45,7 @@ helm.sh/chart: {{ include "affinity-webhook.labelValue" (printf "%s-%s" .Chart.N
 {{/* Flags that decide how policy is evaluated. The server and the UI must get the same ones. */}}
 {{- define "affinity-webhook.rules" -}}
 - --tenant-source={{ .Values.server.tenantSource }}
-- --excluded-namespaces={{ list "kube-system" .Release.Namespace | concat .Values.excludedNamespaces | uniq | sortAlpha | join "," }}
+- --excluded-namespaces={{ list "kube-system" .Release.Namespace | concat (include "affinity-webhook.excludedNames" . | fromJsonArray) | uniq | sortAlpha | join "," }}
 {{- with .Values.platformNamespaces }}
 {{- if .labelKey }}
 - --platform-label={{ .labelKey }}{{ with .labelValues }}={{ join "," . }}{{ end }}

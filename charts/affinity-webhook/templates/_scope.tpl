@@ -8,6 +8,14 @@
 {{- end }}
 
 {{/*
+The names that the values exclude, as a JSON list. helm upgrade --reuse-values from an older release has
+no providerNamespaces.
+*/}}
+{{- define "affinity-webhook.excludedNames" -}}
+{{- concat .Values.excludedNamespaces (.Values.providerNamespaces | default list) | uniq | toJson }}
+{{- end }}
+
+{{/*
 Namespaces that are never governed. The API server sets kubernetes.io/metadata.name, so it cannot
 be forged. A namespace without the cozystack.io/system label passes NotIn.
 */}}
@@ -15,7 +23,7 @@ be forged. A namespace without the cozystack.io/system label passes NotIn.
 - key: kubernetes.io/metadata.name
   operator: NotIn
   values:
-    {{- list "kube-system" .Release.Namespace | concat .Values.excludedNamespaces | uniq | sortAlpha | toYaml | nindent 4 }}
+    {{- list "kube-system" .Release.Namespace | concat (include "affinity-webhook.excludedNames" . | fromJsonArray) | uniq | sortAlpha | toYaml | nindent 4 }}
 - key: cozystack.io/system
   operator: NotIn
   values:

@@ -106,7 +106,7 @@ metadata:
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
   annotations:
-    affinity-webhook/excluded-namespaces: {{ join "," .Values.excludedNamespaces | quote }}
+    affinity-webhook/excluded-namespaces: {{ include "affinity-webhook.excludedNames" . | fromJsonArray | join "," | quote }}
     affinity-webhook/platform-deny-labels: {{ include "affinity-webhook.platformDenyLabels" . | quote }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -14,6 +14,9 @@ The users and groups in the value namespaceLabels are exempt. For everyone else:
 3. The number of labels is limited, because every replica caches the labels of all namespaces.
 4. While reservedNodes or platformNamespaces.all is on, some names need the same permission as a protected
    key: an excluded name would opt out of both, and a Tenant's name would gain its classes.
+5. The names in providerNamespaces always need that permission, because most of them are free in any one
+   cluster. OpenShift creates a user's project with its own privileged account, so the policy also
+   rejects such a name if the namespace has the annotation that records the requesting user.
 */}}
 {{- $name := printf "%s-namespace-labels" (include "affinity-webhook.fullname" .) -}}
 {{- $keys := list "affinity.cozystack.io/enforce" "affinity.cozystack.io/inject" "affinity.cozystack.io/tenant" "cozystack.io/system" -}}
@@ -105,6 +108,16 @@ spec:
       message: >-
         a name that starts with tenant-, or is in the chart value excludedNamespaces, decides where Pods may run; choose another
         name, or get permission to create AffinityClasses, or an entry in the chart value namespaceLabels
+    {{- end }}
+    {{- with .Values.providerNamespaces }}
+    - expression: >-
+        request.operation != 'CREATE' || !(object.metadata.name in {{ toJson . }})
+        || (!object.metadata.?annotations[?'openshift.io/requester'].hasValue()
+        && authorizer.group('cozystack.io').resource('affinityclasses').check('create').allowed())
+      reason: Forbidden
+      message: >-
+        this name is in the chart value providerNamespaces, so its Pods would not be checked; choose another name,
+        or have a user with permission to create AffinityClasses run kubectl create namespace
     {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1

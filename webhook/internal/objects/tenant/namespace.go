@@ -42,7 +42,7 @@ func (r *Reviewer) NamespaceWarnings(ctx context.Context, scope policy.Scope, na
 	if hasSettings && !governed {
 		why := fmt.Sprintf("until it is governed; label it %s=deny, warn or audit", policy.EnforceLabel)
 		if scope.Excludes(meta.Name, meta.Labels) {
-			why = "because it is a system namespace or in the chart value excludedNamespaces"
+			why = "because it is a system namespace or in the chart value excludedNamespaces or providerNamespaces"
 		}
 		warnings = append(warnings, "its class settings have no effect "+why)
 	}

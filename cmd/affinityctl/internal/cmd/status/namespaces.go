@@ -144,7 +144,7 @@ func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool, sca
 		if result, problem := whyNotEnforced(n, declared.Unlabelled); problem != "" {
 			fixes := governFix(n.Name, scan)
 			if excluded {
-				fixes = []review.Fix{{Kind: fix.Correct, Actor: fix.Admin, Text: "remove its settings, or take it out of the chart value excludedNamespaces"}}
+				fixes = []review.Fix{{Kind: fix.Correct, Actor: fix.Admin, Text: "remove its settings, or take it out of the chart value excludedNamespaces or providerNamespaces"}}
 			}
 			found = append(found, advisedFinding(result, "NotEnforced", "namespace "+n.Name+" ", audit.Advice{Problem: problem, Fixes: fixes}))
 		}
