@@ -26,9 +26,15 @@ type ClassUser struct {
 // whose classes could not be determined. It runs only the admit stage of a scan, and fails only if
 // ctx ends.
 func (sc *Scanner) ClassUsers(ctx context.Context, evaluator *Evaluator) (users map[string][]ClassUser, unknown int, err error) {
+	users, _, unknown, err = sc.ClassUsage(ctx, evaluator)
+	return users, unknown, err
+}
+
+// ClassUsage is like ClassUsers, but also counts the Pods that only prefer each class.
+func (sc *Scanner) ClassUsage(ctx context.Context, evaluator *Evaluator) (users map[string][]ClassUser, preferred map[string]*PreferredDefault, unknown int, err error) {
 	admitted, err := admit.Run(ctx, evaluator.core.WithScenario(sc.scenario(evaluator)), sc.inventory)
 	if err != nil {
-		return nil, 0, err
+		return nil, nil, 0, err
 	}
 
 	users = map[string][]ClassUser{}
@@ -47,7 +53,14 @@ func (sc *Scanner) ClassUsers(ctx context.Context, evaluator *Evaluator) (users 
 			unknown++
 		}
 	}
-	return users, unknown, nil
+
+	preferred = map[string]*PreferredDefault{}
+	for _, it := range admitted.Items {
+		if counts := countPreferredDefault(admitted.Cluster, it); counts != nil && it.IsPod() {
+			preferred[counts.Class] = preferred[counts.Class].plus(counts)
+		}
+	}
+	return users, preferred, unknown, nil
 }
 
 func countPodsByClass(w *admit.Workload) map[string]int {

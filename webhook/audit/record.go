@@ -154,7 +154,8 @@ type Standing struct {
 	Unschedulable string
 	Workload      *WorkloadRecord
 
-	item *admit.Item
+	item      *admit.Item
+	preferred *PreferredDefault
 }
 
 // Review returns the request that was evaluated, and the verdict that it gets if its namespace is

@@ -111,6 +111,7 @@ func newStanding(found *stages, it *admit.Item, record *WorkloadRecord) *Standin
 		Workload: record,
 		item:     it,
 	}
+	st.preferred = countPreferredDefault(found.admitted.Cluster, it)
 	if it.IsUnschedulable() {
 		st.Unschedulable = it.Unschedulable
 	}

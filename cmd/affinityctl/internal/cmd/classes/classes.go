@@ -81,7 +81,7 @@ func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Deta
 
 // addUsage sets the Usage of each class.
 func addUsage(ctx context.Context, inventory *source.Inventory, found []Class) error {
-	users, undetermined, err := inventory.ClassUsers(ctx, inventory.Evaluator)
+	users, preferred, undetermined, err := inventory.ClassUsage(ctx, inventory.Evaluator)
 	if err != nil {
 		return err
 	}
@@ -95,6 +95,7 @@ func addUsage(ctx context.Context, inventory *source.Inventory, found []Class) e
 		for _, user := range usage.Workloads {
 			usage.Pods += user.Pods
 		}
+		usage.PreferredDefault = preferred[found[i].Name]
 		found[i].Usage = usage
 	}
 	return nil

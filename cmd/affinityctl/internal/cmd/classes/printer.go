@@ -207,11 +207,17 @@ func (c *Class) optionalFields() []field {
 		return fmt.Sprintf("over %s (%s, %s)", s.TopologyKey, limits, cmp.Or(s.WhenUnsatisfiable, corev1.DoNotSchedule))
 	})
 
+	var preferredBy string
+	if c.Usage != nil && c.Usage.PreferredDefault != nil {
+		preferredBy = "as a default by " + c.Usage.PreferredDefault.String()
+	}
+
 	fields := []field{
 		{"Invalid", c.Invalid},
 		{"Reserved", reserved},
 		{"Prefers", strings.Join(preferred, ", ")},
 		{"Spreads", strings.Join(spread, ", ")},
+		{"Preferred", preferredBy},
 	}
 	return slices.DeleteFunc(fields, func(f field) bool { return f.text == "" })
 }

@@ -65,6 +65,8 @@ type Class struct {
 type Usage struct {
 	Workloads []audit.ClassUser `json:"workloads"` // sorted by namespace and name
 	Pods      int               `json:"pods"`
+	// PreferredDefault counts the Pods that only prefer the class. Workloads and Pods do not include them.
+	PreferredDefault *audit.PreferredDefault `json:"preferredDefault,omitempty"`
 	// Incomplete is true if some workloads or their owners could not be read, so that there may be more.
 	Incomplete bool `json:"incomplete,omitempty"`
 }

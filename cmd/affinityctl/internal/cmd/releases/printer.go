@@ -96,7 +96,7 @@ func (w *Workload) row(parts []string) output.Row {
 			w.Object.Namespace,
 			strings.ToLower(w.Object.Kind) + "/" + w.Object.Name,
 			cmp.Or(w.DeployedBy.String(), "-"),
-			output.JoinOrDash(w.Classes),
+			classCell(strings.Join(w.Classes, ","), w.PreferredDefault),
 			string(w.Verdict),
 			strconv.Itoa(w.Pods),
 			string(w.State),
@@ -140,7 +140,7 @@ func (r *Release) row(workloads []Workload) output.Row {
 			r.Namespace,
 			r.Name,
 			cmp.Or(r.Application, "-"),
-			cmp.Or(r.Class, "-"),
+			classCell(r.Class, audit.PreferredDefaultOf(r.standings)),
 			cmp.Or(string(r.Verdict), "-"),
 			strconv.Itoa(r.Pods),
 			output.JoinOrDash(states),
@@ -155,10 +155,21 @@ func (r *Release) row(workloads []Workload) output.Row {
 	}
 }
 
-// countLines describes the violations that a verdict does not show.
+// classCell returns the required classes, or else the preferred default, which may be nil.
+func classCell(required string, preferred *audit.PreferredDefault) string {
+	if required == "" && preferred != nil {
+		return preferred.Class + " (preferred)"
+	}
+	return cmp.Or(required, "-")
+}
+
+// countLines describes what a verdict does not show: Pods outside a class, and admitted violations.
 func (r *Release) countLines() (lines []string) {
 	if r.Outside > 0 {
 		lines = append(lines, "on a node outside the class: "+output.Plural(r.Outside, "Pod"))
+	}
+	if preferred := audit.PreferredDefaultOf(r.standings); preferred != nil && preferred.Outside+preferred.Unknown > 0 {
+		lines = append(lines, fmt.Sprintf("prefers the default class %s: %s", preferred.Class, preferred))
 	}
 	if r.Spared > 0 {
 		lines = append(lines, fmt.Sprintf("%d violate their class or tenant but are admitted", r.Spared))

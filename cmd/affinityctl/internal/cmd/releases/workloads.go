@@ -27,6 +27,8 @@ type Workload struct {
 	Classes []string `json:"classes,omitempty"`
 	// ClassSource says where the classes come from that are not the release's own.
 	ClassSource string `json:"classSource,omitempty"`
+	// PreferredDefault is the default class that its Pods only prefer, if any.
+	PreferredDefault *audit.PreferredDefault `json:"preferredDefault,omitempty"`
 
 	State   State `json:"state"`
 	Pods    int   `json:"pods"`    // unfinished Pods
@@ -119,6 +121,7 @@ func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
 			w.Outside++
 		}
 	}
+	w.PreferredDefault = audit.PreferredDefaultOf(record.Standings)
 	w.State = stateOf(record, w.Pending, podsUnread)
 	return w
 }

@@ -114,6 +114,8 @@ func (i *Item) summary() string {
 		return i.Problem
 	case i.Reason == review.NodeAgent:
 		return "it is a node agent, which the webhook checks only where a label governs the namespace"
+	case i.Verdict == review.NotGoverned && i.PreferredDefault != nil:
+		return "it only prefers the default class " + i.PreferredDefault.Class + ", so it may run elsewhere; to require a class, name it"
 	case i.Verdict == review.NotGoverned && i.ReservedNodes:
 		return "it stays off the reserved nodes"
 	case i.Verdict == review.NotGoverned:

@@ -292,6 +292,9 @@ func (i *Item) rows() (rows []string) {
 	}
 	add("class", class)
 	add("named by", i.ClassSource)
+	if preferred := i.PreferredDefault; preferred != nil && preferred.Pods > 0 {
+		add("prefers", fmt.Sprintf("%s (%s)", preferred.Class, preferred))
+	}
 	add("injected", describeInjection(i.injection))
 
 	if i.SpreadRelaxedBy != "" {

@@ -87,6 +87,8 @@ type Item struct {
 	audit.Advice
 	// ClassSource says where the classes come from that are not the release's own.
 	ClassSource string `json:"classSource,omitempty"`
+	// PreferredDefault is the default class that it only prefers, if any. Its counts are zero for an object from a file.
+	PreferredDefault *audit.PreferredDefault `json:"preferredDefault,omitempty"`
 	// Patch is the JSON patch with which the server would inject the class into a new Pod.
 	Patch []review.PatchOp `json:"patch,omitempty"`
 	// SpreadRelaxedBy is the field that may tie the Pod to a domain, if its class's DoNotSchedule spread is therefore injected as ScheduleAnyway.
@@ -137,6 +139,9 @@ func itemFromVerdict(object lineagecmd.ObjectName, request *review.Request, v *r
 	}
 	if i.injection != nil {
 		i.SpreadRelaxedBy = i.injection.SpreadRelaxedBy
+		if class := i.injection.PreferredClass; class != "" {
+			i.PreferredDefault = &audit.PreferredDefault{Class: class}
+		}
 	}
 	if request.Template != nil {
 		i.Path = request.Template.Path
@@ -154,6 +159,7 @@ func (i *Item) observe(s *audit.Standing) {
 		members = s.Workload.Standings
 	}
 
+	i.PreferredDefault = cmp.Or(audit.PreferredDefaultOf(members), i.PreferredDefault)
 	i.observed.Missing = s.Missing
 	for _, pod := range members {
 		if isTemplate(pod) {
