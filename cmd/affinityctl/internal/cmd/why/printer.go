@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	auditcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/audit"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
@@ -294,6 +295,9 @@ func (i *Item) rows() (rows []string) {
 	add("named by", i.ClassSource)
 	if preferred := i.PreferredDefault; preferred != nil && preferred.Pods > 0 {
 		add("prefers", fmt.Sprintf("%s (%s)", preferred.Class, preferred))
+	}
+	if i.OptOut != nil {
+		add("opt-out", fmt.Sprintf("%s %s declines the cluster's default with an empty annotation %s", i.OptOut.Kind, i.OptOut.Name, policy.ClassAnnotation))
 	}
 	add("injected", describeInjection(i.injection))
 

@@ -89,6 +89,8 @@ type Item struct {
 	ClassSource string `json:"classSource,omitempty"`
 	// PreferredDefault is the default class that it only prefers, if any. Its counts are zero for an object from a file.
 	PreferredDefault *audit.PreferredDefault `json:"preferredDefault,omitempty"`
+	// OptOut is the object whose empty class annotation declines the cluster's default, if any.
+	OptOut *lineagecmd.ObjectName `json:"optOut,omitempty"`
 	// Patch is the JSON patch with which the server would inject the class into a new Pod.
 	Patch []review.PatchOp `json:"patch,omitempty"`
 	// SpreadRelaxedBy is the field that may tie the Pod to a domain, if its class's DoNotSchedule spread is therefore injected as ScheduleAnyway.
@@ -142,6 +144,9 @@ func itemFromVerdict(object lineagecmd.ObjectName, request *review.Request, v *r
 		if class := i.injection.PreferredClass; class != "" {
 			i.PreferredDefault = &audit.PreferredDefault{Class: class}
 		}
+	}
+	if v.Facts.OptOut != nil {
+		i.OptOut = new(lineagecmd.NameOf(v.Facts.OptOut))
 	}
 	if request.Template != nil {
 		i.Path = request.Template.Path

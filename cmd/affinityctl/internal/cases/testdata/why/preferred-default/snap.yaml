@@ -99,3 +99,18 @@ spec:
   nodeSelector: {kubernetes.io/arch: amd64}
   containers: [{name: main, image: report}]
 status: {phase: Running}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: web
+  namespace: shop
+  uid: web
+  annotations: {affinity.cozystack.io/class: ""}
+spec:
+  replicas: 0
+  selector: {matchLabels: {app: web}}
+  template:
+    metadata: {labels: {app: web}}
+    spec:
+      containers: [{name: main, image: web}]
