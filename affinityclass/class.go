@@ -28,11 +28,12 @@ type Class struct {
 	terms    *nodeset.Set                        // selector, compiled for subset checks
 	nodes    nodeset.Set                         // nodes that match both pairs and terms
 
-	scheduling     Scheduling                // the class as a chart receives it
-	exclusive      []v1alpha1.ExclusiveTaint // the taints in spec.exclusive
-	granted        []string                  // the namespaces in spec.exclusive, sorted
-	terminating    bool
-	scalesFromZero bool
+	scheduling      Scheduling                // the class as a chart receives it
+	exclusive       []v1alpha1.ExclusiveTaint // the taints in spec.exclusive
+	granted         []string                  // the namespaces in spec.exclusive, sorted
+	grantedPrefixes []string                  // the prefixes among them, without the asterisk
+	terminating     bool
+	scalesFromZero  bool
 }
 
 // pair is one entry of the class's nodeSelector.
@@ -75,6 +76,7 @@ func Compile(class *v1alpha1.AffinityClass) (*Class, error) {
 	if spec.Exclusive != nil {
 		c.exclusive = spec.Exclusive.Taints
 		c.granted = slices.Sorted(slices.Values(spec.Exclusive.Namespaces))
+		c.grantedPrefixes = namespacePrefixes(spec.Exclusive.Namespaces)
 	}
 	return c, nil
 }

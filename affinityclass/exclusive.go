@@ -3,6 +3,7 @@ package affinityclass
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -20,11 +21,23 @@ const TolerationsField = "spec.tolerations"
 // exclusive. The caller must not modify them.
 func (c *Class) ExclusiveTaints() []v1alpha1.ExclusiveTaint { return c.exclusive }
 
-// Grants reports whether spec.exclusive.namespaces lists the namespace. An allow-list can also grant
-// the class; policy.Tenancy.Entitles considers both.
+// Grants reports whether spec.exclusive.namespaces lists the namespace, by name or by prefix. An allow-list
+// can also grant the class; policy.Tenancy.Entitles considers both.
 func (c *Class) Grants(namespace string) bool {
-	_, found := slices.BinarySearch(c.granted, namespace)
-	return found
+	if _, found := slices.BinarySearch(c.granted, namespace); found {
+		return true
+	}
+	return slices.ContainsFunc(c.grantedPrefixes, func(prefix string) bool { return strings.HasPrefix(namespace, prefix) })
+}
+
+// namespacePrefixes returns "preview-" for each entry such as "preview-*".
+func namespacePrefixes(entries []string) (prefixes []string) {
+	for _, entry := range entries {
+		if strings.HasSuffix(entry, "-*") {
+			prefixes = append(prefixes, strings.TrimSuffix(entry, "*"))
+		}
+	}
+	return prefixes
 }
 
 // Intrudes returns a violation and true if the Pod can be scheduled on the reserved nodes of an exclusive

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -78,6 +79,17 @@ func Refers(release *lineage.Object) (classes []string) {
 		classes = append(classes, requestedClass(release))
 	}
 	return classes
+}
+
+// DeliveredClass returns the class of which a stored release holds a copy in its values or post renderers, or "".
+// A class that the release names and that admission has not derived yet has not been copied.
+func DeliveredClass(release *lineage.Object) string {
+	hasSchedulingValue := release.Release != nil && release.Release.Given
+	hasRecordedCopy := len(delivery.Delivered(release.Annotations[delivery.RecordAnnotation])) > 0
+	if !hasSchedulingValue && !hasRecordedCopy {
+		return ""
+	}
+	return release.Labels[ClassLabel]
 }
 
 // MayTake reports whether the objects in a release's valuesFrom could give it a different class.

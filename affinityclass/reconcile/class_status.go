@@ -80,6 +80,7 @@ func (c *classReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Reque
 
 	status := class.Status.DeepCopy()
 	status.Releases = releases
+	status.DeliveredReleases = new(c.usage.deliveredReleases(class.Name))
 	status.Tenants = tenants
 	status.Namespaces = namespaces
 	err := c.updateStatus(ctx, class, status)

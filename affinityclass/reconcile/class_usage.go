@@ -13,6 +13,7 @@ import (
 type Usage struct {
 	mu         sync.Mutex
 	releases   referenceCounter
+	delivered  referenceCounter
 	tenants    referenceCounter
 	namespaces referenceCounter
 	changed    enqueuer
@@ -20,7 +21,12 @@ type Usage struct {
 
 // NewUsage returns an empty Usage.
 func NewUsage() *Usage {
-	return &Usage{releases: newReferenceCounter(), tenants: newReferenceCounter(), namespaces: newReferenceCounter()}
+	return &Usage{
+		releases:   newReferenceCounter(),
+		delivered:  newReferenceCounter(),
+		tenants:    newReferenceCounter(),
+		namespaces: newReferenceCounter(),
+	}
 }
 
 // start is an event source for the class controller. It enqueues each class whose count changes,
@@ -32,6 +38,11 @@ func (u *Usage) start(ctx context.Context, q queue) error {
 
 // Set replaces the classes that a release refers to. Pass none if the release was deleted.
 func (u *Usage) Set(release string, classes ...string) { u.set(&u.releases, release, classes) }
+
+// SetDelivered replaces the classes of which a release holds a copy. Pass none if the release was deleted.
+func (u *Usage) SetDelivered(release string, classes ...string) {
+	u.set(&u.delivered, release, classes)
+}
 
 // SetTenant replaces the classes that a Tenant allows or has as its default. Duplicates count once.
 // Pass none if the Tenant was deleted.
@@ -66,6 +77,13 @@ func (u *Usage) Namespaces(class string) int32 {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.namespaces.count[class]
+}
+
+// deliveredReleases returns the number of releases that hold a copy of a class.
+func (u *Usage) deliveredReleases(class string) int32 {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.delivered.count[class]
 }
 
 // referenceCounter counts references to classes from one kind of object.

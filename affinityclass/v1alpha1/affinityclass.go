@@ -19,6 +19,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:printcolumn:name="Ready",type=integer,JSONPath=`.status.nodes.ready`,priority=1,description="nodes of the class that are ready and schedulable"
 // +kubebuilder:printcolumn:name="Tenants",type=integer,JSONPath=`.status.tenants`,priority=1
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$')",message="the name must be a DNS label of at most 63 characters: it is copied into a label value",fieldPath=".metadata"
+// +kubebuilder:validation:XValidation:rule="oldSelf.?status.?deliveredReleases.orValue(oldSelf.?status.?releases.orValue(0)) == 0 || (has(self.spec.nodeSelector) == has(oldSelf.spec.nodeSelector) && (!has(self.spec.nodeSelector) || self.spec.nodeSelector == oldSelf.spec.nodeSelector) && has(self.spec.nodeSelectorTerms) == has(oldSelf.spec.nodeSelectorTerms) && (!has(self.spec.nodeSelectorTerms) || self.spec.nodeSelectorTerms == oldSelf.spec.nodeSelectorTerms))",message="the selector cannot change while HelmReleases hold a copy of it; give them the annotation affinity.cozystack.io/delivery=pod or another class; to list them, run: affinityctl classes NAME",fieldPath=".spec"
 type AffinityClass struct {
 	metav1.TypeMeta `json:",inline"`
 	// +optional
@@ -36,19 +37,12 @@ type AffinityClass struct {
 
 // AffinityClassSpec defines an AffinityClass. At least one of nodeSelector and
 // nodeSelectorTerms is required.
-// ---
-// The immutability rules are on the struct and also compare whether a field is
-// present. A rule on the field itself would not run for an update that removes or adds
-// the field.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.nodeSelector) || has(self.nodeSelectorTerms)",message="at least one of nodeSelector and nodeSelectorTerms is required",reason="FieldValueRequired"
-// +kubebuilder:validation:XValidation:rule="has(self.nodeSelector) == has(oldSelf.nodeSelector) && (!has(self.nodeSelector) || self.nodeSelector == oldSelf.nodeSelector)",message="nodeSelector is immutable: create a new class and move the applications to it",fieldPath=".nodeSelector"
-// +kubebuilder:validation:XValidation:rule="has(self.nodeSelectorTerms) == has(oldSelf.nodeSelectorTerms) && (!has(self.nodeSelectorTerms) || self.nodeSelectorTerms == oldSelf.nodeSelectorTerms)",message="nodeSelectorTerms is immutable: create a new class and move the applications to it",fieldPath=".nodeSelectorTerms"
 type AffinityClassSpec struct {
 	// NodeSelector lists the labels that every node in the class has. A Pod satisfies the
-	// class only if it cannot be scheduled on a node without them. The field is immutable,
-	// because a change would deny the Pods of running workloads when they are next
-	// recreated. To move workloads to other nodes, create a new class.
+	// class only if it cannot be scheduled on a node without them. An edit applies to new
+	// Pods. It is rejected while status.deliveredReleases is above zero.
 	// +optional
 	// +kubebuilder:validation:MinProperties=1
 	// +kubebuilder:validation:MaxProperties=16
@@ -58,7 +52,7 @@ type AffinityClassSpec struct {
 
 	// NodeSelectorTerms lists alternatives, in the same form as a Pod's required node
 	// affinity. A node is in the class if it matches at least one term and also has the
-	// labels in nodeSelector. The field is immutable.
+	// labels in nodeSelector. It can be edited whenever nodeSelector can.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1

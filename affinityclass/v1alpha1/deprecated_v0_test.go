@@ -14,15 +14,17 @@ func validClass() *AffinityClass {
 	return class
 }
 
-func TestValidateUpdate_SelectorIsImmutable(t *testing.T) {
+func TestValidateUpdate_DeliveredSelectorIsImmutable(t *testing.T) {
+	old := validClass()
+	old.Status.DeliveredReleases = new(int32(1))
 	updated := validClass()
 	updated.Spec.Description = "changed"
-	if errs := ValidateUpdate(updated, validClass()); len(errs) != 0 {
+	if errs := ValidateUpdate(updated, old); len(errs) != 0 {
 		t.Errorf("changing the description: %v", errs)
 	}
 	updated.Spec.NodeSelector["zone"] = "dc2"
-	if errs := ValidateUpdate(updated, validClass()); len(errs) != 1 || errs[0].Field != "spec.nodeSelector" {
-		t.Errorf("changing the selector: got %v, want one error for spec.nodeSelector", errs)
+	if errs := ValidateUpdate(updated, old); len(errs) != 1 || errs[0].Field != "spec" {
+		t.Errorf("changing the selector: got %v, want one error for spec", errs)
 	}
 	if updated.Kind != "" {
 		t.Error("ValidateUpdate modified its argument")

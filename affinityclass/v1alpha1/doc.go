@@ -6,20 +6,24 @@
 // them on files. To check a Pod against a class or an exemption, use package
 // affinityclass.
 //
-// # Why the selector of a class is immutable
+// # When the selector of a class can change
 //
-// After a class is created, its nodeSelector and nodeSelectorTerms cannot be changed, added or
-// removed. Its other fields can be changed. The Pod templates of running applications contain the
-// selector that the class had when they were deployed. If the selector changed, their Pods would be
-// denied when they are next recreated, which typically happens during a node failure.
+// A class lets an admin change the nodes without touching the workloads, so its selector can be
+// edited. Injection gives each new Pod the current selector.
 //
-// A change that only adds nodes would be safe, but the API server cannot prove that a new selector
-// matches every node that the old one did. Versions of a class would be more complex than creating
-// a new class and moving applications to it.
+// The exception is a class that was delivered to the chart of a HelmRelease. The chart's Pod
+// templates contain the old selector, so their Pods could be denied when they are next recreated,
+// which typically happens during a node failure. Even an edit that only adds nodes is unsafe: it
+// usually replaces nodeSelector with terms, and a chart that reads only nodeSelector then loses its
+// constraint at the next delivery.
 //
-// The CEL rules are on spec. A rule on the field itself would run only when both the old and the
-// new object have the field. A user could then remove the selector in one update and add a
-// different one in the next.
+// The server counts those releases in status.deliveredReleases, and a CEL rule keeps the selector
+// fixed while the count is above zero. Unlike a webhook, the rule also works offline and while the
+// server is down. An older server writes no such count, so the rule then uses status.releases. The
+// count comes from a cache, and can miss a release that was created just before the edit.
+//
+// The rule also compares whether each field is present. Otherwise a user could remove the selector
+// in one update and add a different one in the next.
 //
 // +kubebuilder:object:generate=true
 // +groupName=cozystack.io

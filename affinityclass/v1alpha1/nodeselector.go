@@ -28,7 +28,7 @@ type NodeSelectorTerm struct {
 // NodeSelectorRequirement is a requirement on one label of a node.
 // ---
 // An empty values list is invalid even for Exists, because a client that drops empty
-// fields would change an immutable field. The rule for Gt and Lt accepts the label
+// fields would change the selector. The rule for Gt and Lt accepts the label
 // values that strconv.ParseInt parses as 64-bit decimal integers.
 //
 // +kubebuilder:validation:XValidation:rule="!(self.operator in ['In', 'NotIn']) || has(self.values)",message="In and NotIn need a value",reason="FieldValueRequired",fieldPath=".values"

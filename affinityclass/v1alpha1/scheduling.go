@@ -17,14 +17,16 @@ type Exclusive struct {
 	Taints []ExclusiveTaint `json:"taints"`
 
 	// Namespaces lists the namespaces that may use the nodes, whether or not they are
-	// governed. It never adds to the allowed classes of a restricted namespace. The namespaces
-	// of child Tenants do not inherit an entry, so list each of them.
+	// governed. An entry is a name, or a prefix that ends in "-*", such as "preview-*". Anyone
+	// who can create namespaces can choose a name with that prefix. The list never adds to the
+	// allowed classes of a restricted namespace. The namespaces of child Tenants do not inherit
+	// an entry, so list their names or their prefix.
 	// Everyone who can read the class can read these names.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=256
 	// +kubebuilder:validation:items:MaxLength=63
-	// +kubebuilder:validation:XValidation:rule="self.all(n, !format.dns1123Label().validate(n).hasValue())",message="every namespace must be a DNS label: patterns are not supported"
+	// +kubebuilder:validation:XValidation:rule="self.all(n, n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?(-[*])?$'))",message="every namespace must be a DNS label, or a prefix that ends in a dash and an asterisk, such as preview-*"
 	Namespaces []string `json:"namespaces,omitempty"`
 }
 

@@ -39,6 +39,13 @@ type AffinityClassStatus struct {
 	// +kubebuilder:validation:Minimum=0
 	Releases int32 `json:"releases"`
 
+	// DeliveredReleases is the number of HelmReleases that hold a copy of the selector in
+	// their values or post renderers. The selector can be edited only while it is zero. If
+	// the field is absent, every release that uses the class counts.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	DeliveredReleases *int32 `json:"deliveredReleases,omitempty"`
+
 	// Tenants is the number of Tenants that refer to the class.
 	// +optional
 	// +kubebuilder:validation:Minimum=0

@@ -70,7 +70,7 @@ func TestValidate_UpdateKeepsUnchangedInvalidFields(t *testing.T) {
 		"a finalizer":             {class(`"affinity.cozystack.io/in-use"`, "Maybe", "-"), 0},
 		"a valid action":          {class("", "Warn", "-"), 0},
 		"another bad action":      {class("", "Perhaps", "-"), 2},
-		"another bad value":       {class("", "Maybe", "--"), 2},
+		"another bad value":       {class("", "Maybe", "--"), 1},
 		"the same, as a creation": {nil, 2},
 	} {
 		object, old := tt.updated, stored

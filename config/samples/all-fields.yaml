@@ -13,7 +13,7 @@ spec:
   # A node is in the class if it has all of these labels...
   nodeSelector:
     example.com/pool: databases
-  # ...and matches at least one of these terms. Both fields are enforced and immutable.
+  # ...and matches at least one of these terms. Both fields are enforced.
   nodeSelectorTerms:
     - matchExpressions:
         - {key: topology.kubernetes.io/zone, operator: In, values: [dc1, dc2]}

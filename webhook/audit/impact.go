@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -80,6 +81,7 @@ type baseline struct {
 	change    inventory.Change // the nodes and workloads that any version of the change touches
 	accounts  []string         // the users who may create the Pods; see candidateCreators
 	side      *compare.Side    // the results of the scans before the change
+	access    *compare.Access
 }
 
 // Foretell predicts the effect of a change: it applies the changes to the State, and reports the results that
@@ -100,7 +102,7 @@ func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes .
 		return nil, err
 	}
 
-	report := &ImpactReport{Rejected: sc.rejected, Caveats: slices.Clone(sc.caveats)}
+	report := &ImpactReport{Rejected: sc.rejected, Caveats: slices.Clone(sc.caveats), Openings: sc.findOpenings(before.access, changes)}
 	// The server's warnings list only the changes, so it does not need the complete scan.
 	if !after.admitted.Cluster.InServer {
 		report.After = newScan(after)
@@ -122,7 +124,8 @@ func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes .
 		}
 		// If the alternative lacks a regression of the likely version, that regression is not certain.
 		avoidsRegression := !comparedOther.Regressed().Includes(likelyRegressions)
-		if avoidsRegression && !slices.Contains(report.Caveats, other.why) {
+		opensOtherNodes := !reflect.DeepEqual(report.Openings, sc.findOpenings(before.access, other.changes))
+		if (avoidsRegression || opensOtherNodes) && !slices.Contains(report.Caveats, other.why) {
 			report.Caveats = append(report.Caveats, other.why)
 		}
 		// Conversely, a workload that does worse in the alternative becomes unknown.
@@ -148,6 +151,7 @@ func (sc *Scanner) scanBaseline(ctx context.Context, evaluator *Evaluator, chang
 		inventory: sc.inventory.Filter(isPodOrTopLevelTemplate),
 		change:    inventory.Change{Nodes: sc.nodeChanges(possible)},
 		accounts:  sc.candidateCreators(possible),
+		access:    compare.NewAccess(sc.state),
 	}
 	for _, a := range sc.applied {
 		b.change.Workloads = append(b.change.Workloads, owners.KeyOf(a.applied.Object))

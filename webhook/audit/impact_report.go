@@ -19,6 +19,8 @@ type ImpactReport struct {
 	Notes     []string       `json:"notes,omitempty"`     // what could not be read
 	// Rejected explains why the API server would reject parts of the change.
 	Rejected []string `json:"rejected,omitempty"`
+	// Openings lists the nodes that namespaces may use only after the change. They do not count as worse.
+	Openings []Opening `json:"openings,omitempty"`
 	// Caveats lists what the prediction assumes.
 	Caveats []string `json:"caveats,omitempty"`
 	// After is the scan of all namespaces that were read, with the change applied. If the change makes a workload

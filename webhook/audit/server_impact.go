@@ -132,7 +132,8 @@ func (c *Change) affectedNamespaces(known *policy.Snapshot) []string {
 	return below
 }
 
-// lines formats the report as admission warnings: the summary, the regressions, the other changes and the notes.
+// lines formats the report as admission warnings: the summary, the regressions, the opened nodes, the other changes
+// and the notes.
 func (r *ImpactReport) lines() []string {
 	s := r.Summary
 	summary := fmt.Sprintf("of %d releases and running Pods, %d get worse, %d change in other ways, %d could not be evaluated; workloads without Pods and free capacity were not checked",
@@ -147,7 +148,12 @@ func (r *ImpactReport) lines() []string {
 			others = append(others, c)
 		}
 	}
-	return slices.Concat([]string{summary}, summarizeChanges(worse), summarizeChanges(others), r.Notes)
+
+	var openings []string
+	for _, opening := range r.Openings {
+		openings = append(openings, opening.String())
+	}
+	return slices.Concat([]string{summary}, summarizeChanges(worse), openings, summarizeChanges(others), r.Notes)
 }
 
 // summarizeChanges returns one line for the objects of each release that change in the same way.

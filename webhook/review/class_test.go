@@ -3,6 +3,7 @@ package review_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -41,6 +42,36 @@ func TestClass_WarnsAboutItsNodes(t *testing.T) {
 	}
 }
 
+func TestClass_WarnsAboutEdit(t *testing.T) {
+	var nodes []*corev1.Node
+	for _, name := range []string{"a", "b", "c"} {
+		nodes = append(nodes, new(fromYAML[corev1.Node](t, "{metadata: {name: node-"+name+", labels: {pool: "+name+"}}}")))
+	}
+	reviewer := review.New(nil, nil, review.Options{Nodes: func() []*corev1.Node { return nodes }})
+	pools := func(list string) string {
+		return "nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: In, values: [" + list + "]}]}]"
+	}
+	const reserved = ", tolerations: [{key: gpu, operator: Exists}], exclusive: {taints: [{key: gpu, effect: NoSchedule}]}"
+
+	for name, tt := range map[string]struct {
+		old, edited string
+		want        []string // a part of each warning
+	}{
+		"the description":        {pools("a") + reserved, pools("a") + reserved + ", description: fast", nil},
+		"other nodes":            {"nodeSelector: {pool: a}", pools("b, c"), []string{"join: 2, that leave: 1; only new Pods"}},
+		"a wider reservation":    {pools("a") + reserved, pools("a, b") + reserved, []string{"affinityctl impact"}},
+		"a narrower reservation": {pools("a, b") + reserved, pools("a") + reserved, []string{"join: 0, that leave: 1", "no longer reserves these nodes: node-b"}},
+		"no reservation":         {pools("a, b") + reserved, pools("a, b"), []string{"no longer reserves these nodes: node-a, node-b"}},
+	} {
+		old := fromYAML[review.AffinityClass](t, "{metadata: {name: fast}, spec: {"+tt.old+"}}")
+		edited := fromYAML[review.AffinityClass](t, "{metadata: {name: fast}, spec: {"+tt.edited+"}}")
+		v := reviewer.Class(t.Context(), &review.ClassRequest{Object: &edited, Old: &old})
+		if !v.Admits() || !slices.EqualFunc(v.Warnings, tt.want, strings.Contains) {
+			t.Errorf("%s: got %s with %q, want %q", name, v.Kind, v.Warnings, tt.want)
+		}
+	}
+}
+
 func TestClass_WarnsAboutMissingNamespace(t *testing.T) {
 	for name, tt := range map[string]struct {
 		listed  []string
@@ -48,6 +79,7 @@ func TestClass_WarnsAboutMissingNamespace(t *testing.T) {
 		want    string // the end of the only warning
 	}{
 		"all exist":      {listed: []string{"ml"}},
+		"a prefix":       {listed: []string{"preview-*"}},
 		"two are absent": {listed: []string{"lab", "ml", "shpo"}, want: "create or remove: lab, shpo"},
 		"unreadable":     {listed: []string{"ml"}, readErr: errors.New("timeout"), want: "exist; run: affinityctl status"},
 		"none is listed": {readErr: errors.New("timeout")},

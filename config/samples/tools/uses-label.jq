@@ -1,4 +1,4 @@
-# Reads a list of Pods, volumes and classes, and returns those that refer to the node label $key.
+# Reads a list of Pods, DaemonSets, volumes and classes, and returns those that refer to the node label $key.
 [ .items[]
   | select(.status.phase | IN("Succeeded", "Failed") | not)
   | select(any(.spec | .. | objects;

@@ -17,7 +17,7 @@ Three things to try in test/tools/demo/manifests:
   kubectl patch helmrelease proxy -n shop --type merge \
     -p '{"spec":{"chart":{"spec":{"chart":"web"}}}}'
 
-  # Try to change a class. The API server rejects it: classes are immutable.
+  # Try to edit a selector. It is rejected, because HelmReleases hold a copy.
   kubectl patch affinityclass dc1 --type merge \
     -p '{"spec":{"nodeSelector":{"topology.kubernetes.io/zone":"dc2"}}}'
 

@@ -107,8 +107,10 @@ spec:
                   namespaces:
                     description: |-
                       Namespaces lists the namespaces that may use the nodes, whether or not they are
-                      governed. It never adds to the allowed classes of a restricted namespace. The namespaces
-                      of child Tenants do not inherit an entry, so list each of them.
+                      governed. An entry is a name, or a prefix that ends in "-*", such as "preview-*". Anyone
+                      who can create namespaces can choose a name with that prefix. The list never adds to the
+                      allowed classes of a restricted namespace. The namespaces of child Tenants do not inherit
+                      an entry, so list their names or their prefix.
                       Everyone who can read the class can read these names.
                     items:
                       maxLength: 63
@@ -117,9 +119,9 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                     x-kubernetes-validations:
-                    - message: 'every namespace must be a DNS label: patterns are
-                        not supported'
-                      rule: self.all(n, !format.dns1123Label().validate(n).hasValue())
+                    - message: every namespace must be a DNS label, or a prefix that
+                        ends in a dash and an asterisk, such as preview-*
+                      rule: self.all(n, n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?(-[*])?$'))
                   taints:
                     description: |-
                       Taints are the taints that keep other Pods off the nodes. An admin sets them on the
@@ -175,9 +177,8 @@ spec:
                   type: string
                 description: |-
                   NodeSelector lists the labels that every node in the class has. A Pod satisfies the
-                  class only if it cannot be scheduled on a node without them. The field is immutable,
-                  because a change would deny the Pods of running workloads when they are next
-                  recreated. To move workloads to other nodes, create a new class.
+                  class only if it cannot be scheduled on a node without them. An edit applies to new
+                  Pods. It is rejected while status.deliveredReleases is above zero.
                 maxProperties: 16
                 minProperties: 1
                 type: object
@@ -193,7 +194,7 @@ spec:
                 description: |-
                   NodeSelectorTerms lists alternatives, in the same form as a Pod's required node
                   affinity. A node is in the class if it matches at least one term and also has the
-                  labels in nodeSelector. The field is immutable.
+                  labels in nodeSelector. It can be edited whenever nodeSelector can.
                 items:
                   description: |-
                     NodeSelectorTerm matches the nodes that meet all of its requirements. It has the
@@ -620,16 +621,6 @@ spec:
             - message: at least one of nodeSelector and nodeSelectorTerms is required
               reason: FieldValueRequired
               rule: has(self.nodeSelector) || has(self.nodeSelectorTerms)
-            - fieldPath: .nodeSelector
-              message: 'nodeSelector is immutable: create a new class and move the
-                applications to it'
-              rule: has(self.nodeSelector) == has(oldSelf.nodeSelector) && (!has(self.nodeSelector)
-                || self.nodeSelector == oldSelf.nodeSelector)
-            - fieldPath: .nodeSelectorTerms
-              message: 'nodeSelectorTerms is immutable: create a new class and move
-                the applications to it'
-              rule: has(self.nodeSelectorTerms) == has(oldSelf.nodeSelectorTerms)
-                && (!has(self.nodeSelectorTerms) || self.nodeSelectorTerms == oldSelf.nodeSelectorTerms)
           status:
             description: Status is written by the server.
             properties:
@@ -696,6 +687,14 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              deliveredReleases:
+                description: |-
+                  DeliveredReleases is the number of HelmReleases that hold a copy of the selector in
+                  their values or post renderers. The selector can be edited only while it is zero. If
+                  the field is absent, every release that uses the class counts.
+                format: int32
+                minimum: 0
+                type: integer
               namespaces:
                 description: |-
                   Namespaces is the number of Namespaces whose default-class or allowed-classes
@@ -750,6 +749,16 @@ spec:
           message: 'the name must be a DNS label of at most 63 characters: it is copied
             into a label value'
           rule: self.metadata.name.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$')
+        - fieldPath: .spec
+          message: 'the selector cannot change while HelmReleases hold a copy of it;
+            give them the annotation affinity.cozystack.io/delivery=pod or another
+            class; to list them, run: affinityctl classes NAME'
+          rule: oldSelf.?status.?deliveredReleases.orValue(oldSelf.?status.?releases.orValue(0))
+            == 0 || (has(self.spec.nodeSelector) == has(oldSelf.spec.nodeSelector)
+            && (!has(self.spec.nodeSelector) || self.spec.nodeSelector == oldSelf.spec.nodeSelector)
+            && has(self.spec.nodeSelectorTerms) == has(oldSelf.spec.nodeSelectorTerms)
+            && (!has(self.spec.nodeSelectorTerms) || self.spec.nodeSelectorTerms ==
+            oldSelf.spec.nodeSelectorTerms))
     served: true
     storage: true
     subresources:

@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/tools/cache"
 
 	"github.com/cozystack/affinityclass/affinityclass/reconcile"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -142,6 +143,11 @@ func (s *server) runLeaderTasks(ctx context.Context, placements *reconcile.Place
 	}
 	if publisher != nil {
 		go publisher.Run(ctx, log)
+	}
+
+	// A class status that counts only some of the releases could allow the edit of a delivered selector.
+	if !cache.WaitForCacheSync(ctx.Done(), func() bool { return s.watch.HasSynced(state.HelmRelease) }) {
+		return
 	}
 
 	err := reconcile.Run(ctx, reconcile.Config{

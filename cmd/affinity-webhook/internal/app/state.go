@@ -109,9 +109,11 @@ func (s *server) onChange(kind schema.GroupKind, name types.NamespacedName) {
 // is nil for a new release, and after is nil for a deleted one.
 func (s *server) onRelease(before, after *lineage.Object) {
 	if after != nil {
+		s.usage.SetDelivered(after.Namespace+"/"+after.Name, policy.DeliveredClass(after))
 		s.usage.Set(after.Namespace+"/"+after.Name, policy.Refers(after)...)
 	} else {
 		// Setting no classes removes the release from the counts.
+		s.usage.SetDelivered(before.Namespace + "/" + before.Name)
 		s.usage.Set(before.Namespace + "/" + before.Name)
 	}
 

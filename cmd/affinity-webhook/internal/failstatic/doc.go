@@ -36,9 +36,11 @@
 // already exists cannot produce a decision, because the leader validates it first. A further
 // admission policy lets only the server write an AffinityReplay.
 //
-// Most inputs of a decision cannot change during an outage: class selectors are immutable, and
-// changes to Tenants and to the classes of releases are blocked. A Namespace can still change, so
-// the admission policies compare its current settings with the published ones.
+// A tenant cannot make a decision outdated during an outage, because changes to Tenants and to the
+// classes of releases are blocked. A Namespace can still change, so the admission policies compare
+// its current settings with the published ones. An admin can also edit a class, which the policies
+// cannot read. Until the server is back, they enforce the class as it was last published, so a Pod
+// reaches only nodes that its namespace could use when the outage began.
 //
 // The chart's templates/policy/replay.yaml explains why the replay runs after the webhooks, and
 // templates/_installed.tpl how failStatic can be turned on and off under load.

@@ -110,7 +110,7 @@ func TestImpact_OtherKinds(t *testing.T) {
 	move := shop("annotations: {affinity.cozystack.io/default-class: dc2}")
 	runImpactCases(t, []impactCase{
 		{"a harmless move", world(), move, "outside", movesToDC2},
-		{"a rejected change", world(), clitest.Class("dc2", inDC1), "denied", `.rejected | length == 1`},
+		{"a rejected change", strings.Replace(world(), "{name: dc2},", "{name: dc2}, status: {deliveredReleases: 1},", 1), clitest.Class("dc2", inDC1), "denied", `.rejected | length == 1`},
 		{"only a Service", world(), "{apiVersion: v1, kind: Service, metadata: {name: web}}", "", mentions("Service web")},
 		{"a changed quota", world(fmt.Sprintf(quota, 9)), fmt.Sprintf(quota, 1), "unknown", mentions("ResourceQuota q can affect placement")},
 		{"an unchanged quota", world(fmt.Sprintf(quota, 9)), fmt.Sprintf(quota, 9), "", mentions("skipped")},

@@ -36,11 +36,12 @@ func TestStatus_ReservedPool(t *testing.T) {
 		listed, flags string
 		taints, want  []string
 	}{
-		"healthy":                     {listed: "lab", taints: []string{"gpu:NoSchedule"}},
-		"a namespace does not exist":  {listed: "lab, lba", taints: []string{"gpu:NoSchedule"}, want: []string{"classes Warning NamespaceNotFound"}},
-		"only one namespace was read": {listed: "lab", taints: []string{"gpu:NoSchedule"}, flags: "-n shop"},
-		"no taint is listed":          {listed: "lab", want: []string{"classes Note TaintNotListed"}},
-		"another taint is listed":     {listed: "lab", taints: []string{"fpga:NoSchedule"}, want: []string{"classes Warning TaintNotListed"}},
+		"healthy":                      {listed: "lab", taints: []string{"gpu:NoSchedule"}},
+		"a namespace does not exist":   {listed: "lab, lba", taints: []string{"gpu:NoSchedule"}, want: []string{"classes Warning NamespaceNotFound"}},
+		"a prefix matches nothing yet": {listed: "lab, preview-*", taints: []string{"gpu:NoSchedule"}},
+		"only one namespace was read":  {listed: "lab", taints: []string{"gpu:NoSchedule"}, flags: "-n shop"},
+		"no taint is listed":           {listed: "lab", want: []string{"classes Note TaintNotListed"}},
+		"another taint is listed":      {listed: "lab", taints: []string{"fpga:NoSchedule"}, want: []string{"classes Warning TaintNotListed"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

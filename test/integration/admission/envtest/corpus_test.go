@@ -32,7 +32,14 @@ func TestValidationParity_Corpus(t *testing.T) {
 				return
 			}
 			old := decodeObject(t, subject.Old)
+			status := old.Object["status"]
 			createForTest(t, c, old)
+			if status != nil { // a create drops it
+				old.Object["status"] = status
+				if err := c.Status().Update(t.Context(), old); err != nil {
+					t.Fatal(err)
+				}
+			}
 			_ = checkUpdateParity(t, c, o, old)
 		})
 	}

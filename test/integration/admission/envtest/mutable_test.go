@@ -45,11 +45,12 @@ func TestClassUpdate_OtherFieldsMayChange(t *testing.T) {
 	}
 }
 
-// createClass creates a class with a nodeSelector and terms until the test ends.
+// createClass creates a delivered class with a nodeSelector and terms until the test ends.
 func createClass(t *testing.T, c client.Client, number int) *v1alpha1.AffinityClass {
 	t.Helper()
 	class := objects.Class(fmt.Sprintf("immutable-%d", number), map[string]string{"zone": "dc1", "disk": ""})
 	class.Spec.NodeSelectorTerms = classWithTerms(term(newRequirement("k", "In", "a", ""), newRequirement("l", "Exists"))).Spec.NodeSelectorTerms
 	createForTest(t, c, class)
+	markDelivered(t, c, class.Name)
 	return class
 }

@@ -36,10 +36,10 @@ func TestGuides_WorkOnControlPlane(t *testing.T) {
 			page := "docs/guides/" + name + ".md"
 			requireRecommendedInstallation(t, page)
 			setUpExample(admin.in(t), name)
-			admin.in(t).keepingPodSecurity(func() { admin.in(t).follow(textFrom(t, page, "## 1. ")) })
+			admin.in(t).keepingPodSecurity(func() { admin.in(t).follow(textFrom(t, page, "## ")) })
 		})
 	}
-	// No Pod may be denied while its class is replaced.
+	// No Pod may be denied while its class is edited or replaced.
 	admin.expect("kubectl get events -n reports --field-selector reason=FailedCreate -o name", "")
 
 	admin.follow(section(t, "docs/guides/charts.md", "## Render with a class without Flux"))

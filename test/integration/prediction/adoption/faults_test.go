@@ -238,24 +238,17 @@ func TestAudit_PendingInFullClass(t *testing.T) {
 	}
 }
 
-func TestImpact_ExclusiveAndImmutable(t *testing.T) {
+func TestImpact_Exclusive(t *testing.T) {
 	n := newNamespace(t, "foreign", "deny")
 	const onGPU = "nodeSelector: {" + zone + ": gpu}, tolerations: [{key: gpu, operator: Exists}]"
-	const class = "apiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: gpu}\nspec: {nodeSelector: {" + zone + ": %s}, exclusive: {taints: [{key: gpu, effect: NoSchedule}]}}"
+	const class = "apiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: gpu}\nspec: {nodeSelector: {" + zone + ": gpu}, exclusive: {taints: [{key: gpu, effect: NoSchedule}]}}"
 	n.apply(pod("miner", "", onGPU))
 	n.awaitPods("miner", "gpu")
 
-	var report audit.ImpactReport
-	n.affinityctl(fmt.Sprintf(class, "tpu"), &report, "impact", "-f", "-")
-	code, _, errs := n.run("kubectl", fmt.Sprintf(class, "tpu"), "apply", "-f", "-")
-	if len(report.Rejected) != 1 || code == 0 || !strings.Contains(errs, "immutable") {
-		t.Errorf("impact predicts %q, and kubectl exits with %d: %s", report.Rejected, code, errs)
-	}
-
-	if after, code := n.predict(fmt.Sprintf(class, "gpu"), "Pod"); after.Reason != review.ClassReserved || after.Reserved != "gpu" || code != 1 {
+	if after, code := n.predict(class, "Pod"); after.Reason != review.ClassReserved || after.Reserved != "gpu" || code != 1 {
 		t.Errorf("impact exits with %d and predicts %+v", code, after)
 	}
-	n.apply(fmt.Sprintf(class, "gpu"))
+	n.apply(class)
 	n.awaitDryRun("", onGPU, "denied the request")
 	n.problem(audit.ForeignPod, "pod/miner")
 }

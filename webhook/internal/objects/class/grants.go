@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 )
 
 // warnIfNamespaceIsMissing warns about the namespaces that an exclusive class lists and that do not exist. The
-// grant goes by name, so anyone who creates such a namespace gets the nodes.
+// grant goes by name, so anyone who creates such a namespace gets the nodes. A prefix is meant for namespaces that
+// do not exist yet.
 func (r *Reviewer) warnIfNamespaceIsMissing(ctx context.Context, class *AffinityClass) []string {
 	exclusive := class.Spec.Exclusive
 	if exclusive == nil || len(exclusive.Namespaces) == 0 || r.Namespaces == nil {
@@ -20,8 +22,8 @@ func (r *Reviewer) warnIfNamespaceIsMissing(ctx context.Context, class *Affinity
 		return []string{fmt.Sprintf("AffinityClass %s: could not check that the namespaces in spec.exclusive.namespaces exist; run: affinityctl status", class.Name)}
 	}
 
-	exists := func(name string) bool { return slices.Contains(existing, name) }
-	missing := slices.DeleteFunc(slices.Clone(exclusive.Namespaces), exists)
+	isPrefixOrExists := func(entry string) bool { return strings.HasSuffix(entry, "*") || slices.Contains(existing, entry) }
+	missing := slices.DeleteFunc(slices.Clone(exclusive.Namespaces), isPrefixOrExists)
 	if len(missing) == 0 {
 		return nil
 	}

@@ -166,6 +166,9 @@ func describeClass(s *state.State, class *v1alpha1.AffinityClass, nodes []*corev
 		if policy.OfRelease(release).Class == class.Name {
 			c.Releases = append(c.Releases, release.Namespace+"/"+release.Name)
 		}
+		if policy.DeliveredClass(release) == class.Name {
+			c.DeliveredReleases = append(c.DeliveredReleases, release.Namespace+"/"+release.Name)
+		}
 	}
 
 	for _, namespace := range s.Policy().TenantNamespaces() {
@@ -205,10 +208,12 @@ func (c *Class) addNodes(class *affinityclass.Class, nodes []*corev1.Node) {
 func describeForNamespace(read *state.State, namespace *tenants.Namespace, found []Class) {
 	tenancy := read.Policy().Tenancy(namespace.Name)
 	reserved := source.ReservedForOthers(read, namespace.Name, state.Objects[*corev1.Node](read, state.Node))
+	isElsewhere := func(release string) bool { return !strings.HasPrefix(release, namespace.Name+"/") }
 	for i := range found {
 		c := &found[i]
 		c.Here = &NamespaceView{Default: !namespace.PolicyUnknown() && tenancy.Default == c.Name, Free: freeCapacity(read, c, reserved)}
-		c.Releases = slices.DeleteFunc(c.Releases, func(name string) bool { return !strings.HasPrefix(name, namespace.Name+"/") })
+		c.Releases = slices.DeleteFunc(c.Releases, isElsewhere)
+		c.DeliveredReleases = slices.DeleteFunc(c.DeliveredReleases, isElsewhere)
 
 		// An exclusive class must be both allowed in the namespace and granted to it.
 		switch {

@@ -258,6 +258,9 @@ func (c *Detail) Text(width int) string {
 		field{"Workloads", workloads},
 		field{"Pods", pods},
 		field{"Releases", c.seen.valueOrUnknown(state.HelmRelease, countAndList(c.Releases))})
+	if len(c.DeliveredReleases) > 0 {
+		fields = append(fields, field{"Delivered", countAndList(c.DeliveredReleases) + "; the selector cannot change while a release holds a copy"})
+	}
 	forWholeCluster := c.namespace == nil
 	if forWholeCluster {
 		fields = append(fields,

@@ -43,6 +43,9 @@ type Class struct {
 	Invalid     string                      `json:"invalid,omitempty"`
 	Here        *NamespaceView              `json:"here,omitempty"` // set only with -n
 
+	// DeliveredReleases lists the releases that hold a copy of the selector, which keeps it from being edited.
+	DeliveredReleases []string `json:"deliveredReleases,omitempty"`
+
 	// Default is true for the default class of the cluster. If several are marked, only the newest is that.
 	Default bool `json:"default,omitempty"`
 

@@ -26,7 +26,7 @@ var staticPolicy []byte
 const staticName = "affinity-static"
 
 const vapHeader = `# Admits a Pod if its nodeSelector satisfies the classes of all applications in its namespace.
-# Export it again whenever releases, Tenants, exclusive classes or namespace settings change.
+# Export it again whenever classes, releases, Tenants or namespace settings change.
 # It denies some Pods that the webhook might admit: those that satisfy their class through node
 # affinity, are covered by an AffinityExemption, have a class annotation, a binary affinity value or
 # a nodeName, tolerate the taint key of an exclusive class that their namespace is not allowed, or

@@ -25,8 +25,9 @@ func New() *cobra.Command {
 		Long: `Show the Pods, workloads and releases that would be affected if you applied the given
 AffinityClasses, AffinityExemptions, Tenants, Namespaces, Nodes, HelmReleases, Cozystack
 applications or workloads. The report lists what the change makes worse: see "affinityctl
-help fail-on". Each object is merged in the way that it was last applied. For --snapshot,
-see "affinityctl help snapshots".
+help fail-on". It also names the nodes that the change opens to a namespace, which does not
+affect the exit code. Each object is merged in the way that it was last applied. For
+--snapshot, see "affinityctl help snapshots".
 
 The command changes nothing. For the API server's other checks, use "kubectl apply
 --dry-run=server". Do not use that for a Tenant or an application on Cozystack: its API

@@ -10,12 +10,16 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// Text formats the report for a terminal: the answer, and then one entry for each workload, the worst first.
+// Text formats the report for a terminal: the answer, the nodes that the change opens, and then one entry for each
+// workload, the worst first.
 func (r Report) Text(width int) string {
 	entries := conclusion.OfChange(r.ImpactReport)
 	start := output.Wrap(r.answer(entries), width, 2)
 	for _, why := range r.Rejected {
 		start += output.Wrap("  "+why, width, 4)
+	}
+	for _, opening := range r.Openings {
+		start += output.Wrap(sentence(opening.String()), width, 2)
 	}
 
 	sections := []string{start}

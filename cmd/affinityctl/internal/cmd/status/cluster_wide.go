@@ -3,6 +3,7 @@ package status
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -78,16 +79,16 @@ func (r *Report) checkGrants(c *Check, st *state.State) {
 		return
 	}
 
-	exists := func(name string) bool {
-		_, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
-		return found
+	isPrefixOrExists := func(entry string) bool {
+		_, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: entry})
+		return found || strings.HasSuffix(entry, "*")
 	}
 	for i := range r.Classes {
 		class := &r.Classes[i]
 		if class.Exclusive == nil {
 			continue
 		}
-		missing := slices.DeleteFunc(slices.Clone(class.Exclusive.Namespaces), exists)
+		missing := slices.DeleteFunc(slices.Clone(class.Exclusive.Namespaces), isPrefixOrExists)
 		if len(missing) > 0 {
 			c.addClassWarning(class.Name, "NamespaceNotFound",
 				"lists namespaces that do not exist, and anyone who creates one can use its nodes: "+output.JoinShort(missing),

@@ -134,7 +134,7 @@ func keptSettings(d *manifest.Document, merged client.Object) (kept []string) {
 }
 
 // Rejections returns the reasons for which the API server would reject the changes as updates of the
-// State's objects, such as a change to an immutable field.
+// State's objects, such as an edit of a selector that was delivered to a HelmRelease.
 func Rejections(ctx context.Context, s *state.State, changes []audit.Change) (rejected []string, err error) {
 	for _, change := range changes {
 		before, stored := state.Object[client.Object](s, change.Kind, client.ObjectKeyFromObject(change.Object))

@@ -256,7 +256,10 @@ func (r *Result) redelivery(from *Item) (previous, next []*affinityclass.Class) 
 
 	// A predicted change may edit or replace the class. Delivered has the class as it was before that change.
 	if change := r.Cluster.Change; change != nil {
-		if old := change.Delivered[inventory.ReleaseName(release)]; old != nil && old != class {
+		old := change.Delivered[inventory.ReleaseName(release)]
+		keepsName := old != nil && class != nil && old.Name() == class.Name()
+		chartMissesEdit := keepsName && policy.DeliveredClass(release) == ""
+		if old != nil && old != class && !chartMissesEdit {
 			previous = append(previous, old)
 		}
 	}

@@ -46,7 +46,7 @@ type Details struct {
 	verdict, pending, preempts, unknown *advise.Advice
 
 	waiting string     // the autoscaler that its new Pod would wait for, if any
-	hints   classHints // the tolerations, preferred nodes and topology spread of its classes
+	hints   classHints // the selectors, tolerations, preferred nodes and topology spread of its classes
 	doubted doubtedPod // set only together with the field unknown
 	absent  bool       // the object is new, or is a release without a class
 	idle    bool       // it is the template of a workload that wants no Pods

@@ -144,7 +144,7 @@ func (c *Change) mayDiffer() bool {
 func (c *Change) Owner() inventory.Object { return cmp.Or(c.Workload, c.Object) }
 
 // explain sets the Workload, the Release, the Effect, and the Advice on the worst problem. hintsEffect says what
-// follows if the object's class changes only its hints: its tolerations, preferred nodes or topology spread.
+// follows if the object's class changes only its hints: its selector, tolerations, preferred nodes or topology spread.
 func (c *Change) explain(hintsEffect string) {
 	before, after := c.Before.details(), c.After.details()
 	c.Release = inventory.ReleaseName(cmp.Or(c.After.Release, c.Before.Release))

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
@@ -47,7 +48,9 @@ func compareCustom(workload inventory.Object, was, is customPolicy, nodes []inve
 		return node.After == nil || !is.limit.Has(node.After) || !reflect.DeepEqual(node.Before.Spec, node.After.Spec)
 	})
 
-	samePolicy := was.assessment.equivalent(&is.assessment) && was.mode == is.mode && was.limit.String() == is.limit.String()
+	sameSelector := func(a, b *affinityclass.Class) bool { return encodeSelector(a) == encodeSelector(b) }
+	sameLimit := was.limit.String() == is.limit.String() && slices.EqualFunc(was.limit.Classes, is.limit.Classes, sameSelector)
+	samePolicy := was.assessment.equivalent(&is.assessment) && was.mode == is.mode && sameLimit
 	isUnaffected := samePolicy && !losesNode
 	if isUnaffected || is.assessment.Verdict == review.NotGoverned {
 		return nil

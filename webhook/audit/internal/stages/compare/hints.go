@@ -5,14 +5,15 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 )
 
 // This file predicts the effects of a class on scheduling that no verdict shows.
 
-// classHints holds, as JSON, the settings of a Pod's classes that affect scheduling but are not enforced. It is zero
-// if the Pod has no class.
-type classHints struct{ tolerations, preferred, spread string }
+// classHints holds, as JSON, the settings of a Pod's classes that can affect scheduling without changing its verdict.
+// It is zero if the Pod has no class.
+type classHints struct{ selector, tolerations, preferred, spread string }
 
 // hintsOf returns the hints of all classes in a limit, concatenated. The result is only for comparison. A fence has
 // no hints, because its classes are those that the Pod may name, and not those that it has.
@@ -27,6 +28,7 @@ func (s *Side) hintsOf(l nodelimit.Limit) classHints {
 		if !cached {
 			scheduling := class.Scheduling()
 			own = classHints{
+				selector:    encodeSelector(class),
 				tolerations: encode(scheduling.Tolerations),
 				preferred:   encode(scheduling.NodeAffinity.Preferred),
 				spread:      encode(scheduling.TopologySpread),
@@ -34,11 +36,17 @@ func (s *Side) hintsOf(l nodelimit.Limit) classHints {
 			s.hints[class] = own
 		}
 
+		all.selector += own.selector
 		all.tolerations += own.tolerations
 		all.preferred += own.preferred
 		all.spread += own.spread
 	}
 	return all
+}
+
+// encodeSelector returns the required node affinity of a class, which includes the labels of its nodeSelector.
+func encodeSelector(class *affinityclass.Class) string {
+	return encode(class.Scheduling().NodeAffinity.Required)
 }
 
 func encode(value any) string {
@@ -49,6 +57,9 @@ func encode(value any) string {
 // diff names the settings that differ, or returns "".
 func (h classHints) diff(other classHints) string {
 	var changed []string
+	if h.selector != other.selector {
+		changed = append(changed, "selector")
+	}
 	if h.tolerations != other.tolerations {
 		changed = append(changed, "tolerations")
 	}

@@ -1,4 +1,5 @@
 kubectl create namespace reports
+kubectl label --overwrite node dc3-batch-2 pool=batch-large
 kubectl apply -f config/samples/team-pool.yaml
 restrict reports batch batch
 deploy reports render
