@@ -48,9 +48,11 @@ func newSyncer(t *testing.T) *syncer {
 	// The CRDs and the policy that keeps the ConfigMap watch outlive each test, so Helm must create
 	// them, or later tests could not install the chart. They stay after the uninstall.
 	s := &syncer{user: newInstaller(t)}
-	s.user.install(currentChart, "--set=certificates.provider=helm,failStatic=true,failStaticReplay=false")
-	_, err := s.user.try("", "helm", "uninstall", platform.Server)
-	objects.Must(t, err)
+	if !keptObjectsAreCurrent {
+		s.user.install(currentChart, "--set=certificates.provider=helm,failStatic=true,failStaticReplay=false")
+		s.user.shell("helm uninstall " + platform.Server)
+		keptObjectsAreCurrent = true
+	}
 
 	ca := createTLSSecret(t, "own-tls", platform.Server+"."+platform.Namespace+".svc")
 	s.caBundle = base64.StdEncoding.EncodeToString(ca)

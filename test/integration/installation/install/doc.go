@@ -11,5 +11,5 @@
 //   - cert-manager: the test installs minimal CRDs, issues the Certificate and injects the CA.
 //     `make e2e-certmanager` tests the chart with cert-manager's real controllers.
 //
-// testdata/affinity-webhook-6f4c39e.tgz is the output of `helm package` for the chart of that commit.
+// Each testdata/affinity-webhook-COMMIT.tgz is the output of `helm package` for the chart of that commit.
 package install

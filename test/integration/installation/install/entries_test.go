@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/test/framework/harness/entries"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
@@ -126,7 +125,6 @@ func createReservedClass(t *testing.T, u *installer) {
 
 // Helm applies one object after the other. The test stops after each object that decides who validates a Pod.
 func TestEntries_NodesStayReservedWhileAllChangesItsMode(t *testing.T) {
-	draws.SkipUnlessLong(t, "waits for a reload of the admission policies after each object")
 	values := reservedNodes + ",failStatic=true,failStaticReplay=false,platformNamespaces.all=true,platformNamespaces.inject=true"
 	s := newSyncer(t)
 	s.sync(t, serverSide, values, "platformNamespaces.mode=deny")

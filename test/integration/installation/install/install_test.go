@@ -126,39 +126,26 @@ var changedSinceRelease = cmp.Options{
 
 // The released server is not run: the test starts the current one after the upgrade.
 func TestUpgrade_FromReleasedChart(t *testing.T) {
-	const values = "--values=testdata/existing-values.yaml"
-	for _, tt := range []struct {
-		name   string
-		flags  []string
-		owners []string
-	}{
-		{"same-values", []string{values}, nil},
-		// With --reuse-values, Helm uses the old chart's defaults, so every newer key is absent.
-		{"reuse-values", []string{"--reuse-values"}, nil},
-		{"reuse-values-and-new-key", []string{"--reuse-values", `--set-json=extraOwnerKinds=[{"group":"example.com","resources":["gadgets"]}]`}, []string{"gadgets.example.com"}},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			u := newInstaller(t)
-			installCertManagerCRDs(t, u)
-			u.install(releasedChart, values)
-			issueCertificate(t)
-			before := get(t, platform.Server, &appsv1.Deployment{}).Spec
-			pod := &before.Template.Spec // the released chart lacks these
-			before.Template.Annotations["affinity-webhook/reserves-nodes"] = "true"
-			before.Template.Annotations["affinity-webhook/prefers-default"] = "true"
-			pod.NodeSelector = map[string]string{corev1.LabelOSStable: "linux"}
-			for _, key := range []string{corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable} {
-				pod.Tolerations = append(pod.Tolerations, corev1.Toleration{Key: key, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoExecute, TolerationSeconds: new(int64(30))})
-			}
-
-			u.upgrade(tt.flags...)
-			if diff := cmp.Diff(before, get(t, platform.Server, &appsv1.Deployment{}).Spec, changedSinceRelease); diff != "" {
-				t.Errorf("the upgrade changed the Deployment (-before +after):\n%s", diff)
-			}
-			// The values replace ownerKinds with widgets, which must not remove the built-in kinds.
-			checkCanGet(t, append(tt.owners, "widgets.example.com", "replicasets.apps", "services")...)
-			startServer(t)
-			u.checkEnforcement(tt.name)
-		})
+	u := newInstaller(t)
+	installCertManagerCRDs(t, u)
+	u.install(releasedChart, "--values=testdata/existing-values.yaml")
+	issueCertificate(t)
+	before := get(t, platform.Server, &appsv1.Deployment{}).Spec
+	pod := &before.Template.Spec // the released chart lacks these
+	before.Template.Annotations["affinity-webhook/reserves-nodes"] = "true"
+	before.Template.Annotations["affinity-webhook/prefers-default"] = "true"
+	pod.NodeSelector = map[string]string{corev1.LabelOSStable: "linux"}
+	for _, key := range []string{corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable} {
+		pod.Tolerations = append(pod.Tolerations, corev1.Toleration{Key: key, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoExecute, TolerationSeconds: new(int64(30))})
 	}
+
+	// With --reuse-values, Helm uses the old chart's defaults, so every other newer key is absent.
+	u.upgrade("--reuse-values", `--set-json=extraOwnerKinds=[{"group":"example.com","resources":["gadgets"]}]`)
+	if diff := cmp.Diff(before, get(t, platform.Server, &appsv1.Deployment{}).Spec, changedSinceRelease); diff != "" {
+		t.Errorf("the upgrade changed the Deployment (-before +after):\n%s", diff)
+	}
+	// The values replace ownerKinds with widgets, which must not remove the built-in kinds.
+	checkCanGet(t, "gadgets.example.com", "widgets.example.com", "replicasets.apps", "services")
+	startServer(t)
+	u.checkEnforcement("reuse-values")
 }

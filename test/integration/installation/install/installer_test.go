@@ -74,9 +74,15 @@ func (u *installer) shell(script string) string {
 	return string(out)
 }
 
+// keptObjectsAreCurrent is true if the objects that survive an uninstall exist, and come from the current chart.
+var keptObjectsAreCurrent bool
+
 // install installs a chart until the test ends, and returns Helm's output.
 func (u *installer) install(chart string, flags ...string) string {
 	u.t.Helper()
+	if chart != currentChart {
+		keptObjectsAreCurrent = false
+	}
 	u.t.Cleanup(func() {
 		_, err := u.try("", "helm", "uninstall", platform.Server, "--ignore-not-found")
 		objects.Must(u.t, err)

@@ -133,7 +133,7 @@ func writeVolume(t *testing.T, volume *corev1.Volume) string {
 // installCertManagerCRDs installs minimal Certificate and Issuer CRDs until the test ends.
 func installCertManagerCRDs(t *testing.T, u *installer) {
 	t.Helper()
-	const crds = "../../admission/envtest/testdata"
+	const crds = "testdata/cert-manager"
 	u.kubectl("apply", "--filename", crds)
 	u.kubectl("wait", "--for=condition=Established", "--filename", crds)
 	t.Cleanup(func() { u.kubectl("delete", "--filename", crds) })

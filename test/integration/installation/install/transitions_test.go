@@ -206,7 +206,6 @@ func TestFailStatic_RejectsUnsafeChanges(t *testing.T) {
 }
 
 func TestCertificates_OldCAIsTrustedUntilItsReplicasAreGone(t *testing.T) {
-	draws.SkipUnlessLong(t, "runs a dozen Helm upgrades, most of them under load")
 	const secretName = platform.Server + "-helm-tls"
 	u := newInstaller(t)
 	installCertManagerCRDs(t, u)
@@ -223,10 +222,7 @@ func TestCertificates_OldCAIsTrustedUntilItsReplicasAreGone(t *testing.T) {
 
 	t.Run("with a replica of the first certificate", func(t *testing.T) {
 		startServer(t)
-		checkUnderLoad(t, "renewal", podstream.All(), func(u *installer) {
-			u.kubectl("delete", "secret", secretName, "--namespace", platform.Namespace)
-			u.upgrade("--reuse-values")
-		})
+		checkUnderLoad(t, "renewal", podstream.All(), renewCertificate)
 	})
 	t.Run("with a replica of the second certificate", func(t *testing.T) {
 		startServer(t)

@@ -1,0 +1,115 @@
+package install
+
+import (
+	"bytes"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
+	"github.com/cozystack/affinityclass/test/framework/platform"
+)
+
+const (
+	// previousChart is release 0.7.0, and previousProfile has the values that it recommends.
+	previousChart   = "testdata/affinity-webhook-64fbcfea.tgz"
+	previousProfile = "--set=platformNamespaces.all=true,platformNamespaces.inject=true,reservedNodes.mode=deny"
+	currentProfile  = "--values=../../../../" + platform.ClusterProfile
+)
+
+// Only the recommended values govern this namespace.
+const unlabelledNamespace = `
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: unlabelled
+  annotations: {affinity.cozystack.io/default-class: stream}
+`
+
+// The server is the current program throughout. make test-upgrade runs the released one.
+func TestLifecycle_RecommendedInstallation(t *testing.T) {
+	u := newInstaller(t)
+	u.install(previousChart, helmProvider, previousProfile)
+	finishRollout(t)
+	startServer(t)
+	u.createEventually(podstream.Manifests + "---" + unlabelledNamespace)
+	createReservedClass(t, u)
+	waitForMode(t, "warn")
+
+	// Each change first meets the old replica, which a new one then replaces.
+	step := func(name, wantMode string, change func(*installer)) {
+		t.Helper()
+		checkUnderLoad(t, name, podstream.All(), change)
+		objects.Must(t, cp.Terminate(platform.Server))
+		startServer(t)
+		finishRollout(t)
+		waitForMode(t, wantMode)
+	}
+	step("upgrade", "warn", func(u *installer) { u.upgrade(helmProvider, currentProfile) })
+	step("deny mode", "deny", upgradeWith("--set=platformNamespaces.mode=deny"))
+	step("failStatic", "deny", upgradeWith("--set=failStatic=true"))
+	step("new certificate", "deny", renewCertificate)
+	step("rollback to the previous release", "warn", func(u *installer) { u.shell("helm rollback " + platform.Server + " 1") })
+
+	checkClassesSurviveUninstall(t, u)
+}
+
+// waitForMode waits until namespaces without labels have the mode, get their default class, and are kept off
+// reserved nodes. A stream cannot check this, because these webhook entries fail open on a busy machine.
+func waitForMode(t *testing.T, mode string) {
+	t.Helper()
+	podstream.WaitUntilEnforced(t, cluster.Client, []podstream.Probe{podstream.Injected("unlabelled"), podstream.Intruding(corev1.NamespaceDefault)})
+
+	violating := podInZone("unlabelled", "dc1", nil)
+	violating.Spec.NodeSelector[corev1.LabelOSStable] = "other"
+	harness.Holds(t, "a violating Pod is treated as in mode "+mode, func() bool {
+		err := cluster.Client.Create(t.Context(), violating.DeepCopy(), client.DryRunAll)
+		if mode == "deny" {
+			return apierrors.IsForbidden(err)
+		}
+		return err == nil
+	})
+}
+
+// renewCertificate replaces the certificate of the helm provider.
+func renewCertificate(u *installer) {
+	const name = platform.Server + "-helm-tls"
+	before := get(u.t, name, &corev1.Secret{})
+	u.kubectl("delete", "secret", name, "--namespace", platform.Namespace)
+	u.upgrade("--reuse-values")
+
+	after := get(u.t, name, &corev1.Secret{})
+	if bytes.Equal(before.Data[corev1.TLSCertKey], after.Data[corev1.TLSCertKey]) {
+		u.t.Error("the certificate has not changed")
+	}
+}
+
+// checkClassesSurviveUninstall runs each Helm operation that could delete the CRDs.
+func checkClassesSurviveUninstall(t *testing.T, u *installer) {
+	t.Helper()
+	// No finalizer protects this class, because nothing uses it.
+	original := get(t, "stream-reserved", &v1alpha1.AffinityClass{})
+	for _, command := range []string{
+		`helm upgrade affinity-webhook "$CHART" --reuse-values`,
+		`helm upgrade affinity-webhook "$CHART" --reuse-values --set=crds.install=false`,
+		`helm upgrade affinity-webhook "$CHART" --reuse-values --set=crds.install=true`,
+		`helm uninstall affinity-webhook`,
+		`helm install affinity-webhook "$CHART" ` + helmProvider,
+		`helm uninstall affinity-webhook`,
+	} {
+		u.shell(command)
+		class := get(t, original.Name, &v1alpha1.AffinityClass{})
+		if class.UID != original.UID || class.DeletionTimestamp != nil {
+			t.Fatalf("%s has deleted the class", command)
+		}
+	}
+
+	for _, configuration := range listWebhookConfigurations(t) {
+		t.Errorf("the webhook configuration %s still exists after the uninstall", configuration.object.GetName())
+	}
+}
