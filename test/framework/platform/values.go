@@ -16,6 +16,9 @@ import (
 // ClusterProfile is the file of the recommended chart values, for Options.ValuesFiles.
 const ClusterProfile = "charts/affinity-webhook/values-cluster.yaml"
 
+// Recommended returns the options of the recommended installation.
+func Recommended() Options { return Options{ValuesFiles: []string{ClusterProfile}} }
+
 // installValues is the part of Install that follows Prepare, for options with chart values.
 func (p *Platform) installValues(ctx context.Context, options Options) error {
 	prerequisites, err := options.Render(ctx, "rbac/*", "policy/*", "readers/roles.yaml")

@@ -85,7 +85,10 @@ func TestExclusive_AdmitsOnlyEntitledNamespaces(t *testing.T) {
 			t.Errorf("kubectl %v with %s: got %v: %s", args, stdin, err, out)
 		}
 	}
-	denied(pod("p", "tolerations: [{key: gpu, operator: Exists}]"), "apply", "-n", fenced, "-f", "-")
+	// Without the reservation, the scheduler would choose dc1-gpu, which is larger than the other node of the class.
+	const toleratesGPU = "tolerations: [{key: gpu, operator: Exists}]"
+	applyAsPreviewed(t, fenced, "tolerant", deployment("tolerant", "dc1", 2, "100m")+"      "+toleratesGPU+"\n", "node.kubernetes.io/gpu", map[string]int{"": 2})
+	denied(pod("p", toleratesGPU+`, nodeSelector: {node.kubernetes.io/gpu: "true"}`), "apply", "-n", fenced, "-f", "-")
 	denied(pod("p", "nodeName: dc1-gpu"), "apply", "-n", open, "-f", "-")
 	denied("", "run", "p", "--image=none", "-n", open, "--annotations", policy.ClassAnnotation+"=gpu")
 	apply(t, open, pod("elsewhere", "nodeName: dc2"))

@@ -1,5 +1,6 @@
 // Package inject_test checks, with the real controllers and scheduler and without Flux, where Pods
-// land when their class is injected. KWOK stands in for the kubelets, and pgop for a database operator.
+// land when their class is injected in the recommended installation. KWOK stands in for the kubelets,
+// and pgop for a database operator.
 package inject_test
 
 import (
@@ -38,7 +39,7 @@ func TestMain(m *testing.M) { harness.Main(m, &cp, controlplane.Options{}, setUp
 // setUp builds a cluster in which the scheduler alone would not produce the expected placements:
 // dc1 has one small node, and zone z1 has most of the region's nodes.
 func setUp(ctx context.Context) (err error) {
-	if installed, err = platform.Install(ctx, cp, platform.Options{}); err != nil {
+	if installed, err = platform.Install(ctx, cp, platform.Recommended()); err != nil {
 		return err
 	}
 	small := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("4")}
@@ -103,7 +104,11 @@ func createZoneClasses(t *testing.T) {
 // govern creates a namespace in deny mode. Annotations have the form key=value.
 func govern(t *testing.T, name string, inject bool, annotations ...string) string {
 	t.Helper()
-	if err := cp.CreateNamespace(t.Context(), name, map[string]string{policy.InjectLabel: fmt.Sprint(inject)}); err != nil {
+	labels := map[string]string{}
+	if !inject {
+		labels[policy.InjectLabel] = "false"
+	}
+	if err := cp.CreateNamespace(t.Context(), name, labels); err != nil {
 		t.Fatal(err)
 	}
 	if len(annotations) > 0 {

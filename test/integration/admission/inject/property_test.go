@@ -63,7 +63,8 @@ func TestInjection_RandomPodsCanBeAppliedCopiedAndReverted(t *testing.T) {
 			}
 		}
 
-		original, injected := applyTo("default", client.DryRunAll), applyTo(namespace)
+		// kube-system is excluded, so its Pods get no injection.
+		original, injected := applyTo(metav1.NamespaceSystem, client.DryRunAll), applyTo(namespace)
 		compare("second apply", injected, applyTo(namespace))
 		copied := &corev1.Pod{Spec: *injected.Spec.DeepCopy(), ObjectMeta: metav1.ObjectMeta{
 			Namespace: namespace, Name: "copy", Labels: injected.Labels, Annotations: injected.DeepCopy().Annotations}}

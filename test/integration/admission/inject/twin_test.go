@@ -39,7 +39,7 @@ var twinClasses = map[string]struct {
 	"b-or-c": {"nodeSelectorTerms: [{" + inZones("b") + "}, {" + inZones("c") + "}]", "bc", "", []string{"requirement [b]", "requirement [c]"}},
 }
 
-// The same random writes go to a DaemonSet in a governed namespace, and to its twin in an ungoverned one. After
+// The same random writes go to a DaemonSet in a governed namespace, and to its twin in an excluded one. After
 // each, the DaemonSet must have the twin's nodes within its class. It may roll only if the twin does, or if
 // its class has changed.
 func TestTwin_DaemonSetHasTheNodesOfItsTwinWithinItsClass(t *testing.T) {
@@ -51,8 +51,8 @@ func TestTwin_DaemonSetHasTheNodesOfItsTwinWithinItsClass(t *testing.T) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			random, mode := rand.New(rand.NewPCG(seed, uint64(i))), []string{"deny", "warn", "audit"}[i%3]
 			b := &twinBatch{Platform: cluster, deployer: tools[i%len(tools)], governed: fmt.Sprint(mode, "-", i), plain: fmt.Sprint("plain-", i)}
-			objects.Must(t, cluster.ControlPlane.CreateNamespace(t.Context(), b.governed, map[string]string{policy.EnforceLabel: mode, policy.InjectLabel: "true"}))
-			objects.Must(t, cluster.ControlPlane.CreateNamespace(t.Context(), b.plain, nil))
+			objects.Must(t, cluster.ControlPlane.CreateNamespace(t.Context(), b.governed, map[string]string{policy.EnforceLabel: mode}))
+			objects.Must(t, cluster.ControlPlane.CreateNamespace(t.Context(), b.plain, map[string]string{"cozystack.io/system": "true"}))
 			for n := range size {
 				first := twinManifest{class: []string{"a", "b", "ab", "b-or-c"}[n%4], classInTemplate: random.IntN(2) == 0}
 				b.sequences = append(b.sequences, &twinSequence{name: fmt.Sprintf("agent-%02d", n), manifest: first})
@@ -84,7 +84,7 @@ func startTwinCluster(t *testing.T) *platform.Platform {
 	plane, err := controlplane.Start(t.Context(), controlplane.Options{Components: controlplane.APIOnly()})
 	objects.Must(t, err)
 	t.Cleanup(func() { objects.Must(t, plane.Stop()) })
-	cluster, err := platform.Install(t.Context(), plane, platform.Options{})
+	cluster, err := platform.Install(t.Context(), plane, platform.Recommended())
 	objects.Must(t, err)
 	for name, class := range twinClasses {
 		if name != "" {

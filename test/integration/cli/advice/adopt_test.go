@@ -25,7 +25,7 @@ func (n *namespace) checkStops(command, words, mode string) {
 }
 
 // The Pods of two namespaces use the same host port, so the one node of their class has room for only one.
-func TestAdopt_SharedPool(t *testing.T) {
+func checkAdoptionOfSharedPool(t *testing.T) {
 	const usesPort = "containers: [{name: main, image: app, ports: [{containerPort: 80, hostPort: 8099}]}]"
 	first, second := newNamespace(t, "pool-first"), newNamespace(t, "pool-second")
 	for _, n := range []*namespace{first, second} {

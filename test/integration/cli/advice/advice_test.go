@@ -17,7 +17,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-func TestAdvice_FirstFixWorks(t *testing.T) {
+func TestAdvice_FirstFixWorks(t *testing.T) { checkCases(t, cases) }
+
+func checkCases(t *testing.T, cases []problemCase) {
 	// No fix may affect a namespace that it does not name.
 	unrelated := newNamespace(t, "unrelated")
 	unrelated.configure("allowed-classes=dc1")
@@ -40,6 +42,7 @@ func (c *problemCase) run(t *testing.T) {
 	// 1. Produce the problem.
 	n := newNamespace(t, c.name)
 	if c.before != "" {
+		n.configure(withoutInjection)
 		n.run(admin, applyCommand, c.before)
 		n.awaitPods(2)
 	}

@@ -8,7 +8,7 @@ import (
 // problemCase produces one problem with the workload "app" in a namespace of its own.
 type problemCase struct {
 	name string // also that of the namespace
-	// settings are the keys of the namespace without their prefix. The mode is deny unless it is set.
+	// settings are the keys of the namespace without their prefix. The defaults are enforce=deny and inject=false.
 	settings string
 	before   string // objects that run before the settings apply
 	apply    string // objects that are applied afterwards
@@ -163,13 +163,7 @@ var cases = []problemCase{
 		denied: true, reason: "FenceBroken", kind: "AllowClass", opens: "vault", nodes: "vault vault",
 		byHand: "kubectl annotate --overwrite namespace $NS " + prefix + "allowed-classes=dc1,vault"},
 	{name: "reserved-inside-fence", settings: "inject=true allowed-classes=dc1,overlap", apply: deployment(names("overlap"), wantsHSM, toleratesVault),
-		denied: true, reason: "ClassReserved", kind: "GrantClass", byHand: grantVault, nodes: "vault vault"},
-	{name: "intruder-with-toleration", settings: "enforce=", apply: workload("Deployment", "app", "", "replicas: 2", toleratesVault, prefersVault),
-		reason: "ForeignPod", kind: "RemoveToleration", nodes: "dc1 dc1"},
-	{name: "intruder-with-device", settings: "enforce=", apply: deployment("", wantsHSM, toleratesVault),
-		reason: "ForeignPod", kind: "GrantClass", byHand: grantVault, restart: true, nodes: "vault vault"},
-	{name: "intruder-before-adoption", before: deployment("", wantsHSM, toleratesVault),
-		reason: "ClassReserved", kind: "GrantClass", byHand: grantVault, opens: "vault", restart: true, nodes: "vault vault"},
+		reason: "PendingInClass", kind: "GrantClass", byHand: grantVault, restart: true, nodes: "vault vault"},
 	{name: "reserved-toleration", apply: deployment("", onSSD, "tolerations: [{key: vault, operator: Exists}]"),
 		denied: true, reason: "ClassReserved", kind: "RemoveToleration", nodes: "dc2 dc2"},
 	{name: "reserved-wildcard", apply: daemonSet("", "tolerations: [{operator: Exists}]"),
@@ -249,6 +243,14 @@ var cases = []problemCase{
 	{name: "empty-class", settings: "inject=true", apply: deployment(names("empty")),
 		reason: "PendingInClass", kind: "AddNodes"},
 
+	// Namespaces without labels, which are in warn mode and have injection.
+	{name: "unlabelled-kept-off", settings: unlabelled, apply: deployment("", wantsHSM, toleratesVault),
+		reason: "PendingInClass", restart: true, kind: "GrantClass", byHand: grantVault, opens: "vault", nodes: "vault vault"},
+	{name: "unlabelled-class-change", settings: unlabelled, apply: deployment(names("dc1")), then: "kubectl annotate --overwrite -n $NS deployment app " + prefix + "class=dc2",
+		reason: "OutsideClass", kind: "Recreate", nodes: "dc2 dc2"},
+	{name: "unlabelled-pending", settings: unlabelled, apply: deployment(names("dc1"), onSSD),
+		reason: "PendingInClass", kind: "RemoveConstraint", nodes: "dc1 dc1"},
+
 	// Settings that have no effect.
 	{name: "misspelled-namespace-key", settings: "inject=true default-class=dc1 allowed-class=dc1", apply: deployment(""),
 		byHand: "kubectl annotate namespace $NS " + prefix + "allowed-classes=dc1 " + prefix + "allowed-class-",
@@ -259,8 +261,18 @@ var cases = []problemCase{
 	{name: "label-for-annotation", settings: "inject=true", apply: deployment("labels: {" + prefix + "class: gpu}"),
 		byHand: "kubectl annotate -n $NS deployment app " + prefix + "class=gpu && kubectl label -n $NS deployment app " + prefix + "class-",
 		reason: "ClassIgnored", kind: "CorrectKey", restart: true, nodes: "gpu gpu"},
-	{name: "not-governed", settings: "enforce=", apply: deployment(names("gpu")),
-		reason: "ClassIgnored", kind: "Govern", restart: true, nodes: "gpu gpu"},
 	{name: "fence-not-enforced", settings: "enforce=warn allowed-classes=dc1", apply: deployment("", inDC1),
 		reason: "NotEnforced", kind: "Govern", restart: true, nodes: "dc1 dc1"},
+}
+
+// ungovernedCases run with the chart's default values.
+var ungovernedCases = []problemCase{
+	{name: "intruder-with-toleration", settings: unlabelled, apply: workload("Deployment", "app", "", "replicas: 2", toleratesVault, prefersVault),
+		reason: "ForeignPod", kind: "RemoveToleration", nodes: "dc1 dc1"},
+	{name: "intruder-with-device", settings: unlabelled, apply: deployment("", wantsHSM, toleratesVault),
+		reason: "ForeignPod", kind: "GrantClass", byHand: grantVault, restart: true, nodes: "vault vault"},
+	{name: "intruder-before-adoption", before: deployment("", wantsHSM, toleratesVault),
+		reason: "ClassReserved", kind: "GrantClass", byHand: grantVault, opens: "vault", restart: true, nodes: "vault vault"},
+	{name: "not-governed", settings: unlabelled, apply: deployment(names("gpu")),
+		reason: "ClassIgnored", kind: "Govern", restart: true, nodes: "gpu gpu"},
 }

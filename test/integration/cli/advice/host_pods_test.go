@@ -16,7 +16,7 @@ func (n *namespace) exempt(username string) {
 	n.run(admin, applyCommand, fmt.Sprintf(exemption, username))
 }
 
-func TestNodeAgent_KeepsItsNodes(t *testing.T) {
+func checkNodeAgentKeepsItsNodes(t *testing.T) {
 	n := newNamespace(t, "node-agent")
 	n.run(admin, applyCommand, daemonSet("", mountsHost, toleratesVault))
 	n.awaitRunning("app", "dc1 dc2 vault")

@@ -50,9 +50,9 @@ func declaredKinds(t *testing.T) (kinds []string) {
 }
 
 func TestFixKinds_EachHasCaseOrIsManual(t *testing.T) {
-	kinds := declaredKinds(t)
+	kinds, all := declaredKinds(t), slices.Concat(cases, ungovernedCases)
 	for _, kind := range kinds {
-		if needsPerson[kind] == "" && !slices.ContainsFunc(cases, func(c problemCase) bool { return c.kind == kind }) {
+		if needsPerson[kind] == "" && !slices.ContainsFunc(all, func(c problemCase) bool { return c.kind == kind }) {
 			t.Errorf("no case follows a fix of kind %s; add one to cases, or list the kind in needsPerson", kind)
 		}
 	}
@@ -61,7 +61,7 @@ func TestFixKinds_EachHasCaseOrIsManual(t *testing.T) {
 			t.Errorf("needsPerson lists %s, which is not a kind of fix", kind)
 		}
 	}
-	for _, c := range cases {
+	for _, c := range all {
 		if !slices.Contains(kinds, c.kind) {
 			t.Errorf("case %s expects %s, which is not a kind of fix", c.name, c.kind)
 		}

@@ -1,4 +1,4 @@
-// Package advice_test produces each kind of problem on a real control plane, and follows the first fix
+// Package advice_test produces each kind of problem in the recommended installation, and follows the first fix
 // that is reported for it. KWOK stands in for the kubelets. Flux, Helm, Argo CD and Kueue do not run:
 // their objects have the labels and annotations that those tools set.
 package advice_test
@@ -83,11 +83,11 @@ const userRole = `
 
 func TestMain(m *testing.M) {
 	_ = flag.Set("test.parallel", "6") // the cases mostly wait; the command line overrides this
-	harness.Main(m, &cp, controlplane.Options{}, setUp)
+	harness.Main(m, &cp, controlplane.Options{}, func(ctx context.Context) error { return setUp(ctx, platform.Recommended()) })
 }
 
-func setUp(ctx context.Context) (err error) {
-	if installed, err = platform.Install(ctx, cp, platform.Options{}); err != nil {
+func setUp(ctx context.Context, options platform.Options) (err error) {
+	if installed, err = platform.Install(ctx, cp, options); err != nil {
 		return err
 	}
 	for _, program := range []string{"kubectl", "affinityctl"} {
@@ -97,15 +97,7 @@ func setUp(ctx context.Context) (err error) {
 		}
 		searchPath = filepath.Dir(path) + ":" + searchPath
 	}
-	kubeconfigs[admin] = cp.Kubeconfig()
-	if kubeconfigs[user], err = installed.Kubeconfig(user, user); err != nil {
-		return err
-	}
-	config, err := cp.ConfigFor("system:serviceaccount:kube-system:replicaset-controller")
-	if err != nil {
-		return err
-	}
-	if replicaSetController, err = client.New(config, client.Options{}); err != nil {
+	if err := connectActors(); err != nil {
 		return err
 	}
 	if err := cp.AddNodes(ctx, nodes); err != nil {
@@ -116,6 +108,20 @@ func setUp(ctx context.Context) (err error) {
 		objects += fmt.Sprintf("\n---\n{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: %s}, spec: {%s}}", name, spec)
 	}
 	_, err = shell(ctx, admin, "default", "kubectl cordon cordoned && "+applyCommand, objects)
+	return err
+}
+
+// connectActors gives each actor credentials for the current control plane.
+func connectActors() (err error) {
+	kubeconfigs[admin] = cp.Kubeconfig()
+	if kubeconfigs[user], err = installed.Kubeconfig(user, user); err != nil {
+		return err
+	}
+	config, err := cp.ConfigFor("system:serviceaccount:kube-system:replicaset-controller")
+	if err != nil {
+		return err
+	}
+	replicaSetController, err = client.New(config, client.Options{})
 	return err
 }
 

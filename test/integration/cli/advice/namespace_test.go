@@ -43,11 +43,17 @@ func (n *namespace) run(actor, line, input string) {
 	objects.Must(n.t, err)
 }
 
+// Settings that leave the mode to the installation.
+const (
+	unlabelled       = "enforce= inject="
+	withoutInjection = "enforce= inject=false"
+)
+
 // configure sets the labels and annotations of the namespace. An empty value leaves a label out.
 func (n *namespace) configure(settings string) {
 	var object corev1.Namespace
 	objects.Must(n.t, installed.Client.Get(n.t.Context(), client.ObjectKey{Name: n.name}, &object))
-	for setting := range strings.FieldsSeq("enforce=deny " + settings) {
+	for setting := range strings.FieldsSeq("enforce=deny inject=false " + settings) {
 		switch key, value, _ := strings.Cut(prefix+setting, "="); {
 		case value == "":
 			delete(object.Labels, key)

@@ -15,7 +15,7 @@ import (
 // These tests cover the Pods outside their class for which "restart it" would be bad advice. Each one also
 // restarts the workload, to show that the reason for other advice is true.
 
-func TestRestart_WaitsForAdoption(t *testing.T) {
+func checkRestartWaitsForAdoption(t *testing.T) {
 	n := newNamespace(t, "restart-ungoverned")
 	n.configure("enforce= inject=true")
 	n.run(admin, applyCommand, deployment(names("gpu")))
@@ -41,6 +41,7 @@ func TestRestart_WaitsForAdoption(t *testing.T) {
 
 func TestRestart_IsAlreadyPending(t *testing.T) {
 	n := newNamespace(t, "restart-pending")
+	n.configure(withoutInjection)
 	n.run(admin, applyCommand, workload("Deployment", "app", names("gpu"), "replicas: 1"))
 	n.awaitPods(1)
 	n.configure("inject=true")

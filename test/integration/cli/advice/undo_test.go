@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-func TestUndo_LeavesStatusClean(t *testing.T) {
+func checkUndoLeavesStatusClean(t *testing.T) {
 	n := newNamespace(t, "undone")
 	n.configure("inject=true default-class=dc1 allowed-classes=dc1,dc2")
 	inTemplate := `{apiVersion: apps/v1, kind: Deployment, metadata: {name: other}, spec: {selector: {matchLabels: {app: other}},
@@ -47,7 +47,7 @@ func TestUndo_LeavesStatusClean(t *testing.T) {
 	})
 }
 
-func TestStatus_ReportsOpenReservation(t *testing.T) {
+func checkStatusReportsOpenReservation(t *testing.T) {
 	n := newNamespace(t, "open")
 	isOpen := func() (all []finding) {
 		found, err := n.status()
