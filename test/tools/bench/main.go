@@ -25,7 +25,7 @@ func main() {
 	flag.BoolVar(&o.profile, "profile", false, "measure only the last part of -create, which compares the recommended profile with a labelled namespace")
 	flag.IntVar(&o.pods, "pods", 300, "with -create or -profile: number of Pods for each setup and cluster size")
 	flag.BoolVar(&o.scale, "scale", false, "measure the server's startup, status, audit and adopt in a small and a large cluster")
-	flag.IntVar(&o.nodes, "nodes", 10*smallNodes, "with -scale: number of nodes in the large cluster; 100 or less skips it")
+	flag.IntVar(&o.nodes, "nodes", 1000, "with -scale: number of nodes in the large cluster; 100 or less skips it")
 	flag.StringVar(&o.serve, "serve", "", "run the empty webhooks on this address; -create does so in a child process")
 	flag.StringVar(&o.certs, "certs", "", "with -serve: directory that contains tls.crt and tls.key")
 	flag.Parse()
@@ -55,7 +55,7 @@ func run(o options) error {
 		}
 	}
 	if runsAll || o.scale {
-		return measureScale(ctx, o)
+		return measureScale(ctx, scaleSize{smallNodes: 100, largeNodes: o.nodes, adoptedWorkloads: 100, runs: 3})
 	}
 	return nil
 }

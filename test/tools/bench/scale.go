@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"slices"
-	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -19,13 +18,16 @@ import (
 
 // This file measures how the cost of the server and of affinityctl grows with the cluster.
 
-const (
-	smallNodes = 100
-	maxNodes   = 5000 // Kubernetes' limit, to which memory is extrapolated
-)
+const maxNodes = 5000 // Kubernetes' limit, to which memory is extrapolated
+
+type scaleSize struct {
+	smallNodes, largeNodes int
+	adoptedWorkloads       int
+	runs                   int // of each measurement that reports a median
+}
 
 // measureScale measures each subject in a small cluster, grows the cluster, and measures them again.
-func measureScale(ctx context.Context, o options) (err error) {
+func measureScale(ctx context.Context, size scaleSize) (err error) {
 	cp, err := controlplane.Start(ctx, controlplane.Options{Components: controlplane.APIOnly()})
 	if err != nil {
 		return err
@@ -44,13 +46,13 @@ func measureScale(ctx context.Context, o options) (err error) {
 		// collect. Frequent collections show the memory that it needs.
 		{"server until ready, GOGC=20", 1, func() (usage, error) { return c.restartServer(ctx, "GOGC=20") }},
 		{"server until ready, no streamed lists", 1, func() (usage, error) { return c.restartServer(ctx, "GOGC=20", "KUBE_FEATURE_WatchListClient=false") }},
-		{"server until ready", 3, func() (usage, error) { return c.restartServer(ctx) }},
-		{"affinityctl status", 3, func() (usage, error) { return c.runReport(ctx, c.allAllowed(), "status") }},
-		{"affinityctl audit -A", 3, func() (usage, error) { return c.runReport(ctx, c.allAllowed(), "audit", "-A") }},
+		{"server until ready", size.runs, func() (usage, error) { return c.restartServer(ctx) }},
+		{"affinityctl status", size.runs, func() (usage, error) { return c.runStatus(ctx) }},
+		{"affinityctl audit -A", size.runs, func() (usage, error) { return c.runAudit(ctx) }},
 		{"kubectl get pods -A -o json", 1, func() (usage, error) { return c.run(ctx, nil, "kubectl", "get", "pods", "-A", "-o", "json") }},
 	}
 	small := make([]usage, len(subjects))
-	for _, nodes := range slices.Compact([]int{smallNodes, max(smallNodes, o.nodes)}) {
+	for _, nodes := range slices.Compact([]int{size.smallNodes, max(size.smallNodes, size.largeNodes)}) {
 		if err := c.grow(ctx, nodes); err != nil {
 			return err
 		}
@@ -62,10 +64,10 @@ func measureScale(ctx context.Context, o options) (err error) {
 				return fmt.Errorf("%s: %w", subject.name, err)
 			}
 			fmt.Fprintf(table, "  %s\t%.2f s\t%.2f s CPU\t%.0f MiB", subject.name, u.wall.Seconds(), u.cpu.Seconds(), u.peakMiB)
-			if nodes == smallNodes {
+			if nodes == size.smallNodes {
 				small[i] = u
 			} else {
-				perNode := (u.peakMiB - small[i].peakMiB) / float64(nodes-smallNodes)
+				perNode := (u.peakMiB - small[i].peakMiB) / float64(nodes-size.smallNodes)
 				fmt.Fprintf(table, "\tCPU grew %.1f times\t%.0f MiB extrapolated to %d nodes", u.cpu.Seconds()/small[i].cpu.Seconds(), u.peakMiB+perNode*float64(maxNodes-nodes), maxNodes)
 			}
 			fmt.Fprintln(table)
@@ -74,27 +76,25 @@ func measureScale(ctx context.Context, o options) (err error) {
 			return err
 		}
 	}
-	return c.measureAdoption(ctx)
+	return c.measureAdoption(ctx, size)
 }
 
 // measureAdoption compares status with the adoption of a namespace in which every workload would move.
-func (c *scaleCluster) measureAdoption(ctx context.Context) error {
+func (c *scaleCluster) measureAdoption(ctx context.Context, size scaleSize) error {
 	const namespace = "ungoverned"
-	if err := c.addUngoverned(ctx, namespace); err != nil {
+	if err := c.addUngoverned(ctx, namespace, size); err != nil {
 		return fmt.Errorf("fill namespace %s: %w", namespace, err)
 	}
-	status, err := medianRun(3, func() (usage, error) { return c.runReport(ctx, c.allAllowed(), "status") })
+	status, err := medianRun(size.runs, func() (usage, error) { return c.runStatus(ctx) })
 	if err != nil {
 		return fmt.Errorf("affinityctl status: %w", err)
 	}
-	adopt, err := medianRun(3, func() (usage, error) {
-		return c.runReport(ctx, fmt.Sprintf("Deployment service-%d: it has Pods outside its class", adoptedWorkloads-1), "adopt", namespace, "--inject")
-	})
+	adopt, err := medianRun(size.runs, func() (usage, error) { return c.runAdopt(ctx, namespace, size.adoptedWorkloads) })
 	if err != nil {
 		return fmt.Errorf("affinityctl adopt: %w", err)
 	}
 	fmt.Printf("affinityctl adopt, %d workloads: %.2f s, %.2f s CPU, %.0f MiB; %.2f times the %.2f s of status\n",
-		adoptedWorkloads, adopt.wall.Seconds(), adopt.cpu.Seconds(), adopt.peakMiB, adopt.wall.Seconds()/status.wall.Seconds(), status.wall.Seconds())
+		size.adoptedWorkloads, adopt.wall.Seconds(), adopt.cpu.Seconds(), adopt.peakMiB, adopt.wall.Seconds()/status.wall.Seconds(), status.wall.Seconds())
 	return nil
 }
 
@@ -114,22 +114,6 @@ func (c *scaleCluster) restartServer(ctx context.Context, env ...string) (usage,
 		return usage{}, err
 	}
 	return readUsage(pid, start)
-}
-
-// allAllowed returns the text by which a report shows that it has evaluated every Pod.
-func (c *scaleCluster) allAllowed() string { return fmt.Sprint(c.pods(), " allowed") }
-
-// runReport measures affinityctl, whose output must contain want.
-func (c *scaleCluster) runReport(ctx context.Context, want string, args ...string) (usage, error) {
-	var report bytes.Buffer
-	u, err := c.run(ctx, &report, "affinityctl", args...)
-	if err == nil && !strings.Contains(report.String(), want) {
-		err = fmt.Errorf("its output lacks %q", want)
-	}
-	if err != nil {
-		return usage{}, fmt.Errorf("%w\n%.4000s", err, &report)
-	}
-	return u, nil
 }
 
 // run measures a program as the administrator. stdout may be nil.

@@ -36,7 +36,6 @@ const (
 	podsPerNode           = 30
 	replicas              = 10
 	workloadsPerNamespace = 10
-	adoptedWorkloads      = 100
 )
 
 type scaleCluster struct {
@@ -108,13 +107,13 @@ func (c *scaleCluster) addNodes(ctx context.Context, count int) error {
 
 // addUngoverned adds a namespace whose Pods run on new nodes of the first zone, although its default class is
 // the second. The cluster must not grow afterwards.
-func (c *scaleCluster) addUngoverned(ctx context.Context, name string) error {
-	if err := c.addNodes(ctx, smallNodes); err != nil {
+func (c *scaleCluster) addUngoverned(ctx context.Context, name string, size scaleSize) error {
+	if err := c.addNodes(ctx, size.smallNodes); err != nil {
 		return err
 	}
 	object := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{policy.DefaultClassAnnotation: zoneName(1)}}}
 	err := c.platform.Client.Create(ctx, object)
-	for i := 0; i < adoptedWorkloads && err == nil; i++ {
+	for i := 0; i < size.adoptedWorkloads && err == nil; i++ {
 		err = c.createWorkload(ctx, scaleDeployment(name, i), 0)
 	}
 	return err

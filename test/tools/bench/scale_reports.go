@@ -1,0 +1,68 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// This file measures affinityctl. It checks each report, because a command that skips work would look fast.
+
+func (c *scaleCluster) runStatus(ctx context.Context) (usage, error) {
+	var report struct{ Pods struct{ Allowed int } }
+	u, err := c.runReport(ctx, &report, "status")
+	if err != nil {
+		return usage{}, err
+	}
+	return u, checkCount("allowed Pods", report.Pods.Allowed, c.pods())
+}
+
+func (c *scaleCluster) runAudit(ctx context.Context) (usage, error) {
+	var report struct{ Summary audit.Summary }
+	u, err := c.runReport(ctx, &report, "audit", "-A")
+	if err != nil {
+		return usage{}, err
+	}
+	return u, checkCount("allowed Pods", report.Summary.Allowed, c.pods())
+}
+
+func (c *scaleCluster) runAdopt(ctx context.Context, namespace string, workloads int) (usage, error) {
+	var report struct {
+		Conclusions []struct{ Result audit.Result }
+	}
+	u, err := c.runReport(ctx, &report, "adopt", namespace, "--inject")
+	if err != nil {
+		return usage{}, err
+	}
+
+	outside := 0
+	for _, conclusion := range report.Conclusions {
+		if conclusion.Result == audit.ResultOutside {
+			outside++
+		}
+	}
+	return u, checkCount("workloads outside their class", outside, workloads)
+}
+
+// runReport measures affinityctl, and decodes its JSON output into report.
+func (c *scaleCluster) runReport(ctx context.Context, report any, args ...string) (usage, error) {
+	var out bytes.Buffer
+	u, err := c.run(ctx, &out, "affinityctl", append(args, "--output=json")...)
+	if err == nil {
+		err = json.Unmarshal(out.Bytes(), report)
+	}
+	if err != nil {
+		return usage{}, fmt.Errorf("%w\n%.4000s", err, &out)
+	}
+	return u, nil
+}
+
+func checkCount(what string, got, want int) error {
+	if got != want {
+		return fmt.Errorf("the report has %d %s, want %d", got, what, want)
+	}
+	return nil
+}

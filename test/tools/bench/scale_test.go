@@ -1,0 +1,17 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/go-logr/logr"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+)
+
+// The benchmark checks the report of each command that it measures, so it fails if a report changes its form.
+func TestMeasureScale_TinyCluster(t *testing.T) {
+	log.SetLogger(logr.Discard())
+	size := scaleSize{smallNodes: zones * replicas, largeNodes: 2 * zones * replicas, adoptedWorkloads: 2, runs: 1}
+	if err := measureScale(t.Context(), size); err != nil {
+		t.Fatal(err)
+	}
+}
