@@ -4,14 +4,18 @@ SHELL := /usr/bin/env bash -euo pipefail
 .NOTPARALLEL:
 
 step := test/cluster/step.sh
-run_tests := test/tools/test.sh run
+run_tests := test/tools/test.sh
+cached_build := test/tools/cached-build.sh
+core_list := test/core.txt
 bin := $(CURDIR)/bin
 
 # No kustomize plugin is ever loaded. Plugin support needs the C linker and disables dead code
 # elimination, which makes affinityctl more than a quarter larger.
 no_plugins := kustomize_disable_go_plugin_support
-# make verify runs go vet, so go test skips it.
-export GOFLAGS := $(shell go env GOFLAGS) -tags=$(no_plugins) -vet=off
+# make verify runs go vet, so go test skips it. With -trimpath and without cgo, all checkouts and
+# release builds share their compiled packages. Only the race detector needs cgo.
+export GOFLAGS := $(shell go env GOFLAGS) -trimpath -tags=$(no_plugins) -vet=off
+export CGO_ENABLED := 0
 
 # The Kubernetes binaries are stamped with the version in go.mod, because kubectl, envtest and
 # feature gates compare versions.
@@ -29,6 +33,9 @@ kube_ldflags = -s -w $(foreach stamp,$(kube_stamps),\
 components := etcd kube-apiserver kube-controller-manager kube-scheduler kubectl
 kubernetes := $(addprefix bin/,$(components))
 
+# The upgrade tests start from this commit, which is release 0.7.0.
+previous_release := 64fbcfea
+
 # The oldest supported Kubernetes is 1.$(oldest_minor).
 oldest_minor := 32
 # Only the demo and test-oldest may use another Kubernetes than the one in bin/.
@@ -38,7 +45,7 @@ unexport AFFINITYCLASS_KUBERNETES_DIR
 test_dirs := $(sort $(patsubst ./%,%,$(dir $(shell \
 	find . \( -path ./bin -o -path ./dist -o -name '.?*' -o -name testdata \) -prune -o -name '*_test.go' -print))))
 # dirs returns the test directories at or below those in $(1), in that order.
-dirs = $(foreach top,$(1),$(filter $(top)/%,$(test_dirs)))
+dirs = $(foreach top,$(1),$(filter $(patsubst ./%,%,$(top:/=))/%,$(test_dirs)))
 packages = $(addprefix ./,$(1:/=))
 # modules returns the other Go modules at or below the directories in $(1) that have tests at their top.
 modules = $(patsubst %/go.mod,%,$(wildcard $(addsuffix go.mod,$(call dirs,$(1)))))
@@ -47,16 +54,14 @@ main_dirs = $(filter-out $(call dirs,$(call modules,$(1))),$(call dirs,$(1)))
 
 unit_dirs := $(filter-out test/%,$(test_dirs))
 quick_dirs := $(call dirs,test/quick)
-integration_dirs := $(call main_dirs,test/integration test/tools/demo)
-conformance_module := test/integration/prediction/conformance
-tool_dirs := $(call main_dirs,test/framework test/cluster test/tools)
-tool_modules := $(call modules,test/framework test/cluster test/tools)
-untiered_dirs := $(filter-out $(unit_dirs) $(quick_dirs) $(integration_dirs) $(tool_dirs) \
-	$(call dirs,$(conformance_module) $(tool_modules) test/nodes test/long/certmanager),$(test_dirs))
+integration_roots := test/integration test/tools/demo test/tools/bench
+support_roots := test/framework test/cluster test/tools
+untiered_dirs := $(filter-out $(unit_dirs) $(quick_dirs) \
+	$(call dirs,$(integration_roots) $(support_roots) test/nodes test/long/certmanager),$(test_dirs))
 
 # These packages take longest, so they start first and the others run beside them.
 slow_dirs := $(call dirs,$(addprefix test/integration/,installation/install availability/fault prediction/differential admission/e2e))
-integration_packages := $(call packages,$(slow_dirs) $(filter-out $(slow_dirs),$(integration_dirs)))
+slow_first = $(filter $(1),$(slow_dirs)) $(filter-out $(slow_dirs),$(1))
 # Many tests wait for timers or controllers, so one more package than there are cores runs at a time.
 jobs := $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 1)))
 
@@ -64,6 +69,19 @@ unit_packages := $(call packages,$(unit_dirs))
 # A package counts as concurrent if its code or its tests start a goroutine.
 starts_goroutine := (^|[{;])[[:space:]]*go [[:alpha:]_][[:alnum:]_.]*\(|\.Go\(|AfterFunc\(|ParallelizeUntil\(
 concurrent_packages = $(call packages,$(sort $(dir $(shell grep -lE '$(starts_goroutine)' $(addsuffix *.go,$(unit_dirs))))))
+# The race detector compiles every dependency again, and those of the CLI include Helm and kustomize.
+race_packages = $(filter-out ./cmd/affinityctl/% ./affinityclass/state/files,$(concurrent_packages))
+
+# run_dirs returns the commands that test the directories in DIRS, in whichever module they are. $(1) names
+# the run, and $(2) holds flags for go test. The commands set the shell variable "failed".
+selected_packages = $(call packages,$(call slow_first,$(call main_dirs,$(DIRS))))
+run_dirs = \
+	$(foreach dir,$(DIRS),$(if $(call dirs,$(dir)),,$(error DIRS: found no tests in "$(dir)"; write it like test/integration/cli))) \
+	failed=0; \
+	$(if $(selected_packages),$(step) "$(1) tests" $(run_tests) $(1) . -count=1 $(2) $(selected_packages) || failed=1;) \
+	$(foreach module,$(call modules,$(DIRS)),$(run_tests) $(1)-$(notdir $(module)) $(module) -count=1 $(2) ./... || failed=1;)
+# Only the tests of the web UI need a browser.
+browser = $(if $(filter test/integration/cli/ui/,$(call dirs,$(or $(DIRS),test))),bin/chromium)
 
 ## help: list the targets
 .PHONY: help
@@ -119,32 +137,26 @@ test-short:
 	@$(run_tests) short . -short -p $(jobs) -timeout 10m $(unit_packages)
 	@echo "Not run: the skipped tests, and those under test/. Use make test."
 
-## test-race: run the race detector on the packages that start goroutines
+## test-race: run the race detector on the server's packages that start goroutines
 .PHONY: test-race
 test-race:
-	@$(step) "race detector: up to 15 minutes the first time" \
-		$(run_tests) race . -race -short -timeout 20m $(concurrent_packages)
+	@CGO_ENABLED=1 $(step) "race detector: up to 15 minutes the first time" \
+		$(run_tests) race . -race -short -timeout 20m $(race_packages)
 
-## test-integration: run the control plane, browser and scheduler conformance tests
+## test-core: run the integration tests that test/core.txt lists
+.PHONY: test-core
+test-core: override DIRS = $(shell test/tools/test-list.sh $(core_list) dirs)
+test-core: run_tests += --list $(core_list)
+test-core: check-tiers control-plane programs
+	@rm -f bin/test-results/core*.json
+	@$(call run_dirs,core,-p $(jobs) -timeout 25m) exit $$failed
+	@test/tools/test-list.sh $(core_list) passed bin/test-results/core*.json
+
+## test-integration: run all control plane, browser and scheduler conformance tests; DIRS selects directories
 .PHONY: test-integration
-test-integration: check-tiers control-plane programs bin/chromium
-	@failed=0; \
-	$(step) "scheduler conformance: up to 3 minutes" \
-		$(run_tests) conformance $(conformance_module) -count=1 -timeout 20m ./... || failed=1; \
-	$(step) "control plane and browser tests: up to 45 minutes" \
-		$(run_tests) integration . -count=1 -p $(jobs) -timeout 40m $(integration_packages) || failed=1; \
-	exit $$failed
-
-## test-tools: test the test framework, the stand-in operators, the demo and the release tool
-.PHONY: test-tools
-test-tools: check-tiers control-plane programs
-	@failed=0; \
-	AFFINITYCLASS_TEST_SIZE=long $(run_tests) tools . -count=1 -timeout 30m $(call packages,$(tool_dirs)) || failed=1; \
-	for module in $(tool_modules); do \
-		$(run_tests) $${module##*/} $$module -count=1 -timeout 20m ./... || failed=1; \
-	done; \
-	test/tools/deadcode.sh --test-support || failed=1; \
-	exit $$failed
+test-integration: DIRS ?= $(integration_roots)
+test-integration: check-tiers control-plane programs $(browser)
+	@$(call run_dirs,integration,-p $(jobs) -timeout 60m) exit $$failed
 
 ## test-oldest: run the install and smoke tests on the oldest supported Kubernetes (prebuilt)
 .PHONY: test-oldest
@@ -159,31 +171,21 @@ oldest-kubernetes:
 ## test-nodes: change the installation under load on real kubelets, in a cluster of its own (see CONTRIBUTING.md)
 .PHONY: test-nodes
 test-nodes: $(kubernetes) bin/helm bin/release
-	@USE_KUBECONFIG='$(USE_KUBECONFIG)' test/nodes/run.sh '$(or $(FROM),f5771330)' '$(REPOSITORY)'
+	@USE_KUBECONFIG='$(USE_KUBECONFIG)' test/nodes/run.sh '$(or $(FROM),$(previous_release))' '$(REPOSITORY)'
 
-## test-large: run the tests at full size and with new seeds (hours); DIRS selects directories
+## test-large: run the tests at full size and with new seeds, and test the test support (hours); DIRS selects directories
 .PHONY: test-large
-DIRS ?= affinityclass cmd config lineage webhook test/quick test/integration
+test-large: DIRS ?= affinityclass cmd config lineage webhook test/quick test/integration $(support_roots)
 test-large: export AFFINITYCLASS_TEST_SIZE = long
 test-large: export GOTESTSUM_FORMAT = standard-verbose
-test-large: large_packages = $(call packages,$(call main_dirs,$(DIRS)))
-test-large: large_unit_packages = $(filter $(unit_packages),$(large_packages))
-test-large: check-tiers control-plane programs bin/chromium
-	$(foreach dir,$(DIRS),$(if $(call dirs,$(dir)),,$(error DIRS: found no tests in "$(dir)"; write it like test/integration/cli)))
-	@failed=0; \
-	$(if $(large_packages),$(run_tests) large . -count=1 -p 1 -timeout 12h $(large_packages) || failed=1;) \
-	for module in $(call modules,$(DIRS)); do \
-		$(run_tests) large-$${module##*/} $$module -count=1 -timeout 2h ./... || failed=1; \
-	done; \
-	$(if $(large_unit_packages),AFFINITYCLASS_TEST_SIZE= $(run_tests) large-race . -race -short -timeout 1h $(large_unit_packages) || failed=1;) \
+test-large: race_packages = $(filter $(unit_packages),$(selected_packages))
+test-large: check-tiers control-plane programs $(browser)
+	@$(call run_dirs,large,-p 1 -timeout 12h) \
+	$(if $(race_packages),AFFINITYCLASS_TEST_SIZE= CGO_ENABLED=1 $(run_tests) large-race . -race -short -timeout 1h $(race_packages) || failed=1;) \
+	$(if $(filter ./test/framework/%,$(selected_packages)),test/tools/deadcode.sh --test-support || failed=1;) \
 	exit $$failed
 
-## test-long: run test-large, test-tools, soak, e2e-certmanager and fuzz (hours)
-.PHONY: test-long
-test-long:
-	@$(MAKE) --no-print-directory --keep-going test-large test-tools soak e2e-certmanager fuzz
-
-## check-tiers: fail if a test package belongs to no test tier
+## check-tiers: fail if a test package belongs to no test tier, or test/core.txt names a missing test
 .PHONY: check-tiers
 check-tiers:
 	@if [ -n "$(strip $(untiered_dirs))" ]; then \
@@ -191,16 +193,17 @@ check-tiers:
 		echo "Move each into one of the directories that test/README.md lists." >&2; \
 		exit 1; \
 	fi
+	@test/tools/test-list.sh $(core_list) exist
 
 ## soak: run two replicas under load, faults and policy changes for SOAK (default 20m)
 .PHONY: soak
 soak: control-plane programs
 	AFFINITYCLASS_SOAK=$(or $(SOAK),20m) go test -count=1 -timeout 3h -run '^TestSoak$$' -v ./test/integration/availability/fault
 
-## test-upgrade: upgrade from release FROM (default: the previous tag) to this commit, then roll back
+## test-upgrade: upgrade from release FROM (default: the previous one) to this commit, then roll back
 .PHONY: test-upgrade
 test-upgrade: control-plane programs bin/release
-	@$(step) "build both releases, upgrade and roll back: up to 15 minutes the first time" test/tools/upgrade.sh $(FROM)
+	@$(step) "build both releases, upgrade and roll back: up to 15 minutes the first time" test/tools/upgrade.sh '$(or $(FROM),$(previous_release))'
 
 ## fuzz: run each fuzz target for FUZZTIME (default 10m)
 .PHONY: fuzz
@@ -288,10 +291,11 @@ taken := $(shell test/cluster/taken.sh $(kube_version) $(components))
 built := $(filter-out $(notdir $(taken)),$(components))
 without = $(subst -,_,$(addprefix without_,$(notdir $(taken))))
 
-bin/devkube: test/cluster/go.mod test/cluster/go.sum $(wildcard test/cluster/devkube/*.go)
-	@mkdir -p bin
-	@$(step) "Kubernetes $(kube_version) ($(built)) from Go modules: up to 16 minutes the first time" \
-		go -C test/cluster build -buildvcs=false -tags '$(no_plugins) $(without)' -ldflags '$(kube_ldflags)' -o $(bin)/devkube ./devkube
+# The script decides by content whether a program is up to date, so make always runs it.
+.PHONY: always
+
+bin/devkube: always
+	@$(cached_build) $@ 16 test/cluster ./devkube -tags '$(no_plugins) $(without)' -ldflags '$(kube_ldflags)'
 
 $(addprefix bin/,$(built)): bin/devkube
 	@ln -sf devkube $@
@@ -302,22 +306,18 @@ $(addprefix bin/,$(notdir $(taken))):
 	@mkdir -p bin && ln -sf $(filter %/$(@F),$(taken)) $@
 endif
 
-bin/kwok: test/cluster/kwok/go.mod test/cluster/kwok/go.sum
-	@mkdir -p bin
-	@$(step) "KWOK $(kwok_version) from Go modules: up to 4 minutes the first time" \
-		go -C test/cluster/kwok build -buildvcs=false -o $(bin)/kwok \
-		-ldflags '-s -w -X sigs.k8s.io/kwok/pkg/consts.Version=$(kwok_version)' sigs.k8s.io/kwok/cmd/kwok
+bin/kwok: always
+	@$(cached_build) $@ 4 test/cluster/kwok sigs.k8s.io/kwok/cmd/kwok \
+		-ldflags '-s -w -X sigs.k8s.io/kwok/pkg/consts.Version=$(kwok_version)'
 
-bin/fluxlike: test/cluster/fluxlike/go.mod test/cluster/fluxlike/go.sum $(filter-out %_test.go,$(wildcard test/cluster/fluxlike/*.go))
-	@mkdir -p bin
-	@$(step) "fluxlike, with the Helm SDK: up to 4 minutes the first time" \
-		go -C test/cluster/fluxlike build -buildvcs=false -o $(bin)/fluxlike .
+bin/fluxlike bin/pgop: always
+	@$(cached_build) $@ 4 test/cluster/$(@F) .
 
-# This is quick after fluxlike, which compiles the same Helm library.
-bin/helm: test/tools/helm/go.mod test/tools/helm/go.sum
-	@mkdir -p bin
-	@$(step) "helm: up to 2 minutes the first time" \
-		go -C test/tools/helm build -buildvcs=false -o $(bin)/helm helm.sh/helm/v4/cmd/helm
+bin/helm: always
+	@$(cached_build) $@ 4 test/tools/helm helm.sh/helm/v4/cmd/helm
+
+bin/certmanager: always
+	@$(cached_build) $@ 5 test/long/certmanager . -ldflags '-s -w'
 
 # The web UI tests use the Chromium on the PATH. If there is none, root installs it with apt-get.
 bin/chromium:
@@ -327,20 +327,10 @@ bin/chromium:
 		{ echo "The web UI tests need Chromium. Install it, for example with: sudo apt-get install chromium" >&2; exit 1; }
 	@ln -sf "$$(command -v chromium)" $@
 
-bin/pgop: test/cluster/pgop/go.mod test/cluster/pgop/go.sum $(filter-out %_test.go,$(wildcard test/cluster/pgop/*.go))
-	@mkdir -p bin
-	@$(step) "pgop: up to 2 minutes the first time" \
-		go -C test/cluster/pgop build -buildvcs=false -o $(bin)/pgop .
-
-bin/certmanager: test/long/certmanager/go.mod test/long/certmanager/go.sum $(wildcard test/long/certmanager/*.go)
-	@mkdir -p bin
-	@$(step) "cert-manager's controllers: up to 5 minutes the first time" \
-		nice go -C test/long/certmanager build -buildvcs=false -ldflags '-s -w' -o $(bin)/certmanager .
-
 # KWOK needs stages that describe how nodes, Pods and volumes change state. They are copied from
-# its module, which building bin/kwok downloads. The chaos stages break a node or Pod that has a
-# certain label.
+# its module. The chaos stages break a node or Pod that has a certain label.
 bin/kwok-stages: bin/kwok
+	@go -C test/cluster/kwok mod download sigs.k8s.io/kwok
 	@rm -rf $@ $@.new && mkdir -p $@.new
 	@stages=$$(go -C test/cluster/kwok list -m -f '{{.Dir}}' sigs.k8s.io/kwok)/kustomize/stage; \
 	for file in $$stages/node/{fast,heartbeat-with-lease,chaos}/node-*.yaml \

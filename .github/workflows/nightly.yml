@@ -35,8 +35,8 @@ jobs:
           - make test-large DIRS=test/integration/availability
           - make test-large DIRS='test/integration/cli test/integration/delivery test/integration/installation'
           - make test-large DIRS=test/integration/prediction
-          - make test-tools
-          - make test-upgrade FROM=f5771330
+          - make test-large DIRS='test/framework test/cluster test/tools'
+          - make test-upgrade
           - make e2e-certmanager
           - make soak
     steps:

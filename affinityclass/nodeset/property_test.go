@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
-// size returns the number of random pairs to check. It is larger under make test-long.
+// size returns the number of random pairs to check. It is larger under make test-large.
 func size() int { return draws.Size(5000, 1_000_000) }
 
 // Each result for a random pair of formulas is compared with a brute-force search over all relevant

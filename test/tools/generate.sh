@@ -9,7 +9,7 @@
 #   generate.sh [COPY]
 #
 # With COPY, the absolute path of a copy of the checkout, the files are written there. The programs
-# are still built in the checkout, because in another directory Go would compile them again.
+# are still built in the checkout.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 

@@ -1,34 +1,34 @@
 #!/usr/bin/env bash
-# Runs go test and records the time of each test.
+# Runs go test, and ends with the skipped, failed and slowest tests.
 #
-#   test.sh run NAME MODULE ARGUMENT...   run go test in the directory MODULE
-#   test.sh slowest NAME...               list the slowest tests of those runs
+#   test.sh [--list FILE] NAME MODULE ARGUMENT...
 #
-# A run saves the output of go test -json as bin/test-results/NAME.json, and ends with its skipped,
-# failed and slowest tests.
+# MODULE is a directory. With --list, only the tests in FILE run; see test-list.sh. The output of
+# go test -json is saved as bin/test-results/NAME.json.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
-results=$root/bin/test-results
 
-list_slowest() {
-	printf '\nThe 20 slowest tests (%s):\n' "$*"
-	(cd "$results" && cat "${@/%/.json}") |
-		"$root/bin/gotestsum" tool slowest --threshold 1ms --num 20 |
-		awk '{ sub("^github.com/cozystack/affinityclass/", ""); printf "%10s  %s  %s\n", $3, $1, $2 }'
-}
+# wrappers is the command that starts each test binary. Go caches test results only without one.
+wrappers= flags=()
+if [ "$1" = --list ]; then
+	wrappers="'$tools/test-list.sh' '$(realpath "$2")' exec"
+	shift 2
+fi
+name=$1 module=$2 results=$root/bin/test-results/$1.json
+if [ -n "${AFFINITYCLASS_TIMES:-}" ]; then
+	wrappers="'$tools/times.sh' test $name $wrappers"
+	flags+=("-toolexec='$tools/times.sh' build $name")
+fi
+[ -z "$wrappers" ] || flags+=("-exec=$wrappers")
 
-run_tests() {
-	local name=$1 module=$2 status=0
-	build_gotestsum
-	mkdir -p "$results"
-	(cd "$root/$module" && "$root/bin/gotestsum" --format "${GOTESTSUM_FORMAT:-pkgname}" --format-icons text \
-		--format-hide-empty-pkg --jsonfile "$results/$name.json" -- "${@:3}") || status=$?
-	list_slowest "$name"
-	return $status
-}
+build_gotestsum
+mkdir -p "${results%/*}"
+cd "$root/$module"
+status=0
+"$root/bin/gotestsum" --format "${GOTESTSUM_FORMAT:-pkgname}" --format-icons text \
+	--format-hide-empty-pkg --jsonfile "$results" -- "${flags[@]}" "${@:3}" || status=$?
 
-case ${1:-} in
-run) run_tests "${@:2}" ;;
-slowest) list_slowest "${@:2}" ;;
-*) say "usage: test.sh run NAME MODULE ARGUMENT... | test.sh slowest NAME..." && exit 2 ;;
-esac
+printf '\nThe 20 slowest tests (%s):\n' "$name"
+"$root/bin/gotestsum" tool slowest --threshold 1ms --num 20 <"$results" |
+	awk '{ sub("^github.com/cozystack/affinityclass/", ""); printf "%10s  %s  %s\n", $3, $1, $2 }'
+exit $status

@@ -1,16 +1,12 @@
 #!/usr/bin/env bash
-# Usage: upgrade.sh [COMMIT]
+# Usage: upgrade.sh COMMIT
 #
-# Builds releases of COMMIT (default: the previous tag) and of this commit, then upgrades a
+# Builds releases of COMMIT and of this commit, then upgrades a
 # running server from the first to the second and rolls it back.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 cd "$root"
-from=${1:-$(git describe --tags --abbrev=0 --match 'v*' HEAD^ 2>/dev/null || true)}
-if [ -z "$from" ]; then
-	say "no earlier release tag found; choose a commit with FROM=COMMIT"
-	exit 2
-fi
+from=$1
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 here=linux/$(go env GOARCH)

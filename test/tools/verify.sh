@@ -8,12 +8,11 @@ failed=0
 # check DESCRIPTION COMMAND... runs the command and counts a failure.
 check() {
 	say "verify: $1"
-	local started=$SECONDS
-	if ! "${@:2}"; then
+	local TIMEFORMAT='    took %0R s, with %0U s of user and %0S s of system CPU'
+	time if ! "${@:2}"; then
 		say "FAILED: $1"
 		failed=$((failed + 1))
 	fi
-	echo "    took $((SECONDS - started)) s"
 }
 
 check_format() {

@@ -8,12 +8,12 @@ set -euo pipefail
 cd "$root"
 [ $# -gt 0 ] || set -- .github/workflows/*.yml .ci/run
 
-# commands FILE prints one command on each line. It drops comments and YAML keys, joins continued
-# lines, and splits lists of commands.
+# commands FILE prints one command on each line. It drops comments, YAML keys and the "stage" of
+# .ci/run, joins continued lines, and splits lists of commands.
 commands() {
 	sed -E 's/(^|[[:space:]])#.*//' "$1" |
 		sed -E -e ':join' -e '/\\$/{N; s/\\\n//; b join' -e '}' |
-		sed -E 's/^[[:space:]]*(- )?((run|working-directory): )?//' |
+		sed -E 's/^[[:space:]]*(- )?((run|working-directory): |(\w+=\w+ )?stage )?//' |
 		tr ';&|' '\n'
 }
 

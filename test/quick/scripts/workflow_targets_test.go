@@ -19,6 +19,7 @@ func TestWorkflowTargets(t *testing.T) {
 		{"removed directory in a matrix", "command:\n  - make test-large DIRS='cmd internal'\n", `found no tests in "internal"`},
 		{"removed target", "- run: make help removed\n", "make help removed"},
 		{"removed target in a script", "- run: |\n    true && make help \\\n      removed || exit\n", "removed"},
+		{"removed stage", "GOGC=300 stage make removed\n", "make removed"},
 		{"removed script", "- run: test/tools/removed.sh now\n", "test/tools/removed.sh does not exist"},
 		{"removed working directory", "  working-directory: test/removed\n", "test/removed does not exist"},
 	} {

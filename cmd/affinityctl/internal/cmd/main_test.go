@@ -2,8 +2,7 @@
 // starts with its command.
 //
 // These tests share one package because each test binary that runs a command has to link the whole
-// CLI. Tests of a command's unexported functions are beside its code. So are all tests of check and ui,
-// because these commands start goroutines, and `make test-race` selects whole packages.
+// CLI. Tests of a command's unexported functions are beside its code. So are all tests of check and ui.
 package cmd_test
 
 import (

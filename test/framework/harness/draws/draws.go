@@ -11,7 +11,7 @@ import (
 
 const seedVariable = "AFFINITYCLASS_TEST_SEED"
 
-// Long reports whether AFFINITYCLASS_TEST_SIZE is "long", as in `make test-long`.
+// Long reports whether AFFINITYCLASS_TEST_SIZE is "long", as in `make test-large`.
 func Long() bool { return os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" }
 
 // SkipUnlessLong skips a test that is too slow for an ordinary run, and has no smaller form.

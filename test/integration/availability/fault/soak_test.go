@@ -25,7 +25,7 @@ import (
 
 // TestSoak runs two replicas under load while classes, Tenants and releases change. One replica
 // is killed every minute, and the certificate is replaced three times. The other replica must
-// not leak memory or goroutines. `make soak` and `make test-long` run it.
+// not leak memory or goroutines. `make soak` runs it.
 func TestSoak(t *testing.T) {
 	duration, err := time.ParseDuration(os.Getenv("AFFINITYCLASS_SOAK"))
 	if err != nil {
