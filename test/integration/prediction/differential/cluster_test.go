@@ -15,6 +15,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -36,6 +37,8 @@ type outcome struct {
 	names     []string // of the Pending Pods
 	noNodes   bool     // it is a DaemonSet that selects no node, which counts as one Pending Pod
 	cause     string   // byPolicy, byConstraint, or empty if the Pods run or would be Pending without their class
+
+	tolerated sets.Set[string] // the keys in the tolerations of its Pods
 }
 
 const (
@@ -220,10 +223,10 @@ func (c *cluster) recreatePods() {
 	// A controller whose Pods were denied backs off for minutes. Any update makes it try again. Only
 	// the status is written, because the server may change the template of an updated workload.
 	wake := client.RawPatch(types.MergePatchType, []byte(`{"status":{"observedGeneration":0}}`))
-	var sets appsv1.ReplicaSetList
-	objects.Must(c.t, c.api.List(ctx, &sets))
-	for i := range sets.Items {
-		objects.Must(c.t, c.api.Status().Patch(ctx, &sets.Items[i], wake))
+	var replicaSets appsv1.ReplicaSetList
+	objects.Must(c.t, c.api.List(ctx, &replicaSets))
+	for i := range replicaSets.Items {
+		objects.Must(c.t, c.api.Status().Patch(ctx, &replicaSets.Items[i], wake))
 	}
 	for _, w := range c.workloads() {
 		switch object := w.object.DeepCopyObject().(type) {
@@ -325,5 +328,11 @@ func (c *cluster) outcomeOf(w *workload, pods []*corev1.Pod) outcome {
 		return outcome{detail: fmt.Sprintf("it has %d of %d Pods, %d of them scheduled", len(pods), want, scheduled)}
 	}
 	result.scheduled = scheduled
+	result.tolerated = sets.New[string]()
+	for _, pod := range pods {
+		for _, toleration := range pod.Spec.Tolerations {
+			result.tolerated.Insert(toleration.Key)
+		}
+	}
 	return result
 }

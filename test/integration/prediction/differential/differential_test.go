@@ -15,7 +15,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -31,20 +30,22 @@ import (
 
 func TestPredictions_MatchReality(t *testing.T) {
 	t.Parallel()
-	seed, counts := draws.Seed(t), map[string]int{}
+	seed := draws.Seed(t)
+	var results []map[string]int
 	clusters, namespaces := draws.Size(1, 5), draws.Size(12, 25)
 	for i := range clusters {
 		t.Run(fmt.Sprint("cluster", i), func(t *testing.T) {
 			g := generator{rand.New(rand.NewPCG(seed, uint64(i)))}
 			c := newCluster(t, g, namespaces, i%2 == 0)
-			c.compare(counts, func(n *namespace, _ int) change { return g.adoption(n) })
-			c.compare(counts, g.laterChange)
-			counts["workloads"] += len(c.workloads())
+			results = append(results, c.counts)
+			c.compare(func(n *namespace, _ int) change { return g.adoption(n) })
+			c.compare(g.laterChange)
+			c.counts["workloads"] += len(c.workloads())
 		})
 	}
-	for _, what := range slices.Sorted(maps.Keys(counts)) {
-		t.Logf("%5d %s", counts[what], what)
-	}
+
+	counts := sumCounts(t, results)
+	checkExcuses(t, counts)
 	for _, what := range []string{"runs -> runs", "runs -> denied", "runs -> pending", "Pending, cause: not the policy"} {
 		if counts[what] == 0 {
 			t.Errorf("no workload had the outcomes %s", what)
@@ -53,7 +54,8 @@ func TestPredictions_MatchReality(t *testing.T) {
 }
 
 // compare makes one change in every namespace, and checks the answers of affinityctl.
-func (c *cluster) compare(counts map[string]int, generate func(*namespace, int) change) {
+func (c *cluster) compare(generate func(*namespace, int) change) {
+	counts := c.counts
 	c.queueBarePods()
 	var changes []change
 	var predictions []prediction
@@ -82,17 +84,18 @@ func (c *cluster) compare(counts map[string]int, generate func(*namespace, int) 
 			counts[was+" -> "+now]++
 			inWrongClass := sync.OnceValue(func() bool { return c.isDownInWrongClass(n, w) })
 			check := func(command string, p prediction, required, forbidden bool) {
+				counts[allAnswers]++
 				alarm, raised := p.alarms[w.key()]
 				fault := ""
 				switch {
 				case w.now.noNodes && (alarm.kind == denied || !raised && p.emptyClass[w.key()]):
 					// There is no Pod to deny, and an empty class is only a warning while no Pod is at risk.
-					counts["answers that report a DaemonSet without nodes as denied or as a warning"]++
+					c.excuse(daemonSetWithoutNodes, command+" for "+w.key())
 					return
 				case required && !raised:
 					fault = `false "safe"`
 				case forbidden && alarm.kind == pending && inWrongClass():
-					counts["answers that report a workload which only another class can run"]++
+					c.excuse(needsAnotherClass, command+" for "+w.key())
 					return
 				case forbidden && raised:
 					fault = "false alarm"
@@ -122,16 +125,19 @@ func (c *cluster) compare(counts map[string]int, generate func(*namespace, int) 
 			unaffected := was == pending && now == pending && !broken && !w.hasNewPending(before[w])
 			check("the prediction", predictions[i], broken, now == runs || adopting && innocent || !adopting && unaffected)
 			// Until the restart, status also reports what the previous policy did to the Pods.
-			// It may also report a Pod that is still Pending, and that only the restart would give its class.
-			awaitsRestart := was == pending && now == runs && statusBefore.alarms[w.key()].kind == pending
-			check("status before the restart", statusBefore, broken && ours, innocent && before[w].cause == "" && !awaitsRestart)
+			isUnrelated := innocent && before[w].cause == ""
+			if isUnrelated && awaitsRestart(before[w], w.now, statusBefore.reasons[w.key()]) {
+				c.excuse(pendingUntilRestart, w.key())
+			} else {
+				check("status before the restart", statusBefore, broken && ours, isUnrelated)
+			}
 			check("status after the restart", statusAfter, ours || !innocent && !w.now.noNodes, innocent)
 
 			// The first step of an adoption is audit mode, which denies nothing.
 			mustFail, allRun = mustFail || broken && (!adopting || now == pending), allRun && now == runs
 		}
-		// impact also fails if a running Pod is left outside its new class.
-		if failed := predictions[i].failed; mustFail && !failed || allRun && failed && change.command != nil {
+		mustPass := allRun && !predictions[i].hasOtherFinding
+		if failed := predictions[i].failed; mustFail && !failed || mustPass && failed {
 			counts["wrong exit status"]++
 			c.t.Errorf("namespace %s (%s): the command fails: %t, but all workloads run: %t", n.object.Name, change.name, failed, allRun)
 		}

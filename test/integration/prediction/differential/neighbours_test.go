@@ -3,12 +3,15 @@ package differential_test
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
@@ -72,8 +75,8 @@ func (b *scenarioBuilder) addLocalDisk(namespace, claim, node string) {
 
 // restartNeighbours restarts the neighbours of the scenarios in which a printed command has changed something,
 // and returns those that fail. Once the test has restarted the workloads of a scenario, those that ran count as
-// neighbours too.
-func (c *cluster) restartNeighbours(advised []*scenario) (found []harm) {
+// neighbours too. usableBefore holds the nodes that each workload could use before the commands.
+func (c *cluster) restartNeighbours(advised []*scenario, usableBefore nodesByWorkload) (found []harm) {
 	c.t.Helper()
 	var neighbours []*restarted
 	for _, s := range advised {
@@ -96,18 +99,57 @@ func (c *cluster) restartNeighbours(advised []*scenario) (found []harm) {
 	}
 	c.awaitRest(neighbours)
 
+	usableNow := c.usableNodes(func(pod *corev1.Pod) bool { return pod.Status.Phase == corev1.PodPending })
 	for _, w := range neighbours {
-		c.counts["neighbours that were restarted"]++
-		switch {
-		case w.broken == "":
-		case lacksRoom(w.broken):
-			c.counts["neighbours whose second restart found no room"]++
-			c.t.Logf("the second restart of %s found no room: %s", w.key(), w.broken)
-		default:
-			found = append(found, harm{objectName{w.object.GetNamespace(), w.object.GetName()}, harmStranded, w.broken})
+		name := objectName{w.object.GetNamespace(), w.object.GetName()}
+		if lacksRoom(w.broken, usableBefore[name], usableNow[name]) {
+			c.excuse(secondRestartLacksRoom, w.key()+": "+w.broken)
+			continue
+		}
+
+		c.counts[restartedNeighbours]++
+		if w.broken != "" {
+			found = append(found, harm{name, harmStranded, w.broken})
 		}
 	}
 	return found
+}
+
+type nodesByWorkload map[objectName]sets.Set[string]
+
+// usableNodes returns the nodes that the selected Pods of each workload could use if those nodes were empty.
+func (c *cluster) usableNodes(selected func(*corev1.Pod) bool) nodesByWorkload {
+	c.t.Helper()
+	var pods corev1.PodList
+	var nodes corev1.NodeList
+	objects.Must(c.t, c.api.List(c.t.Context(), &pods))
+	objects.Must(c.t, c.api.List(c.t.Context(), &nodes))
+
+	usable := nodesByWorkload{}
+	for i := range pods.Items {
+		if pod := &pods.Items[i]; selected(pod) {
+			name := workloadOf(pod)
+			usable[name] = matchingNodes(pod, nodes.Items).Union(usable[name])
+		}
+	}
+	return usable
+}
+
+// matchingNodes returns the nodes that a Pod selects and tolerates. A cordon also has a taint.
+func matchingNodes(pod *corev1.Pod, nodes []corev1.Node) sets.Set[string] {
+	required := nodeaffinity.GetRequiredNodeAffinity(pod)
+	blocks := func(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }
+
+	names := sets.New[string]()
+	for i := range nodes {
+		node := &nodes[i]
+		isSelected, _ := required.Match(node) // the API server has validated the Pod
+		_, isUntolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, pod.Spec.Tolerations, blocks, false)
+		if isSelected && !isUntolerated {
+			names.Insert(node.Name)
+		}
+	}
+	return names
 }
 
 // recycleVolumes makes the released volumes available again, as a provisioner of local volumes would. Each restart
@@ -131,13 +173,6 @@ func (c *cluster) recycleVolumes() {
 	}
 }
 
-// lacksRoom reports whether a restart failed because of other Pods. A workload that has restarted once
-// can fail in this way at its second restart without any command, so the failure proves nothing.
-func lacksRoom(failure string) bool {
-	causes := []string{"Insufficient", "free ports", "pod affinity", "anti-affinity", "topology spread", "allocate all claims", "exceeded quota", multiAttach}
-	return slices.ContainsFunc(causes, func(cause string) bool { return strings.Contains(failure, cause) })
-}
-
 // recordSafeWorkloads notes the workloads that every answer so far calls safe.
 func (s *scenario) recordSafeWorkloads() {
 	for _, w := range s.workloads {
@@ -158,7 +193,7 @@ func (c *cluster) checkSafeWorkloads(s *scenario) {
 		if !w.wasSafe || w.brokenBefore {
 			continue
 		}
-		c.counts["neighbours that were restarted"]++
+		c.counts[restartedNeighbours]++
 		if w.broken != "" {
 			c.fault(s, "harm: "+harmStranded, fmt.Sprintf("%s: %s, after %v", w.key(), w.broken, s.repairs))
 		}

@@ -18,8 +18,11 @@ import (
 // prediction holds the workloads of which a command says that they will not run, by their keys.
 type prediction struct {
 	alarms     map[string]outcome
-	emptyClass map[string]bool // the workloads with a warning that their class has no node
-	failed     bool            // the exit status is 1
+	reasons    map[string]string // of the alarms of status
+	emptyClass map[string]bool   // the workloads with a warning that their class has no node
+	failed     bool              // the exit status is 1
+	// hasOtherFinding is true if impact reports a result for which it fails although new Pods would run.
+	hasOtherFinding bool
 }
 
 type objectName struct{ Namespace, Name string }
@@ -74,8 +77,21 @@ func (p *prediction) addAudit(report *auditReport) {
 	}
 }
 
+type conclusions []struct{ Result string }
+
+// hasOtherFinding reports whether a workload has a result for which impact fails although new Pods would run.
+func (all conclusions) hasOtherFinding() bool {
+	for _, c := range all {
+		if slices.Contains([]string{"Outside", "Foreign", "Evicted", "Mismatched", "Tolerated"}, c.Result) {
+			return true
+		}
+	}
+	return false
+}
+
 type impactReport struct {
-	Changes []struct {
+	Conclusions conclusions
+	Changes     []struct {
 		Object        objectName
 		Before, After struct{ Verdict, Message, Pending string }
 	}
@@ -110,6 +126,7 @@ func (c *cluster) predict(n *namespace, change change) prediction {
 	var report impactReport
 	p.failed = c.affinityctl(c.manifest(change), &report, "impact", "-f", "-", "-n", n.object.Name)
 	p.addImpact(&report)
+	p.hasOtherFinding = report.Conclusions.hasOtherFinding()
 	return p
 }
 
@@ -145,7 +162,7 @@ func (c *cluster) status() prediction {
 			}
 		}
 	}
-	p := prediction{alarms: map[string]outcome{}, emptyClass: map[string]bool{}, failed: c.affinityctl(nil, &report, "status", "-A")}
+	p := prediction{alarms: map[string]outcome{}, emptyClass: map[string]bool{}, reasons: map[string]string{}, failed: c.affinityctl(nil, &report, "status", "-A")}
 	for _, check := range report.Checks {
 		for _, f := range check.Findings {
 			switch {
@@ -153,6 +170,7 @@ func (c *cluster) status() prediction {
 			case f.Result == "Problem":
 				for _, object := range append(f.Objects, f.Object) {
 					p.add(object, ofProblem(f.Reason), f.Message)
+					p.reasons[object.workloadKey()] = f.Reason
 				}
 			case f.Reason == "NoNodeInClass":
 				for _, object := range append(f.Objects, f.Object) {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -171,6 +172,7 @@ func (c *cluster) followAdvice(all []*scenario) {
 		return
 	}
 	healthy := slices.DeleteFunc(workloadsOf(advised), func(w *restarted) bool { return w.broken != "" })
+	usableBefore := c.usableNodes(func(pod *corev1.Pod) bool { return pod.Spec.NodeName != "" })
 	found := c.findHarm(func() {
 		for _, s := range advised {
 			for _, command := range s.printed {
@@ -184,7 +186,7 @@ func (c *cluster) followAdvice(all []*scenario) {
 			found = append(found, harm{objectName{w.object.GetNamespace(), w.object.GetName()}, "a rollout stalled", w.broken})
 		}
 	}
-	found = append(found, c.restartNeighbours(advised)...)
+	found = append(found, c.restartNeighbours(advised, usableBefore)...)
 
 	for _, h := range found {
 		at := slices.IndexFunc(all, func(s *scenario) bool { return s.hasNamespace(h.object.Namespace) })
@@ -202,6 +204,10 @@ func (c *cluster) paste(s *scenario, command printedCommand) {
 	c.t.Logf("%s: from %s, the %s ran: %s", s.name, command.source, command.user, command.line)
 	c.counts["commands"]++
 	c.counts["commands that the "+command.user+" ran"]++
+	if strings.HasPrefix(command.line, "kubectl taint ") {
+		c.counts["commands about a taint"]++
+	}
+
 	// affinityctl exits with 1 if it finds a problem, and with 3 if a Pod finds no room.
 	foundProblem := strings.Contains(command.line, "affinityctl ") && (result.status == 1 || result.status == 3)
 	if result.status != 0 && !foundProblem {

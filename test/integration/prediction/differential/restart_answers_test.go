@@ -20,6 +20,10 @@ type answer struct {
 	pendingBefore                      map[string]bool // it would stay Pending without the change too
 	evicted                            map[string]string
 	failed                             bool // the exit status is 1
+	// isBlocked is true if status says that the policy keeps a workload from running.
+	isBlocked bool
+	// hasOtherFinding is true if impact reports a result for which it fails although new Pods would run.
+	hasOtherFinding bool
 }
 
 func (s *scenario) answerOf(command string) *answer {
@@ -68,13 +72,15 @@ func (a *answer) addProblem(workload objectName, reason, message string) {
 }
 
 type changesReport struct {
-	Changes []struct {
+	Conclusions conclusions
+	Changes     []struct {
 		Workload      objectName
 		Before, After struct{ Verdict, Message, Pending, Unknown, Preempts, Evicted string }
 	}
 }
 
 func (a *answer) addChanges(report *changesReport) {
+	a.hasOtherFinding = report.Conclusions.hasOtherFinding()
 	for _, change := range report.Changes {
 		note(a.evicted, change.Workload, change.After.Evicted)
 		a.addVerdict(change.Workload, change.After.Verdict, change.After.Message)
@@ -212,9 +218,13 @@ func (c *cluster) readStatus(s *scenario, name string, flags ...string) {
 	a.failed = c.ask(s, admin, &report, append([]string{"status", "-n", s.namespaces[0]}, flags...)...)
 	for _, b := range report.Blocked {
 		note(a.denied, b.Object, b.Message)
+		a.isBlocked = true
 	}
 	for _, check := range report.Checks {
 		for _, f := range check.Findings {
+			if f.Reason == "PendingInClass" || f.Reason == "VolumeOutsideClass" {
+				a.isBlocked = true
+			}
 			if a.addProblem(f.Workload, f.Reason, f.Message); f.Reason == "WouldBeDenied" {
 				note(a.denied, f.Workload, f.Message)
 			}

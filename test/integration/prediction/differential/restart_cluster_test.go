@@ -107,6 +107,7 @@ func (c *cluster) setUp(all []*scenario) {
 	c.createObjects(all, func(o *unstructured.Unstructured) bool { return isWorkload(o) && !isPod(o) })
 	for _, s := range all {
 		s.selectWorkloads()
+		c.counts[createdWorkloads] += len(s.workloads)
 	}
 	c.addUsers(all)
 	c.awaitRest(workloadsOf(all))
@@ -120,6 +121,9 @@ func (c *cluster) setUp(all []*scenario) {
 		c.restartWorkloads(rehearsed)
 		c.stopIdle(workloadsOf(rehearsed))
 		c.dropBroken(rehearsed)
+	}
+	if all[0].settings != nil {
+		c.recycleVolumes() // or a workload that gets no class could fail for lack of those that the rehearsal used
 	}
 }
 
@@ -175,7 +179,7 @@ func (c *cluster) dropBroken(all []*scenario) {
 			if !s.dropsBroken {
 				c.t.Fatalf("%s does not run before the change: %s", w.key(), w.broken)
 			}
-			c.counts["workloads that were deleted, because they failed before the change"]++
+			c.excuse(deletedBeforeChange, w.key()+": "+w.broken)
 			dropped = append(dropped, w)
 			objects.Must(c.t, c.api.Delete(c.t.Context(), w.object.DeepCopy(), client.PropagationPolicy(metav1.DeletePropagationForeground)))
 			s.change = slices.DeleteFunc(s.change, func(o *unstructured.Unstructured) bool { return o.GetName() == w.object.GetName() })
@@ -468,14 +472,17 @@ func (c *cluster) wake(workload *unstructured.Unstructured, selector map[string]
 	}
 }
 
-// preemptions returns the namespace of each Pod that the scheduler has preempted.
-func (c *cluster) preemptions() map[types.UID]string {
+// preemptions returns, for each Pod that the scheduler has preempted, the Pod that took its place.
+func (c *cluster) preemptions() map[types.UID]objectName {
 	c.t.Helper()
 	var events corev1.EventList
 	objects.Must(c.t, c.api.List(c.t.Context(), &events, client.MatchingFields{"reason": "Preempted"}))
-	found := map[types.UID]string{}
-	for i := range events.Items {
-		found[events.Items[i].InvolvedObject.UID] = events.Items[i].Namespace
+	found := map[types.UID]objectName{}
+	for _, event := range events.Items {
+		if event.Related == nil {
+			c.t.Fatalf("Event %s does not name the preemptor", event.Name)
+		}
+		found[event.InvolvedObject.UID] = objectName{event.Related.Namespace, event.Related.Name}
 	}
 	return found
 }

@@ -36,6 +36,8 @@ type clusterSettings struct {
 	reservesNodes bool // reservedNodes, in deny mode
 }
 
+var recommendedSettings = clusterSettings{governsAll: true, reservesNodes: true}
+
 // settingsChange holds the settings before and after the change of a scenario. They may be equal.
 type settingsChange struct{ before, after clusterSettings }
 
@@ -58,11 +60,11 @@ func (s *scenario) changesSettings() bool {
 const clusterWideWorkloads = 11
 
 // clusterWideScenario returns a namespace without our labels, whose workloads ask for different nodes, and a
-// change to the classes or to the chart's values.
-func (g generator) clusterWideScenario(t *testing.T, name string, kind clusterWideKind) *scenario {
-	recommended := clusterSettings{governsAll: true, reservesNodes: true}
+// change to the classes or to the chart's values. A typical scenario ends on the recommended values. Its change of a
+// grant is a revocation, and it has a default class when platformNamespaces.all is turned on.
+func (g generator) clusterWideScenario(t *testing.T, name string, kind clusterWideKind, typical bool) *scenario {
 	b := &scenarioBuilder{generator: g, t: t, startsInClass: true, scenario: &scenario{
-		name: name, dropsBroken: true, namespaces: []string{name}, settings: &settingsChange{recommended, recommended},
+		name: name, dropsBroken: true, namespaces: []string{name}, settings: &settingsChange{recommendedSettings, recommendedSettings},
 	}}
 	b.apply = pick(g, clientSideApply, serverSideApply)
 	b.editor = pick(g, developer, operator)
@@ -71,7 +73,7 @@ func (g generator) clusterWideScenario(t *testing.T, name string, kind clusterWi
 	hasReservedPool := kind == turnOnReservedNodes || kind == changeGrant
 	tainted := hasReservedPool || g.oneIn(3)
 	b.addNodes(tainted)
-	b.addClusterWideChange(kind, b.newClass("a", tainted), b.newClass("b", tainted))
+	b.addClusterWideChange(kind, typical, b.newClass("a", tainted), b.newClass("b", tainted))
 
 	b.add(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})
 	b.addNeighbours()
@@ -82,16 +84,21 @@ func (g generator) clusterWideScenario(t *testing.T, name string, kind clusterWi
 		b.addWorkload()
 	}
 	b.addNamespaceObjects()
+	if typical {
+		b.removeQuota()
+	}
 
 	b.changeText = toYAML(t, b.change)
 	return b.scenario
 }
 
 // addClusterWideChange adds the classes of the pools a and b as they are before the change, and the change.
-func (b *scenarioBuilder) addClusterWideChange(kind clusterWideKind, classA, classB *v1alpha1.AffinityClass) {
+func (b *scenarioBuilder) addClusterWideChange(kind clusterWideKind, typical bool, classA, classB *v1alpha1.AffinityClass) {
 	// A grant is the list of namespaces that may use the pool a. Without one, the pool is not reserved.
-	grants := [][]string{nil, {b.name}, {"another-team"}}
-	b.Shuffle(len(grants), func(i, j int) { grants[i], grants[j] = grants[j], grants[i] })
+	grants := [][]string{{b.name}, {"another-team"}, nil}
+	if !typical {
+		b.Shuffle(len(grants), func(i, j int) { grants[i], grants[j] = grants[j], grants[i] })
+	}
 
 	switch kind {
 	case changeClusterDefault:
@@ -102,13 +109,13 @@ func (b *scenarioBuilder) addClusterWideChange(kind clusterWideKind, classA, cla
 		b.change = append(b.change, b.toUnstructured(withGrant(classA, grants[1])))
 	case turnOnReservedNodes:
 		b.settings.before.reservesNodes = false
-		b.settings.before.governsAll = b.oneIn(2)
+		b.settings.before.governsAll = typical || b.oneIn(2)
 		b.settings.after.governsAll = b.settings.before.governsAll
 		b.add(withGrant(classA, []string{pick(b.generator, b.name, "another-team", "another-team")}), withDefault(classB, b.oneIn(2)))
 	default:
 		b.settings.before = clusterSettings{}
-		b.settings.after.reservesNodes = b.oneIn(2)
-		b.add(withDefault(classA, !b.oneIn(4)), classB)
+		b.settings.after.reservesNodes = typical || b.oneIn(2)
+		b.add(withDefault(classA, !b.oneIn(4) || typical), classB)
 	}
 }
 
@@ -151,18 +158,18 @@ func (b *scenarioBuilder) choosePlacement(meta *metav1.ObjectMeta, spec *corev1.
 	}
 }
 
-// installSettings restarts the server with the settings, and waits until it has published them. The namespaces
-// of the probe and of the neighbours are excluded.
+// installSettings restarts the server with the recommended values, less the settings that are not wanted, and waits
+// until it has published them. The namespaces of the probe and of the neighbours are excluded.
 func (c *cluster) installSettings(s *scenario, wanted clusterSettings) {
 	c.t.Helper()
 	values := []string{fmt.Sprintf("excludedNamespaces={%s,%s}", metav1.NamespaceDefault, neighbourNamespace(s.name))}
-	if wanted.governsAll {
-		values = append(values, "platformNamespaces.all=true", "platformNamespaces.inject=true")
+	if !wanted.governsAll {
+		values = append(values, "platformNamespaces.all=false", "platformNamespaces.inject=false")
 	}
-	if wanted.reservesNodes {
-		values = append(values, platform.ReservedNodes()...)
+	if !wanted.reservesNodes {
+		values = append(values, "reservedNodes.mode=off")
 	}
-	objects.Must(c.t, c.platform.Upgrade(c.t.Context(), platform.Options{Values: values}))
+	objects.Must(c.t, c.platform.Upgrade(c.t.Context(), platform.Options{ValuesFiles: []string{platform.ClusterProfile}, Values: values}))
 
 	harness.Holds(c.t, "the server has published its settings", func() bool {
 		stored := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespacePublic, Name: "affinity-webhook-settings"}}

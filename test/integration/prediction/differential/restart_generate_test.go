@@ -91,6 +91,9 @@ func (g generator) scenario(t *testing.T, name string, kind scenarioKind) *scena
 		b.addWorkload()
 	}
 	b.addNamespaceObjects()
+	if kind == adoptWithReservedNodes {
+		b.removeQuota()
+	}
 	b.addChange(kind, ungoverned, governed)
 	b.changeText = toYAML(t, b.change)
 	return b.scenario
@@ -265,6 +268,12 @@ func (b *scenarioBuilder) addNamespaceObjects() {
 			b.addLocalVolume(node.Name, i)
 		}
 	}
+}
+
+// removeQuota is for a scenario that every run must test. Its DaemonSet alone can use up the quota, and most of
+// its workloads would then be deleted before the change.
+func (b *scenarioBuilder) removeQuota() {
+	b.before = slices.DeleteFunc(b.before, hasKind("ResourceQuota"))
 }
 
 func (b *scenarioBuilder) addDevices(node string, count int) {

@@ -115,7 +115,8 @@ func (b *scenarioBuilder) addDisk(claim string, nodes corev1.NodeSelectorTerm) {
 }
 
 // addReservedNodes adds an exclusive class that the namespace may use, and a Deployment that fits no other
-// class. The taint of the class's node has a value, and a Pod of another namespace runs there.
+// class. The taint of the class's first node has a value, and a Pod of another namespace runs there. Its second
+// node lacks that taint, and adding it would strand the neighbours' database, which has a disk in every pool.
 func (b *scenarioBuilder) addReservedNodes(namespaces []*corev1.Namespace) {
 	key := "example.com/gpu-" + b.name
 	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: b.name + "-gpu"}}
@@ -127,6 +128,9 @@ func (b *scenarioBuilder) addReservedNodes(namespaces []*corev1.Namespace) {
 	b.nodeSpecs = append(b.nodeSpecs, controlplane.NodeSpec{
 		Name: class.Name, Labels: map[string]string{scenarioKey: b.name, poolKey: reservedClass, zoneKey: "z0", rackKey: "general", key: "true", corev1.LabelHostname: class.Name},
 		Taints: []corev1.Taint{{Key: key, Value: "present", Effect: corev1.TaintEffectNoSchedule}},
+	}, controlplane.NodeSpec{
+		Name: class.Name + "-new", Labels: map[string]string{scenarioKey: b.name, poolKey: "new", zoneKey: "z0", key: "true", corev1.LabelHostname: class.Name + "-new"},
+		Taints: taint(maintenanceKey), // only the database tolerates it
 	})
 	foreign := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: neighbourNamespace(b.name), Name: "foreign"}, Spec: b.podSpec()}
 	foreign.Spec.NodeName, b.foreignNamespace = class.Name, foreign.Namespace

@@ -74,7 +74,7 @@ func TestRestarts_MatchReality(t *testing.T) {
 	seed := draws.Seed(t)
 	// Every report reads all nodes and Pods, so several small clusters cost less than a large one.
 	clusters, scenarios := draws.Size(1, 12), draws.Size(scenarioKinds, 2*scenarioKinds)
-	clusterWide := draws.Size(2, 12*clusterWideKinds)
+	clusterWide := draws.Size(clusterWideKinds, 12*clusterWideKinds)
 	results := make([]map[string]int, clusters+int(clusterWide))
 	t.Cleanup(func() { checkTotals(t, sumCounts(t, results)) })
 	for i := range clusters {
@@ -95,10 +95,14 @@ func TestRestarts_MatchReality(t *testing.T) {
 			t.Parallel()
 			index := clusters + int(i)
 			g := generator{rand.New(rand.NewPCG(seed, uint64(index)))}
-			s := g.clusterWideScenario(t, "s", i%clusterWideKinds)
+			isFirstOfKind := i < clusterWideKinds
+			s := g.clusterWideScenario(t, "s", i%clusterWideKinds, isFirstOfKind)
 			c := startCluster(t, false)
 			results[index] = c.counts
 			c.runScenarios([]*scenario{s})
+			if isFirstOfKind && c.counts[allAnswers] == 0 {
+				t.Error("no answer was compared")
+			}
 		})
 	}
 }
@@ -108,16 +112,13 @@ func checkTotals(t *testing.T, counts map[string]int) {
 	t.Helper()
 	for _, what := range []string{
 		"workloads that run", "workloads that break", "workloads with a Multi-Attach error", "evicted workloads",
-		"commands that restart", "outages in the test's own restarts", "neighbours that were restarted",
+		"commands that restart", "outages in the test's own restarts", "commands about a taint", restartedNeighbours,
 	} {
 		if counts[what] == 0 {
 			t.Errorf("there were no %s", what)
 		}
 	}
-	// A few scenarios can exceed the share by chance.
-	if most := draws.Size(25, 10); counts["answers: unknown"]*100 > most*counts["answers"] {
-		t.Errorf("%d of %d answers are unknown, which is more than %d%%", counts["answers: unknown"], counts["answers"], most)
-	}
+	checkExcuses(t, counts)
 }
 
 // TestRestarts_WrittenCases runs each directory in testdata, or in AFFINITYCLASS_TEST_CASES, on a control
@@ -147,7 +148,7 @@ func TestRestarts_WrittenCases(t *testing.T) {
 			}
 		})
 	}
-	sumCounts(t, results)
+	checkExcuses(t, sumCounts(t, results))
 }
 
 // sumCounts adds up the counts of several clusters, and logs them.
@@ -254,18 +255,20 @@ func (c *cluster) runScenarios(all []*scenario) {
 			c.counts["outages in the test's own restarts"]++
 		}
 	}
-	victims := c.preemptions()
-	maps.DeleteFunc(victims, func(uid types.UID, _ string) bool { return preemptions[uid] != "" })
+	preemptors := c.preemptions()
+	maps.DeleteFunc(preemptors, func(uid types.UID, _ objectName) bool { return preemptions[uid].Name != "" })
 	for _, s := range all {
 		s.wasRestarted = true
 		if len(s.repairs) > 0 {
 			c.checkSafeWorkloads(s)
 		}
 		if s.repaired {
-			c.counts["workloads that were not compared, because a printed command changed their scenario"] += len(s.workloads)
+			for _, w := range s.workloads {
+				c.excuse(changedByCommand, w.key())
+			}
 			continue
 		}
-		c.checkAnswers(s, slices.Collect(maps.Values(victims)))
+		c.checkAnswers(s, slices.Collect(maps.Values(preemptors)))
 	}
 
 	// 4. Ask what to do about the workloads that broke, and about the namespaces that are no longer governed.
@@ -306,9 +309,9 @@ func (c *cluster) checkEvictions(s *scenario, evicted sets.Set[objectName]) {
 	}
 }
 
-// checkAnswers compares the answers for a scenario with what has happened. victims holds the namespace of each
-// preempted Pod.
-func (c *cluster) checkAnswers(s *scenario, victims []string) {
+// checkAnswers compares the answers for a scenario with what has happened. preemptors holds the Pods of all
+// scenarios that have preempted another.
+func (c *cluster) checkAnswers(s *scenario, preemptors []objectName) {
 	counts := c.counts
 	fault := func(what, command, subject, detail string) {
 		c.fault(s, what, fmt.Sprintf("%s for %s: %s", command, subject, detail))
@@ -322,7 +325,8 @@ func (c *cluster) checkAnswers(s *scenario, victims []string) {
 		}
 		counts[map[bool]string{false: "workloads that run", true: "workloads that break"}[w.broken != ""]]++
 	}
-	preempted := slices.ContainsFunc(victims, s.hasNamespace)
+	preemptors = slices.DeleteFunc(slices.Clone(preemptors), func(pod objectName) bool { return !s.hasNamespace(pod.Namespace) })
+	preempted := len(preemptors) > 0
 	if preempted {
 		counts["scenarios with preemption"]++
 	}
@@ -334,18 +338,18 @@ func (c *cluster) checkAnswers(s *scenario, victims []string) {
 		}
 		for _, w := range s.workloads {
 			key := w.key()
-			counts["answers"]++
+			counts[allAnswers]++
 			switch alarm := a.alarm(key); {
 			case alarm != "" && broken[key]:
 				counts["answers: fails, and it did"]++
 			case a.denied[key] == "" && slices.ContainsFunc(rivalsIn(alarm), lostTheRace):
-				counts["answers: it or a named rival fails, and the rival did"]++
+				c.excuse(rivalFailed, command+" for "+key)
 			case alarm != "":
 				fault("false alarm", command, key, alarm)
 			case a.unknown[key] != "":
-				counts["answers: unknown"]++
+				c.excuse(unknownAnswer, command+" for "+key+": "+a.unknown[key])
 			case broken[key] && w.brokenBefore && command == "adopt --undo": // it lists only what it would break
-				counts["answers: not broken by the change, and it failed before"]++
+				c.excuse(failedBeforeUndo, key)
 			case broken[key]:
 				fault(`false "safe"`, command, key, w.broken)
 			default:
@@ -354,12 +358,15 @@ func (c *cluster) checkAnswers(s *scenario, victims []string) {
 		}
 		certain := slices.ContainsFunc(s.workloads, func(w *restarted) bool { return a.preempts[w.key()] != "" && a.unknown[w.key()] == "" })
 		switch {
-		case preempted && len(a.preempts)+len(a.unknown) == 0:
-			fault(`false "safe"`, command, "preemption", "a Pod was preempted")
+		case preempted && len(a.preempts) == 0 && a.doubtsAll(preemptors):
+			c.excuse(unknownPreemptor, fmt.Sprintf("%s for %v", command, preemptors))
+		case preempted && len(a.preempts) == 0:
+			fault(`false "safe"`, command, "preemption", fmt.Sprintf("%v preempted a Pod", preemptors))
 		case !preempted && certain:
 			fault("false alarm", command, "preemption", fmt.Sprint(a.preempts))
-		case !a.hasRightExitStatus(command):
-			fault("wrong exit status", command, "the namespace", fmt.Sprintf("it fails: %t", a.failed))
+		}
+		if !a.hasRightExitStatus(command) {
+			fault("wrong exit status", command, "the namespace", fmt.Sprintf("%+v", *a))
 		}
 	}
 }
@@ -372,15 +379,18 @@ func (a *answer) hasRightExitStatus(command string) bool {
 		// run before it. confirmPendingBefore tests that on the control plane.
 		mustFail = mustFail || !a.pendingBefore[key]
 	}
+	hasDenial := len(a.denied) > 0
+
 	switch command {
-	case "status", statusWithSettings:
-		return true // its other checks decide too
+	case "status": // it only warns about a restart that may fail
+		hasAlarm := hasDenial || len(a.pending) > 0
+		return a.failed == a.isBlocked || a.failed && hasAlarm
 	case "adopt --inject": // its first step is audit mode, which denies nothing
-		return a.failed == mustFail || a.failed && len(a.denied) > 0
-	case "impact": // it also fails if a running Pod is left outside its class
-		return a.failed || !mustFail && len(a.denied) == 0
+		return a.failed == mustFail || a.failed && hasDenial
+	case "impact":
+		return a.failed == (mustFail || hasDenial) || a.failed && a.hasOtherFinding
 	}
-	return a.failed == (mustFail || len(a.denied) > 0)
+	return a.failed == (mustFail || hasDenial)
 }
 
 var (

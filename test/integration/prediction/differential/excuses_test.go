@@ -1,0 +1,119 @@
+package differential_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+)
+
+// This file lists the cases in which the tests accept an answer that the control plane has not confirmed.
+
+// excuse names such a case. It is also the key of its count.
+type excuse string
+
+const (
+	unknownAnswer          excuse = "excused: the answer is unknown"
+	unknownPreemptor       excuse = "excused: a preemption was missed, but the answer for the preemptor is unknown"
+	rivalFailed            excuse = "excused: the workload or a named rival fails, and the rival did"
+	failedBeforeUndo       excuse = "excused: adopt --undo omits a workload that failed before"
+	secondRestartLacksRoom excuse = "excused: the second restart of a neighbour found no room on the same nodes"
+	deletedBeforeChange    excuse = "excused: the workload was deleted, because it failed before the change"
+	changedByCommand       excuse = "excused: the workload was not compared, because a printed command changed its scenario"
+	daemonSetWithoutNodes  excuse = "excused: a DaemonSet without nodes is reported as denied or as a warning"
+	needsAnotherClass      excuse = "excused: the reported workload runs only in another class"
+	pendingUntilRestart    excuse = "excused: the reported Pod is Pending until a restart gives it a toleration"
+)
+
+// The counts that the limits refer to.
+const (
+	allAnswers          = "answers"
+	createdWorkloads    = "workloads that were created"
+	restartedNeighbours = "neighbours that were restarted"
+)
+
+// excuseLimits caps each excuse at a share of another count.
+var excuseLimits = map[excuse]struct {
+	percent int
+	of      string
+}{
+	unknownAnswer:          {draws.Size(10, 7), allAnswers}, // one scenario can be several percent of an ordinary run
+	unknownPreemptor:       {1, allAnswers},
+	rivalFailed:            {5, allAnswers},
+	failedBeforeUndo:       {1, allAnswers},
+	secondRestartLacksRoom: {5, restartedNeighbours},
+	deletedBeforeChange:    {20, createdWorkloads},
+	changedByCommand:       {10, createdWorkloads},
+	daemonSetWithoutNodes:  {2, allAnswers},
+	needsAnotherClass:      {2, allAnswers},
+	pendingUntilRestart:    {1, allAnswers},
+}
+
+// minExcuseLimit is the limit in a run that is too small for a share to mean anything.
+const minExcuseLimit = 2
+
+// excuse counts and logs one use of an excuse.
+func (c *cluster) excuse(e excuse, detail string) {
+	c.t.Helper()
+	if _, isCapped := excuseLimits[e]; !isCapped {
+		c.t.Fatalf("excuseLimits lacks %q", e)
+	}
+	c.counts[string(e)]++
+	c.t.Logf("%s: %s", e, detail)
+}
+
+func checkExcuses(t *testing.T, counts map[string]int) {
+	t.Helper()
+	for _, message := range overusedExcuses(counts) {
+		t.Error(message)
+	}
+}
+
+func overusedExcuses(counts map[string]int) (messages []string) {
+	for e, limit := range excuseLimits {
+		most := max(minExcuseLimit, counts[limit.of]*limit.percent/100)
+		if used := counts[string(e)]; used > most {
+			messages = append(messages, fmt.Sprintf("%s: %d times, but the limit is %d for %d %s", e, used, most, counts[limit.of], limit.of))
+		}
+	}
+	return messages
+}
+
+// lacksRoom reports whether a restart failed only because of other Pods. A workload that has restarted once can
+// fail in this way at its second restart without any command.
+//
+// The scheduler lists the reasons of all nodes, so its message names a shortage even if a new taint is the cause.
+// The Pending Pod must therefore still select and tolerate every node that the workload could use before.
+func lacksRoom(failure string, usableBefore, usableNow sets.Set[string]) bool {
+	if strings.Contains(failure, "exceeded quota") {
+		return true // the Pod was not created, so no node is involved
+	}
+
+	shortages := []string{"Insufficient", "free ports", "pod affinity", "anti-affinity", "topology spread", "allocate all claims", multiAttach}
+	namesShortage := slices.ContainsFunc(shortages, func(shortage string) bool { return strings.Contains(failure, shortage) })
+	return namesShortage && usableNow.IsSuperset(usableBefore)
+}
+
+// awaitsRestart reports whether status was right to report a workload that runs after its restart: a taint kept its
+// old Pod Pending, and only the new Pod got a toleration. reason is that of the finding.
+func awaitsRestart(before, after outcome, reason string) bool {
+	wasKeptOffByTaint := before.kind == pending && strings.Contains(before.detail, "untolerated taint")
+	gainedToleration := !before.tolerated.IsSuperset(after.tolerated)
+	return reason == "PendingInClass" && wasKeptOffByTaint && gainedToleration && after.kind == runs
+}
+
+// doubtsAll reports whether the answer is unknown for the workload of each of the Pods.
+func (a *answer) doubtsAll(pods []objectName) bool {
+	doubted := sets.KeySet(a.unknown).UnsortedList()
+	for _, pod := range pods {
+		ownsPod := func(workload string) bool { return strings.HasPrefix(pod.key(), workload+"-") }
+		if !slices.ContainsFunc(doubted, ownsPod) {
+			return false
+		}
+	}
+	return true
+}
