@@ -70,6 +70,6 @@ func (w *walk) followApplicationLabels(ctx context.Context, object *Object, unma
 
 	hop.Object = read.object
 	hop.Ref.Name = read.object.Name
-	hop.Bypassed = topOwnerOf(object, unmanaged) // the object's owners, if it has any, led to no release
+	w.setBypassed(hop, object, unmanaged)
 	return w.visitUnlessCycle(ctx, hop)
 }

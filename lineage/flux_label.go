@@ -41,17 +41,17 @@ func (w *walk) followFluxLabel(ctx context.Context, object *Object, viaOwners Ou
 	}
 
 	hop.Object = read.object
-	hop.Bypassed = topOwnerOf(object, viaOwners)
+	w.setBypassed(hop, object, viaOwners)
 	return w.visitUnlessCycle(ctx, hop)
 }
 
-// topOwnerOf returns the object at which the walk through an object's owners ended without a
-// release, or nil if it has no owners.
-func topOwnerOf(object *Object, viaOwners Outcome) *Object {
+// setBypassed records in hop the owners of a labelled object, which led to no release. The object is the last one
+// on the current path.
+func (w *walk) setBypassed(hop *Hop, object *Object, viaOwners Outcome) {
 	if above, ok := viaOwners.(Unmanaged); ok && above.Top != object {
-		return above.Top
+		hop.Bypassed = above.Top
+		hop.BypassedChain = new(above.Chain[len(w.path)-1:])
 	}
-	return nil
 }
 
 // isAbsent reports whether a release does not exist, or the cluster has no HelmRelease CRD.

@@ -32,6 +32,9 @@ type Hop struct {
 	// Bypassed is set only on a hop that was reached through labels. The labelled object may also have
 	// owners, which then lead to no release. Bypassed is the topmost of those owners, or nil if there are none.
 	Bypassed *Object
+	// BypassedChain is set together with Bypassed. It has the hops from the labelled object up to Bypassed. The
+	// pointer keeps Hop comparable.
+	BypassedChain *[]Hop
 }
 
 // Resolved means that exactly one release was reached. Chain lists every hop from the starting

@@ -27,9 +27,11 @@ func warnAboutRollback(req *request[jsontext.Value], updated *review.Request, ve
 		return nil
 	}
 
-	// The change has no effect if the template names a class, or if the Pods get the old class in another way.
+	// The change has no effect if the template or a higher owner names a class, or if the Pods get the old class in
+	// another way.
 	templateNamesClass := updated.Pod.Metadata.Annotations[policy.ClassAnnotation] != ""
-	if templateNamesClass || slices.Contains(verdict.Facts.Classes, before) {
+	higherOwnerNamesClass := verdict.Facts.ClassOwner != nil && verdict.Facts.ClassOwner != owner
+	if templateNamesClass || higherOwnerNamesClass || slices.Contains(verdict.Facts.Classes, before) {
 		return nil
 	}
 

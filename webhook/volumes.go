@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/lineage/namedclass"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -90,7 +91,7 @@ func warnAboutWorkloadVolumes(ctx context.Context, config *Config, req *request[
 	}
 
 	annotatedClass := func(r *review.Request) string {
-		return cmp.Or(r.Pod.Metadata.Annotations[policy.ClassAnnotation], r.Template.Owner.Annotations[policy.ClassAnnotation])
+		return namedclass.Find(r.Pod.Metadata.Annotations, namedclass.ChainOf(r.Template.Child, r.Template.Owner)).Class
 	}
 	old, err := review.NewTemplate(req.Namespace, req.Resource.Group, *req.OldObject)
 	if err != nil || annotatedClass(old) == annotatedClass(updated) {

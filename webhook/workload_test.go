@@ -49,13 +49,13 @@ func TestValidateWorkload_OnlyWarns(t *testing.T) {
 	}
 }
 
-func TestValidateWorkload_WarnsOfClassInJobTemplate(t *testing.T) {
+func TestValidateWorkload_EvaluatesClassInJobTemplate(t *testing.T) {
 	const cronJob = `{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","request":{"uid":"u1",
 "resource":{"group":"batch","version":"v1","resource":"cronjobs"},"namespace":"shop","operation":"CREATE",
 "object":{"apiVersion":"batch/v1","kind":"CronJob","metadata":{"name":"report"},
 "spec":{"jobTemplate":{"metadata":{"annotations":{"affinity.cozystack.io/class":"dc1"}},"spec":{"template":{}}}}}}}`
 	got := decodeResponse(t, post(t, webhook.ValidateWorkload(newServer(releaseInDC1).config, policy.Deny), cronJob))
-	if len(got.Warnings) != 1 || !strings.Contains(got.Warnings[0], "spec.jobTemplate.metadata has no effect") {
+	if len(got.Warnings) != 1 || !strings.Contains(got.Warnings[0], `of class "dc1"`) {
 		t.Errorf("got the warnings %q", got.Warnings)
 	}
 }

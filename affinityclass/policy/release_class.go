@@ -17,7 +17,7 @@ const (
 	// annotation serves charts whose values schema rejects unknown keys. See
 	// docs/guides/developers.md#choose-a-class.
 	//
-	// Type: annotation. On: HelmRelease, top-level owner, Pod. Set by: user.
+	// Type: annotation. On: HelmRelease, owner of a Pod, Pod. Set by: user.
 	//
 	//reference:table pod-keys
 	ClassAnnotation = "affinity.cozystack.io/class"

@@ -390,12 +390,13 @@ ownerKinds:
   - {group: apm.k8s.elastic.co, resources: [apmservers]}
   - {group: apps.foundationdb.org, resources: [foundationdbbackups, foundationdbclusters]}
   - {group: apps.kruise.io, resources: [advancedcronjobs, broadcastjobs, clonesets, daemonsets, statefulsets, uniteddeployments]}
-  - {group: argoproj.io, resources: [analysisruns, cronworkflows, experiments, rollouts, workflows]}
+  - {group: argoproj.io, resources: [analysisruns, cronworkflows, experiments, rollouts, workflowartifactgctasks, workflows]}
   - {group: backup.kubevirt.io, resources: [virtualmachinebackups]}
   - {group: backups.cozystack.io, resources: [backupjobs, plans, restorejobs]}
   - {group: batch.volcano.sh, resources: [cronjobs, jobs]}
   - {group: beat.k8s.elastic.co, resources: [beats]}
   - {group: cdi.kubevirt.io, resources: [dataimportcrons, datavolumes]}
+  - {group: ceph.rook.io, resources: [cephclusters, cephfilesystemmirrors, cephfilesystems, cephnfses, cephnvmeofgateways, cephobjectstores, cephrbdmirrors]}
   - {group: cert-manager.io, resources: [certificaterequests, certificates]}
   - {group: clickhouse-keeper.altinity.com, resources: [clickhousekeeperinstallations]}
   - {group: clickhouse.altinity.com, resources: [clickhouseinstallations]}
@@ -409,9 +410,10 @@ ownerKinds:
   - {group: etcd-operator.cozystack.io, resources: [etcdclusters, etcdmembers, etcdsnapshots]}
   - {group: etcd.aenix.io, resources: [etcdclusters, etcdmembers]}
   - {group: export.kubevirt.io, resources: [virtualmachineexports]}
+  - {group: flink.apache.org, resources: [flinkbluegreendeployments, flinkdeployments]}
   - {group: flow.volcano.sh, resources: [jobflows]}
   - {group: gateway.cozystack.io, resources: [tenantgateways]}
-  - {group: gateway.networking.k8s.io, resources: [gateways]}
+  - {group: gateway.networking.k8s.io, resources: [gatewayclasses, gateways]}
   - {group: grafana.integreatly.org, resources: [grafanas]}
   - {group: infrastructure.cluster.x-k8s.io, resources: [kubevirtmachinetemplates]}
   - {group: jobset.x-k8s.io, resources: [jobsets]}
@@ -421,6 +423,7 @@ ownerKinds:
   - {group: kamaji.clastix.io, resources: [tenantcontrolplanes]}
   - {group: keda.sh, resources: [scaledjobs]}
   - {group: kibana.k8s.elastic.co, resources: [kibanas]}
+  - {group: kubeflow.org, resources: [jaxjobs, mpijobs, notebooks, paddlejobs, pytorchjobs, tfjobs, xgboostjobs]}
   - {group: kubevirt.io, resources: [virtualmachineinstancemigrations, virtualmachineinstancereplicasets, virtualmachineinstances, virtualmachines]}
   - {group: leaderworkerset.x-k8s.io, resources: [leaderworkersets]}
   - {group: logstash.k8s.elastic.co, resources: [logstashes]}
@@ -430,18 +433,23 @@ ownerKinds:
   - {group: nats.io, resources: [natsclusters]}
   - {group: opensearch.opster.io, resources: [opensearchclusters]}
   - {group: opensearch.org, resources: [opensearchclusters]}
+  - {group: opentelemetry.io, resources: [opampbridges, opentelemetrycollectors, targetallocators]}
   - {group: operator.victoriametrics.com, resources: [vlagents, vlclusters, vlogs, vlsingles, vmagents, vmalertmanagers, vmalerts, vmauths, vmclusters, vmsingles, vtclusters, vtsingles]}
   - {group: pool.kubevirt.io, resources: [virtualmachinepools]}
+  - {group: postgres-operator.crunchydata.com, resources: [pgadmins, pgupgrades, postgresclusters]}
   - {group: postgresql.cnpg.io, resources: [clusters, poolers]}
   - {group: psmdb.percona.com, resources: [perconaservermongodbs]}
+  - {group: pxc.percona.com, resources: [perconaxtradbclusterbackups, perconaxtradbclusterrestores, perconaxtradbclusters]}
   - {group: rabbitmq.com, resources: [rabbitmqclusters]}
   - {group: ray.io, resources: [rayclusters, raycronjobs, rayjobs, rayservices]}
   - {group: redis.redis.opstreelabs.in, resources: [redis, redisclusters, redisreplications, redissentinels]}
   - {group: scheduling.k8s.io, resources: [compositepodgroups, podgroups, workloads]}
   - {group: seaweed.seaweedfs.com, resources: [seaweeds]}
   - {group: serving.knative.dev, resources: [configurations, revisions, services]}
+  - {group: serving.kserve.io, resources: [inferencegraphs, inferenceservices, llminferenceservices]}
   - {group: sources.knative.dev, resources: [apiserversources, containersources]}
   - {group: sparkoperator.k8s.io, resources: [scheduledsparkapplications, sparkapplications, sparkconnects]}
   - {group: tekton.dev, resources: [customruns, pipelineruns, taskruns]}
+  - {group: trainer.kubeflow.org, resources: [trainjobs]}
   - {group: triggers.tekton.dev, resources: [eventlisteners]}
   - {group: velero.io, resources: [backuprepositories, backups, datadownloads, datauploads, podvolumebackups, podvolumerestores, restores, schedules]}

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/lineage/namedclass"
 )
 
 // This file looks up owner objects for one admission request, from the cache or from the API
@@ -51,6 +52,8 @@ type Reads struct {
 	fresh map[objectKey]readResult // the results of reads that began after the review did
 	// newest is the latest read time among the owners that this review has used so far.
 	newest time.Time
+	// refreshTime is how long this review has waited for refreshes.
+	refreshTime time.Duration
 }
 
 var _ lineage.Getter = (*Reads)(nil)
@@ -103,23 +106,24 @@ func (r *Reads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, erro
 	})
 }
 
-// Limits on how a cached top-level owner is refreshed. Its class annotation can change, unlike the
+// Limits on how a cached owner is refreshed. Its class annotation can change, unlike the
 // owner references that are the reason to cache owners at all.
 const (
-	topLevelOwnerTTL = 5 * time.Second
-	refreshTimeout   = time.Second
+	classAnnotationTTL = 5 * time.Second
+	refreshTimeout     = time.Second // for all refreshes of one review
 )
 
-// revalidate returns a cached owner. It first reads a top-level owner again in two cases:
+// revalidate returns a cached owner. If the owner can name a class, it first reads the owner again in two cases:
 //
-//   - The entry is older than topLevelOwnerTTL.
+//   - The entry is older than classAnnotationTTL.
 //   - The entry is older than that of an object below it, such as a new ReplicaSet of a Deployment.
 //
-// If that read fails, the cached owner is used, and the next attempt is topLevelOwnerTTL later.
+// If that read fails, the cached owner is used, and the next attempt is classAnnotationTTL later.
 func (r *Reads) revalidate(ctx context.Context, ref lineage.Ref, key flightKey, cached readResult) (*lineage.Object, error) {
 	// A review walks upwards from an object to its owners, so the owners that it has used so far are below this one.
 	r.mu.Lock()
 	newestBelow := r.newest
+	timeLeft := refreshTimeout - r.refreshTime
 	r.mu.Unlock()
 
 	isCurrent := func(entry readResult) bool {
@@ -129,21 +133,22 @@ func (r *Reads) revalidate(ctx context.Context, ref lineage.Ref, key flightKey, 
 		}
 
 		// checked is the time of the last read or of the last failed refresh.
-		hasExpired := time.Since(entry.checked) >= topLevelOwnerTTL
+		hasExpired := time.Since(entry.checked) >= classAnnotationTTL
 		isOlderThanChild := entry.checked.Before(newestBelow)
 		return !hasExpired && !isOlderThanChild
 	}
 
-	// An owner that has a controller is not top-level, so it is never refreshed.
-	hit := hasController(cached.object) || isCurrent(cached)
+	canNameClass := namedclass.CountsWhenOwned(cached.object) || !hasController(cached.object)
+	hit := !canNameClass || isCurrent(cached)
 	r.reader.observer.Memo(hit)
 	if hit {
 		r.noteRead(cached)
 		return cached.object, nil
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, refreshTimeout)
+	ctx, cancel := context.WithTimeout(ctx, timeLeft)
 	defer cancel()
+	defer r.addRefreshTime(time.Now())
 	object, err := r.readShared(ctx, ref, key, func(ctx context.Context) (readResult, error) {
 		// Another review may have refreshed the entry in the meantime.
 		if entry, ok := r.reader.cache.get(ref); ok && isCurrent(entry) {
@@ -163,6 +168,12 @@ func (r *Reads) revalidate(ctx context.Context, ref lineage.Ref, key flightKey, 
 	return object, err
 }
 
+func (r *Reads) addRefreshTime(start time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.refreshTime += time.Since(start)
+}
+
 func hasController(object *lineage.Object) bool {
 	return slices.ContainsFunc(object.Owners, func(owner metav1.OwnerReference) bool {
 		return owner.Controller != nil && *owner.Controller
@@ -174,8 +185,8 @@ func isReadFailure(err error) bool {
 	return err != nil && !errors.Is(err, lineage.ErrNotFound)
 }
 
-// noteRead advances r.newest to the time when an owner that this review uses was read. revalidate refreshes a
-// top-level owner whose entry is older than that time.
+// noteRead advances r.newest to the time when an owner that this review uses was read. revalidate refreshes an
+// owner whose entry is older than that time.
 func (r *Reads) noteRead(read readResult) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

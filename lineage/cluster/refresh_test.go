@@ -22,10 +22,18 @@ func TestReads_ReportReadsTopLevelOwnerOnce(t *testing.T) {
 	}
 }
 
-func TestReads_RefreshesTopLevelOwner(t *testing.T) {
+func TestReads_RefreshesTopLevelOwner(t *testing.T) { checkRefresh(t, "Deployment web", 1) }
+
+func TestReads_RefreshesOwnedDeployment(t *testing.T) {
+	checkRefresh(t, "Deployment web < StatefulSet operator", 2)
+}
+
+// checkRefresh changes the class of the Deployment web, which is the first of the owners above a ReplicaSet.
+func checkRefresh(t *testing.T, owners string, wantReads int) {
+	t.Parallel()
 	const key = "affinity.cozystack.io/class"
-	old := chains.Draw("Pod shop/a < ReplicaSet web-1 < Deployment web")
-	next := chains.Draw("Pod shop/b < ReplicaSet web-2 < Deployment web")
+	old := chains.Draw("Pod shop/a < ReplicaSet web-1 < " + owners)
+	next := chains.Draw("Pod shop/b < ReplicaSet web-2 < " + owners)
 	server := serve(t, old, next)
 	reader := newReader(t, server, cluster.Options{})
 	annotate := func(class string) {
@@ -34,7 +42,7 @@ func TestReads_RefreshesTopLevelOwner(t *testing.T) {
 		server.Add(t, chains.JSON(&deployment))
 	}
 	classOf := func(world *chains.World) string {
-		return lineage.Trace(t.Context(), world.Start, reader.Begin("shop")).(lineage.Unmanaged).Top.Annotations[key]
+		return lineage.Trace(t.Context(), world.Start, reader.Begin("shop")).(lineage.Unmanaged).Chain[2].Object.Annotations[key]
 	}
 	annotate("dc1")
 	classOf(old)
@@ -51,7 +59,7 @@ func TestReads_RefreshesTopLevelOwner(t *testing.T) {
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
-	if got := server.Reads() - reads; got != 1 {
-		t.Errorf("%d reads until the change was seen, want 1", got)
+	if got := server.Reads() - reads; got != wantReads {
+		t.Errorf("%d reads until the change was seen, want %d", got, wantReads)
 	}
 }

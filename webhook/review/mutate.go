@@ -66,7 +66,8 @@ func planInjection(reads *gather.Reads, req *gather.Request) (*gather.Descriptio
 	needsLive := policyWasRead && (isDaemonSetWrite || mayBeOutdated || inject.WouldBeDenied(d, &plan) || needsReservedNodes(d, &plan))
 	if needsLive {
 		live := reads.Live(d)
-		if live.Policy != nil && !live.Owners.Unresolved { // otherwise the cached plan is the best there is
+		lostOwner := live.Owners.Unresolved && !d.Owners.Unresolved
+		if live.Policy != nil && live.Owners.AllReadableWereRead() && !lostOwner { // otherwise the cached plan is the best there is
 			d = live
 			plan = inject.Classes(live)
 		}

@@ -305,10 +305,6 @@ func TestTemplate_ClassAnnotations(t *testing.T) {
 			c.namespace.Restricted, c.namespace.AllowedClasses, c.req.Mode = true, "dc1", policy.Warn
 		}, "set the annotation affinity.cozystack.io/class=dc1 on Deployment web"},
 		"label instead of annotation": {func(c *injectionCase) { c.deployment.Labels = classAnnotation("dc1") }, "set it as an annotation"},
-		"annotation on an owner in between": {func(c *injectionCase) {
-			job := object(schema.GroupKind{Group: "batch", Kind: "Job"}, "run", c.deployment)
-			job.Annotations, c.req.Template.Owner = classAnnotation("dc1"), job
-		}, "set it on the top-level owner, Deployment web"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newInjectionCase(t)

@@ -78,6 +78,7 @@ has(object.spec.nodeName) || object.spec.?affinity.?nodeAffinity.?requiredDuring
 {{/*
 Matches the writes of a DaemonSet or Job whose template may need a class. It matches every new Job,
 because Kueue's webhook may add the queue label later, and only a webhook that was called is called again.
+It also matches every DaemonSet with an owner, because only the server can read that owner's class.
 */}}
 {{- define "affinity-webhook.choosesNodes" -}}
 - name: not-being-deleted
@@ -85,7 +86,7 @@ because Kueue's webhook may add the queue label later, and only a webhook that w
 - name: may-need-a-class
   expression: >-
     request.resource.resource == 'daemonsets'
-    ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue()
+    ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue() || has(object.metadata.ownerReferences)
     || (request.operation == 'UPDATE' && oldObject.spec.template.?metadata.?annotations[?'affinity.cozystack.io/injected'].hasValue())
     || ['affinity.cozystack.io/class', 'affinity.cozystack.io/injected'].exists(k, object.spec.template.?metadata.?annotations[?k].hasValue()))
     : (request.operation == 'CREATE'

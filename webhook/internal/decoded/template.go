@@ -24,7 +24,10 @@ type Template struct {
 	Fields map[string]string
 	// OldAnnotations are the annotations of the owner before an update. It is nil for a create.
 	OldAnnotations map[string]string
-	// JobClass is the class annotation in a CronJob's jobTemplate, where it has no effect.
+	// Child is the workload through which Owner creates its Pods, if that has a class annotation. For a CronJob,
+	// it is the next Job, which has no name.
+	Child *lineage.Object
+	// JobClass is the class annotation in a CronJob's jobTemplate. A review reads it from Child.
 	JobClass string
 }
 
@@ -86,13 +89,13 @@ func ReadWorkload(namespace, group string, object []byte) (*Workload, error) {
 	}
 	w.Devices = fixbuilder.Devices(template.JSON) // read now, so that the request does not keep the JSON
 	if owner.GroupKind == (schema.GroupKind{Group: "batch", Kind: "CronJob"}) {
-		w.Template.JobClass, err = jobTemplateClass(object)
+		err = w.Template.setNextJob(object)
 	}
 	return w, err
 }
 
-// jobTemplateClass returns the class annotation that a CronJob gives its Jobs.
-func jobTemplateClass(cronJob []byte) (string, error) {
+// setNextJob records the class annotation that a CronJob gives its Jobs.
+func (t *Template) setNextJob(cronJob []byte) error {
 	var head struct {
 		Spec struct {
 			JobTemplate struct {
@@ -102,9 +105,14 @@ func jobTemplateClass(cronJob []byte) (string, error) {
 		} `json:"spec"`
 	}
 	if err := bounded.Unmarshal(cronJob, &head, wholeText); err != nil {
-		return "", fmt.Errorf("read spec.jobTemplate.metadata: %w", err)
+		return fmt.Errorf("read spec.jobTemplate.metadata: %w", err)
 	}
-	return head.Spec.JobTemplate.Metadata.Annotations[policy.ClassAnnotation], nil
+
+	if class, isAnnotated := head.Spec.JobTemplate.Metadata.Annotations[policy.ClassAnnotation]; isAnnotated {
+		t.Child = &lineage.Object{GroupKind: JobKind, Namespace: t.Owner.Namespace, Annotations: map[string]string{policy.ClassAnnotation: class}}
+		t.JobClass = class
+	}
+	return nil
 }
 
 // templateOwner holds the fields of a workload that are needed besides its template.

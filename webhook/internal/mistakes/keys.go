@@ -59,7 +59,7 @@ const (
 	onPod      // or a Pod template
 	onWorkload // a built-in one
 	onClass
-	onOther   // any other kind, which may be the top-level owner of Pods
+	onOther   // any other kind, which may be an owner of Pods
 	onAnyKind = onNamespace | onRelease | onPod | onWorkload | onClass | onOther
 )
 
@@ -321,9 +321,9 @@ func (m *keyedMetadata) nearestKey(name string) (nearest ownKey, isClose bool) {
 	return keys[suggest.Closest(typed, words, anyDistance)], false
 }
 
-// PodKeys returns the ignored keys of a Pod or template, and of its top-level owners. Owners in between
-// only have copies of those keys. object is the Pod, or the workload that has the template at the path.
-func PodKeys(object *lineage.Object, path string, meta *decoded.Metadata, topLevel []*lineage.Object) []verdict.Mistake {
+// PodKeys returns the ignored keys of a Pod or template, and of the given owners.
+// object is the Pod, or the workload that has the template at the path.
+func PodKeys(object *lineage.Object, path string, meta *decoded.Metadata, owners []*lineage.Object) []verdict.Mistake {
 	pod := keyedMetadata{object: object, template: path, holder: onPod, labels: meta.Labels, annotations: meta.Annotations}
 	found := pod.mistakes()
 
@@ -332,7 +332,7 @@ func PodKeys(object *lineage.Object, path string, meta *decoded.Metadata, topLev
 	isHarmlessCopy := func(m verdict.Mistake) bool {
 		return inTemplate && m.Field == "metadata.annotations["+binaryaffinity.Annotation+"]"
 	}
-	for _, owner := range topLevel {
+	for _, owner := range owners {
 		found = append(found, slices.DeleteFunc(Keys(owner), isHarmlessCopy)...)
 	}
 	return found[:min(len(found), MaxPerObject)]

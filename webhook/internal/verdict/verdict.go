@@ -347,6 +347,8 @@ type Facts struct {
 	Labels map[string]string
 	// Sources says where each class comes from, for the classes that are not a release's.
 	Sources map[string]string
+	// ClassOwner is the owner whose annotation names the Pod's class, or nil. For the Job of a CronJob, it is the CronJob.
+	ClassOwner *lineage.Object
 	// DefaultClass is true if the Pod has a default class, because neither it nor its release has another.
 	DefaultClass bool
 	// OptOut is the Pod, workload or owner whose empty class annotation declines the cluster's default, or nil.

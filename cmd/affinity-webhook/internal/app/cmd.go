@@ -9,7 +9,7 @@ import (
 )
 
 const longHelp = `affinity-webhook is the server of affinityclass. The API server calls it for each
-new Pod. It finds the Pod's AffinityClass, which the Pod, its top-level owner or
+new Pod. It finds the Pod's AffinityClass, which the Pod, one of its owners or
 a default names, and adds that class's node constraints to the Pod. It then checks
 that the Pod can run only inside its class and the allowed classes of its
 namespace, and not on nodes that are reserved for others. The namespace's mode

@@ -16,9 +16,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/nextpod"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage/namedclass"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -119,6 +119,10 @@ func (m *PodModel) Requests(d *manifest.Document, sample nextpod.Sample, copies 
 	var template *review.Template
 	if path := workload.Path(d.Object.GroupKind); path != "" {
 		template = &review.Template{Owner: d.Object, Path: path}
+		// The jobTemplate of a CronJob can name the class. FromObject reports a workload that cannot be decoded.
+		if request, err := review.NewTemplate(d.Object.Namespace, d.Object.Group, d.JSON); err == nil {
+			template.Child = request.Template.Child
+		}
 	}
 
 	var denial *audit.Advice // the first one among the copies
@@ -269,10 +273,11 @@ func lacksRequests(c corev1.Container) bool { return len(c.Resources.Requests) =
 
 // namesClass reports whether a Pod or its workload has the class annotation.
 func namesClass(pod *corev1.Pod, template *review.Template) bool {
-	if pod.Annotations[policy.ClassAnnotation] != "" {
-		return true
+	var chain namedclass.Chain
+	if template != nil {
+		chain = namedclass.ChainOf(template.Child, template.Owner)
 	}
-	return template != nil && template.Owner.Annotations[policy.ClassAnnotation] != ""
+	return namedclass.Find(pod.Annotations, chain).Class != ""
 }
 
 func unknownVerdict(err error) review.Verdict {

@@ -57,6 +57,7 @@ func TestDefaultClass_InEveryNamespace(t *testing.T) {
 		c.await(t, 0, "^No problems found[.;]", "", "affinityctl status")
 	})
 	t.Run("feedback", c.checkFeedback)
+	t.Run("owners", c.checkOwners)
 	t.Run("the first Pod of a namespace", func(t *testing.T) {
 		for i := range 30 {
 			name := fmt.Sprint("new-", i)

@@ -256,6 +256,7 @@ func (e *Evaluator) applyClusterSettings(ctx context.Context, request *review.Re
 	}
 	reserved.Facts.Classes = v.Facts.Classes
 	reserved.Facts.Sources = v.Facts.Sources
+	reserved.Facts.ClassOwner = v.Facts.ClassOwner
 	reserved.Facts.Reverted = v.Facts.Reverted
 	reserved.Facts.Injection = v.Facts.Injection
 	reserved.Facts.InjectionPatch = v.Facts.InjectionPatch

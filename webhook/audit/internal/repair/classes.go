@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
 // This file looks for another class in which the Pods of a workload would run.
@@ -88,7 +89,11 @@ func (f *Search) chooseAmong(classes []*affinityclass.Class, caveat string) []fi
 	}
 
 	podNamesClass := f.Own.Annotations[policy.ClassAnnotation] != ""
-	choice := f.Target.ChooseClass(f.Target.NameClass(classes[0].Name(), podNamesClass), names)
+	target := f.Target
+	if owner := f.ClassOwner; owner != nil && verdict.FixObject(owner) != target.Object {
+		target = fixbuilder.Workload{Object: verdict.FixObject(owner), Source: fixbuilder.SourceOf(owner, f.Release)}
+	}
+	choice := target.ChooseClass(target.NameClass(classes[0].Name(), podNamesClass), names)
 	hasClassToLeave := !f.Limit.IsEmpty() && !f.Limit.Fence // with only a fence, the Pod has no class of its own
 	if hasClassToLeave {
 		choice.Text = fmt.Sprintf("if it may leave %s, %s", f.Limit, choice.Text)

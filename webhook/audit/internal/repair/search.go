@@ -28,6 +28,8 @@ type Search struct {
 	Release *lineage.Object
 	Classes []string // of all its Pods and templates
 	Limit   nodelimit.Limit
+	// ClassOwner is the owner that names the present class, or nil. It may be below Target.
+	ClassOwner *lineage.Object
 
 	Own       *corev1.Pod              // the Pod as its author wrote it
 	Pending   *corev1.Pod              // the Pod as the scheduler sees it; nil if its volumes already rule out its class

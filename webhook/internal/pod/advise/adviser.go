@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
@@ -134,7 +133,7 @@ func (a *adviser) isPinned() bool {
 // the templates of other per-node controllers get none.
 func (a *adviser) getsClassesByInjection() bool {
 	if a.isDaemonSet() {
-		return a.Injects && a.namesOwnClass()
+		return a.Injects && a.DaemonSetAsksForClass()
 	}
 	return a.Injects && !a.isPerNode()
 }
@@ -155,14 +154,8 @@ func (a *adviser) isOfApplication() bool {
 	return len(a.Owners.Branches) > 0 && lineage.IsApplication(visibleReleases(a.Description)[0])
 }
 
-// namesOwnClass reports whether the workload has a class annotation.
-func (a *adviser) namesOwnClass() bool {
-	name := a.AnnotatedClass()
-	for _, owner := range a.Owners.TopLevel {
-		name = cmp.Or(name, owner.Annotations[policy.ClassAnnotation])
-	}
-	return name != ""
-}
+// namesOwnClass reports whether the Pod or one of its owners names a class.
+func (a *adviser) namesOwnClass() bool { return a.Owners.Named().Class != "" }
 
 // admittedByKueue reports whether Kueue has added the node labels and tolerations of a flavor to the Pod.
 func (a *adviser) admittedByKueue() bool {

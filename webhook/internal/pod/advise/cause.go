@@ -251,8 +251,7 @@ func (a *adviser) explainMissedInjection(class *affinityclass.Class, edits []fix
 	case templateGetsClass, a.Kind == gather.GateRemoval:
 		return fmt.Sprintf("it was created before %s applied to it", a.className(class.Name())), []fix.Fix{a.recreate()}
 	case a.isDaemonSet(): // it gets only a class that it names
-		const onPodTemplate = false
-		return a.describeMissing(), append([]fix.Fix{a.workload.NameClass(class.Name(), onPodTemplate)}, edits...)
+		return a.describeMissing(), append([]fix.Fix{a.nameClassOfDaemonSet(class.Name())}, edits...)
 	}
 	return a.describeMissing() + ", because injection failed or another webhook undid it", append(verdict.Retry(), edits...)
 }

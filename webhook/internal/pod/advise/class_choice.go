@@ -127,7 +127,7 @@ func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix 
 	}
 	// ChooseClass takes from this fix only who names the class and where, so any of the classes will do.
 	example := a.nameClass(classes[0], replaced)
-	return a.workload.ChooseClass(example, names)
+	return a.namingWorkload().ChooseClass(example, names)
 }
 
 // isDefault reports whether one of the Pod's classes is a default, either its own or that of its release.

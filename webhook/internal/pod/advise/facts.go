@@ -30,6 +30,7 @@ func factsOf(d *gather.Description) verdict.Facts {
 		Sources:      d.Classes.Sources,
 		DefaultClass: len(names) == 1 && d.Classes.Origins[names[0]] == gather.FromDefault,
 		OptOut:       d.OptOut(),
+		ClassOwner:   classOwner(d),
 		DryRun:       d.DryRun,
 		Hops:         max(0, len(d.Owners.Chain)-1),
 	}

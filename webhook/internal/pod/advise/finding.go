@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -83,6 +84,12 @@ func describeOwner(d *gather.Description) *verdict.Denial {
 func describeUnusableClass(d *gather.Description, reason verdict.Reason) *verdict.Denial {
 	name := d.Unusable.Name
 	ref := &classref.Ref{Class: name, Source: d.Classes.Sources[name]}
+	if strings.Contains(name, ",") {
+		return &verdict.Denial{Code: http.StatusBadRequest, Cause: verdict.CauseClass,
+			Problem: fmt.Sprintf("its class %q is not a valid name, and classes do not combine", message.Quoted(name)),
+			Fixes:   verdict.ByUser("name one class and select the rest with a nodeSelector, or " + combinedClassAdvice)}
+	}
+
 	var denied *verdict.Denial
 	if reason == verdict.ClassMalformed {
 		denied = &verdict.Denial{Code: http.StatusBadRequest, Cause: verdict.CauseClass,

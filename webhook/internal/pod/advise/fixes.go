@@ -27,14 +27,18 @@ func editedWorkload(d *gather.Description) fixbuilder.Workload {
 	if owners := d.Owners.TopLevel; len(owners) > 0 {
 		top = owners[0]
 	}
+	return asWorkload(d, top)
+}
 
-	isUnsaved := top.UID == "" // only an object in a cluster has a UID
-	w := fixbuilder.Workload{Object: verdict.FixObject(top), Template: workload.Path(top.GroupKind), Unsaved: isUnsaved}
-	if workload.IsPerNodeKind(top.GroupKind) {
+// asWorkload describes the Pod or one of its owners as an object to edit.
+func asWorkload(d *gather.Description, object *lineage.Object) fixbuilder.Workload {
+	isUnsaved := object.UID == "" // only an object in a cluster has a UID
+	w := fixbuilder.Workload{Object: verdict.FixObject(object), Template: workload.Path(object.GroupKind), Unsaved: isUnsaved}
+	if workload.IsPerNodeKind(object.GroupKind) {
 		w.Template = "spec.template"
 	}
-	if top.GroupKind != decoded.PodKind {
-		w.Source = fixbuilder.SourceOf(top, firstRelease(d))
+	if object.GroupKind != decoded.PodKind {
+		w.Source = fixbuilder.SourceOf(object, firstRelease(d))
 	}
 
 	// If the workload itself was submitted, the request has the path of its template. Fields is set only for an
@@ -87,7 +91,8 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 	// also enough if the old class comes from the release, because the release's chart writes the constraints.
 	namedOnOtherObject := naming.Object != edit.Object
 	replacesReleaseClass := a.Classes.Origins[old] == gather.FromRelease
-	if (namedOnOtherObject && onlyAdds) || replacesReleaseClass {
+	namedOnOwner := naming.Object == a.namingWorkload().Object // unlike a release, an owner adds no constraints
+	if (namedOnOtherObject && !namedOnOwner && onlyAdds) || replacesReleaseClass {
 		return []fix.Fix{naming}
 	}
 
@@ -121,10 +126,43 @@ func (a *adviser) nameClass(class *affinityclass.Class, old string) fix.Fix {
 		return a.nameClassOfRelease(class.Name())
 	case origin == gather.FromRelease: // the class comes from Settings.Class, and there is no release
 		return fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: fmt.Sprintf("use class %q", class.Name())}
-	default:
-		onPodTemplate := a.AnnotatedClass() != ""
-		return a.workload.NameClass(class.Name(), onPodTemplate)
 	}
+
+	onPodTemplate := a.AnnotatedClass() != ""
+	return a.namingWorkload().NameClass(class.Name(), onPodTemplate)
+}
+
+// namingWorkload returns the object on which a user names another class. That is the one that names the present class,
+// because a class on a higher owner would also move that owner's other workloads.
+func (a *adviser) namingWorkload() fixbuilder.Workload {
+	if owner := classOwner(a.Description); owner != nil {
+		return asWorkload(a.Description, owner)
+	}
+	return a.workload
+}
+
+// classOwner returns the owner on which a user changes the Pod's class, or nil if no owner supplies the class.
+// A CronJob stands for its Jobs, because an edit of one Job does not reach the next.
+func classOwner(d *gather.Description) *lineage.Object {
+	owner := d.Owners.Named().Owner
+	for _, chain := range d.Owners.Workloads {
+		isJobOfCronJob := len(chain.Owners) > 1 && chain.Owners[0] == owner && chain.Owners[1].Kind == "CronJob"
+		if isJobOfCronJob {
+			return chain.Owners[1]
+		}
+	}
+	return owner
+}
+
+// nameClassOfDaemonSet returns the fix that gets a class injected into the template of a DaemonSet.
+func (a *adviser) nameClassOfDaemonSet(class string) fix.Fix {
+	edited := a.namingWorkload()
+	hasOwnPods := edited.Template != "" || edited.Kind == decoded.PodKind.Kind // see DaemonSetAsksForClass
+	if hasOwnPods && len(a.Owners.Workloads) > 0 {
+		edited = asWorkload(a.Description, a.Owners.Workloads[0].Owners[0])
+	}
+	const onPodTemplate = false
+	return edited.NameClass(class, onPodTemplate)
 }
 
 // nameClassOfRelease returns the fix that names a class for the Pod's release. It uses the first place that applies:

@@ -8,6 +8,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/lineage/namedclass"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
@@ -85,6 +87,10 @@ func (w *writer) ignoredKeys() (warnings []string, found []verdict.Mistake) {
 	}
 
 	found = mistakes.PodKeys(object, path, &w.Pod.Metadata, w.Owners.TopLevel)
+	// An owned workload can name a class too. Its keys may be copies, so those of the top-level owner come first.
+	if len(found) == 0 && w.Template != nil && namedclass.CountsWhenOwned(object) {
+		found = mistakes.PodKeys(object, path, &w.Pod.Metadata, []*lineage.Object{object})
+	}
 	for _, m := range found {
 		warnings = append(warnings, mistakes.Warning(m))
 	}
@@ -92,34 +98,38 @@ func (w *writer) ignoredKeys() (warnings []string, found []verdict.Mistake) {
 	return warnings[:min(len(warnings), mistakes.MaxPerObject)], found
 }
 
-// ignoredClassRequests describes the class annotations that have no effect: those on owners below the top-level one,
-// and that of a CronJob's jobTemplate.
+// ignoredClassRequests describes the class annotations that another one overrides:
+//   - that of an owner, by a higher owner
+//   - that of a workload, by its own Pod template
+//
+// A Pod that overrides its owners gets no warning. It may come from an old template, or be one of several roles.
 func (w *writer) ignoredClassRequests() []string {
 	const maxReported = 2
 	var ignored []string
-	unused := func(name string) bool { return name != "" && !slices.Contains(w.classes, name) }
-
 	for _, chain := range w.Owners.Workloads {
-		top := chain[len(chain)-1]
-		for i, owner := range chain[:len(chain)-1] {
-			name := owner.Annotations[policy.ClassAnnotation]
-			copiedFromDeployment := owner.Kind == "ReplicaSet" && chain[i+1].Kind == "Deployment"
-			if !unused(name) || copiedFromDeployment {
+		winner := namedclass.Find(w.Pod.Metadata.Annotations, chain)
+		for choice := range chain.Choices() {
+			if choice.Class == "" || choice.Class == winner.Class || slices.Contains(w.classes, choice.Class) {
 				continue
 			}
-			text := fmt.Sprintf("annotation %s=%s on %s %s has no effect; set it on the top-level owner, %s %s",
-				policy.ClassAnnotation, message.Quoted(name), owner.Kind, owner.Name, top.Kind, top.Name)
+
+			text := fmt.Sprintf("class %q on %s has no effect", message.Quoted(choice.Class), w.DescribePlace(choice))
+			switch {
+			case winner.Owner != nil:
+				text += fmt.Sprintf(", because %s names %q; remove one of the annotations", w.DescribePlace(winner), message.Quoted(winner.Class))
+			case w.Template != nil && (choice.Owner == w.Template.Owner || choice.Owner == w.Template.Child):
+				text += fmt.Sprintf(" on %s, which names %q; classes do not combine, so keep only one annotation, and if the Pods need both, %s",
+					w.Template.Path, message.Quoted(winner.Class), combinedClassAdvice)
+			default:
+				continue
+			}
 			ignored = append(ignored, message.Clip(message.Printable(text)))
 		}
 	}
-
-	if w.Template != nil && unused(w.Template.JobClass) {
-		text := fmt.Sprintf("annotation %s=%s in spec.jobTemplate.metadata has no effect; set it on the CronJob",
-			policy.ClassAnnotation, message.Quoted(w.Template.JobClass))
-		ignored = append(ignored, message.Clip(message.Printable(text)))
-	}
 	return ignored[:min(len(ignored), maxReported)]
 }
+
+const combinedClassAdvice = "ask an admin for a class that has the constraints of each"
 
 const classChangeWarning = "the new class applies at once: until the rollout ends, a Pod recreated from the old template is denied if it violates that class; " +
 	"to avoid this, annotate the Pod template instead, or label the namespace " + policy.InjectLabel + "=true"

@@ -1,13 +1,14 @@
 package gather
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/lineage/namedclass"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 )
@@ -55,7 +56,7 @@ func (c Classes) with(name, origin, source string) Classes {
 }
 
 // requestedClasses returns the classes that need no policy: those of the Pod's releases, and the one in
-// the annotation of the Pod or else of its top-level owner. An annotation is only a request: the fence
+// the annotation of the Pod or else of one of its owners. An annotation is only a request: the fence
 // decides where the Pod may run.
 func requestedClasses(d *Description) Classes {
 	classes := releaseClasses(d.Owners.Branches)
@@ -64,23 +65,39 @@ func requestedClasses(d *Description) Classes {
 		classes = classes.with(d.Settings.Class, FromRelease, "")
 	}
 
-	if name := d.AnnotatedClass(); name != "" {
-		return classes.with(name, FromAnnotation, "annotation "+policy.ClassAnnotation+" of the Pod")
-	}
-
 	isBarePod := d.Template == nil && len(d.Pod.Metadata.OwnerReferences) == 0
-	if isBarePod && d.Record != nil {
+	if isBarePod && d.Record != nil && d.AnnotatedClass() == "" {
 		return classes.withRecorded(d.Record)
 	}
 
-	// A Pod with several owner references can have several top-level owners.
-	for _, owner := range d.Owners.TopLevel {
-		if name := owner.Annotations[policy.ClassAnnotation]; name != "" {
-			source := fmt.Sprintf("annotation %s of %s %s", policy.ClassAnnotation, owner.Kind, owner.Name)
-			classes = classes.with(name, FromAnnotation, source)
+	for _, choice := range d.Owners.Choices {
+		if choice.Class != "" {
+			classes = classes.with(choice.Class, FromAnnotation, "annotation "+policy.ClassAnnotation+" of "+d.DescribePlace(choice))
 		}
 	}
 	return classes
+}
+
+// DaemonSetAsksForClass reports whether the class of a DaemonSet, or of its Pod, is named for that DaemonSet: in its
+// template, on itself, or on an operator's resource above it.
+//
+// The annotation of a built-in workload or Pod above it is not enough. Some operators make their own Deployment the owner
+// of a storage plugin, and a class for the operator must not take that plugin off the other nodes.
+func (d *Description) DaemonSetAsksForClass() bool {
+	if d.AnnotatedClass() != "" {
+		return true
+	}
+
+	for _, chain := range d.Owners.Workloads {
+		for choice := range chain.Choices() {
+			kind := choice.Owner.GroupKind
+			isOtherWorkload := kind != decoded.DaemonSetKind && (kind == decoded.PodKind || workload.Path(kind) != "")
+			if !isOtherWorkload && slices.Contains(d.Classes.Names, choice.Class) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // releaseClasses returns the classes of the releases that an owner walk reached.
@@ -189,7 +206,9 @@ func (d *Description) ClassMayBeOutdated() bool {
 		return !maps.Equal(d.Record.Sources, d.Classes.Origins)
 	}
 
-	return slices.ContainsFunc(d.Owners.Workloads, func(owners []*lineage.Object) bool {
+	return slices.ContainsFunc(d.Owners.Workloads, func(chain namedclass.Chain) bool {
+		owners := chain.Owners
+
 		// Nothing on the Pod of a StatefulSet shows a change of class, so the cache is never trusted for it. A Pod
 		// that got the old class could stay Pending for good: the rollout waits for it, and never replaces it.
 		if owners[0].Kind == "StatefulSet" {
@@ -197,7 +216,7 @@ func (d *Description) ClassMayBeOutdated() bool {
 		}
 
 		// A ReplicaSet has a copy of its Deployment's annotations. If the two differ, a cached object may be stale.
-		isDeployment := len(owners) == 2 && owners[0].Kind == "ReplicaSet" && owners[1].Kind == "Deployment"
+		isDeployment := len(owners) >= 2 && owners[0].Kind == "ReplicaSet" && owners[1].Kind == "Deployment"
 		return isDeployment && owners[0].Annotations[policy.ClassAnnotation] != owners[1].Annotations[policy.ClassAnnotation]
 	})
 }

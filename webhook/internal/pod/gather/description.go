@@ -96,7 +96,7 @@ func Describe(req *Request, settings *Settings, outcome lineage.Outcome) *Descri
 	if req.Kind != GateRemoval {
 		d.Binary, d.BinaryErrors = parseBinary(&req.Pod, settings)
 	}
-	d.Owners = describeOwners(outcome, req.Template)
+	d.Owners = describeOwners(outcome, req)
 	d.Classes = requestedClasses(d)
 	d.PinnedNode = pinnedNode(d)
 	return d

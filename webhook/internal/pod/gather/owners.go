@@ -2,7 +2,7 @@ package gather
 
 import (
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/lineage/namedclass"
 	"github.com/cozystack/affinityclass/webhook/internal/walk"
 )
 
@@ -14,61 +14,79 @@ type Owners struct {
 	Chain []lineage.Hop
 	// Branches has the chain to each release that the walk reached.
 	Branches []lineage.Resolved
-	// Workloads has one list for each branch: the owners between the Pod and its first release, such as a ReplicaSet
-	// and then a Deployment. For a template, the list starts with the workload that has the template.
-	Workloads [][]*lineage.Object
-	// TopLevel holds the last owner of each list in Workloads, such as a Deployment or an operator's resource. Only
-	// the annotations of these owners count, because old ReplicaSets keep stale copies. It is empty if Unresolved is set.
+	// Workloads has one chain for each branch: the owners between the Pod and its first release, such as a ReplicaSet
+	// and then a Deployment. For a template, they are the owners of its Pods. No chain is empty.
+	Workloads []namedclass.Chain
+	// TopLevel holds the last owner of each chain in Workloads, such as a Deployment or an operator's resource. It is
+	// empty if Unresolved is set.
 	TopLevel []*lineage.Object
+	// Choices holds the class annotations that apply to the Pod, at most one for each branch.
+	Choices []namedclass.Choice
 	// Unresolved is set if the walk ended at an unreadable or missing owner.
 	Unresolved bool
 	// Assumed is set if this is only one possible lineage of a Pod whose real owner is unresolved.
 	Assumed bool
 }
 
-// describeOwners reads the outcome of a walk. template is nil if the walk started at a Pod.
-func describeOwners(outcome lineage.Outcome, template *decoded.Template) Owners {
+// describeOwners reads the outcome of a walk that started at the subject of the request.
+func describeOwners(outcome lineage.Outcome, req *Request) Owners {
 	o := Owners{Outcome: outcome, Chain: walk.Chain(outcome), Branches: walk.Branches(outcome), Unresolved: walk.Unresolved(outcome)}
-	add := func(workloads []*lineage.Object) {
-		if len(workloads) == 0 {
-			return
-		}
-		o.Workloads = append(o.Workloads, workloads)
-		if !o.Unresolved {
-			o.TopLevel = append(o.TopLevel, workloads[len(workloads)-1])
-		}
+	if len(o.Branches) == 0 {
+		o.addBranch(o.Chain, req)
 	}
-
-	startsAtWorkload := template != nil
-	switch {
-	case outcome == nil && startsAtWorkload: // no walk was made
-		add([]*lineage.Object{template.Owner})
-	case len(o.Branches) == 0: // the walk reached no release
-		add(belowRelease(o.Chain, startsAtWorkload))
-	default:
-		for _, branch := range o.Branches {
-			add(belowRelease(branch.Chain, startsAtWorkload))
-		}
+	for _, branch := range o.Branches {
+		o.addBranch(branch.Chain, req)
 	}
 	return o
 }
 
-// belowRelease returns the owners on a chain up to its first release. The first hop is where the walk started,
-// so it is left out if it is the Pod.
-func belowRelease(chain []lineage.Hop, startsAtWorkload bool) (owners []*lineage.Object) {
-	for i, hop := range chain {
-		// Bypassed is set if the walk reached this hop through labels, and skipped owners that lead to no release.
-		// It is the topmost skipped owner, which still counts as an owner of the Pod.
-		if hop.Bypassed != nil {
-			owners = append(owners, hop.Bypassed)
-		}
-		if hop.Object == nil || hop.Object.GroupKind == lineage.HelmRelease {
-			break
-		}
-		isPodItself := i == 0 && !startsAtWorkload
-		if !isPodItself {
-			owners = append(owners, hop.Object)
+func (o *Owners) addBranch(hops []lineage.Hop, req *Request) {
+	chain := namedclass.Chain{Owners: namedclass.OwnersOn(hops), Incomplete: o.Unresolved}
+	if req.Template != nil {
+		chain.Owners = append(namedclass.ChainOf(req.Template.Child, req.Template.Owner).Owners, chain.Owners...)
+	}
+	if choice := namedclass.Find(req.Pod.Metadata.Annotations, chain); choice != (namedclass.Choice{}) {
+		o.Choices = append(o.Choices, choice)
+	}
+	if len(chain.Owners) == 0 {
+		return
+	}
+
+	o.Workloads = append(o.Workloads, chain)
+	if !o.Unresolved {
+		o.TopLevel = append(o.TopLevel, chain.Owners[len(chain.Owners)-1])
+	}
+}
+
+// Named returns the first of Choices that names a class, or the zero Choice.
+func (o *Owners) Named() namedclass.Choice {
+	for _, choice := range o.Choices {
+		if choice.Class != "" {
+			return choice
 		}
 	}
-	return owners
+	return namedclass.Choice{}
+}
+
+// AllReadableWereRead reports whether the walk is complete, or ended at a kind that the server can never read.
+func (o *Owners) AllReadableWereRead() bool {
+	unknown, _ := o.Outcome.(lineage.Unknown)
+	return !o.Unresolved || unknown.Lasting
+}
+
+// isNextJob reports whether an owner stands for the jobTemplate of the CronJob under review.
+func (r *Request) isNextJob(owner *lineage.Object) bool {
+	return r.Template != nil && owner == r.Template.Child && owner.Name == ""
+}
+
+// DescribePlace names the object that has a class annotation, for a message.
+func (r *Request) DescribePlace(choice namedclass.Choice) string {
+	owner := choice.Owner
+	switch {
+	case owner == nil:
+		return "the Pod"
+	case r.isNextJob(owner):
+		return "spec.jobTemplate.metadata"
+	}
+	return owner.Kind + " " + owner.Name
 }

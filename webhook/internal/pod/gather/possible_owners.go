@@ -7,7 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/lineage/namedclass"
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/walk"
 )
@@ -59,12 +59,20 @@ func (s *OwnerSearch) All() iter.Seq2[PossibleOwner, error] {
 // Cached describes the Pod as if it were in deny mode and belonged to owner. It reads owners from the cache, and does
 // not add the policy to the result.
 func (s *OwnerSearch) Cached(owner PossibleOwner) (*Description, error) {
-	return s.assume(owner, s.reads.cachedOwners())
+	return s.assume(owner, s.pod.Owners.Choices, s.reads.cachedOwners())
 }
 
 // Live is like Cached, but reads the owners from the API server and adds the live policy.
 func (s *OwnerSearch) Live(owner PossibleOwner) (*Description, error) {
-	d, err := s.assume(owner, s.reads.liveOwners())
+	// The readable owners may name another class by now.
+	readable := s.pod.Owners
+	if len(readable.Workloads) > 0 {
+		if live := s.reads.describe(s.pod.Request, s.reads.liveOwners()).Owners; live.AllReadableWereRead() {
+			readable = live
+		}
+	}
+
+	d, err := s.assume(owner, readable.Choices, s.reads.liveOwners())
 	if err != nil {
 		return nil, err
 	}
@@ -74,13 +82,14 @@ func (s *OwnerSearch) Live(owner PossibleOwner) (*Description, error) {
 
 // assume describes the Pod in deny mode as if it belonged to the possible owner. get reads that release and the owners
 // above it. If those are unresolved too, assume adds their namespaces to s.namespaces, which extends the loop in All.
-func (s *OwnerSearch) assume(owner PossibleOwner, get lineage.Getter) (*Description, error) {
+// choices are the class annotations of the Pod and its readable owners, which apply under every release.
+func (s *OwnerSearch) assume(owner PossibleOwner, choices []namedclass.Choice, get lineage.Getter) (*Description, error) {
+	// A walk from the real Pod ends at its unresolved owner. So start at an imaginary Pod whose Flux labels lead
+	// straight to the release.
+	imaginaryPod := PodOfRelease(owner.namespace, owner.release)
 	var outcome lineage.Outcome = lineage.Unmanaged{}
 	if owner.release != nil {
-		// A walk from the real Pod ends at its unresolved owner. So start at an imaginary Pod whose Flux labels lead
-		// straight to the release.
-		imaginaryPod := PodOfRelease(owner.namespace, owner.release).Subject()
-		outcome = lineage.Trace(s.reads.ctx, imaginaryPod, get)
+		outcome = lineage.Trace(s.reads.ctx, imaginaryPod.Subject(), get)
 	}
 
 	// If the release's own owner is unresolved, use the part of the chain that is known, and search above it later.
@@ -95,12 +104,12 @@ func (s *OwnerSearch) assume(owner PossibleOwner, get lineage.Getter) (*Descript
 
 	req := *s.pod.Request
 	req.Mode = policy.Deny
-	var noTemplate *decoded.Template // the walk started at the imaginary Pod, even if the request is for a template
 	d := &Description{
 		Request: &req, Settings: s.pod.Settings, Record: s.pod.Record, PinnedNode: s.pod.PinnedNode,
-		Owners: describeOwners(outcome, noTemplate), Lookups: Lookups{Node: s.pod.Lookups.Node},
+		Owners: describeOwners(outcome, imaginaryPod), Lookups: Lookups{Node: s.pod.Lookups.Node},
 	}
 	d.Owners.Assumed = true
+	d.Owners.Choices = choices
 	d.Classes = requestedClasses(d)
 	return d, nil
 }

@@ -1,7 +1,6 @@
 package gather
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/lineage/namedclass"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 )
 
@@ -110,7 +110,7 @@ func (r *Request) AnnotatedClass() string { return r.Pod.Metadata.Annotations[po
 // WorkloadClass returns the class that a workload names in its template or its own metadata. The request
 // must have a Template.
 func (r *Request) WorkloadClass() string {
-	return cmp.Or(r.AnnotatedClass(), r.Template.Owner.Annotations[policy.ClassAnnotation])
+	return namedclass.Find(r.Pod.Metadata.Annotations, namedclass.ChainOf(r.Template.Child, r.Template.Owner)).Class
 }
 
 // DisplayName returns the name for messages. It uses the generateName prefix if there is one,

@@ -54,8 +54,8 @@ func prefersNodes(d *gather.Description) bool {
 // isQueued reports whether the Pod or one of its owners names a Kueue queue.
 func isQueued(d *gather.Description) bool {
 	namesQueue := func(owner *lineage.Object) bool { return owner.Labels[decoded.KueueQueueLabel] != "" }
-	for _, owners := range d.Owners.Workloads {
-		if slices.ContainsFunc(owners, namesQueue) {
+	for _, chain := range d.Owners.Workloads {
+		if slices.ContainsFunc(chain.Owners, namesQueue) {
 			return true
 		}
 	}

@@ -148,7 +148,7 @@ func leavesAlone(d *gather.Description) bool {
 // belong to a release that has another.
 func releaseMayReplaceDefault(d *gather.Description) bool {
 	// Deployers lists the releases that could own the Pod. It is set only if an owner is missing or unreadable.
-	if d.Lookups.Deployers == nil || d.AnnotatedClass() != "" {
+	if d.Lookups.Deployers == nil || d.Owners.Named().Class != "" {
 		return false
 	}
 	classes := d.Classes.Names

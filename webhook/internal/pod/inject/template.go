@@ -90,7 +90,7 @@ func TemplatePatch(d *gather.Description, plan *Plan, stored *decoded.Pod) ([]pa
 
 	// There is no plan. If injection applies or may apply, the classes could not be determined.
 	shouldInject := d.Injects && (!d.IsDaemonSetTemplate() || injectsDaemonSet(d))
-	if d.Policy == nil || d.Owners.Unresolved || shouldInject {
+	if d.Policy == nil || !d.Owners.AllReadableWereRead() || shouldInject {
 		return keepStored(&d.Pod, stored), Undetermined
 	}
 
@@ -159,13 +159,16 @@ func removalPatch(template *decoded.Pod, injection *affinityclass.Injection) []p
 }
 
 // injectsDaemonSet reports whether the template of a DaemonSet gets its classes. A default or a release's
-// class alone never changes it, because that would remove running node agents: the DaemonSet must name a class itself.
+// class alone never changes it, because that would remove running node agents: an annotation must name the class.
+//
+// An operator that writes its own template again does not fight with the injection. Its update is injected in the
+// same way before it is stored, so the API server sees no change and sends no watch event.
 //
 // Only a write changes the template. That is an admission request, or a manifest that has no UID yet. A stored
 // DaemonSet that is only being checked is evaluated as it is.
 func injectsDaemonSet(d *gather.Description) bool {
 	isWritten := d.Kind == gather.TemplateWrite || d.Template.Owner.UID == ""
-	return d.Injects && isWritten && slices.Contains(d.Classes.Names, d.WorkloadClass())
+	return d.Injects && isWritten && d.DaemonSetAsksForClass()
 }
 
 // ForTemplate keeps the parts of an injection that decide which nodes are eligible. The Pods get the

@@ -110,6 +110,9 @@ func classRemovals(record *audit.WorkloadRecord) (fixes []fix.Fix) {
 		if namesClass {
 			fixes = append(fixes, newFix("remove the annotation "+policy.ClassAnnotation+" from the template of %s, which replaces its Pods"))
 		}
+		if request.Template.JobClass != "" {
+			fixes = append(fixes, newFix("remove the annotation "+policy.ClassAnnotation+" from spec.jobTemplate.metadata of %s"))
+		}
 		if annotations[affinityclass.InjectedAnnotation] != "" {
 			fixes = append(fixes, newFix("the template of %s keeps its injected constraints; to drop them, replace it from its manifest"))
 		}
@@ -117,6 +120,26 @@ func classRemovals(record *audit.WorkloadRecord) (fixes []fix.Fix) {
 
 	if inOwnMetadata {
 		fixes = append(fixes, newFix("remove the annotation "+policy.ClassAnnotation+" from %s"))
+	}
+	return append(fixes, lowerOwnerRemovals(record, object)...)
+}
+
+// lowerOwnerRemovals returns a fix for each owner below the top-level one that supplies the class of some Pods.
+func lowerOwnerRemovals(record *audit.WorkloadRecord, top fix.Object) (fixes []fix.Fix) {
+	listed := map[fix.Object]bool{top: true}
+	for _, st := range record.Standings {
+		_, verdict := st.Review()
+		owner := verdict.Facts.ClassOwner
+		if owner == nil {
+			continue
+		}
+
+		object := fix.Object{Group: owner.Group, Kind: owner.Kind, Namespace: top.Namespace, Name: owner.Name}
+		if !listed[object] {
+			listed[object] = true
+			text := fmt.Sprintf("remove the annotation %s from %s %s", policy.ClassAnnotation, owner.Kind, owner.Name)
+			fixes = append(fixes, fix.Fix{Kind: fix.CorrectKey, Actor: fix.User, Object: object, Text: text})
+		}
 	}
 	return fixes
 }

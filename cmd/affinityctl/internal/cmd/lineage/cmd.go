@@ -26,7 +26,7 @@ func New() *cobra.Command {
 		Short: "Show the chain of owners of an object",
 		Long: `Show the chain of owners from an object to its top-level owner, or to the HelmRelease
 that deployed it. Each step shows how the owner was found, and the last line how the chain
-ends. A Pod or top-level owner that names a class in an annotation is marked; use
+ends. The Pod and the highest owner that name a class in an annotation are marked; use
 "affinityctl why" to see which classes apply, including the namespace's default.
 
 The command reads the cluster and changes nothing. With --snapshot it reads files

@@ -1,11 +1,10 @@
 package lineage
 
 import (
-	"slices"
-
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/lineage/namedclass"
 )
 
 // Report describes the chain of owners from an object to its HelmRelease.
@@ -32,6 +31,8 @@ type ObjectName struct {
 type Branch struct {
 	Release string `json:"release"` // the release at the end of the chain; empty if there is none
 	Hops    []Hop  `json:"hops"`
+	// Bypassed lists the owners that Hops lacks, because the walk reached the release through labels instead.
+	Bypassed []ObjectName `json:"-"`
 }
 
 // Hop is one object in a chain of owners.
@@ -39,8 +40,8 @@ type Hop struct {
 	ObjectName
 	Via   string `json:"via"`   // how the object was found: controller, owner, flux-label or application-labels; empty for the first hop
 	Found bool   `json:"found"` // false if the object does not exist or could not be read
-	// Class is the class annotation of a Pod or top-level owner. Owners in between have none here,
-	// because theirs has no effect.
+	// Class is the class annotation of a Pod, or of the highest owner that names a class. Lower owners have none
+	// here, because theirs has no effect.
 	Class string `json:"class,omitempty"`
 	// Application is the application that a HelmRelease implements. It is zero for other objects.
 	Application ObjectName `json:"-"`
@@ -82,7 +83,17 @@ func (r *Report) addResolved(found lineage.Resolved) {
 	name := found.Release.Namespace + "/" + found.Release.Name
 	r.Releases = append(r.Releases, name)
 	r.Classes = append(r.Classes, inheritedClass(found))
-	r.Branches = append(r.Branches, Branch{Release: name, Hops: newHops(found.Chain, completeChain)})
+
+	branch := Branch{Release: name, Hops: newHops(found.Chain, completeChain)}
+	for _, hop := range found.Chain {
+		if hop.BypassedChain == nil {
+			continue
+		}
+		for _, owner := range namedclass.OwnersOn(*hop.BypassedChain) {
+			branch.Bypassed = append(branch.Bypassed, NameOf(owner))
+		}
+	}
+	r.Branches = append(r.Branches, branch)
 }
 
 // inheritedClass returns the class of the topmost release that names one, which its child releases
@@ -105,23 +116,20 @@ const (
 
 // newHops converts a chain of owners to the hops of a report.
 func newHops(chain []lineage.Hop, complete bool) []Hop {
-	// The top-level owner is the last object below the first release, or else the end of a complete chain.
-	isRelease := func(hop lineage.Hop) bool { return hop.Object.Release != nil }
-	topIndex := -1 // matches no hop
-	if firstRelease := slices.IndexFunc(chain, isRelease); firstRelease >= 0 {
-		topIndex = firstRelease - 1
-	} else if complete {
-		topIndex = len(chain) - 1
+	var owners []*lineage.Object
+	if len(chain) > 0 && chain[0].Object.Release == nil {
+		owners = append([]*lineage.Object{chain[0].Object}, namedclass.OwnersOn(chain)...)
 	}
+	named := namedclass.Find(nil, namedclass.Chain{Owners: owners, Incomplete: !complete})
 
 	found := make([]Hop, 0, len(chain)+1)
 	for i, hop := range chain {
 		next := Hop{ObjectName: NameOf(hop.Object), Via: string(hop.Via), Found: true}
 		isPod := i == 0 && hop.Object.GroupKind == state.Pod
-		if isPod || i == topIndex {
+		if isPod || hop.Object == named.Owner {
 			next.Class = lineage.ClassName(hop.Object.Annotations[policy.ClassAnnotation])
 		}
-		if isRelease(hop) && lineage.IsApplication(hop.Object) {
+		if hop.Object.Release != nil && lineage.IsApplication(hop.Object) {
 			labels := hop.Object.Labels
 			next.Application = ObjectName{
 				Group:     labels[lineage.LabelApplicationGroup],

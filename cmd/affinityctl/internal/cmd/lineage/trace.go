@@ -21,7 +21,8 @@ func Trace(ctx context.Context, reader *lineagecluster.Reader, from *lineage.Obj
 func PassesThrough(found *Report, object *lineage.Object) bool {
 	name := NameOf(object)
 	return slices.ContainsFunc(found.Branches, func(branch Branch) bool {
-		return slices.ContainsFunc(branch.Hops, func(hop Hop) bool { return hop.ObjectName == name || hop.Application == name })
+		isObject := func(hop Hop) bool { return hop.ObjectName == name || hop.Application == name }
+		return slices.ContainsFunc(branch.Hops, isObject) || slices.Contains(branch.Bypassed, name)
 	})
 }
 

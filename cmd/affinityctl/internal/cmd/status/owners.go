@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/lineage/namedclass"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -38,7 +39,7 @@ var ownerEffects = map[ownerEffect]struct {
 	result Result
 	text   string
 }{
-	ownerHarmless:       {Note, "no class is named there, so the Pods are not affected"},
+	ownerHarmless:       {Note, "no other class is named there, so the Pods are not affected"},
 	ownerHiddenFromUser: {NotChecked, "this command cannot read them either, so it is not known whether a class is named there"},
 	ownerHidesViolation: {Warning, "the Pods are admitted, but may run outside their class"},
 	ownerReadFailed:     {Unknown, "reading them failed, so it is not known whether a class is named there"},
@@ -114,7 +115,7 @@ func effectOfUnreadableOwner(ctx context.Context, in *source.Inventory, s *audit
 
 	// The cases go from the worst effect to the mildest.
 	switch {
-	case namesClass(outcome):
+	case missesClass(outcome, request, verdict):
 		return ownerClassIgnored
 	case isUnread && !unread.Lasting: // a retry may succeed
 		return ownerReadFailed
@@ -127,8 +128,9 @@ func effectOfUnreadableOwner(ctx context.Context, in *source.Inventory, s *audit
 	return ownerHarmless
 }
 
-// namesClass reports whether an owner or a release on a walk has a class.
-func namesClass(outcome lineage.Outcome) bool {
+// missesClass reports whether the owners or releases on a walk give a Pod a class that the server's verdict lacks. That
+// is not so if an operator copies the annotation to an object that the server can read.
+func missesClass(outcome lineage.Outcome, request *review.Request, verdict *review.Verdict) bool {
 	var hops []lineage.Hop
 	switch outcome := outcome.(type) {
 	case lineage.Resolved:
@@ -138,20 +140,20 @@ func namesClass(outcome lineage.Outcome) bool {
 	case lineage.Unknown:
 		hops = outcome.Chain
 	case lineage.Ambiguous:
-		return slices.ContainsFunc(outcome.Branches, func(branch lineage.Resolved) bool { return namesClass(branch) })
+		return slices.ContainsFunc(outcome.Branches, func(branch lineage.Resolved) bool { return missesClass(branch, request, verdict) })
 	}
 
-	hasClass := func(owner *lineage.Object) bool {
-		switch {
-		case owner == nil || owner.Kind == "Pod": // the server sees the Pod's own annotation
-			return false
-		case owner.GroupKind == lineage.HelmRelease:
-			return policy.OfRelease(owner).Class != ""
-		}
-		return owner.Annotations[policy.ClassAnnotation] != ""
+	isReleaseWithClass := func(hop lineage.Hop) bool {
+		return hop.Object != nil && hop.Object.GroupKind == lineage.HelmRelease && policy.OfRelease(hop.Object).Class != ""
 	}
-	// If a hop was reached through a Flux label, Bypassed is the top-level owner that the label skipped.
-	return slices.ContainsFunc(hops, func(hop lineage.Hop) bool { return hasClass(hop.Object) || hasClass(hop.Bypassed) })
+	if slices.ContainsFunc(hops, isReleaseWithClass) {
+		return true
+	}
+
+	_, isIncomplete := outcome.(lineage.Unknown)
+	named := namedclass.Find(request.Pod.Metadata.Annotations, namedclass.Chain{Owners: namedclass.OwnersOn(hops), Incomplete: isIncomplete})
+	arrives := slices.Contains(verdict.Facts.Classes, named.Class) && !verdict.Facts.DefaultClass
+	return named.Class != "" && !arrives
 }
 
 // isAdmittedInDenyMode reports whether a Pod satisfies its classes whatever its owner is.

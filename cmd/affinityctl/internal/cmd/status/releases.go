@@ -61,8 +61,8 @@ func namesOwnClass(workload *audit.WorkloadRecord) bool {
 		return false
 	}
 	// Only the Pod or template with the worst verdict is checked. Review returns its request and its verdict.
-	request, _ := workload.Worst.Review()
-	return request.Pod.Metadata.Annotations[policy.ClassAnnotation] != ""
+	request, verdict := workload.Worst.Review()
+	return verdict.Facts.ClassOwner != nil || request.Pod.Metadata.Annotations[policy.ClassAnnotation] != ""
 }
 
 // nameClassFix returns the fix that names a class on a release, or on its Cozystack application. It has no

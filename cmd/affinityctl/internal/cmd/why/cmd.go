@@ -37,7 +37,7 @@ It also lists the problems that "affinityctl audit" reports for the object, such
 volume outside the class, a stuck class change or an annotation that has no effect. Only
 a denial changes the exit code.
 
-For an object without a Pod template, such as a HelmRelease or an application, the
+For any other owner, such as an operator's resource, a HelmRelease or an application, the
 command explains every workload and Pod that belongs to it. With -f it evaluates the
 Pods and workloads in files as if the files were applied now, with the same scan as
 "affinityctl impact".

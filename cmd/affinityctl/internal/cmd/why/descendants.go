@@ -1,6 +1,7 @@
 package why
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -49,6 +50,7 @@ func (e *explainer) explainNamed(report *Report, d *manifest.Document) error {
 		return err
 	}
 
+	tree := e.ownerTreeOf(scan)
 	explained := map[audit.Object]bool{}
 	for _, s := range scan.Standings {
 		if s.Object.Kind != d.Object.Kind || s.Object.Name != d.Object.Name {
@@ -59,7 +61,7 @@ func (e *explainer) explainNamed(report *Report, d *manifest.Document) error {
 			continue
 		}
 		item := e.itemOf(s)
-		item.observe(s)
+		item.observe(s, tree.below[item.Object])
 		report.Items = append(report.Items, item)
 		explained[s.Object] = true
 	}
@@ -77,7 +79,7 @@ func (e *explainer) explainNamed(report *Report, d *manifest.Document) error {
 
 	if d.Object.GroupKind != state.Pod {
 		const noteUnknownOwners = false // the named object has its own verdict, even if a descendant is missed
-		e.addDescendants(report, scan, d.Object, explained, noteUnknownOwners)
+		e.addDescendants(report, tree, d.Object, explained, noteUnknownOwners)
 	}
 	report.addUnread(scan)
 	const noRelease = ""
@@ -137,9 +139,10 @@ func (r *Report) addUnread(scan *audit.Scan, noted ...string) {
 }
 
 // loadTargets loads and returns the namespaces that can contain descendants of an object: its own, and
-// the target namespaces of the releases that may belong to it.
+// the target namespaces of the releases that may belong to it. For a cluster-scoped object, it starts with the
+// selected namespace.
 func (e *explainer) loadTargets(report *Report, ancestor *lineage.Object) ([]string, error) {
-	namespaces := []string{ancestor.Namespace}
+	namespaces := []string{cmp.Or(ancestor.Namespace, e.inventory.Namespace())}
 	for i := 0; i < len(namespaces); i++ { // the list grows in the loop
 		if err := e.loadNamespace(report, namespaces[i]); err != nil {
 			return nil, err
@@ -186,12 +189,14 @@ func (e *explainer) explainDescendants(report *Report, ancestor *lineage.Object)
 
 	explained := map[audit.Object]bool{}
 	const noteUnknownOwners = true // the descendants are the whole report, so a missed one makes it incomplete
-	e.addDescendants(report, scan, ancestor, explained, noteUnknownOwners)
+	e.addDescendants(report, e.ownerTreeOf(scan), ancestor, explained, noteUnknownOwners)
 	report.addProblems(scan, explained, release)
 
 	switch {
 	case len(report.Items) > 0:
 		return nil
+	case ancestor.Namespace == "" && !report.partial:
+		return fmt.Errorf("it owns no workload in namespace %s: %w", namespaces[0], audit.ErrNoPod)
 	case report.partial:
 		return exit.Unavailable(fmt.Errorf("could not determine which workloads belong to %s: %s", ancestor, output.Some(report.Notes, audit.Shown)))
 	}
@@ -202,35 +207,32 @@ func (e *explainer) explainDescendants(report *Report, ancestor *lineage.Object)
 // addDescendants adds the objects whose lineage passes through ancestor to explained, and their items to the report.
 // The objects that are in explained before the call get no further item.
 //
-// An object is controlled if its top-level owner has a Pod template, as with the ReplicaSets and Pods of a Deployment.
+// An object is controlled if the report has the template of one of its owners, as with the ReplicaSets and Pods of a Deployment.
 // A controlled object gets an item only if it has a problem that the items of its owners do not show.
 //
 // An object whose owners could not be determined may be a descendant too. If noteUnknownOwners is set, the report
 // lists such an object as not evaluated.
-func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *lineage.Object, explained map[audit.Object]bool, noteUnknownOwners bool) {
+func (e *explainer) addDescendants(report *Report, tree *ownerTree, ancestor *lineage.Object, explained map[audit.Object]bool, noteUnknownOwners bool) {
 	hadItem := maps.Clone(explained)
+	controlled := tree.belowTemplates(report.Items, ancestor)
 
-	for _, s := range scan.Standings {
-		request, _ := s.Review()
-		chain := e.trace(subjectOf(request))
+	for _, s := range tree.standings {
 		if hadItem[s.Object] {
 			continue
 		}
 
-		// Standings lists templates before Pods, so its first entry shows whether the top-level owner has a template.
-		isTopLevel := s.Workload.Object == s.Object
-		controlled := !isTopLevel && isTemplate(s.Workload.Standings[0])
+		chain := tree.chains[s]
 		switch {
 		case lineagecmd.PassesThrough(chain, ancestor):
 			explained[s.Object] = true
 			item := e.itemOf(s)
-			item.observe(s)
-			item.controlled = controlled
-			if !controlled || report.showsNewProblem(&item) {
+			item.observe(s, tree.below[item.Object])
+			item.controlled = controlled[s]
+			if !item.controlled || report.showsNewProblem(&item) {
 				report.Items = append(report.Items, item)
 			}
-		// A controlled object needs no note, because the note on its top-level owner covers it.
-		case noteUnknownOwners && chain.Outcome == "Unknown" && !controlled:
+		// Standings lists templates before Pods. The note on a template covers its Pods.
+		case noteUnknownOwners && chain.Outcome == "Unknown" && (isTemplate(s) || !isTemplate(s.Workload.Standings[0])):
 			report.noteUnevaluated(fmt.Sprintf("%s %s/%s, which may belong to it: %s", s.Object.Kind, s.Object.Namespace, s.Object.Name, chain.Why))
 		}
 	}

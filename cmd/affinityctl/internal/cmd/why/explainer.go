@@ -139,12 +139,11 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 	}
 
 	// Asked returns ErrNoPod for an object without a Pod template, such as a release. Such an object is explained
-	// through its descendants, unless it is cluster-scoped and so gives no namespace in which to look for them.
+	// through its descendants.
 	_, err = e.inventory.Evaluator.Asked(found)
-	if errors.Is(err, audit.ErrNoPod) && found.Object.Namespace != "" {
-		return e.explainDescendants(report, found.Object)
-	}
-	if err == nil {
+	if errors.Is(err, audit.ErrNoPod) {
+		err = e.explainDescendants(report, found.Object)
+	} else if err == nil {
 		err = e.explainNamed(report, found)
 	}
 	if err != nil {

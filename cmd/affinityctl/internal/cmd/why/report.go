@@ -156,11 +156,14 @@ func itemFromVerdict(object lineagecmd.ObjectName, request *review.Request, v *r
 
 // observe records the present state of an existing Pod, or of the Pods of a workload. s is the scan's result for the
 // item's Pod or Pod template.
-func (i *Item) observe(s *audit.Standing) {
-	// The template of a top-level workload stands for all of its Pods. Anything else stands only for itself.
-	members := []*audit.Standing{s}
-	isWorkloadTemplate := isTemplate(s) && s.Object == s.Workload.Object
-	if isWorkloadTemplate {
+// below holds the results for the objects that it owns.
+func (i *Item) observe(s *audit.Standing, below []*audit.Standing) {
+	// A template stands for all of its Pods, and a Pod only for itself.
+	members := below
+	switch {
+	case !isTemplate(s):
+		members = []*audit.Standing{s}
+	case s.Object == s.Workload.Object:
 		members = s.Workload.Standings
 	}
 

@@ -101,6 +101,7 @@ func reviewAll(ctx context.Context, e *evaluate.Evaluator, r *Result) {
 	batches := len(starts)
 	starts = append(starts, len(r.Items)) // the end of the last batch
 
+	children := annotatedChildren(r.Inventory)
 	workqueue.ParallelizeUntil(ctx, workers, batches, func(n int) {
 		var shared *Review
 		var effect *Effect
@@ -109,6 +110,7 @@ func reviewAll(ctx context.Context, e *evaluate.Evaluator, r *Result) {
 		for _, it := range r.Items[starts[n]:starts[n+1]] {
 			if shared == nil || messageNamesPod(shared) {
 				subject := withLikelyPin(e.Cluster, r.Inventory, it.Subject)
+				subject = withChild(subject, children)
 				shared = reviewSubject(ctx, e, r.Inventory, subject)
 				effect = effectOf(e.Cluster, it.Object.Namespace, shared)
 				isOutside = OutsideChecker(e.Cluster, it.Object.Namespace, shared.Verdict)

@@ -145,6 +145,7 @@ func (a *adviser) newSearch(f *diagnose.Fact, source *admit.Item) *repair.Search
 		Release:            w.Release,
 		Classes:            w.Classes,
 		Limit:              f.Limit,
+		ClassOwner:         source.Review.Verdict.Facts.ClassOwner,
 		Own:                ownPod(source),
 		Injection:          f.Item.Review.Next.Facts.Injection,
 		Injects:            namespaceInjects || source.Injected,

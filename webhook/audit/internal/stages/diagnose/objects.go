@@ -104,7 +104,7 @@ func checkAgainstClass(d *Diagnosis, it *admit.Item) {
 func CheckTemplate(d *Diagnosis, it *admit.Item) {
 	c := d.Cluster
 	owner := it.Templates.Owner
-	if !it.Templates.Controlled { // only the class annotation of a top-level owner counts
+	if !it.Templates.Controlled { // the Pods of a controlled workload show its ignored keys
 		CheckIgnored(d, it, owner.Annotations)
 	}
 	if c.IsExcluded(owner.Namespace) {
