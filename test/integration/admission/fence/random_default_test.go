@@ -27,7 +27,7 @@ func TestClusterDefault_HoldsAgainstRandomPrograms(t *testing.T) {
 	})
 	objects.Must(t, err)
 	objects.Must(t, createPolicyAndNodes(t.Context()))
-	reserveNode(t, "dc1-listed", "dc1-restricted-listed", "tolerant-listed", "tolerant-restricted-listed")
+	reserveNode(t, "preview-*", "dc1-listed", "dc1-restricted-listed", "tolerant-listed", "tolerant-restricted-listed")
 
 	// The selector of this class avoids the reserved node. A Pod that only prefers the class could reach
 	// that node with the class's toleration.
@@ -55,6 +55,8 @@ func TestClusterDefault_HoldsAgainstRandomPrograms(t *testing.T) {
 			}
 		})
 	}
+
+	t.Run("edited selectors", runProgramsWithEdits)
 }
 
 // markDefault makes a class the default of the cluster. The newest of several such classes applies.

@@ -112,6 +112,19 @@ func drawRecord(rng *rand.Rand) string {
 	return string(text)
 }
 
+// tolerantPod returns a Pod inside every fence, which only the reservation may keep off the reserved node. Few of
+// the other Pods get that far in a restricted namespace.
+func (p *program) tolerantPod() object {
+	pod := p.pod()
+	pod["metadata"] = object{"name": pod["metadata"].(object)["name"]}
+	pod["spec"] = object{
+		"containers":   []any{object{"name": "c", "image": "i"}},
+		"nodeSelector": object{zone: "dc1"},
+		"tolerations":  []any{drawToleration(p.rng)},
+	}
+	return pod
+}
+
 // pinnedPod returns a Pod that names its node by spec.nodeName, by terms, or by both.
 func (p *program) pinnedPod() object {
 	rng, pod := p.rng, p.pod()

@@ -53,8 +53,12 @@ func (p *program) step() (string, error) {
 		return p.create(p.pinnedPod())
 	case n < 38:
 		return p.addToleration()
-	case n < 55:
+	case n < 47:
 		return p.patch()
+	case n < 52:
+		return p.create(p.tolerantPod())
+	case n < 55:
+		return p.createOwnerChain()
 	case n < 60:
 		return p.create(p.workload())
 	case n < 63:
@@ -95,6 +99,37 @@ func (p *program) create(content object) (string, error) {
 		p.uids[made.GetKind()+"/"+made.GetName()] = string(made.GetUID())
 	}
 	return fmt.Sprintf("create %s, dry run %v", text, len(options) > 0), err
+}
+
+// chainedPod is the name of the Pod that createOwnerChain creates.
+const chainedPod = "chained"
+
+// createOwnerChain creates a Pod whose workload names a class, and is owned by another workload.
+func (p *program) createOwnerChain() (string, error) {
+	top, middle, pod := p.workload(), p.workload(), p.pod()
+	class := object{"affinity.cozystack.io/class": pick(p.rng, "dc1", "dc2", "dc2", "dc3", gpu, farGPU)}
+	top["metadata"] = objectOf("name", "top", "annotations", pick(p.rng, nil, nil, drawAnnotations(p.rng)))
+	middle["metadata"] = object{"name": "middle", "annotations": class}
+	pod["metadata"] = object{"name": chainedPod}
+	if p.rng.IntN(2) == 0 { // only the class decides where this Pod runs
+		pod["spec"] = object{"containers": []any{object{"name": "c", "image": "i"}}}
+	}
+
+	var history string
+	var owners []any
+	for _, content := range []object{top, middle, pod} {
+		kind, meta := content["kind"].(string), content["metadata"].(object)
+		name := meta["name"].(string)
+		meta["ownerReferences"] = owners
+
+		what, err := p.create(content)
+		history += what + "; "
+		if err != nil {
+			return history, err
+		}
+		owners = []any{object{"apiVersion": content["apiVersion"], "kind": kind, "name": name, "uid": p.uids[kind+"/"+name], "controller": true}}
+	}
+	return history, nil
 }
 
 func (p *program) named(kind string) *unstructured.Unstructured {

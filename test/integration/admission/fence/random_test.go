@@ -49,6 +49,7 @@ type podMonitor struct {
 	preferring, excluding int
 	// optingOut and sharingTaint count the versions for which optsOut and reachesOpenPool are true.
 	optingOut, sharingTaint int
+	chained                 int   // number of versions of the Pods that createOwnerChain creates
 	watchErr                error // set if the watch may have missed a Pod
 }
 
@@ -64,6 +65,9 @@ func (g *podMonitor) observe(pod *corev1.Pod) {
 	}
 	if hasInjectedExclusion(pod) {
 		g.excluding++
+	}
+	if pod.Name == chainedPod {
+		g.chained++
 	}
 	if optsOut(pod) {
 		g.optingOut++
@@ -166,7 +170,7 @@ type target struct {
 // injection.
 func randomTargets(t *testing.T) []target {
 	t.Helper()
-	reserveNode(t, "randomlisted", "tenant-random6", "tenant-randomparent")
+	reserveNode(t, "random-*", "tenant-random6", "tenant-randomparent")
 	tenant := func(name string, allowed ...string) *tenantEnv { return newTenant(t, name, allowed) }
 	annotated := func(name, allowed, defaultClass string) *tenantEnv {
 		annotations := map[string]string{policy.AllowedClassesAnnotation: allowed}
@@ -195,7 +199,7 @@ func randomTargets(t *testing.T) []target {
 		{injected(annotated("random4", "dc1,dc2", "")), true, false},
 		{injected(annotated("random5", "dc1,dc2", "dc1")), true, false},
 		{injected(annotated("randomentitled", "dc1,dc2,gpu", "dc1")), true, true},
-		{injected(annotated("randomlisted", "dc1,dc2", "")), true, true},
+		{injected(annotated("random-listed", "dc1,dc2", "")), true, true},
 		{injected(tenant("randomparent").newChild()), false, false},
 		{injected(tenant("randomfree")), false, false},
 	}
