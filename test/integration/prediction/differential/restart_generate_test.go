@@ -48,6 +48,8 @@ const (
 	relabelNodes
 	taintNoSchedule
 	taintNoExecute
+	editSelectorKeepingNodes
+	editSelectorLosingNodes
 	scenarioKinds // their number
 )
 
@@ -94,13 +96,13 @@ func (g generator) scenario(t *testing.T, name string, kind scenarioKind) *scena
 	if kind == adoptWithReservedNodes {
 		b.removeQuota()
 	}
-	b.addChange(kind, ungoverned, governed)
+	b.addChange(kind, a, ungoverned, governed)
 	b.changeText = toYAML(t, b.change)
 	return b.scenario
 }
 
 // addChange adds the Namespace as it is before the change, and the change.
-func (b *scenarioBuilder) addChange(kind scenarioKind, ungoverned, governed *corev1.Namespace) {
+func (b *scenarioBuilder) addChange(kind scenarioKind, a *v1alpha1.AffinityClass, ungoverned, governed *corev1.Namespace) {
 	moved := governed.DeepCopy()
 	moved.Annotations[policy.DefaultClassAnnotation] = b.name + "-b"
 	changeNamespace := func(before, after *corev1.Namespace) {
@@ -119,6 +121,9 @@ func (b *scenarioBuilder) addChange(kind scenarioKind, ungoverned, governed *cor
 	case relabelNodes, taintNoSchedule, taintNoExecute:
 		b.add(governed)
 		b.changeNodes(map[scenarioKind]corev1.TaintEffect{taintNoSchedule: corev1.TaintEffectNoSchedule, taintNoExecute: corev1.TaintEffectNoExecute}[kind])
+	case editSelectorKeepingNodes, editSelectorLosingNodes:
+		b.add(governed)
+		b.editSelector(kind, a)
 	default:
 		changeNamespace(ungoverned, governed)
 	}
