@@ -148,8 +148,8 @@ const (
 	// Fails on: `stuck`.
 	JobBlocked review.Reason = "JobBlocked"
 
-	// ClassIgnored means that a class annotation is in an ungoverned namespace or on an intermediate owner
-	// such as a ReplicaSet, or a key is unknown or misplaced. See docs/reference/messages.md#mistakes.
+	// ClassIgnored means that a class annotation is in an ungoverned namespace or is overridden by a higher owner
+	// or the Pod template, or a key is unknown or misplaced. See docs/reference/messages.md#mistakes.
 	//
 	// Fails on: `ineffective`.
 	ClassIgnored review.Reason = "ClassIgnored"

@@ -113,8 +113,10 @@ func TestProblems_SameInAuditWhyAndReleases(t *testing.T) {
 			clitest.Object("batch/v1", "Job", "initdb", clitest.OwnedBy("postgresql.cnpg.io/v1", "Cluster", "pg"), "spec: {template: {spec: {}}}")), "cluster/pg", []string{"JobBlocked initdb"}, 1},
 		{"an annotation in a namespace that is not governed", clitest.TwoZones("", "", clitest.StatefulSet(namesDC1, inDC1, inDC1, "n1")), "statefulset/db", []string{"ClassIgnored db-0 db"}, 1},
 		{"a label instead of the annotation", deny(clitest.StatefulSet("labels: {affinity.cozystack.io/class: dc1}", "", "", "n2")), "statefulset/db", []string{"ClassIgnored db-0 db"}, 1},
-		{"an annotation on an owner in between", deny(clitest.Object("postgresql.cnpg.io/v1", "Cluster", "pg", "", "spec: {}"),
-			clitest.StatefulSet(namesDC1+", "+clitest.OwnedBy("postgresql.cnpg.io/v1", "Cluster", "pg"), "", "", "n2")), "pod/db-0", []string{"ClassIgnored db-0"}, 1},
+		{"a violated class on an owner in between", deny(clitest.Object("postgresql.cnpg.io/v1", "Cluster", "pg", "", "spec: {}"),
+			clitest.StatefulSet(namesDC1+", "+clitest.OwnedBy("postgresql.cnpg.io/v1", "Cluster", "pg"), "", "", "n2")), "pod/db-0", nil, 1},
+		{"an annotation that a higher owner overrides", deny(clitest.Object("postgresql.cnpg.io/v1", "Cluster", "pg", "annotations: {affinity.cozystack.io/class: dc2}", "spec: {affinity: {"+inDC2+"}}"),
+			clitest.StatefulSet(namesDC1+", "+ofOperator, inDC2, inDC2, "n2")), "cluster/pg", []string{"ClassIgnored db-0 pg"}, 1},
 		{"a Pod on a reserved node", deny(reserved, unlinked), "pod/db-0", []string{"ForeignPod db-0"}, 0},
 		{"a Pod that is allowed there", clitest.TwoZones(clitest.Denying, "affinity.cozystack.io/allowed-classes: gpu", reserved, clitest.StatefulSet("", inDC2, inDC2, "n2")), "pod/db-0", nil, 0},
 	} {
