@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -124,6 +125,57 @@ func (r *response) contradictions() (found []string) {
 		check(!isCounted && !isNamed, "the headline is not the conclusion")
 	}
 	return found
+}
+
+// refusals lists the reasons for which a command may print no report.
+var refusals = map[string]struct {
+	command string
+	code    int
+	message string // a part of the error
+	percent int    // the limit, relative to the number of snapshots
+}{
+	"the snapshot lacks the Namespace":      {"status", exit.CodeUsage, "not found in the files", 5},
+	"the snapshot has no Namespaces":        {"audit", exit.CodeUsage, "namespaces: not in the files", 5},
+	"the snapshot has no classes":           {"audit", exit.CodeUsage, "affinityclasses: not in the files", 20},
+	"the change misspells a kind":           {"impact", exit.CodeUsage, "unknown kind", 1},
+	"the snapshot lacks the owner of a Pod": {"why", exit.CodeNegative, "the snapshot contains no ", 5},
+	"the snapshot lacks Nodes":              {"preview", exit.CodeUsage, "the snapshot has no Nodes", 5},
+	"the change has nothing to explain":     {"why", exit.CodeUsage, "the files contain no Pods or workloads", 25},
+	"the change has nothing to preview":     {"preview", exit.CodeUsage, "the files contain no Pod, workload or Machine", 25},
+	"the change is a single Pod":            {"impact", exit.CodeUsage, "cannot affect other objects", 10},
+	"the change has unknown Pod specs":      {"preview", exit.CodeUsage, "are unknown; preview a Pod", 2},
+	"the namespace is excluded":             {"adopt", exit.CodeUsage, "is never governed", 10},
+}
+
+// findRefusal returns the key in refusals for a command that printed no report, or "".
+func findRefusal(r *response, stderr string) string {
+	for reason, refusal := range refusals {
+		if r.code == refusal.code && r.name() == refusal.command && strings.Contains(stderr, refusal.message) {
+			return reason
+		}
+	}
+	return ""
+}
+
+func TestAgreementRules_Refusals(t *testing.T) {
+	const noWorkloads = "nothing to evaluate: the files contain no Pods or workloads"
+	for _, test := range []struct {
+		command string
+		code    int
+		stderr  string
+		want    bool
+	}{
+		{"why", exit.CodeUsage, noWorkloads, true},
+		{"why", 0, noWorkloads, false},
+		{"why", exit.CodeUsage, "unknown flag", false},
+		{"impact", exit.CodeUsage, noWorkloads, false},
+		{"status", 0, "", false},
+	} {
+		reason := findRefusal(&response{command: test.command, code: test.code}, test.stderr)
+		if isExpected := reason != ""; isExpected != test.want {
+			t.Errorf("%+v: got the reason %q", test, reason)
+		}
+	}
 }
 
 func TestAgreementRules_CanFail(t *testing.T) {

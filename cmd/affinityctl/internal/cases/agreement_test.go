@@ -48,7 +48,7 @@ func TestViews_Agree(t *testing.T) {
 		snapshots[fmt.Sprint("generated-", n)] = &snapshot{file: clitest.WriteFile(t, generateSnapshot(rng))}
 	}
 
-	seen := &tally{counts: map[string]int{}}
+	seen := &tally{counts: map[string]int{}, refused: map[string]int{}}
 	ran := 0
 	t.Run("snapshot", func(t *testing.T) {
 		for _, name := range slices.Sorted(maps.Keys(snapshots)) {
@@ -60,9 +60,14 @@ func TestViews_Agree(t *testing.T) {
 		}
 	})
 
-	t.Logf("%d snapshots; conclusions by view: %v", ran, seen.counts)
+	t.Logf("%d snapshots; conclusions by view: %v; refusals: %v", ran, seen.counts, seen.refused)
 	if ran < len(snapshots) { // -run has selected some
 		return
+	}
+	for reason, count := range seen.refused {
+		if most := refusals[reason].percent * ran / 100; count > most {
+			t.Errorf("%d commands printed no report because %s, but the limit is %d", count, reason, most)
+		}
 	}
 	for _, view := range []string{"status", "audit", "why", "workloads", "adopt", "impact", "preview", "ui"} {
 		for _, result := range []string{"denied", "finds no node", "is not known to fail"} {
@@ -75,8 +80,9 @@ func TestViews_Agree(t *testing.T) {
 
 // tally counts the compared conclusions, so that a view cannot pass by saying nothing.
 type tally struct {
-	mu     sync.Mutex
-	counts map[string]int
+	mu      sync.Mutex
+	counts  map[string]int
+	refused map[string]int // by the keys of refusals
 }
 
 func (s *tally) add(view string, conclusions []conclusion.Workload) {
@@ -120,7 +126,8 @@ func storedSnapshots(t *testing.T) map[string]*snapshot {
 		if all[name] == nil {
 			all[name] = &snapshot{file: file}
 		}
-		if change := valueOf("-f"); change != "" && !slices.Contains(c.Args, "--delete") {
+		needsFlag := slices.Contains(c.Args, "--delete") || slices.Contains(c.Args, "--exclude")
+		if change := valueOf("-f"); change != "" && !needsFlag {
 			all[name].changes = append(all[name].changes, change)
 		}
 	}
@@ -265,13 +272,14 @@ func (c *comparison) compareChange(file string) {
 	c.report(disagreements(byResult, explained, c.invoke("impact", args...)))
 }
 
-// invoke runs a command, and checks its headline. A command that fails with an error has no conclusions.
+// invoke runs a command, and checks its headline. A command that refuses its input has no conclusions.
 func (c *comparison) invoke(name string, args ...string) *response {
 	args = append([]string{name}, args...)
 	r := &response{command: strings.Join(args, " ")}
-	code, out, _ := clitest.Invoke(c.t, "", append(args, "-o", "json")...)
+	code, out, errs := clitest.Invoke(c.t, "", append(args, "-o", "json")...)
 	if out == "" {
 		r.code = code
+		c.checkRefusal(r, errs)
 		return r
 	}
 
@@ -297,6 +305,19 @@ func (c *comparison) invoke(name string, args ...string) *response {
 	c.report(r.contradictions())
 	c.seen.add(name, r.conclusions)
 	return r
+}
+
+// checkRefusal counts a command that printed no report, and fails the test unless its error is an expected one.
+func (c *comparison) checkRefusal(r *response, stderr string) {
+	reason := findRefusal(r, stderr)
+	if reason == "" {
+		c.t.Errorf("%s: exit status %d without a report: %s", r.command, r.code, stderr)
+		return
+	}
+
+	c.seen.mu.Lock()
+	defer c.seen.mu.Unlock()
+	c.seen.refused[reason]++
 }
 
 func (c *comparison) report(faults []string) {
