@@ -1,6 +1,7 @@
 package fence_test
 
 import (
+	"context"
 	"slices"
 	"testing"
 
@@ -59,11 +60,15 @@ func TestClusterDefault_HoldsAgainstRandomPrograms(t *testing.T) {
 	t.Run("edited selectors", runProgramsWithEdits)
 }
 
-// markDefault makes a class the default of the cluster. The newest of several such classes applies.
+// markDefault makes a class the default of the cluster. It removes the mark afterwards, because of two
+// classes that were created in the same second, the first by name applies.
 func markDefault(t *testing.T, name string) {
 	t.Helper()
 	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: name}}
 	objects.Must(t, env.Client.Patch(t.Context(), class, mergePatch(`{"metadata":{"annotations":{"`+policy.IsDefaultClassAnnotation+`":"true"}}}`)))
+	t.Cleanup(func() {
+		objects.Must(t, env.Client.Patch(context.Background(), class, mergePatch(`{"metadata":{"annotations":null}}`)))
+	})
 }
 
 // defaultTargets returns namespaces that get the cluster's default. Their names start with prefix.
