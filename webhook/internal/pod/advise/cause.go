@@ -243,12 +243,16 @@ func (a *adviser) explainClasses() (string, []fix.Fix) {
 // the class by hand.
 func (a *adviser) explainMissedInjection(class *affinityclass.Class, edits []fix.Fix) (string, []fix.Fix) {
 	templateGetsClass := a.isDaemonSet() && a.getsClassesByInjection()
+	keepsInjection := templateGetsClass || a.Kind == gather.GateRemoval
+	wasInjected := a.Record != nil && slices.Contains(a.Record.Classes, class.Name())
 	switch {
 	case templateGetsClass && a.keepsOtherClass(class):
 		restart := a.recreate()
 		restart.Text = "remove conflicting ones from its manifest, and " + restart.Text
 		return fmt.Sprintf("it keeps the constraints of an earlier class, because %s was not injected", a.className(class.Name())), []fix.Fix{restart}
-	case templateGetsClass, a.Kind == gather.GateRemoval:
+	case keepsInjection && wasInjected:
+		return fmt.Sprintf("it has the selector that %s had before it was edited", a.className(class.Name())), []fix.Fix{a.recreate()}
+	case keepsInjection:
 		return fmt.Sprintf("it was created before %s applied to it", a.className(class.Name())), []fix.Fix{a.recreate()}
 	case a.isDaemonSet(): // it gets only a class that it names
 		return a.describeMissing(), append([]fix.Fix{a.nameClassOfDaemonSet(class.Name())}, edits...)
