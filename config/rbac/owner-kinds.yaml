@@ -111,6 +111,7 @@ rules:
       - cronworkflows
       - experiments
       - rollouts
+      - workflowartifactgctasks
       - workflows
     verbs:
       - get
@@ -153,6 +154,18 @@ rules:
     resources:
       - dataimportcrons
       - datavolumes
+    verbs:
+      - get
+  - apiGroups:
+      - "ceph.rook.io"
+    resources:
+      - cephclusters
+      - cephfilesystemmirrors
+      - cephfilesystems
+      - cephnfses
+      - cephnvmeofgateways
+      - cephobjectstores
+      - cephrbdmirrors
     verbs:
       - get
   - apiGroups:
@@ -241,6 +254,13 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "flink.apache.org"
+    resources:
+      - flinkbluegreendeployments
+      - flinkdeployments
+    verbs:
+      - get
+  - apiGroups:
       - "flow.volcano.sh"
     resources:
       - jobflows
@@ -255,6 +275,7 @@ rules:
   - apiGroups:
       - "gateway.networking.k8s.io"
     resources:
+      - gatewayclasses
       - gateways
     verbs:
       - get
@@ -320,6 +341,18 @@ rules:
       - "kibana.k8s.elastic.co"
     resources:
       - kibanas
+    verbs:
+      - get
+  - apiGroups:
+      - "kubeflow.org"
+    resources:
+      - jaxjobs
+      - mpijobs
+      - notebooks
+      - paddlejobs
+      - pytorchjobs
+      - tfjobs
+      - xgboostjobs
     verbs:
       - get
   - apiGroups:
@@ -389,6 +422,14 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "opentelemetry.io"
+    resources:
+      - opampbridges
+      - opentelemetrycollectors
+      - targetallocators
+    verbs:
+      - get
+  - apiGroups:
       - "operator.victoriametrics.com"
     resources:
       - vlagents
@@ -412,6 +453,14 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "postgres-operator.crunchydata.com"
+    resources:
+      - pgadmins
+      - pgupgrades
+      - postgresclusters
+    verbs:
+      - get
+  - apiGroups:
       - "postgresql.cnpg.io"
     resources:
       - clusters
@@ -422,6 +471,14 @@ rules:
       - "psmdb.percona.com"
     resources:
       - perconaservermongodbs
+    verbs:
+      - get
+  - apiGroups:
+      - "pxc.percona.com"
+    resources:
+      - perconaxtradbclusterbackups
+      - perconaxtradbclusterrestores
+      - perconaxtradbclusters
     verbs:
       - get
   - apiGroups:
@@ -471,6 +528,14 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "serving.kserve.io"
+    resources:
+      - inferencegraphs
+      - inferenceservices
+      - llminferenceservices
+    verbs:
+      - get
+  - apiGroups:
       - "sources.knative.dev"
     resources:
       - apiserversources
@@ -491,6 +556,12 @@ rules:
       - customruns
       - pipelineruns
       - taskruns
+    verbs:
+      - get
+  - apiGroups:
+      - "trainer.kubeflow.org"
+    resources:
+      - trainjobs
     verbs:
       - get
   - apiGroups:

@@ -581,7 +581,7 @@ webhooks:
       - name: may-need-a-class
         expression: >-
           request.resource.resource == 'daemonsets'
-          ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue()
+          ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue() || has(object.metadata.ownerReferences)
           || (request.operation == 'UPDATE' && oldObject.spec.template.?metadata.?annotations[?'affinity.cozystack.io/injected'].hasValue())
           || ['affinity.cozystack.io/class', 'affinity.cozystack.io/injected'].exists(k, object.spec.template.?metadata.?annotations[?k].hasValue()))
           : (request.operation == 'CREATE'
@@ -740,7 +740,7 @@ webhooks:
       - name: may-need-a-class
         expression: >-
           request.resource.resource == 'daemonsets'
-          ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue()
+          ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue() || has(object.metadata.ownerReferences)
           || (request.operation == 'UPDATE' && oldObject.spec.template.?metadata.?annotations[?'affinity.cozystack.io/injected'].hasValue())
           || ['affinity.cozystack.io/class', 'affinity.cozystack.io/injected'].exists(k, object.spec.template.?metadata.?annotations[?k].hasValue()))
           : (request.operation == 'CREATE'
@@ -852,7 +852,7 @@ webhooks:
       - name: may-need-a-class
         expression: >-
           request.resource.resource == 'daemonsets'
-          ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue()
+          ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue() || has(object.metadata.ownerReferences)
           || (request.operation == 'UPDATE' && oldObject.spec.template.?metadata.?annotations[?'affinity.cozystack.io/injected'].hasValue())
           || ['affinity.cozystack.io/class', 'affinity.cozystack.io/injected'].exists(k, object.spec.template.?metadata.?annotations[?k].hasValue()))
           : (request.operation == 'CREATE'

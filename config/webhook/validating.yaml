@@ -1051,6 +1051,7 @@ webhooks:
         - batch.volcano.sh
         - beat.k8s.elastic.co
         - cdi.kubevirt.io
+        - ceph.rook.io
         - cert-manager.io
         - clickhouse-keeper.altinity.com
         - clickhouse.altinity.com
@@ -1064,6 +1065,7 @@ webhooks:
         - etcd-operator.cozystack.io
         - etcd.aenix.io
         - export.kubevirt.io
+        - flink.apache.org
         - flow.volcano.sh
         - gateway.cozystack.io
         - gateway.networking.k8s.io
@@ -1077,6 +1079,7 @@ webhooks:
         - kamaji.clastix.io
         - keda.sh
         - kibana.k8s.elastic.co
+        - kubeflow.org
         - kubevirt.io
         - leaderworkerset.x-k8s.io
         - logstash.k8s.elastic.co
@@ -1086,19 +1089,24 @@ webhooks:
         - nats.io
         - opensearch.opster.io
         - opensearch.org
+        - opentelemetry.io
         - operator.victoriametrics.com
         - pool.kubevirt.io
+        - postgres-operator.crunchydata.com
         - postgresql.cnpg.io
         - psmdb.percona.com
+        - pxc.percona.com
         - rabbitmq.com
         - ray.io
         - redis.redis.opstreelabs.in
         - scheduling.k8s.io
         - seaweed.seaweedfs.com
         - serving.knative.dev
+        - serving.kserve.io
         - sources.knative.dev
         - sparkoperator.k8s.io
         - tekton.dev
+        - trainer.kubeflow.org
         - triggers.tekton.dev
         - velero.io
         apiVersions:
