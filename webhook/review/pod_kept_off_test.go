@@ -38,14 +38,15 @@ func TestKeptOff_WarnsIfOnlyReservedNodesSuitThePod(t *testing.T) {
 		change func(*defaultCase)
 		warns  bool
 	}{
-		"other nodes suit it": {},
-		"no node suits it":    {spec: "nodeSelector: {disk: none}"},
-		"device":              {spec: requestsGPU, warns: true},
-		"host name":           {spec: "nodeSelector: {kubernetes.io/hostname: gpu}", warns: true},
-		"volume":              {spec: claim, change: volumeIn("gpu"), warns: true},
-		"volume elsewhere":    {spec: claim, change: volumeIn("general")},
-		"named class":         {spec: requestsGPU, change: names(`{"nodeSelector":{"zone":"a"}}`), warns: true},
-		"class that scales":   {spec: requestsGPU, change: names(`{"nodeSelector":{"zone":"a"},"scalesFromZero":true}`)},
+		"other nodes suit it":      {},
+		"no node suits it":         {spec: "nodeSelector: {disk: none}"},
+		"device":                   {spec: requestsGPU, warns: true},
+		"host name":                {spec: "nodeSelector: {kubernetes.io/hostname: gpu}", warns: true},
+		"volume":                   {spec: claim, change: volumeIn("gpu"), warns: true},
+		"volume elsewhere":         {spec: claim, change: volumeIn("general")},
+		"named class":              {spec: requestsGPU, change: names(`{"nodeSelector":{"zone":"a"}}`), warns: true},
+		"class that scales":        {spec: requestsGPU, change: names(`{"nodeSelector":{"zone":"a"},"scalesFromZero":true}`)},
+		"its class does not exist": {change: func(c *defaultCase) { c.deployment.Annotations = classAnnotation("typo") }},
 		"the reserved pool is scaled to zero": {
 			spec: requestsGPU, warns: true,
 			change: func(c *defaultCase) { c.options.Nodes = func() []*corev1.Node { return poolNodes()[:2] } },

@@ -130,8 +130,10 @@ func reinject(d *gather.Description, earlier *affinityclass.Injection) Plan {
 // leavesAlone reports whether the Pod gets no injection, and keeps an earlier one.
 func leavesAlone(d *gather.Description) bool {
 	switch {
-	case d.Policy == nil, d.Unusable != nil, d.Classes.Awaited:
-		return true // the policy was not read, a class is missing or invalid, or its release has no class yet
+	case d.Policy == nil, d.Classes.Awaited:
+		return true // the policy was not read, or its release has no class yet
+	case d.Unusable != nil && !mayNeedOnlyExclusions(d):
+		return true // a class is missing or invalid
 	case !d.Injects && (d.PinnedNode == "" || d.Kind == gather.TemplateWrite):
 		return true // without injection, only a pinned Pod gets constraints
 	case d.IsDaemonSetTemplate() && !injectsDaemonSet(d), d.IsPerNodeTemplate():
@@ -142,6 +144,14 @@ func leavesAlone(d *gather.Description) bool {
 		return false // no exemption applies
 	}
 	return decide.FindExemption(d) != nil
+}
+
+// mayNeedOnlyExclusions reports whether the mode admits a Pod without its class, while a reservation may deny it for a
+// toleration.
+func mayNeedOnlyExclusions(d *gather.Description) bool {
+	onlyReservationsDeny := !lookup.Enforces(d.Mode) && d.EnforcesReservations() && len(d.Reserved) > 0
+	canBeExcluded := d.PinnedNode == "" && d.Kind != gather.TemplateWrite && !d.IsDaemonSetTemplate()
+	return onlyReservationsDeny && canBeExcluded && decide.HasCustomToleration(d.Pod.Spec.Tolerations)
 }
 
 // releaseMayReplaceDefault reports whether a Pod with an unresolved owner has only a default class, and may
