@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 )
@@ -18,7 +20,7 @@ func (r *Reviewer) editWarnings(old *AffinityClass, after *affinityclass.Class) 
 	if err != nil {
 		return nil
 	}
-	return slices.Concat(r.warnIfSelectorChanges(before, after), r.warnIfReservationShrinks(before, after))
+	return slices.Concat(r.warnIfSelectorChanges(before, after), r.warnIfReservationShrinks(before, after), warnIfReservationGrows(before, after))
 }
 
 func (r *Reviewer) warnIfSelectorChanges(before, after *affinityclass.Class) []string {
@@ -67,4 +69,21 @@ func (r *Reviewer) warnIfReservationShrinks(before, after *affinityclass.Class) 
 
 	slices.Sort(released)
 	return []string{message.Clip(fmt.Sprintf("AffinityClass %s: it no longer reserves these nodes: %s", after.Name(), joinNames(released)))}
+}
+
+// warnIfReservationGrows warns that the exclusions of existing Pods cover only the old selector. It compares the
+// selectors and not the nodes, because the new nodes may not exist yet.
+func warnIfReservationGrows(before, after *affinityclass.Class) []string {
+	if len(before.ExclusiveTaints()) == 0 || len(after.ExclusiveTaints()) == 0 {
+		return nil
+	}
+
+	edited := &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: after.Scheduling().NodeAffinity.Required}
+	constraints := affinityclass.ConstraintsOf(&corev1.PodSpec{Affinity: &corev1.Affinity{NodeAffinity: edited}})
+	if len(before.Check(constraints)) == 0 {
+		return nil
+	}
+	return []string{message.Clip(fmt.Sprintf(
+		"AffinityClass %s: existing Pods are not kept off the nodes that join; before you add nodes, recreate the Pending Pods of other namespaces that tolerate its taint",
+		after.Name()))}
 }
