@@ -90,7 +90,9 @@ func (w *scenario) compareWorkloadWebhook(t *testing.T, s *server, all []*evalua
 		tally.compare(j, routeWorkloadWebhook, got)
 		wrong := got.Verdict == string(review.Denied) || got.Verdict == string(review.Warned)
 		unfounded := func(text string) bool {
-			return !wrong && !isKeptOffWarning(text) && !strings.Contains(text, " has weights") && !strings.Contains(text, "start the group with a Pod")
+			notices := []string{" has weights", "start the group with a Pod", "classes do not combine"}
+			isNotice := slices.ContainsFunc(notices, func(notice string) bool { return strings.Contains(text, notice) })
+			return !wrong && !isNotice && !isKeptOffWarning(text)
 		}
 		if !response.Allowed || wrong && len(response.Warnings) == 0 || slices.ContainsFunc(response.Warnings, unfounded) {
 			t.Errorf("%v: %s, allowed %t, with warnings %q", j.key, got.short(), response.Allowed, response.Warnings)

@@ -40,19 +40,19 @@ func NewAccess(s *state.State) *Access {
 type strictness int
 
 const (
-	admitted strictness = iota
-	reported
-	denied
+	podAdmitted strictness = iota
+	podReported
+	podDenied
 )
 
 func strictnessOf(mode policy.Mode) strictness {
 	switch mode {
 	case "":
-		return admitted
+		return podAdmitted
 	case policy.Deny:
-		return denied
+		return podDenied
 	}
-	return reported
+	return podReported
 }
 
 // nodeRules are the rules that keep one namespace off nodes.
@@ -104,7 +104,7 @@ func (a *Access) barriers(rules nodeRules) map[string]barrier {
 	}
 	for _, class := range rules.allowed {
 		for _, node := range a.nodesOf(class) {
-			found[node] = barrier{strictness: admitted}
+			found[node] = barrier{strictness: podAdmitted}
 		}
 	}
 

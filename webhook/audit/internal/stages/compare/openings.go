@@ -22,7 +22,7 @@ func FindOpenings(before, after *Access, namespaces []string) (found []Opening) 
 	for _, namespace := range namespaces {
 		was, is := before.rulesOf(namespace), after.rulesOf(namespace)
 		if after.namespaces[namespace] == nil {
-			is.onReserved = denied // a future namespace may be in deny mode, where every installation enforces a reservation
+			is.onReserved = podDenied // a future namespace may be in deny mode, where every installation enforces a reservation
 		}
 		if before.namespaces[namespace] == nil {
 			was.onReserved = max(was.onReserved, is.onReserved)
@@ -63,7 +63,7 @@ func compareRules(before, after *Access, was, is nodeRules) (found []Opening) {
 
 	// A pool that is scaled to zero has no node to compare, but its next node would be open.
 	for _, class := range was.reserved {
-		isLifted := was.onReserved != admitted && !slices.Contains(is.reserved, class)
+		isLifted := was.onReserved != podAdmitted && !slices.Contains(is.reserved, class)
 		mayReach := is.outsideAllowed < was.onReserved || slices.Contains(is.allowed, class)
 		if isLifted && mayReach && len(before.nodesOf(class)) == 0 {
 			opened[class] = nil
