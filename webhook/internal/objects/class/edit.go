@@ -45,7 +45,7 @@ func (r *Reviewer) warnIfSelectorChanges(before, after *affinityclass.Class) []s
 		effect = fmt.Sprintf("nodes that join: %d, that leave: %d; %s", joining, leaving, effect)
 	}
 	return []string{message.Clip(fmt.Sprintf(
-		"AffinityClass %s: %s; check the workloads with affinityctl impact before an edit, or affinityctl audit -A after it",
+		"AffinityClass %s: %s; check the workloads with affinityctl impact -f FILE before an edit, or affinityctl audit -A after it",
 		after.Name(), effect))}
 }
 
