@@ -180,18 +180,18 @@ func TestDefaultClass_InDenyModeWithFailStatic(t *testing.T) {
 // checkOwnerMetadata checks the keys that the server must keep when it caches an owner.
 func (c cluster) checkOwnerMetadata(t *testing.T) {
 	const (
-		optOut = `{apiVersion: apps/v1, kind: Deployment, metadata: {namespace: owners, name: free, annotations: {affinity.cozystack.io/class: ""}},
+		optOut = `{apiVersion: apps/v1, kind: Deployment, metadata: {namespace: cached, name: free, annotations: {affinity.cozystack.io/class: ""}},
 spec: {selector: {matchLabels: {app: free}}, template: {metadata: {labels: {app: free}}, spec: {containers: [{name: c, image: i}]}}}}`
-		queued = `{apiVersion: batch/v1, kind: Job, metadata: {namespace: owners, name: queued, labels: {kueue.x-k8s.io/queue-name: batch}},
+		queued = `{apiVersion: batch/v1, kind: Job, metadata: {namespace: cached, name: queued, labels: {kueue.x-k8s.io/queue-name: batch}},
 spec: {template: {metadata: {labels: {app: queued}}, spec: {restartPolicy: Never, containers: [{name: c, image: i}]}}}}`
-		placement = "kubectl get pods -n owners -o jsonpath={.items[0].kind}<{.items[0].spec.nodeSelector}><{.items[0].spec.affinity}> -l app="
+		placement = "kubectl get pods -n cached -o jsonpath={.items[0].kind}<{.items[0].spec.nodeSelector}><{.items[0].spec.affinity}> -l app="
 	)
-	c.createNamespace(t, "owners", "")
+	c.createNamespace(t, "cached", "")
 
 	c.expect(t, 0, "^deployment.apps/free created$", optOut, create)
 	c.await(t, 0, "^Pod<><>$", "", placement+"free")
 
 	c.expect(t, 0, "^<>$", queued, create+" -o jsonpath=<{.spec.template.spec.nodeSelector}>")
 	c.await(t, 0, "^Pod<><.*preferredDuringScheduling.*general", "", placement+"queued")
-	c.expect(t, 0, "deleted", "", "kubectl delete -n owners deployment/free job/queued")
+	c.expect(t, 0, "deleted", "", "kubectl delete -n cached deployment/free job/queued")
 }
