@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
@@ -51,7 +52,8 @@ func outsideDeployment() *diagnose.Diagnosis {
 	templates := &inventory.Templates{Object: w.Object}
 	templates.Needs, templates.Status.RollsOut = &corev1.PodSpec{}, true
 	allowed := &review.Verdict{Kind: review.Allowed, Reason: review.ContractKept}
-	template := admit.NewItem(inventory.TemplateSubject(templates, &review.Request{Template: &review.Template{Path: "spec.template"}}), allowed)
+	owner := &lineage.Object{GroupKind: inventory.Deployment, Namespace: "shop", Name: "web"}
+	template := admit.NewItem(inventory.TemplateSubject(templates, &review.Request{Template: &review.Template{Owner: owner, Path: "spec.template"}}), allowed)
 	request := &review.Request{Namespace: "shop"}
 	request.Pod.Metadata.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Controller: new(true)}}
 	pod := admit.NewItem(&inventory.Subject{Object: inventory.PodObject("shop", "web-1"), Node: "n1", Request: request}, allowed)
