@@ -27,6 +27,7 @@ const (
 	daemonSetWithoutNodes  excuse = "excused: a DaemonSet without nodes is reported as denied or as a warning"
 	needsAnotherClass      excuse = "excused: the reported workload runs only in another class"
 	pendingUntilRestart    excuse = "excused: the reported Pod is Pending until a restart gives it a toleration"
+	repackedClass          excuse = "excused: status missed that the restarts of unchanged workloads left no CPU for another"
 )
 
 // The counts that the limits refer to.
@@ -51,6 +52,7 @@ var excuseLimits = map[excuse]struct {
 	daemonSetWithoutNodes:  {2, allAnswers},
 	needsAnotherClass:      {2, allAnswers},
 	pendingUntilRestart:    {1, allAnswers},
+	repackedClass:          {1, allAnswers},
 }
 
 // minExcuseLimit is the limit in a run that is too small for a share to mean anything.
@@ -96,6 +98,14 @@ func lacksRoom(failure string, usableBefore, usableNow sets.Set[string]) bool {
 	shortages := []string{"Insufficient", "free ports", "pod affinity", "anti-affinity", "topology spread", "allocate all claims", multiAttach}
 	namesShortage := slices.ContainsFunc(shortages, func(shortage string) bool { return strings.Contains(failure, shortage) })
 	return namesShortage && usableNow.IsSuperset(usableBefore)
+}
+
+// mayBeRepacked reports whether a workload lacks only CPU, in a scenario that only turns on reservedNodes. This is a
+// known gap of status: it does not simulate the restart of unchanged workloads, which can pack a nearly full class in
+// another way. A Pod that the reservation has kept off its nodes is not excused, so the namespace must have the grant.
+func (s *scenario) mayBeRepacked(failure string) bool {
+	lacksOnlyCPU := strings.Contains(failure, "Insufficient cpu") && !strings.Contains(failure, "untolerated taint")
+	return s.settings != nil && s.settings.leavesPodsUnchanged && lacksOnlyCPU
 }
 
 // awaitsRestart reports whether status was right to report a workload that runs after its restart: a taint kept its

@@ -39,7 +39,11 @@ type clusterSettings struct {
 var recommendedSettings = clusterSettings{governsAll: true, reservesNodes: true}
 
 // settingsChange holds the settings before and after the change of a scenario. They may be equal.
-type settingsChange struct{ before, after clusterSettings }
+type settingsChange struct {
+	before, after clusterSettings
+	// leavesPodsUnchanged is set if the change only enforces a reservation for which the namespace has the grant.
+	leavesPodsUnchanged bool
+}
 
 // flags returns the flags with which affinityctl assumes the settings that are turned on.
 func (c settingsChange) flags() (flags []string) {
@@ -64,7 +68,7 @@ const clusterWideWorkloads = 11
 // grant is a revocation, and it has a default class when platformNamespaces.all is turned on.
 func (g generator) clusterWideScenario(t *testing.T, name string, kind clusterWideKind, typical bool) *scenario {
 	b := &scenarioBuilder{generator: g, t: t, startsInClass: true, scenario: &scenario{
-		name: name, dropsBroken: true, namespaces: []string{name}, settings: &settingsChange{recommendedSettings, recommendedSettings},
+		name: name, dropsBroken: true, namespaces: []string{name}, settings: &settingsChange{before: recommendedSettings, after: recommendedSettings},
 	}}
 	b.apply = pick(g, clientSideApply, serverSideApply)
 	b.editor = pick(g, developer, operator)
@@ -111,7 +115,9 @@ func (b *scenarioBuilder) addClusterWideChange(kind clusterWideKind, typical boo
 		b.settings.before.reservesNodes = false
 		b.settings.before.governsAll = typical || b.oneIn(2)
 		b.settings.after.governsAll = b.settings.before.governsAll
-		b.add(withGrant(classA, []string{pick(b.generator, b.name, "another-team", "another-team")}), withDefault(classB, b.oneIn(2)))
+		granted := pick(b.generator, b.name, "another-team", "another-team")
+		b.settings.leavesPodsUnchanged = granted == b.name
+		b.add(withGrant(classA, []string{granted}), withDefault(classB, b.oneIn(2)))
 	default:
 		b.settings.before = clusterSettings{}
 		b.settings.after.reservesNodes = typical || b.oneIn(2)

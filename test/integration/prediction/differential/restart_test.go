@@ -350,6 +350,8 @@ func (c *cluster) checkAnswers(s *scenario, preemptors []objectName) {
 				c.excuse(unknownAnswer, command+" for "+key+": "+a.unknown[key])
 			case broken[key] && w.brokenBefore && command == "adopt --undo": // it lists only what it would break
 				c.excuse(failedBeforeUndo, key)
+			case broken[key] && s.mayBeRepacked(w.broken):
+				c.excuse(repackedClass, command+" for "+key+": "+w.broken)
 			case broken[key]:
 				fault(`false "safe"`, command, key, w.broken)
 			default:
