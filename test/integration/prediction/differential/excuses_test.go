@@ -52,7 +52,7 @@ var excuseLimits = map[excuse]struct {
 	daemonSetWithoutNodes:  {2, allAnswers},
 	needsAnotherClass:      {2, allAnswers},
 	pendingUntilRestart:    {1, allAnswers},
-	repackedClass:          {1, allAnswers},
+	repackedClass:          {draws.Size(4, 1), allAnswers}, // each workload has two answers
 }
 
 // minExcuseLimit is the limit in a run that is too small for a share to mean anything.
