@@ -80,14 +80,14 @@ generate_reference() (
 	trap 'rm -rf "$work"' EXIT
 	go -C "$root" build -buildvcs=false -o bin/ ./cmd/affinityctl ./cmd/affinity-webhook ./test/tools/reference
 	"$root/bin/helm" template affinity-webhook "$chart" --namespace affinity-system \
-		--set policyReports=true,placementRecords.enabled=true,failStatic=true,failStaticReplay=true \
+		--set policyReports=true,placementRecords.enabled=true,failStatic=true,failStaticReplay=true --set-json 'ownerKinds=[]' \
 		--show-only 'templates/rbac/*' --show-only templates/policy/fail-static.yaml \
 		--show-only templates/policy/replay-storage.yaml --show-only 'templates/readers/*' >"$work/roles.yaml"
 
 	"$root/bin/reference" pages "$work"
 	"$root/bin/affinityctl" reference >"$work/cli.md"
 	{
-		page_header API 'The fields of the custom resources, from their [CRDs](../../config/crd). `kubectl explain` shows the same descriptions.'
+		page_header API 'The fields of the custom resources, from their [CRDs](../../config/crd). `kubectl explain` shows the same descriptions. Label keys and values have the same syntax as elsewhere in Kubernetes.'
 		"$root/bin/reference" api config/crd/cozystack.io_*.yaml config/crd/apps.cozystack.io_*.yaml
 	} >"$work/api.md"
 	{
@@ -107,6 +107,7 @@ Some permissions depend on chart values:
 
 | Chart value | Effect |
 |---|---|
+| [`ownerKinds`](../../charts/affinity-webhook/values.yaml), `extraOwnerKinds` | Add `get` on each listed kind to the `-owner-kinds-known` role, and `list` to the `-policy-reports` role. **The tables omit these rules,** although `ownerKinds` lists many operators by default. |
 | `policyReports` | Adds the `-policy-reports` role. |
 | `placementRecords.enabled` | Adds the `-placement-records` role. |
 | `failStatic` | Adds the `-fail-static` role and, with replay, the permissions for AffinityReplays. |
@@ -119,6 +120,7 @@ Some permissions depend on chart values:
 
 - An entry receives a request only if its namespace matches and all its conditions hold. `kubectl get -o yaml` on the configuration shows the expression of each condition.
 - `enforce` and `inject` are our namespace labels, and `KEY` is the label of your platform. An entry that selects namespaces also skips the excluded ones. The mode `audit` of `platformNamespaces` has the same entries as `warn`.
+- An entry for `audit` mode is not listed if it works like the one for `warn` mode. For `validate-pod-audit`, see `validate-pod-warn`.
 - The entries for `platformNamespaces.all` skip the namespaces that `KEY` selects. `reserved-nodes` and `reserved-nodes-closed` skip those that `platformNamespaces` puts in `deny` mode.
 - The last column gives the values that turn the entry on. "Unless" names a value that changes the result when you add it to the first of them.
 - A configuration exists while one of its entries is on. Its other entries then have no rules, and receive nothing.

@@ -71,7 +71,7 @@ const (
 	// added to the Pods, and that their template lacks. Run `affinityctl why` to find out whether it is still
 	// added. See docs/reference/injection.md#other-admission-plugins.
 	//
-	// Fails on: `unknown`, only in `adopt`.
+	// Fails on: `unknown`, if it leaves the result unknown.
 	ConstraintNotInTemplate review.Reason = "ConstraintNotInTemplate"
 
 	// RejectedByAdmission means that a dry run by `adopt` or `why` shows that another admission plugin rejects

@@ -18,6 +18,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -137,6 +138,9 @@ func printCRD(c crd) {
 	}
 }
 
+// labelSyntax matches the explanation of Kubernetes' label syntax, which the messages of many rules repeat.
+var labelSyntax = regexp.MustCompile(`(must be a label (?:key|value)): .*`)
+
 func printFields(prefix string, parent schema) {
 	for _, name := range slices.Sorted(maps.Keys(parent.Properties)) {
 		field := parent.Properties[name]
@@ -154,11 +158,13 @@ func printFields(prefix string, parent schema) {
 			rules = append(rules, fmt.Sprintf("at most %d entries", entries))
 		}
 		for _, rule := range field.Validations {
-			rules = append(rules, prose(rule.Message))
+			rules = append(rules, prose(labelSyntax.ReplaceAllString(rule.Message, "$1")))
 		}
 		printRow(code(prefix+name), field.typeName(), prose(field.Description), strings.Join(rules, "; "))
 		switch {
 		case name == "conditions": // the standard metav1.Condition
+		case name == "preference":
+			printRow(code(prefix+name+".*"), "", "The same fields as in `spec.nodeSelectorTerms[]`.", "")
 		case field.Items != nil:
 			printFields(prefix+name+"[].", *field.Items)
 		default:

@@ -105,13 +105,19 @@ func printWebhooks(c *chart) {
 
 	for _, configuration := range configurations {
 		fmt.Printf("\n## %s\n\n| Entry | Receives | Namespaces | Conditions | Fails closed | On with |\n|---|---|---|---|---|---|\n", configuration)
+		printed := map[string]bool{}
 		for _, e := range byConfiguration[configuration] {
-			c.printEntry(e)
+			row := c.formatEntry(e)
+			repeatsWarnEntry := printed[strings.ReplaceAll(row, "audit", "warn")]
+			if !repeatsWarnEntry {
+				fmt.Println(row)
+				printed[row] = true
+			}
 		}
 	}
 }
 
-func (c *chart) printEntry(e entry) {
+func (c *chart) formatEntry(e entry) string {
 	enabling := c.smallestInstallations(e.Name)
 	var turnOff, changePolicy []string
 	for _, modifier := range modifiers {
@@ -143,8 +149,10 @@ func (c *chart) printEntry(e entry) {
 	}
 
 	name, _, _ := strings.Cut(e.Name, ".")
-	printRow(code(name), describeRules(e.Rules), describeSelector(e.NamespaceSelector), describeConditions(e.MatchConditions),
-		failsClosed+unless(changePolicy), onWith+unless(turnOff))
+	return formatRow([]string{
+		code(name), describeRules(e.Rules), describeSelector(e.NamespaceSelector), describeConditions(e.MatchConditions),
+		failsClosed + unless(changePolicy), onWith + unless(turnOff),
+	})
 }
 
 // smallestInstallations returns the sets of values that turn an entry on, without their supersets.

@@ -24,11 +24,13 @@ const referenceFoot = `
 
 [The topic server-settings](#affinityctl-help-server-settings) lists the flags that override the server's settings, or supply them for files and snapshots.
 
+## Directory flags
+
+` + "```\n%s```" + `
+
 ## Connection flags
 
-Every command that reads a cluster accepts these flags, which work as in kubectl:
-
-` + "```\n%s\n```\n"
+Every command that reads a cluster accepts kubectl's connection flags, such as ` + "`--kubeconfig`, `--context` and `--as`. `affinityctl options` lists them.\n"
 
 // newReference returns the hidden command that generates docs/reference/cli.md.
 func newReference() *cobra.Command {
@@ -64,7 +66,7 @@ func writeReference(w io.Writer, root *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(&b, referenceFoot, strings.TrimRight(shared.connection.FlagUsages(), "\n"))
+	fmt.Fprintf(&b, referenceFoot, shared.directory.FlagUsages())
 	_, err = io.WriteString(w, b.String())
 	return err
 }
@@ -79,16 +81,22 @@ func describeCommand(b *strings.Builder, cmd *cobra.Command) {
 	}
 
 	flags := splitFlags(cmd)
-	own := flags.own
-	own.AddFlagSet(flags.directory) // the reference has room for them
-	if own.HasAvailableFlags() {
-		fmt.Fprintf(b, "\nFlags:\n\n```\n%s\n```\n", strings.TrimRight(own.FlagUsages(), "\n"))
+	if flags.own.HasAvailableFlags() {
+		fmt.Fprintf(b, "\nFlags:\n\n```\n%s\n```\n", strings.TrimRight(flags.own.FlagUsages(), "\n"))
 	}
-	switch {
-	case flags.overrides.HasFlags():
-		fmt.Fprintf(b, "\nIt also accepts flags for the [server settings](#affinityctl-help-server-settings), and the [connection flags](#connection-flags).\n")
-	case flags.connection.HasFlags():
-		fmt.Fprintf(b, "\nIt also accepts the [connection flags](#connection-flags).\n")
+
+	var shared []string
+	if flags.directory.HasFlags() {
+		shared = append(shared, "[directories](#directory-flags)")
+	}
+	if flags.overrides.HasFlags() {
+		shared = append(shared, "[server settings](#affinityctl-help-server-settings)")
+	}
+	if flags.connection.HasFlags() {
+		shared = append(shared, "[connection](#connection-flags)")
+	}
+	if len(shared) > 0 {
+		fmt.Fprintf(b, "\nShared flags: %s.\n", strings.Join(shared, ", "))
 	}
 
 	for _, child := range cmd.Commands() {
