@@ -90,9 +90,8 @@ func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 
 	t.Run("first example", func(t *testing.T) {
 		admin := admin.in(t)
-		example, _ := splitAt(t, readPage(t, "README.md"), "To install it")
 		admin.succeed("kubectl create deployment web --image=nginx --replicas=0")
-		admin.follow(example)
+		admin.follow(section(t, "README.md", "## Use a class"))
 		admin.succeed("kubectl scale deployment web --replicas=1")
 		admin.expect("kubectl get pods -l app=web -o 'jsonpath={.items[*].spec.nodeName}'", "dc3-arm")
 	})
