@@ -37,17 +37,20 @@ This layout has costs, and docs/install/server.md describes those that an admin 
 {{- toJson $names }}
 {{- end }}
 
-{{/* The configurations of one kind. Takes root, kind and entries: those that are on, rendered with an indentation of 2. */}}
+{{/* The configurations of one kind. Takes root, kind and entries: those that are on, as a list or as YAML. */}}
 {{- define "affinity-webhook.configurations" -}}
 {{- $optional := get (.root.Files.Get "files/webhook-configurations.yaml" | fromYaml) .kind }}
 
-{{- /* Index the text of the entries by name. */}}
+{{- $entries := .entries }}
+{{- if kindIs "string" $entries }}{{ $entries = fromYamlArray $entries }}{{ end }}
 {{- $namesOn := list }}
-{{- $texts := dict }}
-{{- range splitList "\n  - name: " .entries | rest }}
-{{- $name := regexFind "^[^.]+" . }}
+{{- $byName := dict }}
+{{- range $entries }}
+{{- /* fromYamlArray returns an error as the only element. */}}
+{{- if kindIs "string" . }}{{ fail (printf "the values give invalid entries for the %s: %s" $.kind .) }}{{ end }}
+{{- $name := trimSuffix ".affinity.cozystack.io" .name }}
 {{- $namesOn = append $namesOn $name }}
-{{- $_ := set $texts $name (print "\n  - name: " .) }}
+{{- $_ := set $byName $name . }}
 {{- end }}
 
 {{- /* The main configuration keeps what it has. Up to release 0.6.0, it got every entry that was on. */}}
@@ -69,8 +72,8 @@ This layout has costs, and docs/install/server.md describes those that an admin 
 
 {{- /* A configuration exists while one of its entries is on. The unused ones come last. */}}
 {{- range $configuration := $configurations }}
-{{- $used := "" }}
-{{- range $namesOn }}{{ if has . $configuration.names }}{{ $used = print $used (get $texts .) }}{{ end }}{{ end }}
+{{- $used := list }}
+{{- range $namesOn }}{{ if has . $configuration.names }}{{ $used = append $used (get $byName .) }}{{ end }}{{ end }}
 {{- if $used }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -81,7 +84,10 @@ metadata:
     {{- include "affinity-webhook.labels" $.root | nindent 4 }}
   {{- include "affinity-webhook.caInjection" $.root }}
 webhooks:
-  {{- $used }}
+  {{- range $used }}
+  - name: {{ .name }}
+    {{- omit . "name" | toYaml | nindent 4 }}
+  {{- end }}
   {{- range sortAlpha .names }}
   {{- if not (has . $namesOn) }}
   {{- include "affinity-webhook.unusedEntry" (dict "root" $.root "name" .) | nindent 2 }}

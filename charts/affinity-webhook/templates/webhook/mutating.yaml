@@ -21,4 +21,4 @@ the object instead.
   {{- include "affinity-webhook.mutateUpdatesAndTemplates" (dict "root" $ "scope" .) | trim | nindent 2 }}
   {{- end }}
 {{- end }}
-{{- include "affinity-webhook.configurations" (dict "root" . "kind" "MutatingWebhookConfiguration" "entries" (include "affinity-webhook.mutatingEntries" .)) }}
+{{- include "affinity-webhook.configurations" (dict "root" . "kind" "MutatingWebhookConfiguration" "entries" (include "affinity-webhook.mutatingEntries" . | fromYamlArray)) }}

@@ -82,4 +82,4 @@
   {{- include "affinity-webhook.reservedNodesEntries" . | trim | nindent 2 }}
   {{- end }}
 {{- end }}
-{{- include "affinity-webhook.configurations" (dict "root" . "kind" "ValidatingWebhookConfiguration" "entries" (include "affinity-webhook.validatingEntries" .)) }}
+{{- include "affinity-webhook.configurations" (dict "root" . "kind" "ValidatingWebhookConfiguration" "entries" (include "affinity-webhook.validatingEntries" . | fromYamlArray)) }}
