@@ -57,7 +57,12 @@ func podRequest(t *testing.T, pod, old *corev1.Pod) string {
 // mutate returns the Pod with the patch of MutatePod applied.
 func mutate(t *testing.T, s *server, pod *corev1.Pod) *corev1.Pod {
 	t.Helper()
-	got := decodeResponse(t, post(t, webhook.MutatePod(s.config), podRequest(t, pod, nil)))
+	return mutateWith(t, webhook.MutatePod(s.config), pod)
+}
+
+func mutateWith(t *testing.T, handler http.Handler, pod *corev1.Pod) *corev1.Pod {
+	t.Helper()
+	got := decodeResponse(t, post(t, handler, podRequest(t, pod, nil)))
 	if !got.Allowed || got.Patch == nil {
 		return pod
 	}

@@ -32,6 +32,9 @@ type Config struct {
 	// fail-static admission policy, which stands in for the server during an outage, validates the Pods
 	// that lack them.
 	Mark bool
+	// WaitsForServer, if set, reports whether the chart value waitForServer covers a namespace. Pods then get the
+	// annotation of Mark in every namespace, unless a failed read should make them wait.
+	WaitsForServer func(namespace string) bool
 	// ReservedNodes is the mode in which the API server calls ValidateReservedNodes, or "" if it does not.
 	ReservedNodes review.Mode
 	// Load is shared by all handlers of a server. If it is nil, each handler has its own.

@@ -146,5 +146,12 @@ func (h *handler) admitUnevaluated(f *failure, request *requestSummary) response
 	if request.complete && !request.DryRun && verdict.Facts.Top != nil {
 		h.config.Recorder.Record(verdict)
 	}
-	return verdictResponse(request.UID, verdict)
+
+	// Only overload passes. After any other failure, a retry would fail too, so the Pod must not wait.
+	resp := verdictResponse(request.UID, verdict)
+	if h.marksPods && f.why != failOverload {
+		marked := patchResponse(h.config, request.UID, markUnevaluated(request))
+		resp.Patch, resp.PatchType = marked.Patch, marked.PatchType
+	}
+	return resp
 }

@@ -103,8 +103,14 @@ func MutatePod(config Config) http.Handler { return MutatePodInMode(config, poli
 // MutatePodInMode returns a handler that patches a new Pod with its injected classes, its derived
 // labels and the affinity terms of its binary affinity annotation. If it cannot evaluate a request,
 // it denies it in deny mode and admits it unchanged, with a warning, in warn and audit mode.
+//
+// The handler also renews status.outage.waitUntil of a NamespaceAffinity.
 func MutatePodInMode(config Config, mode review.Mode) http.Handler {
-	return newHandler(&config, unlessDeny(mode, alwaysFailOpen), newEndpoint(func(ctx context.Context, req *request[review.Pod]) (response, error) {
+	marker := &podMarker{config: &config, failures: newReadFailures()}
+	h := newHandler(&config, unlessDeny(mode, alwaysFailOpen), newEndpoint(func(ctx context.Context, req *request[review.Pod]) (response, error) {
+		if req.isFor(namespaceAffinityResource) {
+			return renewWait(&config, req.body)
+		}
 		if !req.isFor(podResource) || req.Object == nil || req.Operation != opCreate {
 			return response{}, errNotPod
 		}
@@ -125,14 +131,14 @@ func MutatePodInMode(config Config, mode review.Mode) http.Handler {
 		mutation := config.Reviewer.Mutate(ctx, reviewRequest, config.Labels)
 		reviewRequest.Pod = mutation.Pod
 		ops = slices.Concat(ops, mutation.Patch, review.Terms(reviewRequest))
-		if config.Mark {
-			ops = append(ops, review.Mark(reviewRequest)...)
-		}
+		ops = append(ops, marker.patch(ctx, reviewRequest, mutation.ReadError)...)
 
 		resp := patchResponse(&config, req.UID, ops)
 		resp.Warnings = append(mutation.Warnings, warnAboutPodVolumes(ctx, &config, req, &mutation)...)
 		return resp, nil
 	}))
+	h.marksPods = config.WaitsForServer != nil
+	return h
 }
 
 // RestorePod returns a handler for Pod updates. It puts back the injected fields that an update

@@ -23,15 +23,27 @@ import (
 const openEntryDeadline = 1800 * time.Millisecond
 
 // ValidateReservedNodes returns a handler that applies only the rule for reserved nodes and exemptions, in
-// deny or warn mode. It admits, with a warning, a Pod that it cannot evaluate.
+// deny or warn mode. It admits, with a warning, a Pod that it cannot evaluate. With Config.WaitsForServer, a failed
+// read makes an update wait instead, as the mark does for a new Pod.
 func ValidateReservedNodes(config Config, mode review.Mode) http.Handler {
+	failures := newReadFailures()
+	mayWait := func(req *request[review.Pod]) bool {
+		isCovered := config.WaitsForServer != nil && config.WaitsForServer(req.Namespace)
+		return isCovered && req.Operation == opUpdate && !withHostVolumes(req).Spec.Host
+	}
+
 	config.Limits.Deadline = min(config.Limits.Deadline, openEntryDeadline)
 	decide := func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
 		v, err := reviewReservedNodes(ctx, config.Reviewer, req, mode)
-		if v.Kind == review.Unknown {
+		if err != nil {
+			return v, err
+		}
+
+		waits := mayWait(req) && failures.shouldWait(req.Namespace, req.Object, v.Reason == review.ClassUnreadable)
+		if v.Kind == review.Unknown && !waits {
 			v = verdict.AdmitWithWarning(v, "it was not checked against reserved nodes")
 		}
-		return v, err
+		return v, nil
 	}
 	return newHandler(&config, alwaysFailOpen, newEndpoint(withReporting(&config, podResource.Resource, decide)))
 }

@@ -32,7 +32,7 @@ type requestSummary struct {
 type metadataSummary struct {
 	Name        string    `json:"name"`
 	UID         types.UID `json:"uid"`
-	Annotations struct {
+	Annotations *struct {
 		Binary present `json:"affinity.cozystack.io/binary"`
 	} `json:"annotations"`
 	Owner mainOwner `json:"ownerReferences"`
@@ -53,7 +53,8 @@ func summarize(body []byte) *requestSummary {
 // binaryAffinity reports whether the object has the binary affinity annotation, and whether
 // enough of the request was read to know that.
 func (s *requestSummary) binaryAffinity() (found, known bool) {
-	found = bool(s.Object.Metadata.Annotations.Binary)
+	annotations := s.Object.Metadata.Annotations
+	found = annotations != nil && bool(annotations.Binary)
 	return found, found || s.complete || s.Object.Metadata.complete
 }
 

@@ -24,17 +24,22 @@ import (
 // differ from the last write. A placement is a record of the node on which a Pod was scheduled.
 
 // Views maintains a NamespaceAffinity object in each governed namespace. It shows the policy that
-// applies there to users who may not read cluster-scoped objects. No decision depends on it. Views
+// applies there to users who may not read cluster-scoped objects. No verdict depends on it. Views
 // is not safe for concurrent use.
 type Views struct {
 	Policy     func() *policy.Snapshot
 	Reader     client.Reader // must not be cached
 	Placements *Placements   // nil if placements are not recorded
 	Every      time.Duration // the interval between syncs
+	// Outages, if set, returns the status.outage of each namespace that needs one, given the stored ones.
+	// Views keeps their WaitUntil, and has the API server renew it.
+	Outages func(ctx context.Context, stored map[string]*v1alpha1.NamespaceOutage) (map[string]*v1alpha1.NamespaceOutage, error)
 
-	written      map[string]string // the last written status of each namespace, as JSON; nil until loadExisting
-	syncedPolicy *policy.Snapshot  // the policy of the last successful sync; see requireFullSync
-	lastFullSync time.Time         // when all namespaces were last synced
+	written      map[string]string                    // the last written status of each namespace, as JSON without outage; nil until loadExisting
+	outages      map[string]*v1alpha1.NamespaceOutage // the stored status.outage of each namespace
+	started      time.Time                            // when this replica became the leader
+	syncedPolicy *policy.Snapshot                     // the policy of the last successful sync; see requireFullSync
+	lastFullSync time.Time                            // when all namespaces were last synced
 	limiter      *rate.Limiter
 }
 
@@ -54,7 +59,8 @@ func (v *Views) Run(ctx context.Context, writer client.Client, log logr.Logger) 
 
 	lastError := ""
 	for {
-		err := v.sync(ctx, writer)
+		syncErr := v.sync(ctx, writer)
+		err := errors.Join(syncErr, v.renewWaits(ctx, writer))
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -74,6 +80,8 @@ func (v *Views) Run(ctx context.Context, writer client.Client, log logr.Logger) 
 // reset clears the cached statuses, which another leader may have changed.
 func (v *Views) reset() {
 	v.written = nil
+	v.outages = nil
+	v.started = time.Now()
 	v.requireFullSync()
 	v.limiter = rate.NewLimiter(writesPerSecond, writesPerSecond)
 }
@@ -94,7 +102,12 @@ func (v *Views) sync(ctx context.Context, writer client.Client) error {
 		v.lastFullSync = time.Now()
 	}
 
-	// A full sync covers all namespaces. Otherwise only those with new placements can have changed.
+	outages, err := v.wantedOutages(ctx)
+	if err != nil {
+		return err
+	}
+
+	// A full sync covers all namespaces. Otherwise only their placements and status.outage can have changed.
 	// A policy snapshot is immutable, so the same pointer means that the policy has not changed.
 	current := v.Policy()
 	fullSync := current != v.syncedPolicy
@@ -110,9 +123,10 @@ func (v *Views) sync(ctx context.Context, writer client.Client) error {
 		}
 	}
 	for namespace, settings := range current.Governed() {
-		if fullSync || hasNewPlacements[namespace] {
+		if fullSync || hasNewPlacements[namespace] || !v.hasOutage(namespace, outages[namespace]) {
 			status := namespaceStatus(current, namespace, settings)
 			status.Placements = v.Placements.historyOf(namespace)
+			setOutage(&status, outages[namespace])
 			results = append(results, v.write(ctx, writer, namespace, status))
 		}
 	}
@@ -135,13 +149,15 @@ func (v *Views) loadExisting(ctx context.Context) error {
 	}
 
 	v.written = map[string]string{}
+	v.outages = map[string]*v1alpha1.NamespaceOutage{}
 	for i := range list.Items {
 		item := &list.Items[i]
-		text, err := json.Marshal(item.Status)
+		text, err := jsonWithoutOutage(item.Status)
 		if err != nil {
 			return err
 		}
-		v.written[item.Namespace] = string(text)
+		v.written[item.Namespace] = text
+		v.outages[item.Namespace] = item.Status.Outage
 		v.Placements.restoreHistory(item.Namespace, item.Status.Placements)
 	}
 	return nil
@@ -149,29 +165,33 @@ func (v *Views) loadExisting(ctx context.Context) error {
 
 // write creates or updates the object of a namespace, unless it already has the status.
 func (v *Views) write(ctx context.Context, writer client.Client, namespace string, status v1alpha1.NamespaceAffinityStatus) error {
-	text, err := json.Marshal(status)
+	text, err := jsonWithoutOutage(status)
 	if err != nil {
 		return err
 	}
 	before, exists := v.written[namespace]
-	if exists && before == string(text) {
+	if exists && before == text && v.hasOutage(namespace, status.Outage) {
 		return nil
 	}
 	if err := v.limiter.Wait(ctx); err != nil {
 		return err
 	}
 
-	object := &v1alpha1.NamespaceAffinity{Status: status}
+	patch, err := json.Marshal([]map[string]any{{"op": "add", "path": "/status", "value": status}})
+	if err != nil {
+		return err
+	}
+
+	object := &v1alpha1.NamespaceAffinity{}
 	object.Namespace, object.Name = namespace, v1alpha1.NamespaceAffinityName
 	if exists {
-		patch := fmt.Appendf(nil, `[{"op":"add","path":"/status","value":%s}]`, text)
 		err = writer.Patch(ctx, object, client.RawPatch(types.JSONPatchType, patch))
 	}
 	// Create the object if it is new, or if someone has deleted it since the last write.
 	if !exists || apierrors.IsNotFound(err) {
 		// Reset the fields that a failed Patch may have changed.
 		object.ResourceVersion = ""
-		object.Status = status
+		object.Status = *status.DeepCopy()
 		err = writer.Create(ctx, object)
 	}
 
@@ -181,7 +201,8 @@ func (v *Views) write(ctx context.Context, writer client.Client, namespace strin
 	case err != nil:
 		return fmt.Errorf("write the NamespaceAffinity of %s: %w", namespace, err)
 	}
-	v.written[namespace] = string(text)
+	v.written[namespace] = text
+	v.outages[namespace] = status.Outage
 	return nil
 }
 
@@ -192,6 +213,7 @@ func (v *Views) remove(ctx context.Context, writer client.Client, namespace stri
 		return fmt.Errorf("delete the NamespaceAffinity of %s: %w", namespace, err)
 	}
 	delete(v.written, namespace)
+	delete(v.outages, namespace)
 	return nil
 }
 

@@ -1,13 +1,16 @@
 package v1alpha1
 
 import (
+	"time"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
 // NamespaceAffinity shows the users of a governed namespace which policy applies to
 // it: the enforcement mode, the allowed classes and the exemptions. The server
-// writes it for information only. Editing it has no effect on admission.
+// writes it, and bases no verdict on it. With the chart value waitForServer, it also
+// tells the API server which Pods wait during an outage.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=namespaceaffinities,singular=namespaceaffinity,shortName=nsaff
@@ -79,7 +82,8 @@ type NamespaceAffinityStatus struct {
 	Inject bool `json:"inject,omitempty"`
 
 	// Annotations holds the Namespace's own default-class and allowed-classes annotations.
-	// They differ from defaultClass and allowedClasses where a Tenant restricts them.
+	// They differ from defaultClass and allowedClasses where a Tenant restricts them. Keys
+	// under webhook.affinity.cozystack.io are internal to the server.
 	// +optional
 	Annotations map[string]string `json:"annotations,omitempty"`
 
@@ -93,6 +97,48 @@ type NamespaceAffinityStatus struct {
 	// +optional
 	// +listType=atomic
 	Placements []NamespacePlacement `json:"placements,omitempty"`
+
+	// Outage says which new Pods wait while the server is down. If it is set, they include
+	// every Pod that names a class in its own annotations.
+	// +optional
+	Outage *NamespaceOutage `json:"outage,omitempty"`
+}
+
+// OutageWait is how long Pods wait after the API server has reached the server. It leaves a minute of the
+// documented 15 for a difference between their clocks.
+const OutageWait = 14 * time.Minute
+
+// NamespaceOutage is the parameter of the admission policy of the chart value waitForServer.
+type NamespaceOutage struct {
+	// UsesClasses makes Pods wait even if they name no class. It stays true when the last Pod
+	// with a class is gone, as between the runs of a CronJob.
+	// +optional
+	UsesClasses bool `json:"usesClasses,omitempty"`
+
+	// ReservedTaints lists the taints of the nodes that are reserved for other namespaces.
+	// A Pod that tolerates one of them waits.
+	// +optional
+	// +listType=atomic
+	ReservedTaints []ReservedTaint `json:"reservedTaints,omitempty"`
+
+	// WaitUntil is when the waiting ends. It advances only while the API server reaches the
+	// server. If it is absent, no Pod waits.
+	// +optional
+	WaitUntil metav1.Time `json:"waitUntil,omitzero"`
+}
+
+// ReservedTaint is a copy of an ExclusiveTaint. It has no validation rules, because those would need a limit
+// on the number of taints in the cluster.
+type ReservedTaint struct {
+	// Key is the taint key.
+	Key string `json:"key"`
+
+	// Value is the taint value. If omitted, any value matches.
+	// +optional
+	Value string `json:"value,omitempty"`
+
+	// Effect is NoSchedule or NoExecute.
+	Effect string `json:"effect"`
 }
 
 // NamespaceExemption is the part of an AffinityExemption that concerns one namespace.

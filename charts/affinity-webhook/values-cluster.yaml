@@ -10,6 +10,9 @@ platformNamespaces:
 reservedNodes:
   mode: deny
 
+# While the server is down, Pods that may need it wait for up to 15 minutes.
+waitForServer: true
+
 # These add-ons must reach every node, but do not count as node agents. Their namespaces are never
 # governed. Put your own names in excludedNamespaces.
 providerNamespaces:

@@ -158,6 +158,11 @@ reviewRecords:
   volume:
     emptyDir: {}
 
+# While the server is down or overloaded, reject the new Pods that may need it, for at most 15
+# minutes. Their controllers retry. It applies to the namespaces that platformNamespaces governs in
+# warn or audit mode. See docs/operations/outages.md.
+waitForServer: false
+
 # Keep admitting Pods in deny mode while the server is down. Admission policies then admit a Pod if
 # the server has published a decision for it (see failStaticReplay), or if its nodeSelector
 # satisfies the classes of all applications in its namespace. See docs/operations/outages.md.

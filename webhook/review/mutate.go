@@ -1,11 +1,13 @@
 package review
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/inject"
 )
@@ -22,6 +24,8 @@ type Mutation struct {
 	Classes []*affinityclass.Class
 	// Facts identify the Pod, its top-level owner and its release. They are set with Classes.
 	Facts Facts
+	// ReadError is set if the Pod may lack its class because a read failed, and a retry may succeed.
+	ReadError error
 }
 
 // Mutate returns the changes to a new Pod: its classes, where injection is on or the Pod is pinned to
@@ -33,7 +37,7 @@ func (r *Reviewer) Mutate(ctx context.Context, req *Request, keep LabelSet) Muta
 		return Mutation{Pod: req.Pod}
 	}
 
-	d, plan := planInjection(r.pods.Begin(ctx, req.Namespace), pod)
+	d, plan, readErr := planInjection(r.pods.Begin(ctx, req.Namespace), pod)
 	labelOps, wrongLabels := inject.Labels(d, plan.Pod.Metadata.Labels, keep)
 
 	m := Mutation{
@@ -42,6 +46,7 @@ func (r *Reviewer) Mutate(ctx context.Context, req *Request, keep LabelSet) Muta
 		Pod:       plan.Pod,
 		Injection: plan.Added,
 		Classes:   plan.Classes,
+		ReadError: readErr,
 	}
 	if len(plan.Classes) > 0 {
 		m.Facts = advise.MutationFacts(d)
@@ -50,10 +55,10 @@ func (r *Reviewer) Mutate(ctx context.Context, req *Request, keep LabelSet) Muta
 }
 
 // planInjection returns the plan for a Pod, and its description with the classes that it has under that plan.
-// It plans from cached data first.
-func planInjection(reads *gather.Reads, req *gather.Request) (*gather.Description, inject.Plan) {
-	d := reads.Cached(reads.Owners(req))
-	plan := inject.Classes(d)
+// It plans from cached data first. Mutation.ReadError describes the last result.
+func planInjection(reads *gather.Reads, req *gather.Request) (d *gather.Description, plan inject.Plan, readErr error) {
+	d = reads.Cached(reads.Owners(req))
+	plan = inject.Classes(d)
 
 	// Plan again from live data in four cases:
 	//   - The request writes a DaemonSet. That is rare, so a class that a stale cache has missed would stay missing.
@@ -66,6 +71,9 @@ func planInjection(reads *gather.Reads, req *gather.Request) (*gather.Descriptio
 	needsLive := policyWasRead && (isDaemonSetWrite || mayBeOutdated || inject.WouldBeDenied(d, &plan) || needsReservedNodes(d, &plan))
 	if needsLive {
 		live := reads.Live(d)
+		if mayBeOutdated {
+			readErr = decide.TransientError(live)
+		}
 		lostOwner := live.Owners.Unresolved && !d.Owners.Unresolved
 		if live.Policy != nil && live.Owners.AllReadableWereRead() && !lostOwner { // otherwise the cached plan is the best there is
 			d = live
@@ -73,7 +81,7 @@ func planInjection(reads *gather.Reads, req *gather.Request) (*gather.Descriptio
 		}
 	}
 
-	return d.WithClassesOf(&plan.Pod), plan
+	return d.WithClassesOf(&plan.Pod), plan, cmp.Or(readErr, decide.TransientError(d))
 }
 
 // needsReservedNodes reports whether the exclusions of a plan leave the Pod no current node.

@@ -55,7 +55,7 @@ func (r *Reviewer) MutateTemplate(ctx context.Context, namespace, group string, 
 		}
 		req.Manifest = inject.ManifestOf(req, before, manager, object)
 
-		d, plan := planInjection(r.pods.Begin(ctx, namespace), req)
+		d, plan, _ := planInjection(r.pods.Begin(ctx, namespace), req)
 		ops, result := inject.TemplatePatch(d, &plan, stored)
 		m.Patch = append(m.Patch, ops...)
 		m.Warnings = advise.TemplateWarnings(d, &plan, result)

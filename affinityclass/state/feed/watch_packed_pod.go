@@ -35,6 +35,7 @@ func (p *packedPod) unpack() (*corev1.Pod, error) {
 
 // packPod strips a Pod in place and encodes it.
 func (s *watchStore) packPod(pod *corev1.Pod) (*packedPod, error) {
+	s.notifySeen(pod)
 	s.kind.Cut(s.options, pod) // strips the fields that the State does not read
 	encoded, err := pod.Marshal()
 	return &packedPod{client.ObjectKeyFromObject(pod), encoded}, err

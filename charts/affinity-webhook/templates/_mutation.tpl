@@ -49,8 +49,15 @@ mutator replaced the node selector or the affinity.
   "selector" (include "affinity-webhook.narrowed" (list $selected (dict "key" $key "operator" "DoesNotExist")))) }}
 {{- end }}
 {{- end }}
-{{- $rules := list (dict "apiGroups" (list "") "apiVersions" (list "v1") "operations" (list "CREATE") "resources" (list "pods") "scope" "Namespaced") }}
+{{- $pods := dict "apiGroups" (list "") "apiVersions" (list "v1") "operations" (list "CREATE") "resources" (list "pods") "scope" "Namespaced" }}
+{{- $renewals := dict "apiGroups" (list "cozystack.io") "apiVersions" (list "v1alpha1") "operations" (list "UPDATE") "resources" (list "namespaceaffinities") "scope" "Namespaced" }}
 {{- range $entries }}
+{{- $rules := list $pods }}
+{{- /* For waitForServer, the entry that marks every Pod of a namespace also proves that the server is reached from there. */}}
+{{- if and $scope.byValue (not .only) }}
+{{- $_ := set . "only" (include "affinity-webhook.podOrRenewal" $root | fromYaml) }}
+{{- if and $root.Values.waitForServer (not $scope.enforces) }}{{ $rules = append $rules $renewals }}{{ end }}
+{{- end }}
 {{ include "affinity-webhook.entry" (dict "root" $root "name" (print "mutate-pod" $scope.name .suffix) "path" (print "/mutate-pod" $scope.path)
   "rules" $rules "selector" .selector "conditions" (include "affinity-webhook.notAMirror" $root) "only" .only "agent" $scope.agentPod
   "onFailure" (ternary "Fail" "Ignore" (and $scope.enforces (not $root.Values.failStatic)))) }}

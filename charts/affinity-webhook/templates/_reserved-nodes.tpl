@@ -11,13 +11,18 @@ helm upgrade --reuse-values from an older release has no value.
 
 {{/*
 Matches the writes with which a Pod could reach a tainted node. Takes toleration, a CEL expression about a
-toleration t, and unless, an expression for the Pods to skip. The API server evaluates every condition of an
-entry, so there is only one, and a plain Pod fails its first part.
+toleration t, and unless, an expression for the Pods to skip. With marked, it also matches a new Pod whose mark says
+that it reaches reserved nodes. The API server evaluates every condition of an entry, so there is only one, and a
+plain Pod fails its first part.
 */}}
 {{- define "affinity-webhook.mayReachReservedNodes" -}}
 - name: may-reach-reserved-nodes
   expression: >-
     (request.operation == 'CREATE' && has(object.spec.nodeName)
+    {{- if .marked }}
+    || request.operation == 'CREATE' && object.metadata.?annotations[?'affinity.cozystack.io/asked'].orValue('') == 'reserved-nodes'
+    && !{{ include "affinity-webhook.isSystemCritical" . }}
+    {{- end }}
     || has(object.spec.tolerations) && object.spec.tolerations.exists(t, {{ .toleration }}))
     && (request.operation == 'CREATE' || object.spec.?tolerations != oldObject.spec.?tolerations
     || has(oldObject.spec.schedulingGates) && !has(object.spec.schedulingGates))
@@ -63,10 +68,12 @@ entry, so there is only one, and a plain Pod fails its first part.
 {{- $denying := include "affinity-webhook.denyScopes" . | fromJson }}
 {{- if not (hasKey $denying "-all") }}
 {{- $selector := include (ternary "affinity-webhook.unlabelled" "affinity-webhook.notOptedIn" (hasKey $denying "-platform")) . }}
+{{- /* With waitForServer, a slow read makes an update wait. That answer must arrive before the entry fails open. */}}
+{{- if .Values.waitForServer }}{{ $_ := unset $open "timeout" }}{{ end }}
 {{ include "affinity-webhook.entry" (set (set $open "name" "reserved-nodes") "selector" $selector) }}
 {{- if eq $mode "deny" }}
 {{ include "affinity-webhook.entry" (dict "root" . "name" "reserved-nodes-closed" "path" "/validate-reserved-nodes/closed" "rules" $rules "selector" $selector
-  "conditions" (include "affinity-webhook.mayReachReservedNodes" (dict
+  "conditions" (include "affinity-webhook.mayReachReservedNodes" (dict "marked" .Values.waitForServer
   "toleration" (include "affinity-webhook.toleratesListedTaint" .) "unless" (include "affinity-webhook.isHostPod" "object.spec")))) }}
 {{- end }}
 {{- end }}

@@ -77,6 +77,8 @@ type Settings struct {
 	PolicyReports bool `json:"policyReports"`
 	// FailStaticReplay is true if the leader publishes AffinityReplays.
 	FailStaticReplay bool `json:"failStaticReplay,omitempty"`
+	// WaitForServer is true if the leader publishes status.outage in the NamespaceAffinities.
+	WaitForServer bool `json:"waitForServer,omitempty"`
 	// PlacementRecordsNamespace is empty if the server keeps no placement records.
 	PlacementRecordsNamespace string `json:"placementRecordsNamespace,omitempty"`
 	// CertificateNotAfter is when the serving certificate expires, or zero if it could not be read.

@@ -29,8 +29,8 @@ var BinaryField = sync.OnceValue(func() *field.Path { return binaryaffinity.Path
 const KueueQueueLabel = "kueue.x-k8s.io/queue-name"
 
 // StaticMark marks a Pod that passed through the mutating webhook. It is set in `deny` mode, and in every
-// mode with `failStatic`. The fail-static policies check the Pods that lack the mark. Forging it gains
-// nothing, because a Pod that has it must pass the validating webhook.
+// mode with `failStatic` or `waitForServer`, whose admission policies check the Pods that lack the mark. In `deny`
+// mode, forging it gains nothing, because a Pod that has it must pass the validating webhook.
 //
 // Type: annotation. On: Pod. Set by: server.
 //

@@ -38,7 +38,8 @@ spec:
         description: |-
           NamespaceAffinity shows the users of a governed namespace which policy applies to
           it: the enforcement mode, the allowed classes and the exemptions. The server
-          writes it for information only. Editing it has no effect on admission.
+          writes it, and bases no verdict on it. With the chart value waitForServer, it also
+          tells the API server which Pods wait during an outage.
         properties:
           apiVersion:
             description: |-
@@ -74,7 +75,8 @@ spec:
                   type: string
                 description: |-
                   Annotations holds the Namespace's own default-class and allowed-classes annotations.
-                  They differ from defaultClass and allowedClasses where a Tenant restricts them.
+                  They differ from defaultClass and allowedClasses where a Tenant restricts them. Keys
+                  under webhook.affinity.cozystack.io are internal to the server.
                 type: object
               closed:
                 description: |-
@@ -130,6 +132,48 @@ spec:
                 description: 'Mode is the enforcement mode of the namespace: deny,
                   warn or audit.'
                 type: string
+              outage:
+                description: |-
+                  Outage says which new Pods wait while the server is down. If it is set, they include
+                  every Pod that names a class in its own annotations.
+                properties:
+                  reservedTaints:
+                    description: |-
+                      ReservedTaints lists the taints of the nodes that are reserved for other namespaces.
+                      A Pod that tolerates one of them waits.
+                    items:
+                      description: |-
+                        ReservedTaint is a copy of an ExclusiveTaint. It has no validation rules, because those would need a limit
+                        on the number of taints in the cluster.
+                      properties:
+                        effect:
+                          description: Effect is NoSchedule or NoExecute.
+                          type: string
+                        key:
+                          description: Key is the taint key.
+                          type: string
+                        value:
+                          description: Value is the taint value. If omitted, any value
+                            matches.
+                          type: string
+                      required:
+                      - effect
+                      - key
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  usesClasses:
+                    description: |-
+                      UsesClasses makes Pods wait even if they name no class. It stays true when the last Pod
+                      with a class is gone, as between the runs of a CronJob.
+                    type: boolean
+                  waitUntil:
+                    description: |-
+                      WaitUntil is when the waiting ends. It advances only while the API server reaches the
+                      server. If it is absent, no Pod waits.
+                    format: date-time
+                    type: string
+                type: object
               placements:
                 description: |-
                   Placements lists the most recently scheduled Pods. It is set only if placement

@@ -11,8 +11,9 @@ groups:
         annotations:
           summary: No replica of the affinity webhook is running
           description: >-
-            No replica of the server is up, so Pods cannot be created in namespaces in deny mode. See
-            docs/operations/outages.md.
+            No replica of the server is up, so Pods cannot be created in namespaces in deny mode. With
+            waitForServer, other Pods that may need the server wait for up to 15 minutes, and then start without
+            their class. See docs/operations/outages.md.
       - alert: AffinityWebhookUnreachable
         # These are metrics of the API server. It counts a failed call in one of them, by failurePolicy.
         expr: >-
@@ -25,8 +26,20 @@ groups:
           summary: The API server cannot call the affinity webhook
           description: >-
             The API server cannot call the server, although replicas may be running. Pods in deny mode are
-            rejected, or left to failStatic. Run affinityctl status, and check the certificate, the Service and
-            the network policy. This alert works only if Prometheus scrapes the API server.
+            rejected, or left to failStatic. With waitForServer, other Pods that may need the server wait for
+            up to 15 minutes, and then start without their class. Run affinityctl status, and check the
+            certificate, the Service and the network policy. This alert works only if Prometheus scrapes the API server.
+      - alert: AffinityPodsWaiting
+        expr: sum(rate(apiserver_validating_admission_policy_check_total{policy=~".*-wait-for-server",enforcement_action="deny"}[5m])) > 0
+        for: 6m
+        labels:
+          severity: critical
+        annotations:
+          summary: New Pods are waiting for the affinity webhook
+          description: >-
+            The server is down, is overloaded or cannot read the owners of some Pods. Those Pods wait for up to
+            15 minutes, and then start without their class. See docs/operations/outages.md. This alert works
+            only if Prometheus scrapes the API server.
       - alert: AffinityWebhookCannotTell
         expr: sum(rate(affinity_review_total{verdict="Unknown"}[5m])) > 0
         for: 10m

@@ -52,6 +52,17 @@ rules:
       - delete
       - list
       - patch
+  {{- if include "affinity-webhook.waitingNamespaces" . }}
+  # This rule permits no request. It switches the admission policy of waitForServer on.
+  - apiGroups:
+      - cozystack.io
+    resources:
+      - namespaceaffinities
+    resourceNames:
+      - {{ include "affinity-webhook.waitingScopeName" . }}
+    verbs:
+      - use
+  {{- end }}
   # The server caches the settings of namespaces, and reads them again before a denial. A namespace's labels
   # also determine whether it is governed and whether it belongs to a tenant, which decides whether its
   # ServiceAccounts can be exempt.

@@ -143,6 +143,9 @@ spec:
             {{- if include "affinity-webhook.replays" . }}
             - --fail-static-replay
             {{- end }}
+            {{- if .Values.waitForServer }}
+            - --wait-for-server
+            {{- end }}
             {{- if .Values.reviewRecords.enabled }}
             - --record-reviews=/reviews/$(POD_NAME)/reviews.jsonl
             {{- end }}

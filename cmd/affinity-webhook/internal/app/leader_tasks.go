@@ -145,16 +145,22 @@ func (s *server) runLeaderTasks(ctx context.Context, placements *reconcile.Place
 		go publisher.Run(ctx, log)
 	}
 
-	// A class status that counts only some of the releases could allow the edit of a delivered selector.
-	if !cache.WaitForCacheSync(ctx.Done(), func() bool { return s.watch.HasSynced(state.HelmRelease) }) {
+	// A class status that counts only some of the releases could allow the edit of a delivered selector. Without the
+	// classes and namespaces, the leader would withdraw what the previous one has published for an outage.
+	hasSynced := func() bool { return s.watch.HasSynced(state.HelmRelease, state.AffinityClass, state.Namespace) }
+	if !cache.WaitForCacheSync(ctx.Done(), hasSynced) {
 		return
+	}
+
+	views := &reconcile.Views{Policy: s.state.Policy, Reader: s.live, Placements: placements, Every: viewsInterval}
+	if s.options.waitForServer {
+		views.Outages = s.outages.Plan
 	}
 
 	err := reconcile.Run(ctx, reconcile.Config{
 		State: s.state, Client: s.manager.GetClient(), Changes: s.changes,
 		Usage: s.usage, Children: s.children, Closed: s.closed, Checks: s.checks, Live: s.policies, Log: log,
-		Recorder: s.events.General, Conditions: s.events.Classes, Placements: placements, Reports: reports,
-		Views: &reconcile.Views{Policy: s.state.Policy, Reader: s.live, Placements: placements, Every: viewsInterval},
+		Recorder: s.events.General, Conditions: s.events.Classes, Placements: placements, Reports: reports, Views: views,
 	})
 	if err != nil && ctx.Err() == nil {
 		log.Error(err, "reconcilers stopped; status, finalizers and HelmReleases are not being updated")

@@ -46,6 +46,7 @@ type options struct {
 	reportsInterval  time.Duration
 	failStatic       configMapFlag
 	failStaticReplay bool
+	waitForServer    bool
 	publishSettings  bool
 }
 
@@ -112,6 +113,8 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 		"`namespace/name` of the ConfigMap that the leader maintains for the fail-static admission policy, which validates Pods while the server is down; empty disables it")
 	f.BoolVar(&o.failStaticReplay, "fail-static-replay", false,
 		"make the leader publish its decisions as AffinityReplays, which admission policies replay while the server is down. Needs --fail-static and --leader-elect")
+	f.BoolVar(&o.waitForServer, "wait-for-server", false,
+		"mark the evaluated Pods, and make the leader publish which other Pods an admission policy rejects for up to 15 minutes")
 
 	// Limits.
 	f.Float32Var(&o.qps, "kube-api-qps", 200,

@@ -98,6 +98,7 @@ func (s *server) configuredSettings() *settings.Settings {
 	published.PolicyReports = o.reportsInterval > 0
 	published.FailStatic = o.failStatic.isSet()
 	published.FailStaticReplay = o.failStaticReplay
+	published.WaitForServer = o.waitForServer
 	if o.recordsRetention > 0 {
 		published.PlacementRecordsNamespace = o.recordsNamespace
 	}

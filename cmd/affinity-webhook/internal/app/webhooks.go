@@ -49,6 +49,9 @@ func (s *server) setUpWebhooks() error {
 
 		ReservedNodes: o.rules.Scope.ReservedNodes,
 	}
+	if o.waitForServer {
+		config.WaitsForServer = s.outages.Covers
+	}
 	if o.previews {
 		clients, err := kubernetes.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())
 		if err != nil {

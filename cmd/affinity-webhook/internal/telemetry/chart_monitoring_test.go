@@ -35,8 +35,8 @@ func chartExpressions(t *testing.T) map[string]string {
 	t.Helper()
 	found := map[string]string{}
 	for _, rule := range chartAlerts(t) {
-		// make test-nodes checks that a real API server has the series of the other alert.
-		if rule.Alert != "AffinityWebhookUnreachable" {
+		// Tests with a real API server check that it has the series of the other alerts.
+		if rule.Alert != "AffinityWebhookUnreachable" && rule.Alert != "AffinityPodsWaiting" {
 			found["alert "+rule.Alert] = rule.Expr
 		}
 	}

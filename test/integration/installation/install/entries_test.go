@@ -21,9 +21,6 @@ import (
 // singleConfigurationChart is release 0.6.0, which renders only the entries that are on, all in the main configuration.
 const singleConfigurationChart = "testdata/affinity-webhook-f5771330.tgz"
 
-// reservedNodes lists the taint, because a slow server admits a Pod that tolerates an unlisted one.
-var reservedNodes = strings.Join(platform.ReservedNodes(podstream.ReservedTaint), ",")
-
 func TestEntries_SameForAllChartValues(t *testing.T) {
 	const maxDefaultEntries = 40
 	first := entries.Set{}
@@ -91,7 +88,8 @@ func TestEntries_SwitchBesideTheInjector(t *testing.T) {
 
 // The stand-in injector does not run during the streams, so a Pod that needs a new entry would be lost.
 func TestEntries_UpgradeFromSingleConfiguration(t *testing.T) {
-	values := reservedNodes + ",platformNamespaces.all=true,platformNamespaces.inject=true,previews.enabled=false"
+	// That release lacks waitForServer, so a slow server admits a Pod that tolerates an unlisted taint.
+	values := strings.Join(platform.ReservedNodes(podstream.ReservedTaint), ",") + ",platformNamespaces.all=true,platformNamespaces.inject=true,previews.enabled=false"
 	u := newInstaller(t)
 	installCertManagerCRDs(t, u)
 	u.install(singleConfigurationChart, "--set="+values)
@@ -125,7 +123,7 @@ func createReservedClass(t *testing.T, u *installer) {
 
 // Helm applies one object after the other. The test stops after each object that decides who validates a Pod.
 func TestEntries_NodesStayReservedWhileAllChangesItsMode(t *testing.T) {
-	values := reservedNodes + ",failStatic=true,failStaticReplay=false,platformNamespaces.all=true,platformNamespaces.inject=true"
+	values := "reservedNodes.mode=deny,waitForServer=true,failStatic=true,failStaticReplay=false,platformNamespaces.all=true,platformNamespaces.inject=true"
 	s := newSyncer(t)
 	s.sync(t, serverSide, values, "platformNamespaces.mode=deny")
 	startServer(t)

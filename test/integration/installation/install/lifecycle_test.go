@@ -2,6 +2,7 @@ package install
 
 import (
 	"bytes"
+	"slices"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -42,25 +43,30 @@ func TestLifecycle_RecommendedInstallation(t *testing.T) {
 	waitForMode(t, "warn")
 
 	// Each change first meets the old replica, which a new one then replaces.
-	step := func(name, wantMode string, change func(*installer)) {
+	step := func(name, wantMode string, probes []podstream.Probe, change func(*installer)) {
 		t.Helper()
-		checkUnderLoad(t, name, podstream.All(), change)
+		checkUnderLoad(t, name, probes, change)
 		objects.Must(t, cp.Terminate(platform.Server))
 		startServer(t)
 		finishRollout(t)
 		waitForMode(t, wantMode)
 	}
-	step("upgrade", "warn", func(u *installer) { u.upgrade(helmProvider, currentProfile) })
-	step("deny mode", "deny", upgradeWith("--set=platformNamespaces.mode=deny"))
-	step("failStatic", "deny", upgradeWith("--set=failStatic=true"))
-	step("new certificate", "deny", renewCertificate)
-	step("rollback to the previous release", "warn", func(u *installer) { u.shell("helm rollback " + platform.Server + " 1") })
+	// Without waitForServer, a slow server admits the last two of these Pods unchecked.
+	always := append(podstream.All(), podstream.Selecting("unlabelled"))
+	whileWaiting := append(slices.Clone(always), podstream.Injected("unlabelled"), podstream.Intruding(corev1.NamespaceDefault))
+
+	step("upgrade", "warn", always, func(u *installer) { u.upgrade(helmProvider, currentProfile) })
+	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
+	step("deny mode", "deny", whileWaiting, upgradeWith("--set=platformNamespaces.mode=deny"))
+	step("failStatic", "deny", whileWaiting, upgradeWith("--set=failStatic=true"))
+	step("new certificate", "deny", whileWaiting, renewCertificate)
+	step("rollback to the previous release", "warn", always, func(u *installer) { u.shell("helm rollback " + platform.Server + " 1") })
 
 	checkClassesSurviveUninstall(t, u)
 }
 
 // waitForMode waits until namespaces without labels have the mode, get their default class, and are kept off
-// reserved nodes. A stream cannot check this, because these webhook entries fail open on a busy machine.
+// reserved nodes.
 func waitForMode(t *testing.T, mode string) {
 	t.Helper()
 	podstream.WaitUntilEnforced(t, cluster.Client, []podstream.Probe{podstream.Injected("unlabelled"), podstream.Intruding(corev1.NamespaceDefault)})

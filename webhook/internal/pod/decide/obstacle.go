@@ -42,6 +42,15 @@ func findObstacle(d *gather.Description) (Finding, bool) {
 	return Finding{Kind: verdict.Denied, Reason: verdict.ClassInvalid}, true
 }
 
+// TransientError returns why the Pod's owners or the policy could not be read, if a retry may succeed.
+func TransientError(d *gather.Description) error {
+	obstacle, _ := findObstacle(d)
+	if obstacle.Reason == verdict.OwnerUnreadable || obstacle.Reason == verdict.ClassUnreadable {
+		return obstacle.Err
+	}
+	return nil
+}
+
 // policyUnreadable is the finding when classes, Tenants, releases or a node could not be read.
 func policyUnreadable(err error) Finding {
 	if apierrors.IsForbidden(err) {

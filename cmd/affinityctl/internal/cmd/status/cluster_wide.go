@@ -106,6 +106,9 @@ func checkListedTaints(c *Check, server *settings.Settings, class *affinityclass
 
 	result := Warning
 	if len(server.ReservedNodes.Taints) == 0 { // the admin has not asked for a reservation that outlasts the server
+		if server.WaitForServer {
+			return
+		}
 		result = Note
 	}
 

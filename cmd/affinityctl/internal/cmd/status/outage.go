@@ -176,6 +176,22 @@ func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, serve
 	return c
 }
 
+// mergeOutageCheck adds the result for one chart value to the outage check, which they all share.
+func mergeOutageCheck(checks []Check, part Check) []Check {
+	at := slices.IndexFunc(checks, func(c Check) bool { return c.Name == outageCheck })
+	if at < 0 {
+		return append(checks, part)
+	}
+
+	merged := &checks[at]
+	merged.Summary += "; " + part.Summary
+	merged.Result = worse(merged.Result, part.Result)
+	for _, f := range part.Findings {
+		merged.add(f)
+	}
+	return checks
+}
+
 // outageUnread returns the outage check for input that could not be read.
 func outageUnread(what string, err error) Check {
 	if apierrors.IsForbidden(err) {

@@ -1,7 +1,6 @@
 package status
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -22,7 +21,6 @@ import (
 // outage. The functions here repeat the entry's namespace selector and match condition.
 
 // addReservedNodesOutage adds the workloads that reservedNodes would block to the outage check and to r.Outage.
-// If the chart value failStatic is off, checks has no outage check yet, and one is appended.
 func (r *Report) addReservedNodesOutage(checks []Check, server *settings.Settings, st *state.State, scan *audit.Scan) []Check {
 	if server == nil || st.Options().Scope.ReservedNodes != policy.Deny {
 		return checks
@@ -40,16 +38,9 @@ func (r *Report) addReservedNodesOutage(checks []Check, server *settings.Setting
 		return checks
 	}
 
-	summary := fmt.Sprintf("reservedNodes would block %s outside deny mode while the server is down", output.Plural(len(blocked), "active workload"))
-	at := slices.IndexFunc(checks, func(c Check) bool { return c.Name == outageCheck })
-	if at < 0 {
-		at = len(checks)
-		checks = append(checks, newCheck(outageCheck, OK, "%s", summary))
-	} else {
-		checks[at].Summary += "; " + summary
-	}
-	checks[at].add(waitingFinding(reservedNodes, blocked))
-	return checks
+	c := newCheck(outageCheck, OK, "reservedNodes would block %s outside deny mode while the server is down", output.Plural(len(blocked), "active workload"))
+	c.add(waitingFinding(reservedNodes, blocked))
+	return mergeOutageCheck(checks, c)
 }
 
 // reservationFailsClosed reports whether the API server sends the Pods of a namespace to reserved-nodes-closed.

@@ -127,8 +127,8 @@ func podProbeResult(err error, namespace, fix string) Check {
 	text := err.Error()
 	callFailed := strings.Contains(text, "failed calling webhook") && strings.Contains(text, webhookSuffix+`"`)
 	deniedByUs := strings.Contains(text, webhookSuffix+`" denied the request`)
-	// The chart's fail-static admission policies validate a Pod only if the webhook has not seen it.
-	deniedByFailStatic := strings.Contains(text, "-fail-static")
+	// The chart's admission policies for an outage validate a Pod only if the webhook has not seen it.
+	deniedAsUnseen := strings.Contains(text, "-fail-static") || strings.Contains(text, waitPolicySuffix)
 	deniedByRBAC := apierrors.IsForbidden(err) && strings.Contains(text, "cannot create resource")
 	// The first wording is that of a webhook, and the second that of a ValidatingAdmissionPolicy.
 	deniedByAdmission := strings.Contains(text, "denied the request") || strings.Contains(text, "denied request")
@@ -136,7 +136,7 @@ func podProbeResult(err error, namespace, fix string) Check {
 	switch {
 	case deniedByUs:
 		return newCheck(name, OK, "it answered a dry run in namespace %s", namespace)
-	case callFailed, deniedByFailStatic:
+	case callFailed, deniedAsUnseen:
 		return failedCheck(name, Problem, "WebhookUnreachable", "the API server cannot call it: "+text, fix)
 	case deniedByRBAC:
 		return newCheck(name, NotChecked, "a dry run needs permission to create Pods in a governed namespace")

@@ -34,6 +34,9 @@ type Report struct {
 	// Outage lists the active workloads in deny mode, if failStatic is on, and those that
 	// reservedNodes would block.
 	Outage []Coverage `json:"outage,omitempty"`
+	// WaitingNamespaces lists the namespaces that use classes, and whose new Pods waitForServer would therefore
+	// reject during an outage.
+	WaitingNamespaces []string `json:"waitingNamespaces,omitempty"`
 
 	// WorkloadsByVerdict counts the workloads as "affinityctl workloads" lists them, for the web UI.
 	WorkloadsByVerdict map[review.Kind]int `json:"-"`

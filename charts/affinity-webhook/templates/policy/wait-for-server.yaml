@@ -1,0 +1,99 @@
+{{- /* Rejects the new Pods that the server has not seen and that may need it, until the time in their NamespaceAffinity. */}}
+{{- with $namespaces := include "affinity-webhook.waitingNamespaces" . }}
+{{- $server := include "affinity-webhook.fullname" $ }}
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $server }}-wait-for-server
+  labels:
+    {{- include "affinity-webhook.labels" $ | nindent 4 }}
+spec:
+  # With Fail, a missing CRD or a starting API server would block every Pod, even those of the network plugin.
+  failurePolicy: Ignore
+  paramKind:
+    apiVersion: cozystack.io/v1alpha1
+    kind: NamespaceAffinity
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector:
+      {{- $namespaces | nindent 6 }}
+    objectSelector:
+      matchExpressions:
+        - key: webhook.affinity.cozystack.io/asked
+          operator: DoesNotExist
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [CREATE]
+        resources: [pods]
+        scope: Namespaced
+  # The API server evaluates every condition for every Pod, so the other tests are variables.
+  matchConditions:
+    - name: not-seen-by-the-server
+      expression: >-
+        !object.metadata.?annotations[?'affinity.cozystack.io/asked'].hasValue() && params.?status.?outage.?waitUntil.hasValue()
+  variables:
+    # CEL has no clock, but the API server sets creationTimestamp before it validates.
+    - name: now
+      expression: timestamp(object.metadata.creationTimestamp)
+    - name: remaining
+      expression: timestamp(params.status.outage.waitUntil) - variables.now
+    - name: withinLimit
+      expression: variables.remaining > duration('0s') && variables.remaining <= duration('15m')
+    - name: mayHaveClass
+      expression: >-
+        params.status.outage.?usesClasses.orValue(false) || object.metadata.?annotations[?'affinity.cozystack.io/class'].orValue('') != ''
+    - name: toleratesReservedTaint
+      expression: >-
+        object.spec.?tolerations.orValue([]).exists(t, params.status.outage.?reservedTaints.orValue([]).exists(r,
+        t.?key.orValue('') in ['', string(r.key)] && t.?effect.orValue('') in ['', string(r.effect)]
+        && (!has(r.value) || t.?operator.orValue('Equal') != 'Equal' || t.?value.orValue('') == r.value)))
+    # This includes all Pods that the mutating webhook skips.
+    - name: essential
+      expression: >-
+        {{ include "affinity-webhook.isHostPod" "object.spec" }}
+        || {{ include "affinity-webhook.isSystemCritical" $ }}
+        || 'system:nodes' in request.userInfo.?groups.orValue([])
+    - name: labels
+      expression: object.metadata.?labels.orValue({})
+    # This follows affinityclass.Exemption.Covers. The user alone is not enough, because it may be a controller of Kubernetes.
+    - name: exempt
+      expression: >-
+        dyn(params.status).?exemptions.orValue([]).map(e, e.spec).exists(e,
+        e.usernames.exists(u, u == request.userInfo.username
+        || u.endsWith(':*') && request.userInfo.username.startsWith(u.substring(0, size(u) - 1)))
+        && (!has(e.expires) || variables.now < timestamp(e.expires))
+        && (!has(e.ownerKind) || object.metadata.?ownerReferences.orValue([]).exists(o, o.?controller.orValue(false) && o.kind == e.ownerKind.kind
+        && (o.apiVersion.contains('/') ? o.apiVersion.split('/')[0] : '') == e.ownerKind.?group.orValue('')))
+        && e.?podSelector.?matchLabels.orValue({}).all(k, k in variables.labels && variables.labels[k] == e.podSelector.matchLabels[k])
+        && e.?podSelector.?matchExpressions.orValue([]).all(r, (r.operator in ['In', 'Exists'])
+        == (r.key in variables.labels && (!has(r.values) || variables.labels[r.key] in r.values))))
+    - name: switchedOn
+      expression: >-
+        authorizer.serviceAccount({{ toJson $.Release.Namespace }}, {{ toJson $server }})
+        .group('cozystack.io').resource('namespaceaffinities').name('{{ include "affinity-webhook.waitingScopeName" $ }}').check('use').allowed()
+  validations:
+    - expression: >-
+        !(variables.withinLimit && (variables.mayHaveClass || variables.toleratesReservedTaint)
+        && !variables.essential && !variables.exempt && variables.switchedOn)
+      reason: Forbidden
+      messageExpression: >-
+        'the affinity webhook did not answer or is overloaded, and the Pod '
+        + (variables.mayHaveClass ? 'may need its class' : 'tolerates the taint of reserved nodes')
+        + '; such Pods wait until ' + string(params.status.outage.waitUntil) + ' and then start unchecked, without their class. '
+        + 'To end the wait now, an admin can give the namespace the label affinity.cozystack.io/enforce=warn'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $server }}-wait-for-server
+  labels:
+    {{- include "affinity-webhook.labels" $ | nindent 4 }}
+spec:
+  policyName: {{ $server }}-wait-for-server
+  paramRef:
+    name: namespace
+    parameterNotFoundAction: Allow
+  validationActions:
+    - Deny
+{{- end }}

@@ -1,0 +1,17 @@
+// Package outage computes which Pods wait for the server, for the chart value waitForServer.
+//
+// # Parts
+//
+//   - The mutating webhook marks each Pod that it has evaluated (webhook/pod_mark.go).
+//   - An admission policy rejects an unmarked Pod that may need the server, until a published time (the chart's
+//     templates/policy/wait-for-server.yaml).
+//   - Planner computes the policy's parameter for each namespace. Package reconcile stores it in the
+//     NamespaceAffinity, and has the time renewed in a way that proves that the API server reaches the server.
+//
+// # Why simpler designs fail
+//
+//   - A webhook that fails closed everywhere deadlocks with another webhook that does the same.
+//   - A policy with the classes as its parameters is evaluated once for each class, and rejects valid Pods.
+//   - Adding a scheduling gate needs a mutating admission policy, and therefore Kubernetes 1.36.
+//   - Evicting misplaced Pods afterwards cannot move a local volume that they have bound.
+package outage

@@ -1,0 +1,126 @@
+package outage
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+)
+
+// Planner computes the status.outage of each namespace. It is safe for concurrent use.
+type Planner struct {
+	State *state.State
+	// Reader lists the replicas in ServerNamespace. It must not be cached.
+	Reader          client.Reader
+	ServerNamespace string
+	// InjectedOnly is true if the mutating webhook receives every Pod only in namespaces with injection.
+	InjectedOnly bool
+
+	naming sync.Map // the set of namespaces in which a Pod or its owner has named a class
+}
+
+// ObservePod notes whether a Pod has a class other than a default. The Pod's author can forge the record of that,
+// which only makes the Pods of the author's namespace wait.
+func (p *Planner) ObservePod(pod *corev1.Pod) {
+	if _, known := p.naming.Load(pod.Namespace); known {
+		return
+	}
+
+	record := affinityclass.RecordedInjection(pod.Annotations)
+	if record == nil {
+		return
+	}
+	for _, source := range record.Sources {
+		if source != "default" {
+			p.naming.Store(pod.Namespace, true)
+		}
+	}
+}
+
+// ForgetNamespace drops what is known about a deleted namespace.
+func (p *Planner) ForgetNamespace(name string) { p.naming.Delete(name) }
+
+// Covers reports whether the chart's admission policy selects a namespace.
+func (p *Planner) Covers(name string) bool {
+	settings, governed := p.State.Policy().Namespace(name)
+	namespace, exists := state.Object[*corev1.Namespace](p.State, state.Namespace, types.NamespacedName{Name: name})
+	if !governed || !exists {
+		return false
+	}
+
+	_, labelled := namespace.Labels[policy.EnforceLabel]
+	marksEveryPod := settings.Inject || !p.InjectedOnly
+	return !labelled && settings.Mode != policy.Deny && marksEveryPod
+}
+
+// Plan implements reconcile.Views.Outages. It returns nothing for a cluster without classes, and while a replica
+// runs that does not mark Pods.
+func (p *Planner) Plan(ctx context.Context, stored map[string]*v1alpha1.NamespaceOutage) (map[string]*v1alpha1.NamespaceOutage, error) {
+	current := p.State.Policy()
+	if len(current.Names()) == 0 {
+		return nil, nil
+	}
+
+	// A rollback can start such a replica at any time, so the check at startup is not enough.
+	var replicas corev1.PodList
+	if err := p.Reader.List(ctx, &replicas, client.InNamespace(p.ServerNamespace)); err != nil {
+		return nil, fmt.Errorf("list the replicas: %w", err)
+	}
+	if slices.ContainsFunc(replicas.Items, leavesPodsUnmarked) {
+		return nil, nil
+	}
+
+	wanted := map[string]*v1alpha1.NamespaceOutage{}
+	for namespace := range current.Governed() {
+		if !p.Covers(namespace) {
+			continue
+		}
+
+		outage := p.fromPolicy(current, namespace)
+		_, hasNamedClass := p.naming.Load(namespace)
+		usedBefore := stored[namespace] != nil && stored[namespace].UsesClasses
+		if hasNamedClass || usedBefore {
+			outage.UsesClasses = true
+		}
+		wanted[namespace] = outage
+	}
+	return wanted, nil
+}
+
+// fromPolicy returns the status.outage that follows from the settings and grants of a namespace.
+func (p *Planner) fromPolicy(current *policy.Snapshot, namespace string) *v1alpha1.NamespaceOutage {
+	tenancy := current.Tenancy(namespace)
+	hasOwnDefault := tenancy.Default != "" && !tenancy.DefaultByCluster
+	outage := &v1alpha1.NamespaceOutage{UsesClasses: hasOwnDefault || tenancy.Restricted}
+
+	enforcesReservations := p.State.Options().Scope.ReservedNodes == policy.Deny
+	for _, class := range current.Exclusive() {
+		switch {
+		case tenancy.Entitles(class.Name()):
+			outage.UsesClasses = true
+		case enforcesReservations:
+			for _, taint := range class.ExclusiveTaints() {
+				outage.ReservedTaints = append(outage.ReservedTaints, v1alpha1.ReservedTaint{Key: taint.Key, Value: string(taint.Value), Effect: string(taint.Effect)})
+			}
+		}
+	}
+	return outage
+}
+
+// leavesPodsUnmarked reports whether a Pod is an unfinished replica without --wait-for-server. A terminating one
+// counts, because it still answers on open connections.
+func leavesPodsUnmarked(pod corev1.Pod) bool {
+	finished := pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+	return !finished && slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool {
+		return c.Name == "affinity-webhook" && !slices.Contains(c.Args, "--wait-for-server")
+	})
+}

@@ -1,0 +1,128 @@
+package webhook
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	apivalidation "k8s.io/apimachinery/pkg/api/validation"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+	"github.com/cozystack/affinityclass/webhook/internal/patch"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file gives the chart's admission policies their evidence that the API server has reached the server: the
+// mark on a Pod, and the time in a NamespaceAffinity.
+
+// The values of the annotation review.StaticMark.
+const (
+	markSeen = "true"
+	// markReservedNodes sends the Pod to the webhook entry reserved-nodes-closed. Without it, a Pod that is about to
+	// be denied would reach reserved nodes if its validation failed.
+	markReservedNodes = "reserved-nodes"
+)
+
+type podMarker struct {
+	config   *Config
+	failures *readFailures
+}
+
+// patch returns the operations that mark a mutated Pod. readErr is review.Mutation.ReadError.
+func (m *podMarker) patch(ctx context.Context, req *review.Request, readErr error) []review.PatchOp {
+	var ops []review.PatchOp
+	if m.config.Mark {
+		ops = review.Mark(req)
+	}
+	if m.config.WaitsForServer == nil {
+		return ops
+	}
+
+	// In deny mode, validation decides about a failed read. Elsewhere the Pod waits, also if it is a copy of
+	// a marked Pod.
+	annotations := req.Pod.Metadata.Annotations
+	mayWait := !lookup.Enforces(req.Mode) && m.config.WaitsForServer(req.Namespace)
+	if mayWait && m.failures.shouldWait(req.Namespace, &req.Pod, readErr != nil) {
+		// A Pod that waits is not validated, so nothing else logs the failure.
+		name := cmp.Or(req.Pod.Metadata.Name, req.Pod.Metadata.GenerateName)
+		m.config.Log.Info("could not read the owners or the class of a Pod; it may wait", "namespace", req.Namespace, "pod", shortName(name), "error", bounded.Shorten(readErr.Error(), maxErrorBytes))
+		return patch.Map("annotations", annotations, nil, []string{review.StaticMark})
+	}
+
+	// A label would end up in the selector that kubectl expose pod writes, so it is only the last resort.
+	if !hasRoomForMark(annotations) {
+		return review.Mark(req)
+	}
+
+	value := markSeen
+	if m.reachesReservedNodes(ctx, req) {
+		value = markReservedNodes
+	}
+	return append(ops, setMark(annotations != nil, value))
+}
+
+// reachesReservedNodes reports whether the cached policy has the Pod denied for reserved nodes.
+func (m *podMarker) reachesReservedNodes(ctx context.Context, req *review.Request) bool {
+	if m.config.ReservedNodes != policy.Deny {
+		return false
+	}
+
+	trial := *req
+	trial.ReservedNodesOnly = true
+	trial.Mode = policy.Warn // which reads only caches
+	return m.config.Reviewer.Pod(ctx, &trial).Reason == review.ClassReserved
+}
+
+func hasRoomForMark(annotations map[string]string) bool {
+	size := len(review.StaticMark) + len(markReservedNodes)
+	for key, value := range annotations {
+		size += len(key) + len(value)
+	}
+	return size <= apivalidation.TotalAnnotationSizeLimitB
+}
+
+// markUnevaluated returns the operations that mark a Pod which could not be decoded.
+func markUnevaluated(request *requestSummary) []review.PatchOp {
+	meta := &request.Object.Metadata
+	if request.Object.Kind != "Pod" || !meta.complete {
+		return nil
+	}
+	return []review.PatchOp{setMark(meta.Annotations != nil, markSeen)}
+}
+
+func setMark(hasAnnotations bool, value string) review.PatchOp {
+	const path = "/metadata/annotations"
+	if hasAnnotations {
+		return review.PatchOp{Op: "add", Path: patch.Pointer(path, review.StaticMark), Value: value}
+	}
+	return review.PatchOp{Op: "add", Path: path, Value: map[string]string{review.StaticMark: value}}
+}
+
+var namespaceAffinityResource = resource{Group: v1alpha1.GroupVersion.Group, Version: v1alpha1.GroupVersion.Version, Resource: "namespaceaffinities"}
+
+// renewWait answers the leader's renewal of a NamespaceAffinity. body is that request.
+func renewWait(config *Config, body []byte) (response, error) {
+	type namespaceAffinity struct {
+		Status struct {
+			Outage present `json:"outage"`
+		} `json:"status"`
+	}
+	req, err := decodeRequest[namespaceAffinity](body)
+	if err != nil {
+		return response{}, err
+	}
+	if req.Object == nil {
+		return response{}, errors.New("the request has no NamespaceAffinity")
+	}
+
+	var ops []review.PatchOp
+	if config.WaitsForServer != nil && req.Object.Status.Outage {
+		until := time.Now().Add(v1alpha1.OutageWait).UTC().Format(time.RFC3339)
+		ops = append(ops, review.PatchOp{Op: "add", Path: "/status/outage/waitUntil", Value: until})
+	}
+	return patchResponse(config, req.UID, ops), nil
+}
