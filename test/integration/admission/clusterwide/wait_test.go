@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"
@@ -116,6 +117,14 @@ func TestWait_ShortOutageMisplacesNoPod(t *testing.T) {
 		c.expect(t, 1, "no longer wait for the server in guest", "", "affinityctl status -n guest")
 		c.endWaitIn(t, "orders", time.Hour)
 		c.await(t, 0, "created", pod("orders", "p", ""), dryRun)
+	})
+	t.Run("the runbook ends the wait", func(t *testing.T) {
+		c.expect(t, 1, waits, pod("storage", "p", ""), dryRun)
+		for command := range strings.SplitSeq(harness.OutageCommands(t, "## Disable enforcement")[1], " && ") {
+			c.expect(t, 0, "deleted", "", command)
+		}
+		c.await(t, 0, "created", pod("storage", "p", ""), dryRun)
+		c.expect(t, 1, "wait-for-server is missing", "", "affinityctl status -n storage")
 	})
 }
 

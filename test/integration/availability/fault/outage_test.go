@@ -51,7 +51,9 @@ func TestOutage_ClusterStartsAndBreakGlassWorks(t *testing.T) {
 	}
 
 	for _, command := range harness.OutageCommands(t, "## Disable enforcement") {
-		runKubectl(t, command)
+		for part := range strings.SplitSeq(command, " && ") {
+			runKubectl(t, part)
+		}
 		waitForOutcome(t, shop, admitted)
 		restoreEnforcement(t)
 		waitForOutcome(t, shop, webhookUnreachable)
