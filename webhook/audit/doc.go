@@ -25,7 +25,8 @@
 //     workloads are simulated.
 //   - diagnose: Typed findings without text, and one conclusion for each workload. The table in
 //     severity.go gives each kind of finding its result, reason and severity. conclusion.go picks
-//     the finding that decides. A workload is Unknown unless a stage shows otherwise.
+//     the finding that decides. A workload is Unknown unless a stage shows otherwise. For a Pod
+//     without a node, remedy.go tries other injections to find out whether the policy is the cause.
 //   - advise: Text and fixes. Verdicts and repair only propose a fix. offer.go applies its patch to
 //     the workload, runs admit and restart on every replica, and removes the patch unless all of
 //     them would run. It also builds every command that edits the cluster. disruption.go determines

@@ -31,11 +31,11 @@ const (
 	// Fails on: `pending`, if it is a problem.
 	NoNodeInClass review.Reason = "NoNodeInClass"
 
-	// PendingInClass means that the class keeps a Pod Pending, now or when the Pod is recreated. For a
+	// PendingInClass means that the policy keeps a Pod Pending, now or when the Pod is recreated. For a
 	// DaemonSet, the class leaves no node to run on. The finding covers Pods that would not fit even if the
-	// nodes of the class were empty. It also covers a workload that has no running Pod and needs the nodes of
-	// another class, for example to reach its volume, and one that can run only on
-	// reserved nodes. `cause.kind` is `NoNode`, `Selector`, `Taint`, `Cordon`, `Volume`, `Spread`,
+	// nodes of the class were empty. It also covers a Pod that needs a toleration or reserved nodes which it no
+	// longer gets. See docs/reference/predictions.md#the-cause-of-a-pending-pod.
+	// `cause.kind` is `NoNode`, `Selector`, `Taint`, `Cordon`, `Volume`, `Spread`,
 	// `AntiAffinity`, `Affinity`, `Resource`, `Capacity`, `Quota`, `Rollout` or `Other`. `cause.rivals` lists
 	// the workloads that compete for the same nodes, and whose Pods may stay Pending instead.
 	//

@@ -46,6 +46,7 @@ func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.
 		Result:        admitted,
 		Restarts:      restarts,
 		Lookups:       reads,
+		Trials:        simulator,
 		Releases:      sc.releasesToCheck(),
 		ExtraReleases: sc.ExtraReleases,
 	})

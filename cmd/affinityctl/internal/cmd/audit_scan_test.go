@@ -229,10 +229,10 @@ func TestScan_CronJobWithActiveJob(t *testing.T) {
 func TestScan_PendingUnderAnEarlierClass(t *testing.T) {
 	t.Parallel()
 	injection := affinityclass.Injection{Classes: []string{"earlier"}, NodeSelector: map[string]string{"zone": "z"}}
-	for selector, problem := range map[string]bool{"zone: z": true, "zone: z, pool: p": false} { // pool=p needs the class's toleration
+	for _, selector := range []string{"zone: z", "zone: z, pool: p"} { // pool=p needs the class's toleration
 		pod := clitest.Object("v1", "Pod", "waits", fmt.Sprintf("annotations: {affinity.cozystack.io/class: pool, %s: '%s'}", affinityclass.InjectedAnnotation, injection.Record(1<<10)),
 			"spec: {nodeSelector: {"+selector+"}}, status: {conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: 'untolerated taint, node affinity'}]}")
-		if _, found := statusFindings(t, poolWorld(tolerating, sizedNode("p1", "pool: p", tainted), pod)); slices.Contains(found, "Problem PendingInClass") != problem {
+		if _, found := statusFindings(t, poolWorld(tolerating, sizedNode("p1", "pool: p", tainted), pod)); !slices.Contains(found, "Problem PendingInClass") {
 			t.Errorf("nodeSelector {%s}: got %v", selector, found)
 		}
 	}

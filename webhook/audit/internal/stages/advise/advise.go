@@ -61,10 +61,10 @@ type Result struct {
 	// Owners has the workload of each object that a Finding names.
 	Owners map[inventory.Object]*admit.Workload
 
-	cluster  *inventory.Cluster
-	restarts restarts
-	verdicts map[*admit.Item]Advice        // of each Pod or template that violates the policy
-	classes  map[*admit.Workload][]fix.Fix // see findClassesForUnschedulable
+	cluster       *inventory.Cluster
+	restarts      restarts
+	verdicts      map[*admit.Item]Advice        // of each Pod or template that violates the policy
+	unschedulable map[*admit.Workload][]fix.Fix // see findFixesForUnschedulable
 }
 
 // Run advises on all findings of a Diagnosis.
@@ -73,12 +73,12 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 	// This must come first: it fills a.restarts, which the fixes that advise a restart read.
 	a.examineRestarts()
 	r := &Result{
-		ByWorkload: map[*admit.Workload][]*Finding{},
-		Owners:     map[inventory.Object]*admit.Workload{},
-		cluster:    d.Cluster,
-		restarts:   a.restarts,
-		verdicts:   a.adviseOnVerdicts(),
-		classes:    a.findClassesForUnschedulable(),
+		ByWorkload:    map[*admit.Workload][]*Finding{},
+		Owners:        map[inventory.Object]*admit.Workload{},
+		cluster:       d.Cluster,
+		restarts:      a.restarts,
+		verdicts:      a.adviseOnVerdicts(),
+		unschedulable: a.findFixesForUnschedulable(),
 	}
 
 	// Describe each finding. For Pods that find no node, a simulation may find a better fix. offer then removes the
@@ -86,7 +86,7 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 	var aboutKueue []*Finding
 	for _, f := range d.Findings {
 		advice := a.describe(f)
-		findsNoNode := f.Cause != nil
+		findsNoNode := f.Cause != nil || f.Kind == diagnose.PendingWithoutClass
 		if findsNoNode {
 			advice.Fixes = a.findFixes(f.Fact, advice.Fixes)
 		}
@@ -162,8 +162,7 @@ func (r *Result) indexByWorkload(admitted *admit.Result) {
 // It returns the direct advice, because the callers pass their result through forScenario themselves.
 func (r *Result) find(w *admit.Workload, reasons ...review.Reason) *Advice {
 	for _, f := range r.ByWorkload[w] {
-		replacementFits := f.Kind == diagnose.PendingBeforeClass || f.Kind == diagnose.PendingBeforeTolerations ||
-			f.Kind == diagnose.PendingNarrowerInjection
+		replacementFits := f.Kind == diagnose.PendingUntilRecreated
 		if slices.Contains(reasons, f.Reason) && !replacementFits {
 			return &f.direct
 		}

@@ -19,7 +19,7 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 	switch deciding.Kind {
 	case diagnose.Unschedulable:
 		advice := describeUnschedulable(d, deciding.Item)
-		advice.Fixes = r.classes[w]
+		advice.Fixes = r.unschedulable[w]
 		return withNextStep(d.Cluster, deciding.Item, advice)
 	case diagnose.AwaitsAutoscaler:
 		return describeUnschedulable(d, deciding.Item)
@@ -34,10 +34,9 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 	return r.OnItem(deciding.Item)
 }
 
-// findClassesForUnschedulable returns the fixes that name a class for the workloads whose conclusion is Unschedulable,
-// and whose Pods request a resource that only tainted nodes have. The policy is not the cause, so Run has no finding
-// to advise on, but a class may tolerate the taints.
-func (a *adviser) findClassesForUnschedulable() map[*admit.Workload][]fix.Fix {
+// findFixesForUnschedulable returns the fixes for the workloads whose conclusion is Unschedulable. The policy is not
+// the cause, so Run has no finding to advise on, but a class may still give the Pods a node.
+func (a *adviser) findFixesForUnschedulable() map[*admit.Workload][]fix.Fix {
 	fixes := map[*admit.Workload][]fix.Fix{}
 	for w, summary := range a.Summaries {
 		deciding := summary.Conclusion.Finding
@@ -46,8 +45,8 @@ func (a *adviser) findClassesForUnschedulable() map[*admit.Workload][]fix.Fix {
 		}
 
 		obstacle := a.Obstacle(deciding.Item)
-		needsToleration := obstacle.Cause != nil && len(obstacle.Cause.Taints) > 0
-		if needsToleration {
+		if obstacle.Kind == diagnose.NoFit {
+			obstacle.Kind = diagnose.Unschedulable
 			fixes[w] = a.offer(deciding.Item, a.findFixes(&obstacle, nil))
 		}
 	}

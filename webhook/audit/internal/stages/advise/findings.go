@@ -16,7 +16,6 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
-	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
@@ -33,9 +32,6 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 		diagnose.EmptyClass, diagnose.EmptyClassWhileRunning, diagnose.LacksResource:
 		cause := describeCause(f.Fact)
 		return Advice{describeSymptom(f.Fact) + ": " + cause.Problem, cause.Fixes}
-	case diagnose.NeedsReserved:
-		problem := fmt.Sprintf("its new Pods would stay Pending: they are kept off the reserved nodes of class %q, and no other node suits them", f.Class.Name())
-		return newAdvice(problem, classref.Grant(object.Namespace, f.Class.Name()))
 	case diagnose.AwaitsAutoscaler:
 		return newAdvice(describeScaling(f.Fact))
 
@@ -52,12 +48,8 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 	// A Pod is Pending now.
 	case diagnose.PendingWithoutClass:
 		return describePendingAnyway(f.Restart.Failure)
-	case diagnose.PendingOlderInjection, diagnose.PendingWithoutTolerations, diagnose.PendingBeforeClass,
-		diagnose.PendingBeforeTolerations:
-		problem := fmt.Sprintf(staleInjectionFormats[f.Kind], f.Limit)
-		return newAdvice(problem, a.replacePending(targetOf(a.Cluster, it)))
-	case diagnose.PendingNarrowerInjection:
-		return newAdvice("Pending: an earlier injection keeps it off nodes that its replacement may use", a.replacePending(targetOf(a.Cluster, it)))
+	case diagnose.PendingUntilRecreated, diagnose.PendingUntilChange:
+		return newAdvice(describeStaleInjection(it), a.replacePending(targetOf(a.Cluster, it)))
 	case diagnose.AwaitsVolume:
 		problem := fmt.Sprintf("Pod %s is Pending, and its claim %s has no volume yet", it.Object.Name, f.Claim)
 		return newAdvice(problem, fix.Fix{Kind: fix.Inspect, Actor: fix.User,
@@ -104,7 +96,7 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 		return newAdvice("a Helm hook has no Flux label, so the class of its release does not apply to it",
 			correct("in the chart, give the hook the label "+lineage.LabelFluxName+" with the name of its HelmRelease"))
 	case diagnose.Skewed:
-		problem := fmt.Sprintf("its Pods were created before %s spread them over %s: their skew is %d, and maxSkew is %d", f.Limit, f.Spread.Key, f.Spread.Skew, f.Spread.MaxSkew)
+		problem := fmt.Sprintf("its Pods lack the spread of %s over %s: their skew is %d, and maxSkew is %d", f.Limit, f.Spread.Key, f.Spread.Skew, f.Spread.MaxSkew)
 		return newAdvice(problem, a.restarts.fixFor(targetOf(a.Cluster, it)))
 	case diagnose.NodeAgentInDeny:
 		return newAdvice("in deny mode, a new node does not get this node agent while the admission server is down. If nodes need the agent to run Pods, the server may be unable to start again", leaveDenyMode)
@@ -131,14 +123,6 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 	return Advice{} // OnItem explains the findings that a verdict shows
 }
 
-// staleInjectionFormats describes the Pending Pods that only have to be replaced. The argument is the Pod's class.
-var staleInjectionFormats = map[diagnose.Kind]string{
-	diagnose.PendingOlderInjection:     "Pending, as it would be without a class, but its replacement fits in %s",
-	diagnose.PendingWithoutTolerations: "Pending: it lacks the tolerations of %s, which its replacement gets",
-	diagnose.PendingBeforeClass:        "Pending: it was created before %s applied, and its replacement fits",
-	diagnose.PendingBeforeTolerations:  "Pending: it was created before %s got its tolerations",
-}
-
 // constraintCauses are the causes for which one Pod is enough to explain a constraint of the whole workload.
 var constraintCauses = []restart.CauseKind{restart.CauseSpread, restart.CauseAntiAffinity, restart.CauseResource}
 
@@ -157,7 +141,7 @@ func detailsOf(f *diagnose.Finding) []string {
 	for _, fact := range f.Facts {
 		c := fact.Cause
 		// If the cause has Taints, its Detail is about a node without the resource, and would contradict the text.
-		failsOnConstraint := c != nil && slices.Contains(constraintCauses, c.Kind) && len(c.Taints) == 0
+		failsOnConstraint := c != nil && slices.Contains(constraintCauses, c.Kind) && len(c.Taints) == 0 && !fact.Remedy.Excluded
 		if failsOnConstraint {
 			// Keep one detail for each constraint. That of a later Pod overwrites that of an earlier one.
 			key := constraint{c.Kind, c.Term, fact.Observed}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
@@ -20,6 +21,10 @@ var moveData = fix.Fix{Kind: fix.MoveData, Actor: fix.User, Text: "move the data
 
 // describeCause returns the cause in words, and the fix to offer if findFixes finds no better one.
 func describeCause(f *diagnose.Fact) Advice {
+	if problem := describeRemedy(f); problem != "" {
+		return newAdvice(problem)
+	}
+
 	c := f.Cause
 	limit := f.Limit
 
@@ -123,6 +128,15 @@ func describePendingAnyway(failure *restart.Failure) Advice {
 		problem += "; without the class: " + bounded.Shorten(other.Summary(), 256)
 	}
 	return newAdvice(problem)
+}
+
+// describeStaleInjection explains a Pending Pod that only has to be replaced. A Pod without a record may be older than
+// its class, or may have been admitted while the server was down.
+func describeStaleInjection(it *admit.Item) string {
+	if affinityclass.RecordedInjection(it.Request.Pod.Metadata.Annotations) == nil {
+		return "Pending: it was admitted without the tolerations that its replacement gets"
+	}
+	return "Pending: an earlier injection keeps it off nodes that its replacement may use"
 }
 
 // withNextStep offers a preview for a Pod that is Pending now, if its advice has no other fix. A preview

@@ -58,7 +58,7 @@ func (r *Result) explainOutside(it *admit.Item) Advice {
 
 	problem := "its constraints satisfy the class, but its node is outside the class"
 	if it.Outdated {
-		problem = "it was created before its class applied"
+		problem = "it was admitted without the constraints of its class"
 	}
 
 	// Advise a restart only if nothing stands in its way.
@@ -130,7 +130,8 @@ func (w target) thenReplacePending(f fix.Fix) fix.Fix {
 	}
 
 	// The server caches an owner's class for five seconds, but reads that of a StatefulSet live.
-	if f.Kind == fix.ChooseClass && w.Kind != inventory.StatefulSet {
+	namesClass := f.Kind == fix.ChooseClass || f.Kind == fix.NameClass
+	if namesClass && w.Kind != inventory.StatefulSet {
 		f.Text += "; then wait ten seconds"
 	}
 	f.Text += ", and delete the Pending Pods"

@@ -23,13 +23,13 @@ func searchFixes(d *diagnose.Diagnosis, trials Trials, f *diagnose.Fact, fallbac
 	return a.offer(f.Item, a.findFixes(f, fallback))
 }
 
-// findFixes proposes the changes for a Pod or template that finds no node, the best one first. They come from
+// fixesForCause proposes the changes that remove the Cause of a fact, the best one first. They come from
 // three lists:
 //
 //   - found has the changes that package repair finds for the cause, such as a toleration or another class.
 //   - leave has the fixes that take a default class away from the workload. It is often empty; see leaveDefault.
 //   - fallback has the caller's general advice for the cause, such as adding a node. Nothing has tried it.
-func (a *adviser) findFixes(f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
+func (a *adviser) fixesForCause(f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
 	leave := a.leaveDefault(f)
 
 	// Only the volumes of an Item without a Workload are checked (see admit.Storage), so there is nothing to edit.
@@ -88,7 +88,6 @@ func (a *adviser) searchByCause(f *diagnose.Fact, source *admit.Item) []fix.Fix 
 	case restart.CauseVolume:
 		return slices.Concat(search.RelaxInjectedSpread(), search.OtherClass())
 	case restart.CauseResource:
-		search.MayGainClass = source.Governed && len(f.Cause.Taints) > 0
 		if found := search.OtherClass(); found != nil {
 			return found
 		}

@@ -72,6 +72,7 @@ func (c *Change) Regressions() (found []Regression) {
 //   - ResultUnknown also counts if the object could not be evaluated before the change, because the two sides cannot
 //     be compared then.
 //   - A change that starts an idle workload causes every failure of the new Pods, because no Pod was affected before.
+//   - A change that reserves the node of a Pod for others calls for a restart, so it counts if that restart fails.
 func (c *Change) Causes(result diagnose.Result) bool {
 	switch result {
 	case diagnose.ResultUnknown:
@@ -81,7 +82,8 @@ func (c *Change) Causes(result diagnose.Result) bool {
 		// is a regression for an object that was only audited, but not for one that was denied.
 		return c.After.Has(result) && c.After.rank() > c.Before.rank()
 	case diagnose.ResultDenied, diagnose.ResultPending, diagnose.ResultPreempts:
-		if c.startsWorkload() {
+		mustLeaveNode := result == diagnose.ResultPending && c.Causes(diagnose.ResultForeign)
+		if c.startsWorkload() || mustLeaveNode {
 			return c.After.Has(result)
 		}
 	case diagnose.ResultForeign, diagnose.ResultOutside:

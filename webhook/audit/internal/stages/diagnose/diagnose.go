@@ -35,6 +35,7 @@ type Input struct {
 	*admit.Result
 	Restarts restart.Results
 	Lookups  Lookups
+	Trials   Trials
 	Releases []*lineage.Object // those to check
 	// ExtraReleases deploy into the scanned namespaces, although the State may not hold them.
 	ExtraReleases []*lineage.Object
@@ -53,6 +54,9 @@ type Diagnosis struct {
 	mounted  map[types.NamespacedName]bool // the claims that a Pod uses
 	withPods map[owners.Key]bool           // top-level owners that have a Pod
 	releases releaseUsage
+
+	remedies         map[*admit.Item]Remedy // of the Pods and templates whose new Pods find no node
+	optionalSearches int                    // see maxOptionalSearches
 }
 
 // New returns a Diagnosis that has checked nothing yet.
@@ -71,12 +75,14 @@ func New(in Input) *Diagnosis {
 		mounted:       map[types.NamespacedName]bool{},
 		withPods:      map[owners.Key]bool{},
 		releases:      newReleaseUsage(),
+		remedies:      map[*admit.Item]Remedy{},
 	}
 }
 
 // Run makes all checks.
 func Run(in Input) *Diagnosis {
 	d := New(in)
+	findRemedies(d)
 
 	// 1. What exists now. The Pods come first, because a template is checked only for what they do not show.
 	for _, it := range in.Items {

@@ -38,6 +38,7 @@ type Fact struct {
 
 	// These are for the kinds in which a Pod finds no node, such as NoFit.
 	Cause    *restart.Cause   // why it finds none; may be nil
+	Remedy   Remedy           // what would give it one
 	Observed bool             // the Pod is Pending now, for that Cause
 	Volume   *volume.Conflict // VolumeUnreachable
 	Claim    string           // AwaitsVolume: the PersistentVolumeClaim that has no volume yet
@@ -45,7 +46,7 @@ type Fact struct {
 	// HasPinnedVolume is true if the Cause is a volume, and the Pod has a bound one that only some nodes can reach.
 	HasPinnedVolume bool
 
-	Class   *affinityclass.Class // OnReservedNode, NeedsReserved: the class for which the nodes are reserved
+	Class   *affinityclass.Class // OnReservedNode: the class for which the nodes are reserved
 	Err     error                // in a Conclusion: the failed read that makes a prediction unknown
 	Mistake *review.Mistake      // ReleaseKeyMistake, and KeyIgnored unless Source is set
 	Source  string               // KeyIgnored, NamespaceUngoverned: where the ignored class is named, in the verdict's words

@@ -21,7 +21,7 @@ type Queue struct {
 func checkKueue(d *Diagnosis) {
 	fails := map[inventory.Object]bool{}
 	for _, f := range d.Findings {
-		selectsNoNode := f.Kind == NoFit && f.Cause.Kind == restart.CauseSelector
+		selectsNoNode := f.Kind == NoFit && f.Cause.Kind == restart.CauseSelector && !f.Remedy.Excluded
 		if selectsNoNode || f.Reason == ReasonPodsDenied {
 			fails[f.Workload] = true
 		}

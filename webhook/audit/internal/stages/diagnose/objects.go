@@ -39,6 +39,7 @@ func CheckPod(d *Diagnosis, it *admit.Item) {
 	checkHook(d, it)
 	checkReservedNode(d, it)
 	checkAgainstClass(d, it)
+	checkUnexplainedPending(d, it)
 	checkUnboundClaims(d, it)
 }
 
@@ -54,16 +55,12 @@ func checkReservedNode(d *Diagnosis, it *admit.Item) {
 	}
 }
 
-// checkAgainstClass finds what keeps an existing Pod out of its class: the class has no nodes, the Pod's volumes
-// are elsewhere, or the scheduler rejects the Pod.
+// checkAgainstClass finds what keeps an existing Pod out of its class: the class has no nodes, or the Pod's volumes
+// are elsewhere.
 func checkAgainstClass(d *Diagnosis, it *admit.Item) {
 	limit := d.LimitOf(it)
 	v := it.Review.Verdict
 	if limit.IsEmpty() {
-		// Even a Pod without a class may have been injected. It keeps its exclusion of reserved nodes after a grant.
-		if it.IsUnschedulable() && v.Admits() && d.Restarts.Of(it).Failure == nil && hasNarrowerInjection(d, it) {
-			d.add(Fact{Kind: PendingNarrowerInjection, Item: it, Observed: true})
-		}
 		return
 	}
 
@@ -89,14 +86,9 @@ func checkAgainstClass(d *Diagnosis, it *admit.Item) {
 
 	// Skip the volumes of a Pod that would be Pending even without its class, because the class is not the cause.
 	failure := d.Restarts.Of(it).Failure
-	isPendingAnyway := !isScheduled && failure != nil && failure.Blame == restart.BlameOther
+	isPendingAnyway := !isScheduled && failure != nil && failure.Blame == restart.BlameOther && !d.remedies[it].ByPolicy
 	if !isPendingAnyway {
 		checkVolumes(d, it, limit, it.Claims)
-	}
-
-	isExplained := failure != nil || d.IsStranded(it)
-	if it.IsUnschedulable() && v.Admits() && !isExplained {
-		checkUnexplainedPending(d, it, limit)
 	}
 }
 

@@ -4,13 +4,9 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	resourcehelpers "k8s.io/component-helpers/resource"
-	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/nextpod"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
@@ -41,11 +37,13 @@ func (d *Diagnosis) Obstacle(it *admit.Item) Fact {
 
 	if failure := result.Failure; failure != nil {
 		pools, scales := findAutoscaler(d, failure.Pod, limit, failure.Cause)
-		if scales {
+		remedy := d.remedies[it]
+		cannotUseNewNode := remedy.Withheld && len(pools) == 0 // that node would be in the class that the Pod lacks
+		if scales && !cannotUseNewNode {
 			return Fact{Kind: AwaitsAutoscaler, Item: it, Limit: limit, Restart: result, Pools: pools}
 		}
 
-		f := Fact{Kind: NoFit, Item: it, Limit: limit, Restart: result, Cause: failure.Cause, Observed: it.IsUnschedulable()}
+		f := Fact{Kind: NoFit, Item: it, Limit: limit, Restart: result, Cause: failure.Cause, Remedy: remedy, Observed: it.IsUnschedulable()}
 		f.HasPinnedVolume = failure.Cause.Kind == restart.CauseVolume && hasPinnedVolume(d, failure.Pod)
 		return f
 	}
@@ -67,11 +65,9 @@ func checkRestart(d *Diagnosis, it *admit.Item) {
 	}
 
 	// The policy can be the cause of a failure through the Pod's own class, through other workloads that move
-	// into theirs, or through a reservation.
+	// into theirs, or through something that it withholds or has taken away.
 	hasClass := !d.LimitOf(it).IsEmpty()
-	if class := neededReservation(d, it); class != nil {
-		checkReservation(d, it, class)
-	} else if result.Failure != nil && (hasClass || result.Displaced) {
+	if result.Failure != nil && (hasClass || result.Displaced || d.remedies[it].ByPolicy) {
 		checkFailure(d, it)
 	}
 
@@ -114,13 +110,7 @@ func checkFailure(d *Diagnosis, it *admit.Item) {
 	// Obstacle returns NoFit for any failure of the simulation that it does not explain. Choose a more specific Kind.
 	f := d.Obstacle(it)
 	if f.Kind == NoFit {
-		f.Kind = kindOfFailure(it, f.Restart.Failure)
-	}
-
-	// These two kinds tell the user that the class is not the cause. That is wrong if another class would run the Pod.
-	seemsUnrelatedToClass := f.Kind == LacksResource || f.Kind == PendingWithoutClass
-	if seemsUnrelatedToClass && isDownInWrongClass(d, &f) {
-		f.Kind = NoFit
+		f.Kind = kindOfFailure(it, f.Restart.Failure, f.Remedy)
 	}
 	if f.Kind == PendingWithoutClass {
 		f.Cause = nil // a Cause is about the nodes of a class
@@ -133,68 +123,18 @@ func checkFailure(d *Diagnosis, it *admit.Item) {
 	}
 }
 
-// isDownInWrongClass reports whether a workload has no running Pod, and another class has the nodes that the workload
-// asks for or that reach its volumes.
-//
-// For example, a Pod requests a GPU, but its class has no GPU nodes. Those nodes are tainted, and only the class gpu
-// adds the toleration. The Pod would be Pending without any class too, so its class seems not to be the cause. Yet it
-// would run in the class gpu.
-func isDownInWrongClass(d *Diagnosis, f *Fact) bool {
-	isScheduled := func(it *admit.Item) bool { return it.Node != "" }
-	if !f.Cause.LacksSuitableNodes() || slices.ContainsFunc(f.Item.Workload.Items, isScheduled) {
-		return false
-	}
-
-	// Inject each class in turn into the Pod without its present class, and look for a node that suits the result.
-	classless := d.NextPod(admit.Replica{Of: f.Item}, admit.WithoutClass)
-	policies := d.Cluster.State.Policy()
-	return slices.ContainsFunc(policies.Names(), func(name string) bool {
-		class, err := policies.Class(name)
-		if err != nil {
-			return false
-		}
-
-		pod := classless.DeepCopy()
-		injection, err := affinityclass.Inject(pod, class)
-		if err != nil {
-			return false
-		}
-		injection.Apply(pod)
-		return hasSuitableNode(d, class, pod)
-	})
-}
-
-// hasSuitableNode reports whether a node of the class could run the Pod if it ran no others.
-func hasSuitableNode(d *Diagnosis, class *affinityclass.Class, pod *corev1.Pod) bool {
-	requests := resourcehelpers.PodRequests(pod, resourcehelpers.PodResourcesOptions{})
-	required := nodeaffinity.GetRequiredNodeAffinity(pod)
-	return slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool {
-		isCandidate := class.Has(node) && isLargeEnough(node, requests)
-		return isCandidate && constraints.NodeAccepts(node, pod.Spec.Tolerations, required) && !losesVolume(d, pod, node)
-	})
-}
-
-func isLargeEnough(node *corev1.Node, requests corev1.ResourceList) bool {
-	for name, amount := range requests {
-		if node.Status.Allocatable.Name(name, "").Cmp(amount) < 0 {
-			return false
-		}
-	}
-	return true
-}
-
 // kindOfFailure says what a Pod that finds no node means for the user. It returns zero if it needs no finding.
-func kindOfFailure(it *admit.Item, failure *restart.Failure) Kind {
-	if failure.Blame == restart.BlameOther {
+func kindOfFailure(it *admit.Item, failure *restart.Failure, remedy Remedy) Kind {
+	if failure.Blame == restart.BlameOther && !remedy.ByPolicy {
 		return kindOfUnrelatedFailure(it, failure)
 	}
 
-	// The class is the cause. A Pod that is Pending now always gets NoFit; the other cases are predictions.
+	// The policy is the cause. A Pod that is Pending now always gets NoFit; the other cases are predictions.
 	// BlameConstraint means that the Pod's author selects the class's nodes, so the policy adds nothing that fails.
 	classHasNoNodes := failure.Cause.Kind == restart.CauseNoNode
 	isRunning := it.Node != ""
 	switch {
-	case it.IsUnschedulable():
+	case it.IsUnschedulable(), remedy.Excluded:
 		return NoFit
 	case classHasNoNodes && failure.Blame == restart.BlameConstraint:
 		return 0
@@ -281,13 +221,35 @@ func staysEmpty(d *Diagnosis, limit nodelimit.Limit) bool {
 }
 
 // checkUnexplainedPending reports a Pod that the scheduler rejects although the model finds a node for its
-// replacement, for example because the Pods of other namespaces were not read. Its class is a cause if the
-// scheduler ruled out nodes by affinity while there are nodes outside the class.
-func checkUnexplainedPending(d *Diagnosis, it *admit.Item, limit nodelimit.Limit) {
+// replacement. Usually the replacement gets another injection. Otherwise the model lacks something, such as the Pods of
+// other namespaces. The class is then a cause if the scheduler ruled out nodes by affinity while there are nodes
+// outside the class.
+func checkUnexplainedPending(d *Diagnosis, it *admit.Item) {
+	isExplained := d.Restarts.Of(it).Failure != nil || d.IsStranded(it)
+	if !it.IsUnschedulable() || !it.Review.Verdict.Admits() || isExplained {
+		return
+	}
+
 	c := d.Cluster
+	limit := d.LimitOf(it)
+	if gainsByRecreation(d, it) {
+		kind := PendingUntilRecreated
+		if c.AwaitsSettings(it.Object.Namespace) {
+			kind = PendingUntilChange
+		}
+		d.add(Fact{Kind: kind, Item: it, Limit: limit, Observed: true})
+		return
+	}
+
+	if limit.IsEmpty() {
+		return
+	}
 	if missing := c.UnreadNodes(); missing != nil {
 		d.addGap(CheckPending, missing)
 		return
+	}
+	if admit.PredatesInjection(c, &it.Request.Pod, it.Review.Verdict) {
+		return // a class that the Pod has not received does not limit it
 	}
 
 	rejection := restart.ParseRejection(it.Unschedulable, limit)
@@ -295,10 +257,7 @@ func checkUnexplainedPending(d *Diagnosis, it *admit.Item, limit nodelimit.Limit
 	isOutside := func(node *corev1.Node) bool { return !limit.Has(node) }
 
 	f := Fact{Item: it, Limit: limit, Observed: true}
-	kind, isStale := kindOfStaleInjection(d, it, rejection)
 	switch {
-	case isStale:
-		f.Kind = kind
 	case scales:
 		f.Kind = AwaitsAutoscaler
 		f.Pools = pools
@@ -313,71 +272,4 @@ func checkUnexplainedPending(d *Diagnosis, it *admit.Item, limit nodelimit.Limit
 	if f.Kind != 0 {
 		d.add(f)
 	}
-}
-
-// kindOfStaleInjection reports whether the replacement of a Pending Pod would get another injection than the Pod has,
-// and returns the Kind of finding for that. The Kind is zero if the difference does not explain the rejection.
-// isStale is then still true, so that the caller does not blame a class which the Pod has not received.
-func kindOfStaleInjection(d *Diagnosis, it *admit.Item, rejection restart.Rejection) (kind Kind, isStale bool) {
-	pod := &it.Request.Pod
-	// past is what was injected into this Pod, and next is what its replacement would get. Either may be nil.
-	past := affinityclass.RecordedInjection(pod.Metadata.Annotations)
-	next := it.Review.Verdict.Facts.Injection
-	isNarrower := rejection.ByAffinity && hasNarrowerInjection(d, it)
-	if next == nil {
-		if isNarrower {
-			return PendingNarrowerInjection, true
-		}
-		return 0, false
-	}
-
-	gainsTolerations := slices.ContainsFunc(next.Tolerations, func(wanted corev1.Toleration) bool {
-		return !slices.ContainsFunc(pod.Spec.Tolerations, func(t corev1.Toleration) bool { return t.MatchToleration(&wanted) })
-	})
-	hasOlderInjection := past != nil && (gainsTolerations || !slices.Equal(past.Classes, next.Classes))
-	fitsOnlyWithClass := d.Restarts.Of(it).NeedsClass
-
-	// The first case that matches wins, so the order decides the severity: PendingOlderInjection and
-	// PendingWithoutTolerations are Notes, and the other kinds are Problems (see rules).
-	switch {
-	case fitsOnlyWithClass && hasOlderInjection:
-		return PendingOlderInjection, true
-	// The Pod was never injected, and needs the tolerations of its class. If AwaitsSettings is true, the scan only
-	// assumes the settings that inject them, so the Pod could not have had them. A Problem would then block the very
-	// change that lets the Pod run, so such a Pod is left to the next case.
-	case fitsOnlyWithClass && gainsTolerations && !d.Cluster.AwaitsSettings(it.Object.Namespace):
-		return PendingBeforeTolerations, true
-	// The Pod was never injected, and its replacement would get tolerations.
-	case past == nil && len(next.Tolerations) > 0:
-		return PendingWithoutTolerations, true
-	case admit.PredatesInjection(d.Cluster, pod, it.Review.Verdict):
-		if rejection.ByAffinity {
-			return PendingBeforeClass, true
-		}
-		return 0, true
-	// Unlike in the second case, the Pod was injected, but with fewer tolerations than its replacement would get.
-	case rejection.ByTaint && gainsTolerations:
-		return PendingBeforeTolerations, true
-	case isNarrower:
-		return PendingNarrowerInjection, true
-	}
-	return 0, false
-}
-
-// hasNarrowerInjection reports whether the recorded injection of a Pod excludes a node that the Pod may use if it is
-// injected again.
-func hasNarrowerInjection(d *Diagnosis, it *admit.Item) bool {
-	pod := it.ExistingPod()
-	reinjected := nextpod.WithoutInjection(pod).DeepCopy()
-	it.Review.Verdict.Facts.Injection.Apply(reinjected)
-
-	now := nodeaffinity.GetRequiredNodeAffinity(pod)
-	next := nodeaffinity.GetRequiredNodeAffinity(reinjected)
-	limit := d.LimitOf(it)
-
-	return slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool {
-		matchesNow, _ := now.Match(node) // invalid terms match no node
-		wouldMatch, _ := next.Match(node)
-		return limit.Has(node) && wouldMatch && !matchesNow
-	})
 }

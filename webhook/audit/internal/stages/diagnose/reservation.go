@@ -1,6 +1,10 @@
 package diagnose
 
 import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
@@ -10,11 +14,9 @@ import (
 // This file finds the Pods that get no node because injection keeps them off reserved nodes.
 
 // neededReservation returns the exclusive class whose exclusion leaves the new Pod of a Pod or template no node, or nil.
+// Its restart must have failed.
 func neededReservation(d *Diagnosis, it *admit.Item) *affinityclass.Class {
 	result := d.RestartOf(it)
-	if result.Failure == nil {
-		return nil
-	}
 
 	// Agree with the server's warning.
 	facts := &it.Review.Next.Facts
@@ -36,21 +38,11 @@ func neededReservation(d *Diagnosis, it *admit.Item) *affinityclass.Class {
 		return current
 	}
 	excluded := lookup.ExistingClasses(policies, facts.Injection.ExcludedClasses)
-	unexcluded := d.NextPod(admit.Replica{Of: it}, admit.WithoutPolicy)
+	suits := suitsPod(d, d.NextPod(admit.Replica{Of: it}, admit.WithoutPolicy))
 	for _, class := range excluded {
-		if hasSuitableNode(d, class, unexcluded) {
+		if slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool { return class.Has(node) && suits(node) }) {
 			return class
 		}
 	}
 	return excluded[0]
-}
-
-// checkReservation reports a Pod or template that needs the nodes of an exclusive class, unless an autoscaler may add
-// another node for it.
-func checkReservation(d *Diagnosis, it *admit.Item, class *affinityclass.Class) {
-	if f := d.Obstacle(it); f.Kind == AwaitsAutoscaler {
-		d.add(f)
-		return
-	}
-	d.add(Fact{Kind: NeedsReserved, Item: it, Restart: d.RestartOf(it), Class: class, Observed: it.IsUnschedulable()})
 }

@@ -46,7 +46,6 @@ const (
 	OwnConstraints         // its author wrote constraints to select the class's nodes, and those cause the failure
 	CannotMove             // it must restart to enter its class, but that restart would fail even without the class
 	CannotStart            // it is idle, and could not start even without its class
-	NeedsReserved          // injection keeps it off the reserved nodes that it needs
 	EmptyClass             // its class has no nodes
 	EmptyClassWhileRunning // its class has no nodes, but it still runs on another node
 	AwaitsAutoscaler       // an autoscaler may add a node for it
@@ -61,12 +60,9 @@ const (
 	LacksResource       // it lacks a resource, and would be Pending without its class too; another class may have the resource
 	PendingWithoutClass // it would be Pending without its class too, for another reason than a resource
 
-	// A Pod is Pending now, and its replacement would get another injection. kindOfStaleInjection chooses the Kind.
-	PendingOlderInjection     // it was injected with other classes or fewer tolerations, and fits only with its current class
-	PendingWithoutTolerations // it was never injected; the tolerations of its class may or may not help
-	PendingBeforeClass        // it lacks the constraints of its class, and the scheduler ruled out nodes by affinity
-	PendingBeforeTolerations  // it lacks tolerations of its class; it fits only with the class, or the scheduler reports a taint
-	PendingNarrowerInjection  // an earlier injection keeps it off nodes that its replacement may use
+	// A Pod is Pending now, and its replacement would get an injection that gives it a node.
+	PendingUntilRecreated
+	PendingUntilChange // the scan only assumes that injection, so a Problem would block the change that lets the Pod run
 
 	// A Pod is Pending now, but the scheduler has not rejected it.
 	AwaitsVolume // one of its claims has no volume yet
@@ -138,7 +134,6 @@ var rules = map[Kind]struct {
 	OwnConstraints:         {ResultMayStayPending, ReasonMayStayPending, Warning, Warning},
 	CannotMove:             {ResultMayStayPending, ReasonMayStayPending, Warning, Problem},
 	CannotStart:            {ResultMayStayPending, ReasonMayStayPending, Warning, Problem},
-	NeedsReserved:          {ResultPending, ReasonPendingInClass, Problem, Problem},
 	EmptyClass:             {ResultPending, ReasonNoNodeInClass, Warning, Problem}, // an autoscaler that we cannot see may add a node
 	EmptyClassWhileRunning: {ResultPending, ReasonNoNodeInClass, Problem, Problem},
 	AwaitsAutoscaler:       {ResultMayStayPending, "AwaitingNodePool", Note, Note},
@@ -148,14 +143,11 @@ var rules = map[Kind]struct {
 	InDoubt:          {ResultUnknown, ReasonSchedulingUnknown, Warning, Problem},
 	InDoubtWhileIdle: {ResultUnknown, ReasonSchedulingUnknown, Note, Problem},
 
-	LacksResource:             {ResultPending, "PendingAnyway", Note, Note},
-	PendingWithoutClass:       {ResultPending, "PendingAnyway", Note, Note},
-	PendingOlderInjection:     {ResultPending, "PendingAnyway", Note, Note},
-	PendingWithoutTolerations: {ResultPending, "PendingAnyway", Note, Note},
-	PendingBeforeClass:        {ResultPending, ReasonPendingInClass, Problem, Problem},
-	PendingBeforeTolerations:  {ResultPending, ReasonPendingInClass, Problem, Problem},
-	PendingNarrowerInjection:  {ResultPending, ReasonPendingInClass, Problem, Problem},
-	AwaitsVolume:              {ResultUnknown, ReasonSchedulingUnknown, Note, Note}, // the volume may be only seconds away
+	LacksResource:         {ResultPending, "PendingAnyway", Note, Note},
+	PendingWithoutClass:   {ResultPending, "PendingAnyway", Note, Note},
+	PendingUntilChange:    {ResultPending, "PendingAnyway", Note, Note},
+	PendingUntilRecreated: {ResultPending, ReasonPendingInClass, Problem, Problem},
+	AwaitsVolume:          {ResultUnknown, ReasonSchedulingUnknown, Note, Note}, // the volume may be only seconds away
 
 	DeniedDespiteTemplate: {ResultDenied, ReasonPodsDenied, Problem, Problem},
 	DeniedUnknownOwner:    {ResultUnknown, ReasonPodsDenied, Warning, Warning}, // it may have been fixed since

@@ -160,6 +160,7 @@ func volumeFact(d *Diagnosis, it *admit.Item, limit nodelimit.Limit, conflict *v
 		Volume:  conflict,
 		Cause:   restart.NewCause(restart.CauseVolume, limit),
 		Restart: d.Restarts.Of(it),
+		Remedy:  d.remedies[it],
 	}
 }
 

@@ -1,0 +1,56 @@
+package diagnose
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	resourcehelpers "k8s.io/component-helpers/resource"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+	"k8s.io/component-helpers/storage/volume"
+
+	"github.com/cozystack/affinityclass/affinityclass/taints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
+)
+
+// This file compares a Pod with nodes as if they ran no other Pods. That is much cheaper than a simulation.
+
+// suitsPod returns a function that reports whether a node has the labels, the size and the volumes that a Pod needs,
+// and no lasting taint against it. A cordon or a node condition does not count, because it passes.
+func suitsPod(d *Diagnosis, pod *corev1.Pod) func(*corev1.Node) bool {
+	required := nodeaffinity.GetRequiredNodeAffinity(pod)
+	requests := resourcehelpers.PodRequests(pod, resourcehelpers.PodResourcesOptions{})
+	isLasting := func(taint corev1.Taint) bool { return !taints.IsTransient(taint.Key) }
+
+	return func(node *corev1.Node) bool {
+		matches, _ := required.Match(node) // invalid terms match no node
+		if !matches || !isLargeEnough(node, requests) {
+			return false
+		}
+		isTainted := slices.ContainsFunc(constraints.Untolerated(node, pod.Spec.Tolerations), isLasting)
+		return !isTainted && reachesVolumes(d, pod, node)
+	}
+}
+
+// gainsNode reports whether a node suits a Pod only after a change.
+func gainsNode(d *Diagnosis, before, after *corev1.Pod) bool {
+	suited, suits := suitsPod(d, before), suitsPod(d, after)
+	return slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool { return suits(node) && !suited(node) })
+}
+
+func isLargeEnough(node *corev1.Node, requests corev1.ResourceList) bool {
+	for name, amount := range requests {
+		if node.Status.Allocatable.Name(name, "").Cmp(amount) < 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// reachesVolumes reports whether a node can reach all bound volumes of a Pod.
+func reachesVolumes(d *Diagnosis, pod *corev1.Pod, node *corev1.Node) bool {
+	return !slices.ContainsFunc(controller.ClaimsOf(&pod.Spec), func(claim string) bool {
+		bound, _ := d.Lookups.BoundVolume(pod.Namespace, claim) // checkVolumes reports the error
+		return bound != nil && volume.CheckNodeAffinity(bound, node.Labels) != nil
+	})
+}

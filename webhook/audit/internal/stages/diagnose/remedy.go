@@ -1,0 +1,323 @@
+package diagnose
+
+import (
+	"cmp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/nextpod"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/taints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/internal/classref"
+	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file finds out by trial what would give a node to a Pod that has none, and whether the policy is the cause.
+//
+// The restart stage repeats a failure without the policy, which shows whether something that is injected stops the Pod.
+// It cannot show that something is missing: a database on a tainted pool is Pending without any policy too. So each
+// trial gives the Pod another injection. The order is that of the fixes:
+//
+//  1. The injection of today, which a recreated Pod gets: see gainsByRecreation.
+//  2. The injection that is withheld, because of a violation or a missing grant.
+//  3. The injection of another class.
+//  4. The tolerations that were taken away.
+
+// Trials simulates a workload with another injection. restart.Simulator implements it.
+type Trials interface {
+	InjectionTrial(source *admit.Item) func(*affinityclass.Injection) bool
+}
+
+// Remedy has the results of the trials for a workload whose new Pods find no node. It is zero if none has helped.
+type Remedy struct {
+	// ByPolicy is true if the trials show that the policy is the cause.
+	ByPolicy bool
+	// Withheld is true if the Pods need the class that they do not get, because they are admitted with a violation.
+	Withheld bool
+	// Excluded is true if the Pods need the reserved nodes that injection keeps them off.
+	Excluded bool
+	// Forbidden is a class that would help, and that the namespace may not use. Unless Withheld or Excluded is true, the
+	// workload would also have to name it.
+	Forbidden *affinityclass.Class
+	// Classes would help if the workload named one of them. The namespace may use them.
+	Classes []*affinityclass.Class
+	// LostTaint is a taint that earlier Pods tolerated by injection, and that stops the new ones.
+	LostTaint string
+}
+
+const (
+	// maxClassTrials limits the classes that are simulated for one workload.
+	maxClassTrials = 16
+	// maxOptionalSearches limits the workloads of a scan for which classes are tried only to improve the advice. A full
+	// cluster can have thousands of them. The limit never changes a result or a severity.
+	maxOptionalSearches = 32
+)
+
+// gainsByRecreation reports whether an existing Pod would have more nodes with the injection of its replacement.
+func gainsByRecreation(d *Diagnosis, it *admit.Item) bool {
+	pod := it.ExistingPod()
+	reinjected := nextpod.WithoutInjection(pod).DeepCopy()
+	if from := cmp.Or(it.Replacement, it); from.Governed {
+		from.Review.Next.Facts.Injection.Apply(reinjected)
+	}
+	if constraints.Equal(pod, reinjected) {
+		return false
+	}
+
+	isRelaxed := func(old corev1.TopologySpreadConstraint) bool {
+		isAsStrict := func(c corev1.TopologySpreadConstraint) bool {
+			return c.TopologyKey == old.TopologyKey && c.WhenUnsatisfiable == corev1.DoNotSchedule && c.MaxSkew <= old.MaxSkew
+		}
+		return old.WhenUnsatisfiable == corev1.DoNotSchedule && !slices.ContainsFunc(reinjected.Spec.TopologySpreadConstraints, isAsStrict)
+	}
+	return slices.ContainsFunc(pod.Spec.TopologySpreadConstraints, isRelaxed) || gainsNode(d, pod, reinjected)
+}
+
+// findRemedies fills d.remedies. The Pods and the template of a built-in workload share one search.
+func findRemedies(d *Diagnosis) {
+	fails := func(it *admit.Item) bool { return d.Restarts.Of(it).Failure != nil }
+	for _, w := range d.Workloads {
+		if !slices.ContainsFunc(w.Items, fails) {
+			continue
+		}
+
+		// A Pod that is Pending now shows the failure best.
+		failing := slices.DeleteFunc(slices.Clone(w.Items), func(it *admit.Item) bool { return !fails(it) })
+		pending := slices.DeleteFunc(slices.Clone(failing), func(it *admit.Item) bool { return !it.IsUnschedulable() })
+
+		byRole := map[*review.Request]Remedy{}
+		for _, it := range slices.Concat(pending, failing) {
+			role := cmp.Or(w.Template(), it).Request
+			if _, searched := byRole[role]; !searched {
+				byRole[role] = findRemedy(d, it)
+			}
+			d.remedies[it] = byRole[role]
+		}
+	}
+}
+
+// findRemedy runs the trials 2 to 4 for a Pod or template whose new Pod finds no node.
+func findRemedy(d *Diagnosis, it *admit.Item) Remedy {
+	if class := neededReservation(d, it); class != nil {
+		return Remedy{ByPolicy: true, Excluded: true, Forbidden: class}
+	}
+
+	// The controller of a DaemonSet chooses the nodes, so no injection gives one of its Pods another.
+	isPerNode := it.Workload.Kind == inventory.DaemonSet || it.IsDaemonPod()
+	if isPerNode || it.Replacement == nil {
+		return Remedy{}
+	}
+
+	s := newRemedySearch(d, it)
+	s.tryWithheld()
+	s.tryOtherClasses()
+	s.tryLostTolerations()
+	return s.found
+}
+
+// remedySearch holds the state of the trials for one Pod or template.
+type remedySearch struct {
+	*Diagnosis
+	item    *admit.Item
+	failure *restart.Failure
+	tenancy *policy.Tenancy
+	own     *corev1.Pod            // the new Pod without any injection
+	classes []*affinityclass.Class // those that apply to it
+	lost    []corev1.Toleration    // injected into existing Pods of the workload, but not into the new one
+
+	simulate func(*affinityclass.Injection) bool // nil until the first simulation
+	found    Remedy
+}
+
+func newRemedySearch(d *Diagnosis, it *admit.Item) *remedySearch {
+	failure := d.Restarts.Of(it).Failure
+	policies := d.Cluster.State.Policy()
+	s := &remedySearch{
+		Diagnosis: d,
+		item:      it,
+		failure:   failure,
+		tenancy:   policies.Tenancy(it.Object.Namespace),
+		own:       d.NextPod(admit.Replica{Of: it, Name: failure.Pod.Name}, admit.WithoutClass),
+		classes:   lookup.ExistingClasses(policies, it.Replacement.Review.Next.Facts.Classes),
+	}
+
+	for _, other := range it.Workload.Items {
+		record := affinityclass.RecordedInjection(other.Request.Pod.Metadata.Annotations)
+		if record == nil {
+			continue
+		}
+		for _, past := range record.Tolerations {
+			isSame := func(t corev1.Toleration) bool { return t.MatchToleration(&past) }
+			if !slices.ContainsFunc(failure.Pod.Spec.Tolerations, isSame) && !slices.ContainsFunc(s.lost, isSame) {
+				s.lost = append(s.lost, past)
+			}
+		}
+	}
+	return s
+}
+
+// opensNode reports whether an injection lets the Pod use a node that it cannot use now.
+func (s *remedySearch) opensNode(injection *affinityclass.Injection) bool {
+	pod := *s.own
+	injection.Apply(&pod)
+	return gainsNode(s.Diagnosis, s.failure.Pod, &pod)
+}
+
+// helps reports whether more Pods find a node with an injection.
+func (s *remedySearch) helps(injection *affinityclass.Injection) bool {
+	if !s.opensNode(injection) {
+		return false
+	}
+	if s.simulate == nil {
+		s.simulate = s.Trials.InjectionTrial(s.item.Replacement)
+	}
+	return s.simulate(injection)
+}
+
+// lacksSuitableNode reports whether the Pod would have no node even in an empty and healthy cluster.
+func (s *remedySearch) lacksSuitableNode() bool {
+	return !slices.ContainsFunc(s.Cluster.Nodes(), suitsPod(s.Diagnosis, s.failure.Pod))
+}
+
+// tryWithheld gives a Pod that is admitted with a violation the classes that apply to it.
+func (s *remedySearch) tryWithheld() {
+	source := s.item.Replacement
+	if !isTolerated(source) {
+		return
+	}
+
+	var helps bool
+	injection, err := affinityclass.Inject(s.own, s.classes...)
+	switch {
+	case source.Reason == review.ClassNotFound || source.Reason == review.ClassInvalid:
+		helps = s.lacksSuitableNode() && s.helps(tolerateEverything)
+	case len(s.classes) == 0:
+		return
+	case err != nil: // the Pod contradicts its class, and loses the tolerations along with the selector
+		tolerations, _ := affinityclass.Inject(s.own, s.classes[0].AsTolerations()) // without a selector, nothing conflicts
+		helps = s.helps(tolerations)
+	default:
+		helps = s.helps(injection) || (s.classes[0].ScalesFromZero() && s.lacksSuitableNode())
+	}
+	if !helps {
+		return
+	}
+
+	s.found = Remedy{ByPolicy: true, Withheld: true}
+	for _, class := range s.classes {
+		if !classref.MayName(s.tenancy, class) {
+			s.found.Forbidden = class
+		}
+	}
+}
+
+// tryOtherClasses gives the Pod each other class in turn.
+//
+// That a class would help does not make the policy the cause. The cluster may be full except for that class, or the
+// author may have forgotten to name it. The policy is the cause only if no node suits the Pod now, and either the
+// workload has used the nodes of that class, or it is down in a class that does not suit it.
+func (s *remedySearch) tryOtherClasses() {
+	if !s.item.Governed {
+		return
+	}
+
+	isScheduled := func(it *admit.Item) bool { return it.Node != "" }
+	hasClass := !s.LimitOf(s.item).IsEmpty()
+	isDown := s.item.IsUnschedulable() && !slices.ContainsFunc(s.item.Workload.Items, isScheduled)
+	isDownInWrongClass := hasClass && isDown && s.failure.Cause.LacksSuitableNodes()
+	hasNoNode := s.lacksSuitableNode()
+	hasData := s.item.Node == "" && s.failure.Cause.Kind != restart.CauseResource && hasPinnedVolume(s.Diagnosis, s.own)
+	mustLeave := ReservedFor(s.Cluster, s.item)
+
+	isBlamed := s.found.ByPolicy || (hasClass && s.failure.Blame != restart.BlameOther)
+	mayShowCause := !isBlamed && hasNoNode && (hasData || isDownInWrongClass || mustLeave != nil)
+	if !mayShowCause {
+		needsAdvice := s.item.IsUnschedulable() || s.found.ByPolicy || len(s.lost) > 0 || (hasNoNode && !hasClass)
+		if !needsAdvice || s.optionalSearches == maxOptionalSearches {
+			return
+		}
+		s.optionalSearches++
+	}
+
+	policies := s.Cluster.State.Policy()
+	trials := 0
+	for _, class := range lookup.ExistingClasses(policies, policies.Names()) {
+		// The Pod can gain only nodes that reach its volumes, so its data is in every class that helps.
+		wasUsed := hasNoNode && (hasData || class == mustLeave)
+		showsCause := wasUsed || (hasNoNode && isDownInWrongClass)
+		mayName := classref.MayName(s.tenancy, class)
+		if trials == maxClassTrials || slices.Contains(s.classes, class) || (!mayName && !showsCause) {
+			continue
+		}
+
+		injection, err := affinityclass.Inject(s.own, class)
+		if err != nil || !s.opensNode(injection) {
+			continue
+		}
+		trials++
+		if !s.helps(injection) {
+			continue
+		}
+
+		s.found.ByPolicy = s.found.ByPolicy || (mayShowCause && showsCause)
+		if classref.Works(class, s.tenancy, policies, s.Cluster.Nodes(), nil) {
+			s.found.Classes = append(s.found.Classes, class)
+		} else if !mayName && wasUsed && mayShowCause {
+			s.found.Forbidden = cmp.Or(s.found.Forbidden, class)
+		}
+	}
+}
+
+// tolerateEverything stands for tolerations of which there is no record.
+var tolerateEverything = &affinityclass.Injection{Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}}}
+
+// tryLostTolerations gives the Pod the tolerations that the workload had, and none of the constraints of its class.
+func (s *remedySearch) tryLostTolerations() {
+	if len(s.lost) > 0 && s.helps(&affinityclass.Injection{Tolerations: s.lost}) {
+		s.found.ByPolicy = true
+		s.found.LostTaint = s.findLostTaint()
+		return
+	}
+	if s.found.ByPolicy || s.failure.Blame != restart.BlameOther || !s.item.Governed || !s.lacksSuitableNode() {
+		return
+	}
+
+	// An edit of its class may have left no record, because the only Pod has been replaced. Such an edit shows in the
+	// class itself, which does not tolerate its own nodes or has none at the Pod's volumes.
+	nodes := s.Cluster.Nodes()
+	classes := s.classes
+	if len(classes) == 0 {
+		classes = lookup.ExistingClasses(s.Cluster.State.Policy(), []string{s.tenancy.Default})
+	}
+	isCutOff := func(class *affinityclass.Class) bool {
+		hasVolumes := func(node *corev1.Node) bool { return class.Has(node) && reachesVolumes(s.Diagnosis, s.own, node) }
+		if !slices.ContainsFunc(nodes, hasVolumes) {
+			return len(s.classes) > 0 // a default that is only preferred does not keep a Pod from its volumes
+		}
+		return s.item.IsUnschedulable() && taints.FindMissingToleration(class, nodes) != nil
+	}
+	s.found.ByPolicy = slices.ContainsFunc(classes, isCutOff) && s.helps(tolerateEverything)
+}
+
+// findLostTaint returns a taint that keeps the Pod off a node which would suit it with its lost tolerations, or "".
+func (s *remedySearch) findLostTaint() string {
+	restored := *s.own
+	restored.Spec.Tolerations = slices.Concat(restored.Spec.Tolerations, s.lost)
+	suits := suitsPod(s.Diagnosis, &restored)
+
+	for _, node := range s.Cluster.Nodes() {
+		for _, taint := range constraints.Untolerated(node, s.failure.Pod.Spec.Tolerations) {
+			if !taints.IsTransient(taint.Key) && suits(node) {
+				return taint.ToString()
+			}
+		}
+	}
+	return ""
+}

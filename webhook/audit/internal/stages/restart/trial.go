@@ -1,0 +1,55 @@
+package restart
+
+import (
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+)
+
+// InjectionTrial returns a function that reports whether more Pods of a workload would find a node if the server gave
+// them another injection. The trial bypasses admission, so it can try what the policy forbids now. source is the Pod or
+// template from which the new Pods are built.
+func (s Simulator) InjectionTrial(source *admit.Item) func(*affinityclass.Injection) bool {
+	// An operator's Pods may have several roles. Only those like source get the other injection.
+	hasOneTemplate := source.Workload.Template() != nil
+	isLikeSource := func(it *admit.Item) bool { return hasOneTemplate || it.Replacement.Request == source.Request }
+
+	rollout := planner{s.Admitted}.planRollout(source.Workload, HasOlderPods, everyPod)
+	if len(rollout.replicas) == 0 {
+		rollout = planIdle(source)
+	}
+	actual, err := s.simulateAlone(rollout, admit.WithPolicy)
+	failsAlone := err == nil && actual.Reasons != nil
+
+	return func(injection *affinityclass.Injection) bool {
+		if !failsAlone {
+			return false
+		}
+
+		reinjected := withInjection(source, injection)
+		changed := *rollout
+		changed.replicas = slices.Clone(rollout.replicas)
+		for i := range changed.replicas {
+			if r := &changed.replicas[i]; r.createsPod() && isLikeSource(r.Of) {
+				r.Of = new(*r.Of)
+				r.Of.Replacement = reinjected
+			}
+		}
+
+		result, err := s.simulateAlone(&changed, admit.WithPolicy)
+		return err == nil && doesBetter(result, actual)
+	}
+}
+
+// withInjection returns a copy of a Pod or template whose new Pods get the injection.
+func withInjection(source *admit.Item, injection *affinityclass.Injection) *admit.Item {
+	verdict := *source.Review.Next
+	verdict.Facts.Injection = injection
+
+	copied := *source
+	copied.Effect = admit.Governed(&verdict)
+	copied.Review = new(*source.Review)
+	copied.Review.Next = &verdict
+	return &copied
+}
