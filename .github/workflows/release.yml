@@ -12,7 +12,10 @@ env:
   REGISTRY: ghcr.io
   VERSION: ${{ github.ref_name }}
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
   release:
+    needs: test
     runs-on: ubuntu-latest
     timeout-minutes: 120
     permissions:
@@ -25,12 +28,12 @@ jobs:
     steps:
       - name: Choose the image repository, which cannot contain capital letters
         run: echo "REPOSITORY=$REGISTRY/${GITHUB_REPOSITORY_OWNER,,}" >>"$GITHUB_ENV"
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
           go-version: "1.26.x"
           check-latest: true # the newest patch release; go.mod only sets the minimum
-      - uses: sigstore/cosign-installer@v3
+      - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
       - run: make release VERSION="$VERSION" REPOSITORY="$REPOSITORY"
       - name: Publish image and charts, and sign them
         env:
@@ -41,7 +44,7 @@ jobs:
           xargs cosign sign --yes --recursive < published
       - name: Sign the checksums
         run: cosign sign-blob --yes --bundle "dist/$VERSION/checksums.txt.sigstore.json" "dist/$VERSION/checksums.txt"
-      - uses: actions/attest-build-provenance@v2
+      - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
         with:
           subject-checksums: dist/${{ github.ref_name }}/checksums.txt
       - name: Publish the files
@@ -58,8 +61,8 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
           go-version: "1.26.x"
           check-latest: true # the newest patch release; go.mod only sets the minimum
