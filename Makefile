@@ -259,10 +259,11 @@ release: bin/release
 	@$(step) "release $(VERSION): up to 10 minutes a platform the first time" \
 		bin/release make "$(VERSION)" "dist/$(VERSION)" "$(REPOSITORY)" $(platforms)
 
+# Brace expansion would split a Helm list such as --set x={a,b} into two arguments.
 ## install: install in the current context; a cluster other than kind, k3d or minikube needs REPOSITORY=...
 .PHONY: install
 install:
-	@test/tools/install.sh "$(REPOSITORY)" $(HELM_FLAGS)
+	@set +o braceexpand; test/tools/install.sh "$(REPOSITORY)" $(HELM_FLAGS)
 
 # To publish a release, run: bin/release publish dist/v0.7.0 REPOSITORY
 .PHONY: bin/release

@@ -9,7 +9,7 @@
 #
 # Environment:
 #   INSTALL_NAMESPACE  namespace of the release (default affinity-system)
-#   INSTALL_PLATFORMS  platforms to build, such as "linux/amd64 linux/arm64" (default: those of the nodes)
+#   INSTALL_PLATFORMS  platforms to build, such as "linux/amd64 linux/arm64" (default: see default_platforms)
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
@@ -40,6 +40,14 @@ choose_loader() {
 		fail_without_registry
 	fi
 	require "${load[0]}"
+}
+
+# default_platforms prints the platforms of the nodes. A pushed image also gets both common platforms,
+# because the server can later be scheduled on a node that does not exist yet.
+default_platforms() {
+	[ -z "$repository" ] || printf '%s\n' linux/amd64 linux/arm64
+	kubectl --context "$context" get nodes --selector kubernetes.io/os=linux \
+		--output 'jsonpath={range .items[*]}linux/{.metadata.labels.kubernetes\.io/arch}{"\n"}{end}'
 }
 
 # choose_certificates makes a self-signed certificate the default of a first installation in a cluster
@@ -93,8 +101,7 @@ elif [[ $repository != *[/.:]* ]]; then
 	fail_without_registry
 fi
 
-platforms=${INSTALL_PLATFORMS:-$(kubectl --context "$context" get nodes --selector kubernetes.io/os=linux \
-	--output 'jsonpath={range .items[*]}linux/{.metadata.labels.kubernetes\.io/arch}{"\n"}{end}' | sort -u)}
+platforms=${INSTALL_PLATFORMS:-$(default_platforms | sort -u)}
 [ -n "$platforms" ] || fail "context $context has no Linux nodes: set INSTALL_PLATFORMS, for example to linux/amd64"
 if [[ -z $repository && $platforms == *[[:space:]]* ]]; then
 	fail "an image archive holds only one platform: set INSTALL_PLATFORMS to one, or set REPOSITORY"

@@ -130,6 +130,38 @@ func TestInstall_PushesToRepositoryEvenFromLocalCluster(t *testing.T) {
 	}
 }
 
+func TestInstall_ChoosesPlatformsToPush(t *testing.T) {
+	for _, tt := range []struct{ env, want string }{
+		{"NODE_PLATFORMS=linux/amd64", "linux/amd64 linux/arm64"},
+		{"NODE_PLATFORMS=linux/s390x", "linux/amd64 linux/arm64 linux/s390x"},
+		{"INSTALL_PLATFORMS=linux/amd64", "linux/amd64"},
+	} {
+		t.Run(tt.env, func(t *testing.T) {
+			run := runInstall(t, []string{"CONTEXT=production", tt.env}, "registry.example/team")
+
+			run.checkUpgrade(t)
+			if !slices.Contains(run.calls, "release push registry.example/team "+tt.want) {
+				t.Errorf("want a push for %s, got %q", tt.want, run.calls)
+			}
+		})
+	}
+}
+
+func TestMakeInstall_KeepsListsAndQuotesInHelmFlags(t *testing.T) {
+	root := t.TempDir()
+	writeExecutable(t, filepath.Join(root, "test", "tools", "install.sh"), "#!/bin/sh\nprintf '<%s>' \"$@\"\n")
+	makefile := toolPath(t, "../../Makefile")
+	command := exec.CommandContext(t.Context(), "make", "--file", makefile, "install", "HELM_FLAGS=--set x={a,b} -f 'my values.yaml'")
+	command.Dir = root
+
+	output, err := command.CombinedOutput()
+
+	const want = "<--set><x={a,b}><-f><my values.yaml>"
+	if err != nil || !strings.Contains(string(output), want) {
+		t.Errorf("got %v and the output %q, want the arguments %s", err, output, want)
+	}
+}
+
 func TestInstall_FailsWithoutChangingCluster(t *testing.T) {
 	for _, tt := range []struct {
 		name       string

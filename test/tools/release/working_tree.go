@@ -27,6 +27,16 @@ func pushWorkingTree(ctx context.Context, out io.Writer, root, repository string
 	if err := validateRepository(repository); err != nil {
 		return err
 	}
+	if err := validateImagePlatforms(platforms...); err != nil {
+		return err
+	}
+	// The build takes minutes, so find a wrong registry or a missing login first.
+	for _, program := range []string{server, client} {
+		if err := checkPushPermission(ctx, repository+"/"+program); err != nil {
+			return fmt.Errorf("cannot push to %s/%s; check REPOSITORY, and run docker login: %w", repository, program, err)
+		}
+	}
+
 	r, err := buildWorkingTree(ctx, root, platforms)
 	if err != nil {
 		return err
@@ -58,6 +68,9 @@ func pushWorkingTree(ctx context.Context, out io.Writer, root, repository string
 // format of docker save, which containerd, Docker and CRI-O all load. For each image it prints the
 // program name and the tag. That format has one platform for each tag, and does not keep the digest.
 func saveWorkingTree(ctx context.Context, out io.Writer, root, file, platform string) error {
+	if err := validateImagePlatforms(platform); err != nil {
+		return err
+	}
 	r, err := buildWorkingTree(ctx, root, []string{platform})
 	if err != nil {
 		return err
@@ -84,13 +97,37 @@ func saveWorkingTree(ctx context.Context, out io.Writer, root, file, platform st
 	return tarball.MultiWriteToFile(file, images)
 }
 
-// buildWorkingTree compiles the programs in root. The caller removes the work directory of the result.
-func buildWorkingTree(ctx context.Context, root string, platforms []string) (*release, error) {
+func validateImagePlatforms(platforms ...string) error {
 	for _, platform := range platforms {
 		if !strings.HasPrefix(platform, "linux/") {
-			return nil, fmt.Errorf("platform %q: images are built only for Linux, for example linux/amd64", platform)
+			return fmt.Errorf("platform %q: images are built only for Linux, for example linux/amd64", platform)
 		}
 	}
+	return nil
+}
+
+// checkPushPermission starts an upload to the image's repository, and cancels it.
+func checkPushPermission(ctx context.Context, image string) error {
+	reference, err := name.ParseReference(image)
+	if err != nil {
+		return err
+	}
+
+	// The library's check takes no context, and Ctrl-C must not wait for an unresponsive registry.
+	result := make(chan error, 1)
+	go func() {
+		result <- remote.CheckPushPermission(reference, authn.DefaultKeychain, remote.DefaultTransport)
+	}()
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// buildWorkingTree compiles the programs in root. The caller removes the work directory of the result.
+func buildWorkingTree(ctx context.Context, root string, platforms []string) (*release, error) {
 	work, err := os.MkdirTemp("", "release")
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -45,6 +46,31 @@ func TestPushWorkingTree_PushesUncommittedChangesUnderNewTags(t *testing.T) {
 		if found, err := remote.Head(tag); err != nil || found.Digest.String() != fields[2] {
 			t.Errorf("%s: got %v, %v, want digest %s", tag, found, err, fields[2])
 		}
+	}
+}
+
+// The source directory is empty, so a build would fail with another error.
+func TestPushWorkingTree_ChecksPermissionBeforeBuilding(t *testing.T) {
+	for _, readOnly := range []string{server, client} {
+		t.Run(readOnly, func(t *testing.T) {
+			open := registry.New()
+			served := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.Method == http.MethodPost && strings.Contains(r.URL.Path, readOnly) {
+					w.WriteHeader(http.StatusForbidden)
+					return
+				}
+				open.ServeHTTP(w, r)
+			}))
+			defer served.Close()
+			target := strings.TrimPrefix(served.URL, "http://") + "/project"
+
+			err := pushWorkingTree(t.Context(), t.Output(), t.TempDir(), target, []string{"linux/amd64"})
+
+			want := "cannot push to " + target + "/" + readOnly
+			if err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want an error with %q", err, want)
+			}
+		})
 	}
 }
 
