@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -58,6 +60,11 @@ func TestSchemas_MatchReportTypes(t *testing.T) {
 			if command == "releases" { // the file is named after the command's former name
 				root["title"] = "affinityctl workloads -o json"
 			}
+			if command == "preview" {
+				fields := writer.defs["preview.Stage"].(map[string]any)["properties"].(map[string]any)
+				// An enum would reject the reports of a later release that adds a stage.
+				fields["stage"].(map[string]any)["examples"] = stageNames(t)
+			}
 			root["$defs"] = writer.defs
 			var text bytes.Buffer
 			encoder := json.NewEncoder(&text)
@@ -84,6 +91,22 @@ func TestSchemas_MatchReportTypes(t *testing.T) {
 			}
 		})
 	}
+}
+
+// stageNames returns the names of a preview's filters, from the lists in the comment of their package.
+func stageNames(t *testing.T) []string {
+	t.Helper()
+	comment, err := os.ReadFile("../../affinityclass/placement/internal/filter/doc.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	names := []string{"quota"} // the comment describes this stage after the lists
+	for _, item := range regexp.MustCompile(`(?m)^// +- ([a-z_]+)(?: \(if needed\))?:`).FindAllSubmatch(comment, -1) {
+		names = append(names, string(item[1]))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 func TestSchemas_OneForEachReport(t *testing.T) {
