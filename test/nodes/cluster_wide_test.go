@@ -30,9 +30,6 @@ func clusterWideProbes() (always, whileReserved, withProfile []podstream.Probe) 
 
 func (c *cluster) chart() string { return filepath.Join(c.root, "charts", release) }
 
-// taintsFlag lists the reserved taint, because a slow server admits a Pod that tolerates an unlisted one.
-var taintsFlag = "--set=" + strings.Join(platform.ReservedNodes(podstream.ReservedTaint), ",")
-
 func (c *cluster) profileFlag() string {
 	return "--values=" + filepath.Join(c.chart(), "values-cluster.yaml")
 }
@@ -76,12 +73,13 @@ func (c *cluster) changeClusterWideSettings(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "Upgrade with platformNamespaces.mode=warn") {
 			t.Fatalf("an upgrade straight to deny mode: got %v, want a refusal", err)
 		}
-		change("profile", always, c.profileFlag(), taintsFlag)
+		change("profile", always, c.profileFlag())
+		podstream.WaitUntilPodsWouldWait(t, c, unlabelled)
 		change("deny", withProfile, "--set=platformNamespaces.mode=deny")
 		change("from deny to warn", withProfile, "--set=platformNamespaces.mode=warn")
 		c.helmStep(t, "rollback to deny", withProfile, "rollback")
 		change("from deny to off", whileReserved, "--set=platformNamespaces.all=false,platformNamespaces.inject=false")
-		change("reservedNodes off", always, "--set=reservedNodes.mode=off")
+		change("reservedNodes off", always, "--set=reservedNodes.mode=off,waitForServer=false")
 	})
 }
 
@@ -98,14 +96,33 @@ func (c *cluster) upgradeWithProfile(t *testing.T, previousImage, image string) 
 
 	// The schema of an older chart rejects the newer keys of the profile.
 	const olderProfile = "--set=platformNamespaces.all=true,platformNamespaces.inject=true"
+	// Without waitForServer, a slow server admits a Pod that tolerates an unlisted taint.
+	taintsFlag := "--set=" + strings.Join(platform.ReservedNodes(podstream.ReservedTaint), ",")
 	c.helm(t, "install", filepath.Join(*previous, "charts", release), helmProvider, previousImage, olderProfile, taintsFlag)
 	c.withClusterWideClasses(t, func() {
-		c.helmStep(t, "upgrade", withProfile, "upgrade", c.chart(), "--reset-then-reuse-values", c.profileFlag(), image)
-		c.helmStep(t, "rollback", withProfile, "rollback")
-
+		// The probes that tolerate every taint would wait if an old replica left them unmarked. The second upgrade
+		// meets whatever the first one has published.
+		for range 2 {
+			c.helmStep(t, "upgrade", withProfile, "upgrade", c.chart(), "--reset-then-reuse-values", c.profileFlag(), image)
+			podstream.WaitUntilPodsWouldWait(t, c, unlabelled)
+			c.helmStep(t, "rollback", withProfile, "rollback")
+		}
 		c.run(t, "bin/helm", "uninstall", release)
 		c.waitForNoReplica(t)
-		c.helm(t, "install", c.chart(), helmProvider, image, c.profileFlag())
+
+		validWithoutServer := []podstream.Probe{podstream.Tolerating(unlabelled, "linux")}
+		c.helmStep(t, "install", validWithoutServer, "install", c.chart(), helmProvider, image, c.profileFlag())
 		podstream.WaitUntilEnforced(t, c, withProfile)
+		step(t, "cold start", c.coldStart)
+		c.helmStep(t, "waitForServer off", validWithoutServer, "upgrade", c.chart(), "--reuse-values", "--set=waitForServer=false")
+		c.helmStep(t, "waitForServer on", validWithoutServer, "rollback")
+		step(t, "documented uninstall", func(t *testing.T) {
+			podstream.WaitUntilPodsWouldWait(t, c, unlabelled)
+			podstream.Check(t, podstream.During(c, validWithoutServer, streamInterval, func() {
+				c.helm(t, "upgrade", c.chart(), "--reuse-values", "--set=waitForServer=false")
+				c.run(t, "bin/helm", "uninstall", release)
+				c.waitForNoReplica(t)
+			}), nil)
+		})
 	})
 }

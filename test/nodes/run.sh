@@ -49,5 +49,7 @@ fi
 # The images are built inside the cluster's network, which has no uplink.
 go mod download
 go -C "$work/previous" mod download
+INSTALL_PLATFORMS=linux/$(go env GOARCH)
+export INSTALL_PLATFORMS
 "$cluster" "$work" up
 "$cluster" "$work" run "${tests[@]}" -cluster="$work/state/admin.kubeconfig" -repository=10.88.0.1:5000/test -cluster-dir="$work"

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -18,18 +19,19 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
-// This file compares the chart's recommended profile with injection in a labelled namespace. Each of the
-// two installations has its own server, and its webhooks select only its own namespaces.
+// This file compares the chart's recommended profile with injection in a labelled namespace, and with itself
+// without waitForServer. Each installation has its own server, and its webhooks select only its own namespaces.
 
 const (
 	labelledInstallation = "labelled"
 	profileInstallation  = "profile"
+	noWaitInstallation   = "no-wait"
 
 	defaultClass  = "dc1"
 	reservedClass = "pool"
 )
 
-// A profileCase is a kind of Pod that both installations admit.
+// A profileCase is a kind of Pod that all installations admit.
 type profileCase struct {
 	name, description string
 	// selector and class are the Pod's own node selector and class annotation.
@@ -76,15 +78,20 @@ func measureProfile(ctx context.Context, o options) (err error) {
 		return err
 	}
 
-	fmt.Printf("time to create a Pod with the recommended profile, compared with injection in a labelled namespace, medians of %d\n", count)
-	for _, kind := range profileCases {
-		profile, labelled := medians[kind.namespace(profileInstallation)], medians[kind.namespace(labelledInstallation)]
-		fmt.Printf("  %-42s%.3f times as long (%s against %s)\n", kind.description, profile.Seconds()/labelled.Seconds(), profile, labelled)
+	for _, baseline := range []struct{ installation, description string }{
+		{labelledInstallation, "injection in a labelled namespace"},
+		{noWaitInstallation, "waitForServer=false"},
+	} {
+		fmt.Printf("time to create a Pod with the recommended profile, compared with %s, medians of %d\n", baseline.description, count)
+		for _, kind := range profileCases {
+			profile, other := medians[kind.namespace(profileInstallation)], medians[kind.namespace(baseline.installation)]
+			fmt.Printf("  %-42s%.3f times as long (%s against %s)\n", kind.description, profile.Seconds()/other.Seconds(), profile, other)
+		}
 	}
 	return nil
 }
 
-// setUpProfile creates the policy and the Pods' owners, starts both installations, and waits until they work.
+// setUpProfile creates the policy and the Pods' owners, starts the installations, and waits until they work.
 func (c *creationCluster) setUpProfile(ctx context.Context) error {
 	if err := c.platform.Issue(time.Time{}); err != nil {
 		return err
@@ -95,7 +102,8 @@ func (c *creationCluster) setUpProfile(ctx context.Context) error {
 
 	installations := map[string]platform.Options{
 		labelledInstallation: {},
-		profileInstallation:  {ValuesFiles: []string{platform.ClusterProfile}, Values: platform.ReservedNodes(reservedClass)},
+		profileInstallation:  platform.Recommended(),
+		noWaitInstallation:   {ValuesFiles: []string{platform.ClusterProfile}, Values: []string{"waitForServer=false"}},
 	}
 	for name, options := range installations {
 		var namespaces []any
@@ -104,6 +112,11 @@ func (c *creationCluster) setUpProfile(ctx context.Context) error {
 				return err
 			}
 			namespaces = append(namespaces, kind.namespace(name))
+		}
+		if name == profileInstallation {
+			if err := c.installWaitPolicy(ctx, namespaces); err != nil {
+				return err
+			}
 		}
 		if err := c.installFor(ctx, name, options, namespaces); err != nil {
 			return err
@@ -121,7 +134,7 @@ func (c *creationCluster) createProfileClasses(ctx context.Context) error {
 	pool.Spec.Tolerations = []v1alpha1.Toleration{{Key: reservedClass, Operator: corev1.TolerationOpExists}}
 	pool.Spec.Exclusive = &v1alpha1.Exclusive{
 		Taints:     []v1alpha1.ExclusiveTaint{{Key: reservedClass, Effect: corev1.TaintEffectNoSchedule}},
-		Namespaces: []string{profileInstallation + "-reserved", labelledInstallation + "-reserved"},
+		Namespaces: []string{profileInstallation + "-reserved", labelledInstallation + "-reserved", noWaitInstallation + "-reserved"},
 	}
 	return errors.Join(c.platform.Client.Create(ctx, standard), c.platform.Client.Create(ctx, pool))
 }
@@ -152,6 +165,36 @@ func (c *creationCluster) createProfileCase(ctx context.Context, installation st
 	return nil
 }
 
+// installWaitPolicy installs the policy of waitForServer for the named namespaces, and stands in for the leader. No
+// webhook marks their Pods yet, so a rejection shows that the policy works.
+func (c *creationCluster) installWaitPolicy(ctx context.Context, namespaces []any) error {
+	for _, kind := range profileCases {
+		published := &v1alpha1.NamespaceAffinity{ObjectMeta: metav1.ObjectMeta{Namespace: kind.namespace(profileInstallation), Name: v1alpha1.NamespaceAffinityName}}
+		published.Status.Outage = &v1alpha1.NamespaceOutage{UsesClasses: true, WaitUntil: metav1.NewTime(time.Now().Add(v1alpha1.OutageWait))}
+		if err := c.platform.Client.Create(ctx, published); err != nil {
+			return err
+		}
+	}
+
+	objects, err := platform.Recommended().Render(ctx, "policy/wait-for-server.yaml", "rbac/server.yaml")
+	if err != nil {
+		return err
+	}
+	spec := objects[0].Object["spec"].(map[string]any)
+	narrowNamespaceSelector(spec["matchConstraints"].(map[string]any), "In", namespaces)
+	if err := c.platform.Apply(ctx, objects...); err != nil {
+		return err
+	}
+
+	return retry(ctx, func() error {
+		_, err := createPod(ctx, c.clients, c.pods[profileCases[0].namespace(profileInstallation)])
+		if !strings.Contains(fmt.Sprint(err), "wait-for-server") {
+			return errors.Join(errors.New("an unmarked Pod does not wait"), err)
+		}
+		return nil
+	})
+}
+
 // installFor runs a replica that is not the leader, and installs the chart's webhooks for the named namespaces.
 func (c *creationCluster) installFor(ctx context.Context, name string, options platform.Options, namespaces []any) error {
 	p := c.platform
@@ -180,10 +223,10 @@ func (c *creationCluster) installFor(ctx context.Context, name string, options p
 	return p.Point(ctx, p.URL, configurations...)
 }
 
-// checkProfileCases checks that both installations inject and reserve, so that neither is measured while it
-// does less work than the other.
+// checkProfileCases checks that all installations inject and reserve, so that none is measured while it
+// does less work than the others.
 func (c *creationCluster) checkProfileCases(ctx context.Context) error {
-	for _, installation := range []string{labelledInstallation, profileInstallation} {
+	for _, installation := range []string{labelledInstallation, profileInstallation, noWaitInstallation} {
 		for _, kind := range profileCases {
 			created, err := createPod(ctx, c.clients, c.pods[kind.namespace(installation)])
 			if err != nil {
@@ -191,7 +234,7 @@ func (c *creationCluster) checkProfileCases(ctx context.Context) error {
 			}
 			requires := created.Spec.NodeSelector[corev1.LabelTopologyZone] == kind.wantZone
 			prefers := created.Spec.Affinity != nil && len(created.Spec.Affinity.NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution) > 0
-			wantPreference := installation == profileInstallation && kind.selector != nil
+			wantPreference := installation != labelledInstallation && kind.selector != nil
 			if prefers != wantPreference || requires == wantPreference {
 				return fmt.Errorf("the Pod of %s has the selector %v and the affinity %v", created.Namespace, created.Spec.NodeSelector, created.Spec.Affinity)
 			}

@@ -2,6 +2,7 @@ package install
 
 import (
 	"testing"
+	"time"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
@@ -38,5 +39,13 @@ func TestWait_RejectsNoPodWhenANamespaceLeaves(t *testing.T) {
 	startServer(t)
 	finishRollout(t)
 	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
-	checkUnderLoad(t, "uninstall", probes, func(u *installer) { u.shell("helm uninstall " + platform.Server) })
+
+	// Helm deletes the webhooks before anything that the policy can read, so the manual turns the value off first.
+	// Without that step, Pods may be rejected while Helm runs, but not afterwards.
+	var uninstalled time.Time
+	results := podstream.During(cluster.Client, probes, 100*time.Millisecond, func() {
+		u.shell("helm uninstall " + platform.Server)
+		uninstalled = time.Now()
+	})
+	podstream.Check(t, results, func(r podstream.Result) bool { return r.Sent.Before(uninstalled) })
 }

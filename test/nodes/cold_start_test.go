@@ -1,0 +1,88 @@
+package nodes
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
+)
+
+const coldNamespace = "cold"
+
+// coldWorkload takes a kind and a zone. Only the workload names the class of that zone.
+const coldWorkload = `
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: %[2]s}
+spec:
+  nodeSelector: {topology.kubernetes.io/zone: %[2]s}
+---
+apiVersion: apps/v1
+kind: %[1]s
+metadata:
+  name: %[2]s
+  namespace: ` + coldNamespace + `
+  annotations: {affinity.cozystack.io/class: %[2]s}
+spec:
+  replicas: 3
+  selector:
+    matchLabels: {zone: %[2]s}
+  template:
+    metadata:
+      labels: {zone: %[2]s}
+    spec:
+      terminationGracePeriodSeconds: 1
+      containers: [{name: app, image: "localhost/pause:1", imagePullPolicy: Never}]
+`
+
+// coldStart deletes every Pod. The nodes are cordoned meanwhile, as if they were still starting, so that the
+// controllers are sure to be faster than the server.
+func (c *cluster) coldStart(t *testing.T) {
+	c.kubectl(t, "create", "namespace", coldNamespace)
+	c.apply(t, fmt.Sprintf(coldWorkload, "Deployment", "dc1"))
+	c.apply(t, fmt.Sprintf(coldWorkload, "StatefulSet", "dc2"))
+	c.waitForPodsInTheirZones(t)
+	podstream.WaitUntilPodsWouldWait(t, c, coldNamespace)
+	c.kubectl(t, "wait", "namespaceaffinity/namespace", "--namespace", coldNamespace, "--for=jsonpath={.status.outage.usesClasses}=true")
+
+	const allNodes = "--selector=" + corev1.LabelHostname
+	c.kubectl(t, "cordon", allNodes)
+	c.kubectl(t, "delete", "pods", "--all", "--namespace", namespace)
+	c.kubectl(t, "delete", "pods", "--all", "--all-namespaces")
+	waitUntil(t, "a Pod waits for the server", func() error {
+		if !strings.Contains(c.kubectl(t, "get", "events", "--namespace", coldNamespace), "wait-for-server") {
+			return errors.New("no Event says so")
+		}
+		return nil
+	})
+	c.kubectl(t, "uncordon", allNodes)
+
+	c.waitForRollout(t)
+	c.waitForPodsInTheirZones(t)
+	c.kubectl(t, "delete", "namespace", coldNamespace)
+}
+
+func (c *cluster) waitForPodsInTheirZones(t *testing.T) {
+	t.Helper()
+	waitUntil(t, "six Pods are ready inside their classes", func() error {
+		ready := slices.DeleteFunc(c.pods(t, coldNamespace), func(pod corev1.Pod) bool { return readySince(&pod).IsZero() })
+		for _, pod := range ready {
+			var node corev1.Node
+			objects.Must(t, c.Get(t.Context(), client.ObjectKey{Name: pod.Spec.NodeName}, &node))
+			if zone := node.Labels[corev1.LabelTopologyZone]; zone != pod.Labels["zone"] {
+				t.Fatalf("Pod %s runs in zone %s", pod.Name, zone)
+			}
+		}
+		if len(ready) != 6 {
+			return fmt.Errorf("%d are ready", len(ready))
+		}
+		return nil
+	})
+}
