@@ -164,6 +164,12 @@ func reflowDefinitions(list string, width int) string {
 	return b.String()
 }
 
+// flagUsages returns pflag's table of flags, with each boolean flag as users type it.
+func flagUsages(flags *pflag.FlagSet) string {
+	const suffix = "[=true|false]"
+	return strings.ReplaceAll(flags.FlagUsages(), suffix, strings.Repeat(" ", len(suffix)))
+}
+
 // flagColumn is where the description of a flag starts. A longer flag pushes only its own first line to the right.
 const flagColumn = 26
 
@@ -171,7 +177,7 @@ const flagColumn = 26
 // long word, and indents every description by the length of the longest flag.
 func formatFlags(flags *pflag.FlagSet, width int) string {
 	var b strings.Builder
-	for line := range strings.Lines(flags.FlagUsages()) {
+	for line := range strings.Lines(flagUsages(flags)) {
 		term := termPattern.FindString(line)
 		description := strings.TrimSpace(line[len(term):])
 		term = strings.TrimRight(term, " ")

@@ -66,7 +66,7 @@ func writeReference(w io.Writer, root *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(&b, referenceFoot, shared.directory.FlagUsages())
+	fmt.Fprintf(&b, referenceFoot, flagUsages(shared.directory))
 	_, err = io.WriteString(w, b.String())
 	return err
 }
@@ -82,7 +82,7 @@ func describeCommand(b *strings.Builder, cmd *cobra.Command) {
 
 	flags := splitFlags(cmd)
 	if flags.own.HasAvailableFlags() {
-		fmt.Fprintf(b, "\nFlags:\n\n```\n%s\n```\n", strings.TrimRight(flags.own.FlagUsages(), "\n"))
+		fmt.Fprintf(b, "\nFlags:\n\n```\n%s\n```\n", strings.TrimRight(flagUsages(flags.own), "\n"))
 	}
 
 	var shared []string
