@@ -182,8 +182,9 @@ type caseInsensitive struct {
 func (c caseInsensitive) Set(text string) error {
 	words := strings.Split(text, ",")
 	for i, word := range words {
-		if at := slices.IndexFunc(c.values, func(value string) bool { return strings.EqualFold(value, word) }); at >= 0 {
-			words[i] = c.values[at]
+		sign, name := cutSign(word) // as in --fail-on +outside
+		if at := slices.IndexFunc(c.values, func(value string) bool { return strings.EqualFold(value, name) }); at >= 0 {
+			words[i] = sign + c.values[at]
 		}
 	}
 	return c.Value.Set(strings.Join(words, ","))

@@ -29,19 +29,56 @@ func (f *FailOn) Values() []string {
 	return []string{"denied", "missing", "outside", "underived", "unknown", "warned", "pending", "stuck", "ineffective", "foreign", "none"}
 }
 
-// Set implements pflag.Value.
+// Set implements pflag.Value. A plain list replaces the current one, and a list such as "+outside,-unknown" edits it.
 func (f *FailOn) Set(value string) error {
-	all := strings.Split(value, ",")
-	for _, one := range all {
-		if !slices.Contains(f.Values(), one) {
-			return fmt.Errorf("%q is not one of %s", one, strings.Join(f.Values(), ", "))
+	words := strings.Split(value, ",")
+	firstSign, _ := cutSign(words[0])
+	isEdit := firstSign != ""
+
+	var selected FailOn
+	if isEdit {
+		if len(*f) == 0 {
+			return errors.New("this command has no default list to edit; list the findings without + or -")
+		}
+		selected = f.without("none")
+	}
+
+	for _, word := range words {
+		sign, kind := cutSign(word)
+		hasSign := sign != ""
+		switch {
+		case !slices.Contains(f.Values(), kind):
+			return fmt.Errorf("%q is not one of %s", kind, strings.Join(f.Values(), ", "))
+		case kind == "none" && value != "none":
+			return errors.New("none cannot be combined with other values, + or -")
+		case hasSign != isEdit:
+			return errors.New("put + or - before every value to edit the default list, or before no value to replace it")
+		}
+
+		selected = selected.without(kind)
+		if sign != "-" {
+			selected = append(selected, kind)
 		}
 	}
-	if slices.Contains(all, "none") && len(all) > 1 {
-		return errors.New("none cannot be combined with other values")
+
+	if len(selected) == 0 {
+		selected = FailOn{"none"}
 	}
-	*f = all
+	*f = selected
 	return nil
+}
+
+// without returns a copy of the list that lacks kind.
+func (f *FailOn) without(kind string) FailOn {
+	return slices.DeleteFunc(slices.Clone(*f), func(other string) bool { return other == kind })
+}
+
+// cutSign splits a leading + or - from a word.
+func cutSign(word string) (sign, rest string) {
+	if strings.HasPrefix(word, "+") || strings.HasPrefix(word, "-") {
+		return word[:1], word[1:]
+	}
+	return "", word
 }
 
 func (f *FailOn) String() string { return strings.Join(*f, ",") }

@@ -39,7 +39,7 @@ input is invalid; 4 if the cluster could not be read.`,
   affinityctl impact -f classes.yaml
 
   # Let a change pass if its workloads only have to restart
-  affinityctl impact -f classes.yaml --fail-on denied,missing,pending,unknown
+  affinityctl impact -f classes.yaml --fail-on -outside
 
   # Switch a namespace to deny mode
   kubectl label ns shop affinity.cozystack.io/enforce=deny --overwrite \
@@ -53,7 +53,7 @@ input is invalid; 4 if the cluster could not be read.`,
 	f := cmd.Flags()
 	f.StringArrayVarP(&o.Changes, "filename", "f", nil, "file or directory of the changed objects, - for standard input; may be repeated")
 	f.BoolVar(&o.Delete, "delete", false, "evaluate deleting the objects instead of applying them")
-	f.Var(&o.failOn, "fail-on", "comma-separated findings that cause exit code 1: denied, missing (Pods), outside (their class), unknown, warned, pending, foreign; or none. The other values of audit (underived, stuck, ineffective) never occur")
+	f.Var(&o.failOn, "fail-on", "comma-separated findings that cause exit code 1: denied, missing (Pods), outside (their class), unknown, warned, pending, foreign; or none. +NAME and -NAME edit the default")
 	o.AddSnapshotFlags(cmd)
 	o.Rules.AddRules(f)
 	o.AddFlags(cmd, "namespace to read (default: all namespaces)")
