@@ -209,6 +209,9 @@ func (c *comparison) compareUI(namespace string, status, listed *response) {
 	src.Files = []string{c.file}
 	src.Rules.Tenants = state.FromTenants
 	src.Rules.Scope = policy.Scope{Excluded: []string{"kube-system"}, PlatformMode: policy.Deny}
+	if err := src.LoadSnapshotSettings(); err != nil {
+		c.t.Fatal(err)
+	}
 	backend := ui.NewSourceBackend(src, false, func(string) {})
 	if err := backend.Load(c.t.Context()); err != nil {
 		c.t.Fatal(err)

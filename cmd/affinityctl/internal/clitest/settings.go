@@ -28,6 +28,15 @@ func DefaultSettings() *settings.Settings {
 	}
 }
 
+// RecommendedSettings returns the settings of the recommended installation.
+func RecommendedSettings() *settings.Settings {
+	published := DefaultSettings()
+	published.Platform.AllMode = policy.Warn
+	published.Platform.Inject = true
+	published.ReservedNodes.Mode = policy.Deny
+	return published
+}
+
 // SettingsConfigMap returns the ConfigMap in which a server publishes its settings.
 func SettingsConfigMap(t *testing.T, published *settings.Settings) string {
 	t.Helper()

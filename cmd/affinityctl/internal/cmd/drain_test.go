@@ -392,10 +392,6 @@ func TestDrain_StoppedMachineDoesNotMove(t *testing.T) {
 func TestSnapshotHelp_ListsEveryKind(t *testing.T) {
 	t.Parallel()
 	_, help, _ := clitest.Invoke(t, "", "help", "snapshots")
-	help, _, found := strings.Cut(help, "\nIMPACT\n") // the section after that of drain
-	if !found {
-		t.Fatalf("the help has no section for impact:\n%s", help)
-	}
 	words := strings.FieldsFunc(help, func(r rune) bool { return !unicode.IsLetter(r) })
 	for _, kind := range state.Kinds(state.New(state.Options{}).Options()) {
 		if !slices.Contains(words, kind.Resource) {

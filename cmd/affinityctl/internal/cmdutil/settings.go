@@ -50,12 +50,25 @@ func (f *Flags) loadSettings(cmd *cobra.Command) error {
 	flags.Visit(func(flag *pflag.Flag) { f.Overrides[flag.Name] = true })
 
 	// A command uses the settings if it has one of the flags whose default they supply.
-	usesSettings := flags.Lookup("tenant-source") != nil || flags.Lookup("server-namespace") != nil || flags.Lookup("scheduler-config") != nil
-	if !usesSettings || !connectsAsUser(flags) {
+	usesRules := flags.Lookup("tenant-source") != nil
+	usesSettings := usesRules || flags.Lookup("server-namespace") != nil || flags.Lookup("scheduler-config") != nil
+	if !usesSettings {
 		return nil
 	}
-	if err := f.SourceFor(cmd).LoadSettings(cmd.Context()); err != nil {
-		return err
+
+	src := f.SourceFor(cmd)
+	switch {
+	case readsSnapshot(flags):
+		if err := src.LoadSnapshotSettings(); err != nil {
+			return err
+		}
+		if usesRules {
+			src.WarnOfAssumedSettings()
+		}
+	case connectsAsUser(flags):
+		if err := src.LoadSettings(cmd.Context()); err != nil {
+			return err
+		}
 	}
 	if f.Settings == nil { // the server publishes none, or they could not be read
 		return nil
@@ -83,6 +96,10 @@ func connectsAsUser(flags *pflag.FlagSet) bool {
 		flag := flags.Lookup(name)
 		return flag != nil && flag.Value.String() == value
 	}
+	return !readsSnapshot(flags) && !is("live", "false") && !is("client", "true") && !is("behind-proxy", "true")
+}
+
+func readsSnapshot(flags *pflag.FlagSet) bool {
 	snapshot, _ := flags.GetStringArray("snapshot") // empty if the command lacks the flag
-	return len(snapshot) == 0 && !is("live", "false") && !is("client", "true") && !is("behind-proxy", "true")
+	return len(snapshot) > 0
 }

@@ -86,3 +86,33 @@ func TestSettings_NotReadForFiles(t *testing.T) {
 		clitest.Invoke(t, tenantOfReleases, append(strings.Fields(line), "--kubeconfig", cluster.Kubeconfig(t, ""))...)
 	}
 }
+
+func TestSettings_ReadFromSnapshot(t *testing.T) {
+	t.Parallel()
+	pod := clitest.Object("v1", "Pod", "web", "annotations: {affinity.cozystack.io/class: misspelt}", "spec: {nodeName: n1, containers: [{name: c, image: i}]}")
+	objects := clitest.TwoZones("", "", pod) + "\n---\n"
+	published := clitest.SettingsConfigMap(t, clitest.RecommendedSettings()) + "\n---\n"
+	file := func(text string) string { return " --snapshot " + clitest.WriteFile(t, text) }
+
+	const allAssumed = "assumes --platform-all=off --platform-inject=false --reserved-nodes=off;"
+	for name, tc := range map[string]struct{ stdin, flags, verdict, warning string }{
+		"first in a file":     {flags: file(published + objects), verdict: "Warned"},
+		"last in a file":      {flags: file(objects + published), verdict: "Warned"},
+		"in another file":     {flags: file(objects) + file(published), verdict: "Warned"},
+		"on standard input":   {stdin: objects + published, flags: "--snapshot -", verdict: "Warned"},
+		"overridden":          {flags: file(published+objects) + " --platform-all=deny", verdict: "Denied", warning: "overrides the server's value"},
+		"missing":             {flags: file(objects), verdict: "NotGoverned", warning: allAssumed},
+		"written by a tenant": {flags: file(objects + strings.Replace(published, "kube-public", "shop", 1)), verdict: "NotGoverned", warning: allAssumed},
+		"of a later version":  {flags: file(objects + strings.Replace(published, "warn", "future", 1)), verdict: "NotGoverned", warning: "platform.allMode"},
+		"partly in flags":     {flags: file(objects) + " --platform-all=warn --platform-inject", verdict: "Warned", warning: "assumes --reserved-nodes=off;"},
+		"all in flags":        {flags: file(objects) + " --platform-all=warn --platform-inject --reserved-nodes=deny", verdict: "Warned"},
+	} {
+		_, out, errs := clitest.Invoke(t, tc.stdin, strings.Fields("workloads -o json "+tc.flags)...)
+		if !strings.Contains(out, `"verdict": "`+tc.verdict) {
+			t.Errorf("%s: want the verdict %s:\n%s", name, tc.verdict, out)
+		}
+		if !strings.Contains(errs, tc.warning) || (tc.warning == "" && errs != "") {
+			t.Errorf("%s: got the warning %q, want %q", name, errs, tc.warning)
+		}
+	}
+}

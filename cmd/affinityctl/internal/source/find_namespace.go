@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -20,10 +19,10 @@ func (s *Source) FindNamespace(ctx context.Context, ref ObjectRef) (string, erro
 	var found []string
 	var err error
 	switch {
-	case slices.Contains(s.Files, "-"):
+	case slices.Contains(s.Files, "-") && !s.isBuffered:
 		return "", fmt.Errorf("-A cannot search standard input for %s: use -n, or save the input to a file", ref)
 	case len(s.Files) > 0:
-		err = s.FileReader(metav1.NamespaceDefault).Each(s.Files, func(d *manifest.Document) error {
+		err = s.EachDocument(func(d *manifest.Document) error {
 			if ref.Matches(d.Object) {
 				found = append(found, d.Object.Namespace)
 			}

@@ -137,6 +137,7 @@ func (in *Inventory) openSnapshot(options audit.Options) error {
 		return err
 	}
 
+	options.Options = in.source.Settings.ReviewOptions()
 	in.Snapshot = snapshot
 	in.Scanner = snapshot.scanner
 	in.Evaluator = snapshot.NewEvaluator(options)

@@ -20,7 +20,7 @@ import (
 )
 
 // This file compares the command's flags with the rules that the server enforces in each namespace.
-// That is needed only without the server's settings: for snapshots, and for servers that publish none.
+// That is needed only without the server's settings: for snapshots that lack them, and for servers that publish none.
 //
 // The server writes a NamespaceAffinity into each governed namespace, which reports whether the namespace has a fence:
 // an allow-list of classes. If the State, which was built with the command's flags, shows that namespace as not
@@ -96,7 +96,7 @@ func (r ServerRules) Compare(st *state.State) {
 type stricterServerError []string
 
 func (s stricterServerError) Error() string {
-	return fmt.Sprintf("the NamespaceAffinity of namespace %s shows that the affinity webhook has stricter settings than this command; set --platform-label and --tenant-source to the server's values", output.Some(s, audit.Shown))
+	return fmt.Sprintf("the NamespaceAffinity of namespace %s shows that the affinity webhook has stricter settings than this command; see \"affinityctl help server-settings\"", output.Some(s, audit.Shown))
 }
 
 // RulesMismatch returns an error if Compare found the server to be stricter in namespace, or in any

@@ -28,23 +28,29 @@ import (
 // connection error.
 func (s *Source) LoadSettings(ctx context.Context) error {
 	published, err := s.readSettings(ctx)
+	if utilnet.IsTimeout(err) {
+		return exit.Unavailable(err)
+	}
+	s.useSettings(published, err)
+	return nil
+}
+
+// useSettings stores the outcome of reading the server's settings, and applies them to s.Rules.
+func (s *Source) useSettings(published *settings.Settings, err error) {
 	switch {
 	case err == nil:
 		s.Settings = published
 		published.Apply(&s.Rules, func(flag string) bool { return s.Overrides[flag] })
-	case utilnet.IsTimeout(err):
-		return exit.Unavailable(err)
 	case errors.Is(err, settings.ErrNotPublished), errors.Is(err, errNoConnection), apierrors.IsForbidden(err), apierrors.IsUnauthorized(err):
 		// These are common, and the flags apply without a warning.
 	default:
 		s.SettingsErr = err
 		output.Message(s.Stderr, "warning: using the flags instead of the server's settings: %v", err)
 	}
-	return nil
 }
 
 // AssumesSettings reports whether the user's flags change the cluster-wide settings, so that the results describe a
-// server that is configured differently. If the server's settings are not known, as with a snapshot, it reports
+// server that is configured differently. If the server's settings are not known, it reports
 // whether --platform-all or --reserved-nodes is set.
 func (s *Source) AssumesSettings() bool {
 	if s.Settings == nil {

@@ -74,7 +74,9 @@ func (s *Source) loadSnapshot(o InventoryOptions, use snapshotUse) (*Snapshot, e
 	l.files.Lacking(snapshot.Kinds...)
 
 	// Record the namespaces in which the server's published rules are stricter than those of the State.
-	l.serverRules.Compare(st)
+	if s.Settings == nil {
+		l.serverRules.Compare(st)
+	}
 
 	// Index the owners. The scan of a proposed change (Hypothetical) keeps all Pods, because the change could add an
 	// object that a Pod owns.

@@ -2,10 +2,7 @@ package source
 
 import (
 	"context"
-	"errors"
-	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -78,10 +75,7 @@ func (o *SnapshotOwners) Documents() ([]manifest.Document, error) {
 		return o.documents, nil
 	}
 
-	if slices.Contains(o.source.Files, "-") {
-		return nil, errors.New("standard input cannot be read again; save the snapshot to a file")
-	}
-	err := o.source.FileReader(metav1.NamespaceDefault).Each(o.source.Files, func(d *manifest.Document) error {
+	err := o.source.EachDocument(func(d *manifest.Document) error {
 		o.add(d)
 		return nil
 	})

@@ -35,14 +35,15 @@ type Source struct {
 	Rules     state.Options // the server's settings that affect verdicts
 	Cache     Cache         // objects that are already loaded; optional
 
-	// Settings are those that the server publishes, or nil if LoadSettings found none. SettingsErr is
+	// Settings are those that the server publishes, or nil if the cluster or snapshot has none. SettingsErr is
 	// set if there may be some that could not be read.
 	Settings    *settings.Settings
 	SettingsErr error
 	Overrides   map[string]bool // names of the flags that the user set
 
-	observers []func(*manifest.Document) // see WithObserver
-	documents []manifest.Document        // see Rereadable
+	observers  []func(*manifest.Document) // see WithObserver
+	documents  []manifest.Document        // the objects of the Files, if isBuffered
+	isBuffered bool                       // see bufferStreams
 
 	Stdin  io.Reader
 	Stderr io.Writer // for warnings and progress
@@ -58,24 +59,24 @@ func New() *Source {
 	return s
 }
 
-// WithStreams returns a copy of s that has another standard input and standard error.
-func (s *Source) WithStreams(stdin io.Reader, stderr io.Writer) *Source {
+// WithoutWarnings returns a copy of s that discards its warnings, for input that is loaded a second time.
+func (s *Source) WithoutWarnings() *Source {
 	copied := *s
-	copied.Stdin, copied.Stderr = stdin, stderr
+	copied.Stderr = io.Discard
 	return &copied
 }
 
-// WithObserver returns a copy of s whose LoadPartial also calls observe for each object in Files, which may
-// be readable only once.
+// WithObserver returns a copy of s whose LoadPartial also calls observe for each object in Files, which
+// saves reading them again.
 func (s *Source) WithObserver(observe func(*manifest.Document)) *Source {
 	copied := *s
 	copied.observers = append(slices.Clip(s.observers), observe)
 	return &copied
 }
 
-// Rereadable returns a source whose Files can be loaded more than once. If one of them is standard input or a pipe,
-// it keeps their objects in memory.
-func (s *Source) Rereadable() (*Source, error) {
+// bufferStreams keeps the objects of the Files in memory if one of them is standard input or a pipe, so that
+// EachDocument can be called more than once.
+func (s *Source) bufferStreams() error {
 	isStream := func(name string) bool {
 		if name == "-" {
 			return true
@@ -83,26 +84,25 @@ func (s *Source) Rereadable() (*Source, error) {
 		info, err := os.Stat(name)
 		return err == nil && !info.Mode().IsRegular() && !info.IsDir()
 	}
-	isCached := s.Cache.Mirror != nil
-	if isCached || !slices.ContainsFunc(s.Files, isStream) {
-		return s, nil
+	if !slices.ContainsFunc(s.Files, isStream) {
+		return nil
 	}
 
-	copied := *s
 	var err error
-	copied.documents, err = s.FileReader(metav1.NamespaceDefault).Read(s.Files)
-	return &copied, err
+	s.documents, err = s.FileReader(metav1.NamespaceDefault).Read(s.Files)
+	s.isBuffered = err == nil
+	return err
 }
 
-// eachDocument calls visit for each object in the Files.
-func (s *Source) eachDocument(visit func(*manifest.Document) error) error {
-	if s.documents == nil { // Rereadable has not kept them in memory
+// EachDocument calls visit for each object in the Files.
+func (s *Source) EachDocument(visit func(*manifest.Document) error) error {
+	if !s.isBuffered {
 		return s.FileReader(metav1.NamespaceDefault).Each(s.Files, visit)
 	}
 
 	for _, d := range s.documents {
 		if err := visit(&d); err != nil {
-			return err
+			return d.WrapError(err)
 		}
 	}
 	return nil
@@ -145,6 +145,8 @@ func (s *Source) forkWithoutCredentials() *Source {
 	fork.Files = s.Files
 	fork.Recursive = s.Recursive
 	fork.Exclude = s.Exclude
+	fork.documents = s.documents
+	fork.isBuffered = s.isBuffered
 
 	fork.Rules = s.Rules
 	fork.Settings = s.Settings
@@ -190,6 +192,7 @@ func (s *Source) Load(ctx context.Context, options state.Options, kinds ...schem
 func (s *Source) LoadPartial(ctx context.Context, options state.Options, kinds ...schema.GroupKind) (*state.State, error) {
 	options.Scope = s.Rules.Scope
 	options.Tenants = s.Rules.Tenants
+	options.Binary = s.Rules.Binary
 	cache := s.Cache.takePlacement(&options)
 	st := state.New(options)
 	if len(s.Files) > 0 {
@@ -249,7 +252,7 @@ func (s *Source) VisitFiles(visitDocument func(*manifest.Document) error, visitC
 	}
 
 	var dump dumpDetector
-	err := s.eachDocument(func(d *manifest.Document) error {
+	err := s.EachDocument(func(d *manifest.Document) error {
 		dump.observe(d.Object)
 		return visitDocument(d)
 	})

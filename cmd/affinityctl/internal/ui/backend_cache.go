@@ -84,7 +84,7 @@ func (b *SourceBackend) cacheFiles(ctx context.Context) error {
 
 	// cachedOwners leaves out the HelmReleases, so collect them here.
 	var releases []manifest.Document
-	err := b.base.FileReader(metav1.NamespaceDefault).Each(b.base.Files, func(d *manifest.Document) error {
+	err := b.base.EachDocument(func(d *manifest.Document) error {
 		if d.Object.GroupKind == state.HelmRelease {
 			releases = append(releases, manifest.Document{Object: d.Object})
 		}

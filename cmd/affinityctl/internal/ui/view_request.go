@@ -80,7 +80,13 @@ func (req *viewRequest) report(q query) (output.Report, error) {
 		req.at = result.began
 	}
 	req.took = max(req.took, result.took())
-	req.warnings = slices.AppendSeq(req.warnings, strings.Lines(result.Error)) // with a report, Error holds warnings
+
+	// With a report, Error holds warnings. The queries of one page may repeat them.
+	for line := range strings.Lines(result.Error) {
+		if warning := strings.TrimSpace(line); !slices.Contains(req.warnings, warning) {
+			req.warnings = append(req.warnings, warning)
+		}
+	}
 	return result.filteredReport(q)
 }
 

@@ -28,8 +28,7 @@ type forecast struct{ verdict, node, blocker string }
 func expectForecast(t *testing.T, node string, want forecast) {
 	t.Helper()
 	help := strings.ReplaceAll(string(program(t, "affinityctl", nil, "help", "snapshots")), "\\\n", "")
-	_, help, _ = strings.Cut(help, "DRAIN AND MAINTAIN")
-	kinds := strings.Split(regexp.MustCompile(`kubectl get -A -o yaml (\S+)`).FindStringSubmatch(help)[1], ",")
+	kinds := strings.Split(regexp.MustCompile(`kubectl get -A -o yaml --show-managed-fields (\S+)`).FindStringSubmatch(help)[1], ",")
 	if !bytes.Contains(program(t, "kubectl", nil, "get", "crds"), []byte("affinityclasses")) {
 		kinds = slices.DeleteFunc(kinds, func(kind string) bool { return strings.HasPrefix(kind, "affinity") })
 	}

@@ -1,11 +1,9 @@
 package denials
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -34,10 +32,9 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 
 	found := &Report{Namespace: *src.Namespace, Denials: []Denial{}, indexes: map[denialKey]int{}, listed: map[listedObject]bool{}}
-	var stdin bytes.Buffer // a copy of standard input, because the evaluation reads the files again
 	var err error
 	if len(src.Files) > 0 {
-		err = readEvents(src.WithStreams(io.TeeReader(src.Stdin, &stdin), src.Stderr), found)
+		err = readEvents(src, found)
 	} else {
 		err = listEvents(ctx, src, found)
 	}
@@ -49,7 +46,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	slices.SortStableFunc(found.Denials, newestFirst)
 	found.mergeByWorkload()
 	if o.Evaluate && len(found.Denials) > 0 {
-		again := src.WithStreams(&stdin, io.Discard) // the first read has printed the notes about skipped files
+		again := src.WithoutWarnings() // the first read has printed the notes about skipped files
 		if err := found.setStates(ctx, again); err != nil {
 			found.StateError = err.Error()
 		}

@@ -30,12 +30,7 @@ ends. The Pod and the highest owner that name a class in an annotation are marke
 "affinityctl why" to see which classes apply, including the namespace's default.
 
 The command reads the cluster and changes nothing. With --snapshot it reads files
-instead, such as the output of
-
-  kubectl get -A -o yaml pods,replicasets,deployments,statefulsets,daemonsets,\
-jobs,cronjobs,helmreleases
-
-Include any other kinds of owners, such as the custom resources of operators.
+instead: see "affinityctl help snapshots".
 
 Exit codes: 0 if the chain leads to one release, or to a top-level object such as a
 Deployment; 1 if it is broken or leads to several releases, or the object does not

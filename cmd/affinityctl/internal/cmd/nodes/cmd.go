@@ -40,9 +40,7 @@ func (o *command) build() *cobra.Command {
 		Use:   "nodes [NAME]",
 		Short: "Show nodes with readiness, taints, addresses and AffinityClasses",
 		Long: `Show nodes with their readiness, taints, addresses and AffinityClasses. The command reads
-the cluster or, with --snapshot, the output of:
-
-  kubectl get nodes,affinityclasses -o yaml
+the cluster or, with --snapshot, files: see "affinityctl help snapshots".
 
 With --requests, it also reads the Pods of all namespaces and shows the requested and
 allocatable resources of each node. Nothing is changed.

@@ -130,7 +130,7 @@ func (p *Report) readRecords(ctx context.Context, cluster *source.Cluster, serve
 
 // readFiles is readRecords for a snapshot.
 func (p *Report) readFiles(src *source.Source, server string, wanted func(*placement.Record) bool) (objects int, err error) {
-	err = src.FileReader(corev1.NamespaceDefault).Each(src.Files, func(d *manifest.Document) error {
+	err = src.EachDocument(func(d *manifest.Document) error {
 		if d.Object.GroupKind != audit.ConfigMap || d.Object.Namespace != server {
 			return nil
 		}

@@ -76,6 +76,7 @@ func (o *command) addFlags(cmd *cobra.Command) {
 	cmdutil.AddSchedulerFlag(f, &o.SchedulerConfig)
 	f.BoolVar(&o.Pending, "pending", false, "preview every Pod and Machine that has no node, in the scheduler's order")
 	f.BoolVar(&o.Elsewhere, "elsewhere", false, "exclude the current node of the named Pod or Machine")
+	o.Rules.AddRules(f)
 	o.AddFlags(cmd, "namespace for objects that do not set one")
 }
 

@@ -2,9 +2,7 @@ package preview
 
 import (
 	"context"
-	"io"
 	"slices"
-	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
@@ -70,7 +68,7 @@ func (s *previewState) scanStored(ctx context.Context, src *source.Source) []*au
 
 // scanChange scans the namespaces as they would be after applying the documents.
 func scanChange(ctx context.Context, src *source.Source, documents []manifest.Document, namespaces []string) (*audit.Scan, error) {
-	quiet := src.WithStreams(strings.NewReader(""), io.Discard) // the first load has printed the warnings
+	quiet := src.WithoutWarnings() // the first load has printed the warnings
 	in, err := quiet.OpenInventory(ctx, impact.InventoryFor(documents), audit.Options{Running: true})
 	if err != nil {
 		return nil, err

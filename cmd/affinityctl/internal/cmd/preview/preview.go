@@ -57,12 +57,6 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 
 	// 2. Load the cluster or the snapshot.
-	if o.asksAboutApplying() {
-		src, err = src.Rereadable() // the scan in step 5 reads the input again
-		if err != nil {
-			return nil, err
-		}
-	}
 	namesObject := o.Object != nil
 	loaded, err := loadState(ctx, src, existing, namesObject)
 	if err != nil {

@@ -63,6 +63,8 @@ func (r *Report) checkOwners(ctx context.Context, in *source.Inventory, scan *au
 		c = newCheck(c.Name, NotChecked, "some Pods could not be evaluated")
 	case server == nil || !server.ReadableKindsComplete:
 		c = newCheck(c.Name, NotChecked, "the kinds that the server may read are not published")
+	case in.Snapshot != nil: // matching a kind with the server's permissions needs the cluster's discovery API
+		c = newCheck(c.Name, NotChecked, "a snapshot does not show it")
 	}
 	if len(kinds) > 0 {
 		c.Summary = "the server cannot read " + output.Plural(len(kinds), "kind") + " of owners"

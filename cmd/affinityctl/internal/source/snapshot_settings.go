@@ -1,0 +1,114 @@
+package source
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// LoadSnapshotSettings is LoadSettings for a snapshot, which may have the server's ConfigMap among its objects. The
+// settings decide how every other object is stored, so they need a pass of their own over the Files.
+func (s *Source) LoadSnapshotSettings() error {
+	if err := s.bufferStreams(); err != nil {
+		return err
+	}
+
+	configMap, err := s.findSettings()
+	if err != nil {
+		return err
+	}
+	s.useSettings(settings.Parse(configMap))
+	return nil
+}
+
+// WarnOfAssumedSettings prints a warning if a snapshot lacks the server's settings. It names the defaults that
+// differ from the recommended installation, unless the user has chosen their values.
+func (s *Source) WarnOfAssumedSettings() {
+	if len(s.Files) == 0 || s.Settings != nil {
+		return
+	}
+
+	var assumed []string
+	for _, flag := range []string{"platform-all=off", "platform-inject=false", "reserved-nodes=off"} {
+		if name, _, _ := strings.Cut(flag, "="); !s.Overrides[name] {
+			assumed = append(assumed, "--"+flag)
+		}
+	}
+	if len(assumed) > 0 {
+		const warning = `warning: the snapshot lacks the server's settings, so the result assumes %s; to include them, see "affinityctl help snapshots"`
+		output.Message(s.Stderr, warning, strings.Join(assumed, " "))
+	}
+}
+
+// findSettings returns the first copy of the server's ConfigMap in the Files, or an empty ConfigMap.
+func (s *Source) findSettings() (*corev1.ConfigMap, error) {
+	// Parsing a large snapshot is slow, so leave out the files that do not contain the name of the ConfigMap.
+	candidates := s.WithoutWarnings()
+	if !s.isBuffered {
+		candidates.Files = nil
+		for _, path := range s.Files {
+			listed, err := candidates.FileReader(metav1.NamespaceDefault).List(path)
+			if err != nil {
+				return nil, err
+			}
+			candidates.Files = append(candidates.Files, slices.DeleteFunc(listed, lacksSettingsName)...)
+		}
+	}
+
+	configMap := &corev1.ConfigMap{}
+	errFound := errors.New("found") // ends the search
+	err := candidates.EachDocument(func(d *manifest.Document) error {
+		if d.Object.GroupKind != audit.ConfigMap || d.Object.Namespace != settings.Namespace || d.Object.Name != settings.Name {
+			return nil
+		}
+		if err := json.Unmarshal(d.JSON, configMap); err != nil {
+			return err
+		}
+		return errFound
+	})
+	if errors.Is(err, errFound) {
+		return configMap, nil
+	}
+	return configMap, err
+}
+
+// lacksSettingsName reports whether a file is known not to contain the name of the server's ConfigMap. After a read
+// error it returns false, so that the parser reports the error.
+func lacksSettingsName(path string) bool {
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	content, err := files.Decompress(file)
+	if err != nil {
+		return false
+	}
+
+	text := bufio.NewReader(manifest.NewTextReader(content))
+	for {
+		window, err := text.Peek(text.Size())
+		if bytes.Contains(window, []byte(settings.Name)) {
+			return false
+		}
+		if err != nil {
+			return errors.Is(err, io.EOF)
+		}
+		// The windows overlap, because the name may span two of them. Discarding buffered bytes cannot fail.
+		_, _ = text.Discard(len(window) - len(settings.Name))
+	}
+}
