@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
 func TestCommands_PreviewClusterWideSettings(t *testing.T) {
@@ -74,6 +75,72 @@ affinity.cozystack.io/injected: '{"classes":["gpu"],"sources":{"gpu":"annotation
 		code, out, errs := clitest.Invoke(t, snapshotWith(tc.object), strings.Fields(tc.command)...)
 		if code != tc.code || !strings.Contains(strings.Join(strings.Fields(out+errs), " "), tc.want) {
 			t.Errorf("%s: got exit code %d, want %d and %q:\n%s%s", tc.command, code, tc.code, tc.want, out, errs)
+		}
+	}
+}
+
+// reservedPool returns a cluster with the recommended settings, whose node n3 is reserved for others than shop.
+func reservedPool(t *testing.T, objects ...string) string {
+	t.Helper()
+	const node = "{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {pool: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}}"
+	class := clitest.Class("gpu", "nodeSelector: {pool: gpu}, tolerations: [{key: gpu}], exclusive: {taints: [{key: gpu, effect: NoSchedule}]}")
+	objects = append(objects, node, class, clitest.SettingsConfigMap(t, clitest.RecommendedSettings()))
+
+	const readyNode = `kind: Node, status: {allocatable: {pods: "10"}, conditions: [{type: Ready, status: "True"}]},`
+	return strings.ReplaceAll(clitest.TwoZones("", "", objects...), "kind: Node,", readyNode)
+}
+
+func TestAudit_TreatsNodeAgentsAsTheServerDoes(t *testing.T) {
+	t.Parallel()
+	const spec = "containers: [{name: c, image: i}], tolerations: [{operator: Exists}], volumes: [{name: logs, hostPath: {path: /var/log}}]"
+	cluster := reservedPool(t,
+		clitest.Object("apps/v1", "DaemonSet", "logs", "", "spec: {selector: {matchLabels: {app: logs}}, template: {metadata: {labels: {app: logs}}, spec: {"+spec+"}}}"),
+		clitest.Object("v1", "Pod", "logs-a", "ownerReferences: [{apiVersion: apps/v1, kind: DaemonSet, name: logs, uid: logs, controller: true}]", "spec: {nodeName: n3, "+spec+"}"))
+
+	code, out, errs := clitest.Invoke(t, cluster, "audit", "-A", "--snapshot", "-", "--fail-on", "+foreign")
+	if headline, _, _ := strings.Cut(out, "\n"); code != 0 || !strings.Contains(headline, "in deny mode") {
+		t.Errorf("got exit status %d, want 0 and the mode in the headline:\n%s%s", code, out, errs)
+	}
+
+	withoutHostPath := strings.ReplaceAll(cluster, "hostPath: {path: /var/log}", "emptyDir: {}")
+	clitest.ExpectJSON(t, withoutHostPath, 1, ".summary.denied == 1", "audit", "-A", "--snapshot", "-")
+
+	kubeconfig := apiserver.New(t, cluster).Kubeconfig(t, "shop")
+	clitest.ExpectJSON(t, "", 1, ".audit.summary.denied == 1", "adopt", "shop", "--kubeconfig", kubeconfig)
+}
+
+func TestStatus_AcceptsExemptionOfHelper(t *testing.T) {
+	t.Parallel()
+	const (
+		spec = `spec: {nodeName: n3, containers: [{name: c, image: i}], tolerations: [{operator: Exists}], affinity: {nodeAffinity: {
+requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchFields: [{key: metadata.name, operator: In, values: [n3]}]}]}}}}`
+		bare     = "labels: {app: mount}"
+		owned    = bare + ", ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: volume, uid: volume, controller: true}]"
+		selector = "podSelector: {matchLabels: {app: mount}}"
+		passes   = "No problems found"
+		narrowIt = "add an ownerKind or a podSelector"
+	)
+	for _, tc := range []struct {
+		pod, scope string
+		code       int
+		want       string
+	}{
+		{owned, "namespaces: [other]", 1, "create an AffinityExemption with its username and a podSelector"},
+		{owned, selector, 0, passes},
+		{bare, selector, 0, passes},
+		{bare, "namespaces: [shop]", 0, passes},
+		{owned, "namespaces: [shop]", 1, narrowIt},
+		{bare, "", 1, narrowIt},
+	} {
+		exemption := `{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: helpers},
+spec: {usernames: ["system:serviceaccount:shop:storage"], reason: mounts volumes, ` + tc.scope + "}}"
+		cluster := reservedPool(t, exemption, clitest.Object("v1", "ConfigMap", "volume", "", "data: {}"), clitest.Object("v1", "Pod", "mount", tc.pod, spec))
+
+		for _, command := range []string{"status", "audit"} {
+			code, out, errs := clitest.Invoke(t, cluster, command, "--snapshot", "-")
+			if code != tc.code || !strings.Contains(out, tc.want) {
+				t.Errorf("%s of %+v: got exit status %d:\n%s%s", command, tc, code, out, errs)
+			}
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/assumed"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -47,11 +48,24 @@ func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request
 	for _, exemption := range e.State.Policy().Exemptions() {
 		for _, username := range exemption.Usernames() {
 			if exemptsCreator(ctx, e.Reviewer, request, ExampleUsername(username)) {
+				v.Fixes = e.fixesWithExemption(v.Fixes, exemption)
 				return withUnknownCreator(v, fmt.Sprintf("admitted only if %s creates it (AffinityExemption %s)", username, exemption.Name()))
 			}
 		}
 	}
 	return v
+}
+
+// fixesWithExemption revises the fixes for a Pod that an existing exemption may cover, so that they do not ask for
+// another one. If a narrower exemption would let possibleCreators assume the creator, that becomes the first fix.
+func (e *Evaluator) fixesWithExemption(fixes []fix.Fix, exemption *affinityclass.Exemption) []fix.Fix {
+	others := slices.DeleteFunc(slices.Clone(fixes), func(f fix.Fix) bool { return f.Kind == fix.Exempt })
+	if !e.Options.Running || e.Options.AssumeNoCreator {
+		return others
+	}
+
+	text := fmt.Sprintf("if AffinityExemption %s is meant for it, add an ownerKind or a podSelector to that exemption", exemption.Name())
+	return slices.Insert(others, 0, fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: text})
 }
 
 // hasExplicitCreator reports whether the caller has named the account that creates the Pods.
@@ -109,7 +123,9 @@ func (e *Evaluator) IsCreatorOpen(request *review.Request) bool {
 // possibleCreators returns the accounts that may create the Pods of a running workload.
 //
 // For a built-in controller the creator is known. For other Pods, the creator is assumed to be one of
-// the exemption's users, provided that the exemption selects its Pods by ownerKind or podSelector.
+// the exemption's users, provided that the exemption was written for such Pods. It must select them by ownerKind or
+// podSelector, or list the namespace of a Pod that has no controller. A broader exemption, such as one for an admin,
+// would otherwise hide the denial of every operator's Pods.
 func (e *Evaluator) possibleCreators(request *review.Request, exemption *affinityclass.Exemption) []string {
 	if accounts := builtInCreators(request); accounts != nil {
 		return accounts
@@ -118,7 +134,10 @@ func (e *Evaluator) possibleCreators(request *review.Request, exemption *affinit
 		return nil
 	}
 
-	if spec := exemption.Spec(); spec.OwnerKind != nil || spec.PodSelector != nil {
+	spec := exemption.Spec()
+	selectsPods := spec.OwnerKind != nil || spec.PodSelector != nil
+	isBarePod := podrequest.ControllerKind(request) == nil
+	if selectsPods || (isBarePod && len(spec.Namespaces) > 0) {
 		return exemption.Usernames()
 	}
 	return nil

@@ -213,9 +213,8 @@ func (e *Evaluator) applyClusterSettings(ctx context.Context, request *review.Re
 	}
 
 	// 1. platformNamespaces.all governs the namespaces without a label, but skips their node agents, which are the
-	// host Pods of DaemonSets. A scan that assumes a mode treats the namespace as labelled.
-	assumesMode := e.Mode != ""
-	if isNodeAgent && e.Settings(request.Namespace).Unlabelled && !assumesMode {
+	// host Pods of DaemonSets. That holds in every mode, so only an adoption, which sets the label, changes it.
+	if isNodeAgent && e.Settings(request.Namespace).Unlabelled && !e.Adoption {
 		if v.Reason == review.ContractKept && request.Template != nil {
 			return v // a class that the DaemonSet names still reaches its template
 		}

@@ -27,7 +27,7 @@ func (a *adviser) withExemption(fixes []fix.Fix) []fix.Fix {
 	case a.isPerNode():
 		return append(fixes, exempt("create an AffinityExemption for its namespace, if it must run on every node")...)
 	case a.mayPreferExemption(fixes) && a.isPinnedHelper():
-		return append(exempt("if a trusted controller creates it, create an AffinityExemption for that controller, or add this namespace to the chart value excludedNamespaces"), fixes...)
+		return append(exempt("if a trusted controller creates it, create an AffinityExemption with its username and a podSelector, or add this namespace to the chart value excludedNamespaces"), fixes...)
 	}
 	return fixes
 }

@@ -44,7 +44,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Report{Report: report, Conclusions: conclusion.List(report.Workloads)}, nil
+	return &Report{Report: report, Conclusions: conclusion.List(report.Workloads), mode: o.Mode}, nil
 }
 
 // EvaluateAdoption is like Run for namespaces of a cluster that are treated as governed, whatever their labels.

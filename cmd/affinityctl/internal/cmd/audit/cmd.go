@@ -36,8 +36,9 @@ func New() *cobra.Command {
 		Short: "List running Pods that would be denied, or are outside their class",
 		Long: `Evaluate every unfinished Pod as if it were created now. Pods are evaluated in deny mode,
 whatever the labels of their namespace, unless you set --mode. Where injection is on, they
-are evaluated as they would be after injection. Run this command before you switch a
-namespace or a class to deny, and after a rollout. It changes nothing.
+are evaluated as they would be after injection. Run this command before you switch a class
+to deny, and after a rollout. It changes nothing. To see what the enforce label would change
+in a namespace, including for its node agents, use "affinityctl adopt".
 
 The first line is the answer. An entry follows for each workload with a finding, such as
 Pods that would be denied, are Pending because of their class, or run outside it.

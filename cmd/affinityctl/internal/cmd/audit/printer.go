@@ -55,7 +55,7 @@ func (r Report) headline() string {
 	if r.Summary.Unread() {
 		text += "; some input could not be read"
 	}
-	return text + "."
+	return fmt.Sprintf("%s; evaluated in %s mode.", text, r.mode)
 }
 
 // workloadEntries has an entry for each workload that needs attention, the worst first.

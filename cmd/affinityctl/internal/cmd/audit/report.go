@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -11,6 +12,8 @@ type Report struct {
 	*audit.Report
 	// Conclusions says of each workload whether it is all right.
 	Conclusions []conclusion.Workload `json:"conclusions,omitempty"`
+
+	mode policy.Mode // in which the Pods were evaluated
 }
 
 // fails reports whether --fail-on selects a conclusion, or one of the Pods and releases that the summary counts.
