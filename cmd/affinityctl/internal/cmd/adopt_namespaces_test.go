@@ -223,3 +223,27 @@ func TestAdopt_UndoLeavesNoWorkloadDenied(t *testing.T) {
 		t.Errorf("exit code %d, want 1 and a denial: %+v", code, report)
 	}
 }
+
+// In the recommended installation, --undo is the check before an uninstall.
+func TestAdopt_UndoListsWorkloadsThatNeedTheServer(t *testing.T) {
+	t.Parallel()
+	const (
+		selector  = "nodeSelector: {pool: gpu}"
+		tolerates = selector + ", tolerations: [{key: gpu}]"
+		named     = "annotations: {" + policy.ClassAnnotation + ": gpu}"
+	)
+	undoWith := func(template string) []string {
+		cluster := reservedPool(t, clitest.StatefulSet(named, template, tolerates, "n3"))
+		granted := strings.Replace(cluster, "exclusive: {", "exclusive: {namespaces: [shop], ", 1)
+		recorded := strings.Replace(granted, "uid: db-0,", `uid: db-0, annotations: {affinity.cozystack.io/injected: '{"classes":["gpu"],"tolerations":[{"key":"gpu"}]}'},`, 1)
+		return []string{"adopt", "shop", "--undo", "--kubeconfig", serveForUndo(t, recorded)}
+	}
+
+	clitest.ExpectJSON(t, "", 1, `any(.stranded.changes[]; .object.name == "db")`, undoWith(selector)...)
+	clitest.ExpectJSON(t, "", 0, ".governedByChart and .stranded == null", undoWith(tolerates)...)
+
+	code, _, errs := clitest.Invoke(t, "", append(undoWith(tolerates), "--apply")...)
+	if code != 2 || !strings.Contains(errs, "excludedNamespaces") {
+		t.Errorf("--apply: got exit status %d, want 2 and the way to exclude the namespace: %s", code, errs)
+	}
+}

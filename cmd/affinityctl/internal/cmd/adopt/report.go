@@ -123,6 +123,9 @@ type UndoReport struct {
 	Annotations map[string]string `json:"annotations,omitempty"`
 	// Remaining lists the changes that remove the class from workloads. They are left to the user.
 	Remaining []review.Fix `json:"remaining,omitempty"`
+	// GovernedByChart is true if the chart value platformNamespaces governs the namespace even without its label. The
+	// report then assumes that the namespace is excluded, or that the server is uninstalled.
+	GovernedByChart bool `json:"governedByChart,omitempty"`
 	// Blocking is set if injection stays on, because deny mode would reject Pods without it.
 	Blocking *audit.Report `json:"blocking,omitempty"`
 	// Stranded is set if nothing is undone, because recreated Pods would then be denied, stay Pending or preempt

@@ -25,7 +25,8 @@ import (
 // The derived fields of a HelmRelease are the label, annotations and values with which the server recorded the
 // release's class and passed it to the chart. They stay when the namespace loses its enforce label, so Undo has to
 // remove them (undo_releases.go). A namespace can also be governed without that label, through the chart value
-// platformNamespaces. Undo cannot change that value, and returns an error for such a namespace.
+// platformNamespaces. Undo cannot change that value, so it only reports what would happen to such a namespace without the
+// server, and rejects Apply. That report is the check before an uninstall: afterwards, nothing says what was injected.
 
 // platformAdvice is the way to ungovern a namespace that has no enforce label.
 const platformAdvice = "add it to the chart value excludedNamespaces, or uninstall the chart first"
@@ -63,6 +64,9 @@ func Undo(ctx context.Context, src *source.Source, o Options, namespaces []*core
 	var errs []error
 	for _, namespace := range namespaces {
 		plan, err := makePlan(ctx, fork(src), c, namespace)
+		if err == nil && o.Apply && plan.report.GovernedByChart {
+			err = errors.New(plan.report.chartAdvice())
+		}
 		if err != nil {
 			errs = append(errs, err)
 			continue
@@ -94,31 +98,18 @@ func fork(src *source.Source) *source.Source {
 	return forked
 }
 
-// planUngoverning plans to remove the labels, annotations and derived fields that govern a namespace. It
-// fails if the namespace would be governed even without its enforce label.
+// planUngoverning plans to remove the labels, annotations and derived fields that govern a namespace.
 func planUngoverning(ctx context.Context, src *source.Source, c client.Client, namespace *corev1.Namespace) (*undoPlan, error) {
-	remainingLabels := maps.Clone(namespace.Labels)
-	delete(remainingLabels, policy.EnforceLabel)
-	// Scope.Read returns the settings that the namespace would have. Unlabelled is set if only platformNamespaces.all
-	// governs it.
-	after, governed := src.Rules.Scope.Read(namespace.Name, remainingLabels)
-	if after.Unlabelled {
-		return nil, fmt.Errorf("platformNamespaces.all governs namespace %s in %s mode even without the label %s; to go back to that, remove the label; to stop governing it, %s",
-			namespace.Name, after.Mode, policy.EnforceLabel, platformAdvice)
-	}
-	if governed {
-		return nil, fmt.Errorf("namespace %s is governed through the platform label %s; %s", namespace.Name, src.Rules.Scope.PlatformKey, platformAdvice)
-	}
-	if err := checkNoWebhookSelects(ctx, c, namespace.Name, remainingLabels); err != nil {
+	governedByChart, err := isGovernedByChart(ctx, src, c, namespace)
+	if err != nil {
 		return nil, err
 	}
-
 	releases, err := findDerivedReleases(ctx, c, namespace.Name)
 	if err != nil {
 		return nil, exit.Unavailable(err)
 	}
 
-	report := &UndoReport{Namespace: namespace.Name, Releases: releases, Annotations: removableAnnotations(namespace)}
+	report := &UndoReport{Namespace: namespace.Name, Releases: releases, Annotations: removableAnnotations(namespace), GovernedByChart: governedByChart}
 	labels := map[string]*string{}
 	if metav1.HasLabel(namespace.ObjectMeta, policy.EnforceLabel) {
 		labels[policy.EnforceLabel] = nil
@@ -170,7 +161,14 @@ func (o *Options) carryOut(ctx context.Context, src *source.Source, c client.Cli
 	report := plan.report
 	// The plan was refused. Replace its report with one that has only the reasons, so that it lists no changes.
 	if report.failed() {
-		plan.report = &UndoReport{Namespace: name, Releases: []UndoneRelease{}, Blocking: report.Blocking, Stranded: report.Stranded, injectionOnly: o.Inject}
+		plan.report = &UndoReport{
+			Namespace:       name,
+			Releases:        []UndoneRelease{},
+			GovernedByChart: report.GovernedByChart,
+			Blocking:        report.Blocking,
+			Stranded:        report.Stranded,
+			injectionOnly:   o.Inject,
+		}
 		return nil
 	}
 
@@ -239,12 +237,18 @@ func (p *undoPlan) originalLabels() map[string]*string {
 	return original
 }
 
-// checkNoWebhookSelects returns an error if the server's Pod webhook selects a namespace with these
-// labels. That finds platformNamespaces when the command is run without --platform-label.
-func checkNoWebhookSelects(ctx context.Context, c client.Client, namespace string, namespaceLabels k8slabels.Set) error {
+// isGovernedByChart reports whether a namespace would be governed even without its enforce label.
+func isGovernedByChart(ctx context.Context, src *source.Source, c client.Client, namespace *corev1.Namespace) (bool, error) {
+	remainingLabels := maps.Clone(namespace.Labels)
+	delete(remainingLabels, policy.EnforceLabel)
+	if _, governed := src.Rules.Scope.ModeOf(namespace.Name, remainingLabels); governed {
+		return true, nil
+	}
+
+	// The selectors of the Pod webhooks show platformNamespaces even if the server publishes no settings.
 	var configurations admissionv1.MutatingWebhookConfigurationList
 	if err := c.List(ctx, &configurations); err != nil {
-		return exit.Unavailable(fmt.Errorf("list MutatingWebhookConfigurations: %w", err))
+		return false, exit.Unavailable(fmt.Errorf("list MutatingWebhookConfigurations: %w", err))
 	}
 
 	for _, configuration := range configurations.Items {
@@ -254,14 +258,14 @@ func checkNoWebhookSelects(ctx context.Context, c client.Client, namespace strin
 			}
 			selector, err := metav1.LabelSelectorAsSelector(webhook.NamespaceSelector)
 			if err != nil {
-				return fmt.Errorf("MutatingWebhookConfiguration %s: %w", configuration.Name, err)
+				return false, fmt.Errorf("MutatingWebhookConfiguration %s: %w", configuration.Name, err)
 			}
-			if selector.Matches(namespaceLabels) {
-				return fmt.Errorf("namespace %s is governed through the chart value platformNamespaces; %s", namespace, platformAdvice)
+			if selector.Matches(k8slabels.Set(remainingLabels)) {
+				return true, nil
 			}
 		}
 	}
-	return nil
+	return false, nil
 }
 
 // onlyDenials reduces the audit of a namespace without injection to its denials. It edits the report in

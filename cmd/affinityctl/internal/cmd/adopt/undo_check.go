@@ -24,7 +24,9 @@ import (
 // The plans are evaluated as one change, because their Pods may compete for the same nodes. A refused namespace keeps
 // its Pods where they are, so the other plans are then evaluated again without it.
 func (o *Options) refuseHarmfulPlans(ctx context.Context, src *source.Source, plans []*undoPlan) error {
-	changesNothing := func(p *undoPlan) bool { return len(p.labels)+len(p.report.Annotations) == 0 }
+	changesNothing := func(p *undoPlan) bool {
+		return len(p.labels)+len(p.report.Annotations) == 0 && !p.report.GovernedByChart
+	}
 	plans = slices.DeleteFunc(slices.Clone(plans), changesNothing)
 
 	for len(plans) > 0 {
@@ -116,6 +118,11 @@ func (p *undoPlan) changedNamespace() *corev1.Namespace {
 
 	for key := range p.report.Annotations { // the annotations that the plan removes
 		delete(changed.Annotations, key)
+	}
+
+	// The API server calls no webhook for a namespace with this label, so the scan predicts its Pods without the server.
+	if p.report.GovernedByChart {
+		metav1.SetMetaDataLabel(&changed.ObjectMeta, "cozystack.io/system", "true")
 	}
 	return changed
 }

@@ -25,7 +25,7 @@ func (r *UndoReport) Text(width int) string {
 		return r.refusalText(width)
 	case r.injectionOnly && !r.StopsInjection:
 		return output.Wrap(fmt.Sprintf("Injection is not on in namespace %s. Nothing to undo.", r.Namespace), width, 2)
-	case !changesLabels && len(r.Releases)+len(r.Annotations)+len(r.Remaining) == 0:
+	case !changesLabels && !r.GovernedByChart && len(r.Releases)+len(r.Annotations)+len(r.Remaining) == 0:
 		return output.Wrap(fmt.Sprintf("Namespace %s has no %s label and no derived fields. Nothing to undo.", r.Namespace, policy.EnforceLabel), width, 2)
 	}
 	return r.changesText(width)
@@ -74,10 +74,22 @@ func (r *UndoReport) changesText(width int) string {
 	if r.StopsInjection {
 		line("Running Pods keep their injected constraints until they are recreated.")
 	}
-	if !r.Applied {
+	switch {
+	case r.GovernedByChart:
+		line("Nothing was changed. --apply cannot work yet, because %s.", r.chartAdvice())
+	case !r.Applied:
 		line("Nothing was changed. Add --apply to make these changes.")
 	}
 	return b.String()
+}
+
+// chartAdvice says how to stop governing a namespace that the chart governs.
+func (r *UndoReport) chartAdvice() string {
+	advice := fmt.Sprintf("the chart value platformNamespaces governs namespace %s; %s", r.Namespace, platformAdvice)
+	if r.RemovesLabel {
+		advice += "; to only return to the chart's mode, remove the label " + policy.EnforceLabel
+	}
+	return advice
 }
 
 func (r *UndoReport) subject() string {
