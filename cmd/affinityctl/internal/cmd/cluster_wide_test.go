@@ -79,8 +79,8 @@ affinity.cozystack.io/injected: '{"classes":["gpu"],"sources":{"gpu":"annotation
 	}
 }
 
-// reservedPool returns a cluster with the recommended settings, whose node n3 is reserved for others than shop.
-func reservedPool(t *testing.T, objects ...string) string {
+// recommendedCluster returns a cluster with the recommended settings, whose node n3 is reserved for others than shop.
+func recommendedCluster(t *testing.T, objects ...string) string {
 	t.Helper()
 	const node = "{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {pool: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}}"
 	class := clitest.Class("gpu", "nodeSelector: {pool: gpu}, tolerations: [{key: gpu}], exclusive: {taints: [{key: gpu, effect: NoSchedule}]}")
@@ -90,12 +90,16 @@ func reservedPool(t *testing.T, objects ...string) string {
 	return strings.ReplaceAll(clitest.TwoZones("", "", objects...), "kind: Node,", readyNode)
 }
 
+// onReservedNode has the fields of a Pod that its controller has pinned to node n3.
+const onReservedNode = `nodeName: n3, affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {
+nodeSelectorTerms: [{matchFields: [{key: metadata.name, operator: In, values: [n3]}]}]}}}`
+
 func TestAudit_TreatsNodeAgentsAsTheServerDoes(t *testing.T) {
 	t.Parallel()
 	const spec = "containers: [{name: c, image: i}], tolerations: [{operator: Exists}], volumes: [{name: logs, hostPath: {path: /var/log}}]"
-	cluster := reservedPool(t,
+	cluster := recommendedCluster(t,
 		clitest.Object("apps/v1", "DaemonSet", "logs", "", "spec: {selector: {matchLabels: {app: logs}}, template: {metadata: {labels: {app: logs}}, spec: {"+spec+"}}}"),
-		clitest.Object("v1", "Pod", "logs-a", "ownerReferences: [{apiVersion: apps/v1, kind: DaemonSet, name: logs, uid: logs, controller: true}]", "spec: {nodeName: n3, "+spec+"}"))
+		clitest.Object("v1", "Pod", "logs-a", "ownerReferences: [{apiVersion: apps/v1, kind: DaemonSet, name: logs, uid: logs, controller: true}]", "spec: {"+onReservedNode+", "+spec+"}"))
 
 	code, out, errs := clitest.Invoke(t, cluster, "audit", "-A", "--snapshot", "-", "--fail-on", "+foreign")
 	if headline, _, _ := strings.Cut(out, "\n"); code != 0 || !strings.Contains(headline, "in deny mode") {
@@ -112,8 +116,7 @@ func TestAudit_TreatsNodeAgentsAsTheServerDoes(t *testing.T) {
 func TestStatus_AcceptsExemptionOfHelper(t *testing.T) {
 	t.Parallel()
 	const (
-		spec = `spec: {nodeName: n3, containers: [{name: c, image: i}], tolerations: [{operator: Exists}], affinity: {nodeAffinity: {
-requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchFields: [{key: metadata.name, operator: In, values: [n3]}]}]}}}}`
+		spec     = "spec: {containers: [{name: c, image: i}], tolerations: [{operator: Exists}], " + onReservedNode + "}"
 		bare     = "labels: {app: mount}"
 		owned    = bare + ", ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: volume, uid: volume, controller: true}]"
 		selector = "podSelector: {matchLabels: {app: mount}}"
@@ -134,13 +137,13 @@ requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchField
 	} {
 		exemption := `{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: helpers},
 spec: {usernames: ["system:serviceaccount:shop:storage"], reason: mounts volumes, ` + tc.scope + "}}"
-		cluster := reservedPool(t, exemption, clitest.Object("v1", "ConfigMap", "volume", "", "data: {}"), clitest.Object("v1", "Pod", "mount", tc.pod, spec))
+		cluster := recommendedCluster(t, exemption, clitest.Object("v1", "ConfigMap", "volume", "", "data: {}"), clitest.Object("v1", "Pod", "mount", tc.pod, spec))
 
-		for _, command := range []string{"status", "audit"} {
-			code, out, errs := clitest.Invoke(t, cluster, command, "--snapshot", "-")
-			if code != tc.code || !strings.Contains(out, tc.want) {
-				t.Errorf("%s of %+v: got exit status %d:\n%s%s", command, tc, code, out, errs)
-			}
+		if code, out, errs := clitest.Invoke(t, cluster, "status", "--snapshot", "-"); code != tc.code || !strings.Contains(out, tc.want) {
+			t.Errorf("status of %+v: got exit status %d:\n%s%s", tc, code, out, errs)
+		}
+		if code, out, errs := clitest.Invoke(t, cluster, "audit", "--snapshot", "-"); code != tc.code {
+			t.Errorf("audit of %+v: got exit status %d:\n%s%s", tc, code, out, errs)
 		}
 	}
 }

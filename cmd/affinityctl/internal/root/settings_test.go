@@ -107,7 +107,7 @@ func TestSettings_ReadFromSnapshot(t *testing.T) {
 		"partly in flags":     {flags: file(objects) + " --platform-all=warn --platform-inject", verdict: "Warned", warning: "assumes --reserved-nodes=off;"},
 		"all in flags":        {flags: file(objects) + " --platform-all=warn --platform-inject --reserved-nodes=deny", verdict: "Warned"},
 	} {
-		_, out, errs := clitest.Invoke(t, tc.stdin, strings.Fields("workloads -o json "+tc.flags)...)
+		_, out, errs := clitest.InvokeVerbatim(t, tc.stdin, strings.Fields("workloads -o json "+tc.flags)...)
 		if !strings.Contains(out, `"verdict": "`+tc.verdict) {
 			t.Errorf("%s: want the verdict %s:\n%s", name, tc.verdict, out)
 		}

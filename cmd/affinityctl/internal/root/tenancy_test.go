@@ -154,3 +154,13 @@ func TestServerRules_ReportsOnlyRelevantMismatch(t *testing.T) {
 		}
 	}
 }
+
+func TestServerRules_HintNamesFlagOfRecommendedInstallation(t *testing.T) {
+	t.Parallel()
+	snapshot := clitest.TwoZones("", "", clitest.StatefulSet("", "", "", "n1"),
+		clitest.Object("cozystack.io/v1alpha1", "NamespaceAffinity", "namespace", "", "status: {mode: warn}"))
+	args := []string{"impact", "--snapshot", "-", "-f", clitest.WriteFile(t, clitest.Class("dc3", "nodeSelector: {zone: dc3}"))}
+
+	clitest.ExpectJSON(t, snapshot, 1, `any(.notes[]; contains("--platform-all"))`, args...)
+	clitest.ExpectJSON(t, snapshot, 0, `.notes | length == 0`, append(args, "--platform-all=warn")...)
+}

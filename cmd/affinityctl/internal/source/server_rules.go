@@ -96,7 +96,9 @@ func (r ServerRules) Compare(st *state.State) {
 type stricterServerError []string
 
 func (s stricterServerError) Error() string {
-	return fmt.Sprintf("the NamespaceAffinity of namespace %s shows that the affinity webhook has stricter settings than this command; see \"affinityctl help server-settings\"", output.Some(s, audit.Shown))
+	const text = "the NamespaceAffinity of namespace %s shows that the affinity webhook has stricter settings than this command; " +
+		`pass the server's values of flags such as --platform-all, --platform-label and --tenant-source (see "affinityctl help server-settings")`
+	return fmt.Sprintf(text, output.Some(s, audit.Shown))
 }
 
 // RulesMismatch returns an error if Compare found the server to be stricter in namespace, or in any
