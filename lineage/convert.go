@@ -92,7 +92,10 @@ func classFromValue(value any) string {
 
 // ClassName returns text, or NoClassName if text is too long to be an object name. This bounds
 // what is copied into responses and logs.
-func ClassName(text string) string {
+func ClassName(text string) string { return limitLength(text) }
+
+// limitLength replaces a text that is longer than any object name with a placeholder.
+func limitLength(text string) string {
 	const maxNameLength = 253
 	if len(text) > maxNameLength {
 		return NoClassName

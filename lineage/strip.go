@@ -79,9 +79,9 @@ func capLength[T ~string](text T) T {
 // they have no effect. Those of Helm and Argo CD are for DeployerOf.
 func OwnerAnnotations(annotations map[string]string) map[string]string {
 	kept := filterKeys(annotations, append(projectKeys(annotations), classKey, helmReleaseAnnotation, argoTrackingAnnotation)...)
-	// Bound the length of every value. Despite its name, ClassName only replaces text of more than 253 bytes.
+	// A tenant writes these values, and they are cached.
 	for key, value := range kept {
-		kept[key] = ClassName(value)
+		kept[key] = limitLength(value)
 	}
 	return kept
 }

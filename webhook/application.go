@@ -88,8 +88,7 @@ func (t *rawTenant) decode() (*review.Tenant, error) {
 	if len(t.Spec) == 0 {
 		return tenant, nil
 	}
-	const limitDepth = 0 // the limit on elements applies to the whole text
-	err := bounded.Unmarshal(t.Spec, &tenant.Spec, limitDepth)
+	err := bounded.Unmarshal(t.Spec, &tenant.Spec, bounded.WholeText)
 	if err == nil {
 		return tenant, nil
 	}

@@ -97,8 +97,7 @@ func annotationsOf(object []byte) (map[string]string, error) {
 		Metadata review.Metadata `json:"metadata"`
 		Spec     bounded.Unread  `json:"spec"`
 	}
-	const limitDepth = 0 // the size limit applies to the whole text
-	if err := bounded.Unmarshal(object, &head, limitDepth); err != nil {
+	if err := bounded.Unmarshal(object, &head, bounded.WholeText); err != nil {
 		return nil, fmt.Errorf("read the old object: %w", err)
 	}
 	if head.Metadata.Annotations == nil {

@@ -43,8 +43,11 @@ func (e *TooMany) Error() string {
 	return fmt.Sprintf("%s: the object exceeds the limit of %d list and map elements; remove some", e.Place, Elements)
 }
 
+// WholeText is the depth at which Unmarshal counts all elements of a text together.
+const WholeText = 0
+
 // Unmarshal is json.Unmarshal with the Elements and Names limits. The Elements limit applies
-// separately to each value at the given depth. With depth 0 it applies to the whole text. With depth 2 it applies
+// separately to each value at the given depth. For example, with depth 2 it applies
 // to request.object and request.oldObject of an AdmissionReview separately. The error is a *TooMany or a JSON error.
 func Unmarshal(text []byte, into any, depth int) error {
 	if Values(text) <= Elements {

@@ -172,9 +172,8 @@ func unmergeList[T any](current, original jsontext.Value, elements []T) jsontext
 
 // listElements splits a JSON list into its raw elements. An absent or null value has none.
 func listElements(value jsontext.Value) ([]jsontext.Value, error) {
-	const limitDepth = 0 // the limit on elements applies to the value as a whole
 	list := []jsontext.Value{}
-	if !isNull(value) && bounded.Unmarshal(value, &list, limitDepth) != nil {
+	if !isNull(value) && bounded.Unmarshal(value, &list, bounded.WholeText) != nil {
 		return nil, errors.New("the value is not a list")
 	}
 	return list, nil

@@ -212,7 +212,7 @@ func isGeneratedRenderer(element jsontext.Value) bool {
 	}
 
 	var r renderer
-	if err := bounded.Unmarshal(element, &r, 0); err != nil {
+	if err := bounded.Unmarshal(element, &r, bounded.WholeText); err != nil {
 		return false
 	}
 	patches := r.Kustomize.Patches

@@ -179,6 +179,5 @@ func Served(name string, kind schema.GroupVersionKind, text []byte) (*Document, 
 		// Insert the two fields after the opening brace.
 		d.JSON = fmt.Appendf(nil, `{"apiVersion":%q,"kind":%q,%s`, h.APIVersion, h.Kind, text[1:])
 	}
-	const noDefaultNamespace = ""
-	return d, d.applyHeader(h, noDefaultNamespace)
+	return d, d.applyHeader(h, metav1.NamespaceNone)
 }

@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
 )
 
@@ -64,10 +65,8 @@ func (s *Snapshot) Constrain(request *Request) *Constraint {
 		return nil
 	}
 
-	const allNamespaces = ""
-	const explain = false // stop evaluating a node at its first failure
-	c := s.NewOverlay(maxConstrainSteps).NewCycle(request, allNamespaces)
-	stages, left := filter.Run(c, filter.BinaryAffinityPlugins(), s.Order, explain)
+	c := s.NewOverlay(maxConstrainSteps).NewCycle(request, v1.NamespaceAll)
+	stages, left := filter.Run(c, filter.BinaryAffinityPlugins(), s.Order, filter.Options{})
 
 	found := &Constraint{Total: len(s.Order), Left: len(left), Stages: stages, Neighbours: c.NeighboursRead()}
 	found.Before = found.Left + len(found.Refused())
@@ -92,8 +91,7 @@ func (s *Snapshot) Requires(r *Request, of *v1.Pod) []string {
 		}
 	}
 
-	const noStepLimit = 0
-	namespace := s.NewOverlay(noStepLimit).NamespaceOf(of.Namespace)
+	namespace := s.NewOverlay(cluster.NoStepLimit).NamespaceOf(of.Namespace)
 	for _, t := range r.RequiredAffinity {
 		if t.Reaches(&namespace.Namespace) && t.Selector.Matches(labels.Set(of.Labels)) {
 			met = append(met, t.Text)
@@ -106,12 +104,10 @@ func (s *Snapshot) Requires(r *Request, of *v1.Pod) []string {
 // untolerated NoExecute taints. It ignores resources and NoSchedule taints. It returns nil if the
 // request fits or the node is unknown.
 func (s *Snapshot) Unfit(r *Request) []*Reason {
-	const noStepLimit = 0
-	const allNamespaces = ""
-	o := s.NewOverlay(noStepLimit)
+	o := s.NewOverlay(cluster.NoStepLimit)
 	n := o.NodeOf(r.NodeName)
 	if !isExistingNode(n) {
 		return nil
 	}
-	return filter.Unfit(o.NewCycle(r, allNamespaces), n)
+	return filter.Unfit(o.NewCycle(r, v1.NamespaceAll), n)
 }

@@ -35,13 +35,9 @@ func (d *Overlay) Assured(r *Request, others []*Request) bool {
 	o.ClaimQuota(cmp.Or(r.Replaces, r), release, nil)
 
 	// Find the candidates among all nodes.
-	const (
-		allNamespaces = "" // of the existing Pods whose terms apply to r
-		explain       = false
-	)
-	c := o.NewCycle(r, allNamespaces)
+	c := o.NewCycle(r, v1.NamespaceAll)
 	rows := filter.WithQuotas(c)
-	_, candidates := filter.Run(c, rows, o.Considered(nil), explain)
+	_, candidates := filter.Run(c, rows, o.Considered(nil), filter.Options{})
 
 	var rivals []*Request // requests that compete with r for a node
 	conflicts := 0        // number of rivals that can exclude r from a node regardless of resources
@@ -84,8 +80,6 @@ func mayConflictAcrossNodes(c *cluster.Cycle, other *Request) bool {
 	spreadSpansNodes := func(s *podinfo.SpreadConstraint) bool { return s.Key != v1.LabelHostname }
 	usesSharedCapacity := func(v podinfo.Volume) bool { return v.Ephemeral }
 
-	const hard = true // the spread constraints with DoNotSchedule
-
 	// A device may be reachable from many nodes.
 	usesDevices := len(c.Pod.Claims) > 0
 	// The scheduler waives a Pod's required affinity to its own group while no Pod matches it. If other matches, the
@@ -97,7 +91,7 @@ func mayConflictAcrossNodes(c *cluster.Cycle, other *Request) bool {
 		slices.ContainsFunc(c.Pod.Volumes, usesSharedCapacity) ||
 		slices.ContainsFunc(c.Pod.RequiredAntiAffinity, termSpansNodes) ||
 		slices.ContainsFunc(other.RequiredAntiAffinity, termSpansNodes) ||
-		slices.ContainsFunc(c.Constraints(hard), spreadSpansNodes)
+		slices.ContainsFunc(c.Constraints(v1.DoNotSchedule), spreadSpansNodes)
 }
 
 // hasRoomInWorstCase reports whether some node has room for the request however the others are

@@ -49,7 +49,7 @@ func buildPreview(o *cluster.Overlay, r *Request, options Options) *Preview {
 	}
 
 	// Filter the nodes. The plugins record in the cycle what they could not read or evaluate.
-	stages, feasible := filter.Run(c, filter.WithQuotas(c), considered, options.Explain)
+	stages, feasible := filter.Run(c, filter.WithQuotas(c), considered, filter.Options{Explain: options.Explain})
 
 	// Collect what the preview does not cover: kinds that were not read, and filters and scores that are not modelled.
 	unmodelledScores, points := score.Unmodelled(c, p.Profile)
@@ -156,8 +156,7 @@ func (m *previewBuilder) diagnoseNoCandidates() {
 	m.Verdict = Unsatisfiable
 
 	// A node that passes now was rejected only because it is full.
-	const explain = false
-	_, fullNodes := filter.Run(m.Vacant(), filter.WithQuotas(m.Cycle), m.considered, explain)
+	_, fullNodes := filter.Run(m.Vacant(), filter.WithQuotas(m.Cycle), m.considered, filter.Options{})
 	if len(fullNodes) == 0 {
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	v1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
@@ -78,8 +79,7 @@ func (t *trial) findHolder(request *Request, claim types.NamespacedName) (*clust
 
 	// mountedBefore indexes the Pods of the snapshot, and mountedSince the new Pods of this trial. Neither is ever
 	// pruned, so they only say where to look. Mounts shows which Pods are still there.
-	const termsOfAllNamespaces = ""
-	c := t.overlay.NewCycle(request, termsOfAllNamespaces)
+	c := t.overlay.NewCycle(request, metav1.NamespaceAll)
 	for _, name := range slices.Concat(t.mountedBefore[claim], t.mountedSince[claim]) {
 		node := t.overlay.NodeOf(name)
 		for _, p := range c.Mounts(node) {

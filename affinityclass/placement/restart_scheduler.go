@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
@@ -34,8 +36,7 @@ var resolvableStages = []string{StageResources, StageHostPorts, "volume_restrict
 
 func (t *trial) newCycle(request *Request) *cluster.Cycle {
 	t.work += cycleWork
-	const anyNamespace = "" // the affinity terms of existing Pods in every namespace apply
-	c := t.overlay.NewCycle(request, anyNamespace)
+	c := t.overlay.NewCycle(request, metav1.NamespaceAll)
 	if t.load == withFreeResources {
 		return c.Vacant()
 	}

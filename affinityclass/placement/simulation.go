@@ -78,8 +78,7 @@ func (d *Overlay) Place(r *Request, nodeName string) {
 
 // overlay replays the recorded changes on a new cluster.Overlay, which the caller may modify.
 func (d *Overlay) overlay() *cluster.Overlay {
-	const noStepLimit = 0
-	o := Options{Scheduler: d.Scheduler}.configure(d.snapshot.NewOverlay(noStepLimit))
+	o := Options{Scheduler: d.Scheduler}.configure(d.snapshot.NewOverlay(cluster.NoStepLimit))
 	for _, change := range d.changes {
 		change(o)
 	}

@@ -47,8 +47,8 @@ func (t immutableMap[V]) withPrefix(prefix string) iter.Seq2[string, V] {
 	}
 }
 
-// names returns the sorted names that start with prefix.
-func (t immutableMap[V]) names(prefix string) []string {
+// namesWithPrefix returns the sorted names that start with prefix.
+func (t immutableMap[V]) namesWithPrefix(prefix string) []string {
 	var names []string
 	for name := range t.withPrefix(prefix) {
 		names = append(names, name)

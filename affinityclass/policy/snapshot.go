@@ -149,8 +149,7 @@ func (s *Snapshot) Class(name string) (*affinityclass.Class, error) {
 
 // Names returns the sorted names of all classes.
 func (s *Snapshot) Names() []string {
-	const anyPrefix = ""
-	return s.classes.names(anyPrefix)
+	return s.classes.namesWithPrefix("")
 }
 
 func compileClass(class *v1alpha1.AffinityClass) *classEntry {

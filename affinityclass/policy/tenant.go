@@ -87,13 +87,13 @@ func (s *Snapshot) TenantOf(namespace string) (Tenant, bool) {
 }
 
 // TenantNamespaces returns the sorted namespaces that have a Tenant.
-func (s *Snapshot) TenantNamespaces() []string { return s.tenants.names("") }
+func (s *Snapshot) TenantNamespaces() []string { return s.tenants.namesWithPrefix("") }
 
 // Below returns the sorted namespaces of all descendants of a namespace's tenant.
 func (s *Snapshot) Below(namespace string) []string {
 	// A descendant's namespace starts with that of its ancestor, as tenant-a-b does with tenant-a.
 	if namespace != rootNamespace {
-		return s.tenants.names(namespace + "-")
+		return s.tenants.namesWithPrefix(namespace + "-")
 	}
 
 	// The children of the root do not include its name, and every other tenant is below it.

@@ -61,7 +61,7 @@ func (u *Usage) set(r *referenceCounter, name string, classes []string) {
 	u.mu.Unlock()
 
 	for _, class := range changed {
-		u.changed.enqueue(debounceDelay, types.NamespacedName{Name: class})
+		u.changed.enqueueAfter(debounceDelay, types.NamespacedName{Name: class})
 	}
 }
 

@@ -41,15 +41,15 @@ func (r *enqueuer) detach(q queue) {
 	}
 }
 
-// enqueue adds names to the queue after a delay.
-func (r *enqueuer) enqueue(after time.Duration, names ...types.NamespacedName) {
+// enqueueAfter adds names to the queue after a delay.
+func (r *enqueuer) enqueueAfter(delay time.Duration, names ...types.NamespacedName) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.queue == nil {
 		return
 	}
 	for _, name := range names {
-		r.queue.AddAfter(request(name), after)
+		r.queue.AddAfter(request(name), delay)
 	}
 }
 
@@ -69,12 +69,12 @@ const debounceDelay = time.Second
 func (c *Changes) Changed(kind schema.GroupKind, name types.NamespacedName, classes func() []string) {
 	switch kind {
 	case state.AffinityClass:
-		c.classes.enqueue(0, name)
+		c.classes.enqueueAfter(0, name)
 	case state.AffinityExemption:
-		c.exemptions.enqueue(0, name)
+		c.exemptions.enqueueAfter(0, name)
 	case state.Node:
 		for _, class := range classes() {
-			c.classes.enqueue(debounceDelay, types.NamespacedName{Name: class})
+			c.classes.enqueueAfter(debounceDelay, types.NamespacedName{Name: class})
 		}
 	}
 }

@@ -131,7 +131,7 @@ func (c *Children) Namespace(name string) {
 			found = append(found, nameOf(release))
 		}
 	}
-	c.enqueue(debounceDelay, found...) // delayed, because the policy is updated after this call
+	c.enqueueAfter(debounceDelay, found...) // delayed, because the policy is updated after this call
 }
 
 // derivable returns a slice with the release if admission would now derive its class, or else nil.

@@ -61,9 +61,9 @@ const (
 func (c *ReleaseChecks) Changed(before, after *lineage.Object) {
 	switch {
 	case hasClass(after):
-		c.enqueue(debounceDelay, nameOf(after))
+		c.enqueueAfter(debounceDelay, nameOf(after))
 	case hasClass(before):
-		c.enqueue(0, nameOf(before)) // so that Reconcile forgets the last result
+		c.enqueueAfter(0, nameOf(before)) // so that Reconcile forgets the last result
 	}
 }
 

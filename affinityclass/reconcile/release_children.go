@@ -43,7 +43,7 @@ func (c *Children) Changed(before, after *lineage.Object) {
 	// A new release counts as changed, so deliveryMayChange is called only if before is not nil.
 	classChanged := before == nil || before.Labels[policy.ClassLabel] != after.Labels[policy.ClassLabel]
 	if classChanged || hasPendingClass(after) || deliveryMayChange(before.Release, after.Release) {
-		c.enqueue(0, nameOf(after))
+		c.enqueueAfter(0, nameOf(after))
 	}
 
 	// Also check the parent. A child that was admitted while its parent changed has the old class,
@@ -51,7 +51,7 @@ func (c *Children) Changed(before, after *lineage.Object) {
 	parent, hasParent := lineage.FluxRelease(after)
 	previousParent, _ := lineage.FluxRelease(before) // empty if before is nil
 	if hasParent && (classChanged || parent != previousParent) {
-		c.enqueue(0, parent)
+		c.enqueueAfter(0, parent)
 	}
 }
 

@@ -28,8 +28,7 @@ type Closed struct {
 // Changed handles a change of a release. before is nil on creation, and after on deletion.
 func (c *Closed) Changed(before, after *lineage.Object) {
 	if hasClosedSchema(after) && !hasClosedSchema(before) {
-		const noDelay = 0
-		c.enqueue(noDelay, nameOf(after))
+		c.enqueueAfter(0, nameOf(after))
 	}
 }
 

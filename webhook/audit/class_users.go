@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -105,8 +106,7 @@ func (r *Replica) CountClassUsers(ctx context.Context, class string) (workloads,
 	evaluator := r.newEvaluator(forked)
 	scanner := NewScanner(forked, evaluator.Kinds)
 	scanner.inventory.MaxBytes = maxPodBytes
-	const allNamespaces = ""
-	err = Pods(ctx, r.Config, allNamespaces, func(pod Pod) error {
+	err = Pods(ctx, r.Config, metav1.NamespaceAll, func(pod Pod) error {
 		if _, governed := evaluator.Mode(pod.Namespace); !governed {
 			return nil
 		}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
@@ -45,9 +46,8 @@ func (c *ObjectCache) Follow(ctx context.Context, config *rest.Config, resources
 // listAndWatch lists a kind, calls listed, and then applies the kind's watch events. When it returns,
 // events may have been missed, so it removes the kind from the cache.
 func (c *ObjectCache) listAndWatch(ctx context.Context, config *rest.Config, resource Resource, listed func()) error {
-	const allNamespaces = ""
 	var list []*CachedObject
-	version, err := Items(ctx, config, resource, allNamespaces, resource.decodeFor(func(d *manifest.Document) error {
+	version, err := Items(ctx, config, resource, metav1.NamespaceAll, resource.decodeFor(func(d *manifest.Document) error {
 		object, err := decodeKnownKind(d)
 		if err != nil {
 			return err

@@ -51,7 +51,7 @@ type volumeSource struct {
 func (c *claimVolumes) UnmarshalJSON(text []byte) error {
 	*c = nil
 	var all []volumeSource
-	err := bounded.Unmarshal(text, &all, 0)
+	err := bounded.Unmarshal(text, &all, bounded.WholeText)
 	for _, volume := range all {
 		if volume.Claim != nil {
 			c.add(volume.Claim.Name)
@@ -128,7 +128,7 @@ func (w *Workload) addClaimTemplates(object []byte) {
 			} `json:"volumeClaimTemplates"`
 		} `json:"spec"`
 	}
-	err := bounded.Unmarshal(object, &set, 0)
+	err := bounded.Unmarshal(object, &set, bounded.WholeText)
 	if err != nil || len(set.Spec.ClaimTemplates) > MaxClaims {
 		w.Pod.Spec.Claims.add(unnamedClaim)
 		return

@@ -16,7 +16,7 @@ func IsHostPod(pod []byte) bool {
 			Bulk
 		} `json:"spec"`
 	}
-	if bounded.Unmarshal(pod, &object, 0) != nil {
+	if bounded.Unmarshal(pod, &object, bounded.WholeText) != nil {
 		return false
 	}
 	return object.Spec.HostNetwork || slices.ContainsFunc(object.Spec.Volumes, func(v volumeSource) bool { return v.HostPath != nil })

@@ -35,8 +35,7 @@ func LastApplied(template *Template) *Manifest {
 			Template Pod `json:"template"`
 		} `json:"spec"`
 	}
-	const limitDepth = 0 // the limit on elements applies to the whole text
-	if err := bounded.Unmarshal([]byte(text), &manifest, limitDepth); err != nil {
+	if err := bounded.Unmarshal([]byte(text), &manifest, bounded.WholeText); err != nil {
 		return nil
 	}
 
@@ -94,8 +93,7 @@ func Applied(object []byte, manager string, submitted *Pod) *Manifest {
 		} `json:"metadata"`
 		Spec bounded.Unread `json:"spec"`
 	}
-	const limitDepth = 0 // the limit on elements applies to the whole text
-	if manager == "" || bounded.Unmarshal(object, &workload, limitDepth) != nil {
+	if manager == "" || bounded.Unmarshal(object, &workload, bounded.WholeText) != nil {
 		return nil
 	}
 

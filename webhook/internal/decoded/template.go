@@ -49,9 +49,6 @@ type Workload struct {
 	Devices  []string // the extended resources that its Pods request
 }
 
-// wholeText is the depth at which bounded.Unmarshal applies its size limit to the whole text, and not to its parts.
-const wholeText = 0
-
 // ReadWorkload returns the Pod template of a workload, given as JSON. The error is
 // ErrNoTemplate, a *bounded.TooMany, or a decoding error.
 func ReadWorkload(namespace, group string, object []byte) (*Workload, error) {
@@ -60,7 +57,7 @@ func ReadWorkload(namespace, group string, object []byte) (*Workload, error) {
 		templateOwner
 		Spec bounded.Unread `json:"spec"`
 	}
-	if err := bounded.Unmarshal(object, &head, wholeText); err != nil {
+	if err := bounded.Unmarshal(object, &head, bounded.WholeText); err != nil {
 		return nil, fmt.Errorf("read the object: %w", err)
 	}
 
@@ -78,7 +75,7 @@ func ReadWorkload(namespace, group string, object []byte) (*Workload, error) {
 		Labels: meta.Labels, Annotations: meta.Annotations, Owners: meta.OwnerReferences,
 	}
 	w := &Workload{Template: &Template{Owner: owner, Path: template.Path, Generation: meta.Generation}}
-	if err := bounded.Unmarshal(template.JSON, &w.Pod, wholeText); err != nil {
+	if err := bounded.Unmarshal(template.JSON, &w.Pod, bounded.WholeText); err != nil {
 		return nil, templateError(template.Path, err)
 	}
 
@@ -104,7 +101,7 @@ func (t *Template) setNextJob(cronJob []byte) error {
 			} `json:"jobTemplate"`
 		} `json:"spec"`
 	}
-	if err := bounded.Unmarshal(cronJob, &head, wholeText); err != nil {
+	if err := bounded.Unmarshal(cronJob, &head, bounded.WholeText); err != nil {
 		return fmt.Errorf("read spec.jobTemplate.metadata: %w", err)
 	}
 

@@ -38,8 +38,7 @@ func Devices(pod []byte) (names []string) {
 			InitContainers []container `json:"initContainers"`
 		} `json:"spec"`
 	}
-	const limitDepth = 0 // the limit on elements applies to the whole text
-	if !MayHaveDevices(pod) || bounded.Unmarshal(pod, &decoded, limitDepth) != nil {
+	if !MayHaveDevices(pod) || bounded.Unmarshal(pod, &decoded, bounded.WholeText) != nil {
 		return nil
 	}
 

@@ -89,6 +89,9 @@ func (w Workload) Edit(f fix.Fix, podFields map[string]any) fix.Fix {
 	return f
 }
 
+// Annotate returns the fix that sets the class annotation of the workload itself.
+func (w Workload) Annotate(class string) fix.Fix { return w.NameClass(class, false) }
+
 // NameClass returns the fix that sets the class annotation of the workload, or of its Pod template.
 func (w Workload) NameClass(class string, inTemplate bool) fix.Fix {
 	const field = "metadata.annotations"

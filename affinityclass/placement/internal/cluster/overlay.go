@@ -67,7 +67,10 @@ func (a *addedPods) reachedBy(t *podinfo.Term) []*Placed {
 	return a.all
 }
 
-// NewOverlay returns an overlay with no changes and the given step limit. Zero means no limit.
+// NoStepLimit is the limit of an overlay that is never exhausted.
+const NoStepLimit = 0
+
+// NewOverlay returns an overlay with no changes and the given step limit.
 func (s *Snapshot) NewOverlay(limit int64) *Overlay {
 	return &Overlay{
 		Snapshot: s, nodeIndex: s.nodeIndex, Storage: &StorageView{objectStore: s.storage}, Scheduler: defaultScheduler, limit: limit,

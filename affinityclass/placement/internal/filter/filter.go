@@ -167,11 +167,16 @@ type Drop struct {
 	Reason *Reason
 }
 
-// Run passes nodes through the filters and returns the stages and the remaining nodes. Normally it
-// stops evaluating a node at its first failure. If explain is true, every stage evaluates every
-// node. Run returns nil if the step limit is exceeded.
+// Options configures Run.
+type Options struct {
+	// Explain makes every stage evaluate every node. Otherwise a node is evaluated only until its first failure.
+	Explain bool
+}
+
+// Run passes nodes through the filters and returns the stages and the remaining nodes.
+// It returns nil if the step limit is exceeded.
 // Source: findNodesThatFitPod of k8s.io/kubernetes/pkg/scheduler, v1.37.2.
-func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, explain bool) ([]Stage, []*cluster.NodeInfo) {
+func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, options Options) ([]Stage, []*cluster.NodeInfo) {
 	c.Spend(len(nodes) * c.Pod.FilterSteps())
 
 	var stages []Stage
@@ -183,7 +188,7 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, explain bool) 
 			return nil, nil
 		}
 		c.NodeSteps = 0
-		if len(remaining) == 0 && !explain {
+		if len(remaining) == 0 && !options.Explain {
 			continue // keep running PreFilter, which records unloaded kinds and unmodelled features
 		}
 
@@ -192,7 +197,7 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, explain bool) 
 			remaining, stage.Dropped = partitionNodes(c, row, remaining)
 			c.Spend(len(stage.Dropped) * podinfo.DropSteps)
 			// To explain, replace the list with every node that fails this stage, even if an earlier one dropped it.
-			if explain {
+			if options.Explain {
 				_, stage.Dropped = partitionNodes(c, row, nodes)
 			}
 		}

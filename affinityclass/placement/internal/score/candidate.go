@@ -71,7 +71,7 @@ const (
 // both normalization work and memory in the preview.
 type scoreTable struct {
 	*cluster.Cycle
-	plugins []Row // the weighted plugins; despite the type's name, each is a column of this table
+	plugins []weightedPlugin // one column each
 	rows    []scoreRow
 }
 

@@ -9,8 +9,8 @@ import (
 
 // kubeSchedulerPlugins returns kube-scheduler's score plugins with their weights in the profile.
 // Source: getDefaultPlugins of k8s.io/kubernetes/pkg/scheduler/apis/config/v1, v1.37.2.
-func kubeSchedulerPlugins(p *cluster.Profile) []Row {
-	rows := []Row{
+func kubeSchedulerPlugins(p *cluster.Profile) []weightedPlugin {
+	plugins := []weightedPlugin{
 		{Name: "NodeResourcesFit", Plugin: &nodeResourcesFit{}},
 		{Name: "NodeResourcesBalancedAllocation", Plugin: &nodeResourcesBalancedAllocation{}},
 		{Name: "ImageLocality", Plugin: &imageLocality{}},
@@ -21,10 +21,10 @@ func kubeSchedulerPlugins(p *cluster.Profile) []Row {
 		{Name: "VolumeBinding", Plugin: &volumeBinding{}},
 		{Name: "DynamicResources", Plugin: &dynamicResources{}},
 	}
-	for i := range rows {
-		rows[i].Weight = p.Weights[rows[i].Name]
+	for i := range plugins {
+		plugins[i].Weight = p.Weights[plugins[i].Name]
 	}
-	return rows
+	return plugins
 }
 
 // normalize scales scores so that the highest becomes MaxNodeScore.

@@ -10,8 +10,8 @@ import "github.com/cozystack/affinityclass/affinityclass/placement/internal/clus
 
 // leastLoadedPlugins returns Kairon's score plugins. Each has weight 1 because its score is already
 // weighted.
-func leastLoadedPlugins() []Row {
-	return []Row{
+func leastLoadedPlugins() []weightedPlugin {
+	return []weightedPlugin{
 		{"load", &load{}, 1},
 		{"preferredAffinity", &softTerms{sign: 1}, 1},
 		{"preferredAntiAffinity", &softTerms{sign: -1}, 1},

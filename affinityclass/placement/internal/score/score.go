@@ -31,8 +31,8 @@ const Ignored = math.MinInt64
 // MaxNodeScore is the highest score that a plugin gives a node, before weighting.
 const MaxNodeScore = 100
 
-// Row is a plugin with its display name and weight.
-type Row struct {
+// weightedPlugin is a plugin with its display name and weight.
+type weightedPlugin struct {
 	Name string
 	Plugin
 	Weight int64
@@ -60,8 +60,8 @@ func ProfileOf(r *podinfo.PodInfo, chosen Profile) Profile {
 }
 
 // activePlugins runs PreScore and returns the profile's plugins that apply.
-func activePlugins(c *cluster.Cycle, nodes []*cluster.NodeInfo, profile Profile) []Row {
-	var all []Row
+func activePlugins(c *cluster.Cycle, nodes []*cluster.NodeInfo, profile Profile) []weightedPlugin {
+	var all []weightedPlugin
 	switch {
 	case profile != KubeScheduler:
 		all = leastLoadedPlugins()
@@ -71,7 +71,7 @@ func activePlugins(c *cluster.Cycle, nodes []*cluster.NodeInfo, profile Profile)
 		all = kubeSchedulerPlugins(c.Profile)
 	}
 
-	var active []Row
+	var active []weightedPlugin
 	for _, plugin := range all {
 		if plugin.Weight != 0 && plugin.PreScore(c, nodes) {
 			active = append(active, plugin)

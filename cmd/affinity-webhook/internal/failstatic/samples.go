@@ -67,8 +67,7 @@ func newEntry(text []byte, now time.Time) *entry {
 		} `json:"spec"`
 		Status bounded.Unread `json:"status"`
 	}
-	const limitDepth = 0 // the size limit applies to the whole text
-	if bounded.Unmarshal(text, &pod, limitDepth) != nil {
+	if bounded.Unmarshal(text, &pod, bounded.WholeText) != nil {
 		return nil // admission cannot decode it either
 	}
 

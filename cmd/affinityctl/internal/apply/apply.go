@@ -45,14 +45,13 @@ func (m *Merger) Merge(storedJSON []byte, d *manifest.Document) ([]byte, error) 
 	}
 
 	// Drop the repeated results, and collect the fields in which the others differ from the most likely one.
-	const root = "" // the path of the whole object
 	var distinct []*object
 	var fields []string
 	for _, result := range results {
-		isRepeated := slices.ContainsFunc(distinct, func(other *object) bool { return differences(other.Object, result.Object, root) == nil })
+		isRepeated := slices.ContainsFunc(distinct, func(other *object) bool { return differences(other, result) == nil })
 		if !isRepeated {
 			distinct = append(distinct, result)
-			fields = append(fields, differences(results[0].Object, result.Object, root)...)
+			fields = append(fields, differences(results[0], result)...)
 		}
 	}
 	if len(distinct) > 1 {

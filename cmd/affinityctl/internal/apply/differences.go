@@ -11,8 +11,11 @@ import (
 // bookkeeping has the fields that record how an object was written.
 var bookkeeping = sets.New("metadata.managedFields", "metadata.creationTimestamp", "metadata.annotations."+corev1.LastAppliedConfigAnnotation)
 
-// differences returns the paths at which two JSON values differ. An empty map equals an absent one.
-func differences(a, b any, path string) (paths []string) {
+// differences returns the paths at which two objects differ. An empty map equals an absent one.
+func differences(a, b *object) []string { return differencesAt(a.Object, b.Object, "") }
+
+// differencesAt compares the JSON values that two objects have at path.
+func differencesAt(a, b any, path string) (paths []string) {
 	if bookkeeping.Has(path) || reflect.DeepEqual(a, b) {
 		return nil
 	}
@@ -23,7 +26,7 @@ func differences(a, b any, path string) (paths []string) {
 	aFields, _ := a.(map[string]any)
 	bFields, _ := b.(map[string]any)
 	for key := range sets.KeySet(aFields).Union(sets.KeySet(bFields)) {
-		paths = append(paths, differences(aFields[key], bFields[key], strings.TrimPrefix(path+"."+key, "."))...)
+		paths = append(paths, differencesAt(aFields[key], bFields[key], strings.TrimPrefix(path+"."+key, "."))...)
 	}
 	return paths
 }

@@ -32,8 +32,7 @@ func IsUnchanged(storedJSON []byte, d *manifest.Document) bool {
 func isEquivalent(a, b *object) bool {
 	a = withoutDescriptiveMetadata(a)
 	b = withoutDescriptiveMetadata(b)
-	const rootPath = ""
-	if differences(a.Object, b.Object, rootPath) == nil {
+	if differences(a, b) == nil {
 		return true
 	}
 

@@ -23,12 +23,16 @@ var severityKinds = map[audit.Severity]string{audit.SeverityWarning: "warned", a
 // verdicts lists the verdicts in the order of the overview and the filters.
 var verdicts = []review.Kind{review.Allowed, review.Warned, review.Denied, review.Unknown, review.NotGoverned}
 
-// verdictChip returns the chip for a verdict. An object that is allowed despite a violation gets a
+// objectChip returns the chip for the verdict on one object. An object that is allowed despite a violation gets a
 // warning colour instead of green.
-func verdictChip(verdict review.Kind, violates bool) chip {
+func objectChip(verdict review.Kind, violates bool) chip {
 	if verdict == review.Allowed && violates {
 		return chip{"warned", "Allowed with violations"}
 	}
+	return verdictChip(verdict)
+}
+
+func verdictChip(verdict review.Kind) chip {
 	kinds := map[review.Kind]string{review.Allowed: "kept", review.Warned: "warned", review.Denied: "denied", review.Unknown: "denied"}
 	return chip{kinds[verdict], string(verdict)}
 }
@@ -75,7 +79,7 @@ func conclusionChip(c audit.Conclusion) chip {
 // workloadChips returns the chips for the conclusion about a workload, and for the verdict on its Pods.
 func workloadChips(w *releases.Workload) []chip {
 	admittedWithViolation := w.Spared
-	return []chip{conclusionChip(w.Conclusion), verdictChip(w.Verdict, admittedWithViolation)}
+	return []chip{conclusionChip(w.Conclusion), objectChip(w.Verdict, admittedWithViolation)}
 }
 
 func findingChip(f releases.Finding) chip {
@@ -86,7 +90,7 @@ func findingChip(f releases.Finding) chip {
 func standChip(s audit.Stand) chip {
 	// An admitted object has a message only if it violates the policy. An exempt one violates it without a message.
 	violates := s.Message != "" || s.Reason == review.Exempt
-	return verdictChip(s.Verdict, violates)
+	return objectChip(s.Verdict, violates)
 }
 
 // partChip returns the chip for the verdict on a Pod or Pod template.

@@ -55,8 +55,7 @@ func denialChip(d *denials.Denial) chip {
 	if d.State == denials.Resolved {
 		return chip{"", string(d.Verdict)}
 	}
-	const allowedWithViolations = false
-	return verdictChip(d.Verdict, allowedWithViolations)
+	return verdictChip(d.Verdict)
 }
 
 // denialsQuery returns the query for the denials of a namespace. If namespace is "", it covers all namespaces.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
@@ -179,8 +180,7 @@ func fillNode(req *viewRequest, q query) (any, error) {
 	}
 
 	// The page also works without the workloads. After an error, running is empty.
-	const allNamespaces = ""
-	running, err := read[releases.Report](req, releasesQuery(allNamespaces))
+	running, err := read[releases.Report](req, releasesQuery(metav1.NamespaceAll))
 	v.Rows = workloadRows(&running, releases.Filter{Node: name})
 	v.Notes = running.Notes
 	if err != nil {

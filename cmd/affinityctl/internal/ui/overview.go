@@ -99,9 +99,8 @@ func firstRows[T any](all []T, limit int) ([]T, int) {
 
 // setCounts adds a chip with the number of workloads for each verdict, and sums them in Workloads.
 func (v *overviewView) setCounts() {
-	const violates = false // a count stands for all workloads with the verdict, whether or not they have a violation
 	for _, verdict := range verdicts {
-		count := verdictCount{verdictChip(verdict, violates), v.WorkloadsByVerdict[verdict]}
+		count := verdictCount{verdictChip(verdict), v.WorkloadsByVerdict[verdict]}
 		v.Workloads += count.Workloads
 		// The Kind of a chip is its colour. Without one, "0 Denied" does not look like an alarm.
 		if count.Workloads == 0 {

@@ -81,12 +81,12 @@ func InjectRevision(pod *corev1.Pod, injection *affinityclass.Injection) {
 	}
 }
 
-// RemoveClass edits a Pod in place. It removes the node constraints with which the Pod satisfies a class and, if
-// tolerations is true, the class's tolerations. It does nothing if the Pod does not satisfy the class.
-func RemoveClass(pod *corev1.Pod, class *affinityclass.Class, tolerations bool) {
+// RemoveSelector edits a Pod in place. It removes the node constraints with which the Pod satisfies a class. It does
+// nothing, and returns false, if the Pod does not satisfy the class.
+func RemoveSelector(pod *corev1.Pod, class *affinityclass.Class) bool {
 	violations := class.Check(affinityclass.ConstraintsOf(&pod.Spec))
 	if len(violations) > 0 {
-		return
+		return false
 	}
 
 	// Remove every constraint on a label that the class selects by. These terms include its nodeSelector.
@@ -109,10 +109,15 @@ func RemoveClass(pod *corev1.Pod, class *affinityclass.Class, tolerations bool) 
 			}
 		}
 	}
+	return true
+}
 
-	if !tolerations {
+// RemoveClass is like RemoveSelector, but also removes the class's tolerations.
+func RemoveClass(pod *corev1.Pod, class *affinityclass.Class) {
+	if !RemoveSelector(pod, class) {
 		return
 	}
+
 	// The injection for an empty Pod lists every toleration of the class. Reverting that part removes them.
 	if all, _ := affinityclass.Inject(&corev1.Pod{}, class); all != nil {
 		onlyTolerations := &affinityclass.Injection{Tolerations: all.Tolerations}

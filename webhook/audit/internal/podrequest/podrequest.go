@@ -22,7 +22,7 @@ func ForRole(object *lineage.Object, role *workload.Fragments) (*review.Request,
 	request := &review.Request{Namespace: object.Namespace, Template: &review.Template{
 		Owner: object, Path: role.Path, Fields: roleFieldPaths(role),
 	}}
-	if err := bounded.Unmarshal(role.JSON, &request.Pod, 0); err != nil {
+	if err := bounded.Unmarshal(role.JSON, &request.Pod, bounded.WholeText); err != nil {
 		return nil, fmt.Errorf("%s: read the constraints of %s: %w", object, role.Path, err)
 	}
 	return request, nil

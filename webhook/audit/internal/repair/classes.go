@@ -34,8 +34,7 @@ func (f *Search) otherClasses() []*affinityclass.Class {
 // OtherClass lists the other classes in which the Pods would run. The choice is left to a person, because a class
 // stands for more than its nodes show.
 func (f *Search) OtherClass() []fix.Fix {
-	const noCaveat = ""
-	return f.chooseAmong(f.keepFitting(f.otherClasses()), noCaveat)
+	return f.chooseAmong(f.keepFitting(f.otherClasses()))
 }
 
 // keepFitting returns those of the first maxTrials classes in which the workload's Pods would run. It overwrites the
@@ -70,12 +69,15 @@ func (f *Search) ClassWithResource(resource corev1.ResourceName) []fix.Fix {
 	classes := slices.DeleteFunc(f.otherClasses(), func(class *affinityclass.Class) bool {
 		return !provides(func(node *corev1.Node) bool { return class.Has(node) && !f.isReserved(node, class) })
 	})
-	return f.chooseAmong(classes, "; it may have to wait for a free "+string(resource))
+	fixes := f.chooseAmong(classes)
+	for i := range fixes {
+		fixes[i].Text += "; it may have to wait for a free " + string(resource)
+	}
+	return fixes
 }
 
 // chooseAmong returns the fix that leaves the choice of a class to a person, or nil if there are no classes.
-// caveat is appended to its text.
-func (f *Search) chooseAmong(classes []*affinityclass.Class, caveat string) []fix.Fix {
+func (f *Search) chooseAmong(classes []*affinityclass.Class) []fix.Fix {
 	if len(classes) == 0 {
 		return nil
 	}
@@ -108,7 +110,6 @@ func (f *Search) chooseAmong(classes []*affinityclass.Class, caveat string) []fi
 	if len(reserved) > 0 {
 		choice.Text += "; the nodes of " + fixbuilder.ListClasses(reserved) + " are reserved"
 	}
-	choice.Text += caveat
 	return []fix.Fix{choice}
 }
 
@@ -123,8 +124,7 @@ func (f *Search) runsIn(class *affinityclass.Class) bool {
 	// Without injection, the author has to replace the constraints of the old class with those of the new one.
 	platformBefore := platformOf(pod)
 	for _, old := range f.Limit.Classes {
-		const withTolerations = true
-		constraints.RemoveClass(pod, old, withTolerations)
+		constraints.RemoveClass(pod, old)
 	}
 	added, err := affinityclass.Inject(pod, class)
 	if err != nil {

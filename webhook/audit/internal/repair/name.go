@@ -13,5 +13,5 @@ func (f *Search) NameOneOf(classes []*affinityclass.Class) []fix.Fix {
 	if f.Release != nil && policy.OfRelease(f.Release).Class != "" {
 		return nil
 	}
-	return f.chooseAmong(f.keepFitting(slices.Clone(classes)), "")
+	return f.chooseAmong(f.keepFitting(slices.Clone(classes)))
 }

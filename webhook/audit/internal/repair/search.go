@@ -62,9 +62,8 @@ func (f *Search) ClassOrConstraint(isDefault bool) []fix.Fix {
 		return f.OtherClass()
 	}
 
-	const noCaveat = ""
 	shared := slices.DeleteFunc(f.otherClasses(), isExclusive)
-	choice := f.chooseAmong(f.keepFitting(shared), noCaveat)
+	choice := f.chooseAmong(f.keepFitting(shared))
 	if isDefault || f.Limit.Fence {
 		return slices.Concat(choice, removal)
 	}

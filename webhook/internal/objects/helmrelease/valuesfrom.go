@@ -92,8 +92,7 @@ func (r *Reviewer) readValuesFrom(ctx context.Context, req *Request, parent *par
 	// Two limits apply. Unmarshal stops decoding at bounded.Elements elements, and maxReferences is checked afterwards.
 	// Both errors name maxReferences, because it is the lower limit and the one that the user must meet.
 	var references []ValuesReference
-	const countingDepth = 0 // the depth at which Unmarshal counts elements; 0 means one count for the whole list
-	err := bounded.Unmarshal(req.Object.Spec.ValuesFrom, &references, countingDepth)
+	err := bounded.Unmarshal(req.Object.Spec.ValuesFrom, &references, bounded.WholeText)
 	if err != nil {
 		return valuesUnread("spec.valuesFrom", fmt.Errorf("it must be a list of at most %d references: %w", maxReferences, err))
 	}

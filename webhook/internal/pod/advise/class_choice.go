@@ -166,8 +166,7 @@ func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
 	case len(satisfied) == 1 && (ofRelease || a.isOfApplication()):
 		return []fix.Fix{a.nameClassOfRelease(satisfied[0].Name())}
 	case len(satisfied) == 1:
-		const inTemplate = false // annotate the workload itself
-		return []fix.Fix{a.workload.NameClass(satisfied[0].Name(), inTemplate)}
+		return []fix.Fix{a.workload.Annotate(satisfied[0].Name())}
 	case len(satisfied) > 1:
 		return []fix.Fix{a.chooseFix(satisfied, defaultClass)}
 	case !a.Tenancy.Restricted:

@@ -161,8 +161,7 @@ func (a *adviser) nameClassOfDaemonSet(class string) fix.Fix {
 	if hasOwnPods && len(a.Owners.Workloads) > 0 {
 		edited = asWorkload(a.Description, a.Owners.Workloads[0].Owners[0])
 	}
-	const onPodTemplate = false
-	return edited.NameClass(class, onPodTemplate)
+	return edited.Annotate(class)
 }
 
 // nameClassOfRelease returns the fix that names a class for the Pod's release. It uses the first place that applies:
@@ -199,8 +198,7 @@ func (a *adviser) nameClassOfRelease(class string) fix.Fix {
 		return setField(helmRelease, classref.ValuesField)
 	}
 
-	const onPodTemplate = false
-	f := helmRelease.NameClass(class, onPodTemplate)
+	f := helmRelease.Annotate(class)
 	f.Actor = a.editorOf(release)
 	return f
 }

@@ -31,13 +31,17 @@ func newUnreplaced(pod *corev1.Pod, loss surge.Loss) Unreplaced {
 	}
 }
 
+// Move is the eviction of a Pod that is expected to be replaced.
+type Move struct {
+	Pod  string // namespace/name
+	From string // the node
+}
+
 // FailsByRepeating returns the Pods whose Job survives their first eviction but not a later one. A Job counts each
 // eviction as a failure, so a repeat can exceed its backoffLimit.
 //
-// moves lists every eviction of a plan in order, so a Pod that moves twice is in it twice. Despite their type, these
-// Pods are expected to be replaced, and only the fields Pod and Node are set. A move that fails its Job gets no
-// replacement after all, and is returned with Fails and Why filled in.
-func (p *Predictor) FailsByRepeating(moves []Unreplaced) []Unreplaced {
+// moves lists every eviction of a plan in order, so a Pod that moves twice is in it twice.
+func (p *Predictor) FailsByRepeating(moves []Move) []Unreplaced {
 	// Start with the first eviction of each Job's Pods, which NewPredictor has already evaluated.
 	jobPods := map[string]*corev1.Pod{} // by namespace/name
 	evictionsOfJob := map[disruption.Key][]*corev1.Pod{}
@@ -66,9 +70,8 @@ func (p *Predictor) FailsByRepeating(moves []Unreplaced) []Unreplaced {
 		losses := p.owners.JobOutcomes(job, evictionsOfJob[job])
 		if loss := losses[len(losses)-1]; loss.Fails && !reported[job] {
 			reported[job] = true
-			move.Fails = true
-			move.Why = "its replacement is evicted again, and " + loss.Unreplaced
-			failing = append(failing, move)
+			why := "its replacement is evicted again, and " + loss.Unreplaced
+			failing = append(failing, Unreplaced{Pod: move.Pod, Node: move.From, Fails: true, Why: why})
 		}
 	}
 	return failing

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
@@ -46,9 +48,8 @@ func Predict(ctx context.Context, in *source.Inventory, documents []manifest.Doc
 	}
 
 	// Act as "impact" without flags.
-	const namespaceFlag = ""
 	o := &Options{}
-	c, err := o.splitChange(documents, in.State().Options().Tenants, namespaceFlag)
+	c, err := o.splitChange(documents, in.State().Options().Tenants, metav1.NamespaceNone)
 	if err != nil {
 		return nil, err
 	}

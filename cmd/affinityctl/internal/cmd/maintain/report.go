@@ -107,12 +107,11 @@ func newReport(plan *maintenance.Plan, predictor *drain.Predictor, parallel int,
 		}
 	}
 
-	// A rolling plan may evict a Pod twice, and its Job counts both evictions as failures. So pass every eviction to
-	// FailsByRepeating. These Pods are replaced; the type Unreplaced serves only to hold a Pod's name and node.
-	var evictions []drain.Unreplaced
+	// A rolling plan may evict a Pod twice, and its Job counts both evictions as failures.
+	var evictions []drain.Move
 	for i := range r.Steps {
 		for _, move := range r.Steps[i].Pods {
-			evictions = append(evictions, drain.Unreplaced{Pod: move.Name, Node: move.From})
+			evictions = append(evictions, drain.Move{Pod: move.Name, From: move.From})
 		}
 	}
 	for _, pod := range predictor.FailsByRepeating(evictions) {

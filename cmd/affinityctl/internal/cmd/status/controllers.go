@@ -69,7 +69,7 @@ func newController(kind string, meta *metav1.ObjectMeta, text []byte) (*controll
 		} `json:"spec"`
 	}
 	// Depth 0 applies the size limit to the whole object. A controller that exceeds it is returned without a template.
-	if err := bounded.Unmarshal(text, &object, 0); err == nil {
+	if err := bounded.Unmarshal(text, &object, bounded.WholeText); err == nil {
 		c.podTemplate = &object.Spec.Template
 	}
 	return c, nil

@@ -115,6 +115,9 @@ func categoryOf(object audit.Object) category {
 	return uncounted
 }
 
+// markNotEvaluated records that an object was not evaluated in full.
+func (r *Report) markNotEvaluated(object audit.Object, c category) { r.cover(object, c, false) }
+
 // cover records whether an object was evaluated in full. Once a call has recorded false for an object, later calls
 // cannot change that.
 func (r *Report) cover(object audit.Object, c category, evaluated bool) {

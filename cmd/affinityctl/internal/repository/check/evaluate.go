@@ -25,9 +25,6 @@ import (
 // A deployer is an object that deploys others: an Argo CD Application or ApplicationSet, or a Flux Kustomization. An
 // item is rendered if the objects that it deploys have been added to the input.
 
-// notEvaluated is the last argument of Report.cover for an object that was not evaluated in full.
-const notEvaluated = false
-
 // checker evaluates items. It is safe for concurrent use, because all documents are loaded before
 // the first evaluation.
 type checker struct {
@@ -69,7 +66,7 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 
 	if object.Release != nil && object.Release.Remote {
 		report.addGap(gapRemote, "HelmRelease "+object.Namespace+"/"+object.Name)
-		report.cover(audit.ObjectOf(&item.document), releases, notEvaluated)
+		report.markNotEvaluated(audit.ObjectOf(&item.document), releases)
 	}
 	if item.keepsGiven { // it got labels or annotations from its copy in the cluster's export
 		report.addGap(gapKept, object.Kind+" "+object.Name)
@@ -183,7 +180,7 @@ func (c *checker) addUnrendered(report *Report, item *Item, verdict *review.Verd
 		report.addGap(gapUnrendered, objectTitle(&result))
 	}
 	report.Add(result)
-	report.cover(result.Object, releases, notEvaluated)
+	report.markNotEvaluated(result.Object, releases)
 }
 
 // addDeployer reports what was not rendered of an Application, an ApplicationSet or a Flux Kustomization.
@@ -262,7 +259,7 @@ func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item
 			return
 		}
 
-		report.cover(audit.ObjectOf(&item.document), workloads, notEvaluated)
+		report.markNotEvaluated(audit.ObjectOf(&item.document), workloads)
 		if injected {
 			note = gapInjectedKinds
 		}

@@ -19,8 +19,7 @@ func (c *checker) waiveExcluded(report *Report, item *Item) {
 		}
 
 		report.addGap(gapExcludedReleases, objectTitle(result))
-		const evaluated = false // the coverage still counts the release as not checked
-		report.cover(result.Object, releases, evaluated)
+		report.markNotEvaluated(result.Object, releases)
 		*result = Result{
 			Object:        result.Object,
 			Verdict:       review.NotGoverned,

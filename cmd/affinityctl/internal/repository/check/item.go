@@ -266,8 +266,8 @@ func MakesPods(document *manifest.Document) bool {
 		return true
 	}
 
-	const strict = false
-	item, err := NewKinds(workload.Operators(), strict).Item(document)
+	kinds := Kinds{Kinds: audit.Kinds{Custom: workload.Operators()}}
+	item, err := kinds.Item(document)
 	if err != nil {
 		return true // an invalid object could be anything
 	}

@@ -34,21 +34,20 @@ func findPodSettings(object []byte) (settings []podSetting) {
 	delete(fields, "metadata")
 	delete(fields, "status")
 
-	const keepWalking = false // walkFields stops at the first true
-	walkFields(fields, "", func(path, name string, value any) bool {
+	walkFields(fields, "", func(path, name string, value any) (stop bool) {
 		setting := podSetting{path: path}
 		if name == policy.ClassAnnotation {
 			setting.class, _ = value.(string)
 		} else if strings.HasSuffix(strings.ToLower(name), "tolerations") {
 			text, _ := json.Marshal(value) // it was decoded from JSON
 			if json.Unmarshal(text, &setting.tolerations) != nil {
-				return keepWalking // despite its name, the field is not a list of tolerations
+				return false // the field is not a list of tolerations
 			}
 		}
 		if setting.class != "" || len(setting.tolerations) > 0 {
 			settings = append(settings, setting)
 		}
-		return keepWalking
+		return false
 	})
 	return settings
 }

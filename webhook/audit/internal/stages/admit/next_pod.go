@@ -208,12 +208,10 @@ func (r *Result) completePod(pod *corev1.Pod, t *inventory.Templates, replica Re
 // applyClasses adds to a Pod the classes that its chart and the webhook would add. For the variants without the
 // policy, it removes classes instead.
 func (r *Result) applyClasses(pod *corev1.Pod, from *Item, with Variant, webhookMutates bool) {
-	const removeTolerations, keepTolerations = true, false // for RemoveClass
-
 	v := from.Review.Next
 	previous, next := r.redelivery(from)
 	for _, old := range previous {
-		constraints.RemoveClass(pod, old, removeTolerations)
+		constraints.RemoveClass(pod, old)
 	}
 
 	if with == WithPolicy {
@@ -235,7 +233,7 @@ func (r *Result) applyClasses(pod *corev1.Pod, from *Item, with Variant, webhook
 	for _, class := range r.Cluster.LimitOf(pod.Namespace, v).Classes {
 		isDelivered := class == r.Cluster.ClassOfRelease(v.Facts.Release)
 		if isDelivered || removesWritten {
-			constraints.RemoveClass(pod, class, keepTolerations)
+			constraints.RemoveSelector(pod, class)
 		}
 	}
 }

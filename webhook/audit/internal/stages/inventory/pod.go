@@ -132,11 +132,9 @@ func (i *podItem[Spec]) object(spec *corev1.PodSpec) *corev1.Pod {
 // ReadPod decodes a Pod from JSON and reports whether it has finished. A Pod can be too large to decode, so
 // ReadPod tries three times, each time with fewer fields.
 func ReadPod(text []byte) (Pod, bool, error) {
-	const wholeText = 0 // with depth 0, bounded.Unmarshal applies its size limit to the document as a whole
-
 	// 1. The whole spec.
 	var item podItem[corev1.PodSpec]
-	if bounded.Unmarshal(text, &item, wholeText) == nil {
+	if bounded.Unmarshal(text, &item, bounded.WholeText) == nil {
 		whole := item.object(&item.Spec)
 		// During a resize, the status holds the resources in use. podItem lacks them, so decode the full status.
 		if podIsResizing(whole) {
@@ -144,7 +142,7 @@ func ReadPod(text []byte) (Pod, bool, error) {
 				Status *corev1.PodStatus `json:"status"`
 			}
 			rest.Status = &whole.Status
-			_ = bounded.Unmarshal(text, &rest, wholeText) // without the status, the Pod counts with its requests
+			_ = bounded.Unmarshal(text, &rest, bounded.WholeText) // without the status, the Pod counts with its requests
 		}
 		state.ClampQuantities(whole)
 		return podFromObject(whole), finished(item.Status.Phase), nil
@@ -152,7 +150,7 @@ func ReadPod(text []byte) (Pod, bool, error) {
 
 	// 2. The fields that a review needs. The Pod gets a verdict, but its restart cannot be simulated.
 	var reviewed podItem[review.Spec]
-	decodeErr := bounded.Unmarshal(text, &reviewed, wholeText)
+	decodeErr := bounded.Unmarshal(text, &reviewed, bounded.WholeText)
 	if decodeErr == nil {
 		// podFromObject gets a spec with only the node, so replace what it derives from that spec.
 		pod := podFromObject(reviewed.object(&corev1.PodSpec{NodeName: reviewed.Spec.NodeName}))
