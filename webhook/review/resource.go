@@ -18,25 +18,19 @@ func (r *Reviewer) Resource(ctx context.Context, object *lineage.Object) Verdict
 	// the constraints of the class.
 	pods := r.pods // a copy, so the setting applies only to this call
 	pods.Settings.Inject = true
-	// A Fields map that is not nil marks the template as that of an operator's resource, whose Pod spec is not known.
+
 	req := &Request{
 		Namespace: object.Namespace, Mode: r.cachedMode(ctx, object.Namespace), BeforeMutation: true,
-		Template: &Template{Owner: object, Path: "spec", Fields: map[string]string{}},
+		Template: &Template{Owner: object, Path: "spec", SpecUnknown: true},
 	}
 	o := decideRequest(ctx, &pods, req, req.as(gather.PodTemplate), decideTemplate)
-	var firstOfGroup []string // not looked up, so it adds no warning
-	injectionOff := !pods.Settings.Inject
-	v := withDecision(advise.OnTemplate(o, firstOfGroup, injectionOff), o)
+	v := withDecision(advise.OnResource(o), o)
 
 	isUnusable := o.Pod.Unusable != nil || len(o.Pod.Forbidden) > 0 || decide.Contradictory(o.Pod.Compiled)
 	if !isUnusable {
 		return Verdict{Kind: Allowed, Reason: ClassPermitted, Facts: v.Facts}
 	}
-
-	// Keep the warnings that repeat the verdict's message, and drop the notices about other keys.
-	// They are the last v.Repeated of the list.
-	warnings := v.Warnings[len(v.Warnings)-v.Repeated:]
-	return Verdict{Kind: Warned, Reason: v.Reason, Warnings: warnings, Facts: Facts{Subject: v.Facts.Subject}}
+	return Verdict{Kind: Warned, Reason: v.Reason, Warnings: v.Warnings, Facts: Facts{Subject: v.Facts.Subject}}
 }
 
 // cachedMode returns the mode of a namespace, or deny if it is not known. The result may be stale, so it may only

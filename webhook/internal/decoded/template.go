@@ -22,6 +22,8 @@ type Template struct {
 	// Fields maps Pod fields to their paths in the owner, where those are not below Path. Operators'
 	// custom resources need this.
 	Fields map[string]string
+	// SpecUnknown is set if Owner is an operator's resource of which only the metadata was read.
+	SpecUnknown bool
 	// OldAnnotations are the annotations of the owner before an update. It is nil for a create.
 	OldAnnotations map[string]string
 	// Child is the workload through which Owner creates its Pods, if that has a class annotation. For a CronJob,
@@ -38,6 +40,10 @@ func (t *Template) Field(field string) string {
 	}
 	return t.Path + "." + field
 }
+
+// IsOperatorResource reports whether t stands for Pods that an operator builds, so that only a part of their spec is
+// known, or none. t may be nil.
+func IsOperatorResource(t *Template) bool { return t != nil && (t.SpecUnknown || t.Fields != nil) }
 
 // ErrNoTemplate is returned for a kind that has no Pod template.
 var ErrNoTemplate = errors.New("this endpoint validates only objects with a Pod template")

@@ -98,10 +98,7 @@ func OnPod(o *Outcome, earlier []string) verdict.Verdict {
 // can never be scheduled. injectionOff is true if injection is known to be off. Both come from gather.Reads.
 func OnTemplate(o *Outcome, firstOfGroup []string, injectionOff bool) verdict.Verdict {
 	w := newWriter(o)
-	v := w.explainFinding()
-	if o.Decision.Finding.Kind == verdict.Denied && o.Decision.Waiver == decide.NoWaiver { // explainFinding handles waivers
-		w.repeatInWarnings(&v)
-	}
+	v := w.explainInWarnings()
 
 	if injectionOff && w.changesClassAtOnce() {
 		v = verdict.PrependWarning(v, classChangeWarning)
@@ -114,6 +111,10 @@ func OnTemplate(o *Outcome, firstOfGroup []string, injectionOff bool) verdict.Ve
 	v = w.addNotices(v, nil)
 	return w.explainRuntimeClass(v)
 }
+
+// OnResource explains the decision on the class annotation of an operator's resource. Unlike OnTemplate, it adds no
+// notices.
+func OnResource(o *Outcome) verdict.Verdict { return newWriter(o).explainInWarnings() }
 
 // OnBinaryChange explains the decision on an update of a Pod's binary-affinity value.
 func OnBinaryChange(o *Outcome) verdict.Verdict {
@@ -132,6 +133,15 @@ func OnBinaryChange(o *Outcome) verdict.Verdict {
 
 // OnAddedTolerations explains the decision on an update that adds tolerations.
 func OnAddedTolerations(o *Outcome) verdict.Verdict { return newWriter(o).explainFinding() }
+
+// explainInWarnings is explainFinding for an object that is stored even if its Pods would be denied.
+func (w *writer) explainInWarnings() verdict.Verdict {
+	v := w.explainFinding()
+	if w.decision.Finding.Kind == verdict.Denied && w.decision.Waiver == decide.NoWaiver { // explainFinding handles waivers
+		w.repeatInWarnings(&v)
+	}
+	return v
+}
 
 // explainFinding returns the facts of the Pod, with the message of its finding and of the waiver, if any.
 func (w *writer) explainFinding() verdict.Verdict {

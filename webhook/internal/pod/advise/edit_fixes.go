@@ -46,7 +46,7 @@ func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 	if len(fields) == 0 { // no concrete edit was found
 		return []fix.Fix{a.workload.Edit(fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "select only nodes that it may use"}, nil)}
 	}
-	isOperatorResource := a.Template != nil && a.Template.Fields != nil
+	isOperatorResource := decoded.IsOperatorResource(a.Template)
 	if isOperatorResource {
 		return []fix.Fix{a.editOperatorResource(e, fields, selector)}
 	}

@@ -136,7 +136,7 @@ func matcherFor(d *gather.Description) *nodeMatcher {
 	}
 
 	// The tolerations of an operator's resource are not read, and a queue may add tolerations later.
-	isOperatorResource := d.Template != nil && d.Template.Fields != nil
+	isOperatorResource := decoded.IsOperatorResource(d.Template)
 	isQueued := len(d.Pod.Spec.SchedulingGates) > 0 || d.Subject().Labels[decoded.KueueQueueLabel] != ""
 	if isOperatorResource || isQueued {
 		matcher.tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
@@ -150,7 +150,7 @@ func matcherFor(d *gather.Description) *nodeMatcher {
 func missingTolerationWarnings(d *gather.Description) []string {
 	template := d.Template
 	hasTolerations := func(class *affinityclass.Class) bool { return len(class.Scheduling().Tolerations) > 0 }
-	isBuiltInTemplate := template != nil && template.Fields == nil
+	isBuiltInTemplate := template != nil && !decoded.IsOperatorResource(template)
 	if !isBuiltInTemplate || !slices.ContainsFunc(d.Compiled, hasTolerations) {
 		return nil
 	}

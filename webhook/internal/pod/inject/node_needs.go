@@ -24,7 +24,7 @@ func asksOfNodes(d *gather.Description) bool {
 		return true // a volume, a device or another Pod may tie it to a topology domain
 	case spec.HasOtherScheduler(), isQueued(d):
 		return true // another program chooses its nodes
-	case d.Template != nil && d.Template.Fields != nil:
+	case decoded.IsOperatorResource(d.Template):
 		return true // an operator's resource does not show the volumes of its Pods, and most have some
 	case d.Kind == gather.StoredPod && d.Record != nil && len(d.Record.Classes) == 0 && len(d.Record.Preferred) > 0:
 		return true // it only preferred its default, perhaps because of scheduling gates that it has lost since

@@ -3,7 +3,6 @@ package why
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -31,8 +30,7 @@ import (
 //
 // Both scan whole namespaces, and then pick from the scan:
 //   - The items: an audit.Standing is the scan's result for one Pod or Pod template, and itemOf converts it.
-//   - The problems: the set named explained collects the objects that the report is about. addProblems keeps the
-//     findings about those objects, so it must run after addDescendants has added to the set.
+//   - The problems: a subject says what the report is about, and selects the findings about that (subject.go).
 
 // isTemplate reports whether a result of the scan is about a Pod template, and not about a Pod.
 func isTemplate(s *audit.Standing) bool { return s.Path != "" }
@@ -51,40 +49,43 @@ func (e *explainer) explainNamed(report *Report, d *manifest.Document) error {
 	}
 
 	tree := e.ownerTreeOf(scan)
-	explained := map[audit.Object]bool{}
-	for _, s := range scan.Standings {
-		if s.Object.Kind != d.Object.Kind || s.Object.Name != d.Object.Name {
-			continue
-		}
-		// Two API groups can have kinds of the same name.
-		if schema.FromAPIVersionAndKind(s.Object.APIVersion, s.Object.Kind).Group != d.Object.Group {
-			continue
-		}
-		item := e.itemOf(s)
-		item.observe(s, tree.below[item.Object])
-		report.Items = append(report.Items, item)
-		explained[s.Object] = true
+	own := standingsOf(scan, d.Object)
+	for _, s := range own {
+		report.Items = append(report.Items, e.observedItem(tree, s))
 	}
 
 	// The scan lacks an object that has finished, one that is represented by its controller, and one whose kind
 	// could not be listed. Scan such an object alone.
-	isMissingFromScan := len(explained) == 0
-	if isMissingFromScan {
+	if len(own) == 0 {
 		if _, err := e.addItems(report, d); err != nil {
 			return err
 		}
 		report.useRecordsOf(scan)
 	}
-	explained[audit.ObjectOf(d)] = true
 
+	// The named object has its own verdict, so a descendant with unknown owners is left out without a note.
+	named := objectsOf(own).Insert(audit.ObjectOf(d))
+	var descendants []*audit.Standing
 	if d.Object.GroupKind != state.Pod {
-		const noteUnknownOwners = false // the named object has its own verdict, even if a descendant is missed
-		e.addDescendants(report, tree, d.Object, explained, noteUnknownOwners)
+		descendants = slices.DeleteFunc(tree.passingThrough(d.Object), func(s *audit.Standing) bool { return named.Has(s.Object) })
+		report.Items = e.appendDescendants(report.Items, tree, d.Object, descendants)
 	}
+
+	about := subject{objects: named.Union(objectsOf(descendants)), items: report.Items}
+	report.Problems = append(report.Problems, about.problemsIn(scan)...)
 	report.addUnread(scan)
-	const noRelease = ""
-	report.addProblems(scan, explained, noRelease)
 	return nil
+}
+
+// standingsOf returns the results for an object: one for a Pod, and one for each template of a workload.
+func standingsOf(scan *audit.Scan, object *lineage.Object) (found []*audit.Standing) {
+	for _, s := range scan.Standings {
+		kind := schema.FromAPIVersionAndKind(s.Object.APIVersion, s.Object.Kind).GroupKind()
+		if kind == object.GroupKind && s.Object.Name == object.Name {
+			found = append(found, s)
+		}
+	}
+	return found
 }
 
 // useRecordsOf replaces the workload record of each item that was scanned alone with the record from the scan of its
@@ -147,9 +148,8 @@ func (e *explainer) loadTargets(report *Report, ancestor *lineage.Object) ([]str
 		if err := e.loadNamespace(report, namespaces[i]); err != nil {
 			return nil, err
 		}
-		// If the releases could not be listed, their target namespaces are missed. Despite its name, Unread is not a
-		// query: it adds a note about that to the scan. A snapshot gets no note, because there an unread kind only
-		// means that the files contain no object of that kind.
+		// Add a note if the releases could not be listed, because their target namespaces are then missed. In a
+		// snapshot, an unread kind only means that the files contain no object of that kind.
 		readsCluster := e.inventory.Snapshot == nil
 		if readsCluster {
 			e.inventory.Unread(namespaces[i], state.HelmRelease)
@@ -187,10 +187,16 @@ func (e *explainer) explainDescendants(report *Report, ancestor *lineage.Object)
 	}
 	report.addUnread(scan, unevaluated...)
 
-	explained := map[audit.Object]bool{}
-	const noteUnknownOwners = true // the descendants are the whole report, so a missed one makes it incomplete
-	e.addDescendants(report, e.ownerTreeOf(scan), ancestor, explained, noteUnknownOwners)
-	report.addProblems(scan, explained, release)
+	// The descendants are the whole report, so one that may have been missed makes it incomplete.
+	tree := e.ownerTreeOf(scan)
+	for _, s := range tree.mayPassThrough(ancestor) {
+		report.noteUnevaluated(fmt.Sprintf("%s %s/%s, which may belong to it: %s", s.Object.Kind, s.Object.Namespace, s.Object.Name, tree.chains[s].Why))
+	}
+
+	descendants := tree.passingThrough(ancestor)
+	report.Items = e.appendDescendants(report.Items, tree, ancestor, descendants)
+	about := subject{objects: objectsOf(descendants), items: report.Items, release: release}
+	report.Problems = append(report.Problems, about.problemsIn(scan)...)
 
 	switch {
 	case len(report.Items) > 0:
@@ -204,38 +210,27 @@ func (e *explainer) explainDescendants(report *Report, ancestor *lineage.Object)
 	return nil
 }
 
-// addDescendants adds the objects whose lineage passes through ancestor to explained, and their items to the report.
-// The objects that are in explained before the call get no further item.
+// appendDescendants appends the items for the descendants of ancestor, and returns the extended list.
 //
-// An object is controlled if the report has the template of one of its owners, as with the ReplicaSets and Pods of a Deployment.
-// A controlled object gets an item only if it has a problem that the items of its owners do not show.
-//
-// An object whose owners could not be determined may be a descendant too. If noteUnknownOwners is set, the report
-// lists such an object as not evaluated.
-func (e *explainer) addDescendants(report *Report, tree *ownerTree, ancestor *lineage.Object, explained map[audit.Object]bool, noteUnknownOwners bool) {
-	hadItem := maps.Clone(explained)
-	controlled := tree.belowTemplates(report.Items, ancestor)
-
-	for _, s := range tree.standings {
-		if hadItem[s.Object] {
-			continue
-		}
-
-		chain := tree.chains[s]
-		switch {
-		case lineagecmd.PassesThrough(chain, ancestor):
-			explained[s.Object] = true
-			item := e.itemOf(s)
-			item.observe(s, tree.below[item.Object])
-			item.controlled = controlled[s]
-			if !item.controlled || report.showsNewProblem(&item) {
-				report.Items = append(report.Items, item)
-			}
-		// Standings lists templates before Pods. The note on a template covers its Pods.
-		case noteUnknownOwners && chain.Outcome == "Unknown" && (isTemplate(s) || !isTemplate(s.Workload.Standings[0])):
-			report.noteUnevaluated(fmt.Sprintf("%s %s/%s, which may belong to it: %s", s.Object.Kind, s.Object.Namespace, s.Object.Name, chain.Why))
+// An object is controlled if the list has the template of one of its owners, as with the ReplicaSets and Pods of a
+// Deployment. A controlled object gets an item only if it has a problem that the items of its owners do not show.
+func (e *explainer) appendDescendants(items []Item, tree *ownerTree, ancestor *lineage.Object, descendants []*audit.Standing) []Item {
+	controlled := tree.belowTemplates(items, ancestor)
+	for _, s := range descendants {
+		item := e.observedItem(tree, s)
+		item.controlled = controlled[s]
+		if !item.controlled || item.showsNewProblem(items) {
+			items = append(items, item)
 		}
 	}
+	return items
+}
+
+// observedItem is itemOf with the present state of the object's Pods.
+func (e *explainer) observedItem(tree *ownerTree, s *audit.Standing) Item {
+	item := e.itemOf(s)
+	item.observe(s, tree.below[item.Object])
+	return item
 }
 
 // itemOf converts the result for an existing Pod or template.
@@ -285,56 +280,16 @@ func (e *explainer) itemOf(s *audit.Standing) Item {
 	return item
 }
 
-// addProblems adds the findings about the explained objects and their releases. release is the release
-// that the user named, as namespace/name, or "". addProblems also adds objects to explained.
-func (r *Report) addProblems(scan *audit.Scan, explained map[audit.Object]bool, release string) {
-	// An explained workload also explains those of its own objects that have a problem.
-	for _, record := range scan.Workloads {
-		for _, p := range record.Problems {
-			for _, object := range p.Objects {
-				if explained[record.Object] && record.Includes(object) {
-					explained[object] = true
-				}
-			}
-		}
-	}
-
-	for _, p := range slices.Concat(scan.Problems, scan.Notes) {
-		p.Objects = r.relevantObjects(&p, explained, release)
-		if len(p.Objects) > 0 {
-			r.Problems = append(r.Problems, p)
-		}
-	}
-}
-
-// relevantObjects returns the objects of a problem that the report is about.
-func (r *Report) relevantObjects(p *audit.Problem, explained map[audit.Object]bool, release string) []audit.Object {
-	isAboutRelease := release != ""
-	switch {
-	case p.Objects[0].Kind == lineage.HelmRelease.Kind:
-		hasItem := slices.ContainsFunc(r.Items, func(i Item) bool { return i.Release == p.Release() })
-		if p.Release() == release || hasItem {
-			return p.Objects
-		}
-		return nil
-	case p.Reason == audit.NamespaceAnnotation:
-		return p.Objects[:1] // the Namespace
-	case p.Reason == audit.HookWithoutRelease && isAboutRelease: // the hook may belong to that release
-		return p.Objects
-	}
-	return slices.DeleteFunc(slices.Clone(p.Objects), func(o audit.Object) bool { return !explained[o] })
-}
-
-// showsNewProblem reports whether the item of a controlled object shows a problem that no item of its
-// owners does.
-func (r *Report) showsNewProblem(item *Item) bool {
-	for n := range r.Items {
-		owner := &r.Items[n]
-		if owner.isDeniedOrUnknown() && item.descendsFrom(owner) {
+// showsNewProblem reports whether the item of a controlled object shows a problem that none of its owners among
+// the listed items does.
+func (i *Item) showsNewProblem(listed []Item) bool {
+	for n := range listed {
+		owner := &listed[n]
+		if owner.isDeniedOrUnknown() && i.descendsFrom(owner) {
 			return false
 		}
 	}
-	return item.isDeniedOrUnknown() || item.Outside
+	return i.isDeniedOrUnknown() || i.Outside
 }
 
 func (i *Item) isDeniedOrUnknown() bool {

@@ -41,6 +41,32 @@ func (e *explainer) ownerTreeOf(scan *audit.Scan) *ownerTree {
 	return tree
 }
 
+// passingThrough returns the objects whose lineage passes through ancestor.
+func (t *ownerTree) passingThrough(ancestor *lineage.Object) (found []*audit.Standing) {
+	for _, s := range t.standings {
+		if lineagecmd.PassesThrough(t.chains[s], ancestor) {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// mayPassThrough returns the other objects whose owners could not be determined. A template stands for its Pods.
+func (t *ownerTree) mayPassThrough(ancestor *lineage.Object) (found []*audit.Standing) {
+	for _, s := range t.standings {
+		chain := t.chains[s]
+		if chain.Outcome != "Unknown" || lineagecmd.PassesThrough(chain, ancestor) {
+			continue
+		}
+
+		isPodOfTemplate := !isTemplate(s) && isTemplate(s.Workload.Standings[0]) // templates are listed first
+		if !isPodOfTemplate {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
 // belowTemplates returns the objects that are owned by one of the items, or by a workload that descends from ancestor.
 func (t *ownerTree) belowTemplates(items []Item, ancestor *lineage.Object) map[*audit.Standing]bool {
 	var workloads []lineagecmd.ObjectName

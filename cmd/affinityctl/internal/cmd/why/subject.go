@@ -1,0 +1,72 @@
+package why
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// subject is the part of a scan that a report is about.
+type subject struct {
+	objects sets.Set[audit.Object] // the named Pod or workload and all descendants, even those without an item
+	items   []Item                 // the findings about their releases belong in the report too
+	release string                 // namespace/name, if the user named a release
+}
+
+func objectsOf(standings []*audit.Standing) sets.Set[audit.Object] {
+	objects := sets.New[audit.Object]()
+	for _, s := range standings {
+		objects.Insert(s.Object)
+	}
+	return objects
+}
+
+// problemsIn returns the findings about the subject. Each lists only the objects that belong to the subject.
+func (s subject) problemsIn(scan *audit.Scan) (problems []audit.Problem) {
+	covered := s.objects.Union(s.partsWithProblems(scan))
+	for _, p := range slices.Concat(scan.Problems, scan.Notes) {
+		p.Objects = s.relevantObjects(&p, covered)
+		if len(p.Objects) > 0 {
+			problems = append(problems, p)
+		}
+	}
+	return problems
+}
+
+// partsWithProblems returns the objects that have a finding and are part of one of the subject's workloads.
+func (s subject) partsWithProblems(scan *audit.Scan) sets.Set[audit.Object] {
+	parts := sets.New[audit.Object]()
+	for _, record := range scan.Workloads {
+		if !s.objects.Has(record.Object) {
+			continue
+		}
+		for _, p := range record.Problems {
+			for _, object := range p.Objects {
+				if record.Includes(object) {
+					parts.Insert(object)
+				}
+			}
+		}
+	}
+	return parts
+}
+
+// relevantObjects returns the objects of a problem that are covered, or that affect the whole subject.
+func (s subject) relevantObjects(p *audit.Problem, covered sets.Set[audit.Object]) []audit.Object {
+	switch {
+	case p.Objects[0].Kind == lineage.HelmRelease.Kind:
+		hasItem := slices.ContainsFunc(s.items, func(i Item) bool { return i.Release == p.Release() })
+		if p.Release() == s.release || hasItem {
+			return p.Objects
+		}
+		return nil
+	case p.Reason == audit.NamespaceAnnotation:
+		return p.Objects[:1] // the Namespace
+	case p.Reason == audit.HookWithoutRelease && s.release != "": // the hook may belong to that release
+		return p.Objects
+	}
+	return slices.DeleteFunc(slices.Clone(p.Objects), func(o audit.Object) bool { return !covered.Has(o) })
+}
