@@ -168,7 +168,7 @@ func taintedCondition(class *v1alpha1.AffinityClass) *metav1.Condition {
 
 	condition := &metav1.Condition{
 		Type: v1alpha1.ClassTainted, ObservedGeneration: class.Generation,
-		Status: metav1.ConditionTrue, Reason: NodesTainted, Message: "no node of the class lacks an exclusive taint",
+		Status: metav1.ConditionTrue, Reason: NodesTainted, Message: "no node of the class lacks a taint that reserves it",
 	}
 	if nodes := class.Status.Nodes; nodes.Untainted > 0 {
 		var taints []string
@@ -177,7 +177,7 @@ func taintedCondition(class *v1alpha1.AffinityClass) *metav1.Condition {
 		}
 		condition.Status = metav1.ConditionFalse
 		condition.Reason = TaintsMissing
-		condition.Message = fmt.Sprintf("%d of %d nodes lack an exclusive taint, so other Pods may be scheduled there; give them the taints %s",
+		condition.Message = fmt.Sprintf("%d of %d nodes lack a taint that reserves them, so other Pods may be scheduled there; give them the taints %s",
 			nodes.Untainted, nodes.Matching, strings.Join(taints, " "))
 	}
 	return condition

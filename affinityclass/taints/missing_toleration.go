@@ -34,7 +34,7 @@ func FindMissingToleration(class *affinityclass.Class, nodes []*corev1.Node) *Mi
 		}
 		if !slices.ContainsFunc(tolerationsOf(class), tolerates) {
 			return &MissingToleration{
-				Problem: fmt.Sprintf("does not tolerate its exclusive taint %s, %s", taint, staysPending),
+				Problem: fmt.Sprintf("does not tolerate the taint %s of its reserved nodes, %s", taint, staysPending),
 				Fix:     "add one to spec.tolerations",
 			}
 		}

@@ -109,7 +109,7 @@ func TestClass_WarnsIfItsExclusiveTaintIsNotTolerated(t *testing.T) {
 		class := fromYAML[review.AffinityClass](t, `{metadata: {name: gpu}, spec: {nodeSelector: {pool: gpu},
 			exclusive: {taints: [{key: gpu, value: team, effect: NoSchedule}]}, tolerations: `+tolerations+`}}`)
 		v := review.New(w.begin, w, review.Options{}).Class(t.Context(), &review.ClassRequest{Object: &class})
-		if !v.Admits() || strings.Contains(strings.Join(v.Warnings, "\n"), "does not tolerate its exclusive taint") != warned {
+		if !v.Admits() || strings.Contains(strings.Join(v.Warnings, "\n"), "of its reserved nodes, so") != warned {
 			t.Errorf("%s: %s %q", tolerations, v.Kind, v.Warnings)
 		}
 	}

@@ -37,7 +37,7 @@ var table = map[audit.Result]row{
 var pendingNow = row{"it has Pending Pods", "cannot schedule Pods", []string{"pending"}, true}
 
 // unverified takes the place of the row for ResultUnknown if only the scheduling could not be checked.
-var unverified = row{"new Pods would be admitted, but may not be scheduled", "could not be fully checked", nil, false}
+var unverified = row{"new Pods would be admitted; capacity was not checked", "could not be fully checked", nil, false}
 
 func rowOf(c audit.Conclusion) row {
 	if IsUnverified(c) {

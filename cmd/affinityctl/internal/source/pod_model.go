@@ -312,7 +312,7 @@ func (m *PodModel) evaluate(request *review.Request) review.Verdict {
 		if len(verdict.Facts.Classes) > 0 || hasProblem {
 			return unknownVerdict(noClasses)
 		}
-		m.note("the snapshot has no AffinityClasses: none is assumed to be exclusive")
+		m.note("the snapshot has no AffinityClasses: no nodes are assumed to be reserved")
 	}
 	return verdict
 }

@@ -27,7 +27,7 @@ func (r *Reviewer) defaultWarnings(ctx context.Context, class *AffinityClass) (w
 		return warnings
 	}
 	if class.Spec.Exclusive != nil {
-		warn("it is exclusive, so it is the default only in the namespaces that may use its nodes")
+		warn("it reserves its nodes, so it is the default only in the namespaces that may use them")
 	}
 
 	policies, err := sources.Watched(ctx, r.Policies, "")

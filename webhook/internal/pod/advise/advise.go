@@ -183,7 +183,7 @@ func (w *writer) explainFinding() verdict.Verdict {
 	case decide.ClassNotEnforced:
 		v = verdict.AdmitWithWarning(v, "admitted because its class is not enforced")
 	case decide.AnyOwner:
-		v = verdict.AdmitWithWarning(v, "admitted because the Pod would be allowed whichever release owns it; a class annotation on that owner has no effect")
+		v = verdict.AdmitWithWarning(v, "admitted because the Pod would be allowed whatever its owner is; a class annotation on that owner has no effect")
 	}
 	return v
 }

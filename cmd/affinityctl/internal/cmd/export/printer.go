@@ -29,7 +29,7 @@ const vapHeader = `# Admits a Pod if its nodeSelector satisfies the classes of a
 # Export it again whenever classes, releases, Tenants or namespace settings change.
 # It denies some Pods that the webhook might admit: those that satisfy their class through node
 # affinity, are covered by an AffinityExemption, have a class annotation, a binary affinity value or
-# a nodeName, tolerate the taint key of an exclusive class that their namespace is not allowed, or
+# a nodeName, tolerate the taint key of reserved nodes that their namespace may not use, or
 # have labels that name a HelmRelease in another namespace. It does not check a Pod's owners, so it
 # does not enforce a class that an owner names. It injects nothing.
 `

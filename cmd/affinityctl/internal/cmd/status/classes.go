@@ -149,7 +149,7 @@ func classFindings(st *state.State, class *classes.Class, used bool, pools []str
 	nodes := state.Objects[*corev1.Node](st, state.Node)
 	if counts.Untainted > 0 {
 		found = append(found, advisedFinding(Problem, "NodesUntainted", "class "+class.Name+" ", audit.Advice{
-			Problem: fmt.Sprintf("is exclusive, but any Pod can run on %s without its taints", output.Plural(int(counts.Untainted), "node")),
+			Problem: fmt.Sprintf("reserves its nodes, but any Pod can run on %s without its taints", output.Plural(int(counts.Untainted), "node")),
 			Fixes:   []review.Fix{audit.TaintFix(compiled, nodes)},
 		}))
 	}

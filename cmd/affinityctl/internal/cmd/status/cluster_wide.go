@@ -68,7 +68,7 @@ func (r *Report) checkReservation(c *Check, st *state.State, evaluator *audit.Ev
 
 	if len(open) > 0 {
 		c.addClassWarning(class.Name(), "ReservationOpen",
-			fmt.Sprintf("is exclusive, but a Pod that tolerates its taint can use its nodes from %s not in deny mode: %s", output.Plural(len(open), "namespace"), output.JoinShort(open)),
+			fmt.Sprintf("reserves its nodes, but a Pod that tolerates its taint can use them from %s not in deny mode: %s", output.Plural(len(open), "namespace"), output.JoinShort(open)),
 			"set the chart value reservedNodes.mode to deny; affinityctl status --reserved-nodes=deny shows beforehand what that would deny")
 	}
 }
