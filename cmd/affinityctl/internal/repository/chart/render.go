@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"path"
@@ -40,7 +41,8 @@ func (c *Chart) render(mark func(name, source string) string) (map[string]string
 	if c.lookup != nil {
 		rendering.CustomTemplateFuncs = template.FuncMap{"lookup": c.lookup}
 	}
-	rendered, err := rendering.Render(loaded, values)
+	// Helm passes the context only to its own lookup function, which is not used here.
+	rendered, err := rendering.RenderWithContext(context.Background(), loaded, values)
 	if err != nil {
 		return nil, c.formatRenderError(err)
 	}
@@ -85,7 +87,7 @@ func (c *Chart) formatRenderError(err error) error {
 }
 
 // renderValues returns the top-level object that templates see. It modifies loaded, which is the chart
-// to render. The steps are those of action.Install in Helm 4.2.
+// to render. The steps are those of action.Install in Helm 4.3.
 func (c *Chart) renderValues(loaded *helmchart.Chart) (common.Values, error) {
 	values := cloneValues(c.values)
 	if err := chartutil.ProcessDependencies(loaded, values); err != nil {
