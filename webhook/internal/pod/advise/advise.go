@@ -157,7 +157,7 @@ func (w *writer) explainFinding() verdict.Verdict {
 		}
 		return verdict.Verdict{Facts: w.facts(), Warnings: warnings}
 	case finding.Kind == verdict.Allowed || finding.Kind == verdict.NotGoverned:
-		return verdict.Verdict{Facts: w.facts()}
+		return verdict.Verdict{Facts: w.facts(), Warnings: selectedPoolWarnings(w.Description)}
 	case w.decision.Waiver == decide.Exempted:
 		v := verdict.Verdict{Facts: w.facts(), Violations: describeViolations(w.Description, finding.Violations)}
 		v.Facts.Classes = w.permittedClasses()

@@ -155,18 +155,49 @@ func missingTolerationWarnings(d *gather.Description) []string {
 		return nil
 	}
 
-	// The missing tolerations are those that injection would add.
-	missing, err := affinityclass.Inject(&corev1.Pod{Spec: corev1.PodSpec{Tolerations: d.Pod.Spec.Tolerations}}, d.Compiled...)
-	if err != nil || missing == nil {
-		return nil
-	}
-
-	blocking := blockingTaints(missing.Tolerations)
+	blocking := untoleratedTaints(d, d.Compiled...)
 	if len(blocking) == 0 {
 		return nil
 	}
 	return []string{message.Clip(fmt.Sprintf("%s: it cannot run on nodes with the taint %s, which its class tolerates; add that toleration to %s",
 		title(d), strings.Join(blocking, " or "), template.Field(affinityclass.TolerationsField)))}
+}
+
+// selectedPoolWarnings is like missingTolerationWarnings for a DaemonSet that has no class, but selects only nodes of
+// its namespace's default class, or of a class that is reserved for the namespace.
+func selectedPoolWarnings(d *gather.Description) []string {
+	isPerNode := d.IsDaemonSetTemplate() || d.IsPerNodeTemplate()
+	hasNoClass := d.Policy != nil && d.Tenancy != nil && len(d.Classes.Names) == 0
+	if !isPerNode || decoded.IsOperatorResource(d.Template) || !hasNoClass {
+		return nil
+	}
+
+	pools := d.Policy.Exclusive()
+	if class, err := d.Policy.Class(d.Tenancy.Default); err == nil {
+		pools = append([]*affinityclass.Class{class}, pools...)
+	}
+
+	pod := affinityclass.Ask(d.Pod.Spec.Constraints)
+	for _, class := range pools {
+		if !d.MayUse(class) {
+			continue // the toleration would get its Pods denied
+		}
+		if blocking := untoleratedTaints(d, class); len(blocking) > 0 && len(pod.Breaks(class)) == 0 {
+			return []string{message.Clip(fmt.Sprintf("%s: it selects nodes of class %q, but cannot run on those with the taint %s; add that toleration to %s",
+				title(d), class.Name(), strings.Join(blocking, " or "), d.Template.Field(affinityclass.TolerationsField)))}
+		}
+	}
+	return nil
+}
+
+// untoleratedTaints describes the blocking taints that the classes tolerate and the Pod does not.
+func untoleratedTaints(d *gather.Description, classes ...*affinityclass.Class) []string {
+	// The missing tolerations are those that injection would add.
+	missing, err := affinityclass.Inject(&corev1.Pod{Spec: corev1.PodSpec{Tolerations: d.Pod.Spec.Tolerations}}, classes...)
+	if err != nil || missing == nil {
+		return nil
+	}
+	return blockingTaints(missing.Tolerations)
 }
 
 // blockingTaints describes the taints that would keep a Pod off a node without these tolerations.
