@@ -85,13 +85,13 @@ func Fprintf(b *strings.Builder, format string, values ...any) {
 // Message prints a warning or a note, which may contain untrusted text, on the standard error w.
 func Message(w io.Writer, format string, values ...any) {
 	const continuationIndent = 2
-	fmt.Fprint(w, Wrap(fmt.Sprintf(format, values...), Width(w), continuationIndent))
+	fmt.Fprint(w, Wrap(redactText(fmt.Sprintf(format, values...)), Width(w), continuationIndent))
 }
 
 // Error prints an error on the standard error w. Joined errors have several lines. Each gets the
 // prefix, so that untrusted text cannot pass for other output.
 func Error(w io.Writer, err error) {
-	for line := range strings.SplitSeq(err.Error(), "\n") {
+	for line := range strings.SplitSeq(redactText(err.Error()), "\n") {
 		fmt.Fprintf(w, "error: %s\n", escapeLine(line))
 	}
 }

@@ -144,6 +144,8 @@ func (o *command) run(cmd *cobra.Command) error {
 }
 
 func (o *command) print(w, stderr io.Writer, report *check.Report) error {
+	report.Redact()
+
 	// These formats have no place for warnings and notes.
 	if o.Format.Format == junitFormat || o.Format.Format == sarifFormat {
 		fmt.Fprint(stderr, report.Remarks(output.Width(stderr)))

@@ -33,16 +33,12 @@ func (r *Renderer) NotGenerated(set *manifest.Document) error {
 	prepare := ""
 	if !isWholeFile(set) {
 		input = saved + ".input"
-		withoutPasswords := urlPassword.ReplaceAllString(string(set.JSON), "://")
-		prepare = check.Command("printf", "%s", withoutPasswords) + " > " + check.Command(input) + " && "
+		prepare = check.Command("printf", "%s", string(set.JSON)) + " > " + check.Command(input) + " && "
 	}
 
 	generate := check.Command("argocd", "appset", "generate", "-o", "yaml", "--", input) + " > " + check.Command(saved)
 	return r.NeedsDownload(check.ToolNotRun, "generators are not run, and argocd needs a login to run them", prepare+generate)
 }
-
-// urlPassword matches the "://user:password@" of a URL, which must not appear in a suggested command.
-var urlPassword = regexp.MustCompile(`://[^/"\s:@]*:[^/"\s@]*@`)
 
 // savedName returns the name of the file in --charts for the Applications of a set as it is now.
 func savedName(set *manifest.Document) string {

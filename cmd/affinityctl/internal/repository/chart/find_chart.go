@@ -14,6 +14,7 @@ import (
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
 )
@@ -63,7 +64,7 @@ func (r Reference) accepts(version string) bool {
 
 // address returns the URL of the repository in a form that may be printed and compared.
 func (r Reference) address() string {
-	return strings.TrimRight(checkout.WithoutCredentials(r.Repository), "/")
+	return strings.TrimRight(output.WithoutCredentials(r.Repository), "/")
 }
 
 // downloadName returns the subdirectory of --charts into which the suggested helm pull command saves the chart.

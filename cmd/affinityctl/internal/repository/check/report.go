@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -85,6 +86,15 @@ type Place struct {
 
 // OK reports whether no result is Denied or Unknown.
 func (r *Report) OK() bool { return r.Summary.Denied == 0 && r.Summary.Unknown == 0 }
+
+// Redact removes the credentials of URLs from everything that any format prints.
+func (r *Report) Redact() {
+	output.Redact(r)
+	for i := range r.Results {
+		output.Redact(&r.Results[i].details)
+		output.Redact(&r.Results[i].omission)
+	}
+}
 
 // NewReport returns an empty report.
 func NewReport() *Report { return &Report{Results: []Result{}} }

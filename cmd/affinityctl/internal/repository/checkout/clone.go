@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 )
 
@@ -29,7 +30,7 @@ func IsCommit(revision string) bool { return fullCommit.MatchString(revision) }
 
 // cloneName returns the name of the repository's directory in --charts, in the form OWNER+NAME@REVISION.
 func (r Repository) cloneName() string {
-	parts := strings.FieldsFunc(WithoutCredentials(r.URL), func(c rune) bool { return c == '/' || c == ':' })
+	parts := strings.FieldsFunc(r.location(), func(c rune) bool { return c == '/' || c == ':' })
 	owner := ""
 	if len(parts) > 1 { // the name alone is not unique: many owners have a repository named charts
 		owner = url.PathEscape(strings.ToLower(parts[len(parts)-2])) + "+"
@@ -45,7 +46,7 @@ func (c *Checkout) needsRevision(r Repository, path string) error {
 // needsClone returns the Omission for a repository that is not local. If its URL and revision are safe to put
 // in a command, the Omission has the command that downloads it.
 func (c *Checkout) needsClone(r Repository, detail string) error {
-	if !remoteAddress.MatchString(WithoutCredentials(r.URL)) {
+	if !remoteAddress.MatchString(output.WithoutCredentials(r.URL)) {
 		return check.Omit(check.RemoteSource, "%s; its URL is not that of a remote repository, so correct it", detail)
 	}
 	dir := filepath.Join(c.Downloads(), r.cloneName())
@@ -62,7 +63,7 @@ func (c *Checkout) needsClone(r Repository, detail string) error {
 
 // cloneCommands returns the words of the commands that save the revision in a directory.
 func (r Repository) cloneCommands(dir string) [][]string {
-	address := WithoutCredentials(r.URL)
+	address := output.WithoutCredentials(r.URL)
 	switch {
 	case strings.HasPrefix(r.URL, "oci://"):
 		separator := ":"
@@ -92,35 +93,4 @@ func (r Repository) cloneCommands(dir string) [][]string {
 		return [][]string{{"git", "clone", "--depth=1", "--", address, dir}}
 	}
 	return [][]string{{"git", "clone", "--depth=1", "--branch=" + r.Revision, "--", address, dir}}
-}
-
-// WithoutCredentials returns a URL without its user and password, so that it may be printed. An ssh URL keeps its
-// user, such as git, which is needed to connect. An address without "://", such as git@host:repo, is returned
-// as it is, because that syntax has no field for a password.
-func WithoutCredentials(address string) string {
-	scheme, rest, isURL := strings.Cut(address, "://")
-	if !isURL {
-		return address
-	}
-	parsed, err := url.Parse(address)
-	if err == nil && parsed.User == nil {
-		return address
-	}
-
-	// The credentials end at the last @ before the path. A URL often fails to parse because its password has an
-	// unescaped character such as a slash, so the start of its path is unknown. Use its last @ then.
-	beforePath := rest
-	if err == nil {
-		beforePath, _, _ = strings.Cut(rest, "/")
-	}
-	end := strings.LastIndex(beforePath, "@")
-	if end < 0 {
-		return address
-	}
-
-	if strings.EqualFold(scheme, "ssh") {
-		user, _, _ := strings.Cut(rest[:end], ":")
-		return scheme + "://" + user + rest[end:]
-	}
-	return scheme + "://" + rest[end+1:]
 }

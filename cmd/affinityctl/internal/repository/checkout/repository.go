@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 )
 
@@ -33,9 +34,15 @@ type Repository struct {
 	OtherRevision bool
 }
 
+// location returns the part of the URL that identifies the repository, which excludes credentials and the query.
+func (r Repository) location() string {
+	address, _, _ := strings.Cut(output.WithoutCredentials(r.URL), "?")
+	return address
+}
+
 // name returns the last element of the URL. Forks and SSH URLs share it, and it holds no credentials.
 func (r Repository) name() string {
-	address := strings.TrimSuffix(strings.TrimRight(strings.ToLower(WithoutCredentials(r.URL)), "/"), ".git")
+	address := strings.TrimSuffix(strings.TrimRight(strings.ToLower(r.location()), "/"), ".git")
 	return address[strings.LastIndexAny(address, "/:")+1:]
 }
 
