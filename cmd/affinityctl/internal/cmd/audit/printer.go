@@ -156,7 +156,7 @@ func (r Report) otherNotes() []string {
 func (r Report) counts(width int) string {
 	var b strings.Builder
 	s := r.Summary
-	b.WriteString(output.Wrap(fmt.Sprintf("Pods: %d (%d allowed, %d denied, %d warned, %d not governed, %d unknown), %d on a node outside their class",
+	b.WriteString(output.Wrap(fmt.Sprintf("Pods: %d (%d allowed, %d denied, %d warned, %d without a class, %d unknown), %d on a node outside their class",
 		s.Pods, s.Allowed, s.Denied, s.Warned, s.NotGoverned, s.Unknown, s.Outside), width, 2))
 
 	if s.Missing+s.Underived > 0 {

@@ -260,7 +260,7 @@ func TestCheck_TextGroupsByCauseAndEndsWithCoverage(t *testing.T) {
   fix: run these commands, and check with --charts .charts
     mkdir -p .charts
     mkdir -p .charts/web@1e35708eb87d && helm pull oci://example.com/web --version 1.0.0 -d .charts/web@1e35708eb87d
-1 allowed, 0 denied, 0 warned, 0 not governed, 20 unknown
+1 allowed, 0 denied, 0 warned, 0 without a class, 20 unknown
 evaluated: 1 workload, 0 releases; not evaluated: 0 workloads, 20 releases
 `
 	if code, out, errs := clitest.Invoke(t, "", repoArgs...); code != 1 || !strings.HasSuffix(out, want) {

@@ -209,7 +209,7 @@ func (p *Pods) text() string {
 	verdicts := []struct {
 		count int
 		word  string
-	}{{p.Allowed, "allowed"}, {p.Warned, "warned"}, {p.Denied, "denied"}, {p.Unknown, "unknown"}, {p.NotGoverned, "not governed"}}
+	}{{p.Allowed, "allowed"}, {p.Warned, "warned"}, {p.Denied, "denied"}, {p.Unknown, "unknown"}, {p.NotGoverned, "without a class"}}
 
 	var parts []string
 	for _, each := range verdicts {

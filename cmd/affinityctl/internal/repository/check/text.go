@@ -51,7 +51,7 @@ func (r *Report) Text(width int) string {
 	}
 
 	s := r.Summary
-	b.WriteString(output.Wrap(fmt.Sprintf("%d allowed, %d denied, %d warned, %d not governed, %d unknown",
+	b.WriteString(output.Wrap(fmt.Sprintf("%d allowed, %d denied, %d warned, %d without a class, %d unknown",
 		s.Allowed, s.Denied, s.Warned, s.NotGoverned, s.Unknown), width, wrapIndent))
 	b.WriteString(output.Wrap(r.Coverage.String(), width, wrapIndent))
 	return b.String()
