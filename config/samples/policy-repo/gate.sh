@@ -5,7 +5,7 @@
 # Usage: sh gate.sh BASE
 set -eu
 base=$1
-fail_on=denied,missing,pending,unknown
+fail_on=-outside,-foreign # accept Pods that only have to move at their next restart
 
 affinityctl impact -R -f policy --fail-on "$fail_on"
 
