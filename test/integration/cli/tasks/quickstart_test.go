@@ -28,11 +28,18 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	}
 	shell.follow(section(t, developersGuide, "## Move a workload"))
 
+	// The snapshot that the help describes must carry the server's settings, without which shop is not governed.
+	shell.succeed(`affinityctl help snapshots | sed -n '/^  {/,/^  }/p' | sh -e`)
+	shell.expect(`affinityctl namespaces --snapshot snapshot.yaml | awk '$1 == "shop" {print $2}'`, "warn\n")
+
 	// The uninstall needs a release with a delivered class.
 	requireRecommendedInstallation(t, "docs/guides/charts.md")
 	shell.follow(section(t, "docs/guides/charts.md", "## Try it with Flux"))
 	shell.expect(`kubectl get pods -n shop -o 'jsonpath={.items[*].spec.nodeName}' | cut -d- -f1`, "dc1\n")
 	shell.await(`test -n "$(kubectl get affinityclass dc1 -o 'jsonpath={.metadata.finalizers}')"`)
+
+	check, _ := splitAt(t, section(t, uninstallPage, "### 1. Find"), "The server never changes")
+	shell.follow(check)
 
 	// This stands in for helm uninstall. The other steps must work without the server.
 	if err := cp.Kill(platform.Server); err != nil {

@@ -180,6 +180,10 @@ func (o *Options) carryOut(ctx context.Context, src *source.Source, c client.Cli
 		return setLabels(ctx, c, name, plan.labels)
 	}
 
+	if report.GovernedByChart { // its classes still apply, so it is too early to remove them from workloads
+		return nil
+	}
+
 	remaining, err := findRemaining(ctx, src, name)
 	if err != nil {
 		return err
