@@ -36,3 +36,10 @@ func TestTenants_ShowsAnnotationsAndEnforcement(t *testing.T) {
 		cluster.Forbid("namespaces")
 	}
 }
+
+func TestTenants_SnapshotNeedsTenantsOnlyForTheirNamespaces(t *testing.T) {
+	t.Parallel()
+	const ofTenant = "{apiVersion: v1, kind: Namespace, metadata: {name: tenant-a}}"
+	clitest.ExpectJSON(t, clitest.TwoZones("", ""), 0, ".notes | length == 0", "tenants", "--snapshot", "-")
+	clitest.ExpectJSON(t, clitest.TwoZones("", "", ofTenant), 1, `any(.notes[]; contains("tenants"))`, "tenants", "--snapshot", "-")
+}

@@ -17,6 +17,7 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file runs "affinityctl tenants", which lists Tenants with the AffinityClasses that each may
@@ -46,7 +47,8 @@ func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
 	}
 
 	found := &Report{Tenants: describeTenants(st)}
-	for _, object := range state.Objects[*corev1.Namespace](st, state.Namespace) {
+	namespaces := state.Objects[*corev1.Namespace](st, state.Namespace)
+	for _, object := range namespaces {
 		_, hasTenant := st.Policy().TenantOf(object.Name)
 		described := DescribeNamespace(st, object.Name)
 		if !hasTenant && described.HasRules() { // a namespace that has a Tenant is already in found.Tenants
@@ -55,7 +57,12 @@ func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
 	}
 	found.warnAboutEnforcement()
 
-	for _, kind := range []schema.GroupKind{tenantKind, state.AffinityClass} {
+	// Files need no Tenants if they show that no namespace belongs to one.
+	needed := []schema.GroupKind{state.AffinityClass}
+	if len(namespaces) == 0 || slices.ContainsFunc(namespaces, audit.OfTenant) {
+		needed = slices.Insert(needed, 0, tenantKind)
+	}
+	for _, kind := range needed {
 		if missing := source.UnreadError(st, kind); errors.Is(missing, state.ErrNotInFiles) {
 			found.Notes = append(found.Notes, "not read: "+missing.Error())
 		}
