@@ -25,9 +25,9 @@ import (
 func (s *Source) LoadForAdoption(ctx context.Context, mode policy.Mode, namespaces []string) (*Inventory, error) {
 	open := func() (*Inventory, error) {
 		options := InventoryOptions{
-			Mode:         mode,
-			Hypothetical: true, // skip the server's Events, which describe the policy before the adoption
-			DryRun:       true, // dry runs of Pods show what other admission plugins would add at a restart
+			Mode:       mode,
+			SkipEvents: true, // they describe the policy before the adoption
+			DryRun:     true, // dry runs of Pods show what other admission plugins would add at a restart
 		}
 		// The workloads exist, so the creator of each Pod can be inferred from its controller.
 		return s.OpenInventory(ctx, options, audit.Options{Running: true})

@@ -62,8 +62,11 @@ type InventoryOptions struct {
 
 	Mode   policy.Mode        // evaluate as if every namespace had this mode
 	Needed []schema.GroupKind // kinds that must be readable in a cluster
-	// Hypothetical leaves out the server's Events, which describe the present policy.
-	Hypothetical bool
+	// SkipEvents leaves out the Events about denials. They describe the present policy, and not a proposed one.
+	SkipEvents bool
+	// KeepPodsAsOwners keeps every Pod of a snapshot in the index of owners, because a proposed change could add an
+	// object that a Pod owns. By default, the index saves memory by dropping the Pods that own nothing.
+	KeepPodsAsOwners bool
 	// DryRun lets the scan of a cluster send dry runs of Pods, to see what other admission plugins do to them.
 	DryRun bool
 	// Keep selects the Pods and built-in workloads of a snapshot whose documents are kept. By
@@ -239,7 +242,7 @@ func (in *Inventory) LoadWorkloads(ctx context.Context, namespace string) error 
 	if namespace == metav1.NamespaceAll {
 		in.allPods = true
 	}
-	if err != nil || in.options.Hypothetical {
+	if err != nil || in.options.SkipEvents {
 		return err
 	}
 

@@ -78,9 +78,8 @@ func (s *Source) loadSnapshot(o InventoryOptions, use snapshotUse) (*Snapshot, e
 		l.serverRules.Compare(st)
 	}
 
-	// Index the owners. The scan of a proposed change (Hypothetical) keeps all Pods, because the change could add an
-	// object that a Pod owns.
-	if use == forScan && !o.Hypothetical {
+	// Index the owners.
+	if use == forScan && !o.KeepPodsAsOwners {
 		l.metadata = dropChildlessPods(l.metadata)
 	}
 	snapshot.owners = cmp.Or(s.Cache.Owners, manifest.NewIndex(l.metadata...))
@@ -157,10 +156,9 @@ func (l *snapshotLoader) addCached(cached []*feed.CachedObject) error {
 	})
 }
 
-// addEvent passes a document to the Scanner if it is an Event that explains missing Pods. d may be nil. The scan of
-// a proposed change gets no Events, because they describe the present policy.
+// addEvent passes a document to the Scanner if it is an Event that explains missing Pods. d may be nil.
 func (l *snapshotLoader) addEvent(d *manifest.Document) error {
-	if l.options.Hypothetical {
+	if l.options.SkipEvents {
 		return nil
 	}
 	return visitAnyEvent(d, DenialsTo(l.snapshot.scanner))

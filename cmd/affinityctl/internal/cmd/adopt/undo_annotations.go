@@ -60,9 +60,8 @@ func removeAnnotations(ctx context.Context, c client.Client, namespace string, a
 // not make them, because those annotations come from the authors' manifests. They have no commands or patches,
 // because removing a class can restart Pods, or get them denied while the namespace is still governed.
 func findRemaining(ctx context.Context, src *source.Source, namespace string) (fixes []fix.Fix, _ error) {
-	// Hypothetical skips the server's Events, which are not needed here. Errors of loading and of scanning are
-	// handled alike.
-	in, err := src.LoadInventory(ctx, source.InventoryOptions{Namespace: &namespace, Hypothetical: true})
+	// Errors of loading and of scanning are handled alike.
+	in, err := src.LoadInventory(ctx, source.InventoryOptions{Namespace: &namespace, SkipEvents: true})
 	var scan *audit.Scan
 	if err == nil {
 		scan, err = in.Scan(ctx, in.Evaluator)

@@ -80,11 +80,11 @@ func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (
 	}
 
 	options := source.InventoryOptions{
-		Namespace:    &namespace,
-		Mode:         o.Mode,
-		Hypothetical: o.Inject != nil, // leaves out the server's Events, which describe the present policy
-		DryRun:       o.DryRun,
-		Keep:         func(*lineage.Object) bool { return keepPods },
+		Namespace:  &namespace,
+		Mode:       o.Mode,
+		SkipEvents: o.Inject != nil, // they describe the present policy
+		DryRun:     o.DryRun,
+		Keep:       func(*lineage.Object) bool { return keepPods },
 	}
 	if o.RequireNodes {
 		options.Needed = append(options.Needed, state.Node)

@@ -14,11 +14,11 @@ import (
 
 // This file reads the cluster or the snapshot, and records which kinds could not be read.
 // An unread kind is shown as unknown in the report. If markUnread is given a note, the command also exits with
-// status 1. The inventories are loaded as Hypothetical, which leaves out the server's Events.
+// status 1.
 
 // loadFiles reads a snapshot, and marks the kinds that it lacks as unread.
 func (s *coverage) loadFiles(ctx context.Context, src *source.Source, forNamespace bool) (*state.State, *source.Inventory, error) {
-	options := source.InventoryOptions{Hypothetical: true}
+	options := source.InventoryOptions{SkipEvents: true}
 	if forNamespace {
 		s.namespace = *src.Namespace
 		options.Whole = []schema.GroupKind{state.Pod} // for the free capacity
@@ -63,7 +63,7 @@ func (s *coverage) loadCluster(ctx context.Context, src *source.Source, forNames
 	if err != nil || read.Held(state.AffinityClass) == 0 {
 		return read, nil, err
 	}
-	inventory, err := src.LoadInventory(ctx, source.InventoryOptions{Hypothetical: true})
+	inventory, err := src.LoadInventory(ctx, source.InventoryOptions{SkipEvents: true})
 	// The classes can be listed without their workloads, so this error does not stop the report.
 	if err != nil && !apierrors.IsForbidden(err) {
 		s.notes = append(s.notes, "could not count the workloads: "+err.Error())

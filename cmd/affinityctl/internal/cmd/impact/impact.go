@@ -62,12 +62,13 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return slices.ContainsFunc(c.applications, func(d manifest.Document) bool { return d.Object.Name == stored.Name })
 	}
 	in, err := load(ctx, src, policyKinds, source.InventoryOptions{
-		Needed:         policyKinds,
-		Whole:          policyKinds,
-		FromTenants:    changesTenant,
-		AssumeGoverned: namespaceNames(c.policies),
-		Hypothetical:   true,
-		Keep:           isApplied,
+		Needed:           policyKinds,
+		Whole:            policyKinds,
+		FromTenants:      changesTenant,
+		AssumeGoverned:   namespaceNames(c.policies),
+		SkipEvents:       true,
+		KeepPodsAsOwners: true,
+		Keep:             isApplied,
 	})
 	if err != nil {
 		return nil, err

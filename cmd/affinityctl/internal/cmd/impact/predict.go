@@ -24,10 +24,11 @@ func InventoryFor(documents []manifest.Document) source.InventoryOptions {
 	}
 
 	return source.InventoryOptions{
-		Whole:          policyKinds, // keep these objects complete
-		AssumeGoverned: namespaceNames(documents),
-		Hypothetical:   true, // leave out the server's Events, which describe the present policy
-		Keep:           func(stored *lineage.Object) bool { return names[stored.Name] },
+		Whole:            policyKinds, // keep these objects complete
+		AssumeGoverned:   namespaceNames(documents),
+		SkipEvents:       true,
+		KeepPodsAsOwners: true,
+		Keep:             func(stored *lineage.Object) bool { return names[stored.Name] },
 	}
 }
 
