@@ -28,9 +28,9 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	}
 	shell.follow(section(t, developersGuide, "## Move a workload"))
 
-	// The snapshot that the help describes must carry the server's settings, without which shop is not governed.
+	// The snapshot that the help describes must carry the server's settings, which govern the namespace default.
 	shell.succeed(`affinityctl help snapshots | sed -n '/^  {/,/^  }/p' | sh -e`)
-	shell.expect(`affinityctl namespaces --snapshot snapshot.yaml | awk '$1 == "shop" {print $2}'`, "warn\n")
+	shell.expect(`affinityctl namespaces --snapshot snapshot.yaml | awk '$1 == "default" {print $2}'`, "warn\n")
 
 	// The uninstall needs a release with a delivered class.
 	requireRecommendedInstallation(t, "docs/guides/charts.md")
