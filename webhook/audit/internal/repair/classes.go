@@ -18,17 +18,30 @@ import (
 
 // This file looks for another class in which the Pods of a workload would run.
 
-// otherClasses returns the other classes that the workload may name. It returns none if the workload's release has
-// a class, because a change would also move the other workloads of that release.
+// followsRelease reports whether the workload's release has a class. No fix changes that class, because it would also
+// move the other workloads of the release.
+func (f *Search) followsRelease() bool {
+	return f.Release != nil && policy.OfRelease(f.Release).Class != ""
+}
+
+// otherClasses returns the classes that could replace those which limit the workload.
 func (f *Search) otherClasses() []*affinityclass.Class {
-	releaseHasClass := f.Release != nil && policy.OfRelease(f.Release).Class != ""
-	staysWithoutClass := f.Limit.IsEmpty() && !f.MayGainClass
-	if staysWithoutClass || releaseHasClass {
+	if f.Limit.IsEmpty() || f.followsRelease() {
 		return nil
 	}
 
-	usable := classref.Usable(f.Policy.Tenancy(f.Target.Namespace), f.Policy)
-	return slices.DeleteFunc(usable, func(class *affinityclass.Class) bool { return slices.Contains(f.Classes, class.Name()) })
+	tenancy := f.Policy.Tenancy(f.Target.Namespace)
+	return slices.DeleteFunc(classref.Usable(tenancy, f.Policy), func(class *affinityclass.Class) bool {
+		return slices.Contains(f.Classes, class.Name()) || !classref.Works(class, tenancy, f.Policy, f.Nodes, nil)
+	})
+}
+
+// NameOneOf is like OtherClass for the given classes. It also serves a workload that has no class.
+func (f *Search) NameOneOf(classes []*affinityclass.Class) []fix.Fix {
+	if f.followsRelease() {
+		return nil
+	}
+	return f.chooseAmong(f.keepFitting(slices.Clone(classes)))
 }
 
 // OtherClass lists the other classes in which the Pods would run. The choice is left to a person, because a class

@@ -36,8 +36,6 @@ type Search struct {
 	Injection *affinityclass.Injection // what the server adds to that Pod, or nil
 	Injects   bool                     // the server would inject a class that the workload names
 	HasClaims bool
-	// MayGainClass is true if classes are worth trying even if the Limit is empty, because their tolerations may help.
-	MayGainClass bool
 
 	Nodes  []*corev1.Node
 	Policy *policy.Snapshot

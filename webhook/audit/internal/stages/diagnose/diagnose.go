@@ -55,8 +55,8 @@ type Diagnosis struct {
 	withPods map[owners.Key]bool           // top-level owners that have a Pod
 	releases releaseUsage
 
-	remedies         map[*admit.Item]Remedy // of the Pods and templates whose new Pods find no node
-	optionalSearches int                    // see maxOptionalSearches
+	remedies     map[*admit.Item]Remedy // of the Pods and templates whose new Pods find no node
+	optionalWork int                    // see maxOptionalWork
 }
 
 // New returns a Diagnosis that has checked nothing yet.

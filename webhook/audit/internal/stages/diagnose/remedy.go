@@ -55,9 +55,9 @@ type Remedy struct {
 const (
 	// maxClassTrials limits the classes that are simulated for one workload.
 	maxClassTrials = 16
-	// maxOptionalSearches limits the workloads of a scan for which classes are tried only to improve the advice. A full
-	// cluster can have thousands of them. The limit never changes a result or a severity.
-	maxOptionalSearches = 32
+	// maxOptionalWork limits the searches of a scan that try classes only to improve the advice, because a full cluster
+	// can have thousands. A search costs its classes times the nodes. The limit never changes a result or a severity.
+	maxOptionalWork = 30_000
 )
 
 // gainsByRecreation reports whether an existing Pod would have more nodes with the injection of its replacement.
@@ -236,17 +236,17 @@ func (s *remedySearch) tryOtherClasses() {
 	hasData := s.item.Node == "" && s.failure.Cause.Kind != restart.CauseResource && hasPinnedVolume(s.Diagnosis, s.own)
 	mustLeave := ReservedFor(s.Cluster, s.item)
 
+	policies := s.Cluster.State.Policy()
 	isBlamed := s.found.ByPolicy || (hasClass && s.failure.Blame != restart.BlameOther)
 	mayShowCause := !isBlamed && hasNoNode && (hasData || isDownInWrongClass || mustLeave != nil)
 	if !mayShowCause {
 		needsAdvice := s.item.IsUnschedulable() || s.found.ByPolicy || len(s.lost) > 0 || (hasNoNode && !hasClass)
-		if !needsAdvice || s.optionalSearches == maxOptionalSearches {
+		if !needsAdvice || s.optionalWork >= maxOptionalWork {
 			return
 		}
-		s.optionalSearches++
+		s.optionalWork += len(policies.Names()) * len(s.Cluster.Nodes())
 	}
 
-	policies := s.Cluster.State.Policy()
 	trials := 0
 	for _, class := range lookup.ExistingClasses(policies, policies.Names()) {
 		// The Pod can gain only nodes that reach its volumes, so its data is in every class that helps.
@@ -267,7 +267,7 @@ func (s *remedySearch) tryOtherClasses() {
 		}
 
 		s.found.ByPolicy = s.found.ByPolicy || (mayShowCause && showsCause)
-		if classref.Works(class, s.tenancy, policies, s.Cluster.Nodes(), nil) {
+		if !class.Terminating() && classref.Works(class, s.tenancy, policies, s.Cluster.Nodes(), nil) {
 			s.found.Classes = append(s.found.Classes, class)
 		} else if !mayName && wasUsed && mayShowCause {
 			s.found.Forbidden = cmp.Or(s.found.Forbidden, class)
