@@ -98,3 +98,19 @@ func TestClass_WarnsAboutMissingNamespace(t *testing.T) {
 		})
 	}
 }
+
+// noReferrers reports every class as unused.
+type noReferrers struct{}
+
+func (noReferrers) Referrers(context.Context, string, int) ([]string, int, error) { return nil, 0, nil }
+
+func TestClass_DeletionWarnsThatReservationEnds(t *testing.T) {
+	c := newDefaultCase(t)
+	c.options.Referrers = noReferrers{}
+	old := classFromJSON(t, "gpu", `{"nodeSelector":{"pool":"gpu"},"exclusive":{"taints":[{"key":"gpu","effect":"NoSchedule"}]}}`)
+
+	v := c.reviewer().Class(t.Context(), &review.ClassRequest{Old: old})
+	if !v.Admits() || !slices.EqualFunc(v.Warnings, []string{"its reservation ends"}, strings.Contains) {
+		t.Errorf("got %s with the warnings %q", v.Kind, v.Warnings)
+	}
+}

@@ -7,7 +7,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -120,6 +122,51 @@ func TestKeptOff_FixForAConflictKeepsTheToleration(t *testing.T) {
 
 	v := c.reviewer().Pod(t.Context(), c.req)
 	if text := firstFix(v).Text; v.Reason != review.ContractBroken || !strings.Contains(text, "zone") || strings.Contains(text, "toleration") {
+		t.Errorf("got %s: %s", v.Reason, v.Message)
+	}
+}
+
+// Kubernetes forbids removing a toleration from an existing Pod.
+func TestKeptOff_GatedPodWithoutExclusionIsRecreated(t *testing.T) {
+	for _, reservedNodesOnly := range []bool{false, true} {
+		c := newDefaultCase(t)
+		c.setSpec(t, toleratesGPU+"schedulingGates: [{name: wait}]")
+		gated := c.req.Pod
+		c.req.Pod.Spec.SchedulingGates = nil
+		c.req.ReservedNodesOnly = reservedNodesOnly
+
+		v := c.reviewer().Update(t.Context(), c.req, &gated)
+		if v.Reason != review.ClassReserved || firstFix(v).Kind != fix.Recreate {
+			t.Errorf("reservedNodesOnly=%t: got %s: %s", reservedNodesOnly, v.Reason, v.Message)
+		}
+	}
+}
+
+func TestKeptOff_QueuedJobHasNoPodsToDelete(t *testing.T) {
+	job := fromYAML[map[string]any](t, "{kind: Job, metadata: {name: train, labels: {kueue.x-k8s.io/queue-name: gpus}}, "+
+		"spec: {suspend: true, template: {spec: {"+toleratesGPU+"nodeSelector: {kubernetes.io/hostname: gpu}}}}}")
+	req, err := review.NewTemplate("shop", "batch", []byte(toJSON(t, job)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	req.BeforeMutation = true
+
+	v := newDefaultCase(t).reviewer().Pod(t.Context(), req)
+	if v.Facts.KeptOff == nil || !strings.HasSuffix(v.Facts.KeptOff.Message, "create the Job again") {
+		t.Errorf("got %s with the warnings %q", v.Kind, v.Warnings)
+	}
+}
+
+// The template of a DaemonSet gets the tolerations of its class, but no exclusions.
+func TestKeptOff_DaemonSetKeepsInjectedToleration(t *testing.T) {
+	req := templateOf(t, "DaemonSet", toleratesGPU+"nodeSelector: {zone: a}")
+	req.Pod.Metadata.Annotations = map[string]string{
+		affinityclass.InjectedAnnotation: `{"classes":["zone-a"],"nodeSelector":{"zone":"a"},"tolerations":[{"key":"gpu","operator":"Exists"}]}`,
+	}
+	req.ReservedNodesOnly = true
+
+	v := newDefaultCase(t).reviewer().Pod(t.Context(), req)
+	if v.Reason != review.ClassReserved || firstFix(v).Kind != fix.AddConstraints {
 		t.Errorf("got %s: %s", v.Reason, v.Message)
 	}
 }

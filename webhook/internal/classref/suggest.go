@@ -17,15 +17,14 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
-// Usable returns the classes that a workload with this tenancy can start to use.
+// Usable returns the classes that a workload with this tenancy can start to use, as far as their selectors show.
 func Usable(tenancy *policy.Tenancy, policies *policy.Snapshot) []*affinityclass.Class {
 	names := tenancy.Allowed
 	if !tenancy.Restricted {
 		names = policies.Names()
 	}
 	return slices.DeleteFunc(lookup.ExistingClasses(policies, names), func(class *affinityclass.Class) bool {
-		reservedForOthers := len(class.ExclusiveTaints()) > 0 && !tenancy.Entitles(class.Name())
-		return class.Terminating() || reservedForOthers
+		return class.Terminating() || !Works(class, tenancy, policies, nil, nil)
 	})
 }
 

@@ -25,17 +25,17 @@ const taintedNodes = `
 {apiVersion: v1, kind: Pod, metadata: {name: web, namespace: shop}, spec: {nodeName: plain, containers: [{name: web, image: web}]}}
 `
 
-func serveTaintedNodes(t *testing.T) http.Handler {
+func serveSnapshot(t *testing.T, snapshot string) http.Handler {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "cluster.yaml")
-	if err := os.WriteFile(file, []byte(taintedNodes), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(snapshot), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return New(Config{Backend: fileBackend(file), Static: true, Token: token, LogError: func(string) {}})
 }
 
 func TestClassBadges_MarkTheDefault(t *testing.T) {
-	handler := serveTaintedNodes(t)
+	handler := serveSnapshot(t, taintedNodes)
 	for target, want := range map[string]int{"/": 1, "/classes": 1, "/classes/dc1": 1, "/classes/gpu": 0} {
 		page := call(handler, http.MethodGet, target, "", nil).Body.String()
 		if got := strings.Count(page, "cluster default"); got != want {
@@ -45,7 +45,7 @@ func TestClassBadges_MarkTheDefault(t *testing.T) {
 }
 
 func TestClassCapacity_CountsOnlyUsableNodes(t *testing.T) {
-	handler := serveTaintedNodes(t)
+	handler := serveSnapshot(t, taintedNodes)
 	for target, want := range map[string]string{
 		"/": "731", "/classes": "731", "/classes/dc1": "731",
 		"/classes/gpu": "a taint that the class does not tolerate",
@@ -53,6 +53,22 @@ func TestClassCapacity_CountsOnlyUsableNodes(t *testing.T) {
 		text := markup.ReplaceAllString(call(handler, http.MethodGet, target, "", nil).Body.String(), " ")
 		if !strings.Contains(text, want) {
 			t.Errorf("%s lacks %q: %s", target, want, text)
+		}
+	}
+}
+
+func TestOverview_OmitsClassInsidePoolOfOthers(t *testing.T) {
+	handler := serveSnapshot(t, taintedNodes+`---
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: lab},
+ spec: {nodeSelector: {pool: gpu}, tolerations: [{key: gpu, operator: Exists}], exclusive: {taints: [{key: gpu, effect: NoSchedule}]}}}
+---
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: part},
+ spec: {nodeSelector: {pool: gpu, zone: dc1}, tolerations: [{key: gpu, operator: Exists}]}}
+`)
+	for target, want := range map[string]bool{"/": true, "/?namespace=shop": false} {
+		page := call(handler, http.MethodGet, target, "", nil).Body.String()
+		if !strings.Contains(page, "/classes/dc1") || strings.Contains(page, "/classes/part") != want {
+			t.Errorf("%s: want the class dc1, and the class part: %t: %s", target, want, page)
 		}
 	}
 }

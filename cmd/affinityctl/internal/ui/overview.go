@@ -149,8 +149,8 @@ func (v *overviewView) setFindings() {
 	}
 }
 
-// setMap adds a card for each class. If the page shows one restricted namespace, it adds only the classes that the
-// namespace allows.
+// setMap adds a card for each class. If the page shows one namespace, it adds only the classes that the
+// namespace may use.
 func (v *overviewView) setMap(all []nodes.Node) {
 	byClass := map[string][]nodes.Node{}
 	for i := range all {
@@ -159,10 +159,8 @@ func (v *overviewView) setMap(all []nodes.Node) {
 		}
 	}
 
-	showsOneNamespace := v.Namespace != "" && len(v.Namespaces) == 1
-	isRestricted := showsOneNamespace && v.Namespaces[0].Restricted
 	for _, c := range v.Classes {
-		if isRestricted && !slices.Contains(v.Namespaces[0].Allowed, c.Name) {
+		if slices.Contains(v.ClosedClasses, c.Name) {
 			continue
 		}
 

@@ -5,9 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"math"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
@@ -289,6 +292,7 @@ func (e *Evaluator) reservedNodesVerdict(ctx context.Context, request *review.Re
 		// Either of the two Injections may be nil, and then changes nothing.
 		decoded.Edit(&sent.Pod, v.Facts.Reverted.Revert)
 		decoded.Edit(&sent.Pod, v.Facts.Injection.Apply)
+		recordInjection(&sent.Pod, v.Facts.Injection)
 
 		// Call evaluate directly, to skip the retry in VerdictOnCreation, which would remove the injection again.
 		return e.evaluate(ctx, &sent)
@@ -306,6 +310,22 @@ func (e *Evaluator) reservedNodesVerdict(ctx context.Context, request *review.Re
 		e = e.Tenantless // no Tenant grants a class here
 	}
 	return e.verdictInMode(ctx, &sent)
+}
+
+// recordInjection records an injection on a Pod as the mutating webhook does, so that no fix takes its constraints for
+// the author's. A nil injection changes nothing.
+func recordInjection(pod *review.Pod, injection *affinityclass.Injection) {
+	if injection == nil {
+		return
+	}
+
+	record := *injection
+	if earlier := affinityclass.RecordedInjection(pod.Metadata.Annotations); earlier != nil {
+		record.Node = earlier.Node
+		record.Sources = earlier.Sources
+	}
+	annotations := maps.Clone(pod.Metadata.Annotations)
+	pod.Metadata.Annotations = decoded.WithEntry(annotations, affinityclass.InjectedAnnotation, record.Record(math.MaxInt))
 }
 
 // requestMode returns the mode in which a request is evaluated.

@@ -83,7 +83,7 @@ func (r *Reviewer) classDeletion(ctx context.Context, req *Request) verdict.Verd
 		})
 	}
 	if total == 0 {
-		v.Warnings = r.warnIfDefaultIsDeleted(ctx, req.Old)
+		v.Warnings = slices.Concat(r.warnIfDefaultIsDeleted(ctx, req.Old), warnIfReservationEnds(req.Old))
 		return v
 	}
 

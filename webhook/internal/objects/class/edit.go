@@ -71,6 +71,15 @@ func (r *Reviewer) warnIfReservationShrinks(before, after *affinityclass.Class) 
 	return []string{message.Clip(fmt.Sprintf("AffinityClass %s: it no longer reserves these nodes: %s", after.Name(), joinNames(released)))}
 }
 
+// warnIfReservationEnds warns about deleting a class that reserves its nodes, even if it has none now.
+func warnIfReservationEnds(class *AffinityClass) []string {
+	if class.Spec.Exclusive == nil {
+		return nil
+	}
+	return []string{message.Clip(fmt.Sprintf(
+		"AffinityClass %s: its reservation ends; unless another class reserves its nodes, any Pod that tolerates their taints can use them", class.Name))}
+}
+
 // warnIfReservationGrows warns that the exclusions of existing Pods cover only the old selector. It compares the
 // selectors and not the nodes, because the new nodes may not exist yet.
 func warnIfReservationGrows(before, after *affinityclass.Class) []string {

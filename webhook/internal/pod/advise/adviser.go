@@ -27,6 +27,8 @@ type adviser struct {
 	workload fixbuilder.Workload
 	// written is the Pod as its author wrote it, without what injection, the API server and its controller added.
 	written decoded.Pod
+	// injected is what injection has added, or nil. It would add that again after any edit.
+	injected *affinityclass.Injection
 	// unpinned is the same as written, until explainPinned removes the name of a node that the Pod may not use.
 	unpinned decoded.Pod
 	// devices returns the extended resources that the Pod requests, and nodes the known nodes. Both cache their result.
@@ -44,7 +46,8 @@ func newAdviser(d *gather.Description) *adviser {
 	}
 
 	// Remove what the author did not write, so that no fix tells them to change it.
-	if d.Injects {
+	if a.isInjectionOn() {
+		a.injected = d.Record
 		decoded.Edit(&a.written, d.Record.Revert)
 	}
 	isPod := d.Template == nil
@@ -61,6 +64,15 @@ func newAdviser(d *gather.Description) *adviser {
 
 	a.unpinned = a.written
 	return a
+}
+
+// isInjectionOn is like the field Injects, which the separate review for reserved nodes does not set.
+func (a *adviser) isInjectionOn() bool {
+	if a.Injects || a.Policy == nil {
+		return a.Injects
+	}
+	namespace, _ := a.Policy.Namespace(a.Namespace)
+	return namespace.Inject
 }
 
 // onceOrNothing returns a function that calls list at most once, or that returns nothing if list is nil.

@@ -113,11 +113,11 @@ func (a *adviser) explainUnusable(name string) (string, []fix.Fix) {
 	// Otherwise an admin allows the class, or the user chooses another. Allowing it comes first if the Pod's own
 	// constraints rule out the best other class, because they show that the author means the named one.
 	allow := classref.Allow(a.Namespace, name, a.Tenancy)
-	suitable, someClassFits := a.suitableClasses()
-	if !someClassFits {
+	suitable := a.suitableClasses()
+	if len(suitable) == 0 {
 		return problem, []fix.Fix{allow}
 	}
-	rulesOutBestClass := !a.isLarge() && avoidsAny(a.unpinned.Spec.Constraints, suitable[:1])
+	rulesOutBestClass := !a.isLarge() && len(a.workingClasses(a.unpinned, suitable[:1])) == 0
 	if rulesOutBestClass {
 		return problem, append([]fix.Fix{allow}, a.classFixes(suitable, name)...)
 	}
@@ -146,7 +146,7 @@ func (a *adviser) explainIntrusion(intrusion affinityclass.Violation) (string, [
 	grant := a.grant(intrusion.Class)
 	nodes := reservedNodes(intrusion.Class)
 	// Injection has not kept this Pod off those nodes, so the edit must not rely on an exclusion.
-	edit := planEdit(a.written, editTarget{classes: a.Compiled}, a.Reserved, a.getsClassesByInjection())
+	edit := planEdit(a.written, editTarget{classes: a.Compiled, injected: a.injected}, a.Reserved, a.getsClassesByInjection())
 	runtimeClass := a.runtimeClassBehind(edit)
 
 	switch {
@@ -154,15 +154,25 @@ func (a *adviser) explainIntrusion(intrusion affinityclass.Violation) (string, [
 		return "Kueue admitted it with a toleration for " + nodes, []fix.Fix{changeQueue("avoid those nodes"), grant}
 	case runtimeClass != "":
 		return fmt.Sprintf("its RuntimeClass %s tolerates the taint of %s", runtimeClass, nodes), []fix.Fix{grant}
-	case len(a.devices()) > 0 && !a.hasNodeFor(&edit.after, nil): // only reserved nodes have its devices
+	case len(a.devices()) > 0 && !a.hasNodeFor(&edit.after): // only reserved nodes have its devices
 		return fmt.Sprintf("it requests %s and tolerates the taint of %s", message.Quoted(a.devices()[0]), nodes), a.grantOrLeave(intrusion.Class)
 	// No edit helps: the Pod cannot avoid the reserved nodes, or its classes have no others.
 	case edit.blockedBy != nil || a.reserverOfAllNodes() != nil:
 		return "it selects " + nodes, a.grantOrLeave(intrusion.Class)
+	case a.isExcludedIfRecreated(intrusion.Class):
+		return "it tolerates the taint of " + nodes, []fix.Fix{a.recreate(), grant}
 	case len(a.Pod.Spec.Claims) > 0: // its data may be on those nodes
 		return "it tolerates the taint of " + nodes, append(a.grantOrLeave(intrusion.Class), a.editFixes(edit, describeClasses(a.Compiled))...)
 	}
 	return "it tolerates the taint of " + nodes, append(a.editFixes(edit, describeClasses(a.Compiled)), grant)
+}
+
+// isExcludedIfRecreated reports whether injection would keep the replacement of a gated Pod off the nodes of a class.
+// The Pod itself keeps the exclusions that it got when it was created.
+func (a *adviser) isExcludedIfRecreated(name string) bool {
+	class, err := a.Policy.Class(name)
+	getsExclusions := a.isInjectionOn() && a.EnforcesReservations() && !a.isPerNode()
+	return a.Kind == gather.GateRemoval && getsExclusions && err == nil && class.Exclusions() != nil
 }
 
 // explainAddedToleration explains an update that would let an existing Pod reach reserved nodes.
@@ -253,7 +263,7 @@ func (a *adviser) explainMissedInjection(class *affinityclass.Class, edits []fix
 	case keepsInjection && wasInjected:
 		return fmt.Sprintf("it has the selector that %s had before it was edited", a.className(class.Name())), []fix.Fix{a.recreate()}
 	case keepsInjection:
-		return fmt.Sprintf("it was created before %s applied to it", a.className(class.Name())), []fix.Fix{a.recreate()}
+		return fmt.Sprintf("it was admitted without the constraints of %s", a.className(class.Name())), []fix.Fix{a.recreate()}
 	case a.isDaemonSet(): // it gets only a class that it names
 		return a.describeMissing(), append([]fix.Fix{a.nameClassOfDaemonSet(class.Name())}, edits...)
 	}
@@ -328,7 +338,7 @@ func (a *adviser) explainConflict(e *podEdit, with string, fixes []fix.Fix) (str
 // explainFence explains why a Pod without a class can leave the allowed classes.
 func (a *adviser) explainFence() (string, []fix.Fix) {
 	problem := "it names no class, and " + a.allowedText()
-	suitable, _ := a.suitableClasses()
+	suitable := a.suitableClasses()
 	fixes := a.classFixes(suitable, "")
 	if len(suitable) == 0 {
 		return problem, fixes

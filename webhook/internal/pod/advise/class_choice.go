@@ -2,6 +2,7 @@ package advise
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -18,73 +19,70 @@ import (
 
 // This file finds the classes that a fix can recommend.
 
-// usableClasses returns the classes that the Pod's namespace may use.
+// usableClasses returns the classes whose nodes the Pod's namespace may use.
 func (a *adviser) usableClasses() []*affinityclass.Class {
-	if a.Tenancy.Restricted {
-		return classref.Usable(a.Tenancy, a.Policy)
-	}
 	// Without an allow-list, any class is a candidate. Only the cache has them all: if a.Policy was read live, it
 	// has only the named and the allowed classes.
-	return classref.Usable(a.Tenancy, a.Caches.Policy)
+	policies := a.Policy
+	if !a.Tenancy.Restricted {
+		policies = a.Caches.Policy
+	}
+
+	classes := classref.Usable(a.Tenancy, policies)
+	if len(classes) > maxComparedClasses {
+		return classes
+	}
+	return slices.DeleteFunc(classes, func(class *affinityclass.Class) bool {
+		return !classref.Works(class, a.Tenancy, a.Policy, a.nodes(), nil)
+	})
+}
+
+// workingClasses returns those of the classes in which a Pod would get a node.
+func (a *adviser) workingClasses(pod decoded.Pod, classes []*affinityclass.Class) []*affinityclass.Class {
+	asked := affinityclass.Ask(pod.Spec.Constraints)
+	withoutClass := matcherFor(a.WithPod(pod, nil))
+
+	return slices.DeleteFunc(slices.Clone(classes), func(class *affinityclass.Class) bool {
+		matcher := *withoutClass
+		matcher.tolerations = withTolerationsOf(class, matcher.tolerations)
+		suits := func(node *corev1.Node) bool { return matcher.match(node) == noMismatch }
+		return asked.Avoids(class) || !classref.Works(class, a.Tenancy, a.Policy, a.nodes(), suits)
+	})
+}
+
+// withTolerationsOf returns the tolerations together with those that a class adds.
+func withTolerationsOf(class *affinityclass.Class, tolerations []corev1.Toleration) []corev1.Toleration {
+	pod := &corev1.Pod{Spec: corev1.PodSpec{Tolerations: tolerations}}
+	injection, _ := affinityclass.Inject(pod, class) // without constraints, nothing conflicts
+	injection.Apply(pod)
+	return pod.Spec.Tolerations
 }
 
 // maxComparedClasses limits the classes for which the nodes are searched.
 const maxComparedClasses = 16
 
-// suitableClasses returns the usable classes that suit the Pod's platform, constraints and devices. It
-// ignores volumes, because those of the other replicas may be elsewhere. fits is false if there is no class,
-// or if the Pod requests a device that the nodes of no class have.
-func (a *adviser) suitableClasses() (classes []*affinityclass.Class, fits bool) {
-	classes = a.usableClasses()
-	isTooExpensive := a.isLarge() || len(classes) > maxComparedClasses
-	if isTooExpensive {
-		return classes, len(classes) > 0
+// suitableClasses returns the usable classes that have a node for the Pod, or else those that would have one without
+// the Pod's node constraints. It ignores volumes, because those of the other replicas may be elsewhere.
+func (a *adviser) suitableClasses() []*affinityclass.Class {
+	classes := a.usableClasses()
+	if a.isLarge() || len(classes) > maxComparedClasses {
+		return classes
 	}
 
-	// The Pod's OS and architecture are essential. Each later criterion is skipped if no class meets it.
 	classes = slices.DeleteFunc(classes, func(class *affinityclass.Class) bool {
-		return a.planEdit([]*affinityclass.Class{class}, withInjection).removesPlatform()
+		// Only an existing node can show that a class has a device.
+		mayLackDevices := len(a.devices()) > 0 && len(a.nodes()) > 0 && !class.ScalesFromZero() && !slices.ContainsFunc(a.nodes(), class.Has)
+		return mayLackDevices || a.planEdit([]*affinityclass.Class{class}, withInjection).removesPlatform()
 	})
-	if len(classes) == 0 {
-		return nil, false
+	if working := a.workingClasses(a.unpinned, classes); len(working) > 0 {
+		return working
 	}
 
-	// Prefer the classes that the Pod's own constraints do not rule out.
-	pod := a.unpinned // a copy of the Pod as written, without the name of a node that it may not use
-	asked := affinityclass.Ask(pod.Spec.Constraints)
-	classes, keepsConstraints := narrow(classes, func(class *affinityclass.Class) bool { return !asked.Avoids(class) })
-	if !keepsConstraints {
-		pod.Spec.Constraints = affinityclass.Constraints{} // the fix removes them
-	}
-
-	// The steps below search the nodes. They never drop the last class, and only a missing device makes fits false.
-	if len(classes) == 1 && len(a.devices()) == 0 {
-		return classes, true
-	}
-
-	// Prefer the classes with a node for the Pod. An empty class may be a pool that has scaled to zero, so it remains
-	// a candidate.
-	hasNodeForPod := func(class *affinityclass.Class) bool { return a.hasNodeFor(&pod, class) }
-	classes, _ = narrow(classes, func(class *affinityclass.Class) bool {
-		return hasNodeForPod(class) || !slices.ContainsFunc(a.nodes(), class.Has)
-	})
-	if len(a.devices()) == 0 || len(a.nodes()) == 0 {
-		return classes, true // there is no device to look for, or no known node to look at
-	}
-
-	// The Pod requests devices, and only an existing node can show that a class has them. Narrow again, this time
-	// without the exception for empty classes.
-	classes, someClassHasDevices := narrow(classes, hasNodeForPod)
-	return classes, someClassHasDevices
-}
-
-// narrow returns the classes that meet a criterion. If none does, it returns all of them, and false.
-func narrow(classes []*affinityclass.Class, suits func(*affinityclass.Class) bool) ([]*affinityclass.Class, bool) {
-	left := slices.DeleteFunc(slices.Clone(classes), func(class *affinityclass.Class) bool { return !suits(class) })
-	if len(left) == 0 {
-		return classes, false
-	}
-	return left, true
+	// The program may not run without its OS and architecture, so those stay.
+	relaxed := a.unpinned
+	relaxed.Spec.Constraints = affinityclass.Constraints{NodeSelector: maps.Clone(relaxed.Spec.NodeSelector)}
+	maps.DeleteFunc(relaxed.Spec.NodeSelector, func(key, _ string) bool { return !fixbuilder.IsPlatformLabel(key) })
+	return a.workingClasses(relaxed, classes)
 }
 
 // classFixes returns the fixes that put the Pod into one of the suitable classes. old is the class that it
@@ -97,7 +95,17 @@ func (a *adviser) classFixes(suitable []*affinityclass.Class, old string) []fix.
 	if hasNoChoice && len(suitable) == 1 && len(suitable[0].ExclusiveTaints()) == 0 {
 		return a.moveFixes(suitable[0], old)
 	}
-	return []fix.Fix{a.chooseFix(suitable, old)}
+	return []fix.Fix{a.chooseSuitable(suitable, old)}
+}
+
+// chooseSuitable is chooseFix for the result of suitableClasses, in which the Pod may have to give up a constraint.
+func (a *adviser) chooseSuitable(suitable []*affinityclass.Class, old string) fix.Fix {
+	choice := a.chooseFix(suitable, old)
+	wereCompared := len(suitable) > 0 && len(suitable) <= maxComparedClasses && !a.isLarge()
+	if wereCompared && len(a.workingClasses(a.unpinned, suitable)) == 0 {
+		choice.Text += ", and remove the node constraints that exclude that class"
+	}
+	return choice
 }
 
 // chooseFix returns the fix that leaves the choice among classes to a person. old is the class to replace, or "".
@@ -146,14 +154,14 @@ func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
 	asked := affinityclass.Ask(a.written.Spec.Constraints)
 	usable := a.usableClasses()
 
-	// A class is compatible if the Pod's constraints allow some of its nodes, and satisfied if they allow no others.
+	// A class is compatible if one of its nodes suits the Pod, and satisfied if the Pod's constraints allow no others.
 	// A pinned Pod is offered no class. The fixes are, from best to worst:
 	//  1. Name a satisfied class, which takes no node away from any replica.
 	//  2. Opt out of the default, unless the namespace has an allow-list.
 	//  3. Name a compatible class.
 	var satisfied, compatible []*affinityclass.Class
-	for _, class := range usable[:min(len(usable), maxComparedClasses)] {
-		if a.isPinned() || asked.Avoids(class) {
+	for _, class := range a.workingClasses(a.written, usable[:min(len(usable), maxComparedClasses)]) {
+		if a.isPinned() {
 			continue
 		}
 		compatible = append(compatible, class)
@@ -178,20 +186,12 @@ func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
 }
 
 // hasNodeFor reports whether a node that is not reserved suits the Pod's constraints, tolerations and
-// devices. If class is not nil, the node must also be in that class. Free capacity is ignored, because it changes.
-func (a *adviser) hasNodeFor(pod *decoded.Pod, class *affinityclass.Class) bool {
-	// Collect the Pod's tolerations, and those that the class would add, in a scratch Pod.
-	tolerant := &corev1.Pod{Spec: corev1.PodSpec{Tolerations: pod.Spec.Tolerations}}
-	if class != nil {
-		injection, _ := affinityclass.Inject(tolerant, class) // without constraints, nothing conflicts
-		injection.Apply(tolerant)
-	}
-	matcher := nodeMatcher{required: nodeaffinity.GetRequiredNodeAffinity(decoded.Core(pod)), devices: a.devices(), tolerations: tolerant.Spec.Tolerations}
-
+// devices. Free capacity is ignored, because it changes.
+func (a *adviser) hasNodeFor(pod *decoded.Pod) bool {
+	matcher := nodeMatcher{required: nodeaffinity.GetRequiredNodeAffinity(decoded.Core(pod)), devices: a.devices(), tolerations: pod.Spec.Tolerations}
 	return slices.ContainsFunc(a.nodes(), func(node *corev1.Node) bool {
-		isInClass := class == nil || class.Has(node)
 		isReserved := slices.ContainsFunc(a.Reserved, func(reserved *affinityclass.Class) bool { return reserved.Has(node) })
-		return isInClass && !isReserved && matcher.match(node) == noMismatch
+		return !isReserved && matcher.match(node) == noMismatch
 	})
 }
 

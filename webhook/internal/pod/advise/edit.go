@@ -50,6 +50,8 @@ type editTarget struct {
 	nodes   func() []*corev1.Node // those of the classes; nil if they are not considered
 	// getsExclusions is set if injection will keep the edited Pod off reserved nodes, so it can keep its tolerations.
 	getsExclusions bool
+	// injected is what the Pod gets by injection if there are no classes to compute that from. It may be nil.
+	injected *affinityclass.Injection
 }
 
 // isRuledOutBy reports whether constraints contradict a class, or match none of the nodes.
@@ -98,6 +100,9 @@ func planEdit(pod decoded.Pod, target editTarget, reserved []*affinityclass.Clas
 		injection = nil
 	}
 
+	if len(target.classes) == 0 {
+		injection = target.injected
+	}
 	e.avoid(reserved, injection)
 	return e
 }
@@ -283,7 +288,7 @@ func (a *adviser) planEditForNodes(classes []*affinityclass.Class, assumeInjecti
 // targetFor returns the target of an edit that puts the Pod into the classes. The template of a per-node workload gets
 // no exclusions.
 func (a *adviser) targetFor(classes []*affinityclass.Class, assumeInjection bool) editTarget {
-	return editTarget{classes: classes, getsExclusions: assumeInjection && a.EnforcesReservations() && !a.isPerNode()}
+	return editTarget{classes: classes, injected: a.injected, getsExclusions: assumeInjection && a.EnforcesReservations() && !a.isPerNode()}
 }
 
 // nodesOf returns the nodes that are in all of the classes.

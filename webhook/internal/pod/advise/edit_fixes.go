@@ -33,7 +33,7 @@ func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 	case leavesReservedNodes && a.reserverOfAllNodes() != nil: // the edit would leave the Pod no node
 		return a.grantOrLeave(a.reserverOfAllNodes().Name())
 	case e.removesPlatform(): // its program may not run in the class, so it needs another class
-		suitable, _ := a.suitableClasses() // chooseFix also handles an empty list
+		suitable := a.suitableClasses() // chooseFix also handles an empty list
 		var old string
 		if len(a.Classes.Names) > 0 {
 			old = a.Classes.Names[0]
@@ -154,8 +154,7 @@ func (a *adviser) selectAllFixes(classes []*affinityclass.Class) []fix.Fix {
 
 	// The edit adds the node affinity of the classes, but not their tolerations. Offer no fix if the edited Pod would
 	// find no node, for example because the nodes of all the classes are tainted.
-	var noExtraClass *affinityclass.Class // given a class, hasNodeFor would add its tolerations to the Pod
-	if len(a.nodes()) > 0 && !a.hasNodeFor(&e.after, noExtraClass) {
+	if len(a.nodes()) > 0 && !a.hasNodeFor(&e.after) {
 		return nil
 	}
 

@@ -117,8 +117,8 @@ func describeUnusableClass(d *gather.Description, reason verdict.Reason) *verdic
 	}
 
 	a := newAdviser(d)
-	if suitable, fits := a.suitableClasses(); fits {
-		denied.Fixes = []fix.Fix{a.chooseFix(suitable, name), denied.Fixes[0]}
+	if suitable := a.suitableClasses(); len(suitable) > 0 {
+		denied.Fixes = []fix.Fix{a.chooseSuitable(suitable, name), denied.Fixes[0]}
 	}
 	return denied
 }

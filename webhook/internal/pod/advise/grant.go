@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
 // This file writes the fix that lets a Pod use the nodes of an exclusive class.
@@ -37,7 +38,10 @@ func (a *adviser) grantOrLeave(class string) []fix.Fix {
 	grant := a.grant(class)
 	reachesClass := func(v decide.Violation) bool { return v.Class == class }
 	hasOwnToleration := slices.ContainsFunc(decide.ReachedReservations(a.Description, a.written.Spec.Tolerations), reachesClass)
-	if hasOwnToleration && grant.Kind == fix.GrantClass {
+
+	// Kubernetes forbids removing a toleration from an existing Pod, and a Pod that names the class would still violate it.
+	removalHelps := hasOwnToleration && a.Kind != gather.GateRemoval && a.Owners.Named().Class != class
+	if removalHelps && grant.Kind == fix.GrantClass {
 		grant.Text += ", or else remove the toleration"
 	}
 	return []fix.Fix{grant}

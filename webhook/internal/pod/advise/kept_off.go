@@ -26,7 +26,15 @@ func (w *writer) explainExclusion(v verdict.Verdict) verdict.Verdict {
 	}
 
 	grant := newAdviser(w.Description).grant(w.keptOff.Name())
-	grant.Text += ", and then delete the Pending Pods" // a Pod keeps its exclusion after a grant
+
+	// A Pod keeps its exclusion after a grant. So does the template of a queued Job, which has no Pods while it waits.
+	isQueuedJob := w.Template != nil && w.Template.Owner.Kind == "Job" && w.Subject().Labels[decoded.KueueQueueLabel] != ""
+	if isQueuedJob {
+		grant.Text += ", and then create the Job again"
+	} else {
+		grant.Text += ", and then delete the Pending Pods"
+	}
+
 	cause := verdict.Denial{
 		Problem: fmt.Sprintf("it is kept off the reserved nodes of class %q, and no other node suits it", w.keptOff.Name()),
 		Fixes:   []fix.Fix{grant},

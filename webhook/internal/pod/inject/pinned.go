@@ -64,6 +64,7 @@ func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*af
 	for _, class := range d.Reserved {
 		if _, intrudes := checks.Intrudes(class, withOwn.Spec.Tolerations); intrudes {
 			toInject = append(toInject, class.Complement(node))
+			added.ExcludedClasses = append(added.ExcludedClasses, class.Name())
 		}
 	}
 

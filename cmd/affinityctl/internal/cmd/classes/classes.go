@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file runs "affinityctl classes", which lists the AffinityClasses.
@@ -207,7 +208,8 @@ func (c *Class) addNodes(class *affinityclass.Class, nodes []*corev1.Node) {
 // describeForNamespace sets the NamespaceView of each class, and removes the releases of other namespaces.
 func describeForNamespace(read *state.State, namespace *tenants.Namespace, found []Class) {
 	tenancy := read.Policy().Tenancy(namespace.Name)
-	reserved := source.ReservedForOthers(read, namespace.Name, state.Objects[*corev1.Node](read, state.Node))
+	nodes := state.Objects[*corev1.Node](read, state.Node)
+	reserved := source.ReservedForOthers(read, namespace.Name, nodes)
 	isElsewhere := func(release string) bool { return !strings.HasPrefix(release, namespace.Name+"/") }
 	for i := range found {
 		c := &found[i]
@@ -215,14 +217,23 @@ func describeForNamespace(read *state.State, namespace *tenants.Namespace, found
 		c.Releases = slices.DeleteFunc(c.Releases, isElsewhere)
 		c.DeliveredReleases = slices.DeleteFunc(c.DeliveredReleases, isElsewhere)
 
-		// An exclusive class must be both allowed in the namespace and granted to it.
 		switch {
 		case namespace.PolicyUnknown():
 			c.Here.Allowed = unknown
-		case tenancy.Allows(c.Name) && (c.Exclusive == nil || tenancy.Entitles(c.Name)):
+		case review.MayUseClass(read.Policy(), namespace.Name, c.Name, nodes):
 			c.Here.Allowed = "yes"
 		default:
 			c.Here.Allowed = "no"
 		}
 	}
+}
+
+// ClosedTo returns the names of the classes that a namespace is known to be unable to use.
+func ClosedTo(read *state.State, namespace string) []string {
+	if described := tenants.DescribeNamespace(read, namespace); described.PolicyUnknown() {
+		return nil
+	}
+	nodes := state.Objects[*corev1.Node](read, state.Node)
+	mayUse := func(class string) bool { return review.MayUseClass(read.Policy(), namespace, class, nodes) }
+	return slices.DeleteFunc(slices.Clone(read.Policy().Names()), mayUse)
 }

@@ -33,7 +33,7 @@ With -n, show the classes as that namespace sees them: which it may use, which i
 default, the selector of each, and whether anything is enforced there. This needs only
 the permissions of a user of that namespace. Free capacity is shown if you may list
 nodes and Pods. If you may list neither in the whole cluster, the namespace of the current
-context is the default.
+context is the default. A class is not allowed if all its nodes are reserved for others.
 
 Exit codes: 0 on success; 1 if some data could not be read, which with -n means only the
 allowed classes; 2 if the usage or input is invalid or the class does not exist; 4 if

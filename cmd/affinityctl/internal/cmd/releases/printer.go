@@ -186,7 +186,7 @@ func (p *Part) line() string {
 		line += ", outside its class"
 	}
 	if p.Outdated {
-		line += ", created before its class applied"
+		line += ", admitted without its class"
 	}
 	hasViolation := p.Message != ""
 	if hasViolation && p.Reason != "" {

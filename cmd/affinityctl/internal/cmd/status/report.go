@@ -31,6 +31,8 @@ type Report struct {
 	// selected.
 	Namespaces []tenants.Namespace `json:"namespaces"`
 	Classes    []classes.Class     `json:"classes"`
+	// ClosedClasses names the Classes that Namespace may not use.
+	ClosedClasses []string `json:"-"`
 	// Outage lists the active workloads in deny mode, if failStatic is on, and those that
 	// reservedNodes would block.
 	Outage []Coverage `json:"outage,omitempty"`

@@ -141,6 +141,9 @@ func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, 
 
 	st := loaded.State()
 	r.Classes = classes.DescribeAll(st)
+	if r.Namespace != "" {
+		r.ClosedClasses = classes.ClosedTo(st, r.Namespace)
+	}
 	for _, object := range state.Objects[*corev1.Namespace](st, state.Namespace) {
 		n := tenants.DescribeNamespace(st, object.Name)
 		isRelevant := r.coversAllNamespaces() && (n.Governed() || n.HasRules())

@@ -1,0 +1,42 @@
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: shop
+  labels: {affinity.cozystack.io/enforce: warn, affinity.cozystack.io/inject: "true"}
+---
+apiVersion: v1
+kind: Node
+metadata: {name: a, labels: {kubernetes.io/hostname: a, pool: blue}}
+spec: {taints: [{key: pool, value: blue, effect: NoSchedule}]}
+status: {allocatable: {cpu: "4", memory: 16Gi, pods: "50"}, conditions: [{type: Ready, status: "True"}]}
+---
+apiVersion: v1
+kind: Node
+metadata: {name: b, labels: {kubernetes.io/hostname: b, pool: green}}
+status: {allocatable: {cpu: "4", memory: 16Gi, pods: "50"}, conditions: [{type: Ready, status: "True"}]}
+---
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata:
+  name: blue
+spec:
+  nodeSelector: {pool: blue}
+  tolerations: [{key: pool, value: blue, effect: NoSchedule}]
+  exclusive: {taints: [{key: pool, value: blue, effect: NoSchedule}], namespaces: [lab-*]}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: db
+  namespace: shop
+  uid: db
+spec:
+  replicas: 1
+  selector: {matchLabels: {app: db}}
+  template:
+    metadata: {labels: {app: db}}
+    spec:
+      containers: [{name: main, image: "app:1", resources: {requests: {cpu: "100m"}}}]
+      nodeName: b
+      tolerations: [{key: pool, value: blue, effect: NoSchedule}]
+status: {replicas: 0}
