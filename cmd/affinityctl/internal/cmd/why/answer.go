@@ -64,6 +64,9 @@ func (e *entry) state() string {
 		return podsAre(seen.Pending, seen.Pods) + " Pending"
 	case seen.Gated > 0:
 		return podsAre(seen.Gated, seen.Pods) + " waiting for scheduling gates"
+	case seen.Missing > 0 && seen.Pods > 0 && e.Object.Kind == "Deployment":
+		// During a rollout the missing Pods replace existing ones, so their sum is not the number of replicas.
+		return fmt.Sprintf("it has %s, and lacks %s", output.Plural(seen.Pods, "Pod"), output.Plural(seen.Missing, "new Pod"))
 	case seen.Missing > 0:
 		return podsAre(seen.Missing, total) + " missing"
 	case e.podsOutside > 0:
