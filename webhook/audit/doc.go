@@ -54,6 +54,10 @@
 //     workload that moves, because users restart a namespace as a whole. The server's PolicyReports
 //     leave those out. If a simulated restart fails, the stage repeats it without the class, to
 //     find out whether the class is the cause.
+//   - Workloads that can use the same nodes are neighbours, in any namespace. When one moves, the
+//     restart stage tests whether the others still have room for their next rollout. A scan of one
+//     namespace therefore also simulates the related workloads of the others, if the Scanner has
+//     them. restart/neighbours.go explains the design.
 //   - What the cluster shows takes precedence over a prediction. If a workload has missing or gated
 //     Pods and a denial Event, the scan reports it as denied even though its template passes. The
 //     server reads no Events, so its PolicyReports lack this finding.

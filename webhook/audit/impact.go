@@ -182,13 +182,30 @@ func (sc *Scanner) applyAndCompare(ctx context.Context, before *baseline, change
 		return nil, nil, err
 	}
 
-	// The scans cover every namespace, but the report covers only those that ListedIn has selected, if any.
-	listed := slices.DeleteFunc(slices.Clone(in.Subjects), func(s *inventory.Subject) bool { return !sc.isListed(s.Object.Namespace) })
+	listed := sc.selectReported(in, after)
 	compared := compare.Run(compare.Input{Before: before.side, After: side, Subjects: listed, Accounts: before.accounts, Nodes: change.Nodes})
 	for _, unread := range compared.Unread {
 		sc.inventory.NoteUnread(corev1.NamespaceAll, unread)
 	}
 	return compared, after, nil
+}
+
+// selectReported returns the subjects that the report covers. The scans cover every namespace, but the report covers
+// only those that ListedIn has selected, if any. If their workloads threaten others, it covers those others too.
+func (sc *Scanner) selectReported(in *inventory.Inventory, after *stages) []*inventory.Subject {
+	threatens := false
+	isDisplaced := map[*inventory.Subject]bool{}
+	for it, result := range after.diagnosis.Restarts {
+		if result.Threatens != nil && sc.isListed(it.Object.Namespace) {
+			threatens = true
+		}
+		if result.Displaced {
+			isDisplaced[it.Subject] = true
+		}
+	}
+
+	isReported := func(s *inventory.Subject) bool { return sc.isListed(s.Object.Namespace) || threatens && isDisplaced[s] }
+	return in.Filter(isReported).Subjects
 }
 
 // nodeChanges pairs each changed Node with its stored version.

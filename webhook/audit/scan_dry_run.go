@@ -35,7 +35,7 @@ func (d dryRuns) Template(ctx context.Context, object Object) (*corev1.PodTempla
 	}
 
 	stored := d.scanner.inventory.Workloads[inventory.KeyOf(object)]
-	if stored == nil || d.scenario.IsUnsaved(object) {
+	if stored == nil || d.scenario.IsUnsaved(object) || !d.scanner.isListed(object.Namespace) {
 		return nil, nil
 	}
 	if isNeeded := d.scanner.NeedsDryRun; isNeeded != nil && !isNeeded(stored.Owner) {

@@ -63,12 +63,18 @@ func (l *lookups) LoadVolumes(namespace string, claims []string) {
 	}
 }
 
-// OtherNamespaces runs the admit stage on the governed namespaces outside the scan, because their Pods may need
+// OtherNamespaces runs the admit stage on the namespaces outside the scan, because their Pods may need
 // the same nodes. It evaluates them as they are now, without the assumptions of the Scenario.
 func (l *lookups) OtherNamespaces() *admit.Result {
+	if len(l.scenario.Namespaces) == 0 { // all are scanned
+		return &admit.Result{}
+	}
+
+	// An Evaluator that assumes a mode cannot evaluate an ungoverned namespace as it is.
+	assumesMode := l.scenario.Mode != ""
 	inOwnModes := l.evaluator.core.WithScenario(inventory.Scenario{})
 	others := l.scanner.inventory.Filter(func(s *inventory.Subject) bool {
-		return !l.scenario.Includes(s.Object.Namespace) && inOwnModes.IsGoverned(s.Object.Namespace)
+		return !l.scenario.Includes(s.Object.Namespace) && (!assumesMode || inOwnModes.IsGoverned(s.Object.Namespace))
 	})
 	others.Storage = nil // these workloads are only for the check of volumes, which is not needed here
 

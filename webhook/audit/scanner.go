@@ -263,10 +263,12 @@ func (sc *Scanner) noteUnreadObjects(kind schema.GroupKind, namespace string, er
 // PodsUnread reports whether some Pods could not be read.
 func (sc *Scanner) PodsUnread() bool { return sc.podsUnread || sc.state.Unread("", state.Pod) != nil }
 
-// Notes describes what could not be read.
+// Notes describes what could not be read in the scanned namespaces.
 func (sc *Scanner) Notes() (notes []string) {
 	for _, u := range sc.inventory.Unread {
-		notes = append(notes, u.Err.Error())
+		if u.Namespace == "" || sc.isListed(u.Namespace) {
+			notes = append(notes, u.Err.Error())
+		}
 	}
 	return notes
 }

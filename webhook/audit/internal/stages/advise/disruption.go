@@ -45,8 +45,23 @@ func runningPods(w *admit.Workload) []*admit.Item {
 }
 
 // costOfRestart returns the cost of restarting a workload. It is empty only if kubectl rollout restart is known to
-// replace every Pod while the workload keeps serving.
+// replace every Pod while the workload keeps serving, and to leave room for the other workloads.
 func (a *adviser) costOfRestart(w *admit.Workload) string {
+	own := a.costToItself(w)
+	victim := a.Restarts.Of(w.Items[0]).Threatens
+	if victim == nil {
+		return own
+	}
+
+	threat := "its new Pods may leave no node for those of " + describeObjects([]inventory.Object{victim.Object})
+	if own == "" {
+		return threat
+	}
+	return own + "; " + threat
+}
+
+// costToItself returns what a restart costs the restarted workload.
+func (a *adviser) costToItself(w *admit.Workload) string {
 	const mayStayPending = "its new Pods are not known to fit, so they may stay Pending"
 
 	// 1. Would every Pod come back?

@@ -38,7 +38,7 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 	// A restart is not known to be safe.
 	case diagnose.Displaces:
 		rival := describeObjects([]inventory.Object{f.Restart.Displaces.Object})
-		problem := fmt.Sprintf("%s may have no room both for it and for %s, which has yet to move there", f.Limit, rival)
+		problem := fmt.Sprintf("%s may have no room both for it and for %s, which needs the same nodes", f.Limit, rival)
 		return newAdvice(problem, addCapacity(it, nil))
 	case diagnose.Preempts:
 		return OfPreemption(it, f.Restart)

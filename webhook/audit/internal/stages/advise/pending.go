@@ -30,6 +30,10 @@ func describeCause(f *diagnose.Fact) Advice {
 
 	// Rivals are other workloads that restart too, and compete for the same nodes or the same quota.
 	hasRivals := len(c.Rivals) > 0
+	if hasRivals && c.Kind == restart.CauseRollout {
+		problem := fmt.Sprintf("its rollouts would stall, because the new Pods of %s leave no room for its surge Pod (%s)", describeObjects(c.Rivals), c.Detail)
+		return newAdvice(problem, addCapacity(f.Item, f.Restart.Failure))
+	}
 	if hasRivals && c.Kind != restart.CauseQuota {
 		problem := fmt.Sprintf("its nodes have no room both for it and for %s, which also restarts (%s); the order decides which of them stays Pending", describeObjects(c.Rivals), c.Detail)
 		return newAdvice(problem, addCapacity(f.Item, f.Restart.Failure))

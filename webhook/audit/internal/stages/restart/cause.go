@@ -164,8 +164,8 @@ func allocatable(node *corev1.Node, name corev1.ResourceName) int64 {
 
 // Rejection is what the real scheduler reports about a Pending Pod.
 type Rejection struct {
-	Cause               *Cause
-	ByAffinity, ByTaint bool // it has ruled out nodes for that reason
+	Cause      *Cause
+	ByAffinity bool // it has ruled out nodes for that reason
 }
 
 // ParseRejection reads the message of a Pod's PodScheduled condition, which has no structured form.
@@ -180,6 +180,5 @@ func ParseRejection(message string, limit nodelimit.Limit) Rejection {
 	return Rejection{
 		Cause:      c,
 		ByAffinity: strings.Contains(reasons, "node affinity"),
-		ByTaint:    strings.Contains(reasons, "untolerated taint"),
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
 // checkAfterEvictions simulates the restarts again, after replacing the Pods that a change of Nodes evicts. Those
@@ -73,16 +72,11 @@ func doubtsAfterEvictions(after *placement.RestartResult) []string {
 // isEvicted reports whether the change deletes the node of a replica, or leaves it with a NoExecute taint that the
 // Pod does not tolerate indefinitely.
 func (p planner) isEvicted(each replica) bool {
+	if !p.runsOnChangedNode(each) {
+		return false
+	}
+
 	pod := each.old
-	if pod == nil || !p.isAfterChange() {
-		return false
-	}
-
-	changesNode := func(node inventory.NodeChange) bool { return node.Before != nil && node.Before.Name == pod.Node }
-	if !slices.ContainsFunc(p.Cluster.Change.Nodes, changesNode) {
-		return false
-	}
-
 	node := p.Cluster.Node(pod.Node)
 	if node == nil {
 		return true

@@ -20,6 +20,12 @@ func (p planner) changesNodes() bool {
 	return p.Cluster.Change != nil && len(p.Cluster.Change.Nodes) > 0
 }
 
+// runsOnChangedNode reports whether this is the scan after a change that edits or deletes the node of a replica.
+func (p planner) runsOnChangedNode(each replica) bool {
+	isItsNode := func(node inventory.NodeChange) bool { return node.Before != nil && node.Before.Name == each.old.Node }
+	return each.old != nil && p.isAfterChange() && slices.ContainsFunc(p.Cluster.Change.Nodes, isItsNode)
+}
+
 // staysDespiteNodeChange reports whether the scan predicts a change of Nodes, and the Pods of a plan stay on their
 // nodes all the same. Such a plan only tests whether the Pods could be replaced.
 func (p planner) staysDespiteNodeChange(own *plan) bool {

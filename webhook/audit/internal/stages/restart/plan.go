@@ -64,7 +64,12 @@ type plan struct {
 	// optional is true if the restart may never happen: the Pods run, no controller is about to replace them, and
 	// the scan does not tell the user to restart them.
 	optional bool
+	// leaders has the plans that may move the Pods which its required Pod affinity selects.
+	leaders []*plan
 }
+
+// isProbe reports whether the plan only tests if its Pods would fit after the other restarts. It takes no capacity.
+func (p *plan) isProbe() bool { return p.trigger == Idle || p.trigger == Neighbour }
 
 // replaceAtOnce changes the strategy so that all old Pods may be unavailable at the same time. Each new Pod
 // replaces its own old one (Paired).

@@ -36,26 +36,16 @@ func (r *run) record(p *plan, result *placement.RestartResult) {
 		r.setDoubt(strings.Join(result.Unknown, "; "), items...)
 	}
 
-	// If Pods are Pending now and their replacements fit, find out whether the class makes the difference. It does
-	// if at least as many Pods would find no node without the policy.
-	needsClass := false
-	if !somePodFails && p.workload.Pending > 0 {
-		// Conflicts counts the Pods that find no node however much capacity is free.
-		without, err := r.simulateAlone(p, admit.WithoutPolicy)
-		needsClass = err == nil && without.Conflicts >= p.workload.Pending
-	}
-
 	var victims []inventory.Object
 	for _, key := range result.Victims {
 		victims = append(victims, inventory.PodObject(key.Namespace, key.Name))
 	}
 
-	// The template of a CronJob is in two plans, so do not clear the other plan's NeedsClass and Victims.
+	// The template of a CronJob is in two plans, so do not clear the other plan's Displaced and Victims.
 	for _, it := range items {
 		own := r.resultOf(it)
 		own.Trigger = p.trigger
 		own.Displaced = own.Displaced || result.Displaced
-		own.NeedsClass = own.NeedsClass || needsClass
 		if victims != nil {
 			own.Victims = victims
 		}
@@ -87,6 +77,9 @@ func (r *run) recordFailures(p *plan, result *placement.RestartResult) {
 
 		cause := causeOf(r.Admitted, next, r.Admitted.LimitOf(it), reason, result)
 		cause.Rivals = rivals
+		if p.trigger == Neighbour && cause.Kind != CauseQuota {
+			cause.Kind = CauseRollout // only its surge Pod lacks room
+		}
 		own.Failure = &Failure{
 			Cause:              cause,
 			Blame:              blame,

@@ -1,6 +1,6 @@
 // Package restart is the third stage of a scan. It predicts whether new Pods would be scheduled: triggers.go
-// selects the workloads, plan.go lists the Pods to replace, the placement engine restarts them together, and
-// record.go stores the results.
+// and neighbours.go select the workloads, plan.go lists the Pods to replace, the placement engine restarts them
+// together, and record.go stores the results.
 package restart
 
 import (
@@ -19,6 +19,7 @@ type run struct {
 	Simulator
 	cluster *inventory.Cluster
 	planner planner
+	nodes   *nodeSets
 	results Results
 	plans   []*plan             // those that restart together
 	inputs  []placement.Restart // one for each plan
@@ -40,7 +41,12 @@ func Run(s Simulator) Results {
 	}
 	r.markUnbuildablePods()
 
-	// 2. Plan the restarts, and simulate them.
+	// 2. Add the workloads of the other namespaces, because they may need the same nodes.
+	r.Admitted = withOtherNamespaces(s.Admitted, s.Lookups.OtherNamespaces())
+	r.planner = planner{r.Admitted}
+	r.nodes = newNodeSets(r.Admitted)
+
+	// 3. Plan the restarts, and simulate them.
 	// The plans that a change of Nodes does not concern are simulated apart from the others: see checkOwnConstraints.
 	var unaffected, together []*plan
 	for _, p := range r.planner.planAll() {
@@ -51,9 +57,10 @@ func Run(s Simulator) Results {
 		}
 	}
 	r.checkOwnConstraints(unaffected)
-	r.restartTogether(together)
+	together = append(together, r.planNeighbours(together)...)
+	r.restartTogether(r.selectRelated(together))
 
-	// 3. Turn the failures and doubts into outcomes.
+	// 4. Turn the failures and doubts into outcomes.
 	r.setOutcomes()
 	return r.results
 }
@@ -174,47 +181,39 @@ func (r *run) checkOwnConstraints(plans []*plan) {
 // restartTogether simulates the plans in one cluster, so that they compete for capacity, and records the results.
 func (r *run) restartTogether(plans []*plan) {
 	r.plans, r.inputs = r.buildInputs(plans)
-	scanned := len(r.plans) // addMovesElsewhere appends the plans of namespaces that are not scanned
-	if r.cluster.Adoption && scanned > 0 {
-		r.addMovesElsewhere()
-	}
 	results := r.simulate(r.inputs...)
 
 	// A safe result must also hold if the optional restarts never happen, and after evictions. Each of these
 	// checks simulates again, and downgrades entries of results in place.
-	r.checkWithout(r.planner.isOptional, results)
+	r.checkWithout(func(p *plan) bool { return r.planner.isOptional(p) || r.isOutsideAdoption(p) }, results)
 	if slices.ContainsFunc(r.plans, func(p *plan) bool { return p.trigger == NodesChange }) {
 		r.checkWithout(r.planner.staysInRollouts, results)
 	}
 	r.checkAfterEvictions(results)
 
-	// A failure that involves an unscanned namespace is only a risk, because that namespace may never restart. An admin
-	// can accept the risk, so clear Exceeds, which says that the restarting workloads alone need more resources than the
-	// nodes have. Rivals has the indexes in r.plans of the competing workloads.
-	isUnscanned := func(planIndex int) bool { return planIndex >= scanned }
-	for i := range scanned {
-		if slices.ContainsFunc(results[i].Rivals, isUnscanned) {
-			results[i].Exceeds = false
-		}
-	}
+	r.recordThreats(results)
 
-	// A restart is Displaced if it would succeed if no other workload restarted. displacedElsewhere has such workloads
-	// of the unscanned namespaces, by the nodes that they may use.
-	displacedElsewhere := r.findDisplaced(r.plans[scanned:], results[scanned:])
-	for i, result := range results[:scanned] {
-		// A bystander restarts only because its namespace does. The policy causes its failure only if it is Displaced.
+	for i, result := range results {
+		// These workloads have no reason of their own to restart. The policy causes their failure only if they are
+		// Displaced, which means that they would succeed if no other workload restarted.
 		p := r.plans[i]
-		if p.trigger != Bystander || result.Displaced {
-			r.record(p, &result)
+		isUnchanged := p.trigger == Bystander || p.trigger == Neighbour
+		if !r.isScanned(p) || isUnchanged && !result.Displaced {
+			continue
 		}
 
-		// A workload that fits may do so at the expense of one in an unscanned namespace.
-		allPodsFit := result.Reasons == nil
-		if allPodsFit {
-			r.recordDisplacing(p, displacedElsewhere)
+		// A failure that needs a restart which may never happen is only a risk. An admin can accept the risk, so clear
+		// Exceeds, which says that the restarting workloads alone need more resources than the nodes have.
+		rivalMayStay := slices.ContainsFunc(result.Rivals, func(rival int) bool { return r.isOutsideAdoption(r.plans[rival]) })
+		if rivalMayStay || p.trigger == Neighbour {
+			result.Exceeds = false
 		}
+		r.record(p, &result)
 	}
 }
+
+// isOutsideAdoption reports whether the scan adopts other namespaces than that of a plan. The user restarts only those.
+func (r *run) isOutsideAdoption(p *plan) bool { return r.cluster.Adoption && !r.isScanned(p) }
 
 // isSafe reports whether all new Pods of a restart are known to fit without preemption.
 func isSafe(r *placement.RestartResult) bool {
@@ -249,6 +248,7 @@ func (r *run) checkWithout(omit func(*plan) bool, results []placement.RestartRes
 		confirmedByPendingPods := p.workload.Pending > 0 && !nextPodsDiffer
 		if !confirmedByPendingPods {
 			result.Unknown = []string{"it may fit only if running Pods of other workloads are replaced too"}
+			result.Displaced = p.trigger == Neighbour && without.Displaced // or its result would not be recorded
 			continue
 		}
 

@@ -39,11 +39,9 @@ type Result struct {
 	Victims []inventory.Object // the Pods that its workload would preempt
 	// Displaced is true if its restart is not safe, but would be if no other workload restarted.
 	Displaced bool
-	// NeedsClass is true if its workload has Pending Pods, whose replacements fit only because of their class.
-	NeedsClass bool
-	// Displaces is a workload of another namespace that has yet to move to the same nodes, and may then not fit.
-	// Only the first Item of a workload has it.
-	Displaces *admit.Workload
+	// Threatens is another workload that may find no node once this one has restarted. Displaces is such a workload
+	// outside the namespaces that are being adopted. Only the first Item of a workload has them.
+	Threatens, Displaces *admit.Workload
 }
 
 // Failure explains why no node fits a new Pod.

@@ -24,7 +24,7 @@ import (
 // The engine's result has Reasons only if some new Pod finds no node, and Victims only if Pods would be preempted.
 //
 // Every plan records a Trigger, such as HasOlderPods or Moves, which says why the workload restarts. inputOf tells
-// the engine only whether it is Idle or Follows.
+// the engine only whether it is a probe or Follows.
 
 // maxSchedulingSteps bounds the work for one workload, because tenants choose the number and size of replicas.
 const maxSchedulingSteps = 200_000_000
@@ -35,7 +35,7 @@ type Lookups interface {
 	LoadPlacement() error
 	// LoadVolumes adds bound claims and their volumes to the placement snapshot.
 	LoadVolumes(namespace string, claims []string)
-	// OtherNamespaces returns the workloads of the governed namespaces that are not scanned.
+	// OtherNamespaces returns the workloads of the namespaces that are not scanned.
 	OtherNamespaces() *admit.Result
 }
 
@@ -115,7 +115,7 @@ func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, erro
 	input := placement.Restart{
 		Name:           fmt.Sprint(p.workload.Object, p.trigger == Idle), // tells the two plans of a CronJob apart
 		Replicas:       make([]placement.Replica, len(p.replicas)),
-		Idle:           p.trigger == Idle,
+		Idle:           p.isProbe(),
 		Later:          p.trigger == Follows,
 		MaxSurge:       p.strategy.MaxSurge,
 		MaxUnavailable: p.strategy.MaxUnavailable,

@@ -30,12 +30,13 @@ const (
 	Follows                     // its Pod affinity selects a workload that moves
 	Bystander                   // another workload of its namespace moves, and users restart a namespace as a whole
 	NodesChange                 // a change of Nodes alters where its Pods can run
+	Neighbour                   // another workload moves to its nodes, and its rollouts need room for a surge Pod
 )
 
 // planner plans the restarts of admitted workloads.
 type planner struct{ *admit.Result }
 
-// planAll returns a plan for each workload that has a Trigger.
+// planAll returns a plan for each workload that has a Trigger other than Neighbour.
 //
 // For example, a namespace is being adopted into a class, and has four workloads:
 //
@@ -57,7 +58,20 @@ func (p planner) planAll() []*plan {
 	bystanders := p.planBystanders(leaders, stillStaying)
 
 	isEmpty := func(each *plan) bool { return len(each.replicas) == 0 }
-	return slices.DeleteFunc(slices.Concat(plans, followers, bystanders), isEmpty)
+	plans = slices.DeleteFunc(slices.Concat(plans, followers, bystanders), isEmpty)
+	linkLeaders(plans, filter(plans, p.isNewcomer))
+	return plans
+}
+
+// linkLeaders sets the leaders of each plan that has a Pod affinity to one of the newcomers.
+func linkLeaders(plans, newcomers []*plan) {
+	for _, follower := range filter(plans, hasPodAffinity) {
+		for _, leader := range newcomers {
+			if hasAffinityTo(follower.workload, leader.workload) {
+				follower.leaders = append(follower.leaders, leader)
+			}
+		}
+	}
 }
 
 // planEachWorkload plans each workload regardless of the others. It returns three lists, and one plan can be in all
@@ -96,27 +110,29 @@ func (p planner) planEachWorkload() (plans, leaders, staying []*plan) {
 // planFollowers returns a rollout for each staying workload that has a Pod affinity to a leader or to another
 // follower. It empties the plan that such a rollout replaces, and also returns the plans that still stay.
 func (p planner) planFollowers(leaders, staying []*plan) (followers, stillStaying []*plan) {
+	// Few workloads have a Pod affinity. Comparing the others with every leader would take quadratic time.
+	candidates := filter(staying, hasPodAffinity)
+	follows := map[*plan]bool{}
+
 	queue := slices.Clone(leaders)
 	for len(queue) > 0 {
 		leader := queue[0].workload
 		queue = queue[1:]
 
-		remaining := staying[:0]
-		for _, candidate := range staying {
-			if candidate.workload == leader || !hasAffinityTo(candidate.workload, leader) {
-				remaining = append(remaining, candidate)
+		for _, candidate := range candidates {
+			if follows[candidate] || candidate.workload == leader || !hasAffinityTo(candidate.workload, leader) {
 				continue
 			}
 
 			// The caller's list of plans may hold the same pointer. planAll drops the plan once it is empty.
 			candidate.replicas = nil
+			follows[candidate] = true
 			rollout := p.planRollout(candidate.workload, Follows, everyPod)
 			followers = append(followers, rollout)
 			queue = append(queue, rollout)
 		}
-		staying = remaining
 	}
-	return followers, staying
+	return followers, filter(staying, func(each *plan) bool { return !follows[each] })
 }
 
 // planBystanders returns a rollout for each staying workload whose namespace the user restarts because of a leader.
@@ -246,14 +262,17 @@ func (p planner) mayLoseNode(it *admit.Item) bool {
 	return !constraints.NodeAccepts(node, spec.Tolerations, required)
 }
 
-// hasAffinityTo reports whether a required Pod affinity of one workload may select the Pods of another.
-func hasAffinityTo(w, target *admit.Workload) bool {
-	// The last Item is a Pod if the workload has any.
-	spec := &w.Items[len(w.Items)-1].Request.Pod.Spec
-	if spec.Affinity == nil || spec.Affinity.PodAffinity == nil {
-		return false
-	}
+// hasPodAffinity reports whether the workload of a plan has a Pod affinity.
+func hasPodAffinity(p *plan) bool {
+	items := p.workload.Items
+	affinity := items[len(items)-1].Request.Pod.Spec.Affinity // the last Item is a Pod if the workload has any
+	return affinity != nil && affinity.PodAffinity != nil
+}
 
+// hasAffinityTo reports whether a required Pod affinity of one workload may select the Pods of another. hasPodAffinity
+// must be true for the first.
+func hasAffinityTo(w, target *admit.Workload) bool {
+	spec := &w.Items[len(w.Items)-1].Request.Pod.Spec
 	podLabels := labels.Set(target.Items[len(target.Items)-1].Request.Pod.Metadata.Labels)
 	terms := spec.PodSpec().Affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution
 	return slices.ContainsFunc(terms, func(term corev1.PodAffinityTerm) bool {
@@ -262,8 +281,11 @@ func hasAffinityTo(w, target *admit.Workload) bool {
 			namespaces = []string{w.Object.Namespace}
 		}
 		maySelectNamespace := term.NamespaceSelector != nil || slices.Contains(namespaces, target.Object.Namespace)
+		if !maySelectNamespace {
+			return false
+		}
 
 		selector, err := metav1.LabelSelectorAsSelector(term.LabelSelector)
-		return err == nil && maySelectNamespace && selector.Matches(podLabels)
+		return err == nil && selector.Matches(podLabels)
 	})
 }

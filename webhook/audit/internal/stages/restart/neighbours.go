@@ -1,0 +1,165 @@
+package restart
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+)
+
+// This file relates the workloads that can use the same nodes, in any namespace. They are neighbours. A newcomer is a
+// workload that the policy or a change sends to other nodes, where it may take the capacity that a neighbour needs.
+//
+// Running neighbours are not restarted in the simulation. That would cost as much as scheduling the whole pool again,
+// and would blame the newcomer for what their restarts do to each other. A rollout that may stop an old Pod first
+// reuses that Pod's capacity. Any other rollout needs room for one more Pod, so only that surge Pod is tested.
+
+// withOtherNamespaces returns the workloads of the scan together with those outside it. They are sorted by namespace,
+// so that their order does not depend on which namespaces are scanned.
+func withOtherNamespaces(scanned, others *admit.Result) *admit.Result {
+	all := *scanned
+	all.Workloads = slices.Concat(scanned.Workloads, others.Workloads)
+	slices.SortStableFunc(all.Workloads, func(a, b *admit.Workload) int { return cmp.Compare(a.Object.Namespace, b.Object.Namespace) })
+	return &all
+}
+
+func (r *run) isScanned(p *plan) bool { return r.cluster.Includes(p.workload.Object.Namespace) }
+
+// isNewcomer reports whether the policy or the predicted change sends the Pods of a plan to other nodes.
+func (p planner) isNewcomer(candidate *plan) bool {
+	w := candidate.workload
+	switch {
+	case candidate.isProbe():
+		return false
+	case candidate.trigger == Moves || candidate.trigger == Follows || w.HasPodOutside():
+		return true
+	case !p.isAfterChange():
+		return false
+	}
+
+	isApplied := p.Cluster.IsUnsaved(w.Object)
+	return isApplied || p.nodesChangeFor(w) && slices.ContainsFunc(candidate.replicas, p.runsOnChangedNode)
+}
+
+// planNeighbours returns a plan for the surge Pod of each workload that shares nodes with a newcomer, or with a
+// bystander that restarts along with one. It skips the workloads of the given plans.
+func (r *run) planNeighbours(plans []*plan) (neighbours []*plan) {
+	if !slices.ContainsFunc(plans, r.planner.isNewcomer) || r.cluster.InServer { // the server does not check free capacity
+		return nil
+	}
+
+	isPlanned := map[*admit.Workload]bool{}
+	for _, p := range plans {
+		isPlanned[p.workload] = true
+	}
+
+	for _, w := range r.Admitted.Workloads {
+		needsSurge := w.RollsOut() && w.Template().Templates.Status.Strategy.MaxUnavailable == 0
+		if isPlanned[w] || w.Pods == 0 || !needsSurge {
+			continue
+		}
+
+		p := r.planner.planRollout(w, Neighbour, everyPod)
+		p.replicas = filter(p.replicas, replica.createsPod)
+		if w.Kind != inventory.DaemonSet && len(p.replicas) > 1 { // a DaemonSet surges on each of its nodes
+			p.replicas = slices.Clone(p.replicas[:1])
+		}
+		neighbours = append(neighbours, p)
+	}
+	if len(neighbours) == 0 {
+		return nil
+	}
+
+	index := r.nodes.index(filter(plans, func(p *plan) bool { return p.trigger == Bystander || r.planner.isNewcomer(p) }))
+	return filter(neighbours, func(p *plan) bool { return index.findSharing(p) != nil })
+}
+
+// selectRelated returns the plans of the scanned namespaces, and those that can affect them or be affected by them,
+// directly or through other plans. The simulation has a limited number of trials, which the rest would use up.
+func (r *run) selectRelated(plans []*plan) []*plan {
+	isRelated := map[*plan]bool{}
+	latest := filter(plans, r.isScanned)
+	for _, p := range latest {
+		isRelated[p] = true
+	}
+
+	for len(latest) > 0 && len(isRelated) < len(plans) {
+		index := r.nodes.index(latest)
+		freesNode := func(each replica) bool { return each.oldPodRuns() && index.hasNode(each.old.Node) }
+		namespaces := map[string]bool{} // the workloads of a namespace share its quotas
+		for _, p := range latest {
+			namespaces[p.workload.Object.Namespace] = true
+		}
+
+		found := filter(plans, func(p *plan) bool {
+			if isRelated[p] {
+				return false
+			}
+			sharesNodes := index.findSharing(p) != nil || slices.ContainsFunc(p.replicas, freesNode)
+			followsRelated := slices.ContainsFunc(p.leaders, func(leader *plan) bool { return isRelated[leader] })
+			return sharesNodes || followsRelated || namespaces[p.workload.Object.Namespace]
+		})
+		for _, p := range latest {
+			found = append(found, filter(p.leaders, func(leader *plan) bool { return !isRelated[leader] })...)
+		}
+
+		for _, p := range found {
+			isRelated[p] = true
+		}
+		latest = filter(found, func(p *plan) bool { return !p.isProbe() }) // a probe affects no other plan
+	}
+	return filter(plans, func(p *plan) bool { return isRelated[p] })
+}
+
+// recordThreats marks each workload whose restart may leave another one without a node. results has one entry for
+// each of r.plans.
+func (r *run) recordThreats(results []placement.RestartResult) {
+	mark := func(threat, victim *plan) {
+		if victim == nil || victim.workload == threat.workload || !r.isScanned(threat) {
+			return
+		}
+		result := r.resultOf(threat.workload.Items[0])
+		result.Threatens = cmp.Or(result.Threatens, victim.workload)
+	}
+
+	var victims []*plan
+	for i, p := range r.plans {
+		if !results[i].Displaced {
+			continue
+		}
+
+		victims = append(victims, p)
+		for _, rival := range results[i].Rivals {
+			mark(r.plans[rival], p)
+		}
+		for _, leader := range p.leaders {
+			mark(leader, p)
+		}
+	}
+	if len(victims) == 0 {
+		return
+	}
+
+	// The engine names rivals only for a failure that is certain, so every newcomer on a victim's nodes counts too.
+	all := r.nodes.index(victims)
+	unscanned := r.nodes.index(filter(victims, func(p *plan) bool { return !r.isScanned(p) }))
+	for i, p := range r.plans {
+		if !r.isScanned(p) || !r.planner.isNewcomer(p) {
+			continue
+		}
+		mark(p, all.findSharing(p))
+
+		// An adoption must not pass only because its report does not list the victim.
+		allPodsFit := results[i].Reasons == nil
+		if victim := unscanned.findSharing(p); victim != nil && allPodsFit && r.cluster.Adoption {
+			r.resultOf(p.workload.Items[0]).Displaces = victim.workload
+		}
+	}
+}
+
+// filter returns a new slice with the elements that keep selects.
+func filter[T any](all []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(each T) bool { return !keep(each) })
+}
