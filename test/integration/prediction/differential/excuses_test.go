@@ -27,7 +27,7 @@ const (
 	daemonSetWithoutNodes  excuse = "excused: a DaemonSet without nodes is reported as denied or as a warning"
 	needsAnotherClass      excuse = "excused: the reported workload runs only in another class"
 	pendingUntilRestart    excuse = "excused: the reported Pod is Pending until a restart gives it a toleration"
-	repackedClass          excuse = "excused: status missed that the restarts of unchanged workloads left no CPU for another"
+	repackedClass          excuse = "excused: nothing moved, but the test's own restarts left no CPU for a workload"
 )
 
 // The counts that the limits refer to.
@@ -52,7 +52,7 @@ var excuseLimits = map[excuse]struct {
 	daemonSetWithoutNodes:  {2, allAnswers},
 	needsAnotherClass:      {2, allAnswers},
 	pendingUntilRestart:    {1, allAnswers},
-	repackedClass:          {draws.Size(4, 1), allAnswers}, // each workload has two answers
+	repackedClass:          {1, allAnswers},
 }
 
 // minExcuseLimit is the limit in a run that is too small for a share to mean anything.
@@ -100,9 +100,9 @@ func lacksRoom(failure string, usableBefore, usableNow sets.Set[string]) bool {
 	return namesShortage && usableNow.IsSuperset(usableBefore)
 }
 
-// mayBeRepacked reports whether a workload lacks only CPU, in a scenario that only turns on reservedNodes. This is a
-// known gap of status: it does not simulate the restart of unchanged workloads, which can pack a nearly full class in
-// another way. A Pod that the reservation has kept off its nodes is not excused, so the namespace must have the grant.
+// mayBeRepacked reports whether a workload lacks only CPU, in a scenario that only turns on reservedNodes. No workload
+// moves there, so status simulates no restart. The test restarts them all the same, which can pack a nearly full class
+// in another way. A Pod that the reservation has kept off its nodes is not excused, so the namespace must have the grant.
 func (s *scenario) mayBeRepacked(failure string) bool {
 	lacksOnlyCPU := strings.Contains(failure, "Insufficient cpu") && !strings.Contains(failure, "untolerated taint")
 	return s.settings != nil && s.settings.leavesPodsUnchanged && lacksOnlyCPU

@@ -184,12 +184,12 @@ func (c *cluster) isGoverned(s *scenario) bool {
 	})
 }
 
-// askStatus asks status after the change and before the restart. It predicts the restart of the workloads of
-// one namespace that have yet to move into their class. After a change to Nodes or workloads, the test
+// askStatus asks status after the change and before the restart. It predicts the restart of the workloads
+// that have yet to move into their class. After a change to Nodes or workloads, the test
 // restarts others too and some have already moved, so only its commands are tested.
 func (c *cluster) askStatus(s *scenario) {
 	c.t.Helper()
-	if len(s.namespaces) != 1 {
+	if len(s.namespaces) != 1 && s.settings == nil {
 		return
 	}
 	if s.changesNodes() || slices.ContainsFunc(s.change, isWorkload) {
@@ -199,7 +199,7 @@ func (c *cluster) askStatus(s *scenario) {
 	c.readStatus(s, "status")
 }
 
-// readStatus runs status for the namespace of a scenario, and stores its answer under a name.
+// readStatus runs status for the namespaces of a scenario, and stores its answer under a name.
 func (c *cluster) readStatus(s *scenario, name string, flags ...string) {
 	c.t.Helper()
 	var report struct {
@@ -214,8 +214,11 @@ func (c *cluster) readStatus(s *scenario, name string, flags ...string) {
 			}
 		}
 	}
+	if len(s.namespaces) == 1 {
+		flags = append(flags, "-n", s.namespaces[0])
+	}
 	a := s.answerOf(name)
-	a.failed = c.ask(s, admin, &report, append([]string{"status", "-n", s.namespaces[0]}, flags...)...)
+	a.failed = c.ask(s, admin, &report, append([]string{"status"}, flags...)...)
 	for _, b := range report.Blocked {
 		note(a.denied, b.Object, b.Message)
 		a.isBlocked = true

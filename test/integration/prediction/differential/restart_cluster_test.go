@@ -201,20 +201,30 @@ func (c *cluster) dropBroken(all []*scenario) {
 const restartPatch = `{"spec":{"template":{"metadata":{"annotations":{"kubectl.kubernetes.io/restartedAt":%q}}}}}`
 
 // restartWorkloads restarts all running workloads at once, except those that the change or a printed command
-// has restarted. Then it starts one Pod of each idle workload of a scenario in turn.
+// has restarted. The second team follows when the others have finished. Then it starts one Pod of each idle workload
+// of a scenario in turn.
 func (c *cluster) restartWorkloads(all []*scenario) {
 	c.t.Helper()
-	var running []*restarted
+	for _, isSecondTeam := range []bool{false, true} {
+		team := slices.DeleteFunc(workloadsOf(all), func(w *restarted) bool {
+			return w.idle || (w.object.GetNamespace() == secondTeam) != isSecondTeam
+		})
+		for _, w := range team {
+			if reflect.DeepEqual(w.template, c.storedTemplate(w)) {
+				c.patch(w.object, fmt.Sprintf(restartPatch, time.Now().Format(time.RFC3339Nano)))
+			}
+			c.removePartition(w)
+		}
+		if len(team) > 0 {
+			c.awaitRest(team)
+		}
+	}
+
 	var rounds [][]*restarted
 	for _, s := range all {
 		round := 0
 		for _, w := range s.workloads {
 			if !w.idle {
-				running = append(running, w)
-				if reflect.DeepEqual(w.template, c.storedTemplate(w)) {
-					c.patch(w.object, fmt.Sprintf(restartPatch, time.Now().Format(time.RFC3339Nano)))
-				}
-				c.removePartition(w)
 				continue
 			}
 			if round == len(rounds) {
@@ -224,7 +234,6 @@ func (c *cluster) restartWorkloads(all []*scenario) {
 			round++
 		}
 	}
-	c.awaitRest(running)
 	for i, round := range rounds {
 		for _, w := range round {
 			c.start(w)

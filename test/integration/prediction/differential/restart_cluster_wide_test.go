@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -63,12 +64,15 @@ func (s *scenario) changesSettings() bool {
 // clusterWideWorkloads is the number of ordinary workloads in a cluster-wide scenario.
 const clusterWideWorkloads = 11
 
-// clusterWideScenario returns a namespace without our labels, whose workloads ask for different nodes, and a
-// change to the classes or to the chart's values. A typical scenario ends on the recommended values. Its change of a
-// grant is a revocation, and it has a default class when platformNamespaces.all is turned on.
+// secondTeam is a namespace that shares the pools of a cluster-wide scenario. It may always use the reserved one.
+const secondTeam = "another-team"
+
+// clusterWideScenario returns a namespace without our labels, whose workloads ask for different nodes, a second team,
+// and a change to the classes or to the chart's values. A typical scenario ends on the recommended values. Its namespace
+// loses the reserved pool if there is one, and it has a default class when platformNamespaces.all is turned on.
 func (g generator) clusterWideScenario(t *testing.T, name string, kind clusterWideKind, typical bool) *scenario {
 	b := &scenarioBuilder{generator: g, t: t, startsInClass: true, scenario: &scenario{
-		name: name, dropsBroken: true, namespaces: []string{name}, settings: &settingsChange{before: recommendedSettings, after: recommendedSettings},
+		name: name, dropsBroken: true, namespaces: []string{name, secondTeam}, settings: &settingsChange{before: recommendedSettings, after: recommendedSettings},
 	}}
 	b.apply = pick(g, clientSideApply, serverSideApply)
 	b.editor = pick(g, developer, operator)
@@ -90,16 +94,61 @@ func (g generator) clusterWideScenario(t *testing.T, name string, kind clusterWi
 	b.addNamespaceObjects()
 	if typical {
 		b.removeQuota()
+		b.addStoppedWorkload(kind)
 	}
+	b.addSecondTeam()
 
 	b.changeText = toYAML(t, b.change)
 	return b.scenario
 }
 
+// addStoppedWorkload adds a workload that a typical change stops, unless the change only moves the cluster's default.
+func (b *scenarioBuilder) addStoppedWorkload(kind clusterWideKind) {
+	meta, selector, template := b.newHazard()
+	meta.Annotations = nil
+	template.Spec.NodeSelector = nil
+	template.Spec.Tolerations = nil
+
+	switch kind {
+	case changeGrant:
+		meta.Annotations = map[string]string{policy.ClassAnnotation: b.name + "-a"}
+		b.addStatefulSet(meta, selector, template, nodeTerm(poolKey, "a"))
+	case turnOnReservedNodes:
+		template.Spec.NodeSelector = map[string]string{poolKey: "a"}
+		template.Spec.Tolerations = poolToleration
+		b.addStatefulSet(meta, selector, template, nodeTerm(poolKey, "a"))
+	case turnOnPlatformAll:
+		template.Spec.Affinity = nil // a Pod that prefers nodes itself does not require the default
+
+		template.Spec.Containers[0].Resources.Requests = cpu("9") // more than a node of the default class has
+		b.add(&appsv1.StatefulSet{ObjectMeta: meta, Spec: appsv1.StatefulSetSpec{Replicas: new(int32(1)), Selector: selector, Template: template}})
+	}
+}
+
+// addSecondTeam adds a Deployment to the first node of each small pool. No change alters its nodes, but its rollout
+// needs room for a second Pod there.
+func (b *scenarioBuilder) addSecondTeam() {
+	b.add(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: secondTeam}})
+	for _, pool := range []string{"a", "b"} {
+		meta := metav1.ObjectMeta{Namespace: secondTeam, Name: "ledger" + pool, Annotations: map[string]string{policy.ClassAnnotation: b.name + "-" + pool}}
+		podLabels := map[string]string{workloadKey: meta.Name}
+		spec := b.podSpec()
+		spec.NodeSelector = map[string]string{poolKey: pool, corev1.LabelHostname: b.name + "-" + pool + "0"}
+		spec.Tolerations = poolToleration
+		spec.Containers[0].Resources.Requests = cpu("500m")
+
+		b.add(&appsv1.Deployment{ObjectMeta: meta, Spec: appsv1.DeploymentSpec{
+			Replicas: new(int32(1)),
+			Selector: &metav1.LabelSelector{MatchLabels: podLabels},
+			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: podLabels}, Spec: spec},
+		}})
+	}
+}
+
 // addClusterWideChange adds the classes of the pools a and b as they are before the change, and the change.
 func (b *scenarioBuilder) addClusterWideChange(kind clusterWideKind, typical bool, classA, classB *v1alpha1.AffinityClass) {
 	// A grant is the list of namespaces that may use the pool a. Without one, the pool is not reserved.
-	grants := [][]string{{b.name}, {"another-team"}, nil}
+	grants := [][]string{{b.name, secondTeam}, {secondTeam}, nil}
 	if !typical {
 		b.Shuffle(len(grants), func(i, j int) { grants[i], grants[j] = grants[j], grants[i] })
 	}
@@ -115,9 +164,12 @@ func (b *scenarioBuilder) addClusterWideChange(kind clusterWideKind, typical boo
 		b.settings.before.reservesNodes = false
 		b.settings.before.governsAll = typical || b.oneIn(2)
 		b.settings.after.governsAll = b.settings.before.governsAll
-		granted := pick(b.generator, b.name, "another-team", "another-team")
-		b.settings.leavesPodsUnchanged = granted == b.name
-		b.add(withGrant(classA, []string{granted}), withDefault(classB, b.oneIn(2)))
+		granted := []string{secondTeam}
+		if b.oneIn(3) && !typical {
+			granted = append(granted, b.name)
+			b.settings.leavesPodsUnchanged = true
+		}
+		b.add(withGrant(classA, granted), withDefault(classB, b.oneIn(2)))
 	default:
 		b.settings.before = clusterSettings{}
 		b.settings.after.reservesNodes = typical || b.oneIn(2)
@@ -144,9 +196,10 @@ func withGrant(class *v1alpha1.AffinityClass, namespaces []string) *v1alpha1.Aff
 	return class
 }
 
+var poolToleration = []corev1.Toleration{{Key: poolKey, Operator: corev1.TolerationOpExists}}
+
 // choosePlacement gives a workload of a cluster-wide scenario one of the ways to ask for nodes, or none.
 func (b *scenarioBuilder) choosePlacement(meta *metav1.ObjectMeta, spec *corev1.PodSpec) {
-	poolToleration := []corev1.Toleration{{Key: poolKey, Operator: corev1.TolerationOpExists}}
 	spec.NodeSelector = nil // with the label of the scenario, every Pod would only prefer the default
 
 	switch b.IntN(10) {

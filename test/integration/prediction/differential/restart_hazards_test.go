@@ -86,11 +86,15 @@ func (b *scenarioBuilder) addDiskDeployment(strategy appsv1.DeploymentStrategyTy
 
 // addDatabase adds a StatefulSet whose disks only the nodes with a label can attach.
 func (b *scenarioBuilder) addDatabase(key, value string) {
-	const replicas = 2
 	meta, selector, template := b.newHazard()
+	b.addStatefulSet(meta, selector, template, nodeTerm(key, value))
+}
+
+func (b *scenarioBuilder) addStatefulSet(meta metav1.ObjectMeta, selector *metav1.LabelSelector, template corev1.PodTemplateSpec, diskNodes corev1.NodeSelectorTerm) {
+	const replicas = 2
 	template.Labels[unmanagedKey] = "true"
 	for i := range replicas {
-		b.addDisk(fmt.Sprintf("data-%s-%d", meta.Name, i), nodeTerm(key, value))
+		b.addDisk(fmt.Sprintf("data-%s-%d", meta.Name, i), diskNodes)
 	}
 	b.add(&appsv1.StatefulSet{ObjectMeta: meta, Spec: appsv1.StatefulSetSpec{
 		Replicas: new(int32(replicas)), Selector: selector, Template: template,

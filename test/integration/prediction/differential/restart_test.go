@@ -112,7 +112,7 @@ func checkTotals(t *testing.T, counts map[string]int) {
 	t.Helper()
 	for _, what := range []string{
 		"workloads that run", "workloads that break", "workloads with a Multi-Attach error", "evicted workloads",
-		"commands that restart", "outages in the test's own restarts", "commands about a taint", restartedNeighbours,
+		"commands that restart", "outages in the test's own restarts", "commands about a taint", restartedNeighbours, stoppedWorkloads,
 	} {
 		if counts[what] == 0 {
 			t.Errorf("there were no %s", what)
@@ -229,6 +229,7 @@ func (c *cluster) runScenarios(all []*scenario) {
 	c.recordTemplates(all)
 
 	// 2. Make the changes.
+	usableBefore := c.usableNodes(func(pod *corev1.Pod) bool { return pod.Spec.NodeName != "" })
 	preemptions := c.preemptions()
 	c.clearServerCaches()
 	evicted := c.watchPods(func() {
@@ -272,7 +273,11 @@ func (c *cluster) runScenarios(all []*scenario) {
 	}
 
 	// 4. Ask what to do about the workloads that broke, and about the namespaces that are no longer governed.
+	var stopped []*stoppedWorkload
 	for _, s := range all {
+		if s.settings != nil && s.settings.after == recommendedSettings {
+			stopped = append(stopped, c.checkStopped(s, usableBefore)...)
+		}
 		if at := slices.IndexFunc(s.workloads, func(w *restarted) bool { return w.broken != "" }); at >= 0 {
 			c.askOverview(s, admin, "audit")
 			c.askWhy(s, s.editor, s.workloads[at])
@@ -281,6 +286,7 @@ func (c *cluster) runScenarios(all []*scenario) {
 		}
 	}
 	c.followAdvice(all)
+	c.countRepairs(stopped)
 }
 
 // fault fails the test, and logs the scenario once.
