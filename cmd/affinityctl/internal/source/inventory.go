@@ -42,11 +42,14 @@ type Inventory struct {
 	// Reads reads owners with the user's own permissions. The Evaluator is stricter: it also treats an owner as
 	// unreadable if the server may not read its kind.
 	Reads review.Begin
+	// UnreadNeighbours says why the option Neighbours could not read the other namespaces. It is nil otherwise.
+	UnreadNeighbours error
 
 	source   *Source
 	policies *policyLoader // nil for a snapshot
 	options  InventoryOptions
-	allPods  bool // the Pods of all namespaces were loaded
+	allPods  bool     // the Pods of all namespaces were loaded
+	loaded   []string // the namespaces that were passed to LoadWorkloads
 }
 
 // isSnapshot reports whether the Inventory reads files instead of a cluster.
@@ -67,6 +70,9 @@ type InventoryOptions struct {
 	// KeepPodsAsOwners keeps every Pod of a snapshot in the index of owners, because a proposed change could add an
 	// object that a Pod owns. By default, the index saves memory by dropping the Pods that own nothing.
 	KeepPodsAsOwners bool
+	// Neighbours also reads the other namespaces of a cluster, if the user may. A report that predicts scheduling
+	// needs them. A snapshot is always read whole.
+	Neighbours bool
 	// DryRun lets the scan of a cluster send dry runs of Pods, to see what other admission plugins do to them.
 	DryRun bool
 	// Keep selects the Pods and built-in workloads of a snapshot whose documents are kept. By
@@ -77,6 +83,9 @@ type InventoryOptions struct {
 // LoadInventory reads the selected namespace, or all namespaces. A kind of workload that the user may
 // not list is recorded as unread.
 func (s *Source) LoadInventory(ctx context.Context, o InventoryOptions) (*Inventory, error) {
+	if *cmp.Or(o.Namespace, s.Namespace) == metav1.NamespaceAll {
+		o.Neighbours = false // there are no other namespaces
+	}
 	in, err := s.OpenInventory(ctx, o, audit.Options{Running: true})
 	if err != nil {
 		return nil, err
@@ -99,6 +108,9 @@ func (s *Source) LoadInventory(ctx context.Context, o InventoryOptions) (*Invent
 	if err := in.LoadWorkloads(ctx, namespace); err != nil {
 		return nil, exit.Unavailable(err)
 	}
+	if in.allPods {
+		in.Only(namespace) // the State has the releases of all namespaces
+	}
 	return in, nil
 }
 
@@ -116,9 +128,12 @@ func (s *Source) OpenInventory(ctx context.Context, o InventoryOptions, evaluati
 
 	in := &Inventory{source: s, options: o}
 	var err error
-	if len(s.Files) > 0 {
+	switch {
+	case len(s.Files) > 0:
 		err = in.openSnapshot(evaluation)
-	} else {
+	case o.Neighbours:
+		err = in.openWithNeighbours(ctx, evaluation)
+	default:
 		err = in.openCluster(ctx, evaluation)
 	}
 	if err != nil {
@@ -192,7 +207,7 @@ func (in *Inventory) loadPlacement(ctx context.Context) error {
 	}
 	IgnoreUnserved(st, kinds...) // a kind that the cluster does not serve counts as empty, not as unread
 	if in.allPods {
-		return nil // LoadWorkloads has already listed them
+		return nil // they were listed with the workloads
 	}
 
 	// List the Pods and Namespaces into a scratch State, and copy them only to the placement snapshot. The
@@ -238,7 +253,11 @@ func (in *Inventory) LoadWorkloads(ctx context.Context, namespace string) error 
 	}
 
 	// Load takes the kinds that the web UI watches from its cache (Mirror), and lists the others.
-	err := in.Load(ctx, trackedPods{in.Cluster.Objects(), in.State()}, in.Cluster.Mirror, namespace)
+	var err error
+	if !in.allPods {
+		err = in.Load(ctx, trackedPods{in.Cluster.Objects(), in.State()}, in.Cluster.Mirror, namespace)
+	}
+	in.loaded = append(in.loaded, namespace)
 	if namespace == metav1.NamespaceAll {
 		in.allPods = true
 	}
@@ -321,6 +340,7 @@ func (in *Inventory) NoteGaps(namespace string) {
 
 // Scan loads the selected namespace, or all namespaces, and scans it under the present policy.
 func (s *Source) Scan(ctx context.Context, o InventoryOptions) (*Inventory, *audit.Scan, error) {
+	o.Neighbours = true
 	in, err := s.LoadInventory(ctx, o)
 	if err != nil {
 		return nil, nil, err

@@ -91,7 +91,7 @@ func predictUndo(ctx context.Context, src *source.Source, plans []*undoPlan) (*a
 // loadForUndo reads the input for a scan of the namespaces.
 func loadForUndo(ctx context.Context, src *source.Source, namespaces []string) (*source.Inventory, error) {
 	if len(namespaces) == 1 {
-		return src.LoadInventory(ctx, source.InventoryOptions{Namespace: &namespaces[0], SkipEvents: true, DryRun: true})
+		return src.LoadInventory(ctx, source.InventoryOptions{Namespace: &namespaces[0], SkipEvents: true, DryRun: true, Neighbours: true})
 	}
 
 	const currentMode = "" // evaluate each namespace in the mode that it has

@@ -80,6 +80,7 @@ func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (
 	}
 
 	options := source.InventoryOptions{
+		Neighbours: true,
 		Namespace:  &namespace,
 		Mode:       o.Mode,
 		SkipEvents: o.Inject != nil, // they describe the present policy

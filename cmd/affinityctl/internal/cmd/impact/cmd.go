@@ -56,8 +56,8 @@ input is invalid; 4 if the cluster could not be read.`,
 	f.Var(&o.failOn, "fail-on", "comma-separated findings that cause exit code 1: denied, missing (Pods), outside (their class), unknown, warned, pending, foreign; or none. +NAME and -NAME edit the default")
 	o.AddSnapshotFlags(cmd)
 	o.Rules.AddRules(f)
-	o.AddFlags(cmd, "namespace to read (default: all namespaces)")
-	f.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "read all namespaces, even if -n is set")
+	o.AddFlags(cmd, "namespace to report on (default: all namespaces)")
+	f.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "report on all namespaces, even if -n is set")
 	return cmd
 }
 

@@ -61,7 +61,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	isApplied := func(stored *lineage.Object) bool {
 		return slices.ContainsFunc(c.applications, func(d manifest.Document) bool { return d.Object.Name == stored.Name })
 	}
-	in, err := load(ctx, src, policyKinds, source.InventoryOptions{
+	in, err := src.LoadInventory(ctx, source.InventoryOptions{
+		Neighbours:       true,
 		Needed:           policyKinds,
 		Whole:            policyKinds,
 		FromTenants:      changesTenant,
@@ -73,6 +74,9 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	in.Only(*src.Namespace)
+	in.NoteGaps(*src.Namespace)
+
 	var caveats []string
 	if len(c.policies) > 0 {
 		caveats = addCustomWorkloads(ctx, in, *src.Namespace)
@@ -92,42 +96,6 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	report.Rejected = append(report.Rejected, rejectDeletions(in.State(), likely.policies)...)
 	report.Namespace = *src.Namespace
 	return newReport(report), nil
-}
-
-// load reads the cluster or the snapshot. changed has the kind of each policy document.
-//
-// A policy change may also move the Pods of other namespaces than the selected one. load then reads all namespaces,
-// if the user has the permissions, and limits only the report to the selected one.
-func load(ctx context.Context, src *source.Source, changed []schema.GroupKind, options source.InventoryOptions) (*source.Inventory, error) {
-	namespace := *src.Namespace
-	fromCluster := len(src.Files) == 0
-	changesPolicy := len(changed) > 0
-	if namespace != "" && fromCluster && changesPolicy {
-		cluster, err := src.Connect()
-		if err != nil {
-			return nil, err
-		}
-		if err := cluster.CheckNamespace(ctx); err != nil {
-			return nil, err
-		}
-
-		// AssumeGoverned names the Namespaces in the change. So this is true if the selected Namespace is
-		// the only policy object that changes.
-		changesOnlyItsNamespace := len(changed) == 1 && slices.Equal(options.AssumeGoverned, []string{namespace})
-		if !changesOnlyItsNamespace && cluster.MayReadAllNamespaces(ctx) {
-			options.Namespace = new("") // all namespaces
-		}
-	}
-
-	in, err := src.LoadInventory(ctx, options)
-	if err != nil {
-		return nil, err
-	}
-	// Limit the scan's results to the selected namespace, even if all namespaces were read.
-	in.Only(namespace)
-	// Add a note for each part of the input that could not be read.
-	in.NoteGaps(namespace)
-	return in, nil
 }
 
 // namespaceNames returns the names of the Namespaces among the documents.

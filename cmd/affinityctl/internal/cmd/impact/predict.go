@@ -25,6 +25,7 @@ func InventoryFor(documents []manifest.Document) source.InventoryOptions {
 
 	return source.InventoryOptions{
 		Whole:            policyKinds, // keep these objects complete
+		Neighbours:       true,
 		AssumeGoverned:   namespaceNames(documents),
 		SkipEvents:       true,
 		KeepPodsAsOwners: true,

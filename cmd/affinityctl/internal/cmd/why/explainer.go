@@ -40,7 +40,7 @@ func (o *Options) newExplainer(ctx context.Context, src *source.Source, document
 	var options source.InventoryOptions
 	if o.Object != "" {
 		ref, _ := source.ParseObjectRef(o.Object) // explainObject reports the error
-		options = source.InventoryOptions{Keep: ref.Matches}
+		options = source.InventoryOptions{Keep: ref.Matches, Neighbours: true}
 	} else {
 		options = impact.InventoryFor(documents)
 	}

@@ -45,6 +45,10 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 
+	if unread := e.inventory.UnreadNeighbours; unread != nil {
+		report.Notes = append(report.Notes, "the workloads of other namespaces may need the same nodes, and were not read: "+unread.Error())
+	}
+
 	report.setConclusions()
 	report.addMistakes(e.inventory.State()) // in the settings of the Namespaces and exemptions concerned
 	if e.isNamespaceUser() {                // such a user could not run those commands
