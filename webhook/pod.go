@@ -131,7 +131,7 @@ func MutatePodInMode(config Config, mode review.Mode) http.Handler {
 		mutation := config.Reviewer.Mutate(ctx, reviewRequest, config.Labels)
 		reviewRequest.Pod = mutation.Pod
 		ops = slices.Concat(ops, mutation.Patch, review.Terms(reviewRequest))
-		ops = append(ops, marker.patch(ctx, reviewRequest, mutation.ReadError)...)
+		ops = append(ops, marker.patch(ctx, reviewRequest, &mutation)...)
 
 		resp := patchResponse(&config, req.UID, ops)
 		resp.Warnings = append(mutation.Warnings, warnAboutPodVolumes(ctx, &config, req, &mutation)...)

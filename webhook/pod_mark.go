@@ -32,8 +32,8 @@ type podMarker struct {
 	failures *readFailures
 }
 
-// patch returns the operations that mark a mutated Pod. readErr is review.Mutation.ReadError.
-func (m *podMarker) patch(ctx context.Context, req *review.Request, readErr error) []review.PatchOp {
+// patch returns the operations that mark a mutated Pod.
+func (m *podMarker) patch(ctx context.Context, req *review.Request, mutation *review.Mutation) []review.PatchOp {
 	var ops []review.PatchOp
 	if m.config.Mark {
 		ops = review.Mark(req)
@@ -46,10 +46,10 @@ func (m *podMarker) patch(ctx context.Context, req *review.Request, readErr erro
 	// a marked Pod.
 	annotations := req.Pod.Metadata.Annotations
 	mayWait := !lookup.Enforces(req.Mode) && m.config.WaitsForServer(req.Namespace)
-	if mayWait && m.failures.shouldWait(req.Namespace, &req.Pod, readErr != nil) {
+	if mayWait && m.failures.shouldWait(req.Namespace, mutation.Owners, mutation.ReadError != nil) {
 		// A Pod that waits is not validated, so nothing else logs the failure.
 		name := cmp.Or(req.Pod.Metadata.Name, req.Pod.Metadata.GenerateName)
-		m.config.Log.Info("could not read the owners or the class of a Pod; it may wait", "namespace", req.Namespace, "pod", shortName(name), "error", bounded.Shorten(readErr.Error(), maxErrorBytes))
+		m.config.Log.Info("could not read the owners or the class of a Pod; it may wait", "namespace", req.Namespace, "pod", shortName(name), "error", bounded.Shorten(mutation.ReadError.Error(), maxErrorBytes))
 		return patch.Map("annotations", annotations, nil, []string{review.StaticMark})
 	}
 
@@ -67,7 +67,8 @@ func (m *podMarker) patch(ctx context.Context, req *review.Request, readErr erro
 
 // reachesReservedNodes reports whether the cached policy has the Pod denied for reserved nodes.
 func (m *podMarker) reachesReservedNodes(ctx context.Context, req *review.Request) bool {
-	if m.config.ReservedNodes != policy.Deny {
+	isGated := len(req.Pod.Spec.SchedulingGates) > 0 // such a Pod is denied only when it loses its last gate
+	if m.config.ReservedNodes != policy.Deny || isGated {
 		return false
 	}
 

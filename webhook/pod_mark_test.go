@@ -2,6 +2,7 @@ package webhook_test
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apivalidation "k8s.io/apimachinery/pkg/api/validation"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
@@ -20,9 +22,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// waitingConfig returns the configuration of waitForServer. Each read of an owner fails with *readErr, if that is set.
+// waitingConfig returns the configuration of waitForServer. Each read of a release fails with *readErr, if that is set.
 func waitingConfig(readErr *error) webhook.Config {
 	config := newServer(func(ref lineage.Ref) (*lineage.Object, error) {
+		if ref.Kind == "Job" {
+			return &lineage.Object{GroupKind: ref.GroupKind, Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID, Labels: map[string]string{lineage.LabelFluxName: "db"}}, nil
+		}
 		if *readErr != nil {
 			return nil, *readErr
 		}
@@ -92,7 +97,10 @@ func TestMutatePod_FailedReadsStopDelayingAtTheLimit(t *testing.T) {
 		} {
 			time.Sleep(step.after)
 			readErr = step.err
-			if _, marked := mutateWith(t, handler, podOfRelease(nil)).Annotations[review.StaticMark]; marked != step.marked {
+			pod := podOfRelease(nil)
+			job := fmt.Sprint("run-", i)
+			pod.OwnerReferences = []metav1.OwnerReference{{APIVersion: "batch/v1", Kind: "Job", Name: job, UID: types.UID(job)}}
+			if _, marked := mutateWith(t, handler, pod).Annotations[review.StaticMark]; marked != step.marked {
 				t.Errorf("step %d: marked is %t", i, marked)
 			}
 		}
@@ -113,6 +121,12 @@ func TestReservedNodes_UnconfirmedViolationWaits(t *testing.T) {
 
 	if mark := mutateWith(t, webhook.MutatePodInMode(config, policy.Warn), intruder).Annotations[review.StaticMark]; mark != "reserved-nodes" {
 		t.Errorf("a new Pod has the mark %q, which does not send it to the entry that fails closed", mark)
+	}
+
+	gated := intruder.DeepCopy()
+	gated.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "queue"}}
+	if mark := mutateWith(t, webhook.MutatePodInMode(config, policy.Warn), gated).Annotations[review.StaticMark]; mark != "true" {
+		t.Errorf("a gated Pod is stored with the mark %q, so a copy of it would wait without a limit", mark)
 	}
 
 	for _, covered := range []bool{true, false} {

@@ -6,7 +6,7 @@ import (
 	"k8s.io/utils/lru"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/lineage"
 )
 
 const (
@@ -19,7 +19,7 @@ const (
 // then, so the published limit keeps advancing. A read can also fail for as long as the Pod waits, for example if
 // the Pod serves the conversion webhook of its owner's kind.
 type readFailures struct {
-	series *lru.Cache // of failureSeries, by namespace and owner UID
+	series *lru.Cache // of failureSeries, by namespace and owner
 }
 
 type failureSeries struct{ first, last time.Time }
@@ -27,16 +27,20 @@ type failureSeries struct{ first, last time.Time }
 func newReadFailures() *readFailures { return &readFailures{series: lru.New(maxFailingOwners)} }
 
 // shouldWait records whether the reads for a Pod have failed, and reports whether the Pod waits for that reason.
-func (r *readFailures) shouldWait(namespace string, pod *review.Pod, failed bool) bool {
-	key := namespace
-	if owners := pod.Metadata.OwnerReferences; len(owners) > 0 {
-		key += "/" + shortName(string(owners[0].UID))
+// A failure counts for the last of the owners, because those below it may be new each time, like a CronJob's Jobs.
+func (r *readFailures) shouldWait(namespace string, owners []lineage.Ref, failed bool) bool {
+	keys := []string{namespace}
+	for _, owner := range owners {
+		keys = append(keys, namespace+"/"+shortName(owner.Kind)+"/"+shortName(owner.Name))
 	}
 	if !failed {
-		r.series.Remove(key)
+		for _, key := range keys {
+			r.series.Remove(key)
+		}
 		return false
 	}
 
+	key := keys[len(keys)-1]
 	now := time.Now()
 	cached, _ := r.series.Get(key)
 	series, found := cached.(failureSeries)

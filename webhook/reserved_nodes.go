@@ -39,7 +39,7 @@ func ValidateReservedNodes(config Config, mode review.Mode) http.Handler {
 			return v, err
 		}
 
-		waits := mayWait(req) && failures.shouldWait(req.Namespace, req.Object, v.Reason == review.ClassUnreadable)
+		waits := mayWait(req) && failures.shouldWait(req.Namespace, nil, v.Reason == review.ClassUnreadable)
 		if v.Kind == review.Unknown && !waits {
 			v = verdict.AdmitWithWarning(v, "it was not checked against reserved nodes")
 		}

@@ -1,10 +1,10 @@
 package review
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
@@ -26,6 +26,8 @@ type Mutation struct {
 	Facts Facts
 	// ReadError is set if the Pod may lack its class because a read failed, and a retry may succeed.
 	ReadError error
+	// Owners lists the owners that the server tried to read. One that it could not read comes last.
+	Owners []lineage.Ref
 }
 
 // Mutate returns the changes to a new Pod: its classes, where injection is on or the Pod is pinned to
@@ -37,7 +39,7 @@ func (r *Reviewer) Mutate(ctx context.Context, req *Request, keep LabelSet) Muta
 		return Mutation{Pod: req.Pod}
 	}
 
-	d, plan, readErr := planInjection(r.pods.Begin(ctx, req.Namespace), pod)
+	d, plan, lastRead := planInjection(r.pods.Begin(ctx, req.Namespace), pod)
 	labelOps, wrongLabels := inject.Labels(d, plan.Pod.Metadata.Labels, keep)
 
 	m := Mutation{
@@ -46,7 +48,8 @@ func (r *Reviewer) Mutate(ctx context.Context, req *Request, keep LabelSet) Muta
 		Pod:       plan.Pod,
 		Injection: plan.Added,
 		Classes:   plan.Classes,
-		ReadError: readErr,
+		ReadError: decide.TransientError(lastRead),
+		Owners:    lastRead.Owners.Refs(),
 	}
 	if len(plan.Classes) > 0 {
 		m.Facts = advise.MutationFacts(d)
@@ -55,10 +58,11 @@ func (r *Reviewer) Mutate(ctx context.Context, req *Request, keep LabelSet) Muta
 }
 
 // planInjection returns the plan for a Pod, and its description with the classes that it has under that plan.
-// It plans from cached data first. Mutation.ReadError describes the last result.
-func planInjection(reads *gather.Reads, req *gather.Request) (d *gather.Description, plan inject.Plan, readErr error) {
+// It plans from cached data first. lastRead is the description whose failed reads can have cost the Pod its class.
+func planInjection(reads *gather.Reads, req *gather.Request) (d *gather.Description, plan inject.Plan, lastRead *gather.Description) {
 	d = reads.Cached(reads.Owners(req))
 	plan = inject.Classes(d)
+	lastRead = d
 
 	// Plan again from live data in four cases:
 	//   - The request writes a DaemonSet. That is rare, so a class that a stale cache has missed would stay missing.
@@ -72,16 +76,16 @@ func planInjection(reads *gather.Reads, req *gather.Request) (d *gather.Descript
 	if needsLive {
 		live := reads.Live(d)
 		if mayBeOutdated {
-			readErr = decide.TransientError(live)
+			lastRead = live
 		}
 		lostOwner := live.Owners.Unresolved && !d.Owners.Unresolved
 		if live.Policy != nil && live.Owners.AllReadableWereRead() && !lostOwner { // otherwise the cached plan is the best there is
-			d = live
+			d, lastRead = live, live
 			plan = inject.Classes(live)
 		}
 	}
 
-	return d.WithClassesOf(&plan.Pod), plan, cmp.Or(readErr, decide.TransientError(d))
+	return d.WithClassesOf(&plan.Pod), plan, lastRead
 }
 
 // needsReservedNodes reports whether the exclusions of a plan leave the Pod no current node.

@@ -78,10 +78,10 @@ spec:
         && !variables.essential && !variables.exempt && variables.switchedOn)
       reason: Forbidden
       messageExpression: >-
-        'the affinity webhook did not answer or is overloaded, and the Pod '
+        'the affinity webhook did not answer, or one of its reads failed, and the Pod '
         + (variables.mayHaveClass ? 'may need its class' : 'tolerates the taint of reserved nodes')
-        + '; such Pods wait until ' + string(params.status.outage.waitUntil) + ' and then start unchecked, without their class. '
-        + 'To end the wait now, an admin can give the namespace the label affinity.cozystack.io/enforce=warn'
+        + '; try again. Such Pods wait until ' + string(params.status.outage.waitUntil) + ', and are then admitted unchecked, without their class. '
+        + 'To end the wait, an admin can give the namespace the label affinity.cozystack.io/enforce=warn'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	waits      = `did not answer.* wait until 20\S+Z .*affinity.cozystack.io/enforce=warn`
+	waits      = `did not answer.* wait until 20\S+Z, .*affinity.cozystack.io/enforce=warn`
 	selectsGPU = toleratesGPU + "nodeSelector: {pool: gpu}"
 	// blockedPort is a loopback address on which nothing listens.
 	blockedPort = "https://127.0.0.1:1"

@@ -57,7 +57,7 @@ func checkMissingPods(d *Diagnosis, w *admit.Workload, s *Summary) {
 		return
 	case verdictIsUnknown: // that is reported already, and may be the cause
 		return
-	case strings.Contains(f.Failure, ".affinity.cozystack.io"): // the API server names the webhook that failed
+	case namesOurAdmission(f.Failure):
 		f.Kind = CreateFailedEarlier
 	default:
 		f.Kind = CreateFailed
@@ -65,6 +65,12 @@ func checkMissingPods(d *Diagnosis, w *admit.Workload, s *Summary) {
 
 	finding := d.addFinding(f, GroupOf(w.Object.Namespace, s.Worst.Review.Verdict), w.Object)
 	finding.Workload = w.Object
+}
+
+// namesOurAdmission reports whether an error of the API server names one of our webhooks, or an admission policy
+// that stands in for them during an outage.
+func namesOurAdmission(failure string) bool {
+	return strings.Contains(failure, ".affinity.cozystack.io") || strings.Contains(failure, "-wait-for-server'") || strings.Contains(failure, "-fail-static")
 }
 
 // triesToCreatePods reports whether the workload lacks Pods, and is not just waiting for a rollout.
