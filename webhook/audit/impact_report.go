@@ -74,7 +74,7 @@ type Stand struct {
 	// not be determined whether a new Pod would be scheduled. Both are set only for a predicted change.
 	Preempts string `json:"preempts,omitempty"`
 	Unknown  string `json:"unknown,omitempty"`
-	// Reserved names the exclusive class on whose node the Pod runs without being allowed to. It is
+	// Reserved names the class on whose reserved node the Pod runs without being allowed to. It is
 	// set only for a predicted change.
 	Reserved string `json:"reserved,omitempty"`
 	// Evicted explains why a change of its node removes a running Pod. Mismatch explains that the node's labels no

@@ -56,7 +56,7 @@ func creatorDifferences() []*difference {
 			"audit does not know the creator; it assumes an exempt one if the exemption selects the Pod by ownerKind or podSelector"},
 		{"exemption", []string{routeCheck, routeWhyFile}, []string{"Allowed Gated"}, []string{"Allowed Gated"},
 			"only an exempt creator is warned that exemptions do not cover gated Pods, and the creator is unknown"},
-		{"mirror", []string{routeCheck, routeWhyFile, routeWhyStored, routeAudit}, []string{"NotGoverned MirrorPod"}, []string{unknown},
+		{"mirror", []string{routeCheck, routeWhyFile, routeWhyStored}, []string{"NotGoverned MirrorPod"}, []string{unknown},
 			"only the creator's groups identify a mirror Pod, and an exemption might cover another creator"},
 		{"mode", []string{routeCheck, routeWhyFile, routeWhyStored}, []string{"Allowed Exempt"}, []string{"Warned ContractBroken"},
 			"the creator is unknown; warn mode admits the Pod anyway, so the command shows the warning for a creator that is not exempt"},
