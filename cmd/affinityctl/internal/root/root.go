@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -54,11 +53,6 @@ func Main() int {
 	log.SetLogger(logr.Discard())          // controller-runtime prints a stack trace if no logger is set
 	utilruntime.ErrorHandlers = nil        // client-go would log errors that it also returns
 	slog.SetLogLoggerLevel(slog.LevelWarn) // Helm logs every symbolic link that it follows
-
-	// A scan keeps the whole cluster in memory, and by default Go lets the heap grow to twice that size.
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(75)
-	}
 	return runUntilSignal(func(ctx context.Context) int { return Execute(ctx, ForProgram(New(), os.Args), os.Stderr) })
 }
 
