@@ -17,8 +17,8 @@ func HasDefaultClass(release *lineage.Object) bool {
 
 // LeaveDefault returns the fixes for a workload that its default class keeps from running, if no other class is
 // known to suit it. They keep what its author wrote. The default of a release is stored in that release, so the
-// namespace cannot opt out of it.
-func LeaveDefault(namespace string, ofRelease bool) []fix.Fix {
+// namespace cannot opt out of it. laterSteps extend the opt-out, which does not change existing Pods.
+func LeaveDefault(namespace string, ofRelease bool, laterSteps ...func(fix.Fix) fix.Fix) []fix.Fix {
 	if ofRelease {
 		return []fix.Fix{{Kind: fix.ChooseClass, Actor: fix.User, Text: "give its release a class that has the nodes that it needs, instead of the default"}}
 	}
@@ -27,6 +27,9 @@ func LeaveDefault(namespace string, ofRelease bool) []fix.Fix {
 	optOut := fix.Fix{
 		Kind: fix.Correct, Actor: fix.Admin, Text: "opt the namespace out of the default",
 		Object: fix.Object{Kind: "Namespace", Name: namespace}, Field: "metadata.annotations",
+	}
+	for _, extend := range laterSteps {
+		optOut = extend(optOut)
 	}
 	return []fix.Fix{WithDryRun(optOut, "annotate --overwrite", policy.DefaultClassAnnotation+"="), create}
 }

@@ -126,7 +126,7 @@ func (a *adviser) leaveDefault(f *diagnose.Fact) []fix.Fix {
 	tenancy := a.Cluster.State.Policy().Tenancy(namespace)
 	hasUntriedClasses := comesFromRelease && len(tenancy.Allowed) > 1
 	if !tenancy.Restricted || hasUntriedClasses {
-		return fixbuilder.LeaveDefault(namespace, comesFromRelease)
+		return fixbuilder.LeaveDefault(namespace, comesFromRelease, targetOf(a.Cluster, f.Item).thenReplacePending)
 	}
 	return nil
 }
