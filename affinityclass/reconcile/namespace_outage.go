@@ -30,12 +30,17 @@ const (
 	minTermForRenewal = 2 * time.Minute
 	// maxRenewalsPerSync keeps a round of renewals from delaying the other writes.
 	maxRenewalsPerSync = 100
-
-	// outageKey makes a leader of release 0.7.0 or older remove status.outage after a rollback. Such a leader
-	// replaces a status only if a field that it knows differs. A status.outage that stayed would apply again
-	// in the next upgrade, while the old replicas still admit Pods without marking them.
-	outageKey = "webhook.affinity.cozystack.io/outage"
 )
+
+// outageKey makes a server of release 0.7.0 or older remove `status.outage` after a rollback.
+//
+// Such a leader replaces a status only if a field that it knows differs. A status.outage that stayed would apply
+// again in the next upgrade, while the old replicas still admit Pods without marking them.
+//
+// Type: annotation. On: the status of a NamespaceAffinity. Set by: server.
+//
+//reference:table other-keys
+const outageKey = "webhook.affinity.cozystack.io/outage"
 
 var errNotRenewed = errors.New("status.outage.waitUntil was not renewed: the API server does not reach the server, or the NamespaceAffinity CRD is out of date")
 

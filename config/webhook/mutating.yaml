@@ -12,7 +12,7 @@ metadata:
 webhooks:
   - name: mutate-pod.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -20,48 +20,46 @@ webhooks:
         path: /mutate-pod
         port: 443
     failurePolicy: Fail
+    matchConditions:
+    - expression: '!(request.operation == ''CREATE'' && has(object.metadata.annotations)
+        && ''kubernetes.io/config.mirror'' in object.metadata.annotations && has(request.userInfo.groups)
+        && ''system:nodes'' in request.userInfo.groups)'
+      name: not-a-mirror-pod-made-by-a-node
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: Exists
-        - key: affinity.cozystack.io/enforce
-          operator: NotIn
-          values:
-            - audit
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-a-mirror-pod-made-by-a-node
-        expression: >-
-          !(request.operation == 'CREATE' && has(object.metadata.annotations)
-          && 'kubernetes.io/config.mirror' in object.metadata.annotations
-          && has(request.userInfo.groups)
-          && 'system:nodes' in request.userInfo.groups)
-    rules:
-      - apiGroups:
-        - ""
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        resources:
-        - pods
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: Exists
+      - key: affinity.cozystack.io/enforce
+        operator: NotIn
+        values:
+        - audit
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: IfNeeded
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: mutate-pod-warn.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -69,45 +67,43 @@ webhooks:
         path: /mutate-pod/warn
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!(request.operation == ''CREATE'' && has(object.metadata.annotations)
+        && ''kubernetes.io/config.mirror'' in object.metadata.annotations && has(request.userInfo.groups)
+        && ''system:nodes'' in request.userInfo.groups)'
+      name: not-a-mirror-pod-made-by-a-node
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-a-mirror-pod-made-by-a-node
-        expression: >-
-          !(request.operation == 'CREATE' && has(object.metadata.annotations)
-          && 'kubernetes.io/config.mirror' in object.metadata.annotations
-          && has(request.userInfo.groups)
-          && 'system:nodes' in request.userInfo.groups)
-    rules:
-      - apiGroups:
-        - ""
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        resources:
-        - pods
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: IfNeeded
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: mutate-pod-audit.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -115,45 +111,43 @@ webhooks:
         path: /mutate-pod/audit
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!(request.operation == ''CREATE'' && has(object.metadata.annotations)
+        && ''kubernetes.io/config.mirror'' in object.metadata.annotations && has(request.userInfo.groups)
+        && ''system:nodes'' in request.userInfo.groups)'
+      name: not-a-mirror-pod-made-by-a-node
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - audit
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-a-mirror-pod-made-by-a-node
-        expression: >-
-          !(request.operation == 'CREATE' && has(object.metadata.annotations)
-          && 'kubernetes.io/config.mirror' in object.metadata.annotations
-          && has(request.userInfo.groups)
-          && 'system:nodes' in request.userInfo.groups)
-    rules:
-      - apiGroups:
-        - ""
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        resources:
-        - pods
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - audit
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: IfNeeded
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: mutate-helmrelease.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -161,66 +155,64 @@ webhooks:
         path: /mutate-helmrelease
         port: 443
     failurePolicy: Fail
+    matchConditions:
+    - expression: '!has(object.metadata.deletionTimestamp)'
+      name: not-being-deleted
+    - expression: request.operation == 'CREATE' || ['apps.cozystack.io/affinity-class',
+        'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind', 'apps.cozystack.io/application.name',
+        'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace'] .exists(k,
+        object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]) || ['affinity.cozystack.io/class',
+        'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered', 'affinity.cozystack.io/delivery',
+        'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
+        'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values'] .exists(k, object.metadata.?annotations[?k]
+        != oldObject.metadata.?annotations[?k]) || object.metadata.?ownerReferences !=
+        oldObject.metadata.?ownerReferences || object.?spec.?kubeConfig.hasValue() !=
+        oldObject.?spec.?kubeConfig.hasValue() || object.?spec.?chart.?spec.?chart !=
+        oldObject.?spec.?chart.?spec.?chart || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
+        || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('')
+        == 'valuesFrom' && object.?spec != oldObject.?spec) || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
+        && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers
+        != oldObject.?spec.?postRenderers)) || (type(object.?spec.?values.orValue(0))
+        == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({})) || (type(object.?spec.?values.orValue(0))
+        == type({}) && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k]
+        != oldObject.spec.values[?k]))
+      name: created-or-another-class
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: Exists
-        - key: affinity.cozystack.io/enforce
-          operator: NotIn
-          values:
-            - audit
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
-      - name: created-or-another-class
-        expression: >-
-          request.operation == 'CREATE'
-          || ['apps.cozystack.io/affinity-class', 'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind',
-          'apps.cozystack.io/application.name', 'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace']
-          .exists(k, object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])
-          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered',
-          'affinity.cozystack.io/delivery', 'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
-          'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values']
-          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
-          || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
-          || object.?spec.?kubeConfig.hasValue() != oldObject.?spec.?kubeConfig.hasValue()
-          || object.?spec.?chart.?spec.?chart != oldObject.?spec.?chart.?spec.?chart
-          || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
-          || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom
-          || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('') == 'valuesFrom' && object.?spec != oldObject.?spec)
-          || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
-          && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers != oldObject.?spec.?postRenderers))
-          || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
-          || (type(object.?spec.?values.orValue(0)) == type({})
-          && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
-    rules:
-      - apiGroups:
-        - helm.toolkit.fluxcd.io
-        apiVersions:
-        - v2
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - helmreleases
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: Exists
+      - key: affinity.cozystack.io/enforce
+        operator: NotIn
+        values:
+        - audit
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: IfNeeded
+    rules:
+    - apiGroups:
+      - helm.toolkit.fluxcd.io
+      apiVersions:
+      - v2
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - helmreleases
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: settle-helmrelease.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -228,50 +220,48 @@ webhooks:
         path: /mutate-helmrelease
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!has(object.metadata.deletionTimestamp)'
+      name: not-being-deleted
+    - expression: request.operation == 'UPDATE' && oldObject.metadata.?annotations[?'affinity.cozystack.io/previous-class'].hasValue()
+        && object.?spec != oldObject.?spec
+      name: another-spec-after-a-change-of-class
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: Exists
-        - key: affinity.cozystack.io/enforce
-          operator: NotIn
-          values:
-            - audit
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
-      - name: another-spec-after-a-change-of-class
-        expression: >-
-          request.operation == 'UPDATE'
-          && oldObject.metadata.?annotations[?'affinity.cozystack.io/previous-class'].hasValue()
-          && object.?spec != oldObject.?spec
-    rules:
-      - apiGroups:
-        - helm.toolkit.fluxcd.io
-        apiVersions:
-        - v2
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - helmreleases
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: Exists
+      - key: affinity.cozystack.io/enforce
+        operator: NotIn
+        values:
+        - audit
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: IfNeeded
+    rules:
+    - apiGroups:
+      - helm.toolkit.fluxcd.io
+      apiVersions:
+      - v2
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - helmreleases
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: mutate-helmrelease-warn.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -279,63 +269,61 @@ webhooks:
         path: /mutate-helmrelease/warn
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!has(object.metadata.deletionTimestamp)'
+      name: not-being-deleted
+    - expression: request.operation == 'CREATE' || ['apps.cozystack.io/affinity-class',
+        'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind', 'apps.cozystack.io/application.name',
+        'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace'] .exists(k,
+        object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]) || ['affinity.cozystack.io/class',
+        'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered', 'affinity.cozystack.io/delivery',
+        'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
+        'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values'] .exists(k, object.metadata.?annotations[?k]
+        != oldObject.metadata.?annotations[?k]) || object.metadata.?ownerReferences !=
+        oldObject.metadata.?ownerReferences || object.?spec.?kubeConfig.hasValue() !=
+        oldObject.?spec.?kubeConfig.hasValue() || object.?spec.?chart.?spec.?chart !=
+        oldObject.?spec.?chart.?spec.?chart || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
+        || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('')
+        == 'valuesFrom' && object.?spec != oldObject.?spec) || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
+        && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers
+        != oldObject.?spec.?postRenderers)) || (type(object.?spec.?values.orValue(0))
+        == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({})) || (type(object.?spec.?values.orValue(0))
+        == type({}) && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k]
+        != oldObject.spec.values[?k]))
+      name: created-or-another-class
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
-      - name: created-or-another-class
-        expression: >-
-          request.operation == 'CREATE'
-          || ['apps.cozystack.io/affinity-class', 'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind',
-          'apps.cozystack.io/application.name', 'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace']
-          .exists(k, object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])
-          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered',
-          'affinity.cozystack.io/delivery', 'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
-          'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values']
-          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
-          || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
-          || object.?spec.?kubeConfig.hasValue() != oldObject.?spec.?kubeConfig.hasValue()
-          || object.?spec.?chart.?spec.?chart != oldObject.?spec.?chart.?spec.?chart
-          || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
-          || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom
-          || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('') == 'valuesFrom' && object.?spec != oldObject.?spec)
-          || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
-          && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers != oldObject.?spec.?postRenderers))
-          || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
-          || (type(object.?spec.?values.orValue(0)) == type({})
-          && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
-    rules:
-      - apiGroups:
-        - helm.toolkit.fluxcd.io
-        apiVersions:
-        - v2
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - helmreleases
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: IfNeeded
+    rules:
+    - apiGroups:
+      - helm.toolkit.fluxcd.io
+      apiVersions:
+      - v2
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - helmreleases
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: settle-helmrelease-warn.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -343,47 +331,45 @@ webhooks:
         path: /mutate-helmrelease/warn
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!has(object.metadata.deletionTimestamp)'
+      name: not-being-deleted
+    - expression: request.operation == 'UPDATE' && oldObject.metadata.?annotations[?'affinity.cozystack.io/previous-class'].hasValue()
+        && object.?spec != oldObject.?spec
+      name: another-spec-after-a-change-of-class
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
-      - name: another-spec-after-a-change-of-class
-        expression: >-
-          request.operation == 'UPDATE'
-          && oldObject.metadata.?annotations[?'affinity.cozystack.io/previous-class'].hasValue()
-          && object.?spec != oldObject.?spec
-    rules:
-      - apiGroups:
-        - helm.toolkit.fluxcd.io
-        apiVersions:
-        - v2
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - helmreleases
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: IfNeeded
+    rules:
+    - apiGroups:
+      - helm.toolkit.fluxcd.io
+      apiVersions:
+      - v2
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - helmreleases
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: mutate-helmrelease-audit.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -391,63 +377,61 @@ webhooks:
         path: /mutate-helmrelease/audit
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!has(object.metadata.deletionTimestamp)'
+      name: not-being-deleted
+    - expression: request.operation == 'CREATE' || ['apps.cozystack.io/affinity-class',
+        'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind', 'apps.cozystack.io/application.name',
+        'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace'] .exists(k,
+        object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]) || ['affinity.cozystack.io/class',
+        'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered', 'affinity.cozystack.io/delivery',
+        'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
+        'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values'] .exists(k, object.metadata.?annotations[?k]
+        != oldObject.metadata.?annotations[?k]) || object.metadata.?ownerReferences !=
+        oldObject.metadata.?ownerReferences || object.?spec.?kubeConfig.hasValue() !=
+        oldObject.?spec.?kubeConfig.hasValue() || object.?spec.?chart.?spec.?chart !=
+        oldObject.?spec.?chart.?spec.?chart || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
+        || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('')
+        == 'valuesFrom' && object.?spec != oldObject.?spec) || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
+        && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers
+        != oldObject.?spec.?postRenderers)) || (type(object.?spec.?values.orValue(0))
+        == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({})) || (type(object.?spec.?values.orValue(0))
+        == type({}) && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k]
+        != oldObject.spec.values[?k]))
+      name: created-or-another-class
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - audit
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
-      - name: created-or-another-class
-        expression: >-
-          request.operation == 'CREATE'
-          || ['apps.cozystack.io/affinity-class', 'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind',
-          'apps.cozystack.io/application.name', 'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace']
-          .exists(k, object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])
-          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered',
-          'affinity.cozystack.io/delivery', 'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
-          'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values']
-          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
-          || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
-          || object.?spec.?kubeConfig.hasValue() != oldObject.?spec.?kubeConfig.hasValue()
-          || object.?spec.?chart.?spec.?chart != oldObject.?spec.?chart.?spec.?chart
-          || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
-          || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom
-          || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('') == 'valuesFrom' && object.?spec != oldObject.?spec)
-          || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
-          && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers != oldObject.?spec.?postRenderers))
-          || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
-          || (type(object.?spec.?values.orValue(0)) == type({})
-          && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
-    rules:
-      - apiGroups:
-        - helm.toolkit.fluxcd.io
-        apiVersions:
-        - v2
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - helmreleases
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - audit
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: IfNeeded
+    rules:
+    - apiGroups:
+      - helm.toolkit.fluxcd.io
+      apiVersions:
+      - v2
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - helmreleases
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: settle-helmrelease-audit.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -455,47 +439,45 @@ webhooks:
         path: /mutate-helmrelease/audit
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!has(object.metadata.deletionTimestamp)'
+      name: not-being-deleted
+    - expression: request.operation == 'UPDATE' && oldObject.metadata.?annotations[?'affinity.cozystack.io/previous-class'].hasValue()
+        && object.?spec != oldObject.?spec
+      name: another-spec-after-a-change-of-class
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - audit
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
-      - name: another-spec-after-a-change-of-class
-        expression: >-
-          request.operation == 'UPDATE'
-          && oldObject.metadata.?annotations[?'affinity.cozystack.io/previous-class'].hasValue()
-          && object.?spec != oldObject.?spec
-    rules:
-      - apiGroups:
-        - helm.toolkit.fluxcd.io
-        apiVersions:
-        - v2
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - helmreleases
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - audit
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: IfNeeded
+    rules:
+    - apiGroups:
+      - helm.toolkit.fluxcd.io
+      apiVersions:
+      - v2
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - helmreleases
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: restore-pod.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -503,50 +485,49 @@ webhooks:
         path: /restore-pod
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '[''affinity.cozystack.io/injected'', ''affinity.cozystack.io/binary''].exists(k,
+        oldObject.metadata.?annotations[?k].hasValue())'
+      name: injected
+    - expression: object.spec.?nodeSelector != oldObject.spec.?nodeSelector || object.spec.?affinity
+        != oldObject.spec.?affinity || object.spec.?tolerations != oldObject.spec.?tolerations
+        || object.spec.?topologySpreadConstraints != oldObject.spec.?topologySpreadConstraints
+      name: other-scheduling-fields
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 2
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: Exists
-        - key: affinity.cozystack.io/enforce
-          operator: NotIn
-          values:
-            - audit
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: injected
-        expression: >-
-          ['affinity.cozystack.io/injected', 'affinity.cozystack.io/binary'].exists(k, oldObject.metadata.?annotations[?k].hasValue())
-      - name: other-scheduling-fields
-        expression: >-
-          object.spec.?nodeSelector != oldObject.spec.?nodeSelector || object.spec.?affinity != oldObject.spec.?affinity
-          || object.spec.?tolerations != oldObject.spec.?tolerations
-          || object.spec.?topologySpreadConstraints != oldObject.spec.?topologySpreadConstraints
-    rules:
-      - apiGroups:
-        - ""
-        apiVersions:
-        - v1
-        operations:
-        - UPDATE
-        resources:
-        - pods
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: Exists
+      - key: affinity.cozystack.io/enforce
+        operator: NotIn
+        values:
+        - audit
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: IfNeeded
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 2
   - name: mutate-workload.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -554,66 +535,64 @@ webhooks:
         path: /mutate-workload
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!has(object.metadata.deletionTimestamp)'
+      name: not-being-deleted
+    - expression: 'request.resource.resource == ''daemonsets'' ? (object.metadata.?annotations[?''affinity.cozystack.io/class''].hasValue()
+        || has(object.metadata.ownerReferences) || (request.operation == ''UPDATE'' &&
+        oldObject.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected''].hasValue())
+        || [''affinity.cozystack.io/class'', ''affinity.cozystack.io/injected''].exists(k,
+        object.spec.template.?metadata.?annotations[?k].hasValue())) : (request.operation
+        == ''CREATE'' || (object.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue()
+        && (object.spec.template != oldObject.spec.template || object.metadata.?annotations[?''affinity.cozystack.io/class'']
+        != oldObject.metadata.?annotations[?''affinity.cozystack.io/class''] || !oldObject.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue())))'
+      name: may-need-a-class
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: Exists
-        - key: affinity.cozystack.io/enforce
-          operator: NotIn
-          values:
-            - audit
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
-      - name: may-need-a-class
-        expression: >-
-          request.resource.resource == 'daemonsets'
-          ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue() || has(object.metadata.ownerReferences)
-          || (request.operation == 'UPDATE' && oldObject.spec.template.?metadata.?annotations[?'affinity.cozystack.io/injected'].hasValue())
-          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/injected'].exists(k, object.spec.template.?metadata.?annotations[?k].hasValue()))
-          : (request.operation == 'CREATE'
-          || (object.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue()
-          && (object.spec.template != oldObject.spec.template
-          || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
-          || !oldObject.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue())))
-    rules:
-      - apiGroups:
-        - apps
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - daemonsets
-        scope: Namespaced
-      - apiGroups:
-        - batch
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - jobs
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: Exists
+      - key: affinity.cozystack.io/enforce
+        operator: NotIn
+        values:
+        - audit
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: IfNeeded
+    rules:
+    - apiGroups:
+      - apps
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - daemonsets
+      scope: Namespaced
+    - apiGroups:
+      - batch
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - jobs
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: mutate-injected-daemonset.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -621,46 +600,45 @@ webhooks:
         path: /mutate-workload
         port: 443
     failurePolicy: Fail
+    matchConditions:
+    - expression: oldObject.spec.template.?metadata.?annotations[?'affinity.cozystack.io/injected'].hasValue()
+        && object.spec.template != oldObject.spec.template
+      name: another-injected-template
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: Exists
-        - key: affinity.cozystack.io/enforce
-          operator: NotIn
-          values:
-            - audit
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: another-injected-template
-        expression: >-
-          oldObject.spec.template.?metadata.?annotations[?'affinity.cozystack.io/injected'].hasValue()
-          && object.spec.template != oldObject.spec.template
-    rules:
-      - apiGroups:
-        - apps
-        apiVersions:
-        - v1
-        operations:
-        - UPDATE
-        resources:
-        - daemonsets
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: Exists
+      - key: affinity.cozystack.io/enforce
+        operator: NotIn
+        values:
+        - audit
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: Never
+    rules:
+    - apiGroups:
+      - apps
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      resources:
+      - daemonsets
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: restore-pod-warn.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -668,47 +646,46 @@ webhooks:
         path: /restore-pod
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '[''affinity.cozystack.io/injected'', ''affinity.cozystack.io/binary''].exists(k,
+        oldObject.metadata.?annotations[?k].hasValue())'
+      name: injected
+    - expression: object.spec.?nodeSelector != oldObject.spec.?nodeSelector || object.spec.?affinity
+        != oldObject.spec.?affinity || object.spec.?tolerations != oldObject.spec.?tolerations
+        || object.spec.?topologySpreadConstraints != oldObject.spec.?topologySpreadConstraints
+      name: other-scheduling-fields
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 2
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: injected
-        expression: >-
-          ['affinity.cozystack.io/injected', 'affinity.cozystack.io/binary'].exists(k, oldObject.metadata.?annotations[?k].hasValue())
-      - name: other-scheduling-fields
-        expression: >-
-          object.spec.?nodeSelector != oldObject.spec.?nodeSelector || object.spec.?affinity != oldObject.spec.?affinity
-          || object.spec.?tolerations != oldObject.spec.?tolerations
-          || object.spec.?topologySpreadConstraints != oldObject.spec.?topologySpreadConstraints
-    rules:
-      - apiGroups:
-        - ""
-        apiVersions:
-        - v1
-        operations:
-        - UPDATE
-        resources:
-        - pods
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: IfNeeded
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 2
   - name: mutate-workload-warn.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -716,63 +693,61 @@ webhooks:
         path: /mutate-workload
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!has(object.metadata.deletionTimestamp)'
+      name: not-being-deleted
+    - expression: 'request.resource.resource == ''daemonsets'' ? (object.metadata.?annotations[?''affinity.cozystack.io/class''].hasValue()
+        || has(object.metadata.ownerReferences) || (request.operation == ''UPDATE'' &&
+        oldObject.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected''].hasValue())
+        || [''affinity.cozystack.io/class'', ''affinity.cozystack.io/injected''].exists(k,
+        object.spec.template.?metadata.?annotations[?k].hasValue())) : (request.operation
+        == ''CREATE'' || (object.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue()
+        && (object.spec.template != oldObject.spec.template || object.metadata.?annotations[?''affinity.cozystack.io/class'']
+        != oldObject.metadata.?annotations[?''affinity.cozystack.io/class''] || !oldObject.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue())))'
+      name: may-need-a-class
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
-      - name: may-need-a-class
-        expression: >-
-          request.resource.resource == 'daemonsets'
-          ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue() || has(object.metadata.ownerReferences)
-          || (request.operation == 'UPDATE' && oldObject.spec.template.?metadata.?annotations[?'affinity.cozystack.io/injected'].hasValue())
-          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/injected'].exists(k, object.spec.template.?metadata.?annotations[?k].hasValue()))
-          : (request.operation == 'CREATE'
-          || (object.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue()
-          && (object.spec.template != oldObject.spec.template
-          || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
-          || !oldObject.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue())))
-    rules:
-      - apiGroups:
-        - apps
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - daemonsets
-        scope: Namespaced
-      - apiGroups:
-        - batch
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - jobs
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: IfNeeded
+    rules:
+    - apiGroups:
+      - apps
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - daemonsets
+      scope: Namespaced
+    - apiGroups:
+      - batch
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - jobs
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: restore-pod-audit.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -780,47 +755,46 @@ webhooks:
         path: /restore-pod
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '[''affinity.cozystack.io/injected'', ''affinity.cozystack.io/binary''].exists(k,
+        oldObject.metadata.?annotations[?k].hasValue())'
+      name: injected
+    - expression: object.spec.?nodeSelector != oldObject.spec.?nodeSelector || object.spec.?affinity
+        != oldObject.spec.?affinity || object.spec.?tolerations != oldObject.spec.?tolerations
+        || object.spec.?topologySpreadConstraints != oldObject.spec.?topologySpreadConstraints
+      name: other-scheduling-fields
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 2
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - audit
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: injected
-        expression: >-
-          ['affinity.cozystack.io/injected', 'affinity.cozystack.io/binary'].exists(k, oldObject.metadata.?annotations[?k].hasValue())
-      - name: other-scheduling-fields
-        expression: >-
-          object.spec.?nodeSelector != oldObject.spec.?nodeSelector || object.spec.?affinity != oldObject.spec.?affinity
-          || object.spec.?tolerations != oldObject.spec.?tolerations
-          || object.spec.?topologySpreadConstraints != oldObject.spec.?topologySpreadConstraints
-    rules:
-      - apiGroups:
-        - ""
-        apiVersions:
-        - v1
-        operations:
-        - UPDATE
-        resources:
-        - pods
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - audit
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: IfNeeded
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 2
   - name: mutate-workload-audit.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -828,58 +802,56 @@ webhooks:
         path: /mutate-workload
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!has(object.metadata.deletionTimestamp)'
+      name: not-being-deleted
+    - expression: 'request.resource.resource == ''daemonsets'' ? (object.metadata.?annotations[?''affinity.cozystack.io/class''].hasValue()
+        || has(object.metadata.ownerReferences) || (request.operation == ''UPDATE'' &&
+        oldObject.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected''].hasValue())
+        || [''affinity.cozystack.io/class'', ''affinity.cozystack.io/injected''].exists(k,
+        object.spec.template.?metadata.?annotations[?k].hasValue())) : (request.operation
+        == ''CREATE'' || (object.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue()
+        && (object.spec.template != oldObject.spec.template || object.metadata.?annotations[?''affinity.cozystack.io/class'']
+        != oldObject.metadata.?annotations[?''affinity.cozystack.io/class''] || !oldObject.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue())))'
+      name: may-need-a-class
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - audit
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
-      - name: may-need-a-class
-        expression: >-
-          request.resource.resource == 'daemonsets'
-          ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue() || has(object.metadata.ownerReferences)
-          || (request.operation == 'UPDATE' && oldObject.spec.template.?metadata.?annotations[?'affinity.cozystack.io/injected'].hasValue())
-          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/injected'].exists(k, object.spec.template.?metadata.?annotations[?k].hasValue()))
-          : (request.operation == 'CREATE'
-          || (object.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue()
-          && (object.spec.template != oldObject.spec.template
-          || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
-          || !oldObject.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue())))
-    rules:
-      - apiGroups:
-        - apps
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - daemonsets
-        scope: Namespaced
-      - apiGroups:
-        - batch
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - jobs
-        scope: Namespaced
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - audit
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     reinvocationPolicy: IfNeeded
+    rules:
+    - apiGroups:
+      - apps
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - daemonsets
+      scope: Namespaced
+    - apiGroups:
+      - batch
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - jobs
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
 

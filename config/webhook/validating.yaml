@@ -12,7 +12,7 @@ metadata:
 webhooks:
   - name: validate-pod.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -20,59 +20,56 @@ webhooks:
         path: /validate-pod
         port: 443
     failurePolicy: Fail
+    matchConditions:
+    - expression: '!(request.operation == ''CREATE'' && has(object.metadata.annotations)
+        && ''kubernetes.io/config.mirror'' in object.metadata.annotations && has(request.userInfo.groups)
+        && ''system:nodes'' in request.userInfo.groups)'
+      name: not-a-mirror-pod-made-by-a-node
+    - expression: "true"
+      name: asked-when-it-was-created
+    - expression: request.operation == 'CREATE' || (has(oldObject.spec.schedulingGates)
+        && oldObject.spec.schedulingGates.size() > 0 && (!has(object.spec.schedulingGates)
+        || object.spec.schedulingGates.size() == 0)) || object.metadata.?annotations[?'affinity.cozystack.io/binary']
+        != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary'] || object.spec.?tolerations
+        != oldObject.spec.?tolerations
+      name: created-or-ungated-or-binary-changed
+    - expression: "true"
+      name: created-or-ready-to-be-scheduled-or-asking-anew
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: Exists
-        - key: affinity.cozystack.io/enforce
-          operator: NotIn
-          values:
-            - audit
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-a-mirror-pod-made-by-a-node
-        expression: >-
-          !(request.operation == 'CREATE' && has(object.metadata.annotations)
-          && 'kubernetes.io/config.mirror' in object.metadata.annotations
-          && has(request.userInfo.groups)
-          && 'system:nodes' in request.userInfo.groups)
-      - name: asked-when-it-was-created
-        expression: "true"
-      - name: created-or-ungated-or-binary-changed
-        expression: >-
-          request.operation == 'CREATE'
-          || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
-          && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
-          || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
-          || object.spec.?tolerations != oldObject.spec.?tolerations
-      - name: created-or-ready-to-be-scheduled-or-asking-anew
-        expression: "true"
+      - key: affinity.cozystack.io/enforce
+        operator: Exists
+      - key: affinity.cozystack.io/enforce
+        operator: NotIn
+        values:
+        - audit
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     rules:
-      - apiGroups:
-        - ""
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - pods
-        scope: Namespaced
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: validate-pod-warn.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -80,58 +77,55 @@ webhooks:
         path: /validate-pod/warn
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!(request.operation == ''CREATE'' && has(object.metadata.annotations)
+        && ''kubernetes.io/config.mirror'' in object.metadata.annotations && has(request.userInfo.groups)
+        && ''system:nodes'' in request.userInfo.groups)'
+      name: not-a-mirror-pod-made-by-a-node
+    - expression: "true"
+      name: asked-when-it-was-created
+    - expression: request.operation == 'CREATE' || (has(oldObject.spec.schedulingGates)
+        && oldObject.spec.schedulingGates.size() > 0 && (!has(object.spec.schedulingGates)
+        || object.spec.schedulingGates.size() == 0)) || object.metadata.?annotations[?'affinity.cozystack.io/binary']
+        != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary'] || object.spec.?tolerations
+        != oldObject.spec.?tolerations
+      name: created-or-ungated-or-binary-changed
+    - expression: "true"
+      name: created-or-ready-to-be-scheduled-or-asking-anew
+    - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/binary''].hasValue())'
+      name: no-binary-affinity
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-a-mirror-pod-made-by-a-node
-        expression: >-
-          !(request.operation == 'CREATE' && has(object.metadata.annotations)
-          && 'kubernetes.io/config.mirror' in object.metadata.annotations
-          && has(request.userInfo.groups)
-          && 'system:nodes' in request.userInfo.groups)
-      - name: asked-when-it-was-created
-        expression: "true"
-      - name: created-or-ungated-or-binary-changed
-        expression: >-
-          request.operation == 'CREATE'
-          || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
-          && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
-          || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
-          || object.spec.?tolerations != oldObject.spec.?tolerations
-      - name: created-or-ready-to-be-scheduled-or-asking-anew
-        expression: "true"
-      - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/binary''].hasValue())'
-        name: no-binary-affinity
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     rules:
-      - apiGroups:
-        - ""
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - pods
-        scope: Namespaced
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: validate-pod-warn-binary.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -139,58 +133,55 @@ webhooks:
         path: /validate-pod/warn
         port: 443
     failurePolicy: Fail
+    matchConditions:
+    - expression: '!(request.operation == ''CREATE'' && has(object.metadata.annotations)
+        && ''kubernetes.io/config.mirror'' in object.metadata.annotations && has(request.userInfo.groups)
+        && ''system:nodes'' in request.userInfo.groups)'
+      name: not-a-mirror-pod-made-by-a-node
+    - expression: "true"
+      name: asked-when-it-was-created
+    - expression: request.operation == 'CREATE' || (has(oldObject.spec.schedulingGates)
+        && oldObject.spec.schedulingGates.size() > 0 && (!has(object.spec.schedulingGates)
+        || object.spec.schedulingGates.size() == 0)) || object.metadata.?annotations[?'affinity.cozystack.io/binary']
+        != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary'] || object.spec.?tolerations
+        != oldObject.spec.?tolerations
+      name: created-or-ungated-or-binary-changed
+    - expression: "true"
+      name: created-or-ready-to-be-scheduled-or-asking-anew
+    - expression: object.metadata.?annotations[?'affinity.cozystack.io/binary'].hasValue()
+      name: binary-affinity
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-a-mirror-pod-made-by-a-node
-        expression: >-
-          !(request.operation == 'CREATE' && has(object.metadata.annotations)
-          && 'kubernetes.io/config.mirror' in object.metadata.annotations
-          && has(request.userInfo.groups)
-          && 'system:nodes' in request.userInfo.groups)
-      - name: asked-when-it-was-created
-        expression: "true"
-      - name: created-or-ungated-or-binary-changed
-        expression: >-
-          request.operation == 'CREATE'
-          || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
-          && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
-          || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
-          || object.spec.?tolerations != oldObject.spec.?tolerations
-      - name: created-or-ready-to-be-scheduled-or-asking-anew
-        expression: "true"
-      - expression: object.metadata.?annotations[?'affinity.cozystack.io/binary'].hasValue()
-        name: binary-affinity
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     rules:
-      - apiGroups:
-        - ""
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - pods
-        scope: Namespaced
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: validate-pod-audit.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -198,58 +189,55 @@ webhooks:
         path: /validate-pod/audit
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!(request.operation == ''CREATE'' && has(object.metadata.annotations)
+        && ''kubernetes.io/config.mirror'' in object.metadata.annotations && has(request.userInfo.groups)
+        && ''system:nodes'' in request.userInfo.groups)'
+      name: not-a-mirror-pod-made-by-a-node
+    - expression: "true"
+      name: asked-when-it-was-created
+    - expression: request.operation == 'CREATE' || (has(oldObject.spec.schedulingGates)
+        && oldObject.spec.schedulingGates.size() > 0 && (!has(object.spec.schedulingGates)
+        || object.spec.schedulingGates.size() == 0)) || object.metadata.?annotations[?'affinity.cozystack.io/binary']
+        != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary'] || object.spec.?tolerations
+        != oldObject.spec.?tolerations
+      name: created-or-ungated-or-binary-changed
+    - expression: "true"
+      name: created-or-ready-to-be-scheduled-or-asking-anew
+    - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/binary''].hasValue())'
+      name: no-binary-affinity
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - audit
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-a-mirror-pod-made-by-a-node
-        expression: >-
-          !(request.operation == 'CREATE' && has(object.metadata.annotations)
-          && 'kubernetes.io/config.mirror' in object.metadata.annotations
-          && has(request.userInfo.groups)
-          && 'system:nodes' in request.userInfo.groups)
-      - name: asked-when-it-was-created
-        expression: "true"
-      - name: created-or-ungated-or-binary-changed
-        expression: >-
-          request.operation == 'CREATE'
-          || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
-          && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
-          || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
-          || object.spec.?tolerations != oldObject.spec.?tolerations
-      - name: created-or-ready-to-be-scheduled-or-asking-anew
-        expression: "true"
-      - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/binary''].hasValue())'
-        name: no-binary-affinity
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - audit
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     rules:
-      - apiGroups:
-        - ""
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - pods
-        scope: Namespaced
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: validate-pod-audit-binary.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -257,58 +245,55 @@ webhooks:
         path: /validate-pod/audit
         port: 443
     failurePolicy: Fail
+    matchConditions:
+    - expression: '!(request.operation == ''CREATE'' && has(object.metadata.annotations)
+        && ''kubernetes.io/config.mirror'' in object.metadata.annotations && has(request.userInfo.groups)
+        && ''system:nodes'' in request.userInfo.groups)'
+      name: not-a-mirror-pod-made-by-a-node
+    - expression: "true"
+      name: asked-when-it-was-created
+    - expression: request.operation == 'CREATE' || (has(oldObject.spec.schedulingGates)
+        && oldObject.spec.schedulingGates.size() > 0 && (!has(object.spec.schedulingGates)
+        || object.spec.schedulingGates.size() == 0)) || object.metadata.?annotations[?'affinity.cozystack.io/binary']
+        != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary'] || object.spec.?tolerations
+        != oldObject.spec.?tolerations
+      name: created-or-ungated-or-binary-changed
+    - expression: "true"
+      name: created-or-ready-to-be-scheduled-or-asking-anew
+    - expression: object.metadata.?annotations[?'affinity.cozystack.io/binary'].hasValue()
+      name: binary-affinity
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - audit
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-a-mirror-pod-made-by-a-node
-        expression: >-
-          !(request.operation == 'CREATE' && has(object.metadata.annotations)
-          && 'kubernetes.io/config.mirror' in object.metadata.annotations
-          && has(request.userInfo.groups)
-          && 'system:nodes' in request.userInfo.groups)
-      - name: asked-when-it-was-created
-        expression: "true"
-      - name: created-or-ungated-or-binary-changed
-        expression: >-
-          request.operation == 'CREATE'
-          || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
-          && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
-          || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
-          || object.spec.?tolerations != oldObject.spec.?tolerations
-      - name: created-or-ready-to-be-scheduled-or-asking-anew
-        expression: "true"
-      - expression: object.metadata.?annotations[?'affinity.cozystack.io/binary'].hasValue()
-        name: binary-affinity
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - audit
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     rules:
-      - apiGroups:
-        - ""
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - pods
-        scope: Namespaced
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: validate-workload.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -316,70 +301,70 @@ webhooks:
         path: /validate-workload
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!request.userInfo.username.startsWith(''system:serviceaccount:kube-system:'')'
+      name: not-by-a-controller-of-kubernetes
+    - expression: request.resource.resource != 'replicasets' || request.dryRun
+      name: a-replicaset-only-in-a-dry-run
+    - expression: 'request.operation == ''CREATE'' || (request.dryRun && object.spec !=
+        oldObject.spec) || object.metadata.?annotations[?''affinity.cozystack.io/class'']
+        != oldObject.metadata.?annotations[?''affinity.cozystack.io/class''] || object.metadata.?labels.orValue({}).exists(k,
+        k.startsWith(''affinity.cozystack.io/'') && k != ''affinity.cozystack.io/workload''
+        && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]))
+        || object.metadata.?annotations.orValue({}).exists(k, k.startsWith(''affinity.cozystack.io/'')
+        && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
+        || (has(object.spec.jobTemplate) ? object.spec.jobTemplate != oldObject.spec.jobTemplate
+        : object.spec.template != oldObject.spec.template)'
+      name: created-or-another-template
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 1
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: Exists
-        - key: affinity.cozystack.io/enforce
-          operator: NotIn
-          values:
-            - audit
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-by-a-controller-of-kubernetes
-        expression: >-
-          !request.userInfo.username.startsWith('system:serviceaccount:kube-system:')
-      - name: a-replicaset-only-in-a-dry-run
-        expression: request.resource.resource != 'replicasets' || request.dryRun
-      - name: created-or-another-template
-        expression: >-
-          request.operation == 'CREATE'
-          || (request.dryRun && object.spec != oldObject.spec)
-          || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
-          || object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/workload' && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
-          || (has(object.spec.jobTemplate)
-          ? object.spec.jobTemplate != oldObject.spec.jobTemplate
-          : object.spec.template != oldObject.spec.template)
+      - key: affinity.cozystack.io/enforce
+        operator: Exists
+      - key: affinity.cozystack.io/enforce
+        operator: NotIn
+        values:
+        - audit
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     rules:
-      - apiGroups:
-        - apps
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - daemonsets
-        - deployments
-        - replicasets
-        - statefulsets
-        scope: Namespaced
-      - apiGroups:
-        - batch
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - cronjobs
-        - jobs
-        scope: Namespaced
+    - apiGroups:
+      - apps
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - daemonsets
+      - deployments
+      - replicasets
+      - statefulsets
+      scope: Namespaced
+    - apiGroups:
+      - batch
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - cronjobs
+      - jobs
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 1
   - name: validate-workload-warn.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -387,67 +372,67 @@ webhooks:
         path: /validate-workload/warn
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!request.userInfo.username.startsWith(''system:serviceaccount:kube-system:'')'
+      name: not-by-a-controller-of-kubernetes
+    - expression: request.resource.resource != 'replicasets' || request.dryRun
+      name: a-replicaset-only-in-a-dry-run
+    - expression: 'request.operation == ''CREATE'' || (request.dryRun && object.spec !=
+        oldObject.spec) || object.metadata.?annotations[?''affinity.cozystack.io/class'']
+        != oldObject.metadata.?annotations[?''affinity.cozystack.io/class''] || object.metadata.?labels.orValue({}).exists(k,
+        k.startsWith(''affinity.cozystack.io/'') && k != ''affinity.cozystack.io/workload''
+        && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]))
+        || object.metadata.?annotations.orValue({}).exists(k, k.startsWith(''affinity.cozystack.io/'')
+        && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
+        || (has(object.spec.jobTemplate) ? object.spec.jobTemplate != oldObject.spec.jobTemplate
+        : object.spec.template != oldObject.spec.template)'
+      name: created-or-another-template
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 1
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-by-a-controller-of-kubernetes
-        expression: >-
-          !request.userInfo.username.startsWith('system:serviceaccount:kube-system:')
-      - name: a-replicaset-only-in-a-dry-run
-        expression: request.resource.resource != 'replicasets' || request.dryRun
-      - name: created-or-another-template
-        expression: >-
-          request.operation == 'CREATE'
-          || (request.dryRun && object.spec != oldObject.spec)
-          || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
-          || object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/workload' && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
-          || (has(object.spec.jobTemplate)
-          ? object.spec.jobTemplate != oldObject.spec.jobTemplate
-          : object.spec.template != oldObject.spec.template)
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     rules:
-      - apiGroups:
-        - apps
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - daemonsets
-        - deployments
-        - replicasets
-        - statefulsets
-        scope: Namespaced
-      - apiGroups:
-        - batch
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - cronjobs
-        - jobs
-        scope: Namespaced
+    - apiGroups:
+      - apps
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - daemonsets
+      - deployments
+      - replicasets
+      - statefulsets
+      scope: Namespaced
+    - apiGroups:
+      - batch
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - cronjobs
+      - jobs
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 1
   - name: validate-workload-audit.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -455,67 +440,67 @@ webhooks:
         path: /validate-workload/audit
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!request.userInfo.username.startsWith(''system:serviceaccount:kube-system:'')'
+      name: not-by-a-controller-of-kubernetes
+    - expression: request.resource.resource != 'replicasets' || request.dryRun
+      name: a-replicaset-only-in-a-dry-run
+    - expression: 'request.operation == ''CREATE'' || (request.dryRun && object.spec !=
+        oldObject.spec) || object.metadata.?annotations[?''affinity.cozystack.io/class'']
+        != oldObject.metadata.?annotations[?''affinity.cozystack.io/class''] || object.metadata.?labels.orValue({}).exists(k,
+        k.startsWith(''affinity.cozystack.io/'') && k != ''affinity.cozystack.io/workload''
+        && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]))
+        || object.metadata.?annotations.orValue({}).exists(k, k.startsWith(''affinity.cozystack.io/'')
+        && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
+        || (has(object.spec.jobTemplate) ? object.spec.jobTemplate != oldObject.spec.jobTemplate
+        : object.spec.template != oldObject.spec.template)'
+      name: created-or-another-template
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 1
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - audit
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-by-a-controller-of-kubernetes
-        expression: >-
-          !request.userInfo.username.startsWith('system:serviceaccount:kube-system:')
-      - name: a-replicaset-only-in-a-dry-run
-        expression: request.resource.resource != 'replicasets' || request.dryRun
-      - name: created-or-another-template
-        expression: >-
-          request.operation == 'CREATE'
-          || (request.dryRun && object.spec != oldObject.spec)
-          || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
-          || object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/workload' && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
-          || (has(object.spec.jobTemplate)
-          ? object.spec.jobTemplate != oldObject.spec.jobTemplate
-          : object.spec.template != oldObject.spec.template)
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - audit
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     rules:
-      - apiGroups:
-        - apps
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - daemonsets
-        - deployments
-        - replicasets
-        - statefulsets
-        scope: Namespaced
-      - apiGroups:
-        - batch
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - cronjobs
-        - jobs
-        scope: Namespaced
+    - apiGroups:
+      - apps
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - daemonsets
+      - deployments
+      - replicasets
+      - statefulsets
+      scope: Namespaced
+    - apiGroups:
+      - batch
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - cronjobs
+      - jobs
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 1
   - name: validate-helmrelease.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -523,65 +508,63 @@ webhooks:
         path: /validate-helmrelease
         port: 443
     failurePolicy: Fail
+    matchConditions:
+    - expression: '!has(object.metadata.deletionTimestamp)'
+      name: not-being-deleted
+    - expression: request.operation == 'CREATE' || ['apps.cozystack.io/affinity-class',
+        'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind', 'apps.cozystack.io/application.name',
+        'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace'] .exists(k,
+        object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]) || ['affinity.cozystack.io/class',
+        'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered', 'affinity.cozystack.io/delivery',
+        'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
+        'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values'] .exists(k, object.metadata.?annotations[?k]
+        != oldObject.metadata.?annotations[?k]) || object.metadata.?ownerReferences !=
+        oldObject.metadata.?ownerReferences || object.?spec.?kubeConfig.hasValue() !=
+        oldObject.?spec.?kubeConfig.hasValue() || object.?spec.?chart.?spec.?chart !=
+        oldObject.?spec.?chart.?spec.?chart || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
+        || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('')
+        == 'valuesFrom' && object.?spec != oldObject.?spec) || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
+        && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers
+        != oldObject.?spec.?postRenderers)) || (type(object.?spec.?values.orValue(0))
+        == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({})) || (type(object.?spec.?values.orValue(0))
+        == type({}) && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k]
+        != oldObject.spec.values[?k]))
+      name: created-or-another-class
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: Exists
-        - key: affinity.cozystack.io/enforce
-          operator: NotIn
-          values:
-            - audit
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
-      - name: created-or-another-class
-        expression: >-
-          request.operation == 'CREATE'
-          || ['apps.cozystack.io/affinity-class', 'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind',
-          'apps.cozystack.io/application.name', 'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace']
-          .exists(k, object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])
-          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered',
-          'affinity.cozystack.io/delivery', 'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
-          'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values']
-          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
-          || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
-          || object.?spec.?kubeConfig.hasValue() != oldObject.?spec.?kubeConfig.hasValue()
-          || object.?spec.?chart.?spec.?chart != oldObject.?spec.?chart.?spec.?chart
-          || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
-          || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom
-          || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('') == 'valuesFrom' && object.?spec != oldObject.?spec)
-          || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
-          && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers != oldObject.?spec.?postRenderers))
-          || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
-          || (type(object.?spec.?values.orValue(0)) == type({})
-          && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
+      - key: affinity.cozystack.io/enforce
+        operator: Exists
+      - key: affinity.cozystack.io/enforce
+        operator: NotIn
+        values:
+        - audit
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     rules:
-      - apiGroups:
-        - helm.toolkit.fluxcd.io
-        apiVersions:
-        - v2
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - helmreleases
-        scope: Namespaced
+    - apiGroups:
+      - helm.toolkit.fluxcd.io
+      apiVersions:
+      - v2
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - helmreleases
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: validate-helmrelease-warn.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -589,67 +572,65 @@ webhooks:
         path: /validate-helmrelease/warn
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!has(object.metadata.deletionTimestamp)'
+      name: not-being-deleted
+    - expression: request.operation == 'CREATE' || ['apps.cozystack.io/affinity-class',
+        'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind', 'apps.cozystack.io/application.name',
+        'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace'] .exists(k,
+        object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]) || ['affinity.cozystack.io/class',
+        'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered', 'affinity.cozystack.io/delivery',
+        'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
+        'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values'] .exists(k, object.metadata.?annotations[?k]
+        != oldObject.metadata.?annotations[?k]) || object.metadata.?ownerReferences !=
+        oldObject.metadata.?ownerReferences || object.?spec.?kubeConfig.hasValue() !=
+        oldObject.?spec.?kubeConfig.hasValue() || object.?spec.?chart.?spec.?chart !=
+        oldObject.?spec.?chart.?spec.?chart || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
+        || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('')
+        == 'valuesFrom' && object.?spec != oldObject.?spec) || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
+        && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers
+        != oldObject.?spec.?postRenderers)) || (type(object.?spec.?values.orValue(0))
+        == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({})) || (type(object.?spec.?values.orValue(0))
+        == type({}) && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k]
+        != oldObject.spec.values[?k]))
+      name: created-or-another-class
+    - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/class''].orValue('''')
+        != '''' || (type(object.?spec.?values.orValue(0)) == type({}) && ''affinityClass''
+        in object.spec.values && object.spec.values.affinityClass != null && object.spec.values.affinityClass
+        != ''''))'
+      name: names-no-class
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
-      - name: created-or-another-class
-        expression: >-
-          request.operation == 'CREATE'
-          || ['apps.cozystack.io/affinity-class', 'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind',
-          'apps.cozystack.io/application.name', 'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace']
-          .exists(k, object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])
-          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered',
-          'affinity.cozystack.io/delivery', 'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
-          'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values']
-          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
-          || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
-          || object.?spec.?kubeConfig.hasValue() != oldObject.?spec.?kubeConfig.hasValue()
-          || object.?spec.?chart.?spec.?chart != oldObject.?spec.?chart.?spec.?chart
-          || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
-          || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom
-          || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('') == 'valuesFrom' && object.?spec != oldObject.?spec)
-          || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
-          && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers != oldObject.?spec.?postRenderers))
-          || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
-          || (type(object.?spec.?values.orValue(0)) == type({})
-          && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
-      - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/class''].orValue('''')
-          != '''' || (type(object.?spec.?values.orValue(0)) == type({}) && ''affinityClass''
-          in object.spec.values && object.spec.values.affinityClass != null && object.spec.values.affinityClass
-          != ''''))'
-        name: names-no-class
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     rules:
-      - apiGroups:
-        - helm.toolkit.fluxcd.io
-        apiVersions:
-        - v2
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - helmreleases
-        scope: Namespaced
+    - apiGroups:
+      - helm.toolkit.fluxcd.io
+      apiVersions:
+      - v2
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - helmreleases
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: validate-helmrelease-warn-class.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -657,67 +638,65 @@ webhooks:
         path: /validate-helmrelease
         port: 443
     failurePolicy: Fail
+    matchConditions:
+    - expression: '!has(object.metadata.deletionTimestamp)'
+      name: not-being-deleted
+    - expression: request.operation == 'CREATE' || ['apps.cozystack.io/affinity-class',
+        'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind', 'apps.cozystack.io/application.name',
+        'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace'] .exists(k,
+        object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]) || ['affinity.cozystack.io/class',
+        'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered', 'affinity.cozystack.io/delivery',
+        'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
+        'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values'] .exists(k, object.metadata.?annotations[?k]
+        != oldObject.metadata.?annotations[?k]) || object.metadata.?ownerReferences !=
+        oldObject.metadata.?ownerReferences || object.?spec.?kubeConfig.hasValue() !=
+        oldObject.?spec.?kubeConfig.hasValue() || object.?spec.?chart.?spec.?chart !=
+        oldObject.?spec.?chart.?spec.?chart || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
+        || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('')
+        == 'valuesFrom' && object.?spec != oldObject.?spec) || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
+        && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers
+        != oldObject.?spec.?postRenderers)) || (type(object.?spec.?values.orValue(0))
+        == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({})) || (type(object.?spec.?values.orValue(0))
+        == type({}) && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k]
+        != oldObject.spec.values[?k]))
+      name: created-or-another-class
+    - expression: object.metadata.?annotations[?'affinity.cozystack.io/class'].orValue('')
+        != '' || (type(object.?spec.?values.orValue(0)) == type({}) && 'affinityClass'
+        in object.spec.values && object.spec.values.affinityClass != null && object.spec.values.affinityClass
+        != '')
+      name: names-a-class
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - warn
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
-      - name: created-or-another-class
-        expression: >-
-          request.operation == 'CREATE'
-          || ['apps.cozystack.io/affinity-class', 'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind',
-          'apps.cozystack.io/application.name', 'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace']
-          .exists(k, object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])
-          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered',
-          'affinity.cozystack.io/delivery', 'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
-          'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values']
-          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
-          || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
-          || object.?spec.?kubeConfig.hasValue() != oldObject.?spec.?kubeConfig.hasValue()
-          || object.?spec.?chart.?spec.?chart != oldObject.?spec.?chart.?spec.?chart
-          || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
-          || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom
-          || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('') == 'valuesFrom' && object.?spec != oldObject.?spec)
-          || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
-          && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers != oldObject.?spec.?postRenderers))
-          || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
-          || (type(object.?spec.?values.orValue(0)) == type({})
-          && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
-      - expression: object.metadata.?annotations[?'affinity.cozystack.io/class'].orValue('')
-          != '' || (type(object.?spec.?values.orValue(0)) == type({}) && 'affinityClass'
-          in object.spec.values && object.spec.values.affinityClass != null && object.spec.values.affinityClass
-          != '')
-        name: names-a-class
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - warn
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     rules:
-      - apiGroups:
-        - helm.toolkit.fluxcd.io
-        apiVersions:
-        - v2
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - helmreleases
-        scope: Namespaced
+    - apiGroups:
+      - helm.toolkit.fluxcd.io
+      apiVersions:
+      - v2
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - helmreleases
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: validate-helmrelease-audit.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -725,67 +704,65 @@ webhooks:
         path: /validate-helmrelease/audit
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: '!has(object.metadata.deletionTimestamp)'
+      name: not-being-deleted
+    - expression: request.operation == 'CREATE' || ['apps.cozystack.io/affinity-class',
+        'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind', 'apps.cozystack.io/application.name',
+        'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace'] .exists(k,
+        object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]) || ['affinity.cozystack.io/class',
+        'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered', 'affinity.cozystack.io/delivery',
+        'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
+        'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values'] .exists(k, object.metadata.?annotations[?k]
+        != oldObject.metadata.?annotations[?k]) || object.metadata.?ownerReferences !=
+        oldObject.metadata.?ownerReferences || object.?spec.?kubeConfig.hasValue() !=
+        oldObject.?spec.?kubeConfig.hasValue() || object.?spec.?chart.?spec.?chart !=
+        oldObject.?spec.?chart.?spec.?chart || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
+        || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('')
+        == 'valuesFrom' && object.?spec != oldObject.?spec) || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
+        && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers
+        != oldObject.?spec.?postRenderers)) || (type(object.?spec.?values.orValue(0))
+        == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({})) || (type(object.?spec.?values.orValue(0))
+        == type({}) && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k]
+        != oldObject.spec.values[?k]))
+      name: created-or-another-class
+    - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/class''].orValue('''')
+        != '''' || (type(object.?spec.?values.orValue(0)) == type({}) && ''affinityClass''
+        in object.spec.values && object.spec.values.affinityClass != null && object.spec.values.affinityClass
+        != ''''))'
+      name: names-no-class
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - audit
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
-      - name: created-or-another-class
-        expression: >-
-          request.operation == 'CREATE'
-          || ['apps.cozystack.io/affinity-class', 'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind',
-          'apps.cozystack.io/application.name', 'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace']
-          .exists(k, object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])
-          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered',
-          'affinity.cozystack.io/delivery', 'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
-          'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values']
-          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
-          || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
-          || object.?spec.?kubeConfig.hasValue() != oldObject.?spec.?kubeConfig.hasValue()
-          || object.?spec.?chart.?spec.?chart != oldObject.?spec.?chart.?spec.?chart
-          || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
-          || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom
-          || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('') == 'valuesFrom' && object.?spec != oldObject.?spec)
-          || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
-          && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers != oldObject.?spec.?postRenderers))
-          || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
-          || (type(object.?spec.?values.orValue(0)) == type({})
-          && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
-      - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/class''].orValue('''')
-          != '''' || (type(object.?spec.?values.orValue(0)) == type({}) && ''affinityClass''
-          in object.spec.values && object.spec.values.affinityClass != null && object.spec.values.affinityClass
-          != ''''))'
-        name: names-no-class
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - audit
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     rules:
-      - apiGroups:
-        - helm.toolkit.fluxcd.io
-        apiVersions:
-        - v2
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - helmreleases
-        scope: Namespaced
+    - apiGroups:
+      - helm.toolkit.fluxcd.io
+      apiVersions:
+      - v2
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - helmreleases
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: validate-helmrelease-audit-class.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -793,67 +770,65 @@ webhooks:
         path: /validate-helmrelease
         port: 443
     failurePolicy: Fail
+    matchConditions:
+    - expression: '!has(object.metadata.deletionTimestamp)'
+      name: not-being-deleted
+    - expression: request.operation == 'CREATE' || ['apps.cozystack.io/affinity-class',
+        'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind', 'apps.cozystack.io/application.name',
+        'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace'] .exists(k,
+        object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]) || ['affinity.cozystack.io/class',
+        'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered', 'affinity.cozystack.io/delivery',
+        'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
+        'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values'] .exists(k, object.metadata.?annotations[?k]
+        != oldObject.metadata.?annotations[?k]) || object.metadata.?ownerReferences !=
+        oldObject.metadata.?ownerReferences || object.?spec.?kubeConfig.hasValue() !=
+        oldObject.?spec.?kubeConfig.hasValue() || object.?spec.?chart.?spec.?chart !=
+        oldObject.?spec.?chart.?spec.?chart || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
+        || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('')
+        == 'valuesFrom' && object.?spec != oldObject.?spec) || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
+        && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers
+        != oldObject.?spec.?postRenderers)) || (type(object.?spec.?values.orValue(0))
+        == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({})) || (type(object.?spec.?values.orValue(0))
+        == type({}) && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k]
+        != oldObject.spec.values[?k]))
+      name: created-or-another-class
+    - expression: object.metadata.?annotations[?'affinity.cozystack.io/class'].orValue('')
+        != '' || (type(object.?spec.?values.orValue(0)) == type({}) && 'affinityClass'
+        in object.spec.values && object.spec.values.affinityClass != null && object.spec.values.affinityClass
+        != '')
+      name: names-a-class
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: In
-          values:
-            - audit
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
-      - name: created-or-another-class
-        expression: >-
-          request.operation == 'CREATE'
-          || ['apps.cozystack.io/affinity-class', 'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind',
-          'apps.cozystack.io/application.name', 'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace']
-          .exists(k, object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])
-          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered',
-          'affinity.cozystack.io/delivery', 'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
-          'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values']
-          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
-          || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
-          || object.?spec.?kubeConfig.hasValue() != oldObject.?spec.?kubeConfig.hasValue()
-          || object.?spec.?chart.?spec.?chart != oldObject.?spec.?chart.?spec.?chart
-          || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
-          || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom
-          || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('') == 'valuesFrom' && object.?spec != oldObject.?spec)
-          || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
-          && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers != oldObject.?spec.?postRenderers))
-          || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
-          || (type(object.?spec.?values.orValue(0)) == type({})
-          && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
-      - expression: object.metadata.?annotations[?'affinity.cozystack.io/class'].orValue('')
-          != '' || (type(object.?spec.?values.orValue(0)) == type({}) && 'affinityClass'
-          in object.spec.values && object.spec.values.affinityClass != null && object.spec.values.affinityClass
-          != '')
-        name: names-a-class
+      - key: affinity.cozystack.io/enforce
+        operator: In
+        values:
+        - audit
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     rules:
-      - apiGroups:
-        - helm.toolkit.fluxcd.io
-        apiVersions:
-        - v2
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - helmreleases
-        scope: Namespaced
+    - apiGroups:
+      - helm.toolkit.fluxcd.io
+      apiVersions:
+      - v2
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - helmreleases
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: validate-application.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -861,41 +836,41 @@ webhooks:
         path: /validate-application
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: request.resource.resource != 'tenants'
+      name: not-a-tenant
+    - expression: '!has(object.metadata.deletionTimestamp) && object.?spec.?affinityClass.hasValue()'
+      name: names-a-class
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 5
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: Exists
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: not-a-tenant
-        expression: request.resource.resource != 'tenants'
-      - name: names-a-class
-        expression: "!has(object.metadata.deletionTimestamp) && object.?spec.?affinityClass.hasValue()"
+      - key: affinity.cozystack.io/enforce
+        operator: Exists
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     rules:
-      - apiGroups:
-        - apps.cozystack.io
-        apiVersions:
-        - '*'
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - '*'
-        scope: Namespaced
+    - apiGroups:
+      - apps.cozystack.io
+      apiVersions:
+      - '*'
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - '*'
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
   - name: validate-tenant.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -903,27 +878,27 @@ webhooks:
         path: /validate-tenant
         port: 443
     failurePolicy: Fail
+    matchConditions:
+    - expression: request.operation == 'DELETE' || !has(object.metadata.deletionTimestamp)
+      name: not-being-deleted
     matchPolicy: Equivalent
+    rules:
+    - apiGroups:
+      - apps.cozystack.io
+      apiVersions:
+      - v1alpha1
+      operations:
+      - CREATE
+      - UPDATE
+      - DELETE
+      resources:
+      - tenants
+      scope: Namespaced
     sideEffects: NoneOnDryRun
     timeoutSeconds: 5
-    matchConditions:
-      - name: not-being-deleted
-        expression: "request.operation == 'DELETE' || !has(object.metadata.deletionTimestamp)"
-    rules:
-      - apiGroups:
-        - apps.cozystack.io
-        apiVersions:
-        - v1alpha1
-        operations:
-        - CREATE
-        - UPDATE
-        - DELETE
-        resources:
-        - tenants
-        scope: Namespaced
   - name: validate-affinityclass.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -932,21 +907,21 @@ webhooks:
         port: 443
     failurePolicy: Fail
     matchPolicy: Equivalent
+    rules:
+    - apiGroups:
+      - cozystack.io
+      apiVersions:
+      - v1alpha1
+      operations:
+      - DELETE
+      resources:
+      - affinityclasses
+      scope: Cluster
     sideEffects: NoneOnDryRun
     timeoutSeconds: 5
-    rules:
-      - apiGroups:
-        - cozystack.io
-        apiVersions:
-        - v1alpha1
-        operations:
-        - DELETE
-        resources:
-        - affinityclasses
-        scope: Cluster
   - name: warn-affinityclass.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -954,29 +929,27 @@ webhooks:
         path: /validate-affinityclass
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: request.operation == 'CREATE' || object.?spec != oldObject.?spec ||
+        object.metadata.?annotations[?'affinity.cozystack.io/is-default-class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/is-default-class']
+      name: created-or-default-changed
     matchPolicy: Equivalent
+    rules:
+    - apiGroups:
+      - cozystack.io
+      apiVersions:
+      - v1alpha1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - affinityclasses
+      scope: Cluster
     sideEffects: NoneOnDryRun
     timeoutSeconds: 1
-    matchConditions:
-      - name: created-or-default-changed
-        expression: >-
-          request.operation == 'CREATE' || object.?spec != oldObject.?spec
-          || object.metadata.?annotations[?'affinity.cozystack.io/is-default-class']
-          != oldObject.metadata.?annotations[?'affinity.cozystack.io/is-default-class']
-    rules:
-      - apiGroups:
-        - cozystack.io
-        apiVersions:
-        - v1alpha1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - affinityclasses
-        scope: Cluster
   - name: warn-namespace.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -984,27 +957,30 @@ webhooks:
         path: /validate-namespace
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/')
+        && k != 'affinity.cozystack.io/enforce' && k != 'affinity.cozystack.io/tenant'
+        && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]))
+        || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/')
+        && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
+      name: sets-a-class-or-injection
     matchPolicy: Equivalent
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - namespaces
+      scope: Cluster
     sideEffects: NoneOnDryRun
     timeoutSeconds: 1
-    matchConditions:
-      - name: sets-a-class-or-injection
-        expression: >-
-          object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/enforce' && k != 'affinity.cozystack.io/tenant' && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
-    rules:
-      - apiGroups:
-        - ""
-        apiVersions:
-        - v1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - namespaces
-        scope: Cluster
   - name: warn-metadata.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -1012,114 +988,124 @@ webhooks:
         path: /validate-metadata
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: 'request.resource.resource == ''helmreleases'' ? (object.metadata.?labels.orValue({}).exists(k,
+        k.startsWith(''affinity.cozystack.io/'') && k != ''affinity.cozystack.io/workload''
+        && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]))
+        || object.metadata.?annotations.orValue({}).exists(k, k.startsWith(''affinity.cozystack.io/'')
+        && k != ''affinity.cozystack.io/class'' && k != ''affinity.cozystack.io/class-source''
+        && k != ''affinity.cozystack.io/delivered'' && k != ''affinity.cozystack.io/delivery''
+        && k != ''affinity.cozystack.io/inject-values'' && k != ''affinity.cozystack.io/previous-class''
+        && k != ''affinity.cozystack.io/resolve'' && k != ''affinity.cozystack.io/values''
+        && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])))
+        : (object.metadata.?labels.orValue({}).exists(k, k.startsWith(''affinity.cozystack.io/'')
+        && k != ''affinity.cozystack.io/workload'' && (oldObject == null || object.metadata.?labels[?k]
+        != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k,
+        k.startsWith(''affinity.cozystack.io/'') && k != ''affinity.cozystack.io/binary''
+        && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])))'
+      name: sets-a-key-without-effect
     matchPolicy: Equivalent
-    sideEffects: NoneOnDryRun
-    timeoutSeconds: 1
     namespaceSelector:
       matchExpressions:
-        - key: affinity.cozystack.io/enforce
-          operator: Exists
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
-    matchConditions:
-      - name: sets-a-key-without-effect
-        expression: >-
-          request.resource.resource == 'helmreleases'
-          ? (object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/workload' && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/class' && k != 'affinity.cozystack.io/class-source' && k != 'affinity.cozystack.io/delivered' && k != 'affinity.cozystack.io/delivery' && k != 'affinity.cozystack.io/inject-values' && k != 'affinity.cozystack.io/previous-class' && k != 'affinity.cozystack.io/resolve' && k != 'affinity.cozystack.io/values' && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])))
-          : (object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/workload' && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/binary' && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])))
+      - key: affinity.cozystack.io/enforce
+        operator: Exists
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - affinity-system
+        - kube-system
+      - key: cozystack.io/system
+        operator: NotIn
+        values:
+        - "true"
     rules:
-      - apiGroups:
-        - acid.zalan.do
-        - acme.cert-manager.io
-        - actions.github.com
-        - actions.summerwind.dev
-        - agent.k8s.elastic.co
-        - apm.k8s.elastic.co
-        - apps.cozystack.io
-        - apps.foundationdb.org
-        - apps.kruise.io
-        - argoproj.io
-        - backup.kubevirt.io
-        - backups.cozystack.io
-        - batch.volcano.sh
-        - beat.k8s.elastic.co
-        - cdi.kubevirt.io
-        - ceph.rook.io
-        - cert-manager.io
-        - clickhouse-keeper.altinity.com
-        - clickhouse.altinity.com
-        - cluster.x-k8s.io
-        - controlplane.cluster.x-k8s.io
-        - core.strimzi.io
-        - databases.spotahome.com
-        - disaggregatedset.x-k8s.io
-        - elasticsearch.k8s.elastic.co
-        - enterprisesearch.k8s.elastic.co
-        - etcd-operator.cozystack.io
-        - etcd.aenix.io
-        - export.kubevirt.io
-        - flink.apache.org
-        - flow.volcano.sh
-        - gateway.cozystack.io
-        - gateway.networking.k8s.io
-        - grafana.integreatly.org
-        - helm.toolkit.fluxcd.io
-        - infrastructure.cluster.x-k8s.io
-        - jobset.x-k8s.io
-        - k8s.keycloak.org
-        - k8s.mariadb.com
-        - kafka.strimzi.io
-        - kamaji.clastix.io
-        - keda.sh
-        - kibana.k8s.elastic.co
-        - kubeflow.org
-        - kubevirt.io
-        - leaderworkerset.x-k8s.io
-        - logstash.k8s.elastic.co
-        - maps.k8s.elastic.co
-        - minio.min.io
-        - monitoring.coreos.com
-        - nats.io
-        - opensearch.opster.io
-        - opensearch.org
-        - opentelemetry.io
-        - operator.victoriametrics.com
-        - pool.kubevirt.io
-        - postgres-operator.crunchydata.com
-        - postgresql.cnpg.io
-        - psmdb.percona.com
-        - pxc.percona.com
-        - rabbitmq.com
-        - ray.io
-        - redis.redis.opstreelabs.in
-        - scheduling.k8s.io
-        - seaweed.seaweedfs.com
-        - serving.knative.dev
-        - serving.kserve.io
-        - sources.knative.dev
-        - sparkoperator.k8s.io
-        - tekton.dev
-        - trainer.kubeflow.org
-        - triggers.tekton.dev
-        - velero.io
-        apiVersions:
-        - '*'
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - '*'
-        scope: Namespaced
+    - apiGroups:
+      - acid.zalan.do
+      - acme.cert-manager.io
+      - actions.github.com
+      - actions.summerwind.dev
+      - agent.k8s.elastic.co
+      - apm.k8s.elastic.co
+      - apps.cozystack.io
+      - apps.foundationdb.org
+      - apps.kruise.io
+      - argoproj.io
+      - backup.kubevirt.io
+      - backups.cozystack.io
+      - batch.volcano.sh
+      - beat.k8s.elastic.co
+      - cdi.kubevirt.io
+      - ceph.rook.io
+      - cert-manager.io
+      - clickhouse-keeper.altinity.com
+      - clickhouse.altinity.com
+      - cluster.x-k8s.io
+      - controlplane.cluster.x-k8s.io
+      - core.strimzi.io
+      - databases.spotahome.com
+      - disaggregatedset.x-k8s.io
+      - elasticsearch.k8s.elastic.co
+      - enterprisesearch.k8s.elastic.co
+      - etcd-operator.cozystack.io
+      - etcd.aenix.io
+      - export.kubevirt.io
+      - flink.apache.org
+      - flow.volcano.sh
+      - gateway.cozystack.io
+      - gateway.networking.k8s.io
+      - grafana.integreatly.org
+      - helm.toolkit.fluxcd.io
+      - infrastructure.cluster.x-k8s.io
+      - jobset.x-k8s.io
+      - k8s.keycloak.org
+      - k8s.mariadb.com
+      - kafka.strimzi.io
+      - kamaji.clastix.io
+      - keda.sh
+      - kibana.k8s.elastic.co
+      - kubeflow.org
+      - kubevirt.io
+      - leaderworkerset.x-k8s.io
+      - logstash.k8s.elastic.co
+      - maps.k8s.elastic.co
+      - minio.min.io
+      - monitoring.coreos.com
+      - nats.io
+      - opensearch.opster.io
+      - opensearch.org
+      - opentelemetry.io
+      - operator.victoriametrics.com
+      - pool.kubevirt.io
+      - postgres-operator.crunchydata.com
+      - postgresql.cnpg.io
+      - psmdb.percona.com
+      - pxc.percona.com
+      - rabbitmq.com
+      - ray.io
+      - redis.redis.opstreelabs.in
+      - scheduling.k8s.io
+      - seaweed.seaweedfs.com
+      - serving.knative.dev
+      - serving.kserve.io
+      - sources.knative.dev
+      - sparkoperator.k8s.io
+      - tekton.dev
+      - trainer.kubeflow.org
+      - triggers.tekton.dev
+      - velero.io
+      apiVersions:
+      - '*'
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - '*'
+      scope: Namespaced
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 1
   - name: warn-policy.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -1127,29 +1113,32 @@ webhooks:
         path: /validate-metadata
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: (request.resource.resource == 'affinityexemptions' && !has(object.spec.namespaces)
+        && (oldObject == null || object.spec != oldObject.spec)) || object.metadata.?labels.orValue({}).exists(k,
+        k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?labels[?k]
+        != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k,
+        k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?annotations[?k]
+        != oldObject.metadata.?annotations[?k]))
+      name: exempts-everywhere-or-sets-a-key
     matchPolicy: Equivalent
+    rules:
+    - apiGroups:
+      - cozystack.io
+      apiVersions:
+      - v1alpha1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - affinityclasses
+      - affinityexemptions
+      scope: Cluster
     sideEffects: NoneOnDryRun
     timeoutSeconds: 1
-    matchConditions:
-      - name: exempts-everywhere-or-sets-a-key
-        expression: >-
-          (request.resource.resource == 'affinityexemptions' && !has(object.spec.namespaces) && (oldObject == null || object.spec != oldObject.spec))
-          || object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
-    rules:
-      - apiGroups:
-        - cozystack.io
-        apiVersions:
-        - v1alpha1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - affinityclasses
-        - affinityexemptions
-        scope: Cluster
   - name: preview-impact.affinity.cozystack.io
     admissionReviewVersions:
-      - v1
+    - v1
     clientConfig:
       service:
         name: affinity-webhook
@@ -1157,57 +1146,56 @@ webhooks:
         path: /preview-impact
         port: 443
     failurePolicy: Ignore
+    matchConditions:
+    - expression: request.dryRun && (request.operation != 'UPDATE' || object.?spec !=
+        oldObject.?spec || object.metadata.?labels != oldObject.metadata.?labels || (['affinity.cozystack.io/default-class',
+        'affinity.cozystack.io/allowed-classes'] + ['affinity.cozystack.io/is-default-class'])
+        .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
+      name: a-dry-run-of-a-change
     matchPolicy: Equivalent
+    rules:
+    - apiGroups:
+      - cozystack.io
+      apiVersions:
+      - v1alpha1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - affinityclasses
+      scope: Cluster
+    - apiGroups:
+      - cozystack.io
+      apiVersions:
+      - v1alpha1
+      operations:
+      - CREATE
+      - UPDATE
+      - DELETE
+      resources:
+      - affinityexemptions
+      scope: Cluster
+    - apiGroups:
+      - apps.cozystack.io
+      apiVersions:
+      - v1alpha1
+      operations:
+      - CREATE
+      - UPDATE
+      - DELETE
+      resources:
+      - tenants
+      scope: Namespaced
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      resources:
+      - namespaces
+      - nodes
+      scope: Cluster
     sideEffects: NoneOnDryRun
     timeoutSeconds: 10
-    matchConditions:
-      - name: a-dry-run-of-a-change
-        expression: >-
-          request.dryRun && (request.operation != 'UPDATE'
-          || object.?spec != oldObject.?spec || object.metadata.?labels != oldObject.metadata.?labels
-          || (['affinity.cozystack.io/default-class', 'affinity.cozystack.io/allowed-classes'] + ['affinity.cozystack.io/is-default-class'])
-          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
-    rules:
-      - apiGroups:
-        - cozystack.io
-        apiVersions:
-        - v1alpha1
-        operations:
-        - CREATE
-        - UPDATE
-        resources:
-        - affinityclasses
-        scope: Cluster
-      - apiGroups:
-        - cozystack.io
-        apiVersions:
-        - v1alpha1
-        operations:
-        - CREATE
-        - UPDATE
-        - DELETE
-        resources:
-        - affinityexemptions
-        scope: Cluster
-      - apiGroups:
-        - apps.cozystack.io
-        apiVersions:
-        - v1alpha1
-        operations:
-        - CREATE
-        - UPDATE
-        - DELETE
-        resources:
-        - tenants
-        scope: Namespaced
-      - apiGroups:
-        - ""
-        apiVersions:
-        - v1
-        operations:
-        - UPDATE
-        resources:
-        - namespaces
-        - nodes
-        scope: Cluster
 

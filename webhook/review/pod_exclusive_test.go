@@ -211,9 +211,9 @@ func TestExclusive_AdviceNamesTheListToChange(t *testing.T) {
 		parentAllows, childAllows []string
 		want                      string
 	}{
-		"not restricted":                {nil, nil, grant + ", or else remove the toleration and use other nodes"},
-		"allowed by the child alone":    {nil, []string{"gpu"}, grant + ", or else remove the toleration and use other nodes"},
-		"the fence has a reserved node": {[]string{"any"}, nil, grant + ", or else remove the toleration and use other nodes"},
+		"not restricted":                {nil, nil, grant + ", or else stop asking for those nodes"},
+		"allowed by the child alone":    {nil, []string{"gpu"}, grant + ", or else stop asking for those nodes"},
+		"the fence has a reserved node": {[]string{"any"}, nil, grant + ", or else stop asking for those nodes"},
 		"the fence has none":            {[]string{"large"}, nil, allow},
 		"the child's fence has none":    {nil, []string{"large"}, allow + ", and tenant-acme-lab to the class's spec.exclusive.namespaces"},
 	} {

@@ -69,4 +69,4 @@ validations:
       variables.reserved.size() == 0 || !has(object.spec.tolerations)
       || object.spec.tolerations.all(t, t.?key.orValue('') != '' && !(t.key in variables.reserved))
     reason: Forbidden
-    message: only the affinity webhook can validate a Pod that tolerates a taint of an exclusive AffinityClass
+    message: only the affinity webhook can validate a Pod that tolerates the taint of reserved nodes

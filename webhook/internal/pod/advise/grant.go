@@ -42,7 +42,7 @@ func (a *adviser) grantOrLeave(class string) []fix.Fix {
 	// Kubernetes forbids removing a toleration from an existing Pod, and a Pod that names the class would still violate it.
 	removalHelps := hasOwnToleration && a.Kind != gather.GateRemoval && a.Owners.Named().Class != class
 	if removalHelps && grant.Kind == fix.GrantClass {
-		grant.Text += ", or else remove the toleration and use other nodes"
+		grant.Text += ", or else stop asking for those nodes"
 	}
 	return []fix.Fix{grant}
 }
