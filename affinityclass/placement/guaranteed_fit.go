@@ -80,6 +80,8 @@ func mayConflictAcrossNodes(c *cluster.Cycle, other *Request) bool {
 	spreadSpansNodes := func(s *podinfo.SpreadConstraint) bool { return s.Key != v1.LabelHostname }
 	usesSharedCapacity := func(v podinfo.Volume) bool { return v.Ephemeral }
 
+	const hard = true // the spread constraints with DoNotSchedule
+
 	// A device may be reachable from many nodes.
 	usesDevices := len(c.Pod.Claims) > 0
 	// The scheduler waives a Pod's required affinity to its own group while no Pod matches it. If other matches, the
@@ -91,7 +93,7 @@ func mayConflictAcrossNodes(c *cluster.Cycle, other *Request) bool {
 		slices.ContainsFunc(c.Pod.Volumes, usesSharedCapacity) ||
 		slices.ContainsFunc(c.Pod.RequiredAntiAffinity, termSpansNodes) ||
 		slices.ContainsFunc(other.RequiredAntiAffinity, termSpansNodes) ||
-		slices.ContainsFunc(c.Constraints(v1.DoNotSchedule), spreadSpansNodes)
+		slices.ContainsFunc(c.Constraints(hard), spreadSpansNodes)
 }
 
 // hasRoomInWorstCase reports whether some node has room for the request however the others are

@@ -96,12 +96,11 @@ func (p *Profile) Ignores(resource string) bool {
 	return extended && (slices.Contains(p.IgnoredResources, resource) || slices.Contains(p.IgnoredResources, group))
 }
 
-// Constraints returns the Pod's spread constraints with the given action. A Pod that has none gets the
+// Constraints returns the Pod's hard or soft spread constraints. A Pod that has none gets the
 // profile's defaults, with its controller's selector. kube-scheduler also uses the selectors of
-// matching Services, which are not modelled.
+// matching Services, which are not modelled. A hard constraint is one with DoNotSchedule.
 // Source: getConstraints and buildDefaultConstraints of kube-scheduler's plugin podtopologyspread, v1.37.2.
-func (c *Cycle) Constraints(action v1.UnsatisfiableConstraintAction) []*podinfo.SpreadConstraint {
-	hard := action == v1.DoNotSchedule
+func (c *Cycle) Constraints(hard bool) []*podinfo.SpreadConstraint {
 	if len(c.Pod.Spread) > 0 || c.Pod.Kind != podinfo.Pod {
 		return selectConstraints(c.Pod.Spread, hard)
 	}

@@ -78,23 +78,14 @@ func (c *Cycle) Knows(p *Placed) bool {
 	return p.Kind == c.Pod.Kind || matchesBothKinds
 }
 
-// TermUse says which phase of scheduling uses an affinity term of a scheduled Pod.
-type TermUse int
-
-// The uses of a term.
-const (
-	ForFiltering TermUse = iota // required anti-affinity
-	ForScoring                  // all other terms
-)
-
-// EachExisting calls f for every term of a scheduled Pod that has the given use and matches the request.
+// EachExisting calls f for every term of a scheduled Pod that matches the request. If antiAffinity is
+// true it visits required anti-affinity terms. Otherwise it visits the terms that affect scores.
 // Source: getExistingAntiAffinityCounts and processExistingPod of kube-scheduler's plugin interpodaffinity, v1.37.2.
-func (c *Cycle) EachExisting(use TermUse, f func(*Placed, *podinfo.Term)) {
-	wantsAntiAffinity := use == ForFiltering
+func (c *Cycle) EachExisting(antiAffinity bool, f func(*Placed, *podinfo.Term)) {
 	ns := c.NamespaceOf(c.Pod.Object.Namespace)
 	matchesRequest := func(t *sharedTerm) bool {
 		isRequiredAntiAffinity := t.Refuses()
-		return isRequiredAntiAffinity == wantsAntiAffinity && c.Spend(t.Steps) && t.Matches(&ns.Namespace, c.Pod.Labels)
+		return isRequiredAntiAffinity == antiAffinity && c.Spend(t.Steps) && t.Matches(&ns.Namespace, c.Pod.Labels)
 	}
 	// The holders of a term are the scheduled Pods that have it.
 	visitHolders := func(t *sharedTerm) {

@@ -42,7 +42,8 @@ func (f *podAntiAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) boo
 
 	if c.Pod.Kind == podinfo.Pod {
 		// Add the required anti-affinity terms of existing Pods that match the request.
-		c.EachExisting(cluster.ForFiltering, func(p *cluster.Placed, t *podinfo.Term) { f.domainsForExistingTerm(t).Note(p) })
+		const requiredAntiAffinity = true
+		c.EachExisting(requiredAntiAffinity, func(p *cluster.Placed, t *podinfo.Term) { f.domainsForExistingTerm(t).Note(p) })
 	}
 
 	c.NodeSteps += 2 * len(f.terms) // each term is visited again to find a fix

@@ -5,8 +5,6 @@ import (
 	"math"
 	"slices"
 
-	v1 "k8s.io/api/core/v1"
-
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
@@ -51,7 +49,7 @@ type skew struct {
 }
 
 func (f *podTopologySpread) PreFilter(c *cluster.Cycle, candidates []*cluster.NodeInfo) bool {
-	hard := c.Constraints(v1.DoNotSchedule)
+	hard := c.Constraints(true) // the DoNotSchedule constraints
 	var keys []*cluster.Topology
 	for _, s := range hard {
 		keys = append(keys, c.Topology(s.Key))

@@ -50,7 +50,8 @@ func (s *interPodAffinity) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) boo
 
 	// The terms of existing Pods that match this Pod. A required affinity term has the weight 0, and
 	// counts with HardPodAffinityWeight instead.
-	c.EachExisting(cluster.ForScoring, func(p *cluster.Placed, t *podinfo.Term) {
+	const visitRequiredAntiAffinity = false // false selects all other terms, which are those that affect scores
+	c.EachExisting(visitRequiredAntiAffinity, func(p *cluster.Placed, t *podinfo.Term) {
 		add(p, t, cmp.Or(t.Weight, c.Profile.HardPodAffinityWeight))
 	})
 

@@ -31,7 +31,8 @@ func (s *podTopologySpread) PreScore(c *cluster.Cycle, nodes []*cluster.NodeInfo
 	// on hostname and zone, are the exception, so that they still spread Pods over nodes that have no zone.
 	usesBuiltInDefaults := len(c.Pod.Spread) == 0 && c.Profile.SystemDefaults
 
-	for _, constraint := range c.Constraints(v1.ScheduleAnyway) {
+	const hard = false // only the ScheduleAnyway constraints affect scores
+	for _, constraint := range c.Constraints(hard) {
 		state := &spreadState{SpreadConstraint: constraint, topology: c.Topology(constraint.Key)}
 		s.constraints = append(s.constraints, state)
 		if !usesBuiltInDefaults {
