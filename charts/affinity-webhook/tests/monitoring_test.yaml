@@ -18,7 +18,7 @@ tests:
       - isKind: {of: PrometheusRule}
       - equal: {path: metadata.namespace, value: affinity-system}
       - equal: {path: metadata.labels.release, value: prometheus}
-      - lengthEqual: {path: "spec.groups[0].rules", count: 10}
+      - lengthEqual: {path: "spec.groups[0].rules", count: 11}
       - equal: {path: "spec.groups[0].rules[0].alert", value: AffinityWebhookAbsent}
       - equal: {path: "spec.groups[0].rules[0].labels.severity", value: critical}
 
@@ -28,7 +28,7 @@ tests:
       prometheusRule.enabled: true
     asserts:
       - matchRegex:
-          path: spec.groups[0].rules[5].annotations.summary
+          path: spec.groups[0].rules[6].annotations.summary
           pattern: '\{\{ \$value \| humanizeDuration \}\}$'
 
   - it: labels the dashboard for Grafana's sidecar
