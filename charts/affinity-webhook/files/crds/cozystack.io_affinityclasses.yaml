@@ -127,8 +127,7 @@ spec:
                       Taints are the taints that keep other Pods off the nodes. An admin sets them on the
                       nodes; the server does not taint them. A Pod that tolerates any of them must be in
                       a namespace that may use the nodes, or have constraints that exclude all nodes of the
-                      class. If a Pod only tolerates them through a toleration without a key, injection adds
-                      such constraints where it can.
+                      class. Injection adds such constraints where it can.
                     items:
                       description: ExclusiveTaint identifies a taint that reserves
                         the nodes of a class.
