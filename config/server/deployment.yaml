@@ -7,7 +7,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
 spec:
   replicas: 2
   selector:
@@ -75,7 +75,7 @@ spec:
           tolerationSeconds: 30
       containers:
         - name: affinity-webhook
-          image: cozystack/affinity-webhook:0.7.0
+          image: cozystack/affinity-webhook:0.8.0
           imagePullPolicy: IfNotPresent
           command:
             - /affinity-webhook
