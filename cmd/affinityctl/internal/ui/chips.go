@@ -78,6 +78,10 @@ func conclusionChip(c audit.Conclusion) chip {
 
 // workloadChips returns the chips for the conclusion about a workload, and for the verdict on its Pods.
 func workloadChips(w *releases.Workload) []chip {
+	if w.Conclusion.Result == audit.ResultDenied { // the verdict would only repeat it
+		return []chip{conclusionChip(w.Conclusion)}
+	}
+
 	admittedWithViolation := w.Spared
 	return []chip{conclusionChip(w.Conclusion), objectChip(w.Verdict, admittedWithViolation)}
 }

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -98,20 +97,4 @@ func startUIProcess(t testing.TB, args ...string) (at string, pid int) {
 	}
 	t.Fatalf("no address was printed: %s", said.String())
 	return "", 0
-}
-
-// saveScreenshot saves a screenshot for the docs if AFFINITYCLASS_PICTURES names a directory.
-func saveScreenshot(t testing.TB, tab context.Context, name string) {
-	t.Helper()
-	dir := os.Getenv("AFFINITYCLASS_PICTURES")
-	if dir == "" {
-		return
-	}
-	image, err := chromedp.Run(tab, chromedp.FullScreenshot(100))
-	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, name+".png"), image, 0o644) // #nosec G306 -- a screenshot for the docs
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -14,34 +14,33 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
-// expectedViews lists the path of each view, the name of its screenshot and the text that it must
-// show.
+// expectedViews lists the path of each view, and the text that it must show.
 var expectedViews = []struct {
-	path, screenshot string
-	shows            []string
+	path  string
+	shows []string
 }{
-	{"/", "overview", []string{"8 workloads, by the verdict", "5 Allowed 1 Warned 2 Denied", "analytics/crawler Deployment 2 Pods missing", "tenant-acme/reports Deployment next Pod is Denied",
+	{"/", []string{"8 workloads, by the verdict", "5 Allowed 1 Warned 2 Denied", "analytics/crawler Deployment 2 Pods missing", "tenant-acme/reports Deployment next Pod is Denied",
 		"gpu reserved 1 node, 1 ready cpu 14/16", "fra1-d cpu 88%", "webhook NotChecked"}},
-	{"/?namespace=analytics", "", []string{"Overview of analytics", "2 workloads, by the verdict", "1 Allowed 0 Warned 1 Denied", "Allowed classes frankfurt gpu", "Injection yes"}},
-	{"/namespaces", "", []string{"analytics deny frankfurt frankfurt gpu yes log-shippers 1 workload blocked", "tenant-globex warn amsterdam any no", "without class settings", "sandbox"}},
-	{"/nodes", "", []string{"11 nodes", "fra1-a ready fast-disk frankfurt", "cordoned", "dedicated=gpu:NoSchedule", "cpu 16/32", "10.1.0.1"}},
-	{"/nodes?class=amsterdam&sort=cpu", "", []string{"4 nodes", "amsterdam"}},
-	{"/nodes/fra1-a", "", []string{"fra1-a", "tenant-acme/postgres", "postgres-5d8f-0", "kubelet is posting ready status", "topology.kubernetes.io/zone"}},
-	{"/applications", "", []string{"8 workloads with 17 Pods", "tenant-acme/reports Deployment 3 1 Pod Pending 1 outside the class new Pods would be denied", "Denied frankfurt Report reports",
+	{"/?namespace=analytics", []string{"Overview of analytics", "2 workloads, by the verdict", "1 Allowed 0 Warned 1 Denied", "Allowed classes frankfurt gpu", "Injection yes"}},
+	{"/namespaces", []string{"analytics deny frankfurt frankfurt gpu yes log-shippers 1 workload blocked", "tenant-globex warn amsterdam any no", "without class settings", "sandbox"}},
+	{"/nodes", []string{"11 nodes", "fra1-a ready fast-disk frankfurt", "cordoned", "dedicated=gpu:NoSchedule", "cpu 16/32", "10.1.0.1"}},
+	{"/nodes?class=amsterdam&sort=cpu", []string{"4 nodes", "amsterdam"}},
+	{"/nodes/fra1-a", []string{"fra1-a", "tenant-acme/postgres", "postgres-5d8f-0", "kubelet is posting ready status", "topology.kubernetes.io/zone"}},
+	{"/applications", []string{"8 workloads with 17 Pods", "tenant-acme/reports Deployment 3 1 Pod Pending 1 outside the class new Pods would be denied", "(FenceBroken) frankfurt Report reports",
 		"analytics/notebook Deployment 1 Scheduled new Pods may stay Pending (MayStayPending) Allowed gpu"}},
-	{"/applications?verdict=Denied", "", []string{"2 workloads", "reports", "crawler"}},
-	{"/applications/tenant-acme/reports", "", []string{"HelmRelease tenant-acme/reports", "tenant-acme/reports Deployment 3", "Fix:"}},
-	{"/applications/tenant-acme/reports?workload=Deployment/reports", "application", []string{"reports-5d8f-0", "outside its class", "frankfurt from the default class", "Fix:", "14 times"}},
-	{"/applications/analytics/-?workload=deployment/notebook", "", []string{"Deployment analytics/notebook State Scheduled", "gpu from", "notebook-5d8f-0", "injected"}},
-	{"/classes", "", []string{"Either datacenter in Frankfurt", "topology.kubernetes.io/region is fra", "disk is nvme and topology.kubernetes.io/zone is not ams1", "(weight 50) Warn",
+	{"/applications?verdict=Denied", []string{"2 workloads", "reports", "crawler"}},
+	{"/applications/tenant-acme/reports", []string{"HelmRelease tenant-acme/reports", "tenant-acme/reports Deployment 3", "Fix:"}},
+	{"/applications/tenant-acme/reports?workload=Deployment/reports", []string{"reports-5d8f-0", "outside its class", "frankfurt from the default class", "Fix:", "14 times"}},
+	{"/applications/analytics/-?workload=deployment/notebook", []string{"Deployment analytics/notebook State Scheduled", "gpu from", "notebook-5d8f-0", "injected"}},
+	{"/classes", []string{"Either datacenter in Frankfurt", "topology.kubernetes.io/region is fra", "disk is nvme and topology.kubernetes.io/zone is not ams1", "(weight 50) Warn",
 		"Reserved by taint dedicated=gpu:NoSchedule", "Spreads over topology.kubernetes.io/zone (maxSkew 1, ScheduleAnyway)"}},
-	{"/classes/frankfurt", "", []string{"7 nodes", "nodeSelector: topology.kubernetes.io/region: fra", "tenant-acme-shop/cart"}},
-	{"/tenants", "", []string{"tenant-acme-shop deny frankfurt", "frankfurt from tenant-acme", "every Pod must run on nodes of fast-disk or frankfurt"}},
-	{"/denials", "", []string{"Current denials", "tenant-acme/reports FenceBroken Denied", "14 times", "Deployment/reports", "Current warnings", "Resolved denials", "ContractBroken Denied Resolved"}},
-	{"/preview?manifest=" + url.QueryEscape(previewManifest), "preview", []string{"Pod tenant-acme/search-0 Fits", "chosen", "fra1-d"}},
-	{"/drain?node=fra1-b", "", []string{"3 Pods must be rescheduled", "cart-5d8f-0 fits", "The drain of fra1-b is blocked. What blocks the drain Denied its replacement would be denied", "Pod tenant-acme/reports-5d8f-0"}},
-	{"/drain?node=fra1-b,fra2-b,fra1-c", "maintenance", []string{"The plan is blocked", "Pod tenant-acme/reports-5d8f-0 on fra1-b Fix:", "moves", "Reserve", "Cordon", "cart-5d8f-0"}},
-	{"/impact?what=class&of=frankfurt&to=topology.kubernetes.io/zone%3Dfra1", "", []string{"10 get worse", "Pending if recreated", "cart", "Allowed", "Denied"}},
+	{"/classes/frankfurt", []string{"7 nodes", "nodeSelector: topology.kubernetes.io/region: fra", "tenant-acme-shop/cart"}},
+	{"/tenants", []string{"tenant-acme-shop deny frankfurt", "frankfurt from tenant-acme", "every Pod must run on nodes of fast-disk or frankfurt"}},
+	{"/denials", []string{"Current denials", "tenant-acme/reports FenceBroken Denied", "14 times", "Deployment/reports", "Current warnings", "Resolved denials", "ContractBroken Denied Resolved"}},
+	{"/preview?manifest=" + url.QueryEscape(previewManifest), []string{"Pod tenant-acme/search-0 Fits", "chosen", "fra1-d"}},
+	{"/drain?node=fra1-b", []string{"3 Pods must be rescheduled", "cart-5d8f-0 fits", "The drain of fra1-b is blocked. What blocks the drain Denied its replacement would be denied", "Pod tenant-acme/reports-5d8f-0"}},
+	{"/drain?node=fra1-b,fra2-b,fra1-c", []string{"The plan is blocked", "Pod tenant-acme/reports-5d8f-0 on fra1-b Fix:", "moves", "Reserve", "Cordon", "cart-5d8f-0"}},
+	{"/impact?what=class&of=frankfurt&to=topology.kubernetes.io/zone%3Dfra1", []string{"10 get worse", "Pending if recreated", "cart", "Allowed", "Denied"}},
 }
 
 // previewManifest is the workload for the preview view.
@@ -80,9 +79,6 @@ func checkAllViews(t *testing.T, at string, s screen) {
 			assertShows(t, tab, view.path, view.shows...)
 		}
 		assertAccessible(t, tab, s, view.path)
-		if view.screenshot != "" && s.name == "wide" {
-			saveScreenshot(t, tab, view.screenshot)
-		}
 	}
 }
 

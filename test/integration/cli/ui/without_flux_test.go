@@ -120,7 +120,7 @@ func TestViews_ClusterWithoutFlux(t *testing.T) {
 				"shop/db StatefulSet 2 Scheduled new Pods would run Allowed dc1 Argo CD application orders",
 				"shop/train Deployment 1 Scheduled new Pods would run Allowed gpu",
 				"shop/backup CronJob 0 No Pods new Pods would run Allowed dc1",
-				"shop/legacy Deployment 0 2 Pods blocked new Pods would be denied (ContractBroken) Denied dc1",
+				"shop/legacy Deployment 0 2 Pods blocked new Pods would be denied (ContractBroken) dc1",
 				"shop/builder Deployment 1 1 Pod Pending it has Pending Pods (PendingInClass) Allowed arm"}},
 			{"/applications?search=storefront", []string{"1 workload with 7 Pods"}},
 			{"/", []string{"Problems found: 1 workload would be denied, 1 workload cannot schedule Pods", "shop/legacy", "shop/builder", "Fix:", "server OK", "gpu-a gpu 25%"}},
