@@ -117,6 +117,8 @@ func createPod(ctx context.Context, pod *corev1.Pod, options ...client.CreateOpt
 		return apiServerError, err.Error()
 	case strings.Contains(err.Error(), "failed calling webhook"):
 		return webhookUnreachable, err.Error()
+	case strings.Contains(err.Error(), "wait-for-server"):
+		return waitsForServer, err.Error()
 	case strings.Contains(err.Error(), "denied the request"):
 		return denied(status.Status().Code), err.Error()
 	}
@@ -158,10 +160,12 @@ const (
 type outcome string
 
 const (
-	admitted           outcome = "admitted"
-	webhookUnreachable outcome = "rejected (webhook unreachable)" // The API server could not call the webhook.
-	apiServerError     outcome = "rejected (API server error)"    // The API server failed or did not respond.
-	noResponse         outcome = "unanswered"                     // A direct call to a replica got no response.
+	admitted             outcome = "admitted"
+	admittedWithoutClass outcome = "admitted without their class"
+	waitsForServer       outcome = "rejected (waitForServer)"
+	webhookUnreachable   outcome = "rejected (webhook unreachable)" // The API server could not call the webhook.
+	apiServerError       outcome = "rejected (API server error)"    // The API server failed or did not respond.
+	noResponse           outcome = "unanswered"                     // A direct call to a replica got no response.
 )
 
 func denied(code int32) outcome { return outcome(fmt.Sprintf("denied %d", code)) }

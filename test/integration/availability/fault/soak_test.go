@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"net/http"
 	"os"
 	"slices"
 	"sync"
@@ -15,29 +14,34 @@ import (
 	"golang.org/x/time/rate"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
-// TestSoak runs two replicas under load while classes, Tenants and releases change. One replica
-// is killed every minute, and the certificate is replaced three times. The other replica must
-// not leak memory or goroutines. `make soak` runs it.
+// TestSoak runs two replicas with the recommended values under load, while classes, Tenants and releases
+// change. One replica is killed every minute, and the certificate is replaced three times. The other replica
+// must not leak memory or goroutines. `make soak` runs it alone, because it changes the shared installation.
 func TestSoak(t *testing.T) {
 	duration, err := time.ParseDuration(os.Getenv("AFFINITYCLASS_SOAK"))
 	if err != nil {
 		t.Skip("AFFINITYCLASS_SOAK is not set to a duration; run make soak")
 	}
-	stable, victim := mainServer(), startReplica(t, "goes", platform.Options{})
+	flags := switchToRecommended(t)
+	stable, victim := mainServer(), startReplica(t, "goes", platform.Options{Flags: flags})
 	stable.requireNoRestart(t)
 	service.add(victim.name, victim.URL)
 	t.Cleanup(func() { service.remove(victim.name) })
 	tenant, namespace := createTenant(t, "soak", "dc1", "dc2"), "tenant-soak"
 	var loadLock sync.RWMutex
-	l := startSoakLoad(t, namespace, &loadLock)
+	restricted, ordinary := startSoakLoad(t, namespace, &loadLock)
 	var samples []sample
 	var idle []float64 // idle goroutines after each quarter of the run
 	began, killed, issued := time.Now(), 0, 0
@@ -59,16 +63,53 @@ func TestSoak(t *testing.T) {
 		time.Sleep(200 * time.Millisecond)
 	}
 	idle = append(idle, countIdleGoroutines(t, stable, &loadLock))
-	l.stop()
-	l.checkInvariants(t, webhookUnreachable) // Calls to a replica that was just killed fail.
+	restricted.stop()
+	ordinary.stop()
+
+	// Calls to a replica that was just killed fail.
+	restricted.checkInvariants(t, webhookUnreachable)
+	ordinary.checkInvariants(t, waitsForServer)
 	t.Logf("%s: %.0f creations per second, %d kills, %d certificates",
-		duration, float64(l.total())/time.Since(began).Seconds(), killed, issued)
+		duration, float64(restricted.total()+ordinary.total())/time.Since(began).Seconds(), killed, issued)
 	checkNoLeak(t, samples, idle)
 }
 
+// switchToRecommended gives the shared installation the recommended values, and returns the flags of a replica.
+func switchToRecommended(t *testing.T) []string {
+	t.Helper()
+	options := platform.Recommended()
+	objects.Must(t, installed.Upgrade(t.Context(), options))
+
+	service.remove(platform.Server)
+	service.add(platform.Server, installed.URL)
+	webhooks, err := options.Render(t.Context(), "webhook/*")
+	objects.Must(t, err)
+	objects.Must(t, installed.Point(t.Context(), service.url, webhooks...))
+
+	flags, err := installed.ChartFlags(t.Context(), options)
+	objects.Must(t, err)
+	return flags
+}
+
+// createWaitingNamespace creates a namespace without labels, and returns once its Pods would wait for the server.
+func createWaitingNamespace(t *testing.T, name string) string {
+	t.Helper()
+	mustCreate(t, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{policy.DefaultClassAnnotation: "dc1"}}})
+
+	// A new leader publishes the time only after two minutes.
+	objects.Must(t, wait.PollUntilContextTimeout(t.Context(), time.Second, 4*time.Minute, true, func(ctx context.Context) (bool, error) {
+		var published v1alpha1.NamespaceAffinity
+		err := installed.Client.Get(ctx, client.ObjectKey{Namespace: name, Name: v1alpha1.NamespaceAffinityName}, &published)
+		outage := published.Status.Outage
+		return outage != nil && !outage.WaitUntil.IsZero(), client.IgnoreNotFound(err)
+	}))
+	return name
+}
+
 // startSoakLoad creates, binds and deletes up to 50 Pods per second, which an API server on two
-// cores can sustain. Locking loadLock pauses the load.
-func startSoakLoad(t *testing.T, namespace string, loadLock *sync.RWMutex) *load {
+// cores can sustain. Half of them are in the restricted namespace, and half in one in warn mode.
+// Locking loadLock pauses the load.
+func startSoakLoad(t *testing.T, namespace string, loadLock *sync.RWMutex) (restricted, ordinary *load) {
 	t.Helper()
 	pace := rate.NewLimiter(50, 50)
 	pausable := func(sender podSender) podSender {
@@ -78,20 +119,27 @@ func startSoakLoad(t *testing.T, namespace string, loadLock *sync.RWMutex) *load
 			return sender(ctx, q)
 		})
 	}
-	var senders []podSender
-	for i := range 24 {
+
+	unlabelled := createWaitingNamespace(t, "soak")
+	var restrictedSenders, ordinarySenders []podSender
+	for i := range 12 {
 		a := app{namespace: namespace, name: fmt.Sprint("soak-", i), class: "dc1"}
 		mustCreate(t, releaseWithClassValue(a))
-		a = a.withNewReplicaSet(t, a.name)
-		senders = append(senders, pausable(lifecycleSender(a)))
-		a.class = "dc2" // inside the fence, but outside the release's class
-		if got, message := createPod(t.Context(), a.pod(good), client.DryRunAll); got != denied(http.StatusForbidden) {
-			t.Fatalf("a Pod outside its class was %s: %s", got, message)
-		}
+		restrictedSenders = append(restrictedSenders, pausable(lifecycleSender(a.withNewReplicaSet(t, a.name))))
+
+		a.namespace = unlabelled
+		set := a.replicaSet(a.name)
+		set.Labels = nil // it belongs to no release
+		mustCreate(t, set)
+		a.owner = replicaSetRef(set)
+		ordinarySenders = append(ordinarySenders, pausable(lifecycleSender(a)))
 	}
-	l := startLoadWithMix(t, typicalMix, senders...)
-	l.waitUntilHealthy(t)
-	return l
+
+	restricted = startLoadWithMix(t, typicalMix, restrictedSenders...)
+	ordinary = startLoadWithMix(t, []podKind{good}, ordinarySenders...)
+	restricted.waitUntilHealthy(t)
+	ordinary.waitForMore(t, 5, good, admitted)
+	return restricted, ordinary
 }
 
 // releaseWithClassValue returns the app's release with the class in its values. In a tenant's
@@ -143,13 +191,21 @@ func retryUnavailable(t *testing.T, act func() error) {
 }
 
 // lifecycleSender creates, binds and deletes Pods. Binding puts them into each replica's cache.
+// A good Pod depends on injection.
 func lifecycleSender(a app) podSender {
 	return func(ctx context.Context, q podKind) (outcome, string) {
-		pod := a.pod(q)
+		pod := newPod(a.namespace, a.name+"-", a.owner)
+		if q == bad {
+			pod.Spec = podSpec("dc2") // allowed in the namespace, but outside the release's class
+		}
 		got, message := createPod(ctx, pod)
 		if got != admitted {
 			return got, message
 		}
+		if q == good && pod.Spec.NodeSelector[zone] != a.class {
+			return admittedWithoutClass, pod.Name
+		}
+
 		bound := installed.Client.SubResource("binding").Create(ctx, pod, &corev1.Binding{Target: corev1.ObjectReference{Kind: "Node", Name: "soak"}})
 		if err := errors.Join(client.IgnoreNotFound(bound), client.IgnoreNotFound(installed.Client.Delete(ctx, pod))); err != nil && q == good {
 			return apiServerError, err.Error()
