@@ -50,7 +50,7 @@ func (s *server) setUpWebhooks() error {
 		ReservedNodes: o.rules.Scope.ReservedNodes,
 	}
 	if o.waitForServer {
-		config.WaitsForServer = s.outages.Covers
+		config.WaitsForServer = s.mayWait
 	}
 	if o.previews {
 		clients, err := kubernetes.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())
@@ -136,6 +136,12 @@ func (s *server) registerHandlers(config webhook.Config) {
 	register("/validate-namespace", webhook.ValidateNamespace(config, o.rules.Scope))
 	register(validateMetadataPath, webhook.ValidateMetadata(config))
 	register("/preview-impact", webhook.PreviewImpact(config, s.auditor))
+}
+
+// mayWait reports whether waitForServer may cover a namespace. A replica can get requests before it has listed the
+// namespaces. It cannot inject a class then, so it leaves the decision to the admission policy.
+func (s *server) mayWait(namespace string) bool {
+	return !s.watch.HasSynced(state.Namespace) || s.outages.Covers(namespace)
 }
 
 // cachedNode returns the named node, or nil if it is not cached.

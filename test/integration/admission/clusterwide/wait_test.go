@@ -2,9 +2,13 @@ package clusterwide_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	rbacv1 "k8s.io/api/rbac/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness"
@@ -194,4 +198,29 @@ func TestWait_StarvedReadsMisplaceNoPod(t *testing.T) {
 	for i := range count {
 		c.awaitNodes(t, "orders", fmt.Sprint("app-", i), "gpu")
 	}
+}
+
+// A restarted container gets requests until its Pod has left the Service. Here a missing permission keeps the replica
+// from listing the namespaces.
+func TestWait_StartingReplicaMisplacesNoPod(t *testing.T) {
+	c := startWaiting(t)
+	objects.Must(t, c.ControlPlane.Kill(platform.Server))
+
+	var role rbacv1.ClusterRole
+	objects.Must(t, c.Client.Get(t.Context(), client.ObjectKey{Name: platform.Server}, &role))
+	role.Rules = slices.DeleteFunc(role.Rules, func(rule rbacv1.PolicyRule) bool { return slices.Contains(rule.Resources, "namespaces") })
+	objects.Must(t, c.Client.Update(t.Context(), &role))
+	c.await(t, 1, "Forbidden", "", "kubectl get namespaces --as="+platform.Account)
+
+	flags, err := c.ChartFlags(t.Context(), platform.Recommended())
+	objects.Must(t, err)
+	starting, err := c.Process(platform.Server, platform.Options{Flags: flags})
+	objects.Must(t, err)
+	starting.Ready = nil
+	objects.Must(t, c.ControlPlane.Run(t.Context(), starting))
+	c.pointWebhooks(t, "webhook/*", c.URL)
+
+	c.await(t, 0, "has not synced yet", pod("guest", "p", ""), dryRun)
+	c.expect(t, 1, waits, pod("storage", "p", ""), dryRun)
+	c.expect(t, 1, waits, pod("guest", "p", selectsGPU), dryRun)
 }
