@@ -102,7 +102,7 @@ func TestClass_InvalidValuesAreRejectedWithTheirPath(t *testing.T) {
 		`exclusive: {taints: []}`:                                                                                   "spec.exclusive.taints",
 		`exclusive: {taints: [{key: a, effect: PreferNoSchedule}]}`:                                                 "spec.exclusive.taints[0].effect",
 		`exclusive: {taints: [{key: "a b", effect: NoSchedule}]}`:                                                   "spec.exclusive.taints[0].key",
-		`exclusive: {taints: [{key: a, effect: NoSchedule}], namespaces: ["team-*"]}`:                               "spec.exclusive.namespaces",
+		`exclusive: {taints: [{key: a, effect: NoSchedule}], namespaces: ["team*"]}`:                                "spec.exclusive.namespaces",
 		`exclusive: {taints: [{key: a, effect: NoSchedule}], namespaces: [a, a]}`:                                   "spec.exclusive.namespaces[1]",
 		`topologySpread: [{topologyKey: a, maxSkew: 0}]`:                                                            "spec.topologySpread[0].maxSkew",
 		`topologySpread: [{topologyKey: a}, {topologyKey: a}]`:                                                      "spec.topologySpread[1]",
@@ -110,7 +110,7 @@ func TestClass_InvalidValuesAreRejectedWithTheirPath(t *testing.T) {
 		`preferredNodeSelectorTerms: [{weight: 1, preference: {matchExpressions: [{key: a, operator: In}]}}]`:       "spec.preferredNodeSelectorTerms[0].preference.matchExpressions[0].values",
 	} {
 		class := `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: invalid}, spec: {nodeSelector: {a: b}, ` + spec + `}}`
-		if out, err := run(t, class, "kubectl", "create", "-f", "-"); err == nil || !strings.Contains(out, path+":") {
+		if out, err := run(t, class, "kubectl", "create", "--dry-run=server", "-f", "-"); err == nil || !strings.Contains(out, path+":") {
 			t.Errorf("%s: got %v: %s", spec, err, out)
 		}
 	}
