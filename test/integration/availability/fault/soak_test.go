@@ -16,13 +16,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -95,14 +94,7 @@ func switchToRecommended(t *testing.T) []string {
 func createWaitingNamespace(t *testing.T, name string) string {
 	t.Helper()
 	mustCreate(t, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{policy.DefaultClassAnnotation: "dc1"}}})
-
-	// A new leader publishes the time only after two minutes.
-	objects.Must(t, wait.PollUntilContextTimeout(t.Context(), time.Second, 4*time.Minute, true, func(ctx context.Context) (bool, error) {
-		var published v1alpha1.NamespaceAffinity
-		err := installed.Client.Get(ctx, client.ObjectKey{Namespace: name, Name: v1alpha1.NamespaceAffinityName}, &published)
-		outage := published.Status.Outage
-		return outage != nil && !outage.WaitUntil.IsZero(), client.IgnoreNotFound(err)
-	}))
+	podstream.WaitUntilPodsWouldWait(t, installed.Client, name)
 	return name
 }
 
