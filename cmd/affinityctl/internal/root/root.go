@@ -64,9 +64,9 @@ func New() *cobra.Command {
 		Example: `  # See whether it is working, and what needs attention
   affinityctl status
 
-  # Restrict a namespace to a class, and send all its Pods there
+  # Restrict a new namespace to a class, and send all its Pods there
   affinityctl classes
-  kubectl annotate namespace shop \
+  kubectl create namespace shop && kubectl annotate namespace shop \
     affinity.cozystack.io/allowed-classes=dc1 \
     affinity.cozystack.io/default-class=dc1
   affinityctl adopt shop --inject --apply
