@@ -1,4 +1,4 @@
-# Pods that name no class, in namespaces without a default of their own, run in the general pool.
+# The general pool is the default for Pods that name no class, in namespaces without a default of their own.
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
 metadata:

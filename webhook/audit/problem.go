@@ -167,9 +167,9 @@ const (
 	// Fails on: `ineffective`.
 	HookWithoutRelease review.Reason = "HookWithoutRelease"
 
-	// ForeignPod means that a Pod runs on a node that is reserved for others. Excluded namespaces, exempt Pods
-	// and ungoverned DaemonSets are left out. `status` warns with `ReservationOpen` about the namespaces from
-	// which that can happen.
+	// ForeignPod means that a Pod runs on a node that is reserved for others. Excluded namespaces, exempt Pods,
+	// ungoverned DaemonSets and the node agents that the server skips are left out. `status` warns with
+	// `ReservationOpen` about the namespaces from which that can happen.
 	//
 	// Fails on: `foreign`.
 	ForeignPod review.Reason = "ForeignPod"
