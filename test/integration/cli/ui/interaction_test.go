@@ -52,7 +52,7 @@ func TestViews_FindAndOpenWorkloadWithoutRelease(t *testing.T) {
 	follow(t, tab, "form.filter button")
 	assertOmits(t, tab, "the search", "analytics/notebook")
 	follow(t, tab, "tbody th a")
-	assertShows(t, tab, "the workload", "Deployment analytics/crawler State 2 Pods blocked", "Denied Class frankfurt", "Current findings")
+	assertShows(t, tab, "the workload", "Deployment analytics/crawler State 2 Pods blocked", "denied (FenceBroken) Class frankfurt", "Current findings")
 	assertOmits(t, tab, "the workload", "notebook")
 }
 
