@@ -19,8 +19,9 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
-// This file compares the chart's recommended profile with injection in a labelled namespace, and with itself
-// without waitForServer. Each installation has its own server, and its webhooks select only its own namespaces.
+// This file compares the chart's recommended profile with a namespace that no webhook selects, with injection in
+// a labelled namespace, and with itself without waitForServer. Each installation has its own server, and its
+// webhooks select only its own namespaces.
 
 const (
 	labelledInstallation = "labelled"
@@ -79,6 +80,7 @@ func measureProfile(ctx context.Context, o options) (err error) {
 	}
 
 	for _, baseline := range []struct{ installation, description string }{
+		{noAdmission, "a namespace that no webhook selects"},
 		{labelledInstallation, "injection in a labelled namespace"},
 		{noWaitInstallation, "waitForServer=false"},
 	} {
@@ -98,6 +100,12 @@ func (c *creationCluster) setUpProfile(ctx context.Context) error {
 	}
 	if err := c.createProfileClasses(ctx); err != nil {
 		return err
+	}
+
+	for _, kind := range profileCases {
+		if err := c.createProfileCase(ctx, noAdmission, kind); err != nil {
+			return err
+		}
 	}
 
 	installations := map[string]platform.Options{

@@ -81,8 +81,8 @@ func measureScale(ctx context.Context, size scaleSize) (err error) {
 
 // measureAdoption compares status with the adoption of a namespace in which every workload would move.
 func (c *scaleCluster) measureAdoption(ctx context.Context, size scaleSize) error {
-	const namespace = "ungoverned"
-	if err := c.addUngoverned(ctx, namespace, size); err != nil {
+	const namespace = "moving"
+	if err := c.addMovingNamespace(ctx, namespace, size); err != nil {
 		return fmt.Errorf("fill namespace %s: %w", namespace, err)
 	}
 	status, err := medianRun(size.runs, func() (usage, error) { return c.runStatus(ctx) })

@@ -49,7 +49,7 @@ type scaleCluster struct {
 	nodes, namespaces int
 }
 
-func (c *scaleCluster) pods() int { return c.namespaces * workloadsPerNamespace * replicas }
+func (c *scaleCluster) pods() int { return c.placed[0] + c.placed[1] }
 
 func newScaleCluster(ctx context.Context, cp *controlplane.ControlPlane) (*scaleCluster, error) {
 	p, err := platform.Prepare(ctx, cp)
@@ -62,16 +62,42 @@ func newScaleCluster(ctx context.Context, cp *controlplane.ControlPlane) (*scale
 		}
 	}
 	c := &scaleCluster{platform: p}
-	if c.server, err = p.Process(platform.Server, platform.Options{Env: chartEnv}); err != nil {
-		return nil, err
+	return c, c.install(ctx, platform.Recommended())
+}
+
+// install is like platform.Install, but keeps the server's process, so that it can restart with another environment.
+func (c *scaleCluster) install(ctx context.Context, options platform.Options) error {
+	p := c.platform
+	prerequisites, err := options.Render(ctx, "rbac/*", "policy/*")
+	if err != nil {
+		return err
+	}
+	if err := p.Apply(ctx, prerequisites...); err != nil {
+		return err
+	}
+
+	flags, err := p.ChartFlags(ctx, options)
+	if err != nil {
+		return err
+	}
+	if c.server, err = p.Process(platform.Server, platform.Options{Flags: flags, Env: chartEnv}); err != nil {
+		return err
 	}
 	if err := p.Issue(time.Time{}); err != nil {
-		return nil, err
+		return err
 	}
-	if err := cp.Run(ctx, c.server); err != nil {
-		return nil, err
+	if err := p.ControlPlane.Run(ctx, c.server); err != nil {
+		return err
 	}
-	return c, p.Webhooks(ctx, p.URL)
+
+	webhooks, err := options.Render(ctx, "webhook/*")
+	if err != nil {
+		return err
+	}
+	if err := p.Point(ctx, p.URL, webhooks...); err != nil {
+		return err
+	}
+	return p.Enforced(ctx)
 }
 
 // grow adds nodes, and namespaces whose Pods fill them.
@@ -105,18 +131,24 @@ func (c *scaleCluster) addNodes(ctx context.Context, count int) error {
 	return nil
 }
 
-// addUngoverned adds a namespace whose Pods run on new nodes of the first zone, although its default class is
-// the second. The cluster must not grow afterwards.
-func (c *scaleCluster) addUngoverned(ctx context.Context, name string, size scaleSize) error {
+// addMovingNamespace adds a namespace whose Pods run on new nodes of the first zone, and then makes the second
+// its default class. The cluster must not grow afterwards.
+func (c *scaleCluster) addMovingNamespace(ctx context.Context, name string, size scaleSize) error {
 	if err := c.addNodes(ctx, size.smallNodes); err != nil {
 		return err
 	}
-	object := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{policy.DefaultClassAnnotation: zoneName(1)}}}
+	object := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
 	err := c.platform.Client.Create(ctx, object)
 	for i := 0; i < size.adoptedWorkloads && err == nil; i++ {
 		err = c.createWorkload(ctx, scaleDeployment(name, i), 0)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+
+	patch := client.MergeFrom(object.DeepCopy())
+	object.Annotations = map[string]string{policy.DefaultClassAnnotation: zoneName(1)}
+	return c.platform.Client.Patch(ctx, object, patch)
 }
 
 // nextNode returns the node for the next Pod of a zone. It fills as many nodes at a time as a workload
@@ -127,11 +159,14 @@ func (c *scaleCluster) nextNode(zone int) string {
 	return nodeName((n/(replicas*podsPerNode)*replicas+n%replicas)*zones + zone)
 }
 
+// createNamespace creates a namespace whose default class is a zone. In the first zone, it is also restricted.
 func (c *scaleCluster) createNamespace(ctx context.Context, name string, zone int) error {
-	object := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
-		Name: name, Labels: map[string]string{policy.EnforceLabel: string(policy.Deny), policy.InjectLabel: "true"},
-		Annotations: map[string]string{policy.DefaultClassAnnotation: zoneName(zone), policy.AllowedClassesAnnotation: zoneName(zone)},
-	}}
+	object := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{policy.DefaultClassAnnotation: zoneName(zone)}}}
+	if zone == 0 {
+		object.Labels = map[string]string{policy.EnforceLabel: string(policy.Deny)}
+		object.Annotations[policy.AllowedClassesAnnotation] = zoneName(zone)
+	}
+
 	err := c.platform.Client.Create(ctx, object)
 	c.originals[zone] = append(c.originals[zone], object)
 	for i := 0; i < workloadsPerNamespace && err == nil; i++ {
