@@ -85,12 +85,11 @@ func NewPolicies(s *state.State, reader client.Reader) *Policies {
 //   - The policy does not list the namespace, which may be a new tenant's.
 //   - The Tenant watch has not synced. A replica can get requests before it is ready.
 //
-// Until the class watch has synced, it also reads the exclusive and default classes, which apply to Pods that
-// name no class.
+// It also reads the classes and exemptions until their watches have synced.
 func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
 	// Check this before taking the snapshot, because one from before the sync may be incomplete.
 	tenantsSynced := p.hasSynced(p.tenantSource().Kind().GroupKind())
-	known, err := p.policyWithClusterWideClasses(ctx)
+	known, err := p.completePolicy(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +117,7 @@ func (p *Policies) Watched(ctx context.Context, namespace string) (*policy.Snaps
 	if _, governed := p.state.Policy().Namespace(namespace); governed {
 		return p.Current(ctx, namespace)
 	}
-	return p.policyWithClusterWideClasses(ctx)
+	return p.completePolicy(ctx)
 }
 
 var errNotSynced = errors.New("the watch has not synced yet")
@@ -132,28 +131,36 @@ func (p *Policies) cachedPolicy() (*policy.Snapshot, error) {
 	return p.state.Policy(), nil
 }
 
-// policyWithClusterWideClasses returns the watched policy. If the class watch has not synced, it adds the
-// default classes and the exclusive classes (those that reserve their nodes) from a live list. They apply
-// cluster-wide, even to Pods that do not name them, so nothing else would notice that they are missing.
-func (p *Policies) policyWithClusterWideClasses(ctx context.Context) (*policy.Snapshot, error) {
-	classesSynced := p.hasSynced(state.AffinityClass) // check first, as in Current
+// completePolicy returns the watched policy. Until the watches of classes and exemptions have synced, it adds those
+// from a live list. Nothing else would notice that a reservation, a default or an exemption is missing.
+func (p *Policies) completePolicy(ctx context.Context) (*policy.Snapshot, error) {
+	synced := p.hasSynced(state.AffinityClass) && p.hasSynced(state.AffinityExemption) // check first, as in Current
 	known, err := p.cachedPolicy()
-	if err != nil || classesSynced {
+	if err != nil || synced {
 		return known, err
 	}
 
-	var noNames []string
-	classes, err := p.liveClasses(ctx, lineagecluster.Now(), noNames)
-	crdIsMissing := Absent(err) || meta.IsNoMatchError(err) // there are no classes then
-	if err != nil && !crdIsMissing {
+	since := lineagecluster.Now()
+	classes, err := p.classes.Do(ctx, struct{}{}, since, p.listClasses)
+	if err != nil && !isMissingCRD(err) {
 		return nil, err
 	}
+	for i := range classes {
+		known = known.With(&classes[i])
+	}
 
-	for _, class := range classes {
-		known = known.With(class)
+	exemptions, err := p.exemptions.Do(ctx, struct{}{}, since, p.listExemptions)
+	if err != nil && !isMissingCRD(err) {
+		return nil, err
+	}
+	for i := range exemptions {
+		known = known.WithExemption(&exemptions[i])
 	}
 	return known, nil
 }
+
+// isMissingCRD reports whether a list failed because its kind is not installed. The kind has no objects then.
+func isMissingCRD(err error) bool { return Absent(err) || meta.IsNoMatchError(err) }
 
 // Deploying returns the cached releases that may deploy into a namespace. It fails until the
 // HelmRelease watch has synced.
@@ -183,7 +190,7 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 	if err != nil {
 		return nil, err
 	}
-	known, err := p.policyWithClusterWideClasses(ctx)
+	known, err := p.completePolicy(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -38,6 +38,7 @@ type reader struct {
 	err     error
 	// exemptions is the error for listing AffinityExemptions.
 	exemptions error
+	exempted   []v1alpha1.AffinityExemption
 
 	reads, classReads atomic.Int32
 }
@@ -63,7 +64,7 @@ func (r *reader) Get(_ context.Context, key client.ObjectKey, into client.Object
 	return fmt.Errorf("a %T is read by its name", into)
 }
 
-// List returns all classes and no exemptions.
+// List returns all classes or exemptions.
 func (r *reader) List(_ context.Context, list client.ObjectList, _ ...client.ListOption) error {
 	r.reads.Add(1)
 	time.Sleep(time.Millisecond)
@@ -73,8 +74,11 @@ func (r *reader) List(_ context.Context, list client.ObjectList, _ ...client.Lis
 			list.Items = append(list.Items, *class)
 		}
 	}
-	if _, ok := list.(*v1alpha1.AffinityExemptionList); ok && r.exemptions != nil {
-		return r.exemptions
+	if list, ok := list.(*v1alpha1.AffinityExemptionList); ok {
+		if r.exemptions != nil {
+			return r.exemptions
+		}
+		list.Items = r.exempted
 	}
 	return r.err
 }
@@ -348,5 +352,27 @@ func TestPolicies_ReadExclusiveClassesUntilSynced(t *testing.T) {
 	}
 	if got, err := p.Live(t.Context(), "shop", nil); err != nil || len(got.Exclusive()) != 1 {
 		t.Errorf("Live: got %v, %v", got, err)
+	}
+}
+
+// Injection would otherwise omit a Pod's class, or add one to an exempt Pod.
+func TestPolicies_ReadAllClassesAndExemptionsUntilSynced(t *testing.T) {
+	exemption := v1alpha1.AffinityExemption{ObjectMeta: metav1.ObjectMeta{Name: "importer"}, Spec: v1alpha1.AffinityExemptionSpec{
+		Usernames: []string{"system:serviceaccount:platform:importer"}, Namespaces: []string{"shop"}, Reason: "imports disks",
+	}}
+	r := &reader{classes: map[string]*v1alpha1.AffinityClass{"dc1": class("dc1", "dc1")}, exempted: []v1alpha1.AffinityExemption{exemption}}
+	s, p := newTestPolicies(r)
+	p.Watch = NewWatch(nil, s, logr.Discard())
+	objects.Must(t, p.Watch.kinds[state.Namespace].Replace(nil, "1"))
+
+	got, err := p.Current(t.Context(), "shop")
+	objects.Must(t, err)
+	if len(got.Names()) != 1 || len(got.Exemptions()) != 1 {
+		t.Errorf("got the classes %v and %d exemptions, want one of each", got.Names(), len(got.Exemptions()))
+	}
+
+	r.exemptions = errors.New("timeout")
+	if _, err := p.Current(t.Context(), "shop"); !errors.Is(err, r.exemptions) {
+		t.Errorf("got error %v, want %v", err, r.exemptions)
 	}
 }

@@ -50,7 +50,7 @@ func (s *server) setUpWebhooks() error {
 		ReservedNodes: o.rules.Scope.ReservedNodes,
 	}
 	if o.waitForServer {
-		config.WaitsForServer = s.mayWait
+		config.WaitsForServer = s.outages.Covers
 	}
 	if o.previews {
 		clients, err := kubernetes.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())
@@ -117,6 +117,9 @@ func (s *server) registerHandlers(config webhook.Config) {
 		// its namespace switches to deny.
 		marking := config
 		marking.Mark = mode == policy.Deny || o.failStatic.isSet()
+		if o.waitForServer {
+			marking.WaitsForServer = s.newPodsMayWait
+		}
 		register("/mutate-pod"+suffix, webhook.MutatePodInMode(marking, mode))
 		register("/validate-pod"+suffix, webhook.ValidatePod(config, mode))
 		register("/validate-workload"+suffix, webhook.ValidateWorkload(config, mode))
@@ -138,9 +141,10 @@ func (s *server) registerHandlers(config webhook.Config) {
 	register("/preview-impact", webhook.PreviewImpact(config, s.auditor))
 }
 
-// mayWait reports whether waitForServer may cover a namespace. A replica can get requests before it has listed the
-// namespaces. It cannot inject a class then, so it leaves the decision to the admission policy.
-func (s *server) mayWait(namespace string) bool {
+// newPodsMayWait reports whether waitForServer may cover a namespace. A replica can get requests before it has listed
+// the namespaces. It cannot inject a class then, so it leaves the decision to the admission policy. That policy does
+// not see updates, so they wait only in a namespace that is known to be covered.
+func (s *server) newPodsMayWait(namespace string) bool {
 	return !s.watch.HasSynced(state.Namespace) || s.outages.Covers(namespace)
 }
 

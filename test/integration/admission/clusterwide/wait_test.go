@@ -200,27 +200,34 @@ func TestWait_StarvedReadsMisplaceNoPod(t *testing.T) {
 	}
 }
 
-// A restarted container gets requests until its Pod has left the Service. Here a missing permission keeps the replica
-// from listing the namespaces.
+// A restarted container gets requests until its Pod has left the Service. Here a missing permission keeps one watch
+// of the replica from syncing.
 func TestWait_StartingReplicaMisplacesNoPod(t *testing.T) {
 	c := startWaiting(t)
-	objects.Must(t, c.ControlPlane.Kill(platform.Server))
+	c.createNamespace(t, "labelled", "labels: {affinity.cozystack.io/enforce: warn}")
+	c.expect(t, 0, "created", pod("labelled", "gated", "schedulingGates: [{name: queue}], tolerations: [{key: other, operator: Exists}]"), create)
+	flags, err := c.ChartFlags(t.Context(), platform.Recommended())
+	objects.Must(t, err)
 
 	var role rbacv1.ClusterRole
 	objects.Must(t, c.Client.Get(t.Context(), client.ObjectKey{Name: platform.Server}, &role))
-	role.Rules = slices.DeleteFunc(role.Rules, func(rule rbacv1.PolicyRule) bool { return slices.Contains(rule.Resources, "namespaces") })
-	objects.Must(t, c.Client.Update(t.Context(), &role))
-	c.await(t, 1, "Forbidden", "", "kubectl get namespaces --as="+platform.Account)
+	complete := role.DeepCopy()
 
-	flags, err := c.ChartFlags(t.Context(), platform.Recommended())
-	objects.Must(t, err)
-	starting, err := c.Process(platform.Server, platform.Options{Flags: flags})
-	objects.Must(t, err)
-	starting.Ready = nil
-	objects.Must(t, c.ControlPlane.Run(t.Context(), starting))
-	c.pointWebhooks(t, "webhook/*", c.URL)
+	for _, resource := range []string{"namespaces", "affinityexemptions"} {
+		objects.Must(t, c.ControlPlane.Kill(platform.Server))
+		role.Rules = slices.DeleteFunc(complete.DeepCopy().Rules, func(rule rbacv1.PolicyRule) bool { return slices.Contains(rule.Resources, resource) })
+		objects.Must(t, c.Client.Update(t.Context(), &role))
+		c.await(t, 1, "Forbidden", "", "kubectl get "+resource+" --as="+platform.Account)
 
-	c.await(t, 0, "has not synced yet", pod("guest", "p", ""), dryRun)
-	c.expect(t, 1, waits, pod("storage", "p", ""), dryRun)
-	c.expect(t, 1, waits, pod("guest", "p", selectsGPU), dryRun)
+		starting, err := c.Process(platform.Server, platform.Options{Flags: flags})
+		objects.Must(t, err)
+		starting.Ready = nil
+		objects.Must(t, c.ControlPlane.Run(t.Context(), starting))
+		c.pointWebhooks(t, "webhook/*", c.URL)
+
+		c.await(t, 0, "(?i)Warning: .*"+resource, pod("guest", "p", ""), dryRun)
+		c.expect(t, 1, waits, pod("storage", "p", ""), dryRun)
+		c.expect(t, 1, waits, pod("guest", "p", selectsGPU), dryRun)
+		c.expect(t, 0, "patched", "", `kubectl patch pod gated -n labelled --dry-run=server -p {"spec":{"schedulingGates":null}}`)
+	}
 }

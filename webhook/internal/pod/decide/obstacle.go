@@ -42,10 +42,12 @@ func findObstacle(d *gather.Description) (Finding, bool) {
 	return Finding{Kind: verdict.Denied, Reason: verdict.ClassInvalid}, true
 }
 
-// TransientError returns why the Pod's owners or the policy could not be read, if a retry may succeed.
+// TransientError returns why the Pod's owners or the policy could not be read, if a retry may succeed. A forbidden
+// owner kind is normal, but a forbidden policy is an outage that an admin will repair.
 func TransientError(d *gather.Description) error {
 	obstacle, _ := findObstacle(d)
-	if obstacle.Reason == verdict.OwnerUnreadable || obstacle.Reason == verdict.ClassUnreadable {
+	policyIsUnread := obstacle.Reason == verdict.ClassUnreadable || obstacle.Reason == verdict.ClassForbidden
+	if policyIsUnread || obstacle.Reason == verdict.OwnerUnreadable {
 		return obstacle.Err
 	}
 	return nil
