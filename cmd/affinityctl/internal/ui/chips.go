@@ -78,12 +78,13 @@ func conclusionChip(c audit.Conclusion) chip {
 
 // workloadChips returns the chips for the conclusion about a workload, and for the verdict on its Pods.
 func workloadChips(w *releases.Workload) []chip {
-	if w.Conclusion.Result == audit.ResultDenied { // the verdict would only repeat it
-		return []chip{conclusionChip(w.Conclusion)}
+	first := conclusionChip(w.Conclusion)
+	if w.Conclusion.Result == audit.ResultDenied && first.Kind == "denied" { // the verdict would repeat its text and colour
+		return []chip{first}
 	}
 
 	admittedWithViolation := w.Spared
-	return []chip{conclusionChip(w.Conclusion), objectChip(w.Verdict, admittedWithViolation)}
+	return []chip{first, objectChip(w.Verdict, admittedWithViolation)}
 }
 
 func findingChip(f releases.Finding) chip {
