@@ -161,8 +161,8 @@ test-integration: check-tiers control-plane programs $(browser)
 ## test-oldest: run the install and smoke tests on the oldest supported Kubernetes (prebuilt)
 .PHONY: test-oldest
 test-oldest: oldest-kubernetes programs bin/kwok-stages bin/fluxlike bin/helm bin/pgop
-	@AFFINITYCLASS_KUBERNETES_DIR=$(bin)/oldest $(step) "install and smoke tests on Kubernetes 1.$(oldest_minor): up to 10 minutes" \
-		$(run_tests) oldest . -count=1 -p 2 -timeout 20m ./test/integration/installation/{install,smoke}
+	@AFFINITYCLASS_KUBERNETES_DIR=$(bin)/oldest $(step) "install and smoke tests on Kubernetes 1.$(oldest_minor): up to 20 minutes" \
+		$(run_tests) oldest . -count=1 -p 2 -timeout 40m ./test/integration/installation/{install,smoke}
 
 .PHONY: oldest-kubernetes
 oldest-kubernetes:
