@@ -73,9 +73,23 @@ func New(t testing.TB, documents string) *Server {
 	for i := range found {
 		s.Add(t, found[i].JSON)
 	}
-	s.Server = httptest.NewServer(s)
+	s.Server = serveOnNewPort(s)
 	t.Cleanup(s.Close)
 	return s
+}
+
+var usedURLs sync.Map
+
+// serveOnNewPort avoids the ports of earlier servers in this process. Clients cache discovery on disk by
+// address, so they would see the kinds of the earlier server.
+func serveOnNewPort(handler http.Handler) *httptest.Server {
+	for {
+		server := httptest.NewServer(handler)
+		if _, used := usedURLs.LoadOrStore(server.URL, true); !used {
+			return server
+		}
+		defer server.Close() // hold the port, so that the next attempt gets another
+	}
 }
 
 // Add creates or replaces an object, given as JSON, and notifies the watches.
