@@ -485,13 +485,23 @@ func (c *cluster) wake(workload *unstructured.Unstructured, selector map[string]
 func (c *cluster) preemptions() map[types.UID]objectName {
 	c.t.Helper()
 	var events corev1.EventList
-	objects.Must(c.t, c.api.List(c.t.Context(), &events, client.MatchingFields{"reason": "Preempted"}))
+	objects.Must(c.t, c.api.List(c.t.Context(), &events, client.MatchingFields{"involvedObject.kind": "Pod"}))
 	found := map[types.UID]objectName{}
 	for _, event := range events.Items {
-		if event.Related == nil {
-			c.t.Fatalf("Event %s does not name the preemptor", event.Name)
+		if event.Reason != "Preempted" {
+			continue
 		}
-		found[event.InvolvedObject.UID] = objectName{event.Related.Namespace, event.Related.Name}
+
+		// The Event has only the UID of the preemptor. That Pod may be gone, but its own Events have its name.
+		at := slices.IndexFunc(events.Items, func(other corev1.Event) bool {
+			uid := other.InvolvedObject.UID
+			return uid != "" && strings.Contains(event.Message, string(uid))
+		})
+		if at < 0 {
+			c.t.Fatalf("Event %s does not name the preemptor: %s", event.Name, event.Message)
+		}
+		preemptor := events.Items[at].InvolvedObject
+		found[event.InvolvedObject.UID] = objectName{preemptor.Namespace, preemptor.Name}
 	}
 	return found
 }
