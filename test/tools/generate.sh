@@ -111,7 +111,7 @@ Some permissions depend on chart values:
 | `policyReports` | Adds the `-policy-reports` role. |
 | `placementRecords.enabled` | Adds the `-placement-records` role. |
 | `failStatic` | Adds the `-fail-static` role and, with replay, the permissions for AffinityReplays. |
-| `waitForServer` | Adds the verb `use`, which permits no request and switches its admission policy on. |
+| `waitForServer` | Adds the verb `use`, which permits no request and switches its admission policy on. Adds `patch` on the status of ReplicaSets and StatefulSets, to end their backoff after an outage. |
 | `previews.enabled: false` | Replaces the permissions for previews with `get` on claims and volumes. With `policyReports`, the server may also list those. |
 | `valuesFrom` with `Secret` | Adds `get` on Secrets in every namespace. The server does not cache Secrets. |'
 		"$root/bin/reference" rbac "$work/roles.yaml"

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
+	appsv1client "k8s.io/client-go/kubernetes/typed/apps/v1"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/tools/cache"
 
@@ -16,6 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/failstatic"
+	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/outage"
 	"github.com/cozystack/affinityclass/cmd/internal/decisions"
 	"github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -155,6 +158,7 @@ func (s *server) runLeaderTasks(ctx context.Context, placements *reconcile.Place
 	views := &reconcile.Views{Policy: s.state.Policy, Reader: s.live, Placements: placements, Every: viewsInterval}
 	if s.options.waitForServer {
 		views.Outages = s.outages.Plan
+		go s.retryWaitingWorkloads(ctx, log)
 	}
 
 	err := reconcile.Run(ctx, reconcile.Config{
@@ -166,4 +170,19 @@ func (s *server) runLeaderTasks(ctx context.Context, placements *reconcile.Place
 		log.Error(err, "reconcilers stopped; status, finalizers and HelmReleases are not being updated")
 	}
 	<-ctx.Done() // the other tasks keep running until the term ends
+}
+
+// retryWaitingWorkloads ends the backoff that an outage may have caused. Without classes, no Pod has waited.
+func (s *server) retryWaitingWorkloads(ctx context.Context, log logr.Logger) {
+	if len(s.state.Policy().Names()) == 0 {
+		return
+	}
+
+	apps, err := appsv1client.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())
+	if err != nil {
+		log.Error(err, "could not create the client for workloads; those that waited for the server retry later")
+		return
+	}
+	retrier := &outage.Retrier{Apps: apps, Covers: s.outages.Covers, Log: log}
+	retrier.Run(ctx)
 }

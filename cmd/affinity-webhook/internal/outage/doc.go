@@ -7,6 +7,7 @@
 //     templates/policy/wait-for-server.yaml).
 //   - Planner computes the policy's parameter for each namespace. Package reconcile stores it in the
 //     NamespaceAffinity, and has the time renewed in a way that proves that the API server reaches the server.
+//   - Retrier makes the controllers try again once the server is back.
 //
 // # Why simpler designs fail
 //

@@ -7,7 +7,10 @@ import (
 	"testing"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
@@ -229,5 +232,51 @@ func TestWait_StartingReplicaMisplacesNoPod(t *testing.T) {
 		c.expect(t, 1, waits, pod("storage", "p", ""), dryRun)
 		c.expect(t, 1, waits, pod("guest", "p", selectsGPU), dryRun)
 		c.expect(t, 0, "patched", "", `kubectl patch pod gated -n labelled --dry-run=server -p {"spec":{"schedulingGates":null}}`)
+	}
+}
+
+func TestWait_NewLeaderEndsTheBackoff(t *testing.T) {
+	c := startWaiting(t)
+	objects.Must(t, c.ControlPlane.Kill(platform.Server))
+
+	// Each change causes a failed sync, as the changes of a terminating Pod do. One early retry may still be queued,
+	// so there are several workloads of each kind.
+	kinds := slices.Repeat([]string{"ReplicaSet", "StatefulSet"}, 3)
+	for i, kind := range kinds {
+		name := fmt.Sprint("app-", i)
+		c.expect(t, 0, "created", workload(kind, "storage", name, ""), create)
+		object := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: "storage", Name: name}}
+		object.APIVersion, object.Kind = "apps/v1", kind
+		for change := range 150 {
+			patch := fmt.Appendf(nil, `{"metadata":{"labels":{"change":"%d"}}}`, change)
+			objects.Must(t, c.Client.Patch(t.Context(), object, client.RawPatch(types.MergePatchType, patch)))
+		}
+	}
+
+	objects.Must(t, c.ControlPlane.Restart(t.Context(), platform.Server))
+	for i, kind := range kinds {
+		name := fmt.Sprint("app-", i)
+		c.awaitNodes(t, "storage", name, "spare")
+		c.await(t, 0, "^1$", "", "kubectl get -n storage -o jsonpath={.status.observedGeneration} "+kind+"/"+name)
+	}
+
+	config, err := c.ControlPlane.ConfigFor(platform.Account)
+	objects.Must(t, err)
+	server, err := client.New(config, client.Options{})
+	objects.Must(t, err)
+	for _, patch := range []string{
+		`{"status":{"observedGeneration":9}}`,
+		`{"status":{"observedGeneration":null,"replicas":9}}`,
+		`{"status":{"observedGeneration":null},"metadata":{"labels":{"a":"b"}}}`,
+	} {
+		for _, object := range []client.Object{
+			&appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "storage", Name: "app-0"}},
+			&appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Namespace: "storage", Name: "app-1"}},
+		} {
+			err := server.Status().Patch(t.Context(), object, client.RawPatch(types.MergePatchType, []byte(patch)))
+			if !strings.Contains(fmt.Sprint(err), "may only clear") {
+				t.Errorf("the server's patch %s of %T: got %v, want a denial by the guard", patch, object, err)
+			}
+		}
 	}
 }
