@@ -68,8 +68,8 @@ func New() *cobra.Command {
   affinityctl classes
   kubectl create namespace shop && kubectl annotate namespace shop \
     affinity.cozystack.io/allowed-classes=dc1 \
-    affinity.cozystack.io/default-class=dc1
-  affinityctl adopt shop --inject --apply
+    affinity.cozystack.io/default-class=dc1 && \
+    affinityctl adopt shop --inject --apply
 
   # Find out why a Deployment has no Pods, and give it a class
   affinityctl why deployment/web
