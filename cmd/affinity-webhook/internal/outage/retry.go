@@ -16,9 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// retryDelays are the pauses before each round of retries. The second round is for a leader that was elected before
-// any replica was ready.
-var retryDelays = []time.Duration{10 * time.Second, time.Minute}
+// retryDelays are the pauses before each round of retries. A leader can be elected long before the API server
+// reaches any replica, for example without a CA bundle, so the rounds span the 15 minutes for which Pods can wait.
+var retryDelays = []time.Duration{10 * time.Second, time.Minute, 2 * time.Minute, 4 * time.Minute, 8 * time.Minute}
 
 // retryPatch makes a controller sync its object at once, which also restores the field. The chart's
 // templates/policy/workload-retry.yaml lets the server change nothing else.

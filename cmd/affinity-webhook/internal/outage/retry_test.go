@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	appsv1 "k8s.io/api/apps/v1"
@@ -45,8 +46,27 @@ func TestRetrier_PatchesOnlyCoveredWorkloadsThatLackPods(t *testing.T) {
 	retrier := &Retrier{Apps: &appsfake.FakeAppsV1{Fake: cluster}, Covers: func(namespace string) bool { return namespace == "shop" }}
 	synctest.Test(t, func(t *testing.T) { retrier.Run(t.Context()) })
 
-	want := slices.Repeat([]string{"web/status", "cart/status", "db/status"}, 2)
+	want := slices.Repeat([]string{"web/status", "cart/status", "db/status"}, len(retryDelays))
 	if diff := cmp.Diff(want, patched); diff != "" {
 		t.Errorf("patches (-want +got):\n%s", diff)
 	}
+}
+
+func TestRetrier_RetriesForAsLongAsPodsCanWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		elected := time.Now()
+		var lastRound time.Duration
+		cluster := &clienttesting.Fake{}
+		cluster.AddReactor("list", "*", func(clienttesting.Action) (bool, runtime.Object, error) {
+			lastRound = time.Since(elected)
+			return true, nil, errors.New("a failure must not end the retries")
+		})
+
+		retrier := &Retrier{Apps: &appsfake.FakeAppsV1{Fake: cluster}}
+		retrier.Run(t.Context())
+
+		if lastRound < 15*time.Minute {
+			t.Errorf("the last round ran %v after the election, when an unreachable server still makes Pods wait", lastRound)
+		}
+	})
 }
