@@ -272,11 +272,13 @@ func (c *cluster) removePartition(w *restarted) {
 func (c *cluster) confirmPendingBefore(all []*scenario) {
 	c.t.Helper()
 	var claimed []*restarted
+	scenarioOf := map[*restarted]*scenario{}
 	for _, s := range all {
 		for _, w := range s.workloads {
 			isClaimed := func(a *answer) bool { return a.pendingBefore[w.key()] }
 			if w.idle && slices.ContainsFunc(slices.Collect(maps.Values(s.answers)), isClaimed) {
 				claimed = append(claimed, w)
+				scenarioOf[w] = s
 				c.start(w)
 			}
 		}
@@ -287,7 +289,7 @@ func (c *cluster) confirmPendingBefore(all []*scenario) {
 	c.awaitRest(claimed)
 	for _, w := range claimed {
 		if w.brokenBefore = w.broken != ""; !w.brokenBefore {
-			c.t.Errorf("false alarm: %s is said to stay Pending before the change, but it runs", w.key())
+			c.fault(scenarioOf[w], "false alarm", w.key()+" is said to stay Pending before the change, but it runs")
 		} else {
 			c.t.Logf("%s does not run before the change: %s", w.key(), w.broken)
 		}

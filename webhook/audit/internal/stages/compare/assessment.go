@@ -54,6 +54,8 @@ type Details struct {
 	// simulates that rollout only to set this field, so it does not report the failure as Pending. If both scans have
 	// the same stall, changesByCreator does not blame the change.
 	stall restart.CauseKind
+	// rivalsMayStay is true if the restart of its workload fails only because of Pods that may never be replaced.
+	rivalsMayStay bool
 }
 
 // doubtedPod identifies a simulation whose result is unknown. If it is the same before and after a change, the

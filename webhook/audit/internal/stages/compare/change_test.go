@@ -30,6 +30,7 @@ func doubted(class string) Assessment {
 func TestChange_Regressions(t *testing.T) {
 	fullClass := Details{failure: Regression{Result: diagnose.ResultMayStayPending, Severity: diagnose.Problem}}
 	stalls := Details{stall: restart.CauseRollout}
+	atRisk := withDetails(pending, Details{rivalsMayStay: true})
 
 	type results []diagnose.Result
 	for _, tt := range []struct {
@@ -47,6 +48,9 @@ func TestChange_Regressions(t *testing.T) {
 		{"Pending", allowed, pending, true, results{diagnose.ResultPending}},
 		{"no longer Pending", pending, allowed, true, nil},
 		{"the scan after the change names the failure", allowed, withDetails(pending, fullClass), true, results{diagnose.ResultMayStayPending}},
+		{"Pending, and before only if other Pods move", atRisk, pending, true, results{diagnose.ResultPending}},
+		{"unknown, and Pending before only if other Pods move", atRisk, doubted("a"), true, results{diagnose.ResultUnknown}},
+		{"Pending only if other Pods move, as before", atRisk, atRisk, false, nil},
 		{"its rollout stalls before too", withDetails(allowed, stalls), withDetails(pending, stalls), false, nil},
 		{"the same doubt", doubted("a"), doubted("a"), false, nil},
 		{"a doubt about another Pod", doubted("a"), doubted("b"), true, results{diagnose.ResultUnknown}},

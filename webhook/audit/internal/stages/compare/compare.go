@@ -109,6 +109,12 @@ func (r *Result) add(changes []*Change, object inventory.Object, path, hintsEffe
 func changesByCreator(accounts []string, before, after []Assessment) (found []*Change) {
 	changeFor := func(account int) Change {
 		c := Change{Before: before[min(account, len(before)-1)], After: after[min(account, len(after)-1)]}
+
+		// A Pod whose rivals may stay finds a node today. Its predicted failure must not hide one that the change causes.
+		if c.Before.details().rivalsMayStay && !c.After.details().rivalsMayStay {
+			c.Before.Pending = ""
+		}
+
 		// If the rollout stalls for the same reason on both sides, the change is not the cause. Give both sides the
 		// same Pending, so that it does not count as a regression.
 		stall := c.Before.details().stall

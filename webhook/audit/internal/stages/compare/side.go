@@ -83,6 +83,10 @@ func (s *Side) AddScan(scan Scan) {
 // addWorkload adds the result of each Pod and template of a workload.
 func (s *Side) addWorkload(scan Scan, w *admit.Workload) {
 	common := Details{workload: new(w.Object), stall: stallOf(scan, w), failure: failureOf(scan, w)}
+	common.rivalsMayStay = slices.ContainsFunc(w.Items, func(it *admit.Item) bool {
+		failure := scan.Restarts.Of(it).Failure
+		return failure != nil && failure.RivalsMayStay
+	})
 	obstacles := advise.NewObstacles(scan.Diagnosis, scan.Trials)
 
 	// Items lists the templates before the Pods, so iterate backwards to visit the Pods first. A template without an

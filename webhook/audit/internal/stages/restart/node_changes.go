@@ -29,13 +29,7 @@ func (p planner) runsOnChangedNode(each replica) bool {
 // staysDespiteNodeChange reports whether the scan predicts a change of Nodes, and the Pods of a plan stay on their
 // nodes all the same. Such a plan only tests whether the Pods could be replaced.
 func (p planner) staysDespiteNodeChange(own *plan) bool {
-	if !p.changesNodes() {
-		return false
-	}
-
-	// Any other trigger, and any Pod that is certain to be replaced, is a reason to move whatever the change does.
-	onlyTestsReplacement := own.trigger == NeedsNodes && p.isOptional(own)
-	if !onlyTestsReplacement {
+	if !p.changesNodes() || !p.onlyTestsReplacement(own) {
 		return false
 	}
 

@@ -56,8 +56,10 @@ func (r *run) record(p *plan, result *placement.RestartResult) {
 func (r *run) recordFailures(p *plan, result *placement.RestartResult) {
 	blame, reasonWithoutClass := r.blameFor(p, result)
 	var rivals []inventory.Object
+	rivalsMayStay := len(result.Rivals) > 0
 	for _, i := range result.Rivals {
 		rivals = append(rivals, r.plans[i].workload.Object)
+		rivalsMayStay = rivalsMayStay && r.planner.onlyTestsReplacement(r.plans[i])
 	}
 
 	for i, reason := range result.Reasons {
@@ -89,6 +91,7 @@ func (r *run) recordFailures(p *plan, result *placement.RestartResult) {
 			Trigger:            p.trigger,
 			Unplaced:           result.Pending,
 			FullForNow:         result.Full && !result.Exceeds,
+			RivalsMayStay:      rivalsMayStay,
 			NoDaemonNodes:      slices.Contains(p.workload.DaemonPods, it),
 		}
 	}

@@ -57,6 +57,9 @@ type Failure struct {
 	Unplaced int
 	// FullForNow is true if the Pod would fit once Pods that do not restart have freed their resources.
 	FullForNow bool
+	// RivalsMayStay is true if the Pod lacks room only because of running Pods that nothing is about to replace, such
+	// as those on a cordoned node.
+	RivalsMayStay bool
 	// NoDaemonNodes is true for a DaemonSet that selects no node. It has no Pods, not Pending ones.
 	NoDaemonNodes bool
 }

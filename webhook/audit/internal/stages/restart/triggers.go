@@ -169,6 +169,12 @@ func (p planner) isOptional(candidate *plan) bool {
 	return candidate.optional && !slices.ContainsFunc(candidate.replicas, p.isEvicted)
 }
 
+// onlyTestsReplacement reports whether the Pods of a plan have no reason to move. Any other trigger is such a reason,
+// and so is a Pod that is certain to be replaced.
+func (p planner) onlyTestsReplacement(candidate *plan) bool {
+	return candidate.trigger == NeedsNodes && p.isOptional(candidate)
+}
+
 // staysInRollouts reports whether the Pods of a plan may stay even if every workload whose nodes change rolls out.
 // restartTogether omits these plans to check that those rollouts fit without them.
 //
