@@ -4,9 +4,10 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
+	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"testing"
 
@@ -78,8 +79,8 @@ func startWithoutControlPlane(t *testing.T) server {
 	return s
 }
 
-// The documented commands restart a Deployment whose Pods were rejected during an outage.
-func TestOutage_DocumentedRecoveryRestartsDeployment(t *testing.T) {
+// The documented commands end the backoff of a Deployment whose Pods were rejected during an outage.
+func TestOutage_DocumentedRecoveryEndsTheBackoff(t *testing.T) {
 	namespace := createGovernedNamespace(t, "kicked")
 	a := createApp(t, namespace, "web")
 	deployment := &appsv1.Deployment{
@@ -106,18 +107,28 @@ func TestOutage_DocumentedRecoveryRestartsDeployment(t *testing.T) {
 		}
 		return fmt.Errorf("no ReplicaSet has failed yet")
 	})
+
+	// Each change causes a failed sync, which doubles the backoff.
+	for change := range 150 {
+		patch := fmt.Appendf(nil, `{"metadata":{"labels":{"change":"%d"}}}`, change)
+		objects.Must(t, installed.Client.Patch(t.Context(), rejected, client.RawPatch(types.MergePatchType, patch)))
+	}
+
 	service.add(platform.Server, installed.URL)
 	for _, command := range harness.OutageCommands(t, "## After an outage") {
 		runKubectl(t, command+" --namespace="+namespace)
 	}
-	// After so short an outage the rejected ReplicaSet soon retries by itself, so its Pods prove nothing.
+
+	// An early retry may still be queued, so also check that the commands have reached the ReplicaSet.
 	harness.Eventually(t, func() error {
-		var pods corev1.PodList
-		err := installed.Client.List(t.Context(), &pods, client.InNamespace(namespace), client.MatchingLabels{"app": "kicked"})
-		if err == nil && !slices.ContainsFunc(pods.Items, func(pod corev1.Pod) bool { return !metav1.IsControlledBy(&pod, rejected) }) {
-			err = fmt.Errorf("none of the %d Pods is of a ReplicaSet without a backoff", len(pods.Items))
+		var set appsv1.ReplicaSet
+		if err := installed.Client.Get(t.Context(), client.ObjectKeyFromObject(rejected), &set); err != nil {
+			return err
 		}
-		return err
+		if set.Status.Replicas != 2 || maps.Equal(set.Annotations, rejected.Annotations) {
+			return fmt.Errorf("the ReplicaSet has %d Pods and the annotations %v; want 2 Pods and a new annotation", set.Status.Replicas, set.Annotations)
+		}
+		return nil
 	})
 	objects.Must(t, installed.Client.Delete(t.Context(), deployment, client.PropagationPolicy("Background")))
 }
@@ -222,9 +233,10 @@ func runKubectl(t *testing.T, command string) {
 	if err != nil || !ok {
 		t.Fatalf("run %q: %v", command, err)
 	}
-	run := exec.CommandContext(context.WithoutCancel(t.Context()), path, append(strings.Fields(args), "--kubeconfig", cp.Kubeconfig())...)
+	run := exec.CommandContext(context.WithoutCancel(t.Context()), "sh", "-c", `"$0" `+args, path)
+	run.Env = []string{"HOME=" + t.TempDir(), "KUBECONFIG=" + cp.Kubeconfig(), "PATH=" + os.Getenv("PATH")}
 	var message bytes.Buffer
-	run.Stdout, run.Stderr, run.Env = &message, &message, []string{"HOME=" + t.TempDir()}
+	run.Stdout, run.Stderr = &message, &message
 	if err := run.Run(); err != nil {
 		t.Fatalf("%s: %v\n%s", command, err, message.String())
 	}
