@@ -110,7 +110,8 @@ func changesByCreator(accounts []string, before, after []Assessment) (found []*C
 	changeFor := func(account int) Change {
 		c := Change{Before: before[min(account, len(before)-1)], After: after[min(account, len(after)-1)]}
 
-		// A Pod whose rivals may stay finds a node today. Its predicted failure must not hide one that the change causes.
+		// If a Pod would lack room only after other Pods have left their nodes, it finds a node today. That predicted
+		// failure must not hide one that the change causes.
 		if c.Before.details().rivalsMayStay && !c.After.details().rivalsMayStay {
 			c.Before.Pending = ""
 		}

@@ -169,8 +169,8 @@ func (p planner) isOptional(candidate *plan) bool {
 	return candidate.optional && !slices.ContainsFunc(candidate.replicas, p.isEvicted)
 }
 
-// onlyTestsReplacement reports whether the Pods of a plan have no reason to move. Any other trigger is such a reason,
-// and so is a Pod that is certain to be replaced.
+// onlyTestsReplacement reports whether a plan only tests if running Pods could be replaced, for example those on a
+// cordoned node. No rollout or eviction is about to replace them.
 func (p planner) onlyTestsReplacement(candidate *plan) bool {
 	return candidate.trigger == NeedsNodes && p.isOptional(candidate)
 }
