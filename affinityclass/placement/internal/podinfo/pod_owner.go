@@ -34,6 +34,9 @@ func defaultSpreadSelector(pod *v1.Pod) labels.Selector {
 	for _, addedByController := range []string{"statefulset.kubernetes.io/pod-name", "apps.kubernetes.io/pod-index", "controller-revision-hash"} {
 		delete(fromTemplate, addedByController)
 	}
+	// The admission plugin PodTopologyLabels copies these from the node when the Pod is bound.
+	delete(fromTemplate, v1.LabelTopologyZone)
+	delete(fromTemplate, v1.LabelTopologyRegion)
 	return labels.SelectorFromSet(fromTemplate)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
@@ -186,8 +187,12 @@ func (s Simulator) newRequest(r replica, with admit.Variant) (*placement.Request
 	request.Generated = true // it is not the existing Pod that has the same name
 	request.UID = ""         // the engine deletes the old Pod of the same name itself
 
-	// Link each volume to its claim template, from which the controller creates a claim that does not exist.
 	if t := r.Of.Workload.Template(); t != nil {
+		if request.Controlled != nil { // the scheduler spreads the Pods of this kind of controller
+			request.Controlled = siblingSelector(pod, t)
+		}
+
+		// Link each volume to its claim template, from which the controller creates a claim that does not exist.
 		templates := t.Templates.Status.ClaimTemplates
 		for i := range request.Volumes {
 			volume := &request.Volumes[i]
@@ -202,6 +207,19 @@ func (s Simulator) newRequest(r replica, with admit.Variant) (*placement.Request
 
 	s.Lookups.LoadVolumes(pod.Namespace, controller.ClaimsOf(&pod.Spec))
 	return request, nil
+}
+
+// siblingSelector selects the Pods that have the same controller as a new Pod. The engine cannot infer them from the
+// Pod alone: all Deployments share restartedRevision, and the Pod inherits labels that only its predecessor had.
+func siblingSelector(pod *corev1.Pod, template *admit.Item) labels.Selector {
+	shared := labels.Set{}
+	for key, value := range pod.Labels {
+		_, isFromTemplate := template.Request.Pod.Metadata.Labels[key]
+		if isFromTemplate || key == appsv1.DefaultDeploymentUniqueLabelKey {
+			shared[key] = value
+		}
+	}
+	return labels.SelectorFromSet(shared)
 }
 
 // blameFor repeats a failed plan without the policy, and then without the class, to find the cause of the failure.
