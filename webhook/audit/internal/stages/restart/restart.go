@@ -47,16 +47,16 @@ func Run(s Simulator) Results {
 	r.nodes = newNodeSets(r.Admitted)
 
 	// 3. Plan the restarts, and simulate them.
-	// The plans that a change of Nodes does not concern are simulated apart from the others: see checkOwnConstraints.
+	// The plans whose Pods stay on their nodes are simulated apart from the others: see checkOwnConstraints.
 	var unaffected, together []*plan
 	for _, p := range r.planner.planAll() {
-		if r.planner.staysDespiteNodeChange(p) {
+		if r.planner.staysDespiteNodeChange(p) || r.planner.isNeverReplaced(p) {
 			unaffected = append(unaffected, p)
 		} else {
 			together = append(together, p)
 		}
 	}
-	r.checkOwnConstraints(unaffected)
+	r.checkOwnConstraints(r.selectRelated(unaffected))
 	together = append(together, r.planNeighbours(together)...)
 	r.restartTogether(r.selectRelated(together))
 

@@ -70,6 +70,12 @@ func TestRun_OutcomeAndTrigger(t *testing.T) {
 	const inside = "nodeName: a, nodeSelector: {pool: a}"
 	const nearWeb = ", affinity: {podAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: pool, labelSelector: {matchLabels: {app: web}}}]}}"
 	a, b, outside := node("a", "8", ""), node("b", "8", ""), pod("web", "nodeName: b")
+	const tainted = "taints: [{key: t, effect: NoSchedule}]"
+	tolerant := pod("web", "nodeName: b, tolerations: [{key: t}]")
+	unowned := func(spec string) string {
+		const namespace = "\n---\n{apiVersion: v1, kind: Namespace, metadata: {name: ungoverned}}"
+		return strings.Replace(pod("debug", spec), "shop", "ungoverned", 1) + namespace
+	}
 	type summary struct {
 		Outcome Outcome
 		Trigger Trigger
@@ -89,8 +95,10 @@ func TestRun_OutcomeAndTrigger(t *testing.T) {
 		{"missing Pods", []string{deployment(2, ""), a}, nil, summary{Outcome: Runs, Trigger: NeedsNodes}},
 		{"scaled to zero", []string{deployment(0, ""), a}, nil, summary{Outcome: Runs, Trigger: Idle}},
 		{"empty class", []string{outside, b}, nil, summary{Pending, Moves, CauseNoNode, BlamePolicy, ""}},
-		{"tainted class", []string{outside, node("a", "8", "taints: [{key: t, effect: NoSchedule}]"), b}, nil, summary{Pending, Moves, CauseTaint, BlamePolicy, ""}},
+		{"tainted class", []string{outside, node("a", "8", tainted), b}, nil, summary{Pending, Moves, CauseTaint, BlamePolicy, ""}},
 		{"full class", []string{outside, pod("db", inside), node("a", "3", ""), b}, nil, summary{Pending, Moves, CauseCapacity, BlamePolicy, ""}},
+		{"class is full of a Pod that nothing replaces", []string{tolerant, unowned("nodeName: a"), node("a", "3", tainted), b}, nil, summary{Pending, Moves, CauseCapacity, BlamePolicy, ""}},
+		{"a Pod that nothing replaces is no rival", []string{outside, unowned("nodeName: b"), node("a", "3", ""), node("b", "8", tainted)}, nil, summary{Outcome: Runs, Trigger: Moves}},
 		{"too large for any node", []string{deployment(1, ""), node("a", "1", "")}, nil, summary{Pending, NeedsNodes, CauseResource, BlameOther, ""}},
 		{"unread neighbours", []string{outside, a, b}, errors.New("forbidden"), summary{Outcome: Unknown, Trigger: Moves, Doubt: "forbidden"}},
 		{"unread nodes", []string{outside}, nil, summary{Outcome: Unknown}},

@@ -8,7 +8,9 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
@@ -173,6 +175,14 @@ func (p planner) isOptional(candidate *plan) bool {
 // cordoned node. No rollout or eviction is about to replace them.
 func (p planner) onlyTestsReplacement(candidate *plan) bool {
 	return candidate.trigger == NeedsNodes && p.isOptional(candidate)
+}
+
+// isNeverReplaced reports whether a plan is that of a running Pod without a controller, which nothing evicts and the
+// policy does not move. Such a Pod keeps its capacity, even on a node that would no longer accept it.
+func (p planner) isNeverReplaced(candidate *plan) bool {
+	w := candidate.workload
+	isBarePod := w.Kind == state.Pod && podrequest.ControllerKind(w.Items[len(w.Items)-1].Request) == nil
+	return isBarePod && p.onlyTestsReplacement(candidate) && !w.HasPodOutside()
 }
 
 // staysInRollouts reports whether the Pods of a plan may stay even if every workload whose nodes change rolls out.
