@@ -15,15 +15,17 @@ import (
 // This file runs the trials of a restart. A trial is one order in which the controllers and the scheduler
 // may act. The order follows from the trial's number, so the results are repeatable:
 //
-//	trial      order of the controllers  how they act
-//	0          as given                  each goes as far as it can before the next starts
-//	1          reversed                  they take turns, one Pod at a time
-//	2          reversed                  as in trial 0
-//	3, 5, ...  pseudo-random             they take turns, and miss a third of them
-//	4, 6, ...  pseudo-random             as in trial 0
+//	trial       order of the controllers  how they act
+//	0           as given                  each goes as far as it can before the next starts
+//	1           reversed                  they take turns, one Pod at a time
+//	2           reversed                  as in trial 0
+//	3, 5, ...   pseudo-random             they take turns, and miss a third of them
+//	4, 8, ...   pseudo-random             as in trial 0
+//	6, 10, ...  pseudo-random             they take turns, each with all the Pods that it may create at once
 //
 // For example, if web and api have two Pods each and all fit, trial 0 places web, web, api, api, and trial
-// 1 places api, web, api, web.
+// 1 places api, web, api, web. The last row is the usual order when a whole namespace restarts, because the
+// scheduler takes Pods of equal priority in the order of their creation.
 
 // The number of trials depends on how much the Pods compete.
 const (
@@ -220,6 +222,7 @@ func (t *trial) orderControllers(rollouts []*rollout) {
 func (t *trial) runControllers(rollouts []*rollout) {
 	takeTurns := t.number%2 == 1
 	missTurns := takeTurns && t.number > 1
+	inBatches := t.number%4 == 2 && t.number > 2
 
 	for progress := true; progress; {
 		progress = false
@@ -232,7 +235,8 @@ func (t *trial) runControllers(rollouts []*rollout) {
 
 			for t.step(r) {
 				progress = true
-				if takeTurns {
+				isBatchPlaced := inBatches && len(r.waiting) == 0
+				if takeTurns || isBatchPlaced {
 					break
 				}
 			}

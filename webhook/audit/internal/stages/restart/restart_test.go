@@ -3,6 +3,7 @@ package restart
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -115,5 +116,26 @@ func TestRun_OutcomeAndTrigger(t *testing.T) {
 				t.Errorf("got %+v, want %+v", got, tt.want)
 			}
 		})
+	}
+}
+
+// Both workloads prefer the node first, and the Pods of db must share a node. db fails only if web fills that node
+// between its two Pods.
+func TestRun_DeploymentFillsNodeBetweenOrderedPods(t *testing.T) {
+	const (
+		node     = `{apiVersion: v1, kind: Node, metadata: {name: %s, labels: {pool: a, host: %[1]s}}, status: {allocatable: {pods: "20"}}}`
+		workload = `{apiVersion: apps/v1, kind: %s, metadata: {name: %s, namespace: shop, uid: %[2]s}, spec: {replicas: %d, template: {
+			metadata: {labels: {app: %[2]s}}, spec: {containers: [{name: main}], affinity: {podAffinity: {%[4]s}, nodeAffinity: {
+			preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, preference: {matchExpressions: [{key: host, operator: In, values: [first]}]}}]}}}}}}`
+		nearDB = "requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: host, labelSelector: {matchLabels: {app: db}}}]"
+	)
+	admitted := admitObjects(t,
+		fmt.Sprintf(workload, "StatefulSet", "db", 2, nearDB), fmt.Sprintf(workload, "Deployment", "web", 20, ""),
+		fmt.Sprintf(node, "first"), fmt.Sprintf(node, "second"))
+
+	db := slices.IndexFunc(admitted.Items, func(it *admit.Item) bool { return it.Object.Name == "db" })
+	got := Run(Simulator{Admitted: admitted, Lookups: loadedPlacement{}}).Of(admitted.Items[db])
+	if got.Outcome != Unknown || !strings.Contains(got.Doubt, "depends on the order") {
+		t.Errorf("got %+v, want a result that depends on the order", got)
 	}
 }
