@@ -45,6 +45,12 @@ func neighbour(node, cpu string) string {
 {apiVersion: v1, kind: Pod, metadata: {name: neighbour-%s, namespace: other, uid: %[1]s}, spec: {nodeName: %[1]s, %s}}`, node, needs(cpu))
 }
 
+// neighbourDeployment is like neighbour, but its Pod has a controller.
+func neighbourDeployment(node, cpu string) string {
+	inShop := deployment{name: "neighbour", template: needs(cpu), nodes: []string{node}}.String()
+	return "{apiVersion: v1, kind: Namespace, metadata: {name: other}}\n---\n" + strings.ReplaceAll(inShop, "namespace: shop", "namespace: other")
+}
+
 // deployment is a Deployment of namespace shop, with a Pod on each of its nodes, and a Pending one for "".
 // The strings are YAML.
 type deployment struct {
@@ -207,8 +213,13 @@ func TestScan_Findings(t *testing.T) {
 			objects: []any{a1, deployment{name: "web", template: needs("1"), nodes: []string{"a1"}, pod: "nodeSelector: {pool: a}, " + needs("1")}}, noInject: true,
 			want: []string{"web warning ConstraintNotInTemplate"},
 		},
-		"it fits only if a Pod that predates a taint leaves": {
+		"a Pod that predates a taint has no controller, and so keeps its room": {
 			objects: []any{tainted(a1), predatesTaint, deployment{name: "web", template: needs("3"), nodes: g1}},
+			class:   "tolerations: [{key: pool, operator: Exists}]",
+			want:    []string{"web warning MayStayPending Capacity"},
+		},
+		"it fits only if a Pod that predates a taint leaves": {
+			objects: []any{tainted(a1), neighbourDeployment("a1", "2"), deployment{name: "web", template: needs("3"), nodes: g1}},
 			class:   "tolerations: [{key: pool, operator: Exists}]",
 			want:    []string{"web warning SchedulingUnknown"},
 		},

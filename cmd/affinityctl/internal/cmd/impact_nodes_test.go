@@ -42,6 +42,8 @@ func TestImpact_NodeChanges(t *testing.T) {
 		clitest.Object("v1", "Pod", "bare", "", "spec: {nodeName: n3, nodeSelector: {old: 'yes'}, "+port+"}"),
 		clitest.Object("batch/v1", "CronJob", "report", "", "spec: {jobTemplate: {spec: {template: {spec: {"+port+", "+other+"}}}}}"))
 	movable := strings.ReplaceAll(crowded, "nodeSelector: {old: 'yes'}", inDC2)
+	replaceable := strings.Replace(movable, "uid: bare, ", "uid: bare, "+clitest.OwnedBy("apps/v1", "ReplicaSet", "owner"), 1) + "\n---\n" +
+		clitest.Object("apps/v1", "ReplicaSet", "owner", "", "spec: {replicas: 1, template: {spec: {"+inDC2+", "+port+"}}}, status: {replicas: 1}")
 	// A restart of web would take the CronJob's node, but the CronJob can run today.
 	const prefersDC2 = "affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, preference: {matchExpressions: [{key: zone, operator: In, values: [dc2]}]}}]}}"
 	contested := world(port+", "+prefersDC2, spare,
@@ -60,7 +62,8 @@ func TestImpact_NodeChanges(t *testing.T) {
 		{"an evicted Pod takes the spare node", world(apart), taint("n1", "NoExecute"), "missing,pending,unknown", mentions("once the evicted Pods are replaced")},
 		{"an evicted Pod takes the node of an idle workload", crowded, taint("n1", "NoExecute"), "missing,pending,unknown", concludes("CronJob", "report", audit.ResultPending)},
 		{"a rollout needs the node of a Pod that stays", crowded, taint("n2", "NoSchedule"), "pending", concludes("Deployment", "web", audit.ResultPending)},
-		{"a rollout needs the node of a Pod that may move", movable, taint("n2", "NoSchedule"), "pending,unknown", concludes("Deployment", "web", audit.ResultUnknown)},
+		{"a rollout needs the node of a Pod that nothing replaces", movable, taint("n2", "NoSchedule"), "pending", concludes("Deployment", "web", audit.ResultPending)},
+		{"a rollout needs the node of a Pod that may move", replaceable, taint("n2", "NoSchedule"), "pending,unknown", concludes("Deployment", "web", audit.ResultUnknown)},
 		{"an idle workload loses a contested node", contested, taint("n2", "NoSchedule"), "pending", concludes("CronJob", "report", audit.ResultPending)},
 		{"an idle workload keeps a contested node", contested, "{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {rack: r1}}}", "", ""},
 		{"a moved Pod takes the spare node of a neighbour", neighbours, taint("n1", "NoSchedule"), "unknown", concludes("Deployment", "cache", audit.ResultUnknown)},
