@@ -213,7 +213,7 @@ func TestScan_Findings(t *testing.T) {
 			objects: []any{a1, deployment{name: "web", template: needs("1"), nodes: []string{"a1"}, pod: "nodeSelector: {pool: a}, " + needs("1")}}, noInject: true,
 			want: []string{"web warning ConstraintNotInTemplate"},
 		},
-		"a Pod that predates a taint has no controller, and so keeps its room": {
+		"a Pod that predates a taint has no controller, and so stays on its node": {
 			objects: []any{tainted(a1), predatesTaint, deployment{name: "web", template: needs("3"), nodes: g1}},
 			class:   "tolerations: [{key: pool, operator: Exists}]",
 			want:    []string{"web warning MayStayPending Capacity"},
