@@ -85,7 +85,8 @@ func (r *run) selectRelated(plans []*plan) []*plan {
 		isRelated[p] = true
 	}
 
-	for len(latest) > 0 && len(isRelated) < len(plans) {
+	isUnrelated := func(p *plan) bool { return !isRelated[p] }
+	for len(latest) > 0 && slices.ContainsFunc(plans, isUnrelated) {
 		index := r.nodes.index(latest)
 		freesNode := func(each replica) bool { return each.oldPodRuns() && index.hasNode(each.old.Node) }
 		namespaces := map[string]bool{} // the workloads of a namespace share its quotas
@@ -102,7 +103,7 @@ func (r *run) selectRelated(plans []*plan) []*plan {
 			return sharesNodes || followsRelated || namespaces[p.workload.Object.Namespace]
 		})
 		for _, p := range latest {
-			found = append(found, filter(p.leaders, func(leader *plan) bool { return !isRelated[leader] })...)
+			found = append(found, filter(p.leaders, isUnrelated)...)
 		}
 
 		for _, p := range found {
