@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -23,7 +24,38 @@ func checkCases(t *testing.T, cases []problemCase) {
 	// No fix may affect a namespace that it does not name.
 	unrelated := newNamespace(t, "unrelated")
 	unrelated.configure("allowed-classes=dc1")
-	t.Run("cases", func(t *testing.T) {
+
+	var editing, others []problemCase
+	for _, c := range cases {
+		if c.editsPool {
+			editing = append(editing, c)
+		} else {
+			others = append(others, c)
+		}
+	}
+
+	// A fix can list every class that suits a workload, and a case compares the fixes of reports from different
+	// moments. The edits of classes and nodes must therefore end before the other cases start.
+	runInParallel(t, "pool edits", editing)
+	before := readPools(t)
+	runInParallel(t, "cases", others)
+	if diff := cmp.Diff(before, readPools(t)); diff != "" {
+		t.Errorf("a case without editsPool changed a class or a node (-before +after):\n%s", diff)
+	}
+
+	unrelated.restart(bystander)
+	unrelated.awaitRunning(bystander, "dc1")
+	if got := unrelated.reachableNodes(); !slices.Equal(got, []string{"dc1"}) {
+		t.Errorf("an unrelated namespace can now reach %v, want only dc1", got)
+	}
+}
+
+// runInParallel runs the cases as one subtest, and returns when all have ended.
+func runInParallel(t *testing.T, name string, cases []problemCase) {
+	if len(cases) == 0 {
+		return
+	}
+	t.Run(name, func(t *testing.T) {
 		for _, c := range cases {
 			t.Run(c.name, func(t *testing.T) {
 				t.Parallel()
@@ -31,11 +63,6 @@ func checkCases(t *testing.T, cases []problemCase) {
 			})
 		}
 	})
-	unrelated.restart(bystander)
-	unrelated.awaitRunning(bystander, "dc1")
-	if got := unrelated.reachableNodes(); !slices.Equal(got, []string{"dc1"}) {
-		t.Errorf("an unrelated namespace can now reach %v, want only dc1", got)
-	}
 }
 
 func (c *problemCase) run(t *testing.T) {

@@ -15,6 +15,8 @@ type problemCase struct {
 	then     string // a command of the admin, once the workload has its Pods
 	pod      string // a Pod whose creation is denied
 	adopt    bool   // follow the exemption that adopt offers instead of the finding of status
+	// editsPool is set if the case or its fix changes a class or a node. A grant to its own namespace does not count.
+	editsPool bool
 
 	reason, kind string // of the finding and of its first fix
 	denied       bool   // the server's Event must name the same fix
@@ -168,7 +170,7 @@ var cases = []problemCase{
 		denied: true, reason: "ClassReserved", kind: "RemoveToleration", nodes: "dc2 dc2"},
 	{name: "reserved-wildcard", apply: daemonSet("", "tolerations: [{operator: Exists}]"),
 		reason: "ClassReserved", kind: "AddConstraints", nodes: "arm cordoned dc1 dc2 east gpu late west"},
-	{name: "reserved-untainted", settings: "inject=true allowed-classes=dc1,unreserved", apply: deployment(names("unreserved")),
+	{name: "reserved-untainted", editsPool: true, settings: "inject=true allowed-classes=dc1,unreserved", apply: deployment(names("unreserved")),
 		reason: "NodesUntainted", kind: "TaintNodes", restart: true, nodes: "unreserved unreserved"},
 
 	// DaemonSets.
@@ -198,9 +200,9 @@ var cases = []problemCase{
 		reason: "OutsideClass", kind: "Recreate", nodes: "dc2 dc2"},
 
 	// Pending Pods.
-	{name: "class-lacks-toleration", settings: "inject=true", apply: deployment(names("arm")),
+	{name: "class-lacks-toleration", editsPool: true, settings: "inject=true", apply: deployment(names("arm")),
 		reason: "PendingInClass", kind: "TolerateInClass", nodes: "arm arm"},
-	{name: "class-got-toleration", settings: "inject=true", apply: deployment(names("late")),
+	{name: "class-got-toleration", editsPool: true, settings: "inject=true", apply: deployment(names("late")),
 		then:   `kubectl patch affinityclass late --type=merge -p '{"spec":{"tolerations":[{"key":"late","operator":"Exists"}]}}'`,
 		reason: "PendingInClass", kind: "Recreate", nodes: "late late"},
 	{name: "workload-lacks-toleration", apply: statefulSet(names("gpu"), "nodeSelector: {pool: gpu}"),
@@ -238,7 +240,7 @@ var cases = []problemCase{
 		reason: "ContractBroken", kind: "ChooseClass", candidates: "dc2"},
 	{name: "volume-outside-fence", settings: "inject=true allowed-classes=dc1", apply: volumeInDC2 + statefulSet(names("dc1"), mountsData),
 		reason: "VolumeOutsideClass", kind: "MoveData"},
-	{name: "cordoned-class", settings: "inject=true", apply: deployment(names("cordoned")),
+	{name: "cordoned-class", editsPool: true, settings: "inject=true", apply: deployment(names("cordoned")),
 		reason: "PendingInClass", kind: "Uncordon", byHand: "kubectl uncordon cordoned", nodes: "cordoned cordoned"},
 	{name: "empty-class", settings: "inject=true", apply: deployment(names("empty")),
 		reason: "PendingInClass", kind: "AddNodes"},
