@@ -1,0 +1,31 @@
+package restart
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+)
+
+func TestSelectRelated_SeparateLeaderDoesNotEndSearch(t *testing.T) {
+	newPlan := func(namespace, name string, leaders ...*plan) *plan {
+		object := inventory.Object{Namespace: namespace, Name: name}
+		return &plan{workload: &admit.Workload{Object: object}, trigger: Moves, leaders: leaders}
+	}
+	db := newPlan("data", "db")
+	backup := newPlan("data", "backup") // related only through the quotas that it shares with db
+	debug := newPlan("tools", "debug")  // simulated separately, so it is no candidate
+	web := newPlan("shop", "web", db, debug)
+
+	cluster := &inventory.Cluster{Scenario: inventory.Scenario{Namespaces: []string{"shop"}}}
+	r := &run{cluster: cluster, nodes: newNodeSets(&admit.Result{})}
+
+	var got []string
+	for _, p := range r.selectRelated([]*plan{web, db, backup}) {
+		got = append(got, p.workload.Object.Name)
+	}
+	if want := []string{"web", "db", "backup"}; !slices.Equal(got, want) {
+		t.Errorf("selected %v, want %v", got, want)
+	}
+}
