@@ -11,7 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
-// readPools returns the parts of the classes and nodes that affect the advice in every namespace.
+// readPools returns the specs of the classes, and the labels, cordons and taints of the nodes. These affect the advice
+// in every namespace.
 func readPools(t *testing.T) map[string]any {
 	t.Helper()
 	pools := map[string]any{}
@@ -25,12 +26,13 @@ func readPools(t *testing.T) map[string]any {
 		pools["class "+class.Name] = class.Spec
 	}
 
-	// The node controller sets its taints with a delay, such as that of a cordoned node.
+	// Ignore the node controller's taints, because it adds and removes them some time after a cordon changes.
 	isAutomatic := func(taint corev1.Taint) bool { return strings.HasPrefix(taint.Key, "node.kubernetes.io/") }
 
 	var nodeList corev1.NodeList
 	objects.Must(t, installed.Client.List(t.Context(), &nodeList))
 	for _, node := range nodeList.Items {
+		pools["labels of node "+node.Name] = node.Labels
 		pools["cordon of node "+node.Name] = node.Spec.Unschedulable
 		for _, taint := range slices.DeleteFunc(node.Spec.Taints, isAutomatic) {
 			pools["taint "+taint.Key+" of node "+node.Name] = taint.ToString()

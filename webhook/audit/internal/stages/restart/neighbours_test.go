@@ -8,6 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
+// A leader is the plan of a workload that another workload selects with required Pod affinity.
 func TestSelectRelated_SeparateLeaderDoesNotEndSearch(t *testing.T) {
 	newPlan := func(namespace, name string, leaders ...*plan) *plan {
 		object := inventory.Object{Namespace: namespace, Name: name}
