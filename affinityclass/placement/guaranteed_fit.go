@@ -22,7 +22,7 @@ import (
 // others.
 //
 // Each other request takes resources on one node, and may exclude r from that node through a host
-// port or a term on the hostname. If a conflict can affect more than one node, Assured returns
+// port, a volume or a term on the hostname. If a conflict can affect more than one node, Assured returns
 // false. A node is full for r when the others take more of some resource than the node can spare.
 // The others' total requests limit how many nodes they can fill, so r fits if it has more
 // candidates than that.
@@ -54,7 +54,21 @@ func (d *Overlay) Assured(r *Request, others []*Request) bool {
 			conflicts++
 		}
 	}
+	conflicts += countNodesAtAttachLimit(c, candidates, rivals)
 	return conflicts < len(candidates) && hasRoomInWorstCase(c, candidates, rivals, conflicts)
+}
+
+// countNodesAtAttachLimit returns on how many nodes, at most, the volumes of the others leave no room for those of the
+// request. It assumes that all volumes have the same driver.
+func countNodesAtAttachLimit(c *cluster.Cycle, nodes []*cluster.NodeInfo, others []*Request) int {
+	pods, volumes := 0, 0
+	for _, other := range others {
+		if len(other.Volumes) > 0 {
+			pods++
+			volumes += len(other.Volumes)
+		}
+	}
+	return min(pods, filter.NodesFilledByVolumes(c, nodes, int64(volumes)))
 }
 
 // mayConflict reports whether other can exclude the request from a node that has resources for
@@ -68,10 +82,10 @@ func mayConflict(c *cluster.Cycle, rows []filter.Row, other *Request) bool {
 	}
 
 	sharePort := slices.ContainsFunc(c.Pod.Ports, func(p podinfo.HostPort) bool { return slices.ContainsFunc(other.Ports, p.Conflicts) })
-	// Volumes and devices are not compared in detail. Assuming a conflict can only make Assured return false.
-	bothHaveVolumes := len(c.Pod.Volumes) > 0 && len(other.Volumes) > 0
+	competeForVolume := len(other.Volumes) > 0 && filter.MayCompeteForVolume(c, placed)
+	// Devices are not compared in detail. Assuming a conflict can only make Assured return false.
 	bothHaveDevices := len(c.Pod.Claims) > 0 && len(other.Claims) > 0
-	return sharePort || bothHaveVolumes || bothHaveDevices
+	return sharePort || competeForVolume || bothHaveDevices
 }
 
 // mayConflictAcrossNodes reports whether a conflict with other can affect more than one node.

@@ -1,0 +1,99 @@
+package filter
+
+import (
+	"math"
+	"slices"
+
+	v1 "k8s.io/api/core/v1"
+	"k8s.io/component-helpers/storage/volume"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
+)
+
+// This file bounds what the volumes of Pods that have no node yet can take from the request.
+
+// MayCompeteForVolume reports whether another Pod may take a volume, or the storage for a new one, that the request
+// needs. It does not consider attach limits.
+func MayCompeteForVolume(c *cluster.Cycle, other *cluster.Placed) bool {
+	for i := range c.Pod.Volumes {
+		for j := range other.Extra.Volumes {
+			theirs := &other.Extra.Volumes[j]
+			if mayCompete(c, &c.Pod.Volumes[i], theirs, c.ClaimOf(other, theirs)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func mayCompete(c *cluster.Cycle, own, theirs *podinfo.Volume, theirClaim *v1.PersistentVolumeClaim) bool {
+	if own.Disk != nil || theirs.Disk != nil {
+		return own.Disk != nil && theirs.Disk != nil && isVolumeConflict(own.Disk, theirs.Disk)
+	}
+
+	claim := c.Claim(own)
+	if claim == nil {
+		return true // it was not read
+	}
+	if theirClaim != nil && theirClaim.Namespace == claim.Namespace && theirClaim.Name == claim.Name {
+		allowsManyNodes := slices.Contains(claim.Spec.AccessModes, v1.ReadWriteMany) || slices.Contains(claim.Spec.AccessModes, v1.ReadOnlyMany)
+		return !isBound(claim) || !allowsManyNodes
+	}
+
+	otherNeedsStorage := theirs.Ephemeral || theirClaim == nil || !isBound(theirClaim)
+	return otherNeedsStorage && !isBound(claim) && hasLimitedStorage(c, claim)
+}
+
+// hasLimitedStorage reports whether the scheduler can run out of storage for an unbound claim.
+func hasLimitedStorage(c *cluster.Cycle, claim *v1.PersistentVolumeClaim) bool {
+	class := c.Storage.Class(volume.GetPersistentVolumeClaimClass(claim))
+	if class == nil || class.Provisioner == volume.NotSupportedProvisioner {
+		return true
+	}
+	mayNeedExistingVolume := len(class.AllowedTopologies) > 0
+	return mayNeedExistingVolume || reportsCapacity(c.Driver(class.Provisioner))
+}
+
+// NodesFilledByVolumes returns on how many of the nodes, at most, a number of further volumes can use up the attach
+// limit that the request needs. The request must fit on each of the nodes.
+func NodesFilledByVolumes(c *cluster.Cycle, nodes []*cluster.NodeInfo, volumes int64) (filled int) {
+	limits := &nodeVolumeLimits{}
+	if volumes == 0 || !limits.PreFilter(c, nodes) {
+		return 0
+	}
+
+	var spares []int64
+	for _, n := range nodes {
+		spares = append(spares, limits.spareAttachments(n))
+	}
+	slices.Sort(spares)
+
+	for _, spare := range spares {
+		if volumes <= spare {
+			break
+		}
+		volumes -= spare + 1
+		filled++
+	}
+	return filled
+}
+
+// spareAttachments returns how many more volumes the request's fullest driver can attach to a node, after those of the request.
+func (f *nodeVolumeLimits) spareAttachments(n *cluster.NodeInfo) int64 {
+	csiNode := f.Storage.Node(n.Name)
+	attached, rejection := f.volumesInUse(n, csiNode)
+	if rejection != nil {
+		return 0
+	}
+	f.addAttachments(attached, n)
+	used := countByDriver(attached)
+
+	spare := int64(math.MaxInt64)
+	for name, wanted := range countByDriver(f.requestedVolumes(csiNode)) {
+		if driver := cluster.FindNodeDriver(csiNode, name); driver != nil && hasAttachLimit(*driver) {
+			spare = min(spare, int64(*driver.Allocatable.Count)-used[name]-wanted)
+		}
+	}
+	return max(spare, 0)
+}
