@@ -12,6 +12,7 @@ metadata:
 rules:
   - {verbs: [get, list], apiGroups: [""], resources: [nodes, persistentvolumes]}
   - {verbs: [get, list], apiGroups: [storage.k8s.io, node.k8s.io, scheduling.k8s.io], resources: ["*"]}
+  - {verbs: [get, list], apiGroups: [karpenter.sh], resources: [nodepools]}
   # Add the API groups of your own operators, so that the owners of all Pods can be read.
   - {verbs: [get, list], apiGroups: [helm.toolkit.fluxcd.io, postgresql.cnpg.io], resources: ["*"]}
 ---

@@ -75,6 +75,8 @@ type InventoryOptions struct {
 	Neighbours bool
 	// DryRun lets the scan of a cluster send dry runs of Pods, to see what other admission plugins do to them.
 	DryRun bool
+	// ReportsCaveats is true if the caller puts the NodePoolCaveat in its report, so that no warning is needed.
+	ReportsCaveats bool
 	// Keep selects the Pods and built-in workloads of a snapshot whose documents are kept. By
 	// default none is.
 	Keep func(*lineage.Object) bool
@@ -144,7 +146,7 @@ func (s *Source) OpenInventory(ctx context.Context, o InventoryOptions, evaluati
 		in.KueueFlavors = kueueFlavors(in.Cluster)
 	}
 	in.AssumedSettings = s.AssumesSettings()
-	in.NodePools = func(pod *corev1.Pod) []string { return MatchingNodePools(in.State(), pod) }
+	in.NodePools = in.nodePoolLookup()
 	return in, nil
 }
 
@@ -178,8 +180,8 @@ func (in *Inventory) openCluster(ctx context.Context, options audit.Options) err
 	in.policies.valuesFrom.AssumeGoverned = slices.Clip(in.options.AssumeGoverned)
 	st := in.policies.state
 
-	// A Karpenter NodePool may add a node for a Pending Pod. Pools that cannot be read count as absent, which only
-	// makes a finding more severe.
+	// A Karpenter NodePool may add a node for a Pending Pod. Pools that cannot be read count as absent; see
+	// NodePoolCaveat.
 	if err := cluster.List(ctx, st, "", state.NodePool); err != nil {
 		return exit.Unavailable(err)
 	}

@@ -1,0 +1,42 @@
+package source
+
+import (
+	"slices"
+	"sync"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// NodePoolCaveat says that the cluster uses Karpenter and its NodePools could not be read. Otherwise it returns "".
+func (in *Inventory) NodePoolCaveat() string {
+	const effect = "Karpenter's NodePools were not read, so their pools are assumed not to grow: "
+	isInPool := func(node *corev1.Node) bool { return node.Labels[surge.PoolLabel] != "" }
+
+	unread := in.State().Unread("", state.NodePool)
+	switch {
+	case !in.isSnapshot() && unread != nil && !meta.IsNoMatchError(unread.Reason):
+		return effect + unread.Reason.Error()
+	case in.isSnapshot() && in.State().Held(state.NodePool) == 0 && slices.ContainsFunc(state.Objects[*corev1.Node](in.State(), state.Node), isInPool):
+		return effect + "add nodepools.karpenter.sh to the snapshot"
+	}
+	return ""
+}
+
+// nodePoolLookup returns the scan's lookup of NodePools. It prints the NodePoolCaveat on first use, because most users
+// may not list NodePools, and most scans do not need them.
+func (in *Inventory) nodePoolLookup() func(*corev1.Pod) []string {
+	warn := sync.OnceFunc(func() {
+		if caveat := in.NodePoolCaveat(); caveat != "" && !in.options.ReportsCaveats {
+			output.Message(in.source.Stderr, "warning: %s", caveat)
+		}
+	})
+	return func(pod *corev1.Pod) []string {
+		warn()
+		return MatchingNodePools(in.State(), pod)
+	}
+}
