@@ -247,3 +247,34 @@ func TestAdopt_UndoListsWorkloadsThatNeedTheServer(t *testing.T) {
 		t.Errorf("--apply: got exit status %d, want 2 and the way to exclude the namespace: %s", code, errs)
 	}
 }
+
+func TestAdopt_UndoNamesWorkloadsThatLoseTheirClass(t *testing.T) {
+	t.Parallel()
+	const selector = "nodeSelector: {zone: dc1}"
+	for name, test := range map[string]struct {
+		namespace, workload, template string
+		loses                         bool
+	}{
+		"it names a class":              {workload: policy.ClassAnnotation + ": dc1", loses: true},
+		"its namespace has a default":   {namespace: policy.DefaultClassAnnotation + ": dc1", loses: true},
+		"its namespace is restricted":   {namespace: policy.AllowedClassesAnnotation + ": dc1, " + policy.DefaultClassAnnotation + ": dc1", loses: true},
+		"its template has the selector": {workload: policy.ClassAnnotation + ": dc1", template: selector},
+		"it has no class":               {template: selector},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			const other = "{apiVersion: v1, kind: Namespace, metadata: {name: other}}"
+			db := clitest.StatefulSet("annotations: {"+test.workload+"}", test.template, selector, "n1")
+			if test.template == "" {
+				db = strings.Replace(db, "uid: db-0,", `uid: db-0, annotations: {affinity.cozystack.io/injected: '{"classes":["dc1"],"nodeSelector":{"zone":"dc1"}}'},`, 1)
+			}
+			kubeconfig := serveForUndo(t, clitest.TwoZones("", test.namespace, other, db))
+
+			code, out, errs := clitest.Invoke(t, "", "adopt", "shop", "other", "--undo", "--platform-all=warn", "--platform-inject", "--kubeconfig", kubeconfig)
+			isNamed := strings.Count(out, "StatefulSet db: class dc1") == 1
+			if code != 0 || isNamed != test.loses || strings.HasPrefix(out, "Nothing blocks") == test.loses {
+				t.Errorf("exit status %d:\n%s%s", code, out, errs)
+			}
+		})
+	}
+}

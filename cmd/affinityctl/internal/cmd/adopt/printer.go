@@ -42,6 +42,16 @@ func (l List[R]) answer() string {
 	if problems := countProblems(entries); problems != "" {
 		return "The " + total + " below can go on, but in deny mode " + problems + "."
 	}
+
+	losses := 0
+	for _, report := range l.Items {
+		if undo, isUndo := any(report).(*UndoReport); isUndo {
+			losses += len(undo.LosesClass)
+		}
+	}
+	if losses > 0 {
+		return "The " + total + " below can go on" + classLossClause(losses) + "."
+	}
 	return "Nothing blocks the " + total + " below."
 }
 

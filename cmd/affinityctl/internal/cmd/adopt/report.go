@@ -131,6 +131,9 @@ type UndoReport struct {
 	// Stranded is set if nothing is undone, because recreated Pods would then be denied, stay Pending or preempt
 	// others, or because that could not be determined.
 	Stranded *audit.ImpactReport `json:"stranded,omitempty"`
+	// LosesClass lists the workloads that get their class by injection, so that their new Pods would no longer get it.
+	// They do not stop the undo.
+	LosesClass []ClassLoss `json:"losesClass,omitempty"`
 
 	injectionOnly bool
 }
@@ -138,6 +141,12 @@ type UndoReport struct {
 func (r *UndoReport) failed() bool { return r.Blocking != nil || r.Stranded != nil }
 
 func (r *UndoReport) namespace() string { return r.Namespace }
+
+// ClassLoss is a workload whose new Pods would no longer get their class.
+type ClassLoss struct {
+	Workload audit.Object `json:"workload"`
+	Class    string       `json:"class"`
+}
 
 // UndoneRelease is a HelmRelease that has derived fields.
 type UndoneRelease struct {

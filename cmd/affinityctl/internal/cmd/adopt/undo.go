@@ -167,6 +167,7 @@ func (o *Options) carryOut(ctx context.Context, src *source.Source, c client.Cli
 			GovernedByChart: report.GovernedByChart,
 			Blocking:        report.Blocking,
 			Stranded:        report.Stranded,
+			LosesClass:      report.LosesClass,
 			injectionOnly:   o.Inject,
 		}
 		return nil

@@ -19,7 +19,7 @@ import (
 // This file checks that the workloads can still restart after "affinityctl adopt --undo".
 
 // refuseHarmfulPlans sets Stranded in the report of each plan after which new Pods would be denied or stay Pending.
-// Without Force, that includes Pods that would preempt others or could not be predicted.
+// Without Force, that includes Pods that would preempt others or could not be predicted. It also sets LosesClass.
 //
 // The plans are evaluated as one change, because their Pods may compete for the same nodes. A refused namespace keeps
 // its Pods where they are, so the other plans are then evaluated again without it.
@@ -42,6 +42,7 @@ func (o *Options) refuseHarmfulPlans(ctx context.Context, src *source.Source, pl
 			// Stranded returns nil if the change harms no Pod, and the plan then stays accepted.
 			includeRisks := !o.Force
 			plan.report.Stranded = plan.partOf(predicted).Stranded(includeRisks)
+			plan.report.LosesClass = findClassLosses(plan.partOf(predicted))
 		}
 
 		evaluated := len(plans)
@@ -54,11 +55,25 @@ func (o *Options) refuseHarmfulPlans(ctx context.Context, src *source.Source, pl
 	return nil
 }
 
+// findClassLosses returns the workloads into whose Pods a class is injected only before a change.
+func findClassLosses(report *audit.ImpactReport) (losses []ClassLoss) {
+	listed := map[ClassLoss]bool{}
+	for i := range report.Changes {
+		c := &report.Changes[i]
+		loss := ClassLoss{Workload: c.Workload, Class: c.Before.Class}
+		if loss.Class != "" && c.Before.Injected && !c.After.Injected && !listed[loss] {
+			listed[loss] = true
+			losses = append(losses, loss)
+		}
+	}
+	return losses
+}
+
 // predictUndo compares the scans before and after the plans. If the policy cannot be read, it prints a warning and
 // returns nil, because undoing must work after the CRDs are gone.
 func predictUndo(ctx context.Context, src *source.Source, plans []*undoPlan) (*audit.ImpactReport, error) {
 	warn := func(cause string) {
-		fmt.Fprintln(src.Stderr, "warning: could not determine whether Pods would stay Pending:", output.Line(cause))
+		fmt.Fprintln(src.Stderr, "warning: could not determine whether Pods would stay Pending or lose their class:", output.Line(cause))
 	}
 
 	in, err := loadForUndo(ctx, src, output.MapSlice(plans, func(p *undoPlan) string { return p.namespace.Name }))

@@ -42,7 +42,8 @@ func (r *UndoReport) changesText(width int) string {
 		state = "is off"
 		verb = "Removed"
 	}
-	line("%s %s in namespace %s.", r.subject(), state, r.Namespace)
+	line("%s %s in namespace %s%s.", r.subject(), state, r.Namespace, classLossClause(len(r.LosesClass)))
+	b.WriteString(r.classLossText(width))
 
 	if removed := r.namespaceFields(); len(removed) > 0 {
 		b.WriteString("\n")
@@ -80,6 +81,30 @@ func (r *UndoReport) changesText(width int) string {
 	case !r.Applied:
 		line("Nothing was changed. Add --apply to make these changes.")
 	}
+	return b.String()
+}
+
+// classLossClause ends a headline with the number of workloads that lose their class, if any do.
+func classLossClause(workloads int) string {
+	if workloads == 0 {
+		return ""
+	}
+	return ", but the new Pods of " + output.Plural(workloads, "workload") + " would lose their class"
+}
+
+// classLossText names every workload that loses its class. The list is never shortened, because it cannot be computed
+// again after an uninstall.
+func (r *UndoReport) classLossText(width int) string {
+	if len(r.LosesClass) == 0 {
+		return ""
+	}
+
+	var b strings.Builder
+	b.WriteString("\n" + output.Wrap("These workloads get their class by injection. Without it, their new Pods may run on other nodes:", width, 4))
+	for _, loss := range r.LosesClass {
+		b.WriteString(output.Wrap(fmt.Sprintf("  %s %s: class %s", loss.Workload.Kind, loss.Workload.Name, loss.Class), width, 4))
+	}
+	b.WriteString(output.Wrap("  fix: to keep a workload where it is, copy the constraints of its class into its Pod template", width, 4))
 	return b.String()
 }
 
@@ -160,7 +185,7 @@ func (r *UndoReport) refusalText(width int) string {
 	if r.Blocking != nil {
 		notes = output.Notes(r.Blocking.Notes, width)
 	}
-	return output.Wrap(answer, width, 2) + entriesText(entries, width) + "\n" + notes + output.Wrap("Nothing was changed. "+r.nextStep(), width, 2)
+	return output.Wrap(answer, width, 2) + entriesText(entries, width) + r.classLossText(width) + "\n" + notes + output.Wrap("Nothing was changed. "+r.nextStep(), width, 2)
 }
 
 // nextStep tells the user what to do about a refusal.
