@@ -173,6 +173,8 @@ func labelOfPod(c *audit.ImpactChange) string {
 		return "Pods that are evicted"
 	case mismatchesNode:
 		return "Pods that no longer match their node"
+	case c.After.Stale != "":
+		return "Pending Pods with old constraints"
 	// An exemption allows the two cases below, but does not protect a Pod from a change of its node.
 	case c.After.Reason == review.Exempt:
 		return ""
