@@ -76,7 +76,7 @@ func failsWithout(a, b *tally) bool {
 // diagnose fills in the Reasons, Pending, Conflicts and Full of a workload whose restart fails. joint is
 // its tally from the restart of all workloads. Some trial in it must have failed, so that it has a reason.
 //
-// Unless the other restarts are the cause (Displaced), diagnose simulates the workload alone and removes one
+// The other restarts must not be the cause (Displaced). diagnose simulates the workload alone and removes one
 // obstacle at a time. It distinguishes three causes, in this order:
 //
 //   - a conflict: Pods fail even if all resources are free
@@ -85,11 +85,6 @@ func failsWithout(a, b *tally) bool {
 func (sim *restartSimulation) diagnose(workload *Restart, joint *tally, result *RestartResult) {
 	result.Reasons = joint.reasons
 	jointStage := firstReason(joint.reasons).Stage
-	if result.Displaced {
-		result.Full = slices.Contains(capacityStages, jointStage)
-		return
-	}
-
 	// Replace all Pods of this workload at once, which takes the update strategy out of the picture.
 	underLoad := sim.replaceAtOnce(workload, withActualLoad)
 	withRoom := sim.replaceAtOnce(workload, withFreeResources)

@@ -1,5 +1,9 @@
 package placement
 
+import (
+	"slices"
+)
+
 // This file simulates the evictions that precede a restart, for example after a node gets a NoExecute
 // taint. Each evicted Pod gets an interim replacement, which the restart later replaces again.
 // So one replica goes through three Pods: Replica.Old, Replica.Interim and Replica.Request. trial.run calls
@@ -43,7 +47,7 @@ func (t *trial) replaceEvicted(workloads []Restart, tallies []*tally) {
 	t.runControllers(rollouts)
 	for _, r := range rollouts {
 		if reason := firstReason(r.failures); reason != nil {
-			r.addUnknown("the replacement of an evicted Pod may find no node: " + reason.Summary())
+			r.addDoubt("the replacement of an evicted Pod may find no node: "+reason.Summary(), slices.Contains(capacityStages, reason.Stage))
 		}
 	}
 

@@ -150,7 +150,7 @@ func ListOwners(ctx context.Context, c feed.Cluster, namespace string) (*Owners,
 }
 
 // Findings returns what the change makes worse for the object, as the values of affinityctl's --fail-on: denied,
-// warned, pending, missing, outside, foreign and unknown.
+// warned, pending, missing, outside, foreign, unknown and capacity.
 //
 // Deprecated: Use Conclusions.
 func (c *ImpactChange) Findings() (found []string) {
@@ -168,5 +168,6 @@ func (c *ImpactChange) Findings() (found []string) {
 	add("outside", diagnose.ResultOutside)
 	add("foreign", diagnose.ResultForeign)
 	add("unknown", diagnose.ResultUnknown)
+	add("capacity", diagnose.ResultCapacity)
 	return found
 }

@@ -38,6 +38,16 @@
 // The last four stages have no client, context or clock. Input that few scans need, such as
 // volumes, is read on first use through scan_lookups.go.
 //
+// # The two questions
+//
+// Where a workload may run is exact. Whether there is room today is an estimate. The stages keep
+// the two apart:
+//
+//	stage     where may it run?                 is there room today?
+//	restart   Failure, Doubt                    Failure.LacksOnlyRoom, RoomDoubt, Victims
+//	diagnose  ReachOf in fit.go                 CapacityWarning in fit.go
+//	compare   reach.go: a loss of nodes fails   room.go: only a new, certain shortage fails
+//
 // # What a scan predicts
 //
 //   - The scan builds the next Pod from the workload's template. It uses a running Pod to learn
@@ -47,13 +57,11 @@
 //   - For a DaemonSet, the scan builds one pinned Pod for each node that the stored template
 //     selects and tolerates. If the class contains none of those nodes, the DaemonSet counts as
 //     Pending.
-//   - The restart stage simulates a workload if its next Pod differs from the running ones, if it
-//     is idle, or if its Pods are missing, Pending or unable to return to their nodes. It also
-//     simulates a workload whose possible nodes a change alters, and one whose required Pod
-//     affinity selects a workload that moves. It adds the other workloads in the namespace of a
-//     workload that moves, because users restart a namespace as a whole. The server's PolicyReports
-//     leave those out. If a simulated restart fails, the stage repeats it without the class, to
-//     find out whether the class is the cause.
+//   - The restart stage simulates a workload if its next Pod has other possible nodes, preferences
+//     or spread than the running ones, if it is idle, or if its Pods are missing, Pending or unable
+//     to return to their nodes. It also simulates a workload whose possible nodes a change alters,
+//     and one whose required Pod affinity selects a workload that moves. If a simulated restart
+//     fails, the stage repeats it without the class, to find out whether the class is the cause.
 //   - Workloads that can use the same nodes are neighbours, in any namespace. When one moves, the
 //     restart stage tests whether the others still have room for their next rollout. A scan of one
 //     namespace therefore also simulates the related workloads of the others, if the Scanner has

@@ -7,6 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 )
 
 // This file copies the results of the stages of a scan into the public types. It decides nothing.
@@ -158,11 +159,9 @@ func newProblem(f *advise.Finding) Problem {
 		Workload:   f.Workload,
 		Severity:   severities[f.Severity],
 		release:    f.Group.Release,
+		Cause:      newCause(f.Cause),
 		private:    f.Private,
 		conclusion: newConclusion(f.Finding, f.Advice),
-	}
-	if c := f.Cause; c != nil {
-		p.Cause = &Cause{Kind: CauseKind(c.Kind), Term: c.Term, Detail: c.Detail, Classes: c.Classes, Fence: c.Fence, Rivals: c.Rivals}
 	}
 	if f.Release != nil {
 		p.PreviousClasses = f.Release.Previous
@@ -194,4 +193,11 @@ func newConclusion(f *diagnose.Finding, advice advise.Advice) Conclusion {
 		Err:      f.Err,
 		Advice:   Advice(advice),
 	}
+}
+
+func newCause(c *restart.Cause) *Cause {
+	if c == nil {
+		return nil
+	}
+	return &Cause{Kind: CauseKind(c.Kind), Term: c.Term, Detail: c.Detail, Classes: c.Classes, Fence: c.Fence, Rivals: c.Rivals}
 }

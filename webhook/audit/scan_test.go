@@ -159,7 +159,7 @@ func TestScan_Findings(t *testing.T) {
 		},
 		"they fit only in some orders": {
 			objects: []any{a1, a2, deployment{name: "large", template: needs("4"), nodes: g1}, deployment{name: "small", template: needs("1"), nodes: []string{"g1", "g1"}}},
-			want:    []string{"large warning SchedulingUnknown"},
+			want:    []string{"large warning MayLackRoom"},
 		},
 		"a workload moves with the one that it must run beside": {
 			objects: []any{a1, deployment{name: "web", template: besideCache + needs("1"), nodes: g1}, deployment{name: "cache", template: needs("1"), nodes: g1}},
@@ -184,14 +184,14 @@ func TestScan_Findings(t *testing.T) {
 		},
 		"it preempts the new Pod of another workload": {
 			objects: []any{a1, urgent, deployment{name: "batch", template: needs("3"), nodes: g1}, deployment{name: "web", template: "priorityClassName: urgent, " + needs("3"), nodes: g1}},
-			want:    []string{"batch problem PendingInClass Capacity", "web warning SchedulingUnknown"},
+			want:    []string{"batch problem PendingInClass Capacity", "web warning MayLackRoom"},
 		},
 		"it fits only if a preemption frees one of two equal nodes": {
 			objects: []any{
 				a1, a2, urgent, neighbour("a1", "4"), neighbour("a2", "4"), deployment{name: "web", template: "priorityClassName: urgent, " + needs("1"), nodes: g1},
 				deployment{name: "pinned", template: "nodeSelector: {kubernetes.io/hostname: a1}, " + needs("2")},
 			},
-			want: []string{"web warning WouldPreempt", "pinned note SchedulingUnknown"},
+			want: []string{"web warning WouldPreempt", "pinned warning MayLackRoom"},
 		},
 		"it lacks as many nodes without its class": {
 			objects: []any{tainted(a1), deployment{
@@ -221,7 +221,7 @@ func TestScan_Findings(t *testing.T) {
 		"it fits only if a Pod that predates a taint leaves": {
 			objects: []any{tainted(a1), neighbourDeployment("a1", "2"), deployment{name: "web", template: needs("3"), nodes: g1}},
 			class:   "tolerations: [{key: pool, operator: Exists}]",
-			want:    []string{"web warning SchedulingUnknown"},
+			want:    []string{"web warning MayLackRoom"},
 		},
 		"a Pod that predates a taint keeps it Pending": {
 			objects: []any{tainted(a1), predatesTaint, deployment{
@@ -245,7 +245,7 @@ func TestScan_Findings(t *testing.T) {
 		},
 		"an empty class scales from zero": {
 			objects: []any{deployment{name: "web", template: needs("1"), nodes: g1}}, class: "scalesFromZero: true",
-			want: []string{"web note AwaitingNodePool"},
+			want: []string{"web warning AwaitingNodePool"},
 		},
 		"its Pods predate the spread of the class": {
 			objects: []any{a1, a2, deployment{name: "web", template: needs("1"), nodes: []string{"a1", "a1"}}}, class: "topologySpread: [{topologyKey: kubernetes.io/hostname}]",

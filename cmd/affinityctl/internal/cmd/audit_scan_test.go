@@ -93,7 +93,7 @@ func TestScan_PredictsScheduling(t *testing.T) {
 		"spread":                           {poolWorld("topologySpread: [{topologyKey: rack, whenUnsatisfiable: DoNotSchedule}]", one, same("", "a")), audit.CauseSpread, []string{"Problem PendingInClass"}},
 		"capacity":                         {poolWorld("", one, same(large, "a", "b")), audit.CauseCapacity, []string{"Problem PendingInClass"}},
 		"Pending without its class too":    {poolWorld("", one, same(huge, "")), "", []string{"Note PendingAnyway"}},
-		"a pool that scales from zero":     {poolWorld("", nodePool, same("", "a")), "", []string{"Note AwaitingNodePool", "Note AwaitingNodePool"}},
+		"a pool that scales from zero":     {poolWorld("", nodePool, same("", "a")), "", []string{"Note AwaitingNodePool", "Warning AwaitingNodePool"}},
 		"a CronJob without Pods": {poolWorld("", sizedNode("p1", "pool: p", tainted), clitest.Object("v1", "Pod", "p", "", "spec: {nodeName: p1, "+inPool+", "+tolerating+"}"),
 			clitest.Object("batch/v1", "CronJob", "nightly", "", "spec: {jobTemplate: {spec: {template: {spec: {}}}}}")), audit.CauseTaint, []string{notTolerated, "Problem PendingInClass"}},
 	} {
@@ -109,7 +109,9 @@ func TestScan_PredictsScheduling(t *testing.T) {
 			var cause audit.CauseKind
 			for _, release := range report.Releases {
 				for _, p := range release.Problems {
-					cause = p.Cause.Kind
+					if p.Reason != audit.AwaitingNodePool { // it has no cause
+						cause = p.Cause.Kind
+					}
 				}
 			}
 			if cause != tt.cause || (code == 1) != fails {

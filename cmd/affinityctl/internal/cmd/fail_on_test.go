@@ -12,6 +12,10 @@ func TestFailOn_EditsOrReplacesDefault(t *testing.T) {
 	t.Parallel()
 	for flags, want := range map[string]string{
 		"outside":           "outside",
+		"pending":           "pending,capacity",
+		"denied,unknown":    "denied,unknown,capacity",
+		"pending -capacity": "pending",
+		"+pending":          "denied,unknown,pending",
 		"+outside":          "denied,unknown,outside",
 		"-unknown":          "denied",
 		"-outside":          "denied,unknown",

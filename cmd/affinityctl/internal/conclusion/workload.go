@@ -59,3 +59,6 @@ func UnverifiedNote(records []*audit.WorkloadRecord) string {
 	names := output.MapSlice(unverified, func(r *audit.WorkloadRecord) string { return Name(r.Object) })
 	return output.Some(names, audit.Shown) + ": " + unverified[0].Conclusion.Problem
 }
+
+// MayLackRoom reports whether a conclusion is the warning about capacity.
+func MayLackRoom(c audit.Conclusion) bool { return c.Result == audit.ResultCapacity }

@@ -70,6 +70,17 @@ func countProblems(entries []entry) string {
 	return conclusion.Count(problems)
 }
 
+// countCapacityWarnings is like countProblems for the workloads that only may lack room.
+func countCapacityWarnings(entries []entry) string {
+	var warnings []audit.Conclusion
+	for _, e := range entries {
+		if at := slices.IndexFunc(e.points, conclusion.MayLackRoom); at >= 0 {
+			warnings = append(warnings, e.points[at])
+		}
+	}
+	return conclusion.Count(warnings)
+}
+
 // entriesText formats the entries, the worst first and each after an empty line.
 func entriesText(entries []entry, width int) string {
 	worstFirst := func(a, b entry) int {

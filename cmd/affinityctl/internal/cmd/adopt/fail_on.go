@@ -17,8 +17,11 @@ func (r *Report) matches(f *cmdutil.FailOn) bool {
 	return f.Matches(&r.Audit.Summary) || r.hasProblem(isSelected)
 }
 
-// matches reports whether the undo was refused for a finding that --fail-on selects.
+// matches reports whether the undo has a finding that --fail-on selects.
 func (r *UndoReport) matches(f *cmdutil.FailOn) bool {
+	if len(r.MayLackRoom) > 0 && f.Has("capacity") {
+		return true
+	}
 	if r.Blocking != nil && f.Matches(&r.Blocking.Summary) {
 		return true
 	}

@@ -49,8 +49,8 @@ func (l List[R]) answer() string {
 			losses += len(undo.LosesClass)
 		}
 	}
-	if losses > 0 {
-		return "The " + total + " below can go on" + classLossClause(losses) + "."
+	if warnings := warningClause(losses, entries); warnings != "" {
+		return "The " + total + " below can go on" + warnings + "."
 	}
 	return "Nothing blocks the " + total + " below."
 }
@@ -94,7 +94,10 @@ func (r *Report) answer(entries []entry) string {
 	text := "Namespace " + r.Audit.Namespace + " is " + strings.Join(clauses, ", and ")
 
 	problems := countProblems(entries)
+	warnings := countCapacityWarnings(entries)
 	switch {
+	case problems == "" && warnings != "" && !r.failed():
+		return text + ", but " + warnings + "."
 	case problems == "":
 		return text + "."
 	case r.failed():

@@ -134,6 +134,8 @@ type UndoReport struct {
 	// LosesClass lists the workloads that get their class by injection, so that their new Pods would no longer get it.
 	// They do not stop the undo.
 	LosesClass []ClassLoss `json:"losesClass,omitempty"`
+	// MayLackRoom lists the workloads that get the warning about capacity. They do not stop the undo either.
+	MayLackRoom []conclusion.Workload `json:"mayLackRoom,omitempty"`
 
 	injectionOnly bool
 }

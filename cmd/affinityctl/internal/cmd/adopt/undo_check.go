@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -43,6 +44,7 @@ func (o *Options) refuseHarmfulPlans(ctx context.Context, src *source.Source, pl
 			includeRisks := !o.Force
 			plan.report.Stranded = plan.partOf(predicted).Stranded(includeRisks)
 			plan.report.LosesClass = findClassLosses(plan.partOf(predicted))
+			plan.report.MayLackRoom = findCapacityWarnings(plan.partOf(predicted))
 		}
 
 		evaluated := len(plans)
@@ -53,6 +55,16 @@ func (o *Options) refuseHarmfulPlans(ctx context.Context, src *source.Source, pl
 		}
 	}
 	return nil
+}
+
+// findCapacityWarnings returns the workloads that may lack room because of a change.
+func findCapacityWarnings(report *audit.ImpactReport) (found []conclusion.Workload) {
+	for _, affected := range conclusion.OfChange(report) {
+		if warning, exists := affected.CapacityWarning(); exists {
+			found = append(found, conclusion.Workload{Object: affected.Object, Conclusion: warning})
+		}
+	}
+	return found
 }
 
 // findClassLosses returns the workloads into whose Pods a class is injected only before a change.

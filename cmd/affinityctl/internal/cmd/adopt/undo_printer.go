@@ -42,8 +42,8 @@ func (r *UndoReport) changesText(width int) string {
 		state = "is off"
 		verb = "Removed"
 	}
-	line("%s %s in namespace %s%s.", r.subject(), state, r.Namespace, classLossClause(len(r.LosesClass)))
-	b.WriteString(r.classLossText(width))
+	line("%s %s in namespace %s%s.", r.subject(), state, r.Namespace, warningClause(len(r.LosesClass), r.entries()))
+	b.WriteString(r.classLossText(width) + entriesText(r.entries(), width))
 
 	if removed := r.namespaceFields(); len(removed) > 0 {
 		b.WriteString("\n")
@@ -84,12 +84,20 @@ func (r *UndoReport) changesText(width int) string {
 	return b.String()
 }
 
-// classLossClause ends a headline with the number of workloads that lose their class, if any do.
-func classLossClause(workloads int) string {
-	if workloads == 0 {
+// warningClause ends a headline with the number of workloads that lose their class or may lack room, if there are any.
+func warningClause(classLosses int, entries []entry) string {
+	var warnings []string
+	if classLosses > 0 {
+		warnings = append(warnings, "the new Pods of "+output.Plural(classLosses, "workload")+" would lose their class")
+	}
+	if counted := countCapacityWarnings(entries); counted != "" {
+		warnings = append(warnings, counted)
+	}
+
+	if warnings == nil {
 		return ""
 	}
-	return ", but the new Pods of " + output.Plural(workloads, "workload") + " would lose their class"
+	return ", but " + strings.Join(warnings, ", and ")
 }
 
 // classLossText names every workload that loses its class. The list is never shortened, because it cannot be computed
@@ -138,8 +146,14 @@ func (r *UndoReport) namespaceFields() (fields []string) {
 	return fields
 }
 
-// entries returns an entry for each workload that stands in the way.
+// entries returns an entry for each workload that stands in the way, or else for each that may lack room.
 func (r *UndoReport) entries() []entry {
+	if !r.failed() {
+		return output.MapSlice(r.MayLackRoom, func(w conclusion.Workload) entry {
+			return entry{object: w.Object, points: []audit.Conclusion{w.Conclusion}}
+		})
+	}
+
 	entries := r.strandedEntries()
 	if r.Blocking == nil {
 		return entries

@@ -39,19 +39,26 @@ func (e *entry) text(width int) string {
 	if c.Release != "" && !e.isRelease() {
 		name += " of HelmRelease " + c.Release
 	}
-	heading := name + ": " + e.heading()
-	if c.Creator != "" {
-		heading += " if " + c.Creator + " creates it"
-	}
-	if len(c.Unless) > 0 {
-		heading += " unless " + output.Some(c.Unless, audit.Shown) + " creates it"
-	}
-
-	text := output.Wrap(heading, width, 4)
+	text := output.Wrap(name+": "+e.effect(), width, 4)
 	for _, line := range e.details() {
 		text += output.Wrap("  "+sentence(line), width, 4)
 	}
 	return text + output.Fix(c.Fixes, "  ", width)
+}
+
+// effect says in a few words what the change does to the workload.
+func (e *entry) effect() string { return e.heading() + e.creators() }
+
+// creators returns the condition on the account that creates the Pod, or "".
+func (e *entry) creators() string {
+	c := e.Worst
+	switch {
+	case c.Creator != "":
+		return " if " + c.Creator + " creates it"
+	case len(c.Unless) > 0:
+		return " unless " + output.Some(c.Unless, audit.Shown) + " creates it"
+	}
+	return ""
 }
 
 // heading returns the conclusion. If nothing gets worse, it says what changes. The first case that applies
@@ -59,8 +66,8 @@ func (e *entry) text(width int) string {
 func (e *entry) heading() string {
 	before, after := &e.Worst.Before, &e.Worst.After
 	// The change is not to blame, but the object still has a violation, a Pending Pod or an unknown result.
-	// Each of the three fields explains one such problem, and is empty if the object does not have it.
-	hasProblem := after.Message != "" || after.Pending != "" || after.Unknown != ""
+	// Each of the fields explains one such problem, and is empty if the object does not have it.
+	hasProblem := after.Message != "" || after.Pending != "" || after.Unknown != "" || after.Capacity != ""
 	remainsBad := hasProblem && !e.getsWorse()
 
 	switch {
@@ -77,7 +84,7 @@ func (e *entry) heading() string {
 	case e.getsWorse(): // not harmful, so the result is ResultOutside
 		return "moves into its class at its next restart"
 	}
-	return describeHarmless(before, after)
+	return cmp.Or(describeHarmless(before, after), e.Worst.Effect, "new Pods would still be admitted")
 }
 
 // describeMove describes a move from one class to another, or to or from no class.
@@ -97,7 +104,7 @@ func (e *entry) describeMove() string {
 	return "moves from class " + from + " to " + to + when
 }
 
-// describeHarmless describes a change that keeps the class and makes nothing worse.
+// describeHarmless describes a change that keeps the class and makes nothing worse, or returns "".
 func describeHarmless(before, after *audit.Stand) string {
 	hadViolation := before.Message != ""
 	wasPending := before.Pending != ""
@@ -119,7 +126,7 @@ func describeHarmless(before, after *audit.Stand) string {
 	case before.Injected && !after.Injected:
 		return "new Pods no longer get their class by injection"
 	}
-	return "new Pods would still be admitted"
+	return ""
 }
 
 // details returns the cause, and then what happens to the running Pods.
@@ -131,15 +138,15 @@ func (e *entry) details() []string {
 	}
 
 	lines := []string{cause, c.Effect}
-	if e.Result == audit.ResultEvicted || e.Result == audit.ResultMismatched {
-		lines = append(lines, c.After.Unknown) // why it is not known whether the Pod's replacement would be scheduled
+	if e.Result == audit.ResultEvicted || e.Result == audit.ResultMismatched || e.Result == audit.ResultTolerated {
+		lines = append(lines, cmp.Or(c.After.Unknown, c.After.Capacity)) // why it is not known whether the Pod's replacement would be scheduled
 	}
 	changesClass := c.Before.Class != "" && c.After.Class != "" && c.Before.Class != c.After.Class
 	if changesClass && e.isHarmful() { // otherwise the heading says so
 		lines = append(lines, "its class changes from "+c.Before.Class+" to "+c.After.Class)
 	}
 	lines = append(lines, e.podLists()...)
-	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
+	return slices.DeleteFunc(slices.Compact(lines), func(line string) bool { return line == "" })
 }
 
 // podLists returns one line for each thing that happens to running Pods, with the names of those Pods.

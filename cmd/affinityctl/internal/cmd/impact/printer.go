@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// Text formats the report for a terminal: the answer, the nodes that the change opens, and then one entry for each
-// workload, the worst first.
+// Text formats the report for a terminal: the answer, the nodes that the change opens, one entry for each cause
+// and class, the worst first, and one line for the unharmed workloads.
 func (r Report) Text(width int) string {
 	entries := conclusion.OfChange(r.ImpactReport)
 	start := output.Wrap(r.answer(entries), width, 2)
@@ -22,10 +22,21 @@ func (r Report) Text(width int) string {
 		start += output.Wrap(sentence(opening.String()), width, 2)
 	}
 
-	sections := []string{start}
+	var harmed, unharmed []*entry
 	for _, affected := range entries {
-		e := entry{affected}
-		sections = append(sections, e.text(width))
+		if e := (&entry{affected}); e.getsWorse() {
+			harmed = append(harmed, e)
+		} else {
+			unharmed = append(unharmed, e)
+		}
+	}
+
+	sections := []string{start}
+	for _, g := range groupBy(harmed, (*entry).groupKey) {
+		sections = append(sections, g.text(width))
+	}
+	if unharmed != nil {
+		sections = append(sections, output.Wrap(describeUnharmed(unharmed), width, 2))
 	}
 
 	end := output.Notes(slices.Concat(r.Notes, r.Caveats), width)
@@ -48,6 +59,9 @@ func (r Report) answer(entries []*conclusion.Affected) string {
 	for _, e := range entries {
 		if e.ByPolicy { // the change or the policy is known to cause this result
 			caused = append(caused, e.Conclusion)
+		}
+		if warning, exists := e.CapacityWarning(); exists && warning.Result != e.Result {
+			caused = append(caused, warning)
 		}
 	}
 

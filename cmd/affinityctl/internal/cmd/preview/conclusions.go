@@ -143,7 +143,7 @@ func verdictsFor(record *audit.WorkloadRecord) []placement.Verdict {
 		return []placement.Verdict{placement.Unsatisfiable, placement.NoCapacity}
 	case audit.ResultMayStayPending, audit.ResultPreempts:
 		return []placement.Verdict{placement.NoCapacity, placement.Unsatisfiable}
-	case audit.ResultUnknown:
+	case audit.ResultUnknown, audit.ResultCapacity:
 		return []placement.Verdict{placement.MayFit, placement.NoCapacity, placement.Unsatisfiable}
 	}
 	return []placement.Verdict{placement.Fits}

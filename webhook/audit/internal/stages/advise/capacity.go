@@ -10,9 +10,21 @@ import (
 
 	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
+
+// OfCapacity explains a result of Diagnosis.CapacityWarning.
+func OfCapacity(f *diagnose.Fact) Advice {
+	switch f.Kind {
+	case diagnose.AwaitsAutoscaler:
+		return newAdvice(describeScaling(f))
+	case diagnose.PreemptsForNow:
+		return OfPreemption(f.Item, f.Restart)
+	}
+	return newAdvice("a new Pod may find no room (" + f.Restart.RoomDoubt + ")")
+}
 
 // addCapacity returns the fix that adds capacity for the Pods of a workload that do not fit, such as "add capacity
 // to the class for 2 more Pods, each with 4 cpu". It does not subtract the free capacity of the class, because that is

@@ -23,6 +23,8 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 		return withNextStep(d.Cluster, deciding.Item, advice)
 	case diagnose.AwaitsAutoscaler:
 		return describeUnschedulable(d, deciding.Item)
+	case diagnose.RoomInDoubt:
+		return OfCapacity(deciding.Fact)
 	case diagnose.Unverified:
 		return describeUnverified(deciding.Fact)
 	}

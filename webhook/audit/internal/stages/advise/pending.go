@@ -178,7 +178,7 @@ func describeScaling(f *diagnose.Fact) string {
 // OfPreemption explains a restart that has Victims.
 func OfPreemption(it *admit.Item, r restart.Result) Advice {
 	verb := "would"
-	if r.Doubt != "" {
+	if r.Doubt != "" || r.RoomDoubt != "" {
 		verb = "may"
 	}
 	problem := fmt.Sprintf("to make room for a new Pod, the scheduler %s evict Pods of a lower priority, such as %s", verb, describeObjects(r.Victims))

@@ -32,6 +32,11 @@ func TestChange_Regressions(t *testing.T) {
 	stalls := Details{stall: restart.CauseRollout}
 	atRisk := withDetails(pending, Details{rivalsMayStay: true})
 
+	awaits := func(reach diagnose.Reach, class, selector string) Assessment {
+		details := &Details{reach: reach, hints: classHints{selector: selector}, warning: &roomWarning{kind: diagnose.AwaitsAutoscaler}}
+		return Assessment{Verdict: review.Allowed, Reason: review.ContractKept, Class: class, Capacity: "waits", Details: details}
+	}
+
 	type results []diagnose.Result
 	for _, tt := range []struct {
 		name          string
@@ -52,6 +57,12 @@ func TestChange_Regressions(t *testing.T) {
 		{"unknown, and Pending before only if other Pods move", atRisk, doubted("a"), true, results{diagnose.ResultUnknown}},
 		{"Pending only if other Pods move, as before", atRisk, atRisk, false, nil},
 		{"its rollout stalls before too", withDetails(allowed, stalls), withDetails(pending, stalls), false, nil},
+		{"it had no room, and loses its nodes", pending, withDetails(pending, Details{reach: diagnose.NoNodes}), true, results{diagnose.ResultPending}},
+		{"it had no room, and now needs a NodePool", pending, awaits(diagnose.AddedNodes, "", ""), true, results{diagnose.ResultCapacity}},
+		{"it waits for a NodePool, as before", awaits(diagnose.AddedNodes, "a", "x"), awaits(diagnose.AddedNodes, "a", "y"), true, nil},
+		{"an edit empties its class", awaits(diagnose.ExistingNodes, "a", "x"), awaits(diagnose.DeclaredNodes, "a", "y"), true, results{diagnose.ResultPending}},
+		{"its class scales to zero", awaits(diagnose.ExistingNodes, "a", "x"), awaits(diagnose.DeclaredNodes, "a", "x"), true, results{diagnose.ResultCapacity}},
+		{"it moves to a class that scales from zero", allowed, awaits(diagnose.DeclaredNodes, "b", "y"), true, results{diagnose.ResultCapacity}},
 		{"the same doubt", doubted("a"), doubted("a"), false, nil},
 		{"a doubt about another Pod", doubted("a"), doubted("b"), true, results{diagnose.ResultUnknown}},
 		{"an unknown verdict is never safe", Assessment{Verdict: review.Unknown}, Assessment{Verdict: review.Unknown}, true, results{diagnose.ResultUnknown}},
@@ -62,7 +73,7 @@ func TestChange_Regressions(t *testing.T) {
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			changes := changesByCreator([]string{"anyone"}, []Assessment{tt.before}, []Assessment{tt.after})
+			changes := changesByCreator(&Input{Accounts: []string{"anyone"}}, []Assessment{tt.before}, []Assessment{tt.after})
 
 			var got results
 			for _, c := range changes {
@@ -80,7 +91,7 @@ func TestChange_Regressions(t *testing.T) {
 func TestChangesByCreator_NamesExemptAccounts(t *testing.T) {
 	accounts := []string{"anyone", "exempt", "other"}
 
-	changes := changesByCreator(accounts, []Assessment{allowed}, []Assessment{denied, allowed, denied})
+	changes := changesByCreator(&Input{Accounts: accounts}, []Assessment{allowed}, []Assessment{denied, allowed, denied})
 
 	if len(changes) != 1 || changes[0].Creator != "" || !slices.Equal(changes[0].Unless, []string{"exempt"}) {
 		t.Errorf("got %+v, want one change that applies unless \"exempt\" creates the Pod", changes)

@@ -143,6 +143,8 @@ func predict(d *Diagnosis, it *admit.Item) Kind {
 		return Unschedulable
 	case it.Kind == review.Unknown:
 		return VerdictUnknown
+	case result.RoomDoubt != "" && result.Doubt == "":
+		return RoomInDoubt
 	case fits, leavesItToPods, it.Deleted: // a Pod that its DaemonSet deletes has no new Pod
 		return nothingInTheWay
 	}

@@ -48,11 +48,17 @@ const (
 	CannotStart            // it is idle, and could not start even without its class
 	EmptyClass             // its class has no nodes
 	EmptyClassWhileRunning // its class has no nodes, but it still runs on another node
+
+	// A new Pod may lack room. See fit.go.
 	AwaitsAutoscaler       // an autoscaler may add a node for it
+	AwaitsAutoscalerToMove // no finding has this Kind; ruleKind chooses it for AwaitsAutoscaler if the Pod runs now
+	RoomInDoubt            // the order of events decides
+	MayDisplace            // like Displaces, but the other workload may find room
+	PreemptsForNow         // its victims may run again
 
 	// A restart is not known to be safe.
-	Displaces // it may take the capacity that a workload of another namespace needs
-	Preempts
+	Displaces // it takes the capacity that a workload of another namespace needs
+	Preempts  // its victims would not run again
 	InDoubt
 	InDoubtWhileIdle
 
@@ -136,7 +142,12 @@ var rules = map[Kind]struct {
 	CannotStart:            {ResultMayStayPending, ReasonMayStayPending, Warning, Problem},
 	EmptyClass:             {ResultPending, ReasonNoNodeInClass, Warning, Problem}, // an autoscaler that we cannot see may add a node
 	EmptyClassWhileRunning: {ResultPending, ReasonNoNodeInClass, Problem, Problem},
-	AwaitsAutoscaler:       {ResultMayStayPending, "AwaitingNodePool", Note, Note},
+
+	AwaitsAutoscaler:       {ResultCapacity, ReasonAwaitingNodePool, Note, Warning}, // normal for a pool that scales to zero
+	AwaitsAutoscalerToMove: {ResultCapacity, ReasonAwaitingNodePool, Warning, Warning},
+	RoomInDoubt:            {ResultCapacity, ReasonMayLackRoom, Warning, Warning},
+	MayDisplace:            {ResultCapacity, ReasonMayLackRoom, Warning, Warning},
+	PreemptsForNow:         {ResultCapacity, ReasonWouldPreempt, Warning, Warning},
 
 	Displaces:        {ResultMayStayPending, ReasonMayStayPending, Problem, Problem},
 	Preempts:         {ResultPreempts, ReasonWouldPreempt, Warning, Problem},
@@ -191,6 +202,8 @@ const (
 	ReasonNoNodeInClass      review.Reason = "NoNodeInClass"
 	ReasonWouldPreempt       review.Reason = "WouldPreempt"
 	ReasonSchedulingUnknown  review.Reason = "SchedulingUnknown"
+	ReasonMayLackRoom        review.Reason = "MayLackRoom"
+	ReasonAwaitingNodePool   review.Reason = "AwaitingNodePool"
 	ReasonPodsDenied         review.Reason = "PodsDenied"
 	ReasonForeignPod         review.Reason = "ForeignPod"
 
@@ -210,6 +223,9 @@ func (f *Fact) ruleKind() Kind {
 	if f.Kind == VolumeUnreachable && staysOutside(f.Item, f.Restart) {
 		return VolumeOutside
 	}
+	if f.Kind == AwaitsAutoscaler && f.Item != nil && f.Item.Node != "" {
+		return AwaitsAutoscalerToMove
+	}
 	return f.Kind
 }
 
@@ -225,11 +241,14 @@ func classify(f *Fact, scenario *inventory.Scenario) (review.Reason, Severity) {
 	}
 
 	isFromFile := scenario.Manifest != nil && scenario.Manifest.Unsaved
-	if scenario.RestartsNamespaces() || isFromFile {
+	if scenario.IsProposal() || isFromFile {
 		return reason, rule.inChange
 	}
 	return reason, rule.severity
 }
+
+// Reason returns the reason of a Kind whose rule has one.
+func (k Kind) Reason() review.Reason { return rules[k].reason }
 
 // Result says what the finding means for the Pods of its workload.
 func (f *Finding) Result() Result { return rules[f.ruleKind()].result }

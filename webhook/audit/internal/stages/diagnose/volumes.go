@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/volume"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
@@ -96,60 +95,6 @@ func hasPinnedVolume(d *Diagnosis, pod *corev1.Pod) bool {
 		bound, _ := d.Lookups.BoundVolume(pod.Namespace, claim) // checkVolumes reports the error
 		return bound != nil && volumes.IsPinned(bound)
 	})
-}
-
-// maxTerms limits the node affinity that poolsAtVolumes builds. Each volume multiplies the number of its terms,
-// and a tenant chooses the number of volumes.
-const maxTerms = 64
-
-// poolsAtVolumes returns the node pools that could add a node which suits a Pod and reaches all its volumes. It
-// returns nil if no volume is tied to certain nodes, or if the location of some volume is not known.
-func poolsAtVolumes(d *Diagnosis, pod *corev1.Pod) []string {
-	terms := []corev1.NodeSelectorTerm{{}} // intersectTerms treats one empty term as all nodes
-	if required := constraints.RequiredNodeAffinity(&pod.Spec); required != nil {
-		terms = required.NodeSelectorTerms
-	}
-
-	// Narrow the Pod's node affinity by that of each volume.
-	isPinned := false
-	for _, claim := range controller.ClaimsOf(&pod.Spec) {
-		bound, _ := d.Lookups.BoundVolume(pod.Namespace, claim) // checkVolumes reports the error
-		if bound == nil {
-			return nil // the location of its volume is not known
-		}
-		if !volumes.IsPinned(bound) {
-			continue
-		}
-
-		affinity := bound.Spec.NodeAffinity
-		if affinity == nil || affinity.Required == nil || len(terms) > maxTerms {
-			return nil
-		}
-		terms = intersectTerms(terms, affinity.Required.NodeSelectorTerms)
-		isPinned = true
-	}
-	if !isPinned {
-		return nil
-	}
-
-	limited := *pod
-	limited.Spec.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{
-		RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{NodeSelectorTerms: terms},
-	}}
-	return d.Lookups.NodePools(&limited)
-}
-
-// intersectTerms returns terms that select the nodes which both first and second select.
-func intersectTerms(first, second []corev1.NodeSelectorTerm) (both []corev1.NodeSelectorTerm) {
-	for _, a := range first {
-		for _, b := range second {
-			both = append(both, corev1.NodeSelectorTerm{
-				MatchExpressions: slices.Concat(a.MatchExpressions, b.MatchExpressions),
-				MatchFields:      slices.Concat(a.MatchFields, b.MatchFields),
-			})
-		}
-	}
-	return both
 }
 
 func volumeFact(d *Diagnosis, it *admit.Item, limit nodelimit.Limit, conflict *volume.Conflict) Fact {

@@ -61,8 +61,8 @@ func (s *Scenario) Includes(namespace string) bool {
 	return len(s.Namespaces) == 0 || slices.Contains(s.Namespaces, namespace)
 }
 
-// RestartsNamespaces reports whether the policy changes, after which users restart whole namespaces.
-func (s *Scenario) RestartsNamespaces() bool {
+// IsProposal reports whether the scan is about a change that has not been made yet.
+func (s *Scenario) IsProposal() bool {
 	return s.Adoption || s.AssumedSettings || s.Change != nil
 }
 

@@ -77,6 +77,15 @@ var causeByStage = map[string]CauseKind{
 	placement.StageTags:          CauseAffinity,
 }
 
+// topologyKeyOf returns the topology key of the constraint between Pods that a reason names, or "".
+func topologyKeyOf(reason *placement.Reason) string {
+	switch causeByStage[reason.Stage] {
+	case CauseSpread, CauseAntiAffinity, CauseAffinity:
+		return reason.TopologyKey
+	}
+	return ""
+}
+
 // causeKindOf classifies the reason why no node fits a new Pod. What the restart as a whole shows takes
 // precedence over the filter that rejected the Pod.
 func causeKindOf(c *inventory.Cluster, limit nodelimit.Limit, reason *placement.Reason, result *placement.RestartResult) CauseKind {

@@ -43,8 +43,8 @@ func (p planner) isNewcomer(candidate *plan) bool {
 	return isApplied || p.nodesChangeFor(w) && slices.ContainsFunc(candidate.replicas, p.runsOnChangedNode)
 }
 
-// planNeighbours returns a plan for the surge Pod of each workload that shares nodes with a newcomer, or with a
-// bystander that restarts along with one. It skips the workloads of the given plans.
+// planNeighbours returns a plan for the surge Pod of each workload that shares nodes with a newcomer.
+// It skips the workloads of the given plans.
 func (r *run) planNeighbours(plans []*plan) (neighbours []*plan) {
 	if !slices.ContainsFunc(plans, r.planner.isNewcomer) || r.cluster.InServer { // the server does not check free capacity
 		return nil
@@ -72,7 +72,7 @@ func (r *run) planNeighbours(plans []*plan) (neighbours []*plan) {
 		return nil
 	}
 
-	index := r.nodes.index(filter(plans, func(p *plan) bool { return p.trigger == Bystander || r.planner.isNewcomer(p) }))
+	index := r.nodes.index(filter(plans, r.planner.isNewcomer))
 	return filter(neighbours, func(p *plan) bool { return index.findSharing(p) != nil })
 }
 
@@ -126,12 +126,14 @@ func (r *run) recordThreats(results []placement.RestartResult) {
 	}
 
 	var victims []*plan
+	fails := map[*plan]bool{}
 	for i, p := range r.plans {
 		if !results[i].Displaced {
 			continue
 		}
 
 		victims = append(victims, p)
+		fails[p] = results[i].Reasons != nil || results[i].StrandsVictims || !lacksOnlyRoom(&results[i])
 		for _, rival := range results[i].Rivals {
 			mark(r.plans[rival], p)
 		}
@@ -146,6 +148,7 @@ func (r *run) recordThreats(results []placement.RestartResult) {
 	// The engine names rivals only for a failure that is certain, so every newcomer on a victim's nodes counts too.
 	all := r.nodes.index(victims)
 	unscanned := r.nodes.index(filter(victims, func(p *plan) bool { return !r.isScanned(p) }))
+	failing := r.nodes.index(filter(victims, func(p *plan) bool { return !r.isScanned(p) && fails[p] }))
 	for i, p := range r.plans {
 		if !r.isScanned(p) || !r.planner.isNewcomer(p) {
 			continue
@@ -154,8 +157,11 @@ func (r *run) recordThreats(results []placement.RestartResult) {
 
 		// An adoption must not pass only because its report does not list the victim.
 		allPodsFit := results[i].Reasons == nil
-		if victim := unscanned.findSharing(p); victim != nil && allPodsFit && r.cluster.Adoption {
-			r.resultOf(p.workload.Items[0]).Displaces = victim.workload
+		victim := cmp.Or(failing.findSharing(p), unscanned.findSharing(p))
+		if victim != nil && allPodsFit && r.cluster.Adoption {
+			result := r.resultOf(p.workload.Items[0])
+			result.Displaces = victim.workload
+			result.DisplacedFails = fails[victim]
 		}
 	}
 }

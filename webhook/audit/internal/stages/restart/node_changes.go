@@ -6,7 +6,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
-	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
@@ -24,6 +23,18 @@ func (p planner) changesNodes() bool {
 func (p planner) runsOnChangedNode(each replica) bool {
 	isItsNode := func(node inventory.NodeChange) bool { return node.Before != nil && node.Before.Name == each.old.Node }
 	return each.old != nil && p.isAfterChange() && slices.ContainsFunc(p.Cluster.Change.Nodes, isItsNode)
+}
+
+// beforeChange returns a node as it was before the predicted change, or nil if the change adds it.
+func (p planner) beforeChange(node *corev1.Node) *corev1.Node {
+	if p.isAfterChange() {
+		for _, changed := range p.Cluster.Change.Nodes {
+			if changed.After != nil && changed.After.Name == node.Name {
+				return changed.Before
+			}
+		}
+	}
+	return node
 }
 
 // staysDespiteNodeChange reports whether the scan predicts a change of Nodes, and the Pods of a plan stay on their
@@ -45,11 +56,15 @@ func (p planner) nodesChangeFor(w *admit.Workload) bool {
 		return false
 	}
 
-	pod := sampleOf(w).ExistingPod() // the workload has a Pod, so sampleOf is not nil
-	required := nodeaffinity.GetRequiredNodeAffinity(pod)
+	sample := sampleOf(w) // not nil, because the workload has a Pod
+	pod := sample.ExistingPod()
 	keys := topologyKeys(&pod.Spec)
-	accepts := func(node *corev1.Node) bool {
-		return node != nil && constraints.NodeAccepts(node, pod.Spec.Tolerations, required)
+
+	// The change may also give the next Pod what it needs to keep a node, such as a toleration.
+	rateOld := constraints.NewRater(pod)
+	rateNext := rateOld
+	if p.ReachesScheduler(sample) {
+		rateNext = constraints.NewRater(p.NextPod(admit.Replica{Of: sample}, admit.WithPolicy))
 	}
 
 	return slices.ContainsFunc(p.Cluster.Change.Nodes, func(node inventory.NodeChange) bool {
@@ -57,8 +72,9 @@ func (p planner) nodesChangeFor(w *admit.Workload) bool {
 		before := cmp.Or(node.Before, &corev1.Node{})
 		after := cmp.Or(node.After, &corev1.Node{})
 		changesDomain := slices.ContainsFunc(keys, func(key string) bool { return before.Labels[key] != after.Labels[key] })
-		changesCapacity := accepts(node.After) && !equality.Semantic.DeepEqual(before.Status.Allocatable, after.Status.Allocatable)
-		changesEligibility := accepts(node.Before) != accepts(node.After)
+		changesCapacity := rateNext(node.After).Accepts && !equality.Semantic.DeepEqual(before.Status.Allocatable, after.Status.Allocatable)
+		wasUsable := rateOld(node.Before).Accepts
+		changesEligibility := wasUsable != rateOld(node.After).Accepts && wasUsable != rateNext(node.After).Accepts
 		return changesEligibility || changesDomain || changesCapacity
 	})
 }

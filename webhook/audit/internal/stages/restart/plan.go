@@ -47,6 +47,8 @@ type replica struct {
 	old           *inventory.Subject // the existing Pod, or nil
 	// isInterim is true if the Pod replaces an evicted one until the next rollout.
 	isInterim bool
+	// keepsNodes is true if the new Pod has the node constraints and tolerations of the old one.
+	keepsNodes bool
 }
 
 // createsPod reports whether the replica has a new Pod. Otherwise it only deletes the old one.
@@ -131,8 +133,7 @@ func sampleOf(w *admit.Workload) *admit.Item {
 // A Pod stays if its replacement would not reach the scheduler, for example because admission denies it. The plan
 // has no replicas if it would create no Pod.
 func (p planner) planReplacement(w *admit.Workload, trigger Trigger, selects func(*admit.Item) bool, revision string) *plan {
-	// A bystander has no reason of its own to restart. It restarts only if the user restarts its whole namespace.
-	result := &plan{workload: w, trigger: trigger, strategy: controller.OneAtATime, optional: trigger == Bystander}
+	result := &plan{workload: w, trigger: trigger, strategy: controller.OneAtATime}
 
 	// 1. Add a replica for each existing Pod that is deleted or replaced.
 	for _, it := range w.Items {

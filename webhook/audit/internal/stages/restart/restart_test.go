@@ -135,7 +135,7 @@ func TestRun_DeploymentFillsNodeBetweenOrderedPods(t *testing.T) {
 
 	db := slices.IndexFunc(admitted.Items, func(it *admit.Item) bool { return it.Object.Name == "db" })
 	got := Run(Simulator{Admitted: admitted, Lookups: loadedPlacement{}}).Of(admitted.Items[db])
-	if got.Outcome != Unknown || !strings.Contains(got.Doubt, "depends on the order") {
+	if got.Outcome != Unknown || !strings.Contains(got.RoomDoubt, "depends on the order") {
 		t.Errorf("got %+v, want a result that depends on the order", got)
 	}
 }

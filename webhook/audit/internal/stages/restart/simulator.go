@@ -176,6 +176,9 @@ func sharesPod(r, other replica, request *placement.Request) bool {
 // the Pod's bound volumes into the placement snapshot.
 func (s Simulator) newRequest(r replica, with admit.Variant) (*placement.Request, error) {
 	pod, admission := s.Admitted.AdmitNextPod(r.Replica, with)
+	if r.keepsNodes {
+		copyNodeConstraints(&pod.Spec, &r.old.ExistingPod().Spec)
+	}
 	if r.isInterim { // a later Pod of the same name must not reuse its claims
 		renameEphemeralVolumes(&pod.Spec)
 	}

@@ -178,3 +178,9 @@ status:
   phase: Running
   conditions:
   - {type: Ready, status: 'True'}
+---
+# The class takes this node away, so the workload moves.
+apiVersion: v1
+kind: Node
+metadata: {name: b1, labels: {kubernetes.io/hostname: b1, example.org/pool: b}}
+status: {allocatable: {cpu: '4', memory: 16Gi, pods: '110'}}

@@ -1,5 +1,5 @@
 # db moves into the cluster's default class. cache has no class, because it selects another node, and must run next to db.
-# cache prefers the default class, so it restarts too, and may do so before db has left.
+# cache has a Pod of an older template, so it restarts too, and may do so before db has left.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -66,7 +66,7 @@ spec:
         podAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: db}}}
-status: {replicas: 1}
+status: {replicas: 1, currentRevision: cache-1, updateRevision: cache-2}
 ---
 apiVersion: v1
 kind: Pod
@@ -74,7 +74,7 @@ metadata:
   name: cache-0
   namespace: shop
   uid: cache-0
-  labels: {app: cache}
+  labels: {app: cache, controller-revision-hash: cache-1}
   ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: cache, uid: cache, controller: true}]
 spec:
   nodeName: general

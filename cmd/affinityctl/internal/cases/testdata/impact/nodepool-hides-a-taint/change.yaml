@@ -1,0 +1,2 @@
+---
+{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "spot-1", "labels": {"karpenter.sh/nodepool": "spot", "kubernetes.io/hostname": "spot-1", "kubernetes.io/os": "linux"}}, "status": {"allocatable": {"cpu": "4", "memory": "16Gi", "pods": "58"}, "capacity": {"cpu": "4", "memory": "16Gi", "pods": "58"}, "conditions": [{"type": "Ready", "status": "True"}]}, "spec": {"taints": [{"key": "dedicated", "value": "spot", "effect": "NoSchedule"}]}}

@@ -1,0 +1,50 @@
+package constraints
+
+import (
+	"slices"
+
+	"github.com/go-logr/logr"
+	corev1 "k8s.io/api/core/v1"
+	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+)
+
+// Rating is what the node constraints and tolerations of a Pod make of one node. Two spellings of the same constraints
+// give every node the same Rating.
+type Rating struct {
+	Accepts bool
+
+	// A required spread counts the nodes that the Pod selects, even if it does not tolerate their taints.
+	countsForSpread bool
+	preference      int64 // the weight of the preferred terms that match
+	softTaints      int   // the PreferNoSchedule taints that the Pod does not tolerate
+}
+
+// NewRater returns a function that rates nodes for a Pod. A nil node gets the zero Rating.
+func NewRater(pod *corev1.Pod) func(*corev1.Node) Rating {
+	required := nodeaffinity.GetRequiredNodeAffinity(pod)
+	preferred, err := nodeaffinity.NewPreferredSchedulingTerms(constraintsOf(pod).Affinity.PreferredDuringSchedulingIgnoredDuringExecution)
+	if err != nil { // invalid terms match no node
+		preferred = &nodeaffinity.PreferredSchedulingTerms{}
+	}
+	isRequired := func(c corev1.TopologySpreadConstraint) bool { return c.WhenUnsatisfiable == corev1.DoNotSchedule }
+	spreads := slices.ContainsFunc(pod.Spec.TopologySpreadConstraints, isRequired)
+
+	return func(node *corev1.Node) Rating {
+		if node == nil {
+			return Rating{}
+		}
+		if !NodeAccepts(node, pod.Spec.Tolerations, required) {
+			matches, _ := required.Match(node)
+			return Rating{countsForSpread: spreads && matches}
+		}
+
+		rating := Rating{Accepts: true, countsForSpread: spreads, preference: preferred.Score(node)}
+		for _, taint := range node.Spec.Taints {
+			if !schedulinghelpers.TolerationsTolerateTaint(logr.Discard(), pod.Spec.Tolerations, &taint, enableComparisonOperators) {
+				rating.softTaints++
+			}
+		}
+		return rating
+	}
+}

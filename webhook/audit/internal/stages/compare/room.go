@@ -1,0 +1,66 @@
+package compare
+
+import (
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+)
+
+// This file compares the answers to the second question: is there room for a workload today?
+
+// roomWarning explains why a new Pod may lack room.
+type roomWarning struct {
+	advise.Advice
+	kind      diagnose.Kind
+	displaced bool // it would have room if no other workload restarted
+}
+
+// roomWarningOf returns the warning about the new Pod of a Pod or template, or nil.
+func roomWarningOf(scan Scan, it *admit.Item) *roomWarning {
+	fact := scan.CapacityWarning(it)
+	if fact.Kind == 0 {
+		return nil
+	}
+	return &roomWarning{Advice: advise.OfCapacity(&fact), kind: fact.Kind, displaced: fact.Restart.Displaced}
+}
+
+// compareRoom corrects c.Before.Pending, which decides whether a shortage counts as new.
+func (c *Change) compareRoom() {
+	was, is := c.Before.details(), c.After.details()
+
+	// If a Pod would lack room only after other Pods have left their nodes, it finds a node today. That predicted
+	// failure must not hide one that the change causes.
+	if was.rivalsMayStay && !is.rivalsMayStay {
+		c.Before.Pending = ""
+	}
+
+	// If the rollout stalls for the same reason on both sides, the change is not the cause.
+	if c.stallsEitherWay() {
+		c.Before.Pending = c.After.Pending
+	}
+}
+
+func (c *Change) stallsEitherWay() bool {
+	stall := c.Before.details().stall
+	return stall != "" && stall == c.After.details().stall
+}
+
+// causesRoomWarning reports whether the change may be the reason why a new Pod may lack room.
+func (c *Change) causesRoomWarning() bool {
+	was, is := c.Before.details(), c.After.details()
+	switch {
+	case c.After.Capacity == "":
+		return false
+	case c.startsWorkload(), is.reach > was.reach:
+		return true
+	case c.Before.Pending != "", c.Before.Preempts != "":
+		return false
+	case was.warning == nil, is.warning == nil: // a report that was decoded from JSON has no details
+		return c.Before.Capacity == ""
+	}
+
+	// Both sides have a warning. Without a node or a NodePool, nothing shows that a new selector is right.
+	hasUncheckedSelector := is.reach == diagnose.DeclaredNodes && was.hints.selector != is.hints.selector
+	hasNewCause := was.warning.kind != is.warning.kind || is.warning.displaced && !was.warning.displaced
+	return hasUncheckedSelector || hasNewCause || c.Before.Class != c.After.Class
+}

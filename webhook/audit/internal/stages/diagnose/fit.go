@@ -1,0 +1,81 @@
+package diagnose
+
+import (
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+)
+
+// This file separates the two questions about a new Pod.
+//
+//  1. Where may it run? The answer, a Reach, is exact, and does not depend on the load of the nodes.
+//  2. Is there room today? The answer is an estimate, and in most clusters an autoscaler corrects a lack of room. So only
+//     a certain shortage on nodes that are not known to grow is a failure. Any other is the warning ResultCapacity.
+
+// Reach says which nodes a workload would have if all nodes were empty.
+type Reach int
+
+// The values of Reach, from best to worst.
+const (
+	ExistingNodes Reach = iota
+	AddedNodes          // an autoscaler has to add one, and a NodePool or a node of the class shows that it can
+	DeclaredNodes       // its class has no nodes, and only scalesFromZero promises one
+	NoNodes
+)
+
+// ReachOf answers the first question: it returns the worst Reach of the Pods and templates of a workload.
+func (d *Diagnosis) ReachOf(w *admit.Workload) Reach {
+	worst := ExistingNodes
+	for _, it := range w.Items {
+		obstacle := d.Obstacle(it)
+		switch {
+		case obstacle.Kind == nothingInTheWay, obstacle.IsShortage():
+		case obstacle.Kind != AwaitsAutoscaler:
+			return NoNodes
+		case len(obstacle.Pools) == 0 && d.Cluster.LacksNodes(obstacle.Limit):
+			worst = DeclaredNodes
+		default:
+			worst = max(worst, AddedNodes)
+		}
+	}
+	return worst
+}
+
+// IsShortage reports whether a result of Obstacle would go away if the nodes were empty.
+func (f *Fact) IsShortage() bool {
+	return f.Kind != VolumeUnreachable && f.Restart.Failure != nil && f.Restart.Failure.LacksOnlyRoom
+}
+
+// CapacityWarning answers the second question for a Pod or template that has no certain shortage. The Kind of the
+// result is AwaitsAutoscaler, PreemptsForNow or RoomInDoubt, and zero if there is nothing to warn about.
+func (d *Diagnosis) CapacityWarning(it *admit.Item) Fact {
+	obstacle := d.Obstacle(it)
+	result := d.RestartOf(it)
+
+	switch {
+	case obstacle.Kind == AwaitsAutoscaler:
+		return obstacle
+	case result.Victims != nil && d.KindOfPreemption(it) == PreemptsForNow:
+		return Fact{Kind: PreemptsForNow, Item: it, Restart: result}
+	case result.RoomDoubt != "":
+		return Fact{Kind: RoomInDoubt, Item: it, Restart: result}
+	}
+	return Fact{}
+}
+
+// KindOfPreemption returns Preempts if the victims of a new Pod would not run again, and otherwise PreemptsForNow.
+func (d *Diagnosis) KindOfPreemption(it *admit.Item) Kind {
+	harm := d.Restarts.Of(it).Harm
+	if harm == restart.VictimsAreLost || harm == restart.VictimsLackRoom && !grows(d, it) {
+		return Preempts
+	}
+	return PreemptsForNow
+}
+
+// kindOfDisplacement returns Displaces if a workload outside the adoption would stop, and otherwise MayDisplace.
+func kindOfDisplacement(d *Diagnosis, it *admit.Item) Kind {
+	result := d.Restarts.Of(it)
+	if result.DisplacedFails && !grows(d, result.Displaces.Items[0]) {
+		return Displaces
+	}
+	return MayDisplace
+}
