@@ -56,6 +56,12 @@ func TestImpact_NodesAndRoom(t *testing.T) {
 	db, batch := settledSet("db", "3", "", "old-a"), settledSet("batch", "2", "", "new-a")
 	urgentDB, zonalDB := settledSet("db", "3", urgent, "old-a"), settledSet("db", "1", apart, "old-a", "old-b")
 
+	unmodelled := clitest.Object("batch/v1", "CronJob", "gang", "annotations: {affinity.cozystack.io/class: old}",
+		"spec: {jobTemplate: {spec: {template: {spec: {schedulerName: other, containers: [{name: a}]}}}}}")
+	inZones := func(zones string) string {
+		return class("old", "old", "nodeSelectorTerms: [{matchExpressions: [{key: topology.kubernetes.io/zone, operator: In, values: ["+zones+"]}]}]")
+	}
+
 	many := []string{target}
 	for i := range 8 {
 		many = append(many, settledSet(fmt.Sprint("app", i), "1", "", []string{"old-a", "old-b"}[i%2]))
@@ -79,6 +85,9 @@ func TestImpact_NodesAndRoom(t *testing.T) {
 		{"a victim finds no node", []string{target, urgentDB, batch}, move, 1, "1 workload would preempt other Pods"},
 		{"a victim runs again", []string{target, zonalNode("new", "b", ""), urgentDB, settledSet("batch", "2", "", "new-a", "new-b")}, move, 0, warns},
 		{"a NodePool grows for a victim", []string{target, urgentDB, batch, pool("", "")}, move, 0, warns},
+
+		{"an unknown workload keeps its nodes", []string{unmodelled}, inZones("a, b"), 0, "The change is safe"},
+		{"an unknown workload loses a node", []string{unmodelled}, inZones("a"), 1, "1 workload could not be evaluated"},
 
 		{"one entry for a cause", many, class("old", "typo", ""), 1, "Class old: 8 workloads could not restart"},
 		{"one entry for a shortage", many, move, 1, "Class old, short of room: "},

@@ -93,7 +93,11 @@ func TestConventions_ValuesAreCaseInsensitive(t *testing.T) {
 				return
 			}
 			for _, value := range enum.Values() {
-				if err := flag.Value.Set(strings.ToUpper(value)); err != nil || flag.Value.String() != value {
+				want := value
+				if flag.Name == "fail-on" && (value == "pending" || value == "unknown") {
+					want += ",capacity"
+				}
+				if err := flag.Value.Set(strings.ToUpper(value)); err != nil || flag.Value.String() != want {
 					t.Errorf("%s --%s %s: got %q, %v", commandName(cmd), flag.Name, strings.ToUpper(value), flag.Value, err)
 				}
 			}

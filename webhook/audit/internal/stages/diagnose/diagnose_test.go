@@ -45,7 +45,7 @@ func newInput(t *testing.T, result restart.Result, nodes ...string) Input {
 }
 
 func pending(cause restart.CauseKind, blame restart.Blame) restart.Result {
-	return restart.Result{Outcome: restart.Pending, Failure: &restart.Failure{
+	return restart.Result{Outcome: restart.Pending, Failure: &restart.Failure{Pod: &corev1.Pod{},
 		Cause: &restart.Cause{Kind: cause}, Blame: blame, Trigger: restart.Moves, FullForNow: cause == restart.CauseCapacity,
 	}}
 }

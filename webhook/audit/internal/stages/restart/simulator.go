@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
@@ -177,7 +178,7 @@ func sharesPod(r, other replica, request *placement.Request) bool {
 func (s Simulator) newRequest(r replica, with admit.Variant) (*placement.Request, error) {
 	pod, admission := s.Admitted.AdmitNextPod(r.Replica, with)
 	if r.keepsNodes {
-		copyNodeConstraints(&pod.Spec, &r.old.ExistingPod().Spec)
+		constraints.CopyNodeConstraints(&pod.Spec, &r.old.ExistingPod().Spec)
 	}
 	if r.isInterim { // a later Pod of the same name must not reuse its claims
 		renameEphemeralVolumes(&pod.Spec)
