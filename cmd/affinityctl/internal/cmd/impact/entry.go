@@ -84,7 +84,7 @@ func (e *entry) heading() string {
 	case e.getsWorse(): // not harmful, so the result is ResultOutside
 		return "moves into its class at its next restart"
 	}
-	return cmp.Or(describeHarmless(before, after), e.Worst.Effect, "new Pods would still be admitted")
+	return describeHarmless(before, after)
 }
 
 // describeMove describes a move from one class to another, or to or from no class.
@@ -104,7 +104,7 @@ func (e *entry) describeMove() string {
 	return "moves from class " + from + " to " + to + when
 }
 
-// describeHarmless describes a change that keeps the class and makes nothing worse, or returns "".
+// describeHarmless describes a change that keeps the class and makes nothing worse.
 func describeHarmless(before, after *audit.Stand) string {
 	hadViolation := before.Message != ""
 	wasPending := before.Pending != ""
@@ -126,7 +126,7 @@ func describeHarmless(before, after *audit.Stand) string {
 	case before.Injected && !after.Injected:
 		return "new Pods no longer get their class by injection"
 	}
-	return ""
+	return "new Pods would still be admitted"
 }
 
 // details returns the cause, and then what happens to the running Pods.

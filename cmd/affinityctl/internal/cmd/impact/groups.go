@@ -125,9 +125,15 @@ func describeUnharmed(entries []*entry) string {
 	groups := groupBy(entries, (*entry).effect)
 	slices.SortStableFunc(groups, func(a, b group) int { return cmp.Compare(len(b), len(a)) })
 
-	effects := output.MapSlice(groups, func(g group) string { return g.names(1) + ": " + g[0].effect() })
-	if len(effects) > maxNamed {
-		effects = append(effects[:maxNamed], "For the rest, use -o yaml")
+	sentences := []string{"Nothing gets worse for " + output.Plural(len(entries), "workload") + "."}
+	for _, g := range groups[:min(len(groups), maxNamed)] {
+		sentences = append(sentences, g.names(1)+": "+g[0].effect()+".")
+		if ofClass := g[0].Worst.Effect; ofClass != "" && !slices.Contains(sentences, sentence(ofClass)) {
+			sentences = append(sentences, sentence(ofClass))
+		}
 	}
-	return "Nothing gets worse for " + output.Plural(len(entries), "workload") + ". " + strings.Join(effects, ". ") + "."
+	if len(groups) > maxNamed {
+		sentences = append(sentences, "For the rest, use -o yaml.")
+	}
+	return strings.Join(sentences, " ")
 }
