@@ -86,8 +86,8 @@ func TestImpact_NodesAndRoom(t *testing.T) {
 		{"a victim runs again", []string{target, zonalNode("new", "b", ""), urgentDB, settledSet("batch", "2", "", "new-a", "new-b")}, move, 0, warns},
 		{"a NodePool grows for a victim", []string{target, urgentDB, batch, pool("", "")}, move, 0, warns},
 
-		{"an unknown workload keeps its nodes", []string{unmodelled}, inZones("a, b"), 0, "The change is safe"},
-		{"an unknown workload loses a node", []string{unmodelled}, inZones("a"), 1, "1 workload could not be evaluated"},
+		{"an unknown workload keeps its nodes", []string{unmodelled, db}, inZones("a, b"), 0, "The change is safe"},
+		{"an unknown workload loses a node", []string{unmodelled, db}, inZones("a"), 1, "1 workload could not be evaluated"},
 
 		{"one entry for a cause", many, class("old", "typo", ""), 1, "Class old: 8 workloads could not restart"},
 		{"one entry for a shortage", many, move, 1, "Class old, short of room: "},
