@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
@@ -18,7 +19,7 @@ type excuse string
 
 const (
 	unknownAnswer          excuse = "excused: the answer is unknown"
-	unknownPreemptor       excuse = "excused: a preemption was missed, but the answer for the preemptor is unknown"
+	unknownPreemptor       excuse = "excused: a preemption was missed, but the answer for the preemptor is unknown or a warning"
 	rivalFailed            excuse = "excused: the workload or a named rival fails, and the rival did"
 	failedBeforeUndo       excuse = "excused: adopt --undo omits a workload that failed before"
 	secondRestartLacksRoom excuse = "excused: the second restart of a neighbour found no room on the same nodes"
@@ -27,7 +28,7 @@ const (
 	daemonSetWithoutNodes  excuse = "excused: a DaemonSet without nodes is reported as denied or as a warning"
 	needsAnotherClass      excuse = "excused: the reported workload runs only in another class"
 	pendingUntilRestart    excuse = "excused: the reported Pod is Pending until a restart gives it a toleration"
-	repackedClass          excuse = "excused: nothing moved, but the test's own restarts left no CPU for a workload"
+	repackedClass          excuse = "excused: the workload kept its nodes, but the test's own restart of it found no room"
 )
 
 // The counts that the limits refer to.
@@ -95,17 +96,22 @@ func lacksRoom(failure string, usableBefore, usableNow sets.Set[string]) bool {
 		return true // the Pod was not created, so no node is involved
 	}
 
-	shortages := []string{"Insufficient", "free ports", "pod affinity", "anti-affinity", "topology spread", "allocate all claims", multiAttach}
+	shortages := []string{"Insufficient", "free ports", "pod affinity", "anti-affinity", "topology spread", "allocate all claims", "available persistent volumes", multiAttach}
 	namesShortage := slices.ContainsFunc(shortages, func(shortage string) bool { return strings.Contains(failure, shortage) })
 	return namesShortage && usableNow.IsSuperset(usableBefore)
 }
 
-// mayBeRepacked reports whether a workload lacks only CPU, in a scenario that only turns on reservedNodes. No workload
-// moves there, so status simulates no restart. The test restarts them all the same, which can pack a nearly full class
-// in another way. A Pod that the reservation has kept off its nodes is not excused, so the namespace must have the grant.
-func (s *scenario) mayBeRepacked(failure string) bool {
-	lacksOnlyCPU := strings.Contains(failure, "Insufficient cpu") && !strings.Contains(failure, "untolerated taint")
-	return s.settings != nil && s.settings.leavesPodsUnchanged && lacksOnlyCPU
+// markRepacked finds the workloads that lack CPU on exactly the nodes that they could use before. The change
+// gives no reason to restart them, so no command simulates that. The test restarts them all the same, and another Pod
+// can then take the room that they free.
+func (c *cluster) markRepacked(s *scenario, usableBefore nodesByWorkload) {
+	c.t.Helper()
+	usableNow := c.usableNodes(func(pod *corev1.Pod) bool { return pod.Status.Phase == corev1.PodPending })
+	for _, w := range s.workloads {
+		name := objectName{w.object.GetNamespace(), w.object.GetName()}
+		keepsNodes := len(usableNow[name]) > 0 && usableNow[name].Equal(usableBefore[name])
+		w.wasRepacked = keepsNodes && strings.Contains(w.broken, "Insufficient cpu")
+	}
 }
 
 // awaitsRestart reports whether status was right to report a workload that runs after its restart: a taint kept its
@@ -116,9 +122,9 @@ func awaitsRestart(before, after outcome, reason string) bool {
 	return reason == "PendingInClass" && wasKeptOffByTaint && gainedToleration && after.kind == runs
 }
 
-// doubtsAll reports whether the answer is unknown for the workload of each of the Pods.
+// doubtsAll reports whether the answer is unknown, or a warning about room, for the workload of each of the Pods.
 func (a *answer) doubtsAll(pods []objectName) bool {
-	doubted := sets.KeySet(a.unknown).UnsortedList()
+	doubted := sets.KeySet(a.unknown).Union(sets.KeySet(a.capacity)).UnsortedList()
 	for _, pod := range pods {
 		ownsPod := func(workload string) bool { return strings.HasPrefix(pod.key(), workload+"-") }
 		if !slices.ContainsFunc(doubted, ownsPod) {

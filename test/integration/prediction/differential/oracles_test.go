@@ -113,3 +113,19 @@ func TestOracle_OverusedExcuses(t *testing.T) {
 		}
 	}
 }
+
+func TestOracle_GateFaults(t *testing.T) {
+	for _, test := range []struct {
+		counts map[string]int
+		want   int
+	}{
+		{map[string]int{harmlessPasses: 4}, 1},
+		{map[string]int{harmlessFails: 1, breakingWarns: 1}, 0},
+		{map[string]int{harmlessFails: 2, breakingWarns: 2}, 2},
+		{map[string]int{harmlessFails: 2, harmlessWarns: 14, breakingWarns: 2, breakingFails: 4}, 0},
+	} {
+		if got := gateFaults(test.counts); len(got) != test.want {
+			t.Errorf("%v: got %q", test.counts, got)
+		}
+	}
+}

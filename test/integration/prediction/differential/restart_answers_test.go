@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,7 +18,8 @@ import (
 type answer struct {
 	// denied, pending, unknown and preempts hold messages.
 	denied, pending, unknown, preempts map[string]string
-	pendingBefore                      map[string]bool // it would stay Pending without the change too
+	capacity                           map[string]string // the warnings about a lack of room
+	pendingBefore                      map[string]bool   // it would stay Pending without the change too
 	evicted                            map[string]string
 	failed                             bool // the exit status is 1
 	// isBlocked is true if status says that the policy keeps a workload from running.
@@ -30,7 +32,7 @@ func (s *scenario) answerOf(command string) *answer {
 	if s.answers[command] == nil {
 		s.answers[command] = &answer{
 			denied: map[string]string{}, pending: map[string]string{}, unknown: map[string]string{}, preempts: map[string]string{},
-			pendingBefore: map[string]bool{}, evicted: map[string]string{},
+			pendingBefore: map[string]bool{}, evicted: map[string]string{}, capacity: map[string]string{},
 		}
 	}
 	return s.answers[command]
@@ -40,7 +42,12 @@ func (s *scenario) answerOf(command string) *answer {
 func (a *answer) alarm(key string) string { return a.denied[key] + a.pending[key] }
 
 func (a *answer) describe(key string) string {
-	return cmp.Or(a.alarm(key), a.unknown[key], a.preempts[key], "safe")
+	return cmp.Or(a.alarm(key), a.unknown[key], a.preempts[key], a.capacity[key], "safe")
+}
+
+// warnsOfPreemption reports whether one of the warnings about room is that Pods may be preempted.
+func (a *answer) warnsOfPreemption() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(a.capacity)), func(warning string) bool { return strings.Contains(warning, "lower priority") })
 }
 
 func (o objectName) key() string { return o.Namespace + "/" + o.Name }
@@ -60,14 +67,24 @@ func (a *answer) addVerdict(workload objectName, verdict, message string) {
 	}
 }
 
-func (a *answer) addProblem(workload objectName, reason, message string) {
+func (a *answer) addProblem(workload objectName, reason, severity, message string) {
+	isWarning := strings.EqualFold(severity, "warning")
 	switch reason {
+	case "MayLackRoom":
+		note(a.capacity, workload, message)
 	case "PendingInClass", "VolumeOutsideClass", "NoNodeInClass", "MayStayPending":
 		note(a.pending, workload, message)
+		if isWarning && strings.Contains(message, "whatever its class") {
+			a.pendingBefore[workload.key()] = true
+		}
 	case "SchedulingUnknown":
 		note(a.unknown, workload, message)
 	case "WouldPreempt":
-		note(a.preempts, workload, message)
+		if isWarning {
+			note(a.capacity, workload, message)
+		} else {
+			note(a.preempts, workload, message)
+		}
 	}
 }
 
@@ -75,7 +92,7 @@ type changesReport struct {
 	Conclusions conclusions
 	Changes     []struct {
 		Workload      objectName
-		Before, After struct{ Verdict, Message, Pending, Unknown, Preempts, Evicted string }
+		Before, After struct{ Verdict, Message, Pending, Unknown, Preempts, Capacity, Evicted string }
 	}
 }
 
@@ -87,6 +104,7 @@ func (a *answer) addChanges(report *changesReport) {
 		note(a.pending, change.Workload, change.After.Pending)
 		note(a.unknown, change.Workload, change.After.Unknown)
 		note(a.preempts, change.Workload, change.After.Preempts)
+		note(a.capacity, change.Workload, change.After.Capacity)
 		if change.Before.Pending != "" {
 			a.pendingBefore[change.Workload.key()] = true
 		}
@@ -107,7 +125,7 @@ func (c *cluster) predictScenario(s *scenario) {
 	}
 
 	c.writeChange(s)
-	args := []string{"impact", "-f", s.changeFile}
+	args := []string{"impact", "-f", s.changeFile, "--fail-on=-outside,-foreign"}
 	if len(s.namespaces) == 1 {
 		args = append(args, "-n", s.namespaces[0])
 	}
@@ -130,8 +148,8 @@ func (c *cluster) predictScenario(s *scenario) {
 					Verdict, Message string
 				}
 				Problems []struct {
-					Workload        objectName
-					Reason, Message string
+					Workload                  objectName
+					Reason, Severity, Message string
 				}
 			}
 		}
@@ -147,7 +165,7 @@ func (c *cluster) predictScenario(s *scenario) {
 			a.addVerdict(f.Workload, f.Verdict, f.Message)
 		}
 		for _, p := range release.Problems {
-			a.addProblem(p.Workload, p.Reason, p.Message)
+			a.addProblem(p.Workload, p.Reason, p.Severity, p.Message)
 		}
 	}
 }
@@ -209,8 +227,8 @@ func (c *cluster) readStatus(s *scenario, name string, flags ...string) {
 		}
 		Checks []struct {
 			Findings []struct {
-				Workload        objectName
-				Reason, Message string
+				Workload                objectName
+				Reason, Result, Message string
 			}
 		}
 	}
@@ -228,7 +246,7 @@ func (c *cluster) readStatus(s *scenario, name string, flags ...string) {
 			if f.Reason == "PendingInClass" || f.Reason == "VolumeOutsideClass" {
 				a.isBlocked = true
 			}
-			if a.addProblem(f.Workload, f.Reason, f.Message); f.Reason == "WouldBeDenied" {
+			if a.addProblem(f.Workload, f.Reason, f.Result, f.Message); f.Reason == "WouldBeDenied" {
 				note(a.denied, f.Workload, f.Message)
 			}
 		}

@@ -35,6 +35,7 @@ type restarted struct {
 	broken  string // why it does not have all its new Pods
 	// brokenBefore is true if it was started before the change, and did not run.
 	brokenBefore bool
+	wasRepacked  bool // see markRepacked
 	wasSafe      bool // every answer said so, before any printed command ran
 	template     any  // its Pod template before the change
 }
@@ -124,6 +125,11 @@ func (c *cluster) setUp(all []*scenario) {
 	}
 	if all[0].settings != nil {
 		c.recycleVolumes() // or a workload that gets no class could fail for lack of those that the rehearsal used
+	}
+	for _, s := range all {
+		if s.prepare != "" {
+			c.kubectl(s.prepare)
+		}
 	}
 }
 

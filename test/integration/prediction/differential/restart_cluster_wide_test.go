@@ -42,8 +42,6 @@ var recommendedSettings = clusterSettings{governsAll: true, reservesNodes: true}
 // settingsChange holds the settings before and after the change of a scenario. They may be equal.
 type settingsChange struct {
 	before, after clusterSettings
-	// leavesPodsUnchanged is set if the change only enforces a reservation for which the namespace has the grant.
-	leavesPodsUnchanged bool
 }
 
 // flags returns the flags with which affinityctl assumes the settings that are turned on.
@@ -167,7 +165,6 @@ func (b *scenarioBuilder) addClusterWideChange(kind clusterWideKind, typical boo
 		granted := []string{secondTeam}
 		if b.oneIn(3) && !typical {
 			granted = append(granted, b.name)
-			b.settings.leavesPodsUnchanged = true
 		}
 		b.add(withGrant(classA, granted), withDefault(classB, b.oneIn(2)))
 	default:

@@ -3,13 +3,9 @@ package differential_test
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,10 +13,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
-	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
@@ -35,6 +29,7 @@ type scenario struct {
 	nodeSpecs []controlplane.NodeSpec
 	before    []*unstructured.Unstructured // in the order of their creation
 	handEdits []handEdit
+	prepare   string // the arguments of a kubectl command that runs last before the predictions
 	// The change is a file that is applied, or else the arguments of a kubectl command that changes Nodes.
 	change     []*unstructured.Unstructured // the objects in changeText
 	changeText string
@@ -59,6 +54,7 @@ type scenario struct {
 	// wasRestarted is true once the test has restarted the workloads after the change.
 	wasRestarted bool
 	logged       bool
+	score        string // see gateScore
 }
 
 func (s *scenario) changesNodes() bool {
@@ -121,36 +117,6 @@ func checkTotals(t *testing.T, counts map[string]int) {
 	checkExcuses(t, counts)
 }
 
-// TestRestarts_WrittenCases runs each directory in testdata, or in AFFINITYCLASS_TEST_CASES, on a control
-// plane of its own. testdata/README.md describes the files.
-func TestRestarts_WrittenCases(t *testing.T) {
-	t.Parallel()
-	files, err := filepath.Glob(filepath.Join(cmp.Or(os.Getenv("AFFINITYCLASS_TEST_CASES"), "testdata"), "*", "before.yaml"))
-	if err != nil || len(files) == 0 {
-		t.Fatalf("found no directory with a before.yaml: %v", err)
-	}
-	var results []map[string]int
-	for _, file := range files {
-		dir := filepath.Dir(file)
-		t.Run(filepath.Base(dir), func(t *testing.T) {
-			s := readScenario(t, dir)
-			c := startCluster(t, false)
-			results = append(results, c.counts)
-			c.runScenarios([]*scenario{s})
-			for _, w := range s.workloads {
-				t.Logf("%s: broken: %q", w.key(), w.broken)
-				for _, command := range slices.Sorted(maps.Keys(s.answers)) {
-					t.Logf("  %s: %s", command, s.answers[command].describe(w.key()))
-				}
-			}
-			if len(s.workloads) == 0 {
-				t.Error("no Deployment, StatefulSet, DaemonSet, CronJob or suspended Job is in a namespace that is governed before or after the change")
-			}
-		})
-	}
-	checkExcuses(t, sumCounts(t, results))
-}
-
 // sumCounts adds up the counts of several clusters, and logs them.
 func sumCounts(t *testing.T, results []map[string]int) map[string]int {
 	t.Helper()
@@ -164,45 +130,6 @@ func sumCounts(t *testing.T, results []map[string]int) map[string]int {
 		t.Logf("%5d %s", total[what], what)
 	}
 	return total
-}
-
-func readScenario(t *testing.T, dir string) *scenario {
-	t.Helper()
-	change := filepath.Join(dir, "change.yaml")
-	text, err := os.ReadFile(change)
-	objects.Must(t, err)
-	s := &scenario{name: filepath.Base(dir), change: readObjects(t, change), changeText: string(text), apply: serverSideApply, editor: developer}
-	for _, object := range readObjects(t, filepath.Join(dir, "before.yaml")) {
-		if object.GetKind() != "Node" {
-			s.before = append(s.before, object)
-			continue
-		}
-		var node corev1.Node
-		objects.Must(t, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &node))
-		s.nodeSpecs = append(s.nodeSpecs, controlplane.NodeSpec{Name: node.Name, Labels: node.Labels, Taints: node.Spec.Taints, Capacity: node.Status.Allocatable})
-	}
-	return s
-}
-
-func readObjects(t *testing.T, path string) (decoded []*unstructured.Unstructured) {
-	t.Helper()
-	file, err := os.Open(path)
-	objects.Must(t, err)
-	defer file.Close()
-	for decoder := utilyaml.NewYAMLToJSONDecoder(file); ; {
-		var text json.RawMessage
-		err := decoder.Decode(&text)
-		if errors.Is(err, io.EOF) {
-			return decoded
-		}
-		if err == nil && len(text) > 0 && string(text) != "null" {
-			decoded = append(decoded, &unstructured.Unstructured{})
-			err = decoded[len(decoded)-1].UnmarshalJSON(text)
-		}
-		if err != nil {
-			t.Fatalf("%s: %v", path, err)
-		}
-	}
 }
 
 // maxPredictionRounds limits how often a scenario is predicted again after a printed command has changed it.
@@ -230,6 +157,7 @@ func (c *cluster) runScenarios(all []*scenario) {
 
 	// 2. Make the changes.
 	usableBefore := c.usableNodes(func(pod *corev1.Pod) bool { return pod.Spec.NodeName != "" })
+	barePods := c.barePods()
 	preemptions := c.preemptions()
 	c.clearServerCaches()
 	evicted := c.watchPods(func() {
@@ -269,13 +197,17 @@ func (c *cluster) runScenarios(all []*scenario) {
 			}
 			continue
 		}
+		c.markRepacked(s, usableBefore)
 		c.checkAnswers(s, slices.Collect(maps.Values(preemptors)))
+		if s.answers["impact"] != nil {
+			c.scoreGate(s, s.stoppedByChange(evicted.Union(barePods.Difference(c.barePods()))))
+		}
 	}
 
 	// 4. Ask what to do about the workloads that broke, and about the namespaces that are no longer governed.
 	var stopped []*stoppedWorkload
 	for _, s := range all {
-		if s.settings != nil && s.settings.after == recommendedSettings {
+		if s.settings != nil && s.settings.after == recommendedSettings && !s.changesNodes() {
 			stopped = append(stopped, c.checkStopped(s, usableBefore)...)
 		}
 		if at := slices.IndexFunc(s.workloads, func(w *restarted) bool { return w.broken != "" }); at >= 0 {
@@ -352,11 +284,15 @@ func (c *cluster) checkAnswers(s *scenario, preemptors []objectName) {
 				c.excuse(rivalFailed, command+" for "+key)
 			case alarm != "":
 				fault("false alarm", command, key, alarm)
+			case a.capacity[key] != "" && broken[key]:
+				counts["answers: may lack room, and it failed"]++
+			case a.capacity[key] != "":
+				counts["answers: may lack room, and it ran"]++
 			case a.unknown[key] != "":
 				c.excuse(unknownAnswer, command+" for "+key+": "+a.unknown[key])
 			case broken[key] && w.brokenBefore && command == "adopt --undo": // it lists only what it would break
 				c.excuse(failedBeforeUndo, key)
-			case broken[key] && s.mayBeRepacked(w.broken):
+			case w.wasRepacked:
 				c.excuse(repackedClass, command+" for "+key+": "+w.broken)
 			case broken[key]:
 				fault(`false "safe"`, command, key, w.broken)
@@ -366,6 +302,8 @@ func (c *cluster) checkAnswers(s *scenario, preemptors []objectName) {
 		}
 		certain := slices.ContainsFunc(s.workloads, func(w *restarted) bool { return a.preempts[w.key()] != "" && a.unknown[w.key()] == "" })
 		switch {
+		case preempted && a.warnsOfPreemption():
+			counts["answers: may preempt, and it did"]++
 		case preempted && len(a.preempts) == 0 && a.doubtsAll(preemptors):
 			c.excuse(unknownPreemptor, fmt.Sprintf("%s for %v", command, preemptors))
 		case preempted && len(a.preempts) == 0:

@@ -1,0 +1,4 @@
+recommendedValues: true
+turnsOn: reservedNodes
+prepare: delete pod cache -n shop
+reported: [shop/db]

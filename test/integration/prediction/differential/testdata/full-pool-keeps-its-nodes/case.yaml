@@ -1,0 +1,2 @@
+recommendedValues: true
+score: a harmless change passes

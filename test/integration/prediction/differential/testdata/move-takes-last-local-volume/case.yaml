@@ -1,0 +1,3 @@
+recommendedValues: true
+turnsOn: platformNamespaces.all
+reported: [another-team/db]
