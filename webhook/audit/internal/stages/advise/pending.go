@@ -160,6 +160,8 @@ func describeSymptom(f *diagnose.Fact) string {
 		return "it cannot be restarted to move it, with or without its class"
 	case f.Kind == diagnose.CannotStart:
 		return "it could not start a Pod, with or without its class"
+	case f.Kind == diagnose.CannotRestart:
+		return "it could not restart, whatever its class"
 	case f.Observed:
 		return "Pending"
 	case f.Restart.Failure != nil && f.Restart.Failure.NoDaemonNodes:

@@ -46,6 +46,7 @@ const (
 	OwnConstraints         // its author wrote constraints to select the class's nodes, and those cause the failure
 	CannotMove             // it must restart to enter its class, but that restart would fail even without the class
 	CannotStart            // it is idle, and could not start even without its class
+	CannotRestart          // it runs, but its required Pod affinity would leave a new Pod no node
 	EmptyClass             // its class has no nodes
 	EmptyClassWhileRunning // its class has no nodes, but it still runs on another node
 
@@ -140,6 +141,7 @@ var rules = map[Kind]struct {
 	OwnConstraints:         {ResultMayStayPending, ReasonMayStayPending, Warning, Warning},
 	CannotMove:             {ResultMayStayPending, ReasonMayStayPending, Warning, Problem},
 	CannotStart:            {ResultMayStayPending, ReasonMayStayPending, Warning, Problem},
+	CannotRestart:          {ResultMayStayPending, ReasonMayStayPending, Warning, Warning},
 	EmptyClass:             {ResultPending, ReasonNoNodeInClass, Warning, Problem}, // an autoscaler that we cannot see may add a node
 	EmptyClassWhileRunning: {ResultPending, ReasonNoNodeInClass, Problem, Problem},
 
@@ -256,7 +258,7 @@ func (f *Finding) Result() Result { return rules[f.ruleKind()].result }
 // ByPolicy reports whether the policy is a cause of the finding.
 func (f *Finding) ByPolicy() bool {
 	switch f.Kind {
-	case CannotMove, CannotStart, CreateFailed:
+	case CannotMove, CannotStart, CannotRestart, CreateFailed:
 		return false // these rank above Note because they need attention, but they also happen without a class
 	}
 	return f.Severity > Note

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
@@ -15,6 +17,7 @@ import (
 // Running neighbours are not restarted in the simulation. That would cost as much as scheduling the whole pool again,
 // and would blame the newcomer for what their restarts do to each other. A rollout that may stop an old Pod first
 // reuses that Pod's capacity. Any other rollout needs room for one more Pod, so only that surge Pod is tested.
+// An ephemeral volume is not reused, so a neighbour that has one is tested with all its Pods.
 
 // withOtherNamespaces returns the workloads of the scan together with those outside it. They are sorted by namespace,
 // so that their order does not depend on which namespaces are scanned.
@@ -57,13 +60,14 @@ func (r *run) planNeighbours(plans []*plan) (neighbours []*plan) {
 
 	for _, w := range r.Admitted.Workloads {
 		needsSurge := w.RollsOut() && w.Template().Templates.Status.Strategy.MaxUnavailable == 0
-		if isPlanned[w] || w.Pods == 0 || !needsSurge {
+		needsVolumes := w.RollsOut() && slices.ContainsFunc(w.Template().Needs.Volumes, isEphemeral)
+		if isPlanned[w] || w.Pods == 0 || !needsSurge && !needsVolumes {
 			continue
 		}
 
 		p := r.planner.planRollout(w, Neighbour, everyPod)
 		p.replicas = filter(p.replicas, replica.createsPod)
-		if w.Kind != inventory.DaemonSet && len(p.replicas) > 1 { // a DaemonSet surges on each of its nodes
+		if w.Kind != inventory.DaemonSet && !needsVolumes && len(p.replicas) > 1 { // a DaemonSet surges on each of its nodes
 			p.replicas = slices.Clone(p.replicas[:1])
 		}
 		neighbours = append(neighbours, p)
@@ -75,6 +79,8 @@ func (r *run) planNeighbours(plans []*plan) (neighbours []*plan) {
 	index := r.nodes.index(filter(plans, r.planner.isNewcomer))
 	return filter(neighbours, func(p *plan) bool { return index.findSharing(p) != nil })
 }
+
+func isEphemeral(v corev1.Volume) bool { return v.Ephemeral != nil }
 
 // selectRelated returns the plans of the scanned namespaces, and those that can affect them or be affected by them,
 // directly or through other plans. The simulation has a limited number of trials, which the rest would use up.
