@@ -8,7 +8,8 @@
 //
 // Its nodes have room for everything. TestRestarts_MatchReality covers small nodes, neighbours, rollouts,
 // changes to workloads, Nodes and the whole cluster, and the commands that affinityctl prints.
-// TestRestarts_WrittenCases runs cases from files in the same way.
+// TestRestarts_WrittenCases runs cases from files in the same way. TestRestarts_BusyCluster scores impact as a gate
+// on nearly full pools.
 package differential_test
 
 import (

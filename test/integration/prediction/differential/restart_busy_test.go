@@ -96,14 +96,13 @@ func (c *cluster) runBusyChange(s *scenario, change busyChange) {
 	c.awaitRest(s.workloads) // a victim of preemption may be in the other class
 	c.counts["preempted Pods"] += len(c.preemptions()) - preemptedBefore
 
-	usableNow := c.usableNodes(func(pod *corev1.Pod) bool { return pod.Status.Phase == corev1.PodPending })
+	c.markRepacked(s, usableBefore)
 	var stopped []string
 	for _, w := range s.workloads {
 		c.counts[allAnswers]++
-		name := objectName{w.object.GetNamespace(), w.object.GetName()}
 		switch {
 		case w.broken == "":
-		case change.keepsNodes && lacksRoom(w.broken, usableBefore[name], usableNow[name]):
+		case change.keepsNodes && w.wasRepacked:
 			c.excuse(repackedClass, w.key()+": "+w.broken)
 		default:
 			stopped = append(stopped, w.key())
