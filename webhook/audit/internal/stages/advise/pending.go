@@ -31,7 +31,7 @@ func describeCause(f *diagnose.Fact) Advice {
 	// Rivals are other workloads that restart too, and compete for the same nodes or the same quota.
 	hasRivals := len(c.Rivals) > 0
 	if hasRivals && c.Kind == restart.CauseRollout {
-		problem := fmt.Sprintf("its rollouts would stall, because the new Pods of %s leave no room for its surge Pod (%s)", describeObjects(c.Rivals), c.Detail)
+		problem := fmt.Sprintf("its rollouts would stall, because the new Pods of %s leave no room for its next Pod (%s)", describeObjects(c.Rivals), c.Detail)
 		return newAdvice(problem, addCapacity(f.Item, f.Restart.Failure))
 	}
 	if hasRivals && c.Kind != restart.CauseQuota {
