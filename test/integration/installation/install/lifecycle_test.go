@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// previousChart is release 0.7.0, and previousProfile has the values that it recommends.
-	previousChart   = "testdata/affinity-webhook-64fbcfea.tgz"
-	previousProfile = "--set=platformNamespaces.all=true,platformNamespaces.inject=true,reservedNodes.mode=deny"
+	// previousChart is release 0.8.0, and previousProfile has the values that it recommends.
+	previousChart   = "testdata/affinity-webhook-a0653c13.tgz"
+	previousProfile = "--set=platformNamespaces.all=true,platformNamespaces.inject=true,reservedNodes.mode=deny,waitForServer=true"
 	currentProfile  = "--values=../../../../" + platform.ClusterProfile
 )
 

@@ -66,7 +66,7 @@ func capture(ctx context.Context, dir string, records bool) error {
 	if records {
 		flags = []string{"--record-reviews=" + reviews, "--placement-records=1h", "--placement-records-namespace=" + platform.Namespace}
 	}
-	values := append(platform.ReservedNodes("pool"), "platformNamespaces.all=true", "platformNamespaces.inject=true", "failStatic=true", "failStaticReplay=true")
+	values := append(platform.ReservedNodes("pool"), "platformNamespaces.all=true", "platformNamespaces.inject=true", "failStatic=true", "failStaticReplay=true", "waitForServer=true")
 	if _, err := platform.Install(ctx, cp, platform.Options{Values: values, Flags: flags}); err != nil {
 		return err
 	}
@@ -109,12 +109,15 @@ func capture(ctx context.Context, dir string, records bool) error {
 		{"namespaces.json", "namespaces -l affinity.cozystack.io/enforce", `"shop"`},
 		{"injected.json", "deployments,pods -n shop", `"availableReplicas": 1`},
 		{"injected-cluster-default.json", "deployments,pods -n open", `"availableReplicas": 1`},
+		{"daemonsets.json", "daemonsets -n unlabelled", `"observedGeneration"`},
+		{"marked.json", "pods -n unlabelled --field-selector metadata.name=marked", "affinity.cozystack.io/asked"},
 		{"settings.json", "configmap affinity-webhook-settings -n kube-public", "readableKinds"},
 		{"replays.json", "affinityreplays -A", `"addSpread"`},
 	}
 	if records {
 		queries = append(queries,
 			query{"placements.json", "configmaps -A -l affinity.cozystack.io/placements", "web-2"},
+			query{"namespaceaffinities-outage.json", "namespaceaffinities -n unlabelled", `"outage"`},
 			query{"namespaceaffinities.json", "namespaceaffinities -A", "web-2"})
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {

@@ -43,7 +43,7 @@ spec:
     - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
   exclusive:
     taints: [{key: pool, value: team, effect: NoSchedule}]
-    namespaces: [granted]
+    namespaces: [granted, preview-*]
   preferredNodeSelectorTerms:
     - weight: 50
       preference:
@@ -87,6 +87,11 @@ kind: Namespace
 metadata:
   name: granted
   labels: {affinity.cozystack.io/enforce: deny}
+---
+# Only platformNamespaces.all governs this namespace, so its Pods wait for the server in an outage.
+apiVersion: v1
+kind: Namespace
+metadata: {name: unlabelled}
 ---
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityExemption
@@ -278,3 +283,36 @@ metadata:
   annotations: {affinity.cozystack.io/class: pool}
 spec:
   containers: [{name: app, image: app}]
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: marked, namespace: unlabelled}
+spec:
+  containers: [{name: app, image: app}]
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: tolerant
+  namespace: unlabelled
+spec:
+  selector: {matchLabels: {app: tolerant}}
+  template:
+    metadata: {labels: {app: tolerant}}
+    spec:
+      tolerations: [{operator: Exists}]
+      containers: [{name: app, image: app}]
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: named
+  namespace: unlabelled
+  annotations: {affinity.cozystack.io/class: fast}
+spec:
+  selector: {matchLabels: {app: named}}
+  template:
+    metadata: {labels: {app: named}}
+    spec:
+      tolerations: [{key: pool, operator: Exists}]
+      containers: [{name: app, image: app}]
