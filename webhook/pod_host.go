@@ -8,8 +8,8 @@ import (
 )
 
 // withHostVolumes returns the Pod of a request with a complete Spec.Host. That field marks a Pod that uses the host's
-// network or a hostPath volume, and the fixes of a denial depend on it. The first decoding does not look for hostPath
-// volumes, so a request whose text mentions hostPath is decoded again.
+// network or a hostPath volume, on which the class of a DaemonSet's Pod and the fixes depend. The first decoding does not
+// look for hostPath volumes, so a request whose text mentions hostPath is decoded again.
 func withHostVolumes(req *request[review.Pod]) review.Pod {
 	pod := *req.Object
 	if pod.Spec.Host || !bytes.Contains(req.body, []byte(`hostPath"`)) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -31,7 +32,8 @@ import (
 // The files in testdata/<release> were written by that release's server; see ./capture.
 // 9f3baeb had no NamespaceAffinities, placement records or review records. Injection, Namespace
 // annotations and published settings came with ca90d1fc, AffinityReplays with f84eb808, the
-// cluster's default class with f5771330, and grants and preferred defaults with 64fbcfea. Package
+// cluster's default class with f5771330, and grants and preferred defaults with 64fbcfea. Grants by prefix,
+// the mark, status.outage and status.deliveredReleases came with a0653c13. Package
 // cmd/internal/settings tests the settings, and cmd/internal/decisions the AffinityReplays.
 
 // forEachFixture runs test for each release that has the named file. The name may be a glob pattern.
@@ -102,7 +104,7 @@ func TestStoredData_EveryBaselineHasFixtures(t *testing.T) {
 func TestStoredData_CustomResourcesLoadAndValidate(t *testing.T) {
 	checkCustomResources[v1alpha1.AffinityClass](t, "classes.json")
 	checkCustomResources[v1alpha1.AffinityExemption](t, "exemptions.json")
-	checkCustomResources[v1alpha1.NamespaceAffinity](t, "namespaceaffinities.json")
+	checkCustomResources[v1alpha1.NamespaceAffinity](t, "namespaceaffinities*.json")
 	checkCustomResources[tenantv1.Tenant](t, "tenants.json")
 }
 
@@ -234,6 +236,33 @@ func TestStoredData_InjectionRecordsLoadAndRevert(t *testing.T) {
 			}
 			if label, found := pod.Labels[affinityclass.WorkloadLabel]; found {
 				t.Errorf("Pod %s keeps the workload label %q", pod.Name, label)
+			}
+		}
+	})
+}
+
+func TestStoredData_MarkIsStillRecognized(t *testing.T) {
+	forEachFixture(t, "marked.json", func(t *testing.T, path string) {
+		pod := decode[corev1.Pod](t, readItems(t, path)[0])
+		if _, marked := pod.Annotations[review.StaticMark]; !marked {
+			t.Errorf("the annotations %v lack %s", pod.Annotations, review.StaticMark)
+		}
+	})
+}
+
+// Any patch of a stored DaemonSet's template would replace its Pods in the first sync after an upgrade.
+func TestStoredData_DaemonSetsNeedNoChange(t *testing.T) {
+	forEachFixture(t, "daemonsets.json", func(t *testing.T, path string) {
+		snapshot := policy.New().WithNamespace("unlabelled", policy.Namespace{Mode: policy.Warn, Inject: true, Unlabelled: true})
+		for _, item := range readItems(t, filepath.Join(filepath.Dir(path), "classes.json")) {
+			snapshot = snapshot.With(decode[v1alpha1.AffinityClass](t, item))
+		}
+		reviewer := review.New(review.Files(chains.Draw("Pod unrelated")), fixed.Policies{Policy: snapshot}, review.Options{ReservedNodes: policy.Deny})
+
+		for _, item := range readItems(t, path) {
+			mutation, err := reviewer.MutateTemplate(t.Context(), "unlabelled", "apps", item, item, time.Time{})
+			if err != nil || len(mutation.Patch) > 0 {
+				t.Errorf("%s would be patched: %+v, error %v", decode[appsv1.DaemonSet](t, item).Name, mutation.Patch, err)
 			}
 		}
 	})

@@ -1,6 +1,7 @@
 package fault_test
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,6 +24,7 @@ import (
 	kruntime "k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
@@ -73,12 +75,17 @@ func testRollout(t *testing.T, older, newer *version) {
 	roll(older, func() {})
 
 	cached, kept := createTenantApp(t)
+	daemonSets, syncDaemonSets := createDaemonSets(t)
+	kept = append(kept, daemonSets...)
 	before := readStoredState(t, kept)
 	pace := rate.NewLimiter(55, 10)
 	creates, began := startLoadWithMix(t, typicalMix, slices.Repeat([]podSender{rateLimited(pace, createSender(cached))}, 8)...), time.Now()
 	for _, step := range [][2]*version{{older, newer}, {newer, older}} {
 		step[1].install(t, step[0])
-		roll(step[1], func() { creates.waitForMore(t, 25, good, admitted) })
+		roll(step[1], func() {
+			creates.waitForMore(t, 25, good, admitted)
+			syncDaemonSets()
+		})
 		if diff := cmp.Diff(before, readStoredState(t, kept)); diff != "" {
 			t.Errorf("before (-) and after (+):\n%s", diff)
 		}
@@ -107,6 +114,34 @@ func createTenantApp(t *testing.T) (app, []client.Object) {
 	mustCreate(t, exemption)
 	cached := createApp(t, "tenant-upgraded", "known")
 	return cached, []client.Object{newClass("dc1"), tenant, exemption, cached.release()}
+}
+
+// createDaemonSets creates a DaemonSet with a class and one without, in a restricted namespace with injection. sync
+// writes their unchanged manifests again several times.
+func createDaemonSets(t *testing.T) (sets []client.Object, sync func()) {
+	t.Helper()
+	const namespace = "upgraded-daemonsets"
+	mustCreate(t, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
+		Name:        namespace,
+		Labels:      map[string]string{policy.EnforceLabel: "deny", policy.InjectLabel: "true"},
+		Annotations: map[string]string{policy.AllowedClassesAnnotation: "dc1"},
+	}})
+
+	for name, annotations := range map[string]map[string]string{"plain": nil, "named": {policy.ClassAnnotation: "dc1"}} {
+		set := &appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Annotations: annotations}}
+		set.Spec.Template.Labels = map[string]string{"app": name}
+		set.Spec.Template.Spec.Containers = []corev1.Container{{Name: "main", Image: "app"}}
+		set.Spec.Selector = &metav1.LabelSelector{MatchLabels: set.Spec.Template.Labels}
+		mustCreate(t, set.DeepCopy())
+		t.Cleanup(func() { objects.Must(t, installed.Client.Delete(context.WithoutCancel(t.Context()), set)) })
+		sets = append(sets, set)
+	}
+
+	return sets, func() {
+		for _, set := range slices.Repeat(sets, 3) {
+			objects.Must(t, installed.Client.Update(t.Context(), set.DeepCopyObject().(client.Object)))
+		}
+	}
 }
 
 // readStoredState returns the identity, metadata and spec of each object, but not its status.

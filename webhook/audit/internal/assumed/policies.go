@@ -3,6 +3,7 @@
 package assumed
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -71,7 +72,6 @@ func (o Tenantless) Live(ctx context.Context, namespace string, _ []string) (*po
 // the default class of the cluster, and its grants count for reservedNodes.
 type Labelled struct {
 	review.Policies
-	Mode     policy.Mode                 // the value of the assumed label
 	Excluded func(namespace string) bool // reports whether the label would have no effect on the namespace
 }
 
@@ -91,7 +91,9 @@ func (l Labelled) Current(ctx context.Context, namespace string) (*policy.Snapsh
 		return known, nil
 	}
 
-	settings.Mode = l.Mode
+	// Each request carries the assumed mode. The mode in the policy decides what a restart adds to a DaemonSet, and a
+	// restart today would not follow an assumed mode.
+	settings.Mode = cmp.Or(settings.Mode, policy.Audit)
 	settings.Unlabelled = false
 	return known.WithNamespace(namespace, settings), nil
 }

@@ -16,7 +16,7 @@ import (
 //     fix takes the Pod off a node that needs it.
 //   - For any other per-node workload, the exemption goes last.
 //
-// A host Pod (Spec.Host) uses hostNetwork or, outside an admission request, a hostPath volume. The exemption has no
+// A host Pod (Spec.Host) uses hostNetwork or a hostPath volume. The exemption has no
 // command, because a tenant can make any Pod look like a node agent or a helper.
 func (a *adviser) withExemption(fixes []fix.Fix) []fix.Fix {
 	exempt := func(text string) []fix.Fix { return []fix.Fix{{Kind: fix.Exempt, Actor: fix.Admin, Text: text}} }

@@ -12,6 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file runs "affinityctl lineage", which follows the owners of an object up to its
@@ -25,22 +27,32 @@ type Options struct {
 // Run follows the owners of an object up to its HelmRelease. It reads each owner directly
 // instead of loading a State, which keeps only releases and would list whole kinds for a few reads.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
-	var object *lineage.Object
+	var found *manifest.Document
 	var owners lineage.Getter
 	var err error
 	if len(src.Files) > 0 {
-		object, owners, err = findInFiles(src, o.Object)
+		found, owners, err = findInFiles(src, o.Object)
 	} else {
-		object, owners, err = findInCluster(ctx, src, o.Object)
+		found, owners, err = findInCluster(ctx, src, o.Object)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return NewReport(object, lineage.Trace(ctx, object, owners)), nil
+	return NewPodReport(found.Object, podOf(found), lineage.Trace(ctx, found.Object, owners)), nil
+}
+
+// podOf returns a Pod, or the only template of a workload. The result is empty for any other object, and for one
+// that cannot be decoded, whose owners can still be shown.
+func podOf(document *manifest.Document) *review.Pod {
+	requests, err := audit.KnownKinds().Requests(document)
+	if err != nil || len(requests) != 1 {
+		return &review.Pod{}
+	}
+	return &requests[0].Pod
 }
 
 // findInFiles returns the object from the source's files, and a getter for its owners.
-func findInFiles(src *source.Source, ref source.ObjectRef) (*lineage.Object, lineage.Getter, error) {
+func findInFiles(src *source.Source, ref source.ObjectRef) (*manifest.Document, lineage.Getter, error) {
 	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return nil, nil, err
 	}
@@ -51,11 +63,11 @@ func findInFiles(src *source.Source, ref source.ObjectRef) (*lineage.Object, lin
 	}
 
 	// If several documents match, the last one is used. A cluster-scoped object has no namespace.
-	var found *lineage.Object
+	var found *manifest.Document
 	for i := range documents {
 		object := documents[i].Object
 		if ref.Matches(object) && (object.Namespace == namespace || object.Namespace == "") {
-			found = object
+			found = &documents[i]
 		}
 	}
 	if found == nil {
@@ -65,7 +77,7 @@ func findInFiles(src *source.Source, ref source.ObjectRef) (*lineage.Object, lin
 }
 
 // findInCluster returns the object from the cluster, and a getter for its owners.
-func findInCluster(ctx context.Context, src *source.Source, ref source.ObjectRef) (*lineage.Object, lineage.Getter, error) {
+func findInCluster(ctx context.Context, src *source.Source, ref source.ObjectRef) (*manifest.Document, lineage.Getter, error) {
 	cluster, err := src.Connect()
 	if err != nil {
 		return nil, nil, err
@@ -79,5 +91,5 @@ func findInCluster(ctx context.Context, src *source.Source, ref source.ObjectRef
 		return nil, nil, err
 	}
 	uncachedGetter := reader.Begin(cluster.Namespace).Live()
-	return found.Object, uncachedGetter, nil
+	return found, uncachedGetter, nil
 }

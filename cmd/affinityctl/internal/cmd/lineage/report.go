@@ -1,10 +1,12 @@
 package lineage
 
 import (
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/namedclass"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Report describes the chain of owners from an object to its HelmRelease.
@@ -49,16 +51,22 @@ type Hop struct {
 
 // NewReport converts the outcome of a lineage walk to a report.
 func NewReport(object *lineage.Object, outcome lineage.Outcome) *Report {
+	return NewPodReport(object, &review.Pod{}, outcome)
+}
+
+// NewPodReport is like NewReport for an object whose Pod or Pod template is known. Only that shows whether it is a node
+// agent, which ignores the class of its owners.
+func NewPodReport(object *lineage.Object, pod *review.Pod, outcome lineage.Outcome) *Report {
 	r := &Report{Object: NameOf(object), Releases: []string{}, Classes: []string{}, Branches: []Branch{}}
 	switch o := outcome.(type) {
 	case lineage.Resolved:
 		r.Outcome = "Resolved"
-		r.addResolved(o)
+		r.addResolved(o, pod)
 	case lineage.Ambiguous:
 		r.Outcome = "Ambiguous"
 		r.Why = "the owners lead to different releases, and the classes of all of them apply"
 		for _, branch := range o.Branches {
-			r.addResolved(branch)
+			r.addResolved(branch, pod)
 		}
 	case lineage.Unmanaged:
 		r.Outcome = "Unmanaged"
@@ -66,25 +74,25 @@ func NewReport(object *lineage.Object, outcome lineage.Outcome) *Report {
 		if o.Why == lineage.WhyNoOwner {
 			r.top = o.Top.String()
 		}
-		r.Branches = append(r.Branches, Branch{Hops: newHops(o.Chain, completeChain)})
+		r.Branches = append(r.Branches, Branch{Hops: newHops(o.Chain, pod, completeChain)})
 	case lineage.Broken:
 		r.Outcome = "Broken"
 		r.Why = string(o.Why)
-		r.Branches = append(r.Branches, interruptedBranch(o.Chain, o.Hop))
+		r.Branches = append(r.Branches, interruptedBranch(o.Chain, o.Hop, pod))
 	case lineage.Unknown:
 		r.Outcome = "Unknown"
 		r.Why = o.Err.Error()
-		r.Branches = append(r.Branches, interruptedBranch(o.Chain, o.Hop))
+		r.Branches = append(r.Branches, interruptedBranch(o.Chain, o.Hop, pod))
 	}
 	return r
 }
 
-func (r *Report) addResolved(found lineage.Resolved) {
+func (r *Report) addResolved(found lineage.Resolved, pod *review.Pod) {
 	name := found.Release.Namespace + "/" + found.Release.Name
 	r.Releases = append(r.Releases, name)
 	r.Classes = append(r.Classes, inheritedClass(found))
 
-	branch := Branch{Release: name, Hops: newHops(found.Chain, completeChain)}
+	branch := Branch{Release: name, Hops: newHops(found.Chain, pod, completeChain)}
 	for _, hop := range found.Chain {
 		if hop.BypassedChain == nil {
 			continue
@@ -115,12 +123,18 @@ const (
 )
 
 // newHops converts a chain of owners to the hops of a report.
-func newHops(chain []lineage.Hop, complete bool) []Hop {
+func newHops(chain []lineage.Hop, pod *review.Pod, complete bool) []Hop {
 	var owners []*lineage.Object
 	if len(chain) > 0 && chain[0].Object.Release == nil {
-		owners = append([]*lineage.Object{chain[0].Object}, namedclass.OwnersOn(chain)...)
+		owners = namedclass.OwnersOn(chain)
+		if chain[0].Object.GroupKind != state.Pod {
+			owners = append([]*lineage.Object{chain[0].Object}, owners...)
+		}
 	}
-	named := namedclass.Find(nil, namedclass.Chain{Owners: owners, Incomplete: !complete})
+
+	// Leave out the Pod's own class, so that the report also shows the owner's class that it overrides.
+	record := map[string]string{affinityclass.InjectedAnnotation: pod.Metadata.Annotations[affinityclass.InjectedAnnotation]}
+	named := namedclass.Find(record, namedclass.Chain{Owners: owners, Incomplete: !complete, Host: pod.Spec.Host})
 
 	found := make([]Hop, 0, len(chain)+1)
 	for i, hop := range chain {
@@ -144,10 +158,10 @@ func newHops(chain []lineage.Hop, complete bool) []Hop {
 }
 
 // interruptedBranch returns the branch for a chain, followed by the owner at which the walk stopped.
-func interruptedBranch(chain []lineage.Hop, stoppedAt lineage.Hop) Branch {
+func interruptedBranch(chain []lineage.Hop, stoppedAt lineage.Hop, pod *review.Pod) Branch {
 	ref := stoppedAt.Ref
 	notFound := Hop{ObjectName: ObjectName{ref.Group, ref.Kind, ref.Namespace, ref.Name}, Via: string(stoppedAt.Via)}
-	return Branch{Hops: append(newHops(chain, interruptedChain), notFound)}
+	return Branch{Hops: append(newHops(chain, pod, interruptedChain), notFound)}
 }
 
 // NameOf returns the name under which reports list an object.

@@ -153,7 +153,8 @@ func missesClass(outcome lineage.Outcome, request *review.Request, verdict *revi
 	}
 
 	_, isIncomplete := outcome.(lineage.Unknown)
-	named := namedclass.Find(request.Pod.Metadata.Annotations, namedclass.Chain{Owners: namedclass.OwnersOn(hops), Incomplete: isIncomplete})
+	chain := namedclass.Chain{Owners: namedclass.OwnersOn(hops), Incomplete: isIncomplete, Host: request.Pod.Spec.Host}
+	named := namedclass.Find(request.Pod.Metadata.Annotations, chain)
 	arrives := slices.Contains(verdict.Facts.Classes, named.Class) && !verdict.Facts.DefaultClass
 	return named.Class != "" && !arrives
 }

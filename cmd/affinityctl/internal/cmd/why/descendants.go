@@ -262,7 +262,7 @@ func (e *explainer) itemOf(s *audit.Standing) Item {
 
 	// The details behind the verdict.
 	item.Selector = e.describeSelectors(verdict.Facts.Classes)
-	item.Lineage = e.trace(object)
+	item.Lineage = lineagecmd.NewPodReport(object, &request.Pod, lineage.Trace(e.ctx, object, e.inventory.Reads(object.Namespace)))
 	isPod := request.Template == nil
 	if isPod {
 		item.setLabelChanges(evaluator.Labels(e.ctx, request))

@@ -27,8 +27,7 @@ import (
 //   - deliveryHint: the class does not reach the template.
 //   - includeHint: the template receives the class, but does not render it.
 //
-// A result is Pinned if its Pod belongs to a DaemonSet or a similar per-node kind, or has a nodeName. Injection does
-// not reach such a Pod.
+// A result is Pinned if injection does not give its Pod the class of the release, as for a node agent.
 
 // Trace rewrites the source positions of this chart's results from rendered lines to template lines.
 // For each result with violations it also sets a hint on how to fix the chart. It renders the chart
@@ -183,7 +182,7 @@ func (c *Chart) deliveryHint(t *Template, r *check.Result) string {
 	case r.Pinned && c.delivery == delivery.PostRenderer:
 		return fmt.Sprintf("in %s, add the constraints of the class; neither injection nor the post renderer reaches this Pod", where)
 	case c.needsPostRenderer(t, r):
-		return "DaemonSet Pods and Pods with nodeName are not injected: set " + delivery.FormAnnotation +
+		return "injection does not give this Pod the class of its release: set " + delivery.FormAnnotation +
 			": postRenderer on the HelmRelease (check it with --delivery postRenderer)"
 	case c.delivery == delivery.PostRenderer:
 		return "the post renderer cannot reach " + where + ": " + inject
@@ -199,11 +198,12 @@ func (c *Chart) deliveryHint(t *Template, r *check.Result) string {
 
 // injectHint says how to have the class injected, which needs no change to the chart.
 func (c *Chart) injectHint(r *check.Result) string {
-	// An annotation on the HelmRelease cannot help if there is none (plainHelm), or if the Pod does not belong to it,
-	// for example because it is in another namespace.
-	isOutsideRelease := r.Release == ""
-	if c.plainHelm || isOutsideRelease {
-		return "label namespace " + r.Object.Namespace + " " + policy.InjectLabel + "=true (check it with --inject)"
+	label := "label namespace " + r.Object.Namespace + " " + policy.InjectLabel + "=true (check it with --inject)"
+	if isOutsideRelease := r.Release == ""; isOutsideRelease { // for example, it is in another namespace
+		return "annotate the object with " + policy.ClassAnnotation + "=" + r.Class + ", and " + label
+	}
+	if c.plainHelm { // there is no HelmRelease to annotate
+		return label
 	}
 	return "set " + delivery.FormAnnotation + ": pod on the HelmRelease (check it with --delivery pod)"
 }

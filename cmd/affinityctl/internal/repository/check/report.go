@@ -60,7 +60,7 @@ type Result struct {
 	FixHint string `json:"mend,omitempty"`
 	// Place locates the template within the object. It is nil for a Pod.
 	Place *Place `json:"-"`
-	// Pinned is true for a Pod that is never injected: a DaemonSet's, or one with spec.nodeName.
+	// Pinned is true for a Pod that does not get its release's class by injection, such as a node agent or one with spec.nodeName.
 	Pinned bool `json:"-"`
 
 	isPod, installsChart bool

@@ -12,9 +12,9 @@ import (
 // the class that the workloads name, so that they get the same verdict as their Pods.
 
 // annotatedChildren maps an operator's resource to one of the workloads that it controls, if all of them have the same
-// class annotation. Otherwise it is not known which template belongs to which class.
-func annotatedChildren(in *inventory.Inventory) map[owners.Key]*lineage.Object {
-	children := map[owners.Key]*lineage.Object{}
+// childChoice. Otherwise it is not known which template belongs to which class.
+func annotatedChildren(in *inventory.Inventory) map[owners.Key]*inventory.Templates {
+	children := map[owners.Key]*inventory.Templates{}
 	for _, t := range in.Workloads {
 		if !t.Controlled || !namedclass.CountsWhenOwned(t.Owner) {
 			continue
@@ -28,34 +28,50 @@ func annotatedChildren(in *inventory.Inventory) map[owners.Key]*lineage.Object {
 		sibling, hasSibling := children[key]
 		switch {
 		case !hasSibling:
-			children[key] = t.Owner
-		case sibling == nil || ownChoice(sibling) != ownChoice(t.Owner):
+			children[key] = t
+		case sibling == nil || ownChoice(sibling, above[0].Owner) != ownChoice(t, above[0].Owner):
 			children[key] = nil
-		case t.Owner.String() < sibling.String(): // the result must not depend on the order of the map
-			children[key] = t.Owner
+		case t.Owner.String() < sibling.Owner.String(): // the result must not depend on the order of the map
+			children[key] = t
 		}
 	}
 	return children
 }
 
-// ownChoice returns what an object's own annotation says, in a form that can be compared with that of another object.
-func ownChoice(object *lineage.Object) namedclass.Choice {
-	return namedclass.Find(object.Annotations, namedclass.Chain{})
+// childChoice is what a controlled workload contributes to the choice of its class.
+type childChoice struct {
+	annotation    namedclass.Choice
+	ignoresParent bool // it is a node agent, and the class of the operator's resource does not apply to it
+}
+
+func ownChoice(child *inventory.Templates, parent *lineage.Object) childChoice {
+	choice := childChoice{annotation: namedclass.Find(child.Owner.Annotations, namedclass.Chain{})}
+	if child.Daemon != nil && child.Daemon.Pod.Spec.Host {
+		chain := namedclass.ChainOf(child.Owner, parent)
+		chain.Host = true
+		choice.ignoresParent = namedclass.Find(child.Daemon.Pod.Metadata.Annotations, chain).Owner != parent
+	}
+	return choice
 }
 
 // withChild returns a copy of a template that has its entry of annotatedChildren. It returns any other subject unchanged.
-func withChild(s *inventory.Subject, children map[owners.Key]*lineage.Object) *inventory.Subject {
+func withChild(s *inventory.Subject, children map[owners.Key]*inventory.Templates) *inventory.Subject {
 	if s.Request.Template == nil {
 		return s
 	}
 	child := children[owners.KeyOf(s.Request.Template.Owner)]
-	if child == nil || ownChoice(child) == (namedclass.Choice{}) {
+	if child == nil {
+		return s
+	}
+	choice := ownChoice(child, s.Request.Template.Owner)
+	if choice == (childChoice{}) {
 		return s
 	}
 
 	copied := *s
 	copied.Request = new(*s.Request)
 	copied.Request.Template = new(*s.Request.Template)
-	copied.Request.Template.Child = child
+	copied.Request.Template.Child = child.Owner
+	copied.Request.Pod.Spec.Host = choice.ignoresParent
 	return &copied
 }

@@ -1,0 +1,5 @@
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: dc1}
+spec:
+  nodeSelector: {topology.kubernetes.io/zone: dc1}
