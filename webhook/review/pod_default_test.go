@@ -3,6 +3,7 @@ package review_test
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -394,10 +395,10 @@ func TestTemplate_WarnsIfNoNodeOfItsClassSuitsIt(t *testing.T) {
 	}
 }
 
-func TestTemplate_DaemonSetWithWildcardIsNotChanged(t *testing.T) {
+func TestTemplate_DaemonSetWithWildcardAvoidsReservedNodes(t *testing.T) {
 	v := newDefaultCase(t).reviewer().Template(t.Context(), templateOf(t, "DaemonSet", "tolerations: [{operator: Exists}]"))
-	if v.Facts.Injection != nil || !strings.Contains(strings.Join(v.Warnings, " "), "rollouts will stall") {
-		t.Errorf("got the injection %+v and the warnings %q, want only a warning about its rollouts", v.Facts.Injection, v.Warnings)
+	if v.Facts.Injection == nil || !slices.Equal(v.Facts.Injection.ExcludedClasses, []string{"gpu"}) || len(v.Warnings) > 0 {
+		t.Errorf("got the injection %+v and the warnings %q, want only the exclusion of gpu", v.Facts.Injection, v.Warnings)
 	}
 }
 

@@ -169,7 +169,7 @@ func TestOwnerClass_DaemonSetIgnoresTheClassOfItsOperatorsDeployment(t *testing.
 		c.req.Pod, c.req.Template = review.Pod{}, &review.Template{Owner: set, Path: "spec.template"}
 		return c.reviewer().Template(t.Context(), c.req)
 	}
-	if v := evaluateUnder(c.deployment); v.Facts.Injection != nil || !strings.Contains(v.Message, "class=dc1 on DaemonSet agent") {
+	if v := evaluateUnder(c.deployment); v.Facts.Injection != nil || v.Wrong() || len(v.Facts.Classes) > 0 {
 		t.Errorf("under a Deployment, got the injection %+v and %q", v.Facts.Injection, v.Message)
 	}
 

@@ -55,7 +55,7 @@ func selectsNode(template *decoded.Pod) func(*corev1.Node) bool {
 	return func(node *corev1.Node) bool { return matcher.match(node) == noMismatch }
 }
 
-// restartSuffices reports whether the violations of a DaemonSet or its Pod end when the template is injected again.
+// restartSuffices reports whether the violation of a DaemonSet or its Pod ends when the template is injected again.
 func (a *adviser) restartSuffices() bool {
 	daemonSet := a.daemonSet()
 	if daemonSet == nil || !a.isInjectionOn() || a.isLarge() || a.Kind == gather.TolerationChange {
@@ -70,9 +70,15 @@ func (a *adviser) restartSuffices() bool {
 	template.PinnedNode = ""
 	template.Injects = true
 
-	violates := func(d *gather.Description) bool { return len(decide.Pod(d).Finding.Violations) > 0 }
-	restarted := template.WithPod(inject.Restarted(template), nil)
-	return violates(template) && !violates(restarted) && untaintedReservation(a.Description) == nil
+	before := decide.Pod(template)
+	after := decide.Pod(template.WithPod(inject.Restarted(template), nil))
+	if len(before.Finding.Violations) == 0 || untaintedReservation(a.Description) != nil {
+		return false // the cause is the Pod's node, and not its template
+	}
+
+	// In warn mode, a restart ends the denials on reserved nodes, and may leave a violation that only warns.
+	leavesOtherWarning := after.Admits() && after.Finding.Reason != before.Finding.Reason
+	return len(after.Finding.Violations) == 0 || leavesOtherWarning
 }
 
 // daemonSet returns the DaemonSet of the Pod or template. It returns nil if there is none, or if it was not read.

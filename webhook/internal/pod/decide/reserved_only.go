@@ -5,6 +5,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
@@ -35,7 +36,9 @@ func checkReservedNodes(d *gather.Description, tolerations []corev1.Toleration) 
 	isUpdate := d.Kind == gather.TolerationChange
 
 	// The API server sends only the Pods that could get past a taint. Skip the others here too, so that the CLI agrees.
-	authorSetNodeName := isPinned(d) && d.Pod.Spec.NodeName != "" // isPinned is false if the scheduler set it
+	// A stored Pod has its spec.nodeName from the scheduler if it is not pinned, or is pinned by its node affinity.
+	wasScheduled := d.Kind == gather.StoredPod && len(affinityclass.PinnedNodes(new(d.Pod.Spec.PodSpec()))) == 1
+	authorSetNodeName := isPinned(d) && d.Pod.Spec.NodeName != "" && !wasScheduled
 	bypassesScheduler := authorSetNodeName && !isUpdate
 	if !bypassesScheduler && !HasCustomToleration(tolerations) {
 		return staysOff
