@@ -100,7 +100,7 @@ func TestDefaultClass_InEveryNamespace(t *testing.T) {
 		c.createNamespace(t, "own", "annotations: {affinity.cozystack.io/default-class: general}")
 		c.await(t, 0, `Warning: .*no node of default class "general" matches`, workload("Deployment", "own", "web", "nodeSelector: {kubernetes.io/hostname: spare}"), dryRun)
 		c.expect(t, 0, `Warning: .*default class "general" has nvidia.com/gpu`, withDevice(workload("Deployment", "own", "render", toleratesGPU)), dryRun)
-		c.expect(t, 0, "Warning: .*rollouts will stall", workload("DaemonSet", "own", "tolerant", toleratesAll), dryRun)
+		c.expect(t, 0, "^NotIn", workload("DaemonSet", "own", "tolerant", toleratesAll), dryRun+" -o jsonpath={..matchExpressions[*].operator}")
 	})
 	t.Run("an injected Pod that tolerates everything stays valid", func(t *testing.T) {
 		c.expect(t, 0, "created", workload("Deployment", "system", "tolerant", toleratesAll), create)

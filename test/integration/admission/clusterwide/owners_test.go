@@ -33,7 +33,7 @@ func (c cluster) checkOwners(t *testing.T) {
 	}
 
 	t.Run("an operator's DaemonSet", func(t *testing.T) {
-		manifest := ownedWorkload("DaemonSet", "agent", listed, hostPath+"nodeSelector: {kubernetes.io/os: linux}")
+		manifest := ownedWorkload("DaemonSet", "agent", listed, "nodeSelector: {kubernetes.io/os: linux}")
 		c.expect(t, 0, "annotated", "", fmt.Sprintf(annotate, "beat/top", "=spare"))
 		c.expect(t, 0, "created", manifest, create+" --field-manager=operator")
 		c.awaitNodes(t, "owners", "agent", "spare")

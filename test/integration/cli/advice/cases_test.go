@@ -180,6 +180,8 @@ var cases = []problemCase{
 		denied: true, reason: "FenceBroken", kind: "AddConstraints", nodes: "dc1 gpu"},
 	{name: "daemons-before-injection", settings: "inject=true", before: daemonSet(names("gpu")),
 		reason: "ContractBroken", kind: "Recreate", cost: "may take it off some nodes", byHand: "kubectl rollout restart -n $NS daemonset app", nodes: "gpu"},
+	{name: "daemons-before-fence", settings: "inject=true allowed-classes=dc1", before: daemonSet(""),
+		reason: "FenceBroken", kind: "Recreate", cost: "may take it off some nodes", byHand: "kubectl rollout restart -n $NS daemonset app", nodes: "dc1"},
 	{name: "daemons-without-nodes", apply: daemonSet(names("gpu"), "nodeSelector: {pool: gpu}"),
 		reason: "MayStayPending", kind: "AddToleration", nodes: "gpu"},
 
