@@ -539,8 +539,8 @@ webhooks:
     - expression: '!has(object.metadata.deletionTimestamp)'
       name: not-being-deleted
     - expression: 'request.resource.resource == ''daemonsets'' ? (object.metadata.?annotations[?''affinity.cozystack.io/class''].hasValue()
-        || has(object.metadata.ownerReferences) || (request.operation == ''UPDATE'' &&
-        oldObject.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected''].hasValue())
+        || !(object.spec.template.spec.?hostNetwork.orValue(false) || object.spec.template.spec.?volumes.orValue([]).exists(v,
+        has(v.hostPath))) || (request.operation == ''UPDATE'' && oldObject.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected''].hasValue())
         || [''affinity.cozystack.io/class'', ''affinity.cozystack.io/injected''].exists(k,
         object.spec.template.?metadata.?annotations[?k].hasValue())) : (request.operation
         == ''CREATE'' || (object.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue()
@@ -697,8 +697,8 @@ webhooks:
     - expression: '!has(object.metadata.deletionTimestamp)'
       name: not-being-deleted
     - expression: 'request.resource.resource == ''daemonsets'' ? (object.metadata.?annotations[?''affinity.cozystack.io/class''].hasValue()
-        || has(object.metadata.ownerReferences) || (request.operation == ''UPDATE'' &&
-        oldObject.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected''].hasValue())
+        || !(object.spec.template.spec.?hostNetwork.orValue(false) || object.spec.template.spec.?volumes.orValue([]).exists(v,
+        has(v.hostPath))) || (request.operation == ''UPDATE'' && oldObject.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected''].hasValue())
         || [''affinity.cozystack.io/class'', ''affinity.cozystack.io/injected''].exists(k,
         object.spec.template.?metadata.?annotations[?k].hasValue())) : (request.operation
         == ''CREATE'' || (object.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue()
@@ -806,8 +806,8 @@ webhooks:
     - expression: '!has(object.metadata.deletionTimestamp)'
       name: not-being-deleted
     - expression: 'request.resource.resource == ''daemonsets'' ? (object.metadata.?annotations[?''affinity.cozystack.io/class''].hasValue()
-        || has(object.metadata.ownerReferences) || (request.operation == ''UPDATE'' &&
-        oldObject.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected''].hasValue())
+        || !(object.spec.template.spec.?hostNetwork.orValue(false) || object.spec.template.spec.?volumes.orValue([]).exists(v,
+        has(v.hostPath))) || (request.operation == ''UPDATE'' && oldObject.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected''].hasValue())
         || [''affinity.cozystack.io/class'', ''affinity.cozystack.io/injected''].exists(k,
         object.spec.template.?metadata.?annotations[?k].hasValue())) : (request.operation
         == ''CREATE'' || (object.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue()
