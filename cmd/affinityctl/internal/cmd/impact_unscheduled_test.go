@@ -28,6 +28,7 @@ func TestImpact_UnscheduledPodKeepsItsConstraints(t *testing.T) {
 	inZone := func(zone string) string {
 		return waitingPod(policy.ClassAnnotation+": own", `{"classes":["own"],"nodeSelector":{"zone":"`+zone+`"}}`, "nodeSelector: {zone: "+zone+"}")
 	}
+	withoutClaim := strings.Replace(inZone("dc1"), "containers:", "volumes: [{name: a, persistentVolumeClaim: {claimName: lost}}], containers:", 1)
 	reserved := func(values, grant string) string {
 		return clitest.Class("gpu", zones(values)+", tolerations: [{key: gpu, operator: Exists}], exclusive: {taints: [{key: gpu, effect: NoSchedule}], namespaces: ["+grant+"]}")
 	}
@@ -48,6 +49,7 @@ func TestImpact_UnscheduledPodKeepsItsConstraints(t *testing.T) {
 		"the change is unrelated":        {[]string{reserved("new", "ml"), tolerating("gpu")}, own("dc1"), ""},
 		"its class moves":                {[]string{own("dc1"), inZone("dc1")}, own("dc2"), `outside class "own"`},
 		"its class leaves a NodePool":    {[]string{own("dc3"), inZone("dc3")}, own("dc2"), `outside class "own"`},
+		"its claim does not exist":       {[]string{own("dc1"), withoutClaim}, own("dc2"), ""},
 		"its class grows":                {[]string{own("dc1"), inZone("dc1")}, own("dc1, dc2"), ""},
 		"a typo is corrected":            {[]string{own("cd1"), inZone("cd1")}, own("dc1"), ""},
 	} {

@@ -141,6 +141,10 @@ func (e *entry) details() []string {
 	if e.Result == audit.ResultEvicted || e.Result == audit.ResultMismatched || e.Result == audit.ResultTolerated {
 		lines = append(lines, cmp.Or(c.After.Unknown, c.After.Capacity)) // why it is not known whether the Pod's replacement would be scheduled
 	}
+	losesNode := slices.IndexFunc(e.Changes, func(each *audit.ImpactChange) bool { return each.After.Mismatch != "" })
+	if e.Result == audit.ResultDenied && losesNode >= 0 { // a restart of a DaemonSet ends the denials, but not the loss
+		lines = append(lines, e.Changes[losesNode].After.Mismatch)
+	}
 	changesClass := c.Before.Class != "" && c.After.Class != "" && c.Before.Class != c.After.Class
 	if changesClass && e.isHarmful() { // otherwise the heading says so
 		lines = append(lines, "its class changes from "+c.Before.Class+" to "+c.After.Class)

@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -35,10 +36,19 @@ func (d *Diagnosis) FindForbiddenNodes(it *admit.Item) ForbiddenNodes {
 	}
 
 	isReplacedByChange := it.Before != nil // the class of the new template does not apply to this Pod
-	if !isReplacedByChange && reachesOutside(d, it, pod) {
+	if !isReplacedByChange && !lacksVolume(d, it) && reachesOutside(d, it, pod) {
 		return ForbiddenNodes{Outside: new(d.LimitOf(it))}
 	}
 	return ForbiddenNodes{}
+}
+
+// lacksVolume reports whether a claim that is missing or cannot be bound keeps a Pod off every node, whatever its class.
+func lacksVolume(d *Diagnosis, it *admit.Item) bool {
+	failure := d.Restarts.Of(it).Failure
+	if failure == nil || failure.Cause.Kind != restart.CauseVolume || failure.Cause.VolumeInUse {
+		return false
+	}
+	return failure.Blame == restart.BlameOther && !hasPinnedVolume(d, failure.Pod)
 }
 
 // reachableReservation returns a class whose reserved nodes a Pod can use without a grant, or nil. As in admission,
