@@ -153,6 +153,8 @@ func (all restarts) fixFor(w target) fix.Fix {
 	case w.Kind != inventory.DaemonSet && slices.ContainsFunc(w.Items, (*admit.Item).IsDaemonPod):
 		// Only a write of a DaemonSet updates the class in its template.
 		f.Text = "restart the DaemonSets that it owns, and delete any other Pods one at a time"
+	case w.Kind == inventory.DaemonSet && !w.RollsOut():
+		f.Text = "restart it, and then delete its Pods one at a time"
 	case !w.RollsOut():
 		f.Text = "delete its Pods one at a time"
 	}
