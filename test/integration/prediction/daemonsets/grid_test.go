@@ -192,7 +192,13 @@ func generations(t *testing.T) map[string]int64 {
 func harmedBy(t *testing.T, change string) (harmed []string) {
 	t.Helper()
 	out, exitErr := run(t.Context(), change, "affinityctl", "impact", "-f", "-", "-o", "json", "--fail-on", "-outside,-foreign")
-	var report struct{ Conclusions []audit.Conclusion }
+	var report struct {
+		Conclusions []struct {
+			Object   struct{ Namespace, Name string }
+			Result   audit.Result
+			ByPolicy bool
+		}
+	}
 	if err := json.Unmarshal([]byte(out), &report); err != nil {
 		t.Fatalf("read the report: %v, after %v", err, exitErr)
 	}
