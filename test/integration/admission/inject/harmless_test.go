@@ -103,9 +103,10 @@ func TestTemplate_DaemonSetFollowsTheClassThatItNames(t *testing.T) {
 	applyClass(t, "only-z3", "nodeSelectorTerms: [{"+inZones("z3")+"}]")
 	namespace, agent := govern(t, "template-daemonset", true, policy.DefaultClassAnnotation+"=only-z2"), client.MatchingLabels{"app": "agent"}
 	own := "nodeSelector: {" + corev1.LabelTopologyRegion + ": eu}, tolerations: [{key: own, operator: Exists}], " + requiredTerms(inZones("z1, z2, z3"))
-	for _, want := range []string{"z2", "z3"} {
+	for moves, want := range []string{"z2", "z3"} { // only the move gets a warning, for the node that it loses
 		manifest := agentSet("agent", policy.ClassAnnotation+": only-"+want, own)
-		if out := apply(t, namespace, manifest); strings.Contains(out, "Warning") {
+		out := apply(t, namespace, manifest)
+		if strings.Count(out, "Warning") != moves || strings.Count(out, "takes it off 1 of its 1 nodes") != moves {
 			t.Errorf("class only-%s: %s", want, out)
 		}
 		awaitPlacement(t, namespace, agent, zone, map[string]int{want: 1})
