@@ -2,6 +2,9 @@ package webhook
 
 import (
 	"bytes"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -19,6 +22,15 @@ func withHostVolumes(req *request[review.Pod]) review.Pod {
 	again, err := decodeRequest[hostPodFlag](req.body)
 	pod.Spec.Host = err == nil && again.Object != nil && bool(*again.Object)
 	return pod
+}
+
+// isEssential reports whether a Pod uses the host's network, or is a DaemonSet's Pod with a hostPath volume.
+func isEssential(req *request[review.Pod]) bool {
+	isDaemonSet := func(owner metav1.OwnerReference) bool { return owner.Kind == "DaemonSet" }
+	if slices.ContainsFunc(req.Object.Metadata.OwnerReferences, isDaemonSet) {
+		return withHostVolumes(req).Spec.Host
+	}
+	return req.Object.Spec.Host
 }
 
 // hostPodFlag decodes from the JSON of a Pod, without copying it.

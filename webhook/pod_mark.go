@@ -42,14 +42,17 @@ func (m *podMarker) patch(ctx context.Context, req *review.Request, mutation *re
 		return ops
 	}
 
+	reachesReserved, reservationErr := m.reachesReservedNodes(ctx, req)
+	readErr := cmp.Or(mutation.ReadError, reservationErr)
+
 	// In deny mode, validation decides about a failed read. Elsewhere the Pod waits, also if it is a copy of
 	// a marked Pod.
 	annotations := req.Pod.Metadata.Annotations
 	mayWait := !lookup.Enforces(req.Mode) && m.config.WaitsForServer(req.Namespace)
-	if mayWait && m.failures.shouldWait(req.Namespace, mutation.Owners, mutation.ReadError != nil) {
+	if mayWait && m.failures.shouldWait(req.Namespace, mutation.Owners, readErr != nil) {
 		// A Pod that waits is not validated, so nothing else logs the failure.
 		name := cmp.Or(req.Pod.Metadata.Name, req.Pod.Metadata.GenerateName)
-		m.config.Log.Info("could not read the owners or the class of a Pod; it may wait", "namespace", req.Namespace, "pod", shortName(name), "error", bounded.Shorten(mutation.ReadError.Error(), maxErrorBytes))
+		m.config.Log.Info("could not read the owners, the class or the node of a Pod; it may be rejected", "namespace", req.Namespace, "pod", shortName(name), "error", bounded.Shorten(readErr.Error(), maxErrorBytes))
 		return patch.Map("annotations", annotations, nil, []string{review.StaticMark})
 	}
 
@@ -59,23 +62,28 @@ func (m *podMarker) patch(ctx context.Context, req *review.Request, mutation *re
 	}
 
 	value := markSeen
-	if m.reachesReservedNodes(ctx, req) {
+	if reachesReserved {
 		value = markReservedNodes
 	}
 	return append(ops, setMark(annotations != nil, value))
 }
 
-// reachesReservedNodes reports whether the cached policy has the Pod denied for reserved nodes.
-func (m *podMarker) reachesReservedNodes(ctx context.Context, req *review.Request) bool {
+// reachesReservedNodes reports whether the cached policy has the Pod denied for reserved nodes. It fails if the node
+// of a pinned Pod is neither cached nor readable.
+func (m *podMarker) reachesReservedNodes(ctx context.Context, req *review.Request) (bool, error) {
 	isGated := len(req.Pod.Spec.SchedulingGates) > 0 // such a Pod is denied only when it loses its last gate
 	if m.config.ReservedNodes != policy.Deny || isGated {
-		return false
+		return false, nil
 	}
 
 	trial := *req
 	trial.ReservedNodesOnly = true
 	trial.Mode = policy.Warn // which reads only caches
-	return m.config.Reviewer.Pod(ctx, &trial).Reason == review.ClassReserved
+	verdict := m.config.Reviewer.Pod(ctx, &trial)
+	if verdict.Reason == review.ClassUnreadable {
+		return false, verdict.Facts.Err
+	}
+	return verdict.Reason == review.ClassReserved, nil
 }
 
 func hasRoomForMark(annotations map[string]string) bool {

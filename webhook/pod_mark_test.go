@@ -129,6 +129,12 @@ func TestReservedNodes_UnconfirmedViolationWaits(t *testing.T) {
 		t.Errorf("a gated Pod is stored with the mark %q, so a copy of it would wait without a limit", mark)
 	}
 
+	pinned := &corev1.Pod{ObjectMeta: before.ObjectMeta, Spec: corev1.PodSpec{NodeName: "unread"}}
+	if mark, marked := mutateWith(t, webhook.MutatePodInMode(config, policy.Warn), pinned).Annotations[review.StaticMark]; marked {
+		t.Errorf("a Pod whose node could not be read has the mark %q", mark)
+	}
+
+	intruder.Spec.Volumes = []corev1.Volume{{Name: "socket", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/run"}}}}
 	for _, covered := range []bool{true, false} {
 		config.WaitsForServer = func(string) bool { return covered }
 		got := decodeResponse(t, post(t, webhook.ValidateReservedNodes(config, policy.Deny), podRequest(t, intruder, before)))

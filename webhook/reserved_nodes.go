@@ -29,7 +29,7 @@ func ValidateReservedNodes(config Config, mode review.Mode) http.Handler {
 	failures := newReadFailures()
 	mayWait := func(req *request[review.Pod]) bool {
 		isCovered := config.WaitsForServer != nil && config.WaitsForServer(req.Namespace)
-		return isCovered && req.Operation == opUpdate && !withHostVolumes(req).Spec.Host
+		return isCovered && req.Operation == opUpdate && !isEssential(req)
 	}
 
 	config.Limits.Deadline = min(config.Limits.Deadline, openEntryDeadline)

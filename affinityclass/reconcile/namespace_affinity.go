@@ -21,7 +21,7 @@ import (
 
 // This file writes the NamespaceAffinity objects. Run calls sync on a timer. sync computes the status of
 // each governed namespace (one in which classes are enforced) with namespaceStatus, and writes those that
-// differ from the last write. A placement is a record of the node on which a Pod was scheduled.
+// differ from the stored one. A placement is a record of the node on which a Pod was scheduled.
 
 // Views maintains a NamespaceAffinity object in each governed namespace. It shows the policy that
 // applies there to users who may not read cluster-scoped objects. No verdict depends on it. Views
@@ -35,11 +35,12 @@ type Views struct {
 	// Views keeps their WaitUntil, and has the API server renew it.
 	Outages func(ctx context.Context, stored map[string]*v1alpha1.NamespaceOutage) (map[string]*v1alpha1.NamespaceOutage, error)
 
-	written      map[string]string                    // the last written status of each namespace, as JSON without outage; nil until loadExisting
+	written      map[string]string                    // the stored status of each namespace, as JSON without outage; nil until loadExisting
 	outages      map[string]*v1alpha1.NamespaceOutage // the stored status.outage of each namespace
 	started      time.Time                            // when this replica became the leader
 	syncedPolicy *policy.Snapshot                     // the policy of the last successful sync; see requireFullSync
-	lastFullSync time.Time                            // when all namespaces were last synced
+	lastLoad     time.Time                            // when the stored objects were last listed
+	failures     map[string]renewalFailure            // the namespaces whose last renewal has failed
 	limiter      *rate.Limiter
 }
 
@@ -47,9 +48,9 @@ type Views struct {
 // namespace may need one.
 const writesPerSecond = 20
 
-// fullSyncInterval is how often all namespaces are synced even if nothing changed, so that expired
-// placements are removed.
-const fullSyncInterval = time.Hour
+// loadInterval is how often the stored objects are listed and all namespaces are synced. That repairs an object that
+// someone has edited, deleted or restored, and removes expired placements.
+const loadInterval = time.Minute
 
 // Run syncs the NamespaceAffinity objects until ctx ends.
 func (v *Views) Run(ctx context.Context, writer client.Client, log logr.Logger) error {
@@ -81,8 +82,9 @@ func (v *Views) Run(ctx context.Context, writer client.Client, log logr.Logger) 
 func (v *Views) reset() {
 	v.written = nil
 	v.outages = nil
+	v.failures = map[string]renewalFailure{}
 	v.started = time.Now()
-	v.requireFullSync()
+	v.lastLoad = time.Time{}
 	v.limiter = rate.NewLimiter(writesPerSecond, writesPerSecond)
 }
 
@@ -92,14 +94,11 @@ func (v *Views) requireFullSync() { v.syncedPolicy = nil }
 // sync writes the statuses that changed since the last sync, and deletes the objects of namespaces
 // that are no longer governed.
 func (v *Views) sync(ctx context.Context, writer client.Client) error {
-	if v.written == nil {
+	if time.Since(v.lastLoad) >= loadInterval {
 		if err := v.loadExisting(ctx); err != nil {
 			return err
 		}
-	}
-	if time.Since(v.lastFullSync) > fullSyncInterval {
 		v.requireFullSync()
-		v.lastFullSync = time.Now()
 	}
 
 	outages, err := v.wantedOutages(ctx)
@@ -139,15 +138,16 @@ func (v *Views) sync(ctx context.Context, writer client.Client) error {
 	return nil
 }
 
-// loadExisting fills v.written from the objects that the previous leader wrote, and restores the
-// placement history from their status. It selects them by name, because a tenant can create any
-// number with other names.
+// loadExisting fills v.written from the stored objects. A new leader also restores the placement history from their
+// status. It selects them by name, because a tenant can create any number with other names.
 func (v *Views) loadExisting(ctx context.Context) error {
 	list := &v1alpha1.NamespaceAffinityList{}
 	if err := v.Reader.List(ctx, list, client.MatchingFields{"metadata.name": v1alpha1.NamespaceAffinityName}); err != nil {
 		return fmt.Errorf("list NamespaceAffinities: %w", err)
 	}
 
+	isNewLeader := v.written == nil
+	v.lastLoad = time.Now()
 	v.written = map[string]string{}
 	v.outages = map[string]*v1alpha1.NamespaceOutage{}
 	for i := range list.Items {
@@ -158,7 +158,9 @@ func (v *Views) loadExisting(ctx context.Context) error {
 		}
 		v.written[item.Namespace] = text
 		v.outages[item.Namespace] = item.Status.Outage
-		v.Placements.restoreHistory(item.Namespace, item.Status.Placements)
+		if isNewLeader {
+			v.Placements.restoreHistory(item.Namespace, item.Status.Placements)
+		}
 	}
 	return nil
 }
@@ -197,6 +199,9 @@ func (v *Views) write(ctx context.Context, writer client.Client, namespace strin
 
 	switch {
 	case isNamespaceGone(err):
+		return nil
+	case apierrors.IsAlreadyExists(err): // as after a restore; the next sync starts from that object
+		v.lastLoad = time.Time{}
 		return nil
 	case err != nil:
 		return fmt.Errorf("write the NamespaceAffinity of %s: %w", namespace, err)

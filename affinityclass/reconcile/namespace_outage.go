@@ -5,10 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -28,8 +31,11 @@ const (
 	renewalInterval = 5 * time.Minute
 	// minTermForRenewal keeps a server that crashes soon after each start from making Pods wait for ever.
 	minTermForRenewal = 2 * time.Minute
-	// maxRenewalsPerSync keeps a round of renewals from delaying the other writes.
-	maxRenewalsPerSync = 100
+	// maxRenewalTime keeps a round of renewals from delaying the other writes. Each call to an unreachable webhook
+	// can take its whole timeout.
+	maxRenewalTime = 5 * time.Second
+	// renewalRetryInterval is the pause after a failed renewal, for that namespace only.
+	renewalRetryInterval = 30 * time.Second
 )
 
 // outageKey makes a server of release 0.7.0 or older remove `status.outage` after a rollback.
@@ -42,7 +48,12 @@ const (
 //reference:table other-keys
 const outageKey = "webhook.affinity.cozystack.io/outage"
 
-var errNotRenewed = errors.New("status.outage.waitUntil was not renewed: the API server does not reach the server, or the NamespaceAffinity CRD is out of date")
+var errNotRenewed = errors.New("the API server does not call the server for this namespace, or the NamespaceAffinity CRD is out of date")
+
+type renewalFailure struct {
+	at  time.Time
+	err error
+}
 
 // wantedOutages returns the status.outage that each namespace should have.
 func (v *Views) wantedOutages(ctx context.Context) (map[string]*v1alpha1.NamespaceOutage, error) {
@@ -74,37 +85,51 @@ func setOutage(status *v1alpha1.NamespaceAffinityStatus, outage *v1alpha1.Namesp
 // jsonWithoutOutage encodes the part of a status that a renewal does not change.
 func jsonWithoutOutage(status v1alpha1.NamespaceAffinityStatus) (string, error) {
 	status.Outage = nil
-	text, err := json.Marshal(status)
+
+	// The API server sorts the keys of an exemption's spec, and so does the encoding of a map.
+	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&status)
+	if err != nil {
+		return "", err
+	}
+	text, err := json.Marshal(fields)
 	return string(text), err
 }
 
-// renewWaits renews the times that are due. It stops at the first failure, because each call to an unreachable
-// webhook can take its whole timeout. The order is random, so one namespace cannot hold up the others for long.
+// renewWaits renews the times that are due. It returns the same error for as long as that namespace fails.
 func (v *Views) renewWaits(ctx context.Context, writer client.Client) error {
-	hasLedLongEnough := time.Since(v.started) >= minTermForRenewal
-	renewed := 0
-	for namespace, outage := range v.outages {
-		if outage == nil {
-			continue
-		}
+	// The namespaces that have failed come last, so that they cannot hold up the others.
+	due := slices.DeleteFunc(slices.Collect(maps.Keys(v.outages)), func(namespace string) bool { return !v.needsRenewal(namespace) })
+	slices.SortFunc(due, func(a, b string) int { return v.failures[a].at.Compare(v.failures[b].at) })
 
-		// The time is in the future if a clock was wrong, which also needs a renewal.
-		lastRenewal := outage.WaitUntil.Add(-v1alpha1.OutageWait)
-		isOutdated := time.Since(lastRenewal).Abs() >= renewalInterval
-		isDue := outage.WaitUntil.IsZero() || (isOutdated && hasLedLongEnough)
-		if !isDue {
-			continue
-		}
-
-		if err := v.renewWait(ctx, writer, namespace); err != nil {
-			return err
-		}
-		renewed++
-		if renewed == maxRenewalsPerSync {
+	start := time.Now()
+	for _, namespace := range due {
+		if time.Since(start) >= maxRenewalTime || time.Since(v.failures[namespace].at) < renewalRetryInterval {
 			break
 		}
+		if err := v.renewWait(ctx, writer, namespace); err != nil {
+			v.failures[namespace] = renewalFailure{time.Now(), err}
+		}
 	}
-	return nil
+
+	maps.DeleteFunc(v.failures, func(namespace string, _ renewalFailure) bool { return !v.needsRenewal(namespace) })
+	if len(v.failures) == 0 {
+		return nil
+	}
+	first := slices.Min(slices.Collect(maps.Keys(v.failures)))
+	return fmt.Errorf("renew status.outage.waitUntil in namespace %s: %w", first, v.failures[first].err)
+}
+
+func (v *Views) needsRenewal(namespace string) bool {
+	outage := v.outages[namespace]
+	if outage == nil {
+		return false
+	}
+
+	// The time is in the future if a clock was wrong, which also needs a renewal.
+	lastRenewal := outage.WaitUntil.Add(-v1alpha1.OutageWait)
+	isOutdated := time.Since(lastRenewal).Abs() >= renewalInterval
+	hasLedLongEnough := time.Since(v.started) >= minTermForRenewal
+	return outage.WaitUntil.IsZero() || (isOutdated && hasLedLongEnough)
 }
 
 func (v *Views) renewWait(ctx context.Context, writer client.Client, namespace string) error {
@@ -116,7 +141,7 @@ func (v *Views) renewWait(ctx context.Context, writer client.Client, namespace s
 	object.Namespace, object.Name = namespace, v1alpha1.NamespaceAffinityName
 	err := writer.Patch(ctx, object, client.RawPatch(types.MergePatchType, []byte("{}")), client.FieldOwner(renewalManager))
 	if client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("renew the NamespaceAffinity of %s: %w", namespace, err)
+		return err
 	}
 
 	// If someone has changed or deleted the object, this makes the next sync write it again.

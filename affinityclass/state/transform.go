@@ -105,8 +105,9 @@ func stripNamespace(_ Options, object client.Object) {
 		return
 	}
 
-	annotations := namespace.Annotations
+	annotations, created := namespace.Annotations, namespace.CreationTimestamp
 	stripMeta(&namespace.ObjectMeta)
+	namespace.CreationTimestamp = created // status gives the leader time to cover a new namespace
 	for key, value := range annotations {
 		// Keep every key with this project's prefix, so that a misspelled one can be reported.
 		if strings.HasPrefix(key, "affinity.cozystack.io/") || isPluginAnnotation(key, value) {

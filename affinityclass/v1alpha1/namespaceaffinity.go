@@ -10,7 +10,7 @@ import (
 // NamespaceAffinity shows the users of a governed namespace which policy applies to
 // it: the enforcement mode, the allowed classes and the exemptions. The server
 // writes it, and bases no verdict on it. With the chart value waitForServer, it also
-// tells the API server which Pods wait during an outage.
+// tells the API server which Pods to reject during an outage.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=namespaceaffinities,singular=namespaceaffinity,shortName=nsaff
@@ -98,8 +98,8 @@ type NamespaceAffinityStatus struct {
 	// +listType=atomic
 	Placements []NamespacePlacement `json:"placements,omitempty"`
 
-	// Outage says which new Pods wait while the server is down. If it is set, they include
-	// every Pod that names a class in its own annotations.
+	// Outage says which new Pods are rejected while the server is down. If it is set, they include
+	// the Pods that name a class in their own annotations, except for one-off Pods.
 	// +optional
 	Outage *NamespaceOutage `json:"outage,omitempty"`
 }
@@ -110,19 +110,19 @@ const OutageWait = 14 * time.Minute
 
 // NamespaceOutage is the parameter of the admission policy of the chart value waitForServer.
 type NamespaceOutage struct {
-	// UsesClasses makes Pods wait even if they name no class. It stays true when the last Pod
+	// UsesClasses has Pods rejected even if they name no class. It stays true when the last Pod
 	// with a class is gone, as between the runs of a CronJob.
 	// +optional
 	UsesClasses bool `json:"usesClasses,omitempty"`
 
 	// ReservedTaints lists the taints of the nodes that are reserved for other namespaces.
-	// A Pod that tolerates one of them waits.
+	// A Pod that tolerates one of them is rejected, and so is a Pod that sets nodeName.
 	// +optional
 	// +listType=atomic
 	ReservedTaints []ReservedTaint `json:"reservedTaints,omitempty"`
 
-	// WaitUntil is when the waiting ends. It advances only while the API server reaches the
-	// server. If it is absent, no Pod waits.
+	// WaitUntil is when the rejections end. It advances only while the API server reaches the
+	// server. If it is absent, no Pod is rejected.
 	// +optional
 	WaitUntil metav1.Time `json:"waitUntil,omitzero"`
 }

@@ -10,7 +10,7 @@ platformNamespaces:
 reservedNodes:
   mode: deny
 
-# While the server is down, Pods that may need it wait for up to 15 minutes.
+# While the server is down, Pods that may need it are rejected for up to 15 minutes.
 waitForServer: true
 
 # These add-ons must reach every node, but do not count as node agents. Their namespaces are never

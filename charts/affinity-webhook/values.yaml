@@ -163,9 +163,10 @@ reviewRecords:
 # warn or audit mode. See docs/operations/outages.md.
 waitForServer: false
 
+# Deprecated, because it can make an extension API server unready.
 # Keep admitting Pods in deny mode while the server is down. Admission policies then admit a Pod if
 # the server has published a decision for it (see failStaticReplay), or if its nodeSelector
-# satisfies the classes of all applications in its namespace. See docs/operations/outages.md.
+# satisfies the classes of all applications in its namespace. See docs/operations/fail-static.md.
 failStatic: false
 # Whether failStatic replays the server's decisions, so that running workloads can replace and scale
 # their Pods, also with injection. This needs Kubernetes 1.36, and installs the AffinityReplay CRD
@@ -189,7 +190,7 @@ binaryAffinity:
 
 # The CustomResourceDefinitions.
 crds:
-  # Install and upgrade the CRDs with the release. They are annotated helm.sh/resource-policy: keep,
+  # Install and upgrade the CRDs with the release. They are annotated for Helm and Argo CD to keep,
   # so neither uninstalling nor turning this off deletes them or their objects.
   install: true
   # Include the Tenant CRD. Turn this off if an aggregated API server, such as Cozystack's, already

@@ -39,7 +39,7 @@ spec:
           NamespaceAffinity shows the users of a governed namespace which policy applies to
           it: the enforcement mode, the allowed classes and the exemptions. The server
           writes it, and bases no verdict on it. With the chart value waitForServer, it also
-          tells the API server which Pods wait during an outage.
+          tells the API server which Pods to reject during an outage.
         properties:
           apiVersion:
             description: |-
@@ -134,13 +134,13 @@ spec:
                 type: string
               outage:
                 description: |-
-                  Outage says which new Pods wait while the server is down. If it is set, they include
-                  every Pod that names a class in its own annotations.
+                  Outage says which new Pods are rejected while the server is down. If it is set, they include
+                  the Pods that name a class in their own annotations, except for one-off Pods.
                 properties:
                   reservedTaints:
                     description: |-
                       ReservedTaints lists the taints of the nodes that are reserved for other namespaces.
-                      A Pod that tolerates one of them waits.
+                      A Pod that tolerates one of them is rejected, and so is a Pod that sets nodeName.
                     items:
                       description: |-
                         ReservedTaint is a copy of an ExclusiveTaint. It has no validation rules, because those would need a limit
@@ -164,13 +164,13 @@ spec:
                     x-kubernetes-list-type: atomic
                   usesClasses:
                     description: |-
-                      UsesClasses makes Pods wait even if they name no class. It stays true when the last Pod
+                      UsesClasses has Pods rejected even if they name no class. It stays true when the last Pod
                       with a class is gone, as between the runs of a CronJob.
                     type: boolean
                   waitUntil:
                     description: |-
-                      WaitUntil is when the waiting ends. It advances only while the API server reaches the
-                      server. If it is absent, no Pod waits.
+                      WaitUntil is when the rejections end. It advances only while the API server reaches the
+                      server. If it is absent, no Pod is rejected.
                     format: date-time
                     type: string
                 type: object

@@ -6,3 +6,4 @@ resources:
   - mirror-binding.yaml
   - namespace-labels.yaml
   - namespace-mode.yaml
+  - workload-retry.yaml

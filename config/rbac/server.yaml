@@ -54,6 +54,23 @@ rules:
       - delete
       - list
       - patch
+  # The leader finds the workloads whose Pods were rejected during an outage, by their FailedCreate Events.
+  - apiGroups:
+      - ""
+    resources:
+      - events
+    verbs:
+      - watch
+  # The leader clears status.observedGeneration of those workloads, which ends the backoff of their
+  # controllers. An admission policy restricts the patch to that change.
+  - apiGroups:
+      - apps
+    resources:
+      - daemonsets/status
+      - replicasets/status
+      - statefulsets/status
+    verbs:
+      - patch
   # The server caches the settings of namespaces, and reads them again before a denial. A namespace's labels
   # also determine whether it is governed and whether it belongs to a tenant, which decides whether its
   # ServiceAccounts can be exempt.

@@ -45,11 +45,12 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       # Spreading is only a preference: two replicas on one node are better than one replica.
-      # There are no matchLabelKeys, because they make a restored copy of the Pod invalid.
+      # Each revision spreads by itself. Otherwise the old Pods would push both new ones onto one node.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
+          matchLabelKeys: [pod-template-hash]
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: affinity-webhook
@@ -57,6 +58,7 @@ spec:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
+          matchLabelKeys: [pod-template-hash]
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: affinity-webhook

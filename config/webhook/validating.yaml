@@ -1134,6 +1134,15 @@ webhooks:
       - affinityclasses
       - affinityexemptions
       scope: Cluster
+    - apiGroups:
+      - cozystack.io
+      apiVersions:
+      - v1alpha1
+      operations:
+      - CREATE
+      resources:
+      - namespaceaffinities
+      scope: Namespaced
     sideEffects: NoneOnDryRun
     timeoutSeconds: 1
   - name: preview-impact.affinity.cozystack.io

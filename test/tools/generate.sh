@@ -80,6 +80,7 @@ generate_reference() (
 	trap 'rm -rf "$work"' EXIT
 	go -C "$root" build -buildvcs=false -o bin/ ./cmd/affinityctl ./cmd/affinity-webhook ./test/tools/reference
 	"$root/bin/helm" template affinity-webhook "$chart" --namespace affinity-system \
+		--values "$chart/values-cluster.yaml" \
 		--set policyReports=true,placementRecords.enabled=true,failStatic=true,failStaticReplay=true --set-json 'ownerKinds=[]' \
 		--show-only 'templates/rbac/*' --show-only templates/policy/fail-static.yaml \
 		--show-only templates/policy/replay-storage.yaml --show-only 'templates/readers/*' >"$work/roles.yaml"
@@ -111,7 +112,7 @@ Some permissions depend on chart values:
 | `policyReports` | Adds the `-policy-reports` role. |
 | `placementRecords.enabled` | Adds the `-placement-records` role. |
 | `failStatic` | Adds the `-fail-static` role and, with replay, the permissions for AffinityReplays. |
-| `waitForServer` | Adds the verb `use`, which permits no request and switches its admission policy on. Adds `patch` on the status of ReplicaSets and StatefulSets, to end their backoff after an outage. |
+| `waitForServer` | Adds the verb `use`, which permits no request and switches its admission policy on. |
 | `previews.enabled: false` | Replaces the permissions for previews with `get` on claims and volumes. With `policyReports`, the server may also list those. |
 | `valuesFrom` with `Secret` | Adds `get` on Secrets in every namespace. The server does not cache Secrets. |'
 		"$root/bin/reference" rbac "$work/roles.yaml"

@@ -12,22 +12,22 @@ helm upgrade --reuse-values from an older release has no value.
 {{/*
 Matches the writes with which a Pod could reach a tainted node. Takes toleration, a CEL expression about a
 toleration t, and unless, an expression for the Pods to skip. With marked, it also matches a new Pod whose mark says
-that it reaches reserved nodes. The API server evaluates every condition of an entry, so there is only one, and a
-plain Pod fails its first part.
+that it reaches reserved nodes. With ignoreNodeName, spec.nodeName alone does not match. The API server evaluates
+every condition of an entry, so there is only one, and a plain Pod fails its first parts.
 */}}
 {{- define "affinity-webhook.mayReachReservedNodes" -}}
 - name: may-reach-reserved-nodes
   expression: >-
-    (request.operation == 'CREATE' && has(object.spec.nodeName)
+    (({{ if not .ignoreNodeName }}request.operation == 'CREATE' && has(object.spec.nodeName) || {{ end -}}
+    has(object.spec.tolerations) && object.spec.tolerations.exists(t, {{ .toleration }}))
+    && !{{ .unless }}
     {{- if .marked }}
     || request.operation == 'CREATE' && object.metadata.?annotations[?'affinity.cozystack.io/asked'].orValue('') == 'reserved-nodes'
-    && !{{ include "affinity-webhook.isSystemCritical" . }}
-    {{- end }}
-    || has(object.spec.tolerations) && object.spec.tolerations.exists(t, {{ .toleration }}))
+    && !{{ include "affinity-webhook.isEssential" . }}
+    {{- end }})
     && (request.operation == 'CREATE' || object.spec.?tolerations != oldObject.spec.?tolerations
     || has(oldObject.spec.schedulingGates) && !has(object.spec.schedulingGates))
     && !('system:nodes' in request.userInfo.?groups.orValue([]) && object.metadata.?annotations[?'kubernetes.io/config.mirror'].hasValue())
-    && !{{ .unless }}
 {{- end }}
 
 {{/* A CEL expression: Kubernetes does not add the toleration t by itself. decide/reserved_only.go has the same list. */}}
@@ -72,8 +72,11 @@ plain Pod fails its first part.
 {{- if .Values.waitForServer }}{{ $_ := unset $open "timeout" }}{{ end }}
 {{ include "affinity-webhook.entry" (set (set $open "name" "reserved-nodes") "selector" $selector) }}
 {{- if eq $mode "deny" }}
+{{- /* The timed policy takes over the Pods with nodeName only if it covers every namespace of this entry. */}}
+{{- $waitsEverywhere := and .Values.waitForServer .Values.platformNamespaces.all (include "affinity-webhook.labelsPods" .) }}
 {{ include "affinity-webhook.entry" (dict "root" . "name" "reserved-nodes-closed" "path" "/validate-reserved-nodes/closed" "rules" $rules "selector" $selector
   "conditions" (include "affinity-webhook.mayReachReservedNodes" (dict "marked" .Values.waitForServer
+  "ignoreNodeName" (and $waitsEverywhere (not .Values.reservedNodes.taints))
   "toleration" (include "affinity-webhook.toleratesListedTaint" .) "unless" (include "affinity-webhook.isHostPod" "object.spec")))) }}
 {{- end }}
 {{- end }}

@@ -45,3 +45,12 @@ expression: request.operation == 'CREATE' || request.options.?fieldManager.orVal
 {{- define "affinity-webhook.isSystemCritical" -}}
 (object.spec.?priorityClassName.orValue('') in ['system-cluster-critical', 'system-node-critical'])
 {{- end }}
+
+{{/*
+A CEL expression: the server may need the Pod in order to start. A hostPath volume alone is no sign of that, because
+monitoring agents add one to application Pods.
+*/}}
+{{- define "affinity-webhook.isEssential" -}}
+(object.spec.?hostNetwork.orValue(false) || {{ include "affinity-webhook.isSystemCritical" . }}
+{{- "" }} || object.metadata.?ownerReferences.orValue([]).exists(o, o.kind == 'DaemonSet') && {{ include "affinity-webhook.isHostPod" "object.spec" }})
+{{- end }}

@@ -59,7 +59,7 @@ that is created from it is validated too, which is why this entry can fail open.
     != oldObject.metadata.?annotations[?'affinity.cozystack.io/is-default-class']
 {{- end }}
 
-{{/* Matches an AffinityExemption that applies in all namespaces, and a class or exemption with a key of ours. */}}
+{{/* Matches an AffinityExemption that applies in all namespaces, and any object with a key of ours. */}}
 {{- define "affinity-webhook.riskyPolicy" -}}
 - name: exempts-everywhere-or-sets-a-key
   expression: >-

@@ -18,6 +18,7 @@ tests:
       - hasDocuments: {count: 4}
       - isKind: {of: CustomResourceDefinition}
       - equal: {path: 'metadata.annotations["helm.sh/resource-policy"]', value: keep}
+      - equal: {path: 'metadata.annotations["argocd.argoproj.io/sync-options"]', value: "Prune=false,Delete=false"}
 
   - it: installs no CRDs when crds.install is false
     template: crd/crds.yaml

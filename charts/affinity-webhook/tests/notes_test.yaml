@@ -18,3 +18,8 @@ tests:
     values: [../values-cluster.yaml]
     asserts:
       - matchRegexRaw: {pattern: docs/guides/classes.md}
+
+  - it: names the harm of failStatic, the permission and the way out
+    set: {failStatic: true}
+    asserts:
+      - matchRegexRaw: {pattern: '(?s)deprecated.*affinity-webhook-configmap-watch.*unready.*list and watch ConfigMaps.*To remove it'}

@@ -30,10 +30,11 @@ tests:
             - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
             - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
 
-  - it: has no matchLabelKeys, which make a restored Pod invalid
+  - it: spreads each revision by itself
     template: server/deployment.yaml
     asserts:
-      - notExists: {path: "spec.template.spec.topologySpreadConstraints[*].matchLabelKeys"}
+      - equal: {path: "spec.template.spec.topologySpreadConstraints[0].matchLabelKeys", value: [pod-template-hash]}
+      - equal: {path: "spec.template.spec.topologySpreadConstraints[1].matchLabelKeys", value: [pod-template-hash]}
 
   - it: starts a new replica before it stops an old one
     template: server/deployment.yaml

@@ -39,7 +39,7 @@ const StaticMark = "affinity.cozystack.io/asked"
 
 // ReplayedLabel marks, with the value `"true"`, a Pod that was admitted during an outage by an earlier
 // decision. The server removes it from new Pods, so a controller must not select on it. See
-// docs/operations/outages.md#fail-static.
+// docs/operations/fail-static.md.
 //
 // Type: label. On: Pod. Set by: admission policy.
 //

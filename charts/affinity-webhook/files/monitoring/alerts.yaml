@@ -12,7 +12,7 @@ groups:
           summary: No replica of the affinity webhook is running
           description: >-
             No replica of the server is up, so Pods cannot be created in namespaces in deny mode. With
-            waitForServer, other Pods that may need the server wait for up to 15 minutes, and then start without
+            waitForServer, other Pods that may need the server are rejected for up to 15 minutes, and then start without
             their class. See docs/operations/outages.md.
       - alert: AffinityWebhookUnreachable
         # These are metrics of the API server. It counts a failed call in one of them, by failurePolicy.
@@ -26,7 +26,7 @@ groups:
           summary: The API server cannot call the affinity webhook
           description: >-
             The API server cannot call the server, although replicas may be running. Pods in deny mode are
-            rejected, or left to failStatic. With waitForServer, other Pods that may need the server wait for
+            rejected. With waitForServer, other Pods that may need the server are rejected for
             up to 15 minutes, and then start without their class. Run affinityctl status, and check the
             certificate, the Service and the network policy. This alert works only if Prometheus scrapes the API server.
       - alert: AffinityPodsWaiting
@@ -35,9 +35,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: New Pods are waiting for the affinity webhook
+          summary: New Pods are rejected because the affinity webhook does not answer
           description: >-
-            The server is down, is overloaded or cannot read the owners of some Pods. Those Pods wait for up to
+            The server is down, is overloaded or cannot read the owners of some Pods. Those Pods are rejected for up to
             15 minutes, and then start without their class. See docs/operations/outages.md. This alert works
             only if Prometheus scrapes the API server.
       - alert: AffinityWebhookCannotTell

@@ -40,19 +40,25 @@ spec:
       expression: timestamp(params.status.outage.waitUntil) - variables.now
     - name: withinLimit
       expression: variables.remaining > duration('0s') && variables.remaining <= duration('15m')
-    - name: mayHaveClass
+    # The creators of such Pods, such as CI systems, treat a 403 as final. A volume would outlast the Pod.
+    - name: oneOff
       expression: >-
-        params.status.outage.?usesClasses.orValue(false) || object.metadata.?annotations[?'affinity.cozystack.io/class'].orValue('') != ''
-    - name: toleratesReservedTaint
+        object.spec.restartPolicy != 'Always' && !object.metadata.?ownerReferences.orValue([]).exists(o, o.kind == 'Job')
+        && !object.spec.?volumes.orValue([]).exists(v, has(v.persistentVolumeClaim) || has(v.ephemeral))
+    - name: mayNeedClass
       expression: >-
-        object.spec.?tolerations.orValue([]).exists(t, params.status.outage.?reservedTaints.orValue([]).exists(r,
+        (params.status.outage.?usesClasses.orValue(false) || object.metadata.?annotations[?'affinity.cozystack.io/class'].orValue('') != '')
+        && !variables.oneOff
+    - name: mayReachReservedNodes
+      expression: >-
+        has(object.spec.nodeName) && size(params.status.outage.?reservedTaints.orValue([])) > 0
+        || object.spec.?tolerations.orValue([]).exists(t, params.status.outage.?reservedTaints.orValue([]).exists(r,
         t.?key.orValue('') in ['', string(r.key)] && t.?effect.orValue('') in ['', string(r.effect)]
         && (!has(r.value) || t.?operator.orValue('Equal') != 'Equal' || t.?value.orValue('') == r.value)))
     # This includes all Pods that the mutating webhook skips.
     - name: essential
       expression: >-
-        {{ include "affinity-webhook.isHostPod" "object.spec" }}
-        || {{ include "affinity-webhook.isSystemCritical" $ }}
+        {{ include "affinity-webhook.isEssential" $ }}
         || 'system:nodes' in request.userInfo.?groups.orValue([])
     - name: labels
       expression: object.metadata.?labels.orValue({})
@@ -74,14 +80,14 @@ spec:
         .group('cozystack.io').resource('namespaceaffinities').name('{{ include "affinity-webhook.waitingScopeName" $ }}').check('use').allowed()
   validations:
     - expression: >-
-        !(variables.withinLimit && (variables.mayHaveClass || variables.toleratesReservedTaint)
+        !(variables.withinLimit && (variables.mayNeedClass || variables.mayReachReservedNodes)
         && !variables.essential && !variables.exempt && variables.switchedOn)
       reason: Forbidden
       messageExpression: >-
         'the affinity webhook did not answer, or one of its reads failed, and the Pod '
-        + (variables.mayHaveClass ? 'may need its class' : 'tolerates the taint of reserved nodes')
-        + '; try again. Such Pods wait until ' + string(params.status.outage.waitUntil) + ', and are then admitted unchecked, without their class. '
-        + 'To end the wait, an admin can give the namespace the label affinity.cozystack.io/enforce=warn'
+        + (variables.mayNeedClass ? 'may need its class' : 'could reach reserved nodes')
+        + '; try again. Such Pods are rejected until ' + string(params.status.outage.waitUntil) + ', and are then admitted unchecked, without their class. '
+        + 'To admit them now, an admin can give the namespace the label affinity.cozystack.io/enforce=warn'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

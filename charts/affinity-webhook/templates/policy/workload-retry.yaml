@@ -1,9 +1,8 @@
 {{- /*
-With waitForServer, the leader clears status.observedGeneration of a workload, so that its controller retries. A
+After an outage, the leader clears status.observedGeneration of a workload, so that its controller retries. A
 patch of the status can also change labels and owners, and RBAC cannot limit it to one field, so this policy does.
 */}}
-{{- if include "affinity-webhook.waitingNamespaces" . }}
-{{- $name := printf "%s-workload-retry" (include "affinity-webhook.fullname" .) }}
+{{- $name := printf "%s-workload-retry" (include "affinity-webhook.fullname" .) -}}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -20,7 +19,7 @@ spec:
       - apiGroups: [apps]
         apiVersions: [v1]
         operations: [UPDATE]
-        resources: [replicasets/status, statefulsets/status]
+        resources: [daemonsets/status, replicasets/status, statefulsets/status]
         scope: Namespaced
   matchConditions:
     - name: by-the-server
@@ -49,4 +48,3 @@ spec:
   policyName: {{ $name }}
   validationActions:
     - Deny
-{{- end }}

@@ -69,12 +69,13 @@ spec:
       securityContext:
         {{- include "affinity-webhook.podSecurityContext" . | nindent 8 }}
       # Spreading is only a preference: two replicas on one node are better than one replica.
-      # There are no matchLabelKeys, because they make a restored copy of the Pod invalid.
+      # Each revision spreads by itself. Otherwise the old Pods would push both new ones onto one node.
       topologySpreadConstraints:
         {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
         - topologyKey: {{ . }}
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
+          matchLabelKeys: [pod-template-hash]
           labelSelector:
             matchLabels:
               {{- include "affinity-webhook.selectorLabels" $ | nindent 14 }}

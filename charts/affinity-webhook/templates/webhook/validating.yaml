@@ -69,9 +69,12 @@
   {{- end }}
   {{- end }}
   {{- end }}
+  {{- /* After an outage, the warning about a NamespaceAffinity shows the leader that the API server reaches the server. */}}
   {{- include "affinity-webhook.entry" (dict "root" . "name" "warn-policy" "path" "/validate-metadata"
     "rules" (list (dict "apiGroups" (list "cozystack.io") "apiVersions" (list "v1alpha1") "operations" (list "CREATE" "UPDATE")
-    "resources" (list "affinityclasses" "affinityexemptions") "scope" "Cluster"))
+    "resources" (list "affinityclasses" "affinityexemptions") "scope" "Cluster")
+    (dict "apiGroups" (list "cozystack.io") "apiVersions" (list "v1alpha1") "operations" (list "CREATE")
+    "resources" (list "namespaceaffinities") "scope" "Namespaced"))
     "conditions" (include "affinity-webhook.riskyPolicy" .) "onFailure" "Ignore" "timeout" 1) | nindent 2 }}
   {{- if .Values.previews.enabled }}
   {{- include "affinity-webhook.entry" (dict "root" . "name" "preview-impact" "path" "/preview-impact"

@@ -1,22 +1,28 @@
 package app
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/go-logr/logr"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	appsv1client "k8s.io/client-go/kubernetes/typed/apps/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/reconcile"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/failstatic"
 	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/outage"
 	"github.com/cozystack/affinityclass/cmd/internal/decisions"
@@ -155,10 +161,15 @@ func (s *server) runLeaderTasks(ctx context.Context, placements *reconcile.Place
 		return
 	}
 
+	if retrier, err := s.newRetrier(log); err != nil {
+		log.Error(err, "workloads may stay in backoff after an outage")
+	} else {
+		go retrier.Run(ctx)
+	}
+
 	views := &reconcile.Views{Policy: s.state.Policy, Reader: s.live, Placements: placements, Every: viewsInterval}
 	if s.options.waitForServer {
 		views.Outages = s.outages.Plan
-		go s.retryWaitingWorkloads(ctx, log)
 	}
 
 	err := reconcile.Run(ctx, reconcile.Config{
@@ -172,17 +183,25 @@ func (s *server) runLeaderTasks(ctx context.Context, placements *reconcile.Place
 	<-ctx.Done() // the other tasks keep running until the term ends
 }
 
-// retryWaitingWorkloads ends the backoff that an outage may have caused. Without classes, no Pod has waited.
-func (s *server) retryWaitingWorkloads(ctx context.Context, log logr.Logger) {
-	if len(s.state.Policy().Names()) == 0 {
-		return
-	}
+// newRetrier returns a Retrier with its own clients, so that it does not use up the rate limit of reviews.
+func (s *server) newRetrier(log logr.Logger) (*outage.Retrier, error) {
+	prober := &outage.Prober{Namespace: cmp.Or(s.configuredSettings().Namespace, corev1.NamespaceDefault)}
+	config := rest.CopyConfig(s.config)
+	config.WarningHandlerWithContext = prober
 
-	apps, err := appsv1client.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())
-	if err != nil {
-		log.Error(err, "could not create the client for workloads; those that waited for the server retry later")
-		return
+	scheme := runtime.NewScheme()
+	if err := errors.Join(appsv1.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
+		return nil, err
 	}
-	retrier := &outage.Retrier{Apps: apps, Covers: s.outages.Covers, Log: log}
-	retrier.Run(ctx)
+	live, err := client.New(config, client.Options{HTTPClient: s.manager.GetHTTPClient(), Mapper: s.manager.GetRESTMapper(), Scheme: scheme})
+	if err != nil {
+		return nil, fmt.Errorf("create the client for workloads: %w", err)
+	}
+	prober.Client = live
+
+	core, err := corev1client.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())
+	if err != nil {
+		return nil, fmt.Errorf("create the client for Events: %w", err)
+	}
+	return &outage.Retrier{WatchEvents: core.Events(corev1.NamespaceAll).Watch, Client: live, Probe: prober.Probe, Log: log}, nil
 }

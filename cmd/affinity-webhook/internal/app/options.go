@@ -110,7 +110,7 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.DurationVar(&o.reportsInterval, "policy-reports", 0,
 		"how often the leader audits the governed namespaces and writes a PolicyReport to each; 0 disables reports. Needs --leader-elect")
 	f.Var(&o.failStatic, "fail-static",
-		"`namespace/name` of the ConfigMap that the leader maintains for the fail-static admission policy, which validates Pods while the server is down; empty disables it")
+		"`namespace/name` of the ConfigMap that the leader maintains for the fail-static admission policy, which validates Pods while the server is down; empty disables it. Deprecated")
 	f.BoolVar(&o.failStaticReplay, "fail-static-replay", false,
 		"make the leader publish its decisions as AffinityReplays, which admission policies replay while the server is down. Needs --fail-static and --leader-elect")
 	f.BoolVar(&o.waitForServer, "wait-for-server", false,

@@ -49,7 +49,7 @@
 //
 //   - Each Pod takes longer to create (see docs/performance.md). A server that hangs is called
 //     twice for a replayed Pod, which takes 10 seconds.
-//   - Some valid Pods wait, and some changes go unnoticed (see docs/operations/outages.md).
+//   - Some valid Pods wait, and some changes go unnoticed (see docs/operations/fail-static.md).
 //   - The policies admit a Pod whose owner does not exist. The garbage collector deletes it later.
 //
 // # Why simpler designs fail

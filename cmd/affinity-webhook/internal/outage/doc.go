@@ -1,4 +1,5 @@
-// Package outage computes which Pods wait for the server, for the chart value waitForServer.
+// Package outage computes which Pods the chart value waitForServer rejects during an outage, and has the controllers
+// retry afterwards.
 //
 // # Parts
 //
@@ -7,7 +8,8 @@
 //     templates/policy/wait-for-server.yaml).
 //   - Planner computes the policy's parameter for each namespace. Package reconcile stores it in the
 //     NamespaceAffinity, and has the time renewed in a way that proves that the API server reaches the server.
-//   - Retrier makes the controllers try again once the server is back.
+//   - Retrier makes the controllers try again once the server is back, in every mode. It finds the workloads by their
+//     FailedCreate Events, and asks Prober whether the API server reaches the server.
 //
 // # Why simpler designs fail
 //

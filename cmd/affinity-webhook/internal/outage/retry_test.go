@@ -1,72 +1,175 @@
 package outage
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	appsfake "k8s.io/client-go/kubernetes/typed/apps/v1/fake"
-	clienttesting "k8s.io/client-go/testing"
+	"k8s.io/apimachinery/pkg/watch"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
-func TestRetrier_PatchesOnlyCoveredWorkloadsThatLackPods(t *testing.T) {
-	meta := func(namespace, name string) metav1.ObjectMeta {
-		return metav1.ObjectMeta{Namespace: namespace, Name: name}
+const failedCall = `Error creating: Internal error occurred: failed calling webhook "mutate-pod.affinity.cozystack.io": connection refused`
+
+// retryCluster stands in for the API server.
+type retryCluster struct {
+	client.Client
+	events      *watch.FakeWatcher
+	unreachable atomic.Bool
+	probes      atomic.Int32
+
+	mu      sync.Mutex
+	patched []string
+}
+
+func startRetrier(t *testing.T, workloads ...client.Object) *retryCluster {
+	c := &retryCluster{events: watch.NewFake()}
+	c.Client = fake.NewClientBuilder().WithObjects(workloads...).WithInterceptorFuncs(interceptor.Funcs{
+		SubResourcePatch: func(_ context.Context, _ client.Client, _ string, object client.Object, _ client.Patch, _ ...client.SubResourcePatchOption) error {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			c.patched = append(c.patched, object.GetName())
+			return errors.New("a failure must not end the round")
+		},
+	}).Build()
+
+	retrier := &Retrier{
+		Client:      c,
+		WatchEvents: func(context.Context, metav1.ListOptions) (watch.Interface, error) { return c.events, nil },
+		Probe: func(context.Context) error {
+			c.probes.Add(1)
+			if c.unreachable.Load() {
+				return errors.New("unreachable")
+			}
+			return nil
+		},
 	}
-	lists := map[string]runtime.Object{
-		"replicasets": &appsv1.ReplicaSetList{Items: []appsv1.ReplicaSet{
-			{ObjectMeta: meta("shop", "web")},
-			{ObjectMeta: meta("shop", "complete"), Status: appsv1.ReplicaSetStatus{Replicas: 1}},
-			{ObjectMeta: meta("shop", "old"), Spec: appsv1.ReplicaSetSpec{Replicas: new(int32(0))}},
-			{ObjectMeta: meta("kube-system", "dns")},
-			{ObjectMeta: meta("shop", "cart")},
-		}},
-		"statefulsets": &appsv1.StatefulSetList{Items: []appsv1.StatefulSet{
-			{ObjectMeta: meta("shop", "db"), Status: appsv1.StatefulSetStatus{Replicas: 1}},
-			{ObjectMeta: meta("shop", "ready"), Status: appsv1.StatefulSetStatus{Replicas: 1, ReadyReplicas: 1}},
-		}},
+	t.Cleanup(c.events.Stop)
+	go retrier.Run(t.Context())
+	synctest.Wait()
+	return c
+}
+
+func (c *retryCluster) fail(kind, name, message string, age time.Duration) {
+	c.events.Add(&corev1.Event{
+		ObjectMeta: inShop("event"), InvolvedObject: corev1.ObjectReference{APIVersion: "apps/v1", Kind: kind, Name: name},
+		Message: message, LastTimestamp: metav1.NewTime(time.Now().Add(-age)),
+	})
+}
+
+// expectPatches lets time pass, and checks the sorted names of the workloads that were patched meanwhile.
+func (c *retryCluster) expectPatches(t *testing.T, during time.Duration, want ...string) {
+	t.Helper()
+	time.Sleep(during)
+	synctest.Wait()
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if got := slices.Sorted(slices.Values(c.patched)); !slices.Equal(got, want) {
+		t.Errorf("patched %q, want %q", got, want)
 	}
+	c.patched = nil
+}
 
-	var patched []string
-	cluster := &clienttesting.Fake{}
-	cluster.AddReactor("list", "*", func(action clienttesting.Action) (bool, runtime.Object, error) {
-		return true, lists[action.GetResource().Resource], nil
+func inShop(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: "shop", Name: name} }
+
+func TestRetrier_PatchesBlockedWorkloadsOnceReachable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		outdated := appsv1.DaemonSetStatus{DesiredNumberScheduled: 2, CurrentNumberScheduled: 2}
+		onDelete := appsv1.DaemonSetSpec{UpdateStrategy: appsv1.DaemonSetUpdateStrategy{Type: appsv1.OnDeleteDaemonSetStrategyType}}
+		c := startRetrier(t,
+			&appsv1.ReplicaSet{ObjectMeta: inShop("web")},
+			&appsv1.ReplicaSet{ObjectMeta: inShop("not-blocked")},
+			&appsv1.ReplicaSet{ObjectMeta: inShop("complete"), Status: appsv1.ReplicaSetStatus{Replicas: 1}},
+			&appsv1.StatefulSet{ObjectMeta: inShop("db"), Status: appsv1.StatefulSetStatus{Replicas: 1}},
+			&appsv1.StatefulSet{ObjectMeta: inShop("scaled-down"), Status: appsv1.StatefulSetStatus{Replicas: 1, ReadyReplicas: 1}},
+			&appsv1.DaemonSet{ObjectMeta: inShop("surging"), Status: outdated},
+			&appsv1.DaemonSet{ObjectMeta: inShop("on-delete"), Spec: onDelete, Status: outdated},
+		)
+		c.unreachable.Store(true)
+		for kind, names := range map[string][]string{
+			"ReplicaSet": {"web", "complete", "deleted"}, "StatefulSet": {"db", "scaled-down"}, "DaemonSet": {"surging", "on-delete"},
+		} {
+			for _, name := range names {
+				c.fail(kind, name, failedCall, 0)
+			}
+		}
+		c.expectPatches(t, time.Hour)
+
+		c.unreachable.Store(false)
+		c.expectPatches(t, roundInterval, "db", "scaled-down", "surging", "web")
+		c.expectPatches(t, checkInterval, "db", "surging", "web")
 	})
-	cluster.AddReactor("patch", "*", func(action clienttesting.Action) (bool, runtime.Object, error) {
-		patched = append(patched, action.(clienttesting.PatchAction).GetName()+"/"+action.GetSubresource())
-		return true, nil, errors.New("a failure must not end the round")
-	})
+}
 
-	retrier := &Retrier{Apps: &appsfake.FakeAppsV1{Fake: cluster}, Covers: func(namespace string) bool { return namespace == "shop" }}
-	synctest.Test(t, func(t *testing.T) { retrier.Run(t.Context()) })
-
-	want := slices.Repeat([]string{"web/status", "cart/status", "db/status"}, len(retryDelays))
-	if diff := cmp.Diff(want, patched); diff != "" {
-		t.Errorf("patches (-want +got):\n%s", diff)
+func TestRetrier_RetriesOnlyAfterAnOutage(t *testing.T) {
+	const denied = `admission webhook "validate-pod.affinity.cozystack.io" denied the request: `
+	for _, tc := range []struct {
+		kind, message string
+		age           time.Duration
+		retries       int
+	}{
+		{"ReplicaSet", failedCall, 17 * time.Minute, checksPerEvent},
+		{"ReplicaSet", "ValidatingAdmissionPolicy 'x-wait-for-server' with binding", 0, checksPerEvent},
+		{"ReplicaSet", "ValidatingAdmissionPolicy 'x-fail-static-replay' with binding", 0, checksPerEvent},
+		{"ReplicaSet", denied + "its owner could not be read now; try again", 0, checksPerEvent},
+		{"ReplicaSet", denied + "no node has the tag; try again when the namespace's scheduled Pods have changed", 0, 0},
+		{"ReplicaSet", denied + "it lacks nodeSelector zone=a", 0, 0},
+		{"ReplicaSet", `failed calling webhook "other.example.org"`, 0, 0},
+		{"ReplicaSet", failedCall, time.Hour, 0},
+		{"Deployment", failedCall, 0, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := startRetrier(t, &appsv1.ReplicaSet{ObjectMeta: inShop("web")})
+			c.fail(tc.kind, "web", tc.message, tc.age)
+			c.expectPatches(t, time.Hour, slices.Repeat([]string{"web"}, tc.retries)...)
+			if probes := int(c.probes.Load()); probes != tc.retries {
+				t.Errorf("%+v: got %d probes", tc, probes)
+			}
+		})
 	}
 }
 
-func TestRetrier_RetriesForAsLongAsPodsCanWait(t *testing.T) {
+func TestRetrier_CoversASecondOutageWithoutEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		elected := time.Now()
-		var lastRound time.Duration
-		cluster := &clienttesting.Fake{}
-		cluster.AddReactor("list", "*", func(clienttesting.Action) (bool, runtime.Object, error) {
-			lastRound = time.Since(elected)
-			return true, nil, errors.New("a failure must not end the retries")
-		})
+		web := &appsv1.ReplicaSet{ObjectMeta: inShop("web"), Status: appsv1.ReplicaSetStatus{Replicas: 1}}
+		c := startRetrier(t, web)
+		c.fail("ReplicaSet", "web", failedCall, 0)
+		c.expectPatches(t, 5*time.Minute)
 
-		retrier := &Retrier{Apps: &appsfake.FakeAppsV1{Fake: cluster}}
-		retrier.Run(t.Context())
-
-		if lastRound < 15*time.Minute {
-			t.Errorf("the last round ran %v after the election, when an unreachable server still makes Pods wait", lastRound)
+		c.unreachable.Store(true)
+		web.Status.Replicas = 0
+		if err := c.Status().Update(t.Context(), web); err != nil {
+			t.Fatal(err)
 		}
+		c.expectPatches(t, 10*time.Minute)
+
+		c.unreachable.Store(false)
+		c.expectPatches(t, roundInterval, "web")
 	})
+}
+
+func TestBlockedWorkloads_LimitsEachNamespace(t *testing.T) {
+	var blocked blockedWorkloads
+	for i := range 2 * maxBlockedPerNamespace {
+		blocked.add(workload{client.ObjectKey{Namespace: "noisy", Name: fmt.Sprint(i)}, "ReplicaSet"})
+	}
+	quiet := workload{client.ObjectKey{Namespace: "quiet", Name: "web"}, "ReplicaSet"}
+	blocked.add(quiet)
+
+	due, stored := blocked.due(), len(blocked.byNamespace["noisy"])
+	if !slices.Contains(due, quiet) || len(due) != maxDuePerNamespace+1 || stored != maxBlockedPerNamespace {
+		t.Errorf("%d workloads are due, and %d of the noisy namespace are stored", len(due), stored)
+	}
 }

@@ -131,7 +131,7 @@ func (c cluster) checkListedNamespace(t *testing.T) {
 	}
 	c.await(t, 0, `^\["gpu"\]$`, "", "kubectl get namespaceaffinity namespace -n audit -o jsonpath={.status.grantedClasses}")
 	// The exit status is 1 because of the namespace "listed", which is restricted and not governed.
-	c.expect(t, 1, "do not exist.*: absent .* Deployment owner/train would wait.* outage .* would block 1 active workload", "", "affinityctl status")
+	c.expect(t, 1, "do not exist.*: absent .* Deployment owner/train would get no new Pods.* outage .* would block 1 active workload", "", "affinityctl status")
 
 	c.expect(t, 0, "^affinityclass.cozystack.io/gpu patched$", "", list(`"owner"`))
 	c.await(t, 1, "reserved for other", pod("audit", "p", toleratesGPU), dryRun)

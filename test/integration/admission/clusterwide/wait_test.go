@@ -7,10 +7,7 @@ import (
 	"testing"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
@@ -21,14 +18,19 @@ import (
 )
 
 const (
-	waits      = `did not answer.* wait until 20\S+Z, .*affinity.cozystack.io/enforce=warn`
+	waits      = `did not answer.* rejected until 20\S+Z, .*affinity.cozystack.io/enforce=warn`
 	selectsGPU = toleratesGPU + "nodeSelector: {pool: gpu}"
+	oneOff     = "restartPolicy: Never, "
 	// blockedPort is a loopback address on which nothing listens.
 	blockedPort = "https://127.0.0.1:1"
 )
 
 func withMetadata(manifest, metadata string) string {
 	return strings.Replace(manifest, "metadata: {", "metadata: {"+metadata+", ", 1)
+}
+
+func ownedBy(apiVersion, kind, manifest string) string {
+	return withMetadata(manifest, fmt.Sprintf("ownerReferences: [{apiVersion: %s, kind: %s, name: o, uid: o}]", apiVersion, kind))
 }
 
 // startWaiting starts the recommended installation with namespaces that use classes in each way, and guest, which
@@ -48,7 +50,7 @@ func startWaiting(t *testing.T) cluster {
 	c.awaitNodes(t, "shop", "web", "spare")
 
 	podstream.WaitUntilPodsWouldWait(t, c.Client, "guest")
-	c.await(t, 0, "would wait up to 15 minutes in orders, shop(,| and) storage", "", "affinityctl status")
+	c.await(t, 0, "would be rejected for up to 15 minutes in orders, shop(,| and) storage", "", "affinityctl status")
 	return c
 }
 
@@ -81,12 +83,18 @@ func TestWait_ShortOutageMisplacesNoPod(t *testing.T) {
 		pod("shop", "p", ""), pod("orders", "p", ""), pod("storage", "p", ""),
 		pod("guest", "p", selectsGPU), pod("guest", "p", toleratesAll),
 		withMetadata(pod("guest", "p", ""), "annotations: {affinity.cozystack.io/class: spare}"),
+		pod("shop", "p", hostPath), pod("guest", "p", hostPath+selectsGPU), pod("guest", "p", "nodeName: spare"),
+		pod("guest", "p", oneOff+selectsGPU), pod("guest", "p", oneOff+"nodeName: gpu"), ownedBy("batch/v1", "Job", pod("shop", "p", oneOff)),
+		pod("shop", "p", oneOff+"volumes: [{name: v, persistentVolumeClaim: {claimName: v}}]"),
+		pod("shop", "p", oneOff+"volumes: [{name: v, ephemeral: {volumeClaimTemplate: {spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}}]"),
 	} {
 		c.expect(t, 1, waits, waiting, dryRun)
 	}
 	for _, admitted := range []string{
 		pod("guest", "p", ""), pod("guest", "p", "tolerations: [{key: gpu, operator: Exists, effect: NoExecute}]"),
-		pod("shop", "p", hostPath+toleratesAll), pod("shop", "p", "hostNetwork: true"), pod("shop", "p", "priorityClassName: system-cluster-critical"),
+		pod("shop", "p", oneOff), pod("shop", "p", "restartPolicy: OnFailure"), pod("orders", "p", oneOff+"nodeName: gpu"),
+		ownedBy("apps/v1", "DaemonSet", pod("shop", "p", hostPath+toleratesAll)),
+		pod("shop", "p", "hostNetwork: true"), pod("shop", "p", "priorityClassName: system-cluster-critical"),
 	} {
 		c.expect(t, 0, "created", admitted, dryRun)
 	}
@@ -112,6 +120,7 @@ func TestWait_ShortOutageMisplacesNoPod(t *testing.T) {
 	t.Run("only validation fails", func(t *testing.T) {
 		c.pointWebhooks(t, "webhook/validating.yaml", blockedPort)
 		c.await(t, 1, "failed calling webhook .reserved-nodes-closed", pod("guest", "p", selectsGPU), dryRun)
+		c.expect(t, 1, "failed calling webhook .reserved-nodes-closed", pod("guest", "p", hostPath+"nodeName: gpu"), dryRun)
 		c.expect(t, 0, "created", pod("orders", "p", selectsGPU), dryRun)
 		c.expect(t, 0, "created", pod("guest", "p", toleratesAll), dryRun)
 	})
@@ -121,7 +130,8 @@ func TestWait_ShortOutageMisplacesNoPod(t *testing.T) {
 		c.await(t, 0, "created", pod("shop", "p", ""), dryRun)
 		c.endWaitIn(t, "guest", time.Second)
 		c.await(t, 0, "created", pod("guest", "p", selectsGPU), dryRun)
-		c.expect(t, 1, "no longer wait for the server in guest", "", "affinityctl status -n guest")
+		c.expect(t, 0, "created", pod("guest", "p", "nodeName: spare"), dryRun)
+		c.expect(t, 1, "time limit of waitForServer has passed in guest", "", "affinityctl status -n guest")
 		c.endWaitIn(t, "orders", time.Hour)
 		c.await(t, 0, "created", pod("orders", "p", ""), dryRun)
 	})
@@ -157,6 +167,7 @@ func TestWait_IsNotRenewedWhileTheServerIsUnreachable(t *testing.T) {
 			c.await(t, 0, "usesClasses", "", outageOf(namespace))
 		}
 		c.expect(t, 0, `"usesClasses":true}$`, "", outageOf(name))
+		c.await(t, 1, "waitForServer has no effect in "+name, "", "affinityctl status -n "+name)
 
 		c.endWaitIn(t, "shop", time.Second)
 		c.await(t, 0, "created", pod("shop", "p", ""), dryRun)
@@ -232,51 +243,5 @@ func TestWait_StartingReplicaMisplacesNoPod(t *testing.T) {
 		c.expect(t, 1, waits, pod("storage", "p", ""), dryRun)
 		c.expect(t, 1, waits, pod("guest", "p", selectsGPU), dryRun)
 		c.expect(t, 0, "patched", "", `kubectl patch pod gated -n labelled --dry-run=server -p {"spec":{"schedulingGates":null}}`)
-	}
-}
-
-func TestWait_NewLeaderEndsTheBackoff(t *testing.T) {
-	c := startWaiting(t)
-	objects.Must(t, c.ControlPlane.Kill(platform.Server))
-
-	// Each change causes a failed sync, as the changes of a terminating Pod do. One early retry may still be queued,
-	// so there are several workloads of each kind.
-	kinds := slices.Repeat([]string{"ReplicaSet", "StatefulSet"}, 3)
-	for i, kind := range kinds {
-		name := fmt.Sprint("app-", i)
-		c.expect(t, 0, "created", workload(kind, "storage", name, ""), create)
-		object := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: "storage", Name: name}}
-		object.APIVersion, object.Kind = "apps/v1", kind
-		for change := range 150 {
-			patch := fmt.Appendf(nil, `{"metadata":{"labels":{"change":"%d"}}}`, change)
-			objects.Must(t, c.Client.Patch(t.Context(), object, client.RawPatch(types.MergePatchType, patch)))
-		}
-	}
-
-	objects.Must(t, c.ControlPlane.Restart(t.Context(), platform.Server))
-	for i, kind := range kinds {
-		name := fmt.Sprint("app-", i)
-		c.awaitNodes(t, "storage", name, "spare")
-		c.await(t, 0, "^1$", "", "kubectl get -n storage -o jsonpath={.status.observedGeneration} "+kind+"/"+name)
-	}
-
-	config, err := c.ControlPlane.ConfigFor(platform.Account)
-	objects.Must(t, err)
-	server, err := client.New(config, client.Options{})
-	objects.Must(t, err)
-	for _, patch := range []string{
-		`{"status":{"observedGeneration":9}}`,
-		`{"status":{"observedGeneration":null,"replicas":9}}`,
-		`{"status":{"observedGeneration":null},"metadata":{"labels":{"a":"b"}}}`,
-	} {
-		for _, object := range []client.Object{
-			&appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "storage", Name: "app-0"}},
-			&appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Namespace: "storage", Name: "app-1"}},
-		} {
-			err := server.Status().Patch(t.Context(), object, client.RawPatch(types.MergePatchType, []byte(patch)))
-			if !strings.Contains(fmt.Sprint(err), "may only clear") {
-				t.Errorf("the server's patch %s of %T: got %v, want a denial by the guard", patch, object, err)
-			}
-		}
 	}
 }

@@ -77,7 +77,7 @@ func readOptionalEntries(t *testing.T) (byKind map[string][]struct{ Suffix strin
 
 // A binding that the runbook misses keeps rejecting Pods after the webhooks are removed.
 func TestOutageRunbook_DeletesEveryFailStaticBinding(t *testing.T) {
-	deleted := strings.Fields(strings.Join(harness.OutageCommands(t, "### Disable fail-static"), " "))
+	deleted := strings.Fields(strings.Join(harness.DocumentedCommands(t, "docs/operations/fail-static.md", "## Disable it during an outage"), " "))
 	for _, scope := range []string{"platformNamespaces.all=true", "platformNamespaces.labelKey=example.org/team"} {
 		rendered, err := newInstaller(t).try("", "helm", "template", "affinity-webhook", currentChart,
 			"--kube-version", "1.36.0", "--api-versions", "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy",

@@ -48,6 +48,7 @@ func TestServer_UsesEveryPermissionAndNoOther(t *testing.T) {
 	deployApplications(t, world)
 	dryRunPods(t, world)
 	spreadPodWithNewClaim(t, world)
+	reportOutage(t, world)
 	changeNamespacePolicy(t, world)
 	checkPolicyTypes(t, world)
 	checkPublishedSettings(t, world)
@@ -207,6 +208,34 @@ func dryRunPods(t *testing.T, world *platform.Platform) {
 		}
 		return nil
 	})
+}
+
+// reportOutage creates workloads whose Pods are denied, with Events that stand in for those of an outage.
+func reportOutage(t *testing.T, world *platform.Platform) {
+	t.Helper()
+	for _, kind := range []string{"DaemonSet", "ReplicaSet", "StatefulSet"} {
+		set := replicaSet("blocked", nil)
+		set.APIVersion, set.Kind = "apps/v1", kind
+		set.Spec.Replicas = nil
+		set.Spec.Template.Annotations = map[string]string{"affinity.cozystack.io/binary": "malformed"}
+		set.Spec.Template.Spec.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
+		set.Labels = nil
+		content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(set)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		event := &corev1.Event{
+			ObjectMeta:     metav1.ObjectMeta{Namespace: shop, GenerateName: "outage-"},
+			InvolvedObject: corev1.ObjectReference{APIVersion: set.APIVersion, Kind: kind, Namespace: shop, Name: set.Name},
+			Reason:         "FailedCreate", Message: `failed calling webhook "mutate-pod.affinity.cozystack.io"`, LastTimestamp: metav1.Now(),
+		}
+		for _, object := range []client.Object{&unstructured.Unstructured{Object: content}, event} {
+			if err := world.Client.Create(t.Context(), object); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
 }
 
 // changeNamespacePolicy makes the leader create, patch and delete NamespaceAffinity objects.

@@ -51,8 +51,8 @@ denied.
 
 The output reflects the current releases and policy. Export it again when they
 change. Applying it replaces the previous export, also for namespaces that it does not
-name. The chart value failStatic installs the same policy and keeps it up to date, for
-use while the server is unavailable.
+name. The policy reads a ConfigMap, which makes an extension API server unready unless
+that server may list and watch ConfigMaps in all namespaces.
 
 The command reads with your credentials, and needs permission to list HelmReleases in
 all namespaces. It changes nothing.

@@ -30,6 +30,7 @@ the answer. Each problem follows with its fix, and then the result of each check
   classes      each has ready nodes, and reserved nodes have their taints
   owners       the server may read every kind that owns Pods
   workloads    none is blocked by a denial, or stuck inside its class
+  outage       what would happen to new Pods if the server were down
 
 If the server is not installed, the command checks the prerequisites of its chart.
 

@@ -95,7 +95,7 @@ var waitCauses = map[decisions.Reason]struct{ cause, fix string }{
 	},
 	noPods:    {cause: "no running Pod shows which decision to replay"},
 	newJobs:   {cause: "each run of a CronJob is a new Job"},
-	replayOff: {"decisions are not replayed", "set the chart value failStaticReplay to true, which needs Kubernetes 1.36 or later"},
+	replayOff: {cause: "decisions are not replayed"},
 }
 
 // fallback holds what the admission policies would read during an outage.
@@ -221,7 +221,7 @@ func waitingFinding(reason decisions.Reason, objects []audit.Object) Finding {
 
 	f := Finding{
 		Result: Note, Reason: string(reason), Object: &objects[0], Fix: waitCauses[reason].fix,
-		Message: bounded.JoinTruncated(names, audit.Shown, len(names)) + " would wait during an outage: " + waitCauses[reason].cause,
+		Message: bounded.JoinTruncated(names, audit.Shown, len(names)) + " would get no new Pods during an outage: " + waitCauses[reason].cause,
 	}
 	if len(objects) > 1 {
 		f.Objects = objects

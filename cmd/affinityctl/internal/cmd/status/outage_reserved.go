@@ -26,6 +26,12 @@ func (r *Report) addReservedNodesOutage(checks []Check, server *settings.Setting
 		return checks
 	}
 
+	// If waitForServer covers every namespace, it takes over the Pods with spec.nodeName, with its time limit.
+	waitsEverywhere := server.WaitForServer && server.Platform.AllMode != "" && server.PodLabels
+	if waitsEverywhere && len(server.ReservedNodes.Taints) == 0 {
+		return checks
+	}
+
 	var blocked []audit.Object
 	for _, workload := range scan.Workloads {
 		mayReach := func(standing *audit.Standing) bool { return mayReachListedNodes(standing, server.ReservedNodes.Taints) }

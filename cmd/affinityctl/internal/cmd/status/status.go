@@ -165,8 +165,8 @@ func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, 
 		}
 		checks = append(checks, outage)
 	}
-	if loaded.Cluster != nil && src.Settings != nil && src.Settings.WaitForServer {
-		checks = mergeOutageCheck(checks, r.checkWait(ctx, loaded.Cluster.Reader, src.Settings, st))
+	if loaded.Cluster != nil && src.Settings != nil {
+		checks = r.addModesOutage(ctx, checks, loaded.Cluster.Reader, src.Settings, st)
 	}
 	return r.addReservedNodesOutage(checks, src.Settings, st, scan), nil
 }

@@ -192,6 +192,18 @@ func (a *adviser) replacePending(w target) fix.Fix {
 	return f
 }
 
+// endBackoff returns the fix that makes a controller retry now. The annotation changes no template, and so needs no
+// trial. An operator's workload gets no command, because some operators replace one whose annotations have changed.
+func endBackoff(w target) fix.Fix {
+	f := fix.Fix{Kind: fix.Retry, Actor: fix.User, Object: fixObject(w.Object), Text: "if the admission server is up, wait for the controller to retry"}
+	command := f.Object.Kubectl("annotate --overwrite", "retried-at=")
+	if w.Kind.Group == inventory.Deployment.Group && command != "" && !w.unsaved {
+		f.Text = "if the admission server is up, make the controller retry now"
+		f.Command = command + `"$(date +%s)"`
+	}
+	return f
+}
+
 // maxNamesInCommand limits the length of a command. The next scan reports the remaining objects.
 const maxNamesInCommand = 50
 
