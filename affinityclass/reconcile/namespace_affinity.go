@@ -125,7 +125,7 @@ func (v *Views) sync(ctx context.Context, writer client.Client) error {
 		if fullSync || hasNewPlacements[namespace] || !v.hasOutage(namespace, outages[namespace]) {
 			status := namespaceStatus(current, namespace, settings)
 			status.Placements = v.Placements.historyOf(namespace)
-			setOutage(&status, outages[namespace])
+			status.Outage = outages[namespace]
 			results = append(results, v.write(ctx, writer, namespace, status))
 		}
 	}

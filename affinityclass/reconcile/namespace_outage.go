@@ -38,16 +38,6 @@ const (
 	renewalRetryInterval = 30 * time.Second
 )
 
-// outageKey makes a server of release 0.7.0 or older remove `status.outage` after a rollback.
-//
-// Such a leader replaces a status only if a field that it knows differs. A status.outage that stayed would apply
-// again in the next upgrade, while the old replicas still admit Pods without marking them.
-//
-// Type: annotation. On: the status of a NamespaceAffinity. Set by: server.
-//
-//reference:table other-keys
-const outageKey = "webhook.affinity.cozystack.io/outage"
-
 var errNotRenewed = errors.New("the API server does not call the server for this namespace, or the NamespaceAffinity CRD is out of date")
 
 type renewalFailure struct {
@@ -73,13 +63,6 @@ func (v *Views) wantedOutages(ctx context.Context) (map[string]*v1alpha1.Namespa
 // hasOutage reports whether a namespace already has this status.outage, which may be nil.
 func (v *Views) hasOutage(namespace string, outage *v1alpha1.NamespaceOutage) bool {
 	return equality.Semantic.DeepEqual(v.outages[namespace], outage)
-}
-
-func setOutage(status *v1alpha1.NamespaceAffinityStatus, outage *v1alpha1.NamespaceOutage) {
-	status.Outage = outage
-	if outage != nil {
-		status.Annotations[outageKey] = "true"
-	}
 }
 
 // jsonWithoutOutage encodes the part of a status that a renewal does not change.

@@ -271,11 +271,6 @@ func TestDefaultClass_RequiredOrPreferred(t *testing.T) {
 			},
 			nodes: "general spare", kind: review.NotGoverned,
 		},
-
-		"beside a replica of release 0.6.0": {
-			spec: claim, change: func(c *defaultCase) { c.options.OlderReplicas = func() bool { return true } },
-			nodes: required, class: "general", kind: review.Allowed,
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newDefaultCase(t)

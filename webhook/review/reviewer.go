@@ -41,8 +41,9 @@ type Options struct {
 	// ReservedNodes is the mode of the chart value reservedNodes, or "" if that is off. With Deny, injection keeps
 	// a Pod off reserved nodes in warn and audit mode too.
 	ReservedNodes Mode
-	// OlderReplicas, if set, reports whether a server of release 0.6.0 may validate the Pods that this one mutates.
-	// Pods in deny mode then get the defaults that such a server requires.
+	// OlderReplicas has no effect.
+	//
+	// Deprecated: Running beside a server of release 0.6.0 is no longer supported.
 	OlderReplicas func() bool
 	// OwnerKindsRole is the ClusterRole that messages name when the server may not read an owner.
 	OwnerKindsRole string
@@ -96,7 +97,7 @@ func New(begin Begin, policies Policies, options Options) *Reviewer {
 			Settings: gather.Settings{
 				Class: options.Class, Inject: options.Inject, NoPodDelivery: options.NoPodDelivery, OwnerKindsRole: options.OwnerKindsRole,
 				ExternalApplicationLabels: options.ExternalApplicationLabels, Deliveries: options.Deliveries, Binary: options.Binary,
-				ReservedNodes: options.ReservedNodes, OlderReplicas: options.OlderReplicas,
+				ReservedNodes: options.ReservedNodes,
 			},
 			Owners: begin, Policies: policies, Deployers: options.Deployers, Admission: options.Admission,
 			Nodes: options.Nodes, Node: options.Node, ReadNode: options.ReadNode, BoundVolumes: options.BoundVolumes,

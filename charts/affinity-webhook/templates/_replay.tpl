@@ -55,7 +55,7 @@ format serves as all three.
   expression: >-
     variables.published.owners[?variables.owners[0].uid].orValue([]).filter(d, variables.owners == d.ownerReferences)
     .map(d, {'decision': dyn(d), 'labels': dyn(d), 'owner': dyn(d)})
-{{- /* The leader writes the compact format only if both policies have a variable of this name. */}}
+{{- /* A leader of 0.8.0 writes the compact format only if both policies have a variable of this name. */}}
 - name: compactCandidates
   expression: >-
     variables.published.?compact.?owners[?variables.owners[0].uid].orValue([]).filter(e, e.name == variables.owners[0].name)

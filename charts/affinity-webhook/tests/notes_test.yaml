@@ -23,3 +23,31 @@ tests:
     set: {failStatic: true}
     asserts:
       - matchRegexRaw: {pattern: '(?s)deprecated.*affinity-webhook-configmap-watch.*unready.*list and watch ConfigMaps.*To remove it'}
+
+  - it: warns about an upgrade that skips a minor version
+    release: {name: affinity-webhook, namespace: system}
+    chart: {version: 0.9.0}
+    kubernetesProvider:
+      scheme:
+        apps/v1/Deployment: {gvr: {group: apps, version: v1, resource: deployments}, namespaced: true}
+        v1/Pod: {gvr: {version: v1, resource: pods}, namespaced: true}
+      objects:
+        - apiVersion: apps/v1
+          kind: Deployment
+          metadata: {name: affinity-webhook, namespace: system, labels: {app.kubernetes.io/version: 0.7.0_1a2b}}
+    asserts:
+      - matchRegexRaw: {pattern: upgrade from 0.7.0 skips}
+
+  - it: accepts an upgrade from the previous minor version
+    release: {name: affinity-webhook, namespace: system}
+    chart: {version: 0.9.0}
+    kubernetesProvider:
+      scheme:
+        apps/v1/Deployment: {gvr: {group: apps, version: v1, resource: deployments}, namespaced: true}
+        v1/Pod: {gvr: {version: v1, resource: pods}, namespaced: true}
+      objects:
+        - apiVersion: apps/v1
+          kind: Deployment
+          metadata: {name: affinity-webhook, namespace: system, labels: {app.kubernetes.io/version: 0.8.3}}
+    asserts:
+      - notMatchRegexRaw: {pattern: skips}

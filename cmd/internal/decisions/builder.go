@@ -6,8 +6,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Builder fills the Spec of an AffinityReplay, up to MaxBytes. The inline format stores each decision whole. The compact
-// format (compact.go) splits a decision into parts, and stores equal parts only once.
+// Builder fills the Spec of an AffinityReplay, up to MaxBytes. It writes the compact format (compact.go), which
+// splits a decision into parts, and stores equal parts only once.
 type Builder struct {
 	Spec *Spec
 
@@ -17,11 +17,9 @@ type Builder struct {
 }
 
 // NewBuilder returns a Builder with an empty Spec.
-func NewBuilder(settings Settings, compact bool) *Builder {
+func NewBuilder(settings Settings) *Builder {
 	spec := &Spec{Settings: settings, Owners: map[types.UID][]*Decision{}, Skipped: map[string]Reason{}}
-	if compact {
-		spec.Compact = &Compact{Owners: map[types.UID][]OwnerEntry{}}
-	}
+	spec.Compact = &Compact{Owners: map[types.UID][]OwnerEntry{}}
 	return &Builder{Spec: spec, decisionIndex: map[string]int{}, labelsIndex: map[string]int{}}
 }
 
@@ -40,24 +38,11 @@ func (b *Builder) Skip(id string, reason Reason) bool {
 func (b *Builder) Add(d *Decision) bool {
 	owner := d.OwnerReferences[0].UID // NewSample rejects a Pod without owners
 	keySize := len(owner) + len(`"":[],`)
-	size := keySize + len(encode(d))
-	if size > MaxDecisionBytes {
+	if keySize+len(encode(d)) > MaxDecisionBytes {
 		return b.Skip(d.ID, OverLimit)
 	}
 
-	if b.Spec.Compact != nil {
-		return b.addCompact(owner, split(d), keySize)
-	}
-
-	if !b.reserve(size) {
-		return false
-	}
-	b.Spec.Owners[owner] = append(b.Spec.Owners[owner], d)
-	return true
-}
-
-// addCompact adds a decision in the compact format. keySize is the number of bytes that the owner's key needs.
-func (b *Builder) addCompact(owner types.UID, p parts, keySize int) bool {
+	p := split(d)
 	compact := b.Spec.Compact
 	entry := p.entry
 	size := keySize

@@ -8,7 +8,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -59,18 +58,6 @@ const (
 	workloadPlaceholder = "$(workload)"
 	revisionPlaceholder = "$(revision)"
 )
-
-// compactVariable is the variable with which a replay policy reads the compact format.
-const compactVariable = "compactCandidates"
-
-// ReadsCompact reports whether a replay policy reads the compact format.
-func ReadsCompact(policy *unstructured.Unstructured) bool {
-	variables, _, _ := unstructured.NestedSlice(policy.Object, "spec", "variables")
-	return slices.ContainsFunc(variables, func(variable any) bool {
-		fields, _ := variable.(map[string]any)
-		return fields["name"] == compactVariable
-	})
-}
 
 // parts is one decision in the compact format. The indexes in its entry are not used.
 type parts struct {

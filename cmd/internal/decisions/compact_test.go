@@ -77,27 +77,25 @@ func TestBuilder_KeepsReleasedDecisionsInBothFormats(t *testing.T) {
 	}
 }
 
-// checkRoundTrip checks that the decisions keep their IDs, and can be stored again in either format.
+// checkRoundTrip checks that the decisions keep their IDs, and can be stored again.
 func checkRoundTrip(t *testing.T, released *Spec) {
 	t.Helper()
-	for _, compact := range []bool{false, true} {
-		builder := NewBuilder(released.Settings, compact)
-		for _, published := range released.Owners {
-			for _, d := range published {
-				if id := d.Sample().ID; id != d.ID {
-					t.Errorf("the sample of decision %s has the ID %s", d.ID, id)
-				}
-				builder.Add(d)
+	builder := NewBuilder(released.Settings)
+	for _, published := range released.Owners {
+		for _, d := range published {
+			if id := d.Sample().ID; id != d.ID {
+				t.Errorf("the sample of decision %s has the ID %s", d.ID, id)
 			}
+			builder.Add(d)
 		}
-		if diff := cmp.Diff(released.Owners, storeAndLoad(t, builder.Spec).Owners, cmpopts.EquateEmpty()); diff != "" {
-			t.Errorf("compact=%t (-released +stored):\n%s", compact, diff)
-		}
+	}
+	if diff := cmp.Diff(released.Owners, storeAndLoad(t, builder.Spec).Owners, cmpopts.EquateEmpty()); diff != "" {
+		t.Errorf("(-released +stored):\n%s", diff)
 	}
 }
 
 func TestBuilder_StoresOneDecisionForAThousandDeployments(t *testing.T) {
-	released, builder := deploymentDecision(t), NewBuilder(Settings{}, true)
+	released, builder := deploymentDecision(t), NewBuilder(Settings{})
 	owner := released.OwnerReferences[0]
 	hash := strings.TrimPrefix(owner.Name, "injected-")
 	for i := range 1000 {
@@ -128,7 +126,7 @@ func TestBuilder_KeepsASpreadThatPlaceholdersCannotExpress(t *testing.T) {
 		"a third label":        func(d *Decision) { d.AddSpread[0].LabelSelector.MatchLabels["other"] = "x" },
 		"a placeholder's text": func(d *Decision) { d.Record += workloadPlaceholder },
 	} {
-		d, builder := deploymentDecision(t), NewBuilder(Settings{}, true)
+		d, builder := deploymentDecision(t), NewBuilder(Settings{})
 		edit(d)
 		builder.Add(d)
 		if diff := cmp.Diff([]*Decision{d}, storeAndLoad(t, builder.Spec).Owners[d.OwnerReferences[0].UID], cmpopts.EquateEmpty()); diff != "" {

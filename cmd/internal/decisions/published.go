@@ -33,16 +33,13 @@ const (
 	MaxPerOwner      = 100 // a DaemonSet needs one decision for each node
 )
 
-// Decisions are stored in one of two formats, inline or compact. Version 0.4.0 of the server, named below by its
-// commit f84eb808, predates the compact format.
-
 // Spec is the spec of an AffinityReplay.
 type Spec struct {
 	// Settings are those under which the decisions were made. The policies ignore all decisions if the
 	// Namespace has changed since.
 	Settings Settings `json:"settings"`
 	// Owners holds the decisions by the UID in a Pod's first owner reference. This is the inline format,
-	// the only one that release f84eb808 reads and writes.
+	// which earlier releases may have stored.
 	Owners map[types.UID][]*Decision `json:"owners"`
 	// Compact holds the decisions in the compact format. Owners is then stored empty, and Decode fills it.
 	Compact *Compact `json:"compact,omitempty"`

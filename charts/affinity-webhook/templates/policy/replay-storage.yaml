@@ -90,7 +90,7 @@ rules:
   - apiGroups: [cozystack.io]
     resources: [affinityreplays]
     verbs: [create, delete, get, list, update]
-  # The leader reads the replay policies, so that it writes decisions in the format that they expect.
+  # A leader of 0.8.0 reads the replay policies. Without this rule, it would publish fewer decisions during an upgrade.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingadmissionpolicies, validatingadmissionpolicies]
     resourceNames: [{{ include "affinity-webhook.fullname" . }}-fail-static-replay]

@@ -46,7 +46,7 @@ spec:
         affinity-webhook/marks-pods: "true"
         # This replica serves the paths of reservedNodes whatever its flags.
         affinity-webhook/reserves-nodes: "true"
-        # This replica admits a Pod that only prefers its default class. The server looks for replicas that do not.
+        # This replica admits a Pod that only prefers its default class. A server of 0.8.0 looks for replicas that do not.
         affinity-webhook/prefers-default: "true"
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}

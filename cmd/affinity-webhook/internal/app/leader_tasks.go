@@ -107,15 +107,14 @@ func (s *server) newPublisher() (*failstatic.Publisher, error) {
 	options.Node = s.cachedNode
 	options.Deployers = state.Fixed{State: s.state} // Fixed reads only the cache, never the API server
 	return &failstatic.Publisher{
-		Policy:     s.state.Policy,
-		Synced:     s.auditor.Synced,
-		Decider:    decisions.Decider{Options: options, Labels: s.options.derivedLabels()},
-		Owners:     owners,
-		Config:     s.config,
-		Pods:       core.Pods(corev1.NamespaceAll),
-		Reader:     s.live,
-		Client:     s.manager.GetClient(),
-		PolicyName: s.options.failStatic.name.Name + "-replay",
+		Policy:  s.state.Policy,
+		Synced:  s.auditor.Synced,
+		Decider: decisions.Decider{Options: options, Labels: s.options.derivedLabels()},
+		Owners:  owners,
+		Config:  s.config,
+		Pods:    core.Pods(corev1.NamespaceAll),
+		Reader:  s.live,
+		Client:  s.manager.GetClient(),
 	}, nil
 }
 

@@ -83,7 +83,6 @@ type server struct {
 
 	reviewer *review.Reviewer
 	auditor  *audit.Replica
-	older    olderReplicas
 
 	// Every replica keeps these current, so that it can take over as the leader.
 	usage    *reconcile.Usage         // counts the references to each class
@@ -126,7 +125,6 @@ func newServer(o *options, config *rest.Config) (*server, error) {
 		s.setUpState,
 		s.setUpReaders,
 		s.setUpAuditor,
-		s.setUpOlderReplicas,
 		s.setUpWebhooks,
 		s.setUpLeaderTasks,
 		s.setUpMonitoring,

@@ -99,7 +99,6 @@ func (s *server) setDataSources(options *review.Options, volumes review.Volumes)
 
 	options.Admission = s.state
 	options.BoundVolumes = claimReader{volumes: volumes, reader: s.live, acquire: s.owners.Enter}.boundVolumes
-	options.OlderReplicas = s.older.exist.Load
 }
 
 // registerHandlers serves every webhook path.

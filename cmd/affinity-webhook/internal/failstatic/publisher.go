@@ -11,11 +11,8 @@ import (
 
 	"github.com/go-logr/logr"
 	"golang.org/x/time/rate"
-	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
@@ -54,8 +51,6 @@ type Publisher struct {
 	Pods   corev1client.PodInterface // of all namespaces
 	Reader client.Reader             // reads from the API server, not from a cache
 	Client client.Writer
-	// PolicyName is the name of the mutating and the validating policy that replay the decisions.
-	PolicyName string
 }
 
 // term is the state of a Publisher during one term of leadership.
@@ -65,7 +60,6 @@ type term struct {
 	writes  *rate.Limiter
 	lists   chan struct{} // one slot for each running list
 	samples atomic.Int64  // the number of samples in all namespaces; see passToWorker
-	compact atomic.Bool   // the installed policies read the compact format
 
 	mu      sync.Mutex
 	workers map[string]*worker
@@ -81,48 +75,17 @@ func (p *Publisher) Run(ctx context.Context, log logr.Logger) {
 		return
 	}
 
-	run := func(task func(context.Context) error) {
-		if err := task(ctx); err != nil && ctx.Err() == nil {
-			log.Info("the published decisions may be out of date; will retry", "error", err.Error())
-		}
-	}
 	repeat := func(interval time.Duration, task func(context.Context) error) {
-		wait.Until(func() { run(task) }, interval, ctx.Done())
+		wait.Until(func() {
+			if err := task(ctx); err != nil && ctx.Err() == nil {
+				log.Info("the published decisions may be out of date; will retry", "error", err.Error())
+			}
+		}, interval, ctx.Done())
 	}
 
-	run(t.chooseFormat) // before the first write
-	go repeat(syncInterval, t.chooseFormat)
 	go repeat(syncInterval, t.watchPods)
 	go repeat(checkInterval, t.checkStored)
 	wait.UntilWithContext(ctx, t.updateWorkers, time.Second)
-}
-
-// chooseFormat selects the compact format if both installed policies read it, and stores the choice in
-// t.compact. The choice can change while the server runs: a rollback to an older chart can bring
-// back policies that do not read that format, and take away the permission to read the
-// policies. A missing or forbidden policy therefore selects the older format, and is not an error.
-func (t *term) chooseFormat(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, syncInterval)
-	defer cancel()
-
-	compact := true
-	for _, kind := range []string{"MutatingAdmissionPolicy", "ValidatingAdmissionPolicy"} {
-		object := &unstructured.Unstructured{}
-		object.SetGroupVersionKind(admissionv1.SchemeGroupVersion.WithKind(kind))
-		err := t.Reader.Get(ctx, client.ObjectKey{Name: t.PolicyName}, object)
-		if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
-			return fmt.Errorf("read %s %s: %w", kind, t.PolicyName, err)
-		}
-		if !decisions.ReadsCompact(object) { // the object is empty if it could not be read
-			compact = false
-		}
-	}
-
-	wasCompact := t.compact.Swap(compact)
-	if compact != wasCompact {
-		t.log.Info("selected the format of AffinityReplays that the installed policies read", "compact", compact)
-	}
-	return nil
 }
 
 // updateWorkers starts and stops workers as namespaces enter and leave deny mode.

@@ -219,9 +219,9 @@ func (s *sampleSet) trim() []*entry {
 
 // spec trims the set, and returns as many of its decisions as fit into an AffinityReplay. The result
 // is marked Full if the sample of an existing Pod was left out.
-func (s *sampleSet) spec(settings policy.Namespace, compact bool) *decisions.Spec {
+func (s *sampleSet) spec(settings policy.Namespace) *decisions.Spec {
 	entries := s.trim()
-	builder := decisions.NewBuilder(decisions.SettingsOf(settings), compact)
+	builder := decisions.NewBuilder(decisions.SettingsOf(settings))
 	builder.Spec.Full = s.full
 
 	for _, e := range entries {

@@ -23,10 +23,10 @@ func podJSON(kind, owner, rack string) []byte {
 		kind, owner, restart, rack)
 }
 
-// decidedEntry returns an entry with a decision of about 2 KiB.
+// decidedEntry returns an entry with a decision of about 2 KiB, which no other owner shares.
 func decidedEntry(kind, owner, rack string, seen time.Time) *entry {
 	e := newEntry(podJSON(kind, owner, rack), seen)
-	e.decision = &decisions.Decision{ID: e.ID, Record: strings.Repeat("x", 2<<10)}
+	e.decision = &decisions.Decision{ID: e.ID, Record: owner + strings.Repeat("x", 2<<10)}
 	e.decision.OwnerReferences = []metav1.OwnerReference{{Kind: kind, Name: owner, UID: e.Owner}}
 	return e
 }
@@ -43,15 +43,15 @@ func TestSampleSet_JobsDoNotDisplaceServices(t *testing.T) {
 	}
 	service := decidedEntry("ReplicaSet", "web", "a", now.Add(time.Hour))
 	set.add(service)
-	spec := set.spec(policy.Namespace{}, false)
+	spec := set.spec(policy.Namespace{})
 	if text, _ := json.Marshal(spec); len(text) > decisions.MaxBytes*101/100 {
 		t.Errorf("the spec has %d bytes", len(text))
 	}
-	if got := spec.Lookup(service.Sample); got != "" {
-		t.Errorf("the service waits: %s", got)
+	if len(spec.Compact.Owners["web"]) != 1 {
+		t.Error("the service has no decision")
 	}
-	if got := spec.Lookup(job.Sample); got != decisions.OverLimit {
-		t.Errorf("the newest Job has the reason %q, want OverLimit", got)
+	if got := spec.Compact.Owners[job.Owner]; got != nil || !spec.Full {
+		t.Errorf("the newest Job has the entries %v, and Full is %t", got, spec.Full)
 	}
 }
 
@@ -60,8 +60,8 @@ func TestSampleSet_LimitsTheDecisionsOfOneOwner(t *testing.T) {
 	for i := range decisions.MaxPerOwner + 1 {
 		set.add(decidedEntry("DaemonSet", "logs", fmt.Sprint(i), time.Now()))
 	}
-	if spec := set.spec(policy.Namespace{}, false); len(spec.Owners["logs"]) != decisions.MaxPerOwner || !spec.Full {
-		t.Errorf("got %d decisions and Full=%t", len(spec.Owners["logs"]), spec.Full)
+	if spec := set.spec(policy.Namespace{}); len(spec.Compact.Owners["logs"]) != decisions.MaxPerOwner || !spec.Full {
+		t.Errorf("got %d decisions and Full=%t", len(spec.Compact.Owners["logs"]), spec.Full)
 	}
 }
 

@@ -26,7 +26,6 @@ const writeTimeout = 10 * time.Second
 type storedObject struct {
 	digest          [sha256.Size]byte
 	resourceVersion string // empty if there is no object
-	compact         bool   // it is in the compact format
 }
 
 func newObject(namespace string) *unstructured.Unstructured {
@@ -62,7 +61,7 @@ func (w *worker) store(ctx context.Context, spec *decisions.Spec) error {
 	if err != nil {
 		return err
 	}
-	next := &storedObject{digest: sha256.Sum256(text), compact: spec.Compact != nil}
+	next := &storedObject{digest: sha256.Sum256(text)}
 	if last := w.stored.Load(); last != nil && last.digest == next.digest {
 		return nil
 	}

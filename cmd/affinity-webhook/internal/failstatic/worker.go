@@ -226,15 +226,12 @@ func (w *worker) sync(ctx context.Context) error {
 	}
 
 	// 4. Write the decisions, unless nothing has happened that could change them.
-	stored := w.stored.Load()
-	compact := w.compact.Load() // whether the installed admission policies read the compact format
 	mergedList := in.listed != nil
-	isStoredInFormat := stored != nil && stored.compact == compact
-	if !attemptedAny && !mergedList && isStoredInFormat {
+	if !attemptedAny && !mergedList && w.stored.Load() != nil {
 		return nil
 	}
 	settings, _ := policies.Namespace(w.namespace)
-	spec := w.set.spec(settings, compact)
+	spec := w.set.spec(settings)
 	// Only a list expires samples, and so frees space for those that were left out.
 	if spec.Full {
 		w.wantsList.Store(true)

@@ -57,11 +57,8 @@ type Settings struct {
 	OwnerKindsRole            string
 	Deliveries                delivery.Config
 	ReservedNodes             policy.Mode
-	OlderReplicas             func() bool
 	policy.Binary
 }
-
-func (s *Settings) hasOlderReplicas() bool { return s.OlderReplicas != nil && s.OlderReplicas() }
 
 // imposesClass reports whether the caller applies one class to every Pod, in place of the classes of its releases.
 // Owners are then not walked, and no allow-list or reservation applies.

@@ -40,7 +40,7 @@ import (
 // A workload is covered if each of its next Pods would be admitted in one of these ways. Otherwise it
 // "waits": its new Pods are rejected until the server is back.
 //
-// checkOutage works in four steps: readPolicies checks that the admission policies are installed, the
+// checkOutage works in four steps: findMissingPolicy checks that the admission policies are installed, the
 // published data is read, next_pod.go predicts the next Pods, and whyWorkloadWaits tests them.
 
 // outageCheck is the name of the check.
@@ -110,9 +110,8 @@ func (f *fallback) isReplayOff() bool { return f.replays == nil }
 // checkOutage compares the next Pods of the active workloads in deny mode with what the leader has published.
 // It also fills r.Outage with the result for each of those workloads.
 func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, server *settings.Settings, st *state.State, scan *audit.Scan) Check {
-	installed := readPolicies(ctx, cluster.Reader, server)
-	if installed.missing != "" {
-		return failedCheck(outageCheck, Problem, "PolicyMissing", installed.missing+" is missing or disabled, so Pods are not admitted safely while the server is down", reinstallAdvice)
+	if missing := findMissingPolicy(ctx, cluster.Reader, server); missing != "" {
+		return failedCheck(outageCheck, Problem, "PolicyMissing", missing+" is missing or disabled, so Pods are not admitted safely while the server is down", reinstallAdvice)
 	}
 
 	// Read what the leader has published. The replay decisions are useful even without the selectors.
@@ -131,11 +130,6 @@ func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, serve
 		if err != nil {
 			return outageUnread(publishedData, err)
 		}
-	}
-
-	// The installed policies cannot read the compact format, so treat such decisions as not published.
-	if installed.inlineOnly {
-		maps.DeleteFunc(published.replays, func(_ string, spec *decisions.Spec) bool { return spec.Compact != nil })
 	}
 
 	active := activeInDenyMode(scan.Workloads, published.policies)
@@ -232,15 +226,9 @@ func waitingFinding(reason decisions.Reason, objects []audit.Object) Finding {
 	return f
 }
 
-// installedPolicies holds what is known about the admission policies of failStatic.
-type installedPolicies struct {
-	missing    string // a policy or binding that does not exist or does not deny
-	inlineOnly bool   // a replay policy cannot read the compact format
-}
-
-// readPolicies checks the admission policies and bindings that the chart installs for failStatic. It
-// assumes that those it cannot read are correct.
-func readPolicies(ctx context.Context, reader client.Reader, server *settings.Settings) installedPolicies {
+// findMissingPolicy returns an admission policy or binding of failStatic that does not exist or does not deny, or "".
+// It assumes that those it cannot read are correct.
+func findMissingPolicy(ctx context.Context, reader client.Reader, server *settings.Settings) string {
 	type admissionPolicy struct {
 		kind, suffix string
 		scoped       bool // it has another binding for each way in which platformNamespaces sets deny mode
@@ -253,7 +241,6 @@ func readPolicies(ctx context.Context, reader client.Reader, server *settings.Se
 			admissionPolicy{kind: "ValidatingAdmissionPolicy", suffix: "-replay-writer"})
 	}
 
-	var installed installedPolicies
 	for _, each := range policies {
 		name := server.Name + "-fail-static" + each.suffix
 		bindingKind := each.kind + "Binding"
@@ -274,16 +261,11 @@ func readPolicies(ctx context.Context, reader client.Reader, server *settings.Se
 			actions, hasActions, _ := unstructured.NestedStringSlice(object.Object, "spec", "validationActions")
 			isDisabled := hasActions && !slices.Contains(actions, string(admissionv1.Deny))
 			if apierrors.IsNotFound(err) || isDisabled {
-				return installedPolicies{missing: want.Kind + " " + want.Name}
-			}
-
-			isReplayPolicy := each.suffix == "-replay" && want.Kind == each.kind
-			if err == nil && isReplayPolicy && !decisions.ReadsCompact(object) {
-				installed.inlineOnly = true
+				return want.Kind + " " + want.Name
 			}
 		}
 	}
-	return installed
+	return ""
 }
 
 // whyWorkloadWaits returns why some Pod of a workload could not be replaced, or "". The first loop
