@@ -244,7 +244,7 @@ generate:
 verify:
 	@$(step) "verify: up to 15 minutes the first time" test/tools/verify.sh
 
-## compat-baseline: record the public interface of a release (make compat-baseline RELEASE=v0.8.0)
+## compat-baseline: record the public interface of a release (make compat-baseline RELEASE=v0.9.0)
 .PHONY: compat-baseline
 compat-baseline:
 	go run ./test/quick/compat -record "$(RELEASE)"
@@ -253,7 +253,7 @@ platforms ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 
 # REPOSITORY is the registry path of the images and charts, such as registry.example/owner. Released
 # charts pull the images from there.
-## release: build the release artifacts into dist/ (make release VERSION=v0.8.0 REPOSITORY=...)
+## release: build the release artifacts into dist/ (make release VERSION=v0.9.0 REPOSITORY=...)
 .PHONY: release
 release: bin/release
 	@$(step) "release $(VERSION): up to 10 minutes a platform the first time" \
@@ -265,7 +265,7 @@ release: bin/release
 install:
 	@set +o braceexpand; test/tools/install.sh "$(REPOSITORY)" $(HELM_FLAGS)
 
-# To publish a release, run: bin/release publish dist/v0.8.0 REPOSITORY
+# To publish a release, run: bin/release publish dist/v0.9.0 REPOSITORY
 .PHONY: bin/release
 bin/release:
 	@mkdir -p bin

@@ -7,7 +7,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
 spec:
   replicas: 2
   selector:
@@ -30,7 +30,7 @@ spec:
         affinity-webhook/marks-pods: "true"
         # This replica serves the paths of reservedNodes whatever its flags.
         affinity-webhook/reserves-nodes: "true"
-        # This replica admits a Pod that only prefers its default class. The server looks for replicas that do not.
+        # This replica admits a Pod that only prefers its default class. A server of 0.8.0 looks for replicas that do not.
         affinity-webhook/prefers-default: "true"
     spec:
       serviceAccountName: affinity-webhook
@@ -77,7 +77,7 @@ spec:
           tolerationSeconds: 30
       containers:
         - name: affinity-webhook
-          image: cozystack/affinity-webhook:0.8.0
+          image: cozystack/affinity-webhook:0.9.0
           imagePullPolicy: IfNotPresent
           command:
             - /affinity-webhook
