@@ -1,6 +1,7 @@
 package webhook_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -113,7 +114,10 @@ func TestReservedNodes_UnconfirmedViolationWaits(t *testing.T) {
 	class.Spec.Exclusive = &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: "gpu", Effect: corev1.TaintEffectNoSchedule}}}
 	config := waitingConfig(new(error))
 	config.ReservedNodes = policy.Deny
-	config.Reviewer = review.New(review.Files(getter(releaseInDC1)), failingLiveReads{fixed.Policies{Policy: policy.New(class)}}, review.Options{State: review.NotAsked{}})
+	config.Reviewer = review.New(review.Files(getter(releaseInDC1)), failingLiveReads{fixed.Policies{Policy: policy.New(class)}}, review.Options{
+		State:    review.NotAsked{},
+		ReadNode: func(context.Context, string, string) (*corev1.Node, error) { return nil, context.DeadlineExceeded },
+	})
 
 	before := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "p"}, Spec: corev1.PodSpec{NodeSelector: class.Spec.NodeSelector}}
 	intruder := before.DeepCopy()

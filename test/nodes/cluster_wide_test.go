@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -9,9 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
-	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // These steps use reservedNodes and platformNamespaces.all. Their streams also have Pods in an unlabelled
@@ -87,18 +84,10 @@ func (c *cluster) changeClusterWideSettings(t *testing.T) {
 // back. It then installs this release with the profile in one command.
 func (c *cluster) upgradeWithProfile(t *testing.T, previousImage, image string) {
 	skipClusterWideWithoutOwnCluster(t)
-	values, err := os.ReadFile(filepath.Join(*previous, "charts", release, "values.yaml"))
-	objects.Must(t, err)
-	if !strings.Contains(string(values), "\nreservedNodes:") {
-		t.Skip("NOT RUN: the previous release lacks the values of the profile")
-	}
 	_, _, withProfile := clusterWideProbes()
 
-	// The schema of an older chart rejects the newer keys of the profile.
-	const olderProfile = "--set=platformNamespaces.all=true,platformNamespaces.inject=true"
-	// Without waitForServer, a slow server admits a Pod that tolerates an unlisted taint.
-	taintsFlag := "--set=" + strings.Join(platform.ReservedNodes(podstream.ReservedTaint), ",")
-	c.helm(t, "install", filepath.Join(*previous, "charts", release), helmProvider, previousImage, olderProfile, taintsFlag)
+	previousChart := filepath.Join(*previous, "charts", release)
+	c.helm(t, "install", previousChart, helmProvider, previousImage, "--values="+filepath.Join(previousChart, "values-cluster.yaml"))
 	c.withClusterWideClasses(t, func() {
 		// The probes that tolerate every taint would wait if an old replica left them unmarked. The second upgrade
 		// meets whatever the first one has published.
@@ -113,7 +102,7 @@ func (c *cluster) upgradeWithProfile(t *testing.T, previousImage, image string) 
 		validWithoutServer := []podstream.Probe{podstream.Tolerating(unlabelled, "linux")}
 		c.helmStep(t, "install", validWithoutServer, "install", c.chart(), helmProvider, image, c.profileFlag())
 		podstream.WaitUntilEnforced(t, c, withProfile)
-		step(t, "cold start", c.coldStart)
+		step(t, "recovery", c.recoverFromOutages)
 		c.helmStep(t, "waitForServer off", validWithoutServer, "upgrade", c.chart(), "--reuse-values", "--set=waitForServer=false")
 		c.helmStep(t, "waitForServer on", validWithoutServer, "rollback")
 		step(t, "documented uninstall", func(t *testing.T) {

@@ -38,6 +38,8 @@ tests:
             - {apiGroups: [apps.cozystack.io], resources: [tenants], verbs: [get, list, watch]}
             - {apiGroups: [cozystack.io], resources: [affinityclasses/status, affinityexemptions/status], verbs: [patch]}
             - {apiGroups: [cozystack.io], resources: [namespaceaffinities], verbs: [create, delete, list, patch]}
+            - {apiGroups: [""], resources: [events], verbs: [watch]}
+            - {apiGroups: [apps], resources: [daemonsets/status, replicasets/status, statefulsets/status], verbs: [patch]}
             - {apiGroups: [""], resources: [namespaces], verbs: [get, list, watch]}
             - {apiGroups: [""], resources: [nodes, pods], verbs: [list, watch]}
             - {apiGroups: [helm.toolkit.fluxcd.io], resources: [helmreleases], verbs: [get, list, patch, watch]}
@@ -61,7 +63,7 @@ tests:
     set:
       previews: {enabled: false}
     asserts:
-      - lengthEqual: {path: rules, count: 17}
+      - lengthEqual: {path: rules, count: 19}
       - contains: {path: rules, content: {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [get]}}
       - notContains:
           path: rules

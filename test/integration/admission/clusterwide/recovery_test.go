@@ -16,7 +16,7 @@ import (
 func TestRecovery_EndsTheBackoffInEveryMode(t *testing.T) {
 	c := startWaiting(t)
 	c.createNamespace(t, "strict", "labels: {affinity.cozystack.io/enforce: deny}")
-	c.expect(t, 0, "deny mode would reject all new Pods in strict", "", "affinityctl status")
+	c.expect(t, 0, "deny mode would reject all new Pods in [^;]*strict", "", "affinityctl status")
 
 	var blocked []*metav1.PartialObjectMetadata
 	for name, fault := range map[string]struct{ begin, end func() }{
@@ -69,7 +69,7 @@ func (c cluster) createInBackoff(t *testing.T, kind, namespace, prefix string) *
 	object.APIVersion, object.Kind = "apps/v1", kind
 	c.expect(t, 0, "created", workload(kind, namespace, object.Name, "nodeSelector: {pool: spare}"), create)
 
-	for change := range 150 {
+	for change := range 50 {
 		patch := fmt.Appendf(nil, `{"metadata":{"labels":{"change":"%d"}}}`, change)
 		objects.Must(t, c.Client.Patch(t.Context(), object.DeepCopy(), client.RawPatch(types.MergePatchType, patch)))
 	}

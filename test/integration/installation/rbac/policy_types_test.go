@@ -26,6 +26,18 @@ func checkPolicyTypes(t *testing.T, world *platform.Platform) {
 		t.Fatal("the chart's admission policies are not installed")
 	}
 	for _, policy := range ours.Items {
+		// Kubernetes does not type-check a rule for a subresource. A status has the type of its object, so check
+		// an unbound copy of the policy that names the object.
+		policy.ObjectMeta = metav1.ObjectMeta{Name: policy.Name + "-copy"}
+		for _, rule := range policy.Spec.MatchConstraints.ResourceRules {
+			for i, resource := range rule.Resources {
+				rule.Resources[i] = strings.TrimSuffix(resource, "/status")
+			}
+		}
+		if err := world.Client.Create(t.Context(), &policy); err != nil {
+			t.Fatal(err)
+		}
+
 		if warnings := typeCheckWarnings(t, world, policy.Name); len(warnings) > 0 {
 			t.Errorf("the expressions of ValidatingAdmissionPolicy %s have type errors: %v", policy.Name, warnings)
 		}
