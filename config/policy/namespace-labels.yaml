@@ -47,7 +47,7 @@ spec:
     - name: changedAnnotations
       expression: >-
         ['affinity.cozystack.io/default-class', 'affinity.cozystack.io/allowed-classes'].filter(k, oldObject == null
-        ? object.metadata.?annotations[?k].hasValue()
+        ? k != 'affinity.cozystack.io/default-class' && object.metadata.?annotations[?k].hasValue()
         : object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
   validations:
     - expression: >-

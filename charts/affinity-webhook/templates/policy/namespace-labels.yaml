@@ -7,7 +7,8 @@ The users and groups in the value namespaceLabels are exempt. For everyone else:
 1. Changing a protected key requires permission to create AffinityClasses. The check has no
    namespace, so a RoleBinding cannot satisfy it. cozystack.io/system is protected even on a
    namespace that is not governed yet, because it would cancel a mode that is set later. A new
-   namespace may have the platform's label, which platforms add within the user's own request.
+   namespace may have the platform's label, which platforms add within the user's own request. It may
+   also have a default class, which gives its Pods nothing that they could not name themselves.
 2. Creating a namespace requires cluster-wide permission. An administrator of a namespace can
    delete it without its finalizer, which leaves its RoleBindings behind, and could then use them
    to recreate the namespace without labels.
@@ -68,7 +69,7 @@ spec:
     - name: changedAnnotations
       expression: >-
         {{ include "affinity-webhook.namespaceClassKeys" . }}.filter(k, oldObject == null
-        ? object.metadata.?annotations[?k].hasValue()
+        ? k != 'affinity.cozystack.io/default-class' && object.metadata.?annotations[?k].hasValue()
         : object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
   validations:
     - expression: >-

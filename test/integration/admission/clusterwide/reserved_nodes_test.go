@@ -94,7 +94,7 @@ func TestReservedNodes_InUngovernedNamespaces(t *testing.T) {
 		c.expect(t, 0, "created", namespace("ours", "labels: {platform: a}"), asDeveloper)
 		c.expect(t, 1, "permission to create AffinityClasses", "", "kubectl label namespace ours platform- --as=developer")
 		for name, metadata := range map[string]string{
-			"later": "", "tenant-ml": "labels: {platform: a}", "a": grant, "b": `annotations: {affinity.cozystack.io/default-class: ""}`,
+			"later": "", "tenant-ml": "labels: {platform: a}", "a": grant,
 			"c": "labels: {affinity.cozystack.io/enforce: audit}", "d": `labels: {cozystack.io/system: "true"}`,
 		} {
 			c.expect(t, 1, "permission to create AffinityClasses", namespace(name, metadata), asDeveloper)

@@ -56,6 +56,11 @@ func TestNamespaceClasses_OnlyAuthorizedUsersMayChange(t *testing.T) {
 	if err := somebody.Create(t.Context(), annotatedNamespace("classes-new", map[string]string{allowedClasses: ""}), client.DryRunAll); labelGuardDenial(err) == nil {
 		t.Errorf("creating a namespace with an empty list: %v", err)
 	}
+	for _, class := range []string{"gpu", ""} {
+		if err := somebody.Create(t.Context(), annotatedNamespace("classes-new", map[string]string{defaultClass: class}), client.DryRunAll); err != nil {
+			t.Errorf("creating a namespace with the default %q: %v", class, err)
+		}
+	}
 }
 
 func TestNamespaceClasses_InvalidValuesAreRejected(t *testing.T) {
