@@ -175,9 +175,10 @@ type classView struct {
 	class
 	pages
 	unreadKinds
-	Map      zones
-	Rows     []workloadRow
-	Problems []string
+	Map       zones
+	Occupancy *classes.Occupancy
+	Rows      []workloadRow
+	Problems  []string
 }
 
 func queryClass(r *http.Request) (query, error) {
@@ -195,7 +196,7 @@ func fillClass(req *viewRequest, q query) (any, error) {
 	}
 
 	all, notes := readNodes(req)
-	v := &classView{class: newClass(found.Class, all), unreadKinds: found.Unread, Problems: slices.Concat(found.Notes, notes)}
+	v := &classView{class: newClass(found.Class, all), Occupancy: found.Occupancy, unreadKinds: found.Unread, Problems: slices.Concat(found.Notes, notes)}
 	v.Map = zoneMap(all, func(n *nodes.Node) bool { return slices.Contains(n.Classes, found.Name) })
 
 	// The page works without its workloads. After an error, workloads is an empty report.

@@ -57,6 +57,16 @@ func TestClassCapacity_CountsOnlyUsableNodes(t *testing.T) {
 	}
 }
 
+func TestClass_ShowsPodsOnItsNodes(t *testing.T) {
+	handler := serveSnapshot(t, taintedNodes)
+	for target, want := range map[string]string{"/classes/dc1": "Requests shop 1 none", "/classes/gpu": "No Pod runs on its nodes"} {
+		text := markup.ReplaceAllString(call(handler, http.MethodGet, target, "", nil).Body.String(), " ")
+		if !strings.Contains(strings.Join(strings.Fields(text), " "), want) {
+			t.Errorf("%s lacks %q: %s", target, want, text)
+		}
+	}
+}
+
 func TestOverview_OmitsClassInsidePoolOfOthers(t *testing.T) {
 	handler := serveSnapshot(t, taintedNodes+`---
 {apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: lab},

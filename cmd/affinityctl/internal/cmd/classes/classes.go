@@ -34,29 +34,35 @@ type Options struct {
 // Run lists the AffinityClasses with their nodes, and with the workloads, releases and Tenants that
 // use them.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	report, _, err := listClasses(ctx, src, loadOptions{forNamespace: o.ForNamespace, allPods: o.ForNamespace})
+	return report, err
+}
+
+// listClasses returns the report of Run, and the objects that it was built from.
+func listClasses(ctx context.Context, src *source.Source, o loadOptions) (*Report, *state.State, error) {
 	var seen coverage // the loader records in it what could not be read
 	load := seen.loadCluster
 	fromSnapshot := len(src.Files) > 0
 	if fromSnapshot {
 		load = seen.loadFiles
 	}
-	read, inventory, err := load(ctx, src, o.ForNamespace)
+	read, inventory, err := load(ctx, src, o)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
 	report := &Report{Classes: DescribeAll(read), Unread: seen.unreadKinds(), Notes: seen.notes, seen: seen}
 	// There is no inventory of workloads if the user may not read them.
 	if inventory != nil && !inventory.PodsUnread() {
 		if err := addUsage(ctx, inventory, report.Classes); err != nil {
-			return nil, exit.Unavailable(err)
+			return nil, nil, exit.Unavailable(err)
 		}
 	}
-	if seen.namespace != "" { // the loader sets it for o.ForNamespace
+	if seen.namespace != "" { // the loader sets it for o.forNamespace
 		report.Namespace = new(tenants.DescribeNamespace(read, seen.namespace))
 		describeForNamespace(read, report.Namespace, report.Classes)
 	}
-	return report, nil
+	return report, read, nil
 }
 
 // DescribeOptions select one class.
@@ -67,7 +73,7 @@ type DescribeOptions struct {
 
 // Describe reports on one AffinityClass.
 func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Detail, error) {
-	all, err := Run(ctx, src, o.Options)
+	all, read, err := listClasses(ctx, src, loadOptions{forNamespace: o.ForNamespace, allPods: true})
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +83,10 @@ func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Deta
 	if at < 0 {
 		return nil, fmt.Errorf("AffinityClass %q not found%s", name, output.DidYouMean(name, output.MapSlice(all.Classes, func(c Class) string { return c.Name })))
 	}
-	return &Detail{Class: all.Classes[at], Unread: all.Unread, Notes: all.Notes, namespace: all.Namespace, seen: all.seen}, nil
+	return &Detail{
+		Class: all.Classes[at], Occupancy: occupancyOf(read, &all.Classes[at]),
+		Unread: all.Unread, Notes: all.Notes, namespace: all.Namespace, seen: all.seen,
+	}, nil
 }
 
 // addUsage sets the Usage of each class.

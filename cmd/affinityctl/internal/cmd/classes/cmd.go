@@ -25,6 +25,9 @@ func New() *cobra.Command {
 that have it, and the namespaces, HelmReleases and Tenants that refer to it. A line below
 a class shows whether it reserves its nodes, prefers some of them or spreads Pods.
 
+With NAME, also show the Pods and requests on the nodes of the class, by namespace. That
+includes Pods without the class, and needs permission to list nodes and all Pods.
+
 The command reads the cluster or, with --snapshot, the output of "kubectl get -A -o yaml"
 for affinityclasses, nodes, namespaces, pods, workloads, and any helmreleases and tenants.
 If the Pods cannot be read, the workloads are unknown; that does not affect the exit code.

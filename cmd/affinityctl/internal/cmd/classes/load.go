@@ -16,12 +16,19 @@ import (
 // An unread kind is shown as unknown in the report. If markUnread is given a note, the command also exits with
 // status 1.
 
+type loadOptions struct {
+	forNamespace bool // as in Options
+	allPods      bool // keep the Pods of all namespaces, for the free capacity or the Occupancy
+}
+
 // loadFiles reads a snapshot, and marks the kinds that it lacks as unread.
-func (s *coverage) loadFiles(ctx context.Context, src *source.Source, forNamespace bool) (*state.State, *source.Inventory, error) {
+func (s *coverage) loadFiles(ctx context.Context, src *source.Source, o loadOptions) (*state.State, *source.Inventory, error) {
 	options := source.InventoryOptions{SkipEvents: true}
-	if forNamespace {
+	if o.forNamespace {
 		s.namespace = *src.Namespace
-		options.Whole = []schema.GroupKind{state.Pod} // for the free capacity
+	}
+	if o.allPods {
+		options.Whole = []schema.GroupKind{state.Pod}
 	}
 	inventory, err := src.LoadInventory(ctx, options)
 	if err != nil {
@@ -58,8 +65,8 @@ func (s *coverage) loadFiles(ctx context.Context, src *source.Source, forNamespa
 
 // loadCluster reads the classes and the workloads from the cluster. It returns no Inventory if the user
 // may not read the Pods, or the policy that gives them their classes.
-func (s *coverage) loadCluster(ctx context.Context, src *source.Source, forNamespace bool) (*state.State, *source.Inventory, error) {
-	read, err := s.loadClusterState(ctx, src, forNamespace)
+func (s *coverage) loadCluster(ctx context.Context, src *source.Source, o loadOptions) (*state.State, *source.Inventory, error) {
+	read, err := s.loadClusterState(ctx, src, o)
 	if err != nil || read.Held(state.AffinityClass) == 0 {
 		return read, nil, err
 	}
@@ -71,9 +78,9 @@ func (s *coverage) loadCluster(ctx context.Context, src *source.Source, forNames
 	return read, inventory, nil
 }
 
-// loadClusterState reads the whole cluster or, if forNamespace is set, the objects relevant to one
+// loadClusterState reads the whole cluster or, if o.forNamespace is set, the objects relevant to one
 // namespace. AffinityClasses are required. Other forbidden kinds are marked as unread.
-func (s *coverage) loadClusterState(ctx context.Context, src *source.Source, forNamespace bool) (*state.State, error) {
+func (s *coverage) loadClusterState(ctx context.Context, src *source.Source, o loadOptions) (*state.State, error) {
 	cluster, err := src.Connect()
 	if err != nil {
 		return nil, err
@@ -83,12 +90,15 @@ func (s *coverage) loadClusterState(ctx context.Context, src *source.Source, for
 	toList := clusterKinds
 	// Tentative keeps the namespaces of tenants even if they are not governed. Whole keeps complete objects.
 	options := state.Options{Extent: state.PoliciesOnly, Tentative: true, Whole: clusterKinds, Scope: src.Rules.Scope, Tenants: src.Rules.Tenants}
-	if forNamespace {
+	if o.forNamespace {
 		if err := cluster.CheckNamespace(ctx); err != nil {
 			return nil, err
 		}
 		s.namespace = cluster.Namespace
-		toList = []schema.GroupKind{state.AffinityClass, state.Node, state.Pod} // the Pods give the free capacity
+		toList = []schema.GroupKind{state.AffinityClass, state.Node}
+	}
+	if o.allPods {
+		toList = append(toList, state.Pod)
 		options.Whole = append(options.Whole, state.Pod)
 		options.Extent = state.TagsOnly
 	}
@@ -104,7 +114,7 @@ func (s *coverage) loadClusterState(ctx context.Context, src *source.Source, for
 	// A cluster without the CRD has no classes, which is not a failed read.
 	source.IgnoreUnserved(read, state.AffinityClass)
 
-	if err := s.markForbiddenKinds(read, forNamespace); err != nil {
+	if err := s.markForbiddenKinds(read, o.forNamespace); err != nil {
 		return nil, err
 	}
 	// The server may govern or restrict a namespace that this command does not, because its --platform-label or
@@ -127,7 +137,7 @@ func (s *coverage) markForbiddenKinds(read *state.State, forNamespace bool) erro
 			return exit.Unavailable(missing)
 		case forNamespace && decidesAllowed(read, s.namespace, kind):
 			s.markUnread(kind, "could not determine which classes are allowed: "+missing.Error())
-		case forNamespace || kind == state.Namespace: // the users of one namespace are not expected to read these
+		case forNamespace || kind == state.Namespace || kind == state.Pod: // the users of one namespace are not expected to read these
 			s.markUnread(kind)
 		default:
 			s.markUnread(kind, "some columns are unknown, because you lack permission: "+missing.Error())

@@ -278,9 +278,14 @@ func (c *Detail) Text(width int) string {
 		}
 	}
 
-	// The details end with the same summary and notes as the table.
+	// The details have the same summary and notes as the table.
 	footer := output.Listing{Summary: c.Listing().Summary, Notes: c.Notes}
-	return b.String() + footer.Text(width)
+	b.WriteString(footer.Text(width))
+
+	if forWholeCluster || c.Occupancy != nil { // the users of one namespace are not expected to read all Pods
+		b.WriteString("\n" + c.Occupancy.text(width))
+	}
+	return b.String()
 }
 
 // countAndList formats a list as "2 (a, b)".

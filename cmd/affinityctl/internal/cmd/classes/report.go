@@ -23,6 +23,9 @@ type Report struct {
 // Detail describes one AffinityClass.
 type Detail struct {
 	Class
+	// Occupancy is omitted unless the nodes and the Pods of all namespaces could be read.
+	Occupancy *Occupancy `json:"occupancy,omitempty"`
+
 	Unread []string `json:"unread,omitempty"` // kinds that were not read
 	Notes  []string `json:"notes,omitempty"`  // data that could not be read
 
