@@ -2,15 +2,18 @@ package audit
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
 )
 
-// LackTenants handles input files that contain no Tenant at all: it marks Tenants as unread for each
+// LackTenants handles input files that contain no Tenant at all. If ShowsTenants, it marks Tenants as unread for each
 // tenant namespace in the State. The returned function does the same for a namespace that is known
 // only by name.
 func LackTenants(s *state.State) (named func(namespace string)) {
@@ -20,17 +23,43 @@ func LackTenants(s *state.State) (named func(namespace string)) {
 	}
 
 	lacking := fmt.Errorf("%s: %w", kind.Resource, state.ErrNotInFiles)
+	showsTenants := ShowsTenants(s)
 	for _, namespace := range state.Objects[*corev1.Namespace](s, state.Namespace) {
-		if OfTenant(namespace) {
+		if showsTenants && OfTenant(namespace) {
 			s.SetUnread(kind.GroupKind(), namespace.Name, lacking)
 		}
 	}
 
 	return func(namespace string) {
-		if tenantv1.Path(namespace) != nil {
+		if namespace == tenantv1.Root || (showsTenants && tenantv1.Path(namespace) != nil) {
 			s.SetUnread(kind.GroupKind(), namespace, lacking)
 		}
 	}
+}
+
+// ShowsTenants reports whether input files come from a cluster that has Tenants. A namespace such as tenant-a is no
+// sign of that, because many other clusters have such names.
+func ShowsTenants(s *state.State) bool {
+	options := s.Options()
+	if s.Held(state.Tenant) > 0 || options.Tenants == state.FromReleases || isCozystackKey(options.Scope.PlatformKey) {
+		return true
+	}
+	return slices.ContainsFunc(state.Objects[*corev1.Namespace](s, state.Namespace), isMarkedAsTenant) ||
+		slices.ContainsFunc(s.Releases().All(), lineage.IsApplication)
+}
+
+func isMarkedAsTenant(namespace *corev1.Namespace) bool {
+	for key := range namespace.Labels {
+		if isCozystackKey(key) {
+			return true
+		}
+	}
+	return namespace.Labels[policy.TenantLabel] == "true" || namespace.Name == tenantv1.Root
+}
+
+// isCozystackKey reports whether Cozystack sets a label on the namespaces of its Tenants.
+func isCozystackKey(key string) bool {
+	return strings.HasPrefix(key, "tenant.cozystack.io/") || strings.HasPrefix(key, "namespace.cozystack.io/")
 }
 
 // OfTenant reports whether a namespace is labelled or named like a tenant's namespace.

@@ -172,7 +172,7 @@ func (s *Snapshot) neededKinds(o InventoryOptions) []schema.GroupKind {
 	}
 	kinds = append(kinds, state.Node, state.Pod)
 
-	if slices.ContainsFunc(state.Objects[*corev1.Namespace](s.State, state.Namespace), audit.OfTenant) {
+	if audit.ShowsTenants(s.State) && slices.ContainsFunc(state.Objects[*corev1.Namespace](s.State, state.Namespace), audit.OfTenant) {
 		kinds = append(kinds, s.State.Options().Tenants.Kind().GroupKind())
 	}
 

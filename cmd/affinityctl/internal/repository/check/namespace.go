@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -94,11 +95,12 @@ func assumeNamespaces(into *state.State, documents []manifest.Document) (map[str
 		return assumed, nil
 	}
 
+	showsTenants := audit.ShowsTenants(into)
 	for i := range documents {
 		name := documents[i].Object.Namespace
 		_, known := state.Object[*corev1.Namespace](into, state.Namespace, types.NamespacedName{Name: name})
 		isClusterScoped := name == ""
-		isTenantNamespace := tenantv1.Path(name) != nil // in a cluster it has labels, so a bare one would be wrong
+		isTenantNamespace := name == tenantv1.Root || (showsTenants && tenantv1.Path(name) != nil) // in a cluster it has labels, so a bare one would be wrong
 		if known || isClusterScoped || isTenantNamespace {
 			continue
 		}
@@ -120,10 +122,11 @@ func grantExclusiveClass(into *state.State, class string, documents []manifest.D
 		return granted, nil
 	}
 
+	showsTenants := audit.ShowsTenants(into)
 	for i := range documents {
 		name := documents[i].Object.Namespace
 		_, governed := into.Policy().Namespace(name)
-		isTenantNamespace := tenantv1.Path(name) != nil // its Tenant decides which classes it may use
+		isTenantNamespace := name == tenantv1.Root || (showsTenants && tenantv1.Path(name) != nil) // its Tenant decides which classes it may use
 		isClusterScoped := name == ""
 		if governed || isClusterScoped || isTenantNamespace {
 			continue
