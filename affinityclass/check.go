@@ -10,8 +10,9 @@ import (
 // its tenant may use (the fence), and describes each violation.
 //
 // Ask wraps a Pod in an Asked, whose methods are the checks: Breaks for a class, Leaves for the fence
-// (fence.go), and Intrudes for an exclusive class (exclusive.go). Each call uses up some of the Pod's work
-// limit. A check that reaches the limit is unproven, and counts as a violation.
+// (fence.go), and Intrudes for an exclusive class (exclusive.go). The first two share the Pod's work
+// limit. Intrudes has a limit for each class, so that one more reservation cannot fail the check of another.
+// A check that reaches its limit is unproven, and counts as a violation.
 
 // Violation describes one way in which a Pod violates a class or a fence.
 type Violation struct {
@@ -30,8 +31,9 @@ type Violation struct {
 // Asked is a Pod that is being checked against several classes and a fence. The checks share one work
 // limit, because the Pod is untrusted input and each subset check can cost up to nodeset.Budget.
 type Asked struct {
-	pod       Constraints
-	allowance nodeset.Allowance
+	pod        Constraints
+	allowance  nodeset.Allowance
+	isDisjoint func(nodeset.Set) bool // holds the parsed Pod; nil until Avoids needs it
 }
 
 // maxBudgetsPerPod is the work limit for one Pod, as a multiple of nodeset.Budget. Nearly all

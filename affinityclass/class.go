@@ -30,6 +30,7 @@ type Class struct {
 
 	scheduling      Scheduling                // the class as a chart receives it
 	exclusive       []v1alpha1.ExclusiveTaint // the taints in spec.exclusive
+	intrusions      []string                  // for each of those taints, the message of its violation
 	granted         []string                  // the namespaces in spec.exclusive, sorted
 	grantedPrefixes []string                  // the prefixes among them, without the asterisk
 	terminating     bool
@@ -75,6 +76,9 @@ func Compile(class *v1alpha1.AffinityClass) (*Class, error) {
 
 	if spec.Exclusive != nil {
 		c.exclusive = spec.Exclusive.Taints
+		for _, taint := range c.exclusive {
+			c.intrusions = append(c.intrusions, "its nodes are reserved, and the Pod tolerates their taint "+taint.String())
+		}
 		c.granted = slices.Sorted(slices.Values(spec.Exclusive.Namespaces))
 		c.grantedPrefixes = namespacePrefixes(spec.Exclusive.Namespaces)
 	}

@@ -6,8 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// This file derives classes that exist only to be injected: a preference for a class, its tolerations, and its
-// exclusion.
+// This file derives classes that exist only to be injected: a preference for a class, and its tolerations.
 
 // maxPreferenceWeight is the highest weight that Kubernetes accepts for a preferred term.
 const maxPreferenceWeight = 100
@@ -47,35 +46,4 @@ func (c *Class) AsPreference() *Class {
 // AsTolerations returns a class that has every node, and only the tolerations of c.
 func (c *Class) AsTolerations() *Class {
 	return &Class{name: c.name, scheduling: Scheduling{Tolerations: c.scheduling.Tolerations}}
-}
-
-// Exclusions returns classes that, injected together, leave a Pod exactly the nodes outside c. There is one for
-// each term of c: for the term "pool=gpu and zone=a", it has the terms "pool!=gpu" and "zone!=a".
-//
-// The result is nil if c uses the operator Gt or Lt, which have no opposite.
-func (c *Class) Exclusions() []*Class {
-	var exclusions []*Class
-	for _, term := range c.scheduling.NodeAffinity.Required.NodeSelectorTerms {
-		if isEmptyTerm(term) {
-			continue
-		}
-		if slices.ContainsFunc(term.MatchExpressions, isNumeric) {
-			return nil
-		}
-
-		// negate reads its node only for Gt and Lt, which were ruled out above, so an empty node will do.
-		var opposites []corev1.NodeSelectorTerm
-		for _, r := range term.MatchExpressions {
-			opposites = append(opposites, corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{negate(r, &corev1.Node{})}})
-		}
-		for _, r := range term.MatchFields {
-			opposites = append(opposites, corev1.NodeSelectorTerm{MatchFields: []corev1.NodeSelectorRequirement{negate(r, &corev1.Node{})}})
-		}
-		exclusions = append(exclusions, classOfTerms(c.name, &corev1.NodeSelector{NodeSelectorTerms: opposites}))
-	}
-	return exclusions
-}
-
-func isNumeric(r corev1.NodeSelectorRequirement) bool {
-	return r.Operator == corev1.NodeSelectorOpGt || r.Operator == corev1.NodeSelectorOpLt
 }

@@ -1,7 +1,6 @@
 package affinityclass
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -11,8 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// This file checks that a Pod stays off the nodes of an exclusive class. An Asked is the Pod under check, together
-// with the work limit that its proofs share.
+// This file checks that a Pod stays off the nodes of an exclusive class. An Asked is the Pod under check.
 
 // TolerationsField is the Pod field that a violation of an exclusive class names.
 const TolerationsField = "spec.tolerations"
@@ -44,7 +42,7 @@ func namespacePrefixes(entries []string) (prefixes []string) {
 // class: it tolerates one of the class's taints, and does not provably avoid the class's nodes. One
 // taint is enough, because a node may lack the others.
 func (a *Asked) Intrudes(c *Class, tolerations []corev1.Toleration) (Violation, bool) {
-	for _, taint := range c.exclusive {
+	for i, taint := range c.exclusive {
 		tolerated := slices.ContainsFunc(tolerations, func(t corev1.Toleration) bool { return mayTolerate(t, taint) })
 		if !tolerated {
 			continue
@@ -52,9 +50,7 @@ func (a *Asked) Intrudes(c *Class, tolerations []corev1.Toleration) (Violation, 
 		if a.Avoids(c) {
 			return Violation{}, false // whichever other taints it tolerates
 		}
-
-		message := fmt.Sprintf("its nodes are reserved, and the Pod tolerates their taint %s", taint)
-		return Violation{Class: c.name, Field: TolerationsField, Message: message}, true
+		return Violation{Class: c.name, Field: TolerationsField, Message: c.intrusions[i]}, true
 	}
 	return Violation{}, false
 }
@@ -83,25 +79,8 @@ func (a *Asked) Avoids(c *Class) bool {
 		}
 	}
 
-	// Otherwise prove that the Pod's nodes and those of the class have an empty intersection. Only an empty
-	// set is a subset of noNodes.
-	classTerms := c.scheduling.NodeAffinity.Required
-	noNodes := nodeset.Union()
-	isDisjoint := func(own *corev1.NodeSelector) bool {
-		both := nodeset.Of(a.pod.NodeSelector, intersectSelectors(own, classTerms))
-		_, proven := a.allowance.Subset(both, noNodes).(nodeset.Inside) // false also if the work limit is reached
-		return proven
+	if a.isDisjoint == nil {
+		a.isDisjoint = nodeset.DisjointFrom(a.pod.allowedNodes())
 	}
-	if a.pod.required() == nil {
-		return isDisjoint(nil)
-	}
-
-	// Intersect one term at a time, so that the work limit ends the check before a large product of terms is built.
-	// An empty term matches no node.
-	for _, term := range a.pod.required().NodeSelectorTerms {
-		if !isEmptyTerm(term) && !isDisjoint(selectorOf(term)) {
-			return false
-		}
-	}
-	return true
+	return a.isDisjoint(c.nodes)
 }

@@ -55,8 +55,11 @@ type Injection struct {
 	// PreferredClass is the default class whose nodes the Pod only prefers, if any. The admission server sets it,
 	// and it is not recorded.
 	PreferredClass string `json:"-"`
+	// PreferredBy is the field because of which the Pod only prefers the cluster's default, if one is known. It is not
+	// recorded.
+	PreferredBy string `json:"-"`
 	// ExcludedClasses are the exclusive classes that NodeAffinity keeps the Pod out of, because it tolerates their
-	// taints. The admission server sets them, and they are not recorded.
+	// taints or has scheduling gates. The admission server sets them, and they are not recorded.
 	ExcludedClasses []string `json:"-"`
 }
 

@@ -44,26 +44,52 @@ func namesOneNode(r corev1.NodeSelectorRequirement) bool {
 	return r.Key == metav1.ObjectNameField && r.Operator == corev1.NodeSelectorOpIn && len(r.Values) == 1
 }
 
-// Complement returns a class that contains the given node and none of the nodes of c. Injecting it
-// into a Pod that is pinned to the node proves by labels that the Pod avoids c. The result is nil if
-// the node is in c.
-func (c *Class) Complement(node *corev1.Node) *Class {
-	// A node is outside c if it fails every term. So take one requirement that this node fails from each term,
+// ExcludeForNode returns a class of one term that contains the given node and no node of the classes. Injecting it
+// into a Pod that is pinned to the node proves by labels that the Pod avoids them. The result is nil if the node is in
+// one of the classes, or if there are none.
+func ExcludeForNode(node *corev1.Node, classes ...*Class) *Class {
+	if len(classes) == 0 {
+		return nil
+	}
+
+	// A node is outside a class if it fails every term. So take one requirement that this node fails from each term,
 	// and AND their opposites. For the terms "pool=gpu" or "zone=a", that gives "pool!=gpu and zone!=a".
 	// These terms include the labels of the class's nodeSelector.
 	var outside corev1.NodeSelectorTerm
-	for _, term := range c.scheduling.NodeAffinity.Required.NodeSelectorTerms {
-		if isEmptyTerm(term) {
-			continue
+	for _, class := range classes {
+		for _, term := range class.scheduling.NodeAffinity.Required.NodeSelectorTerms {
+			if isEmptyTerm(term) {
+				continue
+			}
+			opposite, ok := negateUnmet(term, node)
+			if !ok {
+				return nil
+			}
+			for _, r := range opposite.MatchExpressions {
+				outside.MatchExpressions = mergeRequirement(outside.MatchExpressions, r)
+			}
+			outside.MatchFields = appendMissing(outside.MatchFields, opposite.MatchFields)
 		}
-		opposite, ok := negateUnmet(term, node)
-		if !ok {
-			return nil
-		}
-		outside.MatchExpressions = appendMissing(outside.MatchExpressions, opposite.MatchExpressions)
-		outside.MatchFields = appendMissing(outside.MatchFields, opposite.MatchFields)
 	}
-	return classOfTerms(c.name, selectorOf(outside))
+	return classOfTerms(classes[0].name, selectorOf(outside))
+}
+
+// mergeRequirement adds r to a list that has at most one NotIn for each key. It may modify the list.
+func mergeRequirement(list []corev1.NodeSelectorRequirement, r corev1.NodeSelectorRequirement) []corev1.NodeSelectorRequirement {
+	i := slices.IndexFunc(list, func(have corev1.NodeSelectorRequirement) bool {
+		return have.Key == r.Key && have.Operator == r.Operator
+	})
+	if i < 0 || r.Operator != corev1.NodeSelectorOpNotIn {
+		r.Values = slices.Clone(r.Values) // they belong to a class
+		return appendMissing(list, []corev1.NodeSelectorRequirement{r})
+	}
+
+	for _, value := range r.Values {
+		if !slices.Contains(list[i].Values, value) {
+			list[i].Values = append(list[i].Values, value)
+		}
+	}
+	return list
 }
 
 // AsNodeAffinity returns a class with the nodes of c, whose injection adds only required node affinity.

@@ -8,13 +8,14 @@ import "math"
 // Unproven.
 //
 // Typical checks take fewer than 500 steps. The budget also limits input size: a Pod whose
-// constraints contain more than about 5,000 keys and values is unproven.
+// constraints contain more than about 2,500 requirements or 20,000 values is unproven.
 const Budget = 40_000
 
 // Step costs of the basic operations. In the search, comparing one key of the inner term with one key
 // of an outer term costs one or a few steps. The package comment explains boxes and sides.
 const (
-	costParse       = 8 // validate and store one key or value
+	costParse       = 8 // validate and store one key, or the first value of a list
+	costParseValue  = 2 // validate and store each further value
 	costLookup      = 6 // test whether a formula mentions a string
 	costStartSearch = 8 // start the search for one inner term
 	wordsPerStep    = 8 // bit set words processed per step

@@ -42,7 +42,8 @@ func parseRequirements(from *corev1.NodeSelectorTerm, m *meter) ([]keyRequiremen
 // parseExpression parses one entry of matchExpressions. It returns false if the entry is invalid or m is exhausted.
 func parseExpression(r *corev1.NodeSelectorRequirement, m *meter) (keyRequirement, bool) {
 	parsed := keyRequirement{key: r.Key}
-	if !m.spend(costParse*len(r.Values)) || !isLabelKey(r.Key) || !allValuesValid(r.Values) {
+	first := min(1, len(r.Values))
+	if !m.spend(costParse*first+costParseValue*(len(r.Values)-first)) || !isLabelKey(r.Key) || !allValuesValid(r.Values) {
 		return parsed, false
 	}
 

@@ -4,8 +4,24 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/utils/lru"
+
 	"github.com/cozystack/affinityclass/affinityclass"
 )
+
+// maxCachedExclusions limits the memory of the cache. Each team that owns a pool excludes another set of classes.
+const maxCachedExclusions = 256
+
+// exclusiveIndex holds the classes that reserve their nodes. It is replaced when one of them changes.
+type exclusiveIndex struct {
+	classes    []*affinityclass.Class
+	exclusions *lru.Cache // from the names of some of those classes to their cachedExclusion
+}
+
+type cachedExclusion struct {
+	class *affinityclass.Class
+	err   error
+}
 
 // Exclusive returns the classes that reserve their nodes, sorted by name. The result is shared and
 // must not be modified.
@@ -13,7 +29,28 @@ func (s *Snapshot) Exclusive() []*affinityclass.Class {
 	if s.exclusive == nil {
 		return nil
 	}
-	return *s.exclusive
+	return s.exclusive.classes
+}
+
+// Exclusion returns the cached result of affinityclass.Exclude. The classes must come from s.Exclusive.
+func (s *Snapshot) Exclusion(classes []*affinityclass.Class) (*affinityclass.Class, error) {
+	if len(classes) == 0 {
+		return affinityclass.Exclude()
+	}
+
+	names := make([]string, len(classes))
+	for i, class := range classes {
+		names[i] = class.Name()
+	}
+	key := strings.Join(names, ",")
+
+	entry, _ := s.exclusive.exclusions.Get(key)
+	result, cached := entry.(cachedExclusion)
+	if !cached {
+		result.class, result.err = affinityclass.Exclude(classes...)
+		s.exclusive.exclusions.Add(key, result)
+	}
+	return result.class, result.err
 }
 
 // Entitles reports whether the namespace may use the reserved nodes of an exclusive class. Either the
@@ -57,5 +94,7 @@ func (s *Snapshot) indexExclusive(name string) {
 	if class, err := s.Class(name); err == nil && len(class.ExclusiveTaints()) > 0 {
 		list = slices.Concat(list[:i], []*affinityclass.Class{class}, list[i:])
 	}
-	s.exclusive = &list
+	if !slices.Equal(list, s.Exclusive()) {
+		s.exclusive = &exclusiveIndex{classes: list, exclusions: lru.New(maxCachedExclusions)}
+	}
 }

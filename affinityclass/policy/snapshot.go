@@ -39,9 +39,9 @@ type Snapshot struct {
 	governed   immutableMap[*namespaceEntry] // governed namespaces only
 	tenants    immutableMap[*tenantEntry]    // by the namespace that they govern
 
-	// These are pointers to slices, which keeps Snapshot comparable.
-	exclusive *[]*affinityclass.Class // see Exclusive
-	defaults  *[]string               // see DefaultClasses
+	// These are pointers, which keeps Snapshot comparable.
+	exclusive *exclusiveIndex // see Exclusive
+	defaults  *[]string       // see DefaultClasses
 
 	// version shows whether a cached Tenancy is still valid. It is replaced whenever classes, tenants or
 	// their Namespaces' allow-lists change.

@@ -19,7 +19,7 @@ spec:
         - {key: topology.kubernetes.io/zone, operator: In, values: [dc1, dc2]}
 
   # Reserve the nodes for these namespaces, and for those that have it among their allowed classes.
-  # You have to put these taints on the nodes yourself.
+  # You have to put these taints on the nodes yourself. A real reserved pool is best selected by one label.
   exclusive:
     taints:
       - {key: dedicated, value: databases, effect: NoSchedule}

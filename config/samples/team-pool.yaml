@@ -11,6 +11,7 @@ spec:
     - {key: batch, operator: Exists, effect: NoSchedule}
   # Leave this out to share the pool with other namespaces.
   exclusive:
+    # Select the pool by one label, and give it a taint that no other pool has.
     taints:
       - {key: batch, effect: NoSchedule}
     namespaces: [reports]

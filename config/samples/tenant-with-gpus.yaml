@@ -34,7 +34,7 @@ spec:
   tolerations:
     - {key: gpu, operator: Exists, effect: NoSchedule}
   exclusive:
-    # You must put these taints on the nodes yourself.
+    # You must put these taints on the nodes yourself. Use one that no other pool has, and not nvidia.com/gpu.
     taints:
       - {key: gpu, effect: NoSchedule}
     namespaces: [ml, research]

@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -112,5 +113,34 @@ func TestClass_DeletionWarnsThatReservationEnds(t *testing.T) {
 	v := c.reviewer().Class(t.Context(), &review.ClassRequest{Old: old})
 	if !v.Admits() || !slices.EqualFunc(v.Warnings, []string{"its reservation ends"}, strings.Contains) {
 		t.Errorf("got %s with the warnings %q", v.Kind, v.Warnings)
+	}
+}
+
+func TestClass_DefaultWarnsOfUntaintedOtherPlatform(t *testing.T) {
+	const amd64, arm64 = `{"nodeSelector":{"kubernetes.io/arch":"amd64"}`, "kubernetes.io/arch: arm64"
+	for name, tt := range map[string]struct{ class, label, taint, want string }{
+		"architecture":        {class: amd64, label: arm64, want: "kubernetes.io/arch=arm64"},
+		"operating system":    {class: `{"nodeSelector":{"pool":"general"}`, label: "kubernetes.io/os: windows", want: "kubernetes.io/os=windows"},
+		"scaled to zero":      {class: `{"nodeSelector":{"kubernetes.io/arch":"amd64","pool":"none"},"scalesFromZero":true`, label: arm64, want: "with kubernetes.io/arch=arm64;"},
+		"cordoned":            {class: amd64, label: arm64, taint: corev1.TaintNodeUnschedulable, want: "arm64"},
+		"tolerated taint":     {class: amd64 + `,"tolerations":[{"key":"arm","operator":"Exists"}]`, label: arm64, taint: "arm", want: "arm64"},
+		"tainted":             {class: amd64, label: arm64, taint: "arm"},
+		"the class has both":  {class: `{"nodeSelector":{"kubernetes.io/os":"linux"}`, label: arm64 + ", kubernetes.io/os: linux"},
+		"an unlabelled other": {class: amd64},
+	} {
+		own := fromYAML[corev1.Node](t, "metadata: {labels: {pool: general, kubernetes.io/arch: amd64, kubernetes.io/os: linux}}")
+		other := fromYAML[corev1.Node](t, "metadata: {labels: {"+tt.label+"}}")
+		if tt.taint != "" {
+			other.Spec.Taints = []corev1.Taint{{Key: tt.taint, Effect: corev1.TaintEffectNoSchedule}}
+		}
+		c := newDefaultCase(t)
+		c.options.Nodes = func() []*corev1.Node { return []*corev1.Node{&own, &other} }
+		class := classFromJSON(t, "general", tt.class+"}")
+		class.Annotations = map[string]string{policy.IsDefaultClassAnnotation: "true"}
+
+		got := strings.Join(c.reviewer().Class(t.Context(), &review.ClassRequest{Object: class}).Warnings, "\n")
+		if !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
+			t.Errorf("%s: got the warnings %q, want %q", name, got, tt.want)
+		}
 	}
 }

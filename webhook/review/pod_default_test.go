@@ -158,7 +158,7 @@ func TestDefaultClass_RequiredOrPreferred(t *testing.T) {
 		"claim":           {spec: claim, nodes: preferred, kind: review.NotGoverned},
 		"resource claim":  {spec: "resourceClaims: [{resourceClaimTemplateName: gpu}]", nodes: preferred, kind: review.NotGoverned},
 		"hard spread":     {spec: "topologySpreadConstraints: [{topologyKey: zone, whenUnsatisfiable: DoNotSchedule}]", nodes: preferred, kind: review.NotGoverned},
-		"scheduling gate": {spec: "schedulingGates: [{name: queue}]", nodes: preferred, kind: review.NotGoverned},
+		"scheduling gate": {spec: "schedulingGates: [{name: queue}]", nodes: "general* spare", kind: review.NotGoverned},
 		"device": {
 			change: func(c *defaultCase) { c.req.Devices = func() []string { return []string{"nvidia.com/gpu"} } },
 			nodes:  preferred, kind: review.NotGoverned,

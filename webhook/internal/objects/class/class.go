@@ -55,7 +55,8 @@ func (r *Reviewer) Class(ctx context.Context, req *Request) verdict.Verdict {
 	v := req.verdict(verdict.Allowed, verdict.ClassWellFormed)
 	// Rejecting an invalid class is left to the CRD. One that does not compile only skips these warnings.
 	if class, err := affinityclass.Compile(req.Object); err == nil {
-		v.Warnings = slices.Concat(r.editWarnings(req.Old, class), r.warnIfNoNodes(class), r.warnIfNotTolerated(class), r.defaultWarnings(ctx, req.Object))
+		v.Warnings = slices.Concat(r.warnIfExclusionFails(ctx, req.Object, class), r.editWarnings(req.Old, class),
+			r.warnIfNoNodes(class), r.warnIfNotTolerated(class), r.defaultWarnings(ctx, req.Object, class))
 	}
 	v.Warnings = append(v.Warnings, r.warnIfNamespaceIsMissing(ctx, req.Object)...)
 	return v

@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/sources"
 )
@@ -13,7 +15,7 @@ import (
 // This file warns about changes to the default class of the cluster. It uses the cached policy.
 
 // defaultWarnings describes the ways in which a class that is marked as the default will not work as one.
-func (r *Reviewer) defaultWarnings(ctx context.Context, class *AffinityClass) (warnings []string) {
+func (r *Reviewer) defaultWarnings(ctx context.Context, class *AffinityClass, compiled *affinityclass.Class) (warnings []string) {
 	warn := func(format string, values ...any) {
 		warnings = append(warnings, message.Clip("AffinityClass "+class.Name+": "+fmt.Sprintf(format, values...)))
 	}
@@ -28,6 +30,9 @@ func (r *Reviewer) defaultWarnings(ctx context.Context, class *AffinityClass) (w
 	}
 	if class.Spec.Exclusive != nil {
 		warn("it reserves its nodes, so it is the default only in the namespaces that may use them")
+	}
+	if platforms := taints.OtherPlatforms(compiled, r.knownNodes()); len(platforms) > 0 {
+		warn("Pods that only prefer this default can run on nodes with %s; give those nodes a taint that the class does not tolerate", joinNames(platforms))
 	}
 
 	policies, err := sources.Watched(ctx, r.Policies, "")

@@ -37,7 +37,7 @@ type podEdit struct {
 	removedAffinity []corev1.NodeSelectorRequirement // required node affinity that conflicts with a class
 	removedTaints   []string                         // keys of the tolerations that reach reserved nodes
 	added           affinityclass.Injection          // the constraints and tolerations of the classes
-	excluded        []*affinityclass.Class           // for each reserved class to avoid, a class of other nodes
+	outside         *affinityclass.Class             // nodes outside the reserved classes to avoid, or nil
 	// blockedBy is a reserved class that the Pod cannot avoid.
 	blockedBy *affinityclass.Class
 	// err says why the classes cannot be added.
@@ -143,9 +143,6 @@ func (e *podEdit) removeAffinity(editTarget) {
 	e.removedAffinity = append(e.removedAffinity, deleteRequirements(&e.after, func(corev1.NodeSelectorTerm) bool { return true })...)
 }
 
-// maxAvoidedClasses limits the work for a Pod that tolerates every taint.
-const maxAvoidedClasses = 8
-
 // avoid extends the edit so that the Pod stays off the nodes of the reserved classes. injection is what the
 // Pod will get in addition to the edit, or nil.
 func (e *podEdit) avoid(reserved []*affinityclass.Class, injection *affinityclass.Injection) {
@@ -154,6 +151,8 @@ func (e *podEdit) avoid(reserved []*affinityclass.Class, injection *affinityclas
 	decoded.Edit(&admitted, injection.Apply)
 	asked := affinityclass.Ask(admitted.Spec.Constraints)
 
+	unlabelled := &corev1.Node{}
+	var excluded []*affinityclass.Class
 	for _, class := range reserved {
 		if _, intrudes := asked.Intrudes(class, admitted.Spec.Tolerations); !intrudes {
 			continue
@@ -165,7 +164,7 @@ func (e *podEdit) avoid(reserved []*affinityclass.Class, injection *affinityclas
 			e.blockedBy = class
 			return
 		}
-		if e.getsExclusions && class.Exclusions() != nil {
+		if e.getsExclusions && class.Excludable() {
 			continue
 		}
 
@@ -180,18 +179,20 @@ func (e *podEdit) avoid(reserved []*affinityclass.Class, injection *affinityclas
 		}
 
 		// What remains is a wildcard, or a toleration from the Pod's own class. The Pod needs it for other nodes
-		// too, so a node affinity excludes the reserved ones. Complement needs an example of a node outside the class,
-		// and gets one without labels. It returns nil if even that node is in the class.
-		others := class.Complement(&corev1.Node{})
-		if others == nil || len(e.excluded) == maxAvoidedClasses {
+		// too, so a node affinity excludes the reserved ones. ExcludeForNode needs an example of a node outside the
+		// class, and gets one without labels.
+		if class.Has(unlabelled) {
 			e.blockedBy = class
 			return
 		}
-		e.excluded = append(e.excluded, others)
+		excluded = append(excluded, class)
 	}
 
-	// Add the node affinity for those exclusions. If there are none, exclusion is nil and changes nothing.
-	exclusion, err := affinityclass.Inject(decoded.Core(&e.after), e.excluded...)
+	e.outside = affinityclass.ExcludeForNode(unlabelled, excluded...)
+	if e.outside == nil {
+		return
+	}
+	exclusion, err := affinityclass.Inject(decoded.Core(&e.after), e.outside)
 	e.err = cmp.Or(e.err, err)
 	decoded.Edit(&e.after, exclusion.Apply)
 }

@@ -24,7 +24,7 @@ const requiredInPods = "requiredDuringSchedulingIgnoredDuringExecution"
 // editFixes returns the fix that makes an edit, or the alternative if the edit would not help. selector describes the
 // constraints that the edit adds.
 func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
-	leavesReservedNodes := len(e.excluded) > 0 || len(e.removedTaints) > 0
+	leavesReservedNodes := e.outside != nil || len(e.removedTaints) > 0
 	switch {
 	case e.err != nil:
 		return verdict.ByUser("use fewer or simpler node constraints")
@@ -122,8 +122,8 @@ func (a *adviser) describeEdit(e *podEdit, selector string, path func(string) st
 	} else if len(e.added.NodeSelector) > 0 {
 		step(fix.AddConstraints, "set "+selector+" in", affinityclass.NodeSelectorField)
 	}
-	if len(e.excluded) > 0 { // each of these classes selects the nodes outside one reserved class
-		step(fix.AddConstraints, "require "+describeClasses(e.excluded)+" in", affinityclass.NodeAffinityField)
+	if e.outside != nil {
+		step(fix.AddConstraints, "require "+e.outside.String()+" in", affinityclass.NodeAffinityField)
 	}
 	if taints := blockingTaints(e.added.Tolerations); len(taints) > 0 {
 		// This phrase names no field, so it does not use step.

@@ -52,9 +52,8 @@ func (w *writer) explainExclusion(v verdict.Verdict) verdict.Verdict {
 // NeededReservation returns the reserved class whose exclusion leaves an injected Pod no current node, or nil. It
 // considers labels, taints, devices and bound volumes, but not CPU, memory or resource claims.
 func NeededReservation(d *gather.Description) *affinityclass.Class {
-	unexcluded, excluded := withoutExclusions(d)
 	mayGetNodes := slices.ContainsFunc(d.Compiled, (*affinityclass.Class).ScalesFromZero)
-	if len(excluded) == 0 || d.Caches.Nodes == nil || mayGetNodes {
+	if !mayHaveExclusion(d) || d.Caches.Nodes == nil || mayGetNodes {
 		return nil
 	}
 
@@ -68,12 +67,21 @@ func NeededReservation(d *gather.Description) *affinityclass.Class {
 	}
 
 	nodes := d.Caches.Nodes()
-	asInjected := matcherFor(d)
-	if len(nodes) == 0 || slices.ContainsFunc(nodes, func(node *corev1.Node) bool { return suits(asInjected, node) }) {
+	if len(nodes) == 0 {
 		return nil
 	}
 
+	// Compiling all terms of a large exclusion is slow. The last term is the most general, and usually has a node.
+	asInjected := matcherFor(d.WithPod(withTerms(d.Pod), nil))
+	for _, term := range slices.Backward(requiredTerms(&d.Pod)) {
+		asInjected.required = requiredNodes(decoded.Core(new(withTerms(d.Pod, term))))
+		if containsNode(nodes, func(node *corev1.Node) bool { return suits(asInjected, node) }) {
+			return nil
+		}
+	}
+
 	// Name a class only if a grant may help: one of its nodes suits the Pod, or else it is scaled to zero.
+	unexcluded, excluded := withoutExclusions(d)
 	ifGranted := matcherFor(unexcluded)
 	var empty *affinityclass.Class
 	for _, class := range excluded {
@@ -87,16 +95,51 @@ func NeededReservation(d *gather.Description) *affinityclass.Class {
 	return empty
 }
 
+// withTerms returns the Pod with other required node affinity terms.
+func withTerms(pod decoded.Pod, terms ...corev1.NodeSelectorTerm) decoded.Pod {
+	setRequiredTerms(&pod, terms)
+	return pod
+}
+
+// containsNode is like slices.ContainsFunc, but samples the whole list first. The nodes of a pool have similar names, so
+// a search in order could pass all reserved pools before it reaches an open one.
+func containsNode(nodes []*corev1.Node, matches func(*corev1.Node) bool) bool {
+	const samples = 16
+	stride := max(1, len(nodes)/samples)
+	for start := range stride {
+		for i := start; i < len(nodes); i += stride {
+			if matches(nodes[i]) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// mayHaveExclusion reports whether a Pod got node affinity by injection, and could reach reserved nodes without any.
+func mayHaveExclusion(d *gather.Description) bool {
+	spec := &d.Pod.Spec
+	gotNodeAffinity := d.Injects && d.Record != nil && d.Record.NodeAffinity != nil && d.PinnedNode == ""
+	if !gotNodeAffinity || !decide.HasCustomToleration(spec.Tolerations) {
+		return false
+	}
+
+	bySelector := affinityclass.Ask(affinityclass.Constraints{NodeSelector: spec.NodeSelector})
+	return slices.ContainsFunc(d.Reserved, func(class *affinityclass.Class) bool {
+		_, reaches := bySelector.Intrudes(class, spec.Tolerations)
+		return reaches
+	})
+}
+
 // withoutExclusions returns an injected Pod as it would be without its exclusions, and the classes that they keep it
 // out of. The record does not list those classes. The description may be nil if there are none.
 func withoutExclusions(d *gather.Description) (*gather.Description, []*affinityclass.Class) {
-	tolerations := d.Pod.Spec.Tolerations
-	gotNodeAffinity := d.Injects && d.Record != nil && d.Record.NodeAffinity != nil && d.PinnedNode == ""
-	if !gotNodeAffinity || len(d.Reserved) == 0 || !decide.HasCustomToleration(tolerations) {
+	if !mayHaveExclusion(d) {
 		return nil, nil
 	}
 
 	// Remove the whole injection, and put back the required classes and the tolerations.
+	tolerations := d.Pod.Spec.Tolerations
 	pod := d.Pod
 	decoded.Edit(&pod, d.Record.Revert)
 	classes, _ := affinityclass.Inject(decoded.Core(&pod), lookup.ExistingClasses(d.Policy, d.Record.Classes)...) // nil on error

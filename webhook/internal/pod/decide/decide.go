@@ -26,8 +26,8 @@ func check(d *gather.Description) Finding {
 		return finding
 	}
 
-	// The rules for classes, the fence and reserved nodes are proofs about the Pod's constraints. They share one
-	// work limit, and a proof that exceeds it is a violation.
+	// The rules for classes, the fence and reserved nodes are proofs about the Pod's constraints. A proof that
+	// exceeds its work limit is a violation.
 	constraints := affinityclass.Ask(d.Pod.Spec.Constraints)
 	class := checkClasses(d, &constraints)
 	brokenClasses := class.violated

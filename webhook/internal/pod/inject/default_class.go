@@ -32,7 +32,8 @@ func chooseDefault(d *gather.Description) selection {
 
 	// 1. A plain Pod must run in the cluster's default. So must a Pod that selects the default anyway, or whose unknown
 	// owner may be a release with that class.
-	isPlain := !choosesItself && !asksOfNodes(d)
+	field := fieldAboutNodes(d)
+	isPlain := !choosesItself && field == "" && !mayHideNeeds(d)
 	selectsDefault := len(d.Compiled) > 0 // Compiled lists an optional default only if the Pod satisfies it
 	if selectsDefault || (isClusterDefault && (isPlain || releaseMayHave(d, class.Name()))) {
 		if _, err := d.Additions(required.classes); err == nil {
@@ -42,6 +43,9 @@ func chooseDefault(d *gather.Description) selection {
 
 	// 2. A Pod that says anything about its nodes only prefers the default.
 	loose := selection{optional: class.AsPreference()}
+	if isClusterDefault {
+		loose.preferredBy = field
+	}
 
 	// 3. A Pod that has made its own choice, or that rules the default out, gets only the tolerations. It needs those
 	// if every node that suits it has the taints of the default.

@@ -5,6 +5,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
@@ -14,35 +15,54 @@ import (
 // This file finds what a Pod says about where it runs. TestDefaultClass_ClassifiesEverySchedulingField in package
 // review lists each field that affects scheduling, including those that do not count here.
 
-// asksOfNodes reports whether the Pod says anything for which it may need a node outside its default.
-func asksOfNodes(d *gather.Description) bool {
+// fieldAboutNodes returns the first field for which the Pod may need a node outside its default, or "".
+func fieldAboutNodes(d *gather.Description) string {
 	spec := &d.Pod.Spec
 	switch {
-	case selectsNodes(&d.Pod), decide.HasCustomToleration(spec.Tolerations):
-		return true
-	case len(spec.Claims) > 0, len(spec.ResourceClaims) > 0, constraintTie(d) != "":
-		return true // a volume, a device or another Pod may tie it to a topology domain
-	case spec.HasOtherScheduler(), isQueued(d):
-		return true // another program chooses its nodes
-	case decoded.IsOperatorResource(d.Template):
-		return true // an operator's resource does not show the volumes of its Pods, and most have some
-	case d.Kind == gather.StoredPod && d.Record != nil && len(d.Record.Classes) == 0 && len(d.Record.Preferred) > 0:
-		return true // it only preferred its default, perhaps because of scheduling gates that it has lost since
-	}
+	case hasNodeSelector(&d.Pod):
+		return affinityclass.NodeSelectorField
+	case decoded.Required(&d.Pod) != nil:
+		return "spec.affinity.nodeAffinity"
+	case decide.HasCustomToleration(spec.Tolerations):
+		return affinityclass.TolerationsField
+
+	// A volume, a device or another Pod may tie it to a topology domain.
+	case len(spec.Claims) > 0:
+		return "spec.volumes"
+	case len(spec.ResourceClaims) > 0:
+		return "spec.resourceClaims"
+	case constraintTie(d) != "":
+		return constraintTie(d)
+
+	// Another program chooses its nodes.
+	case spec.HasOtherScheduler():
+		return "spec.schedulerName"
+	case isQueued(d):
+		return "metadata.labels[" + decoded.KueueQueueLabel + "]"
 
 	// This comes last, because it may have to decode the containers.
-	return d.Devices != nil && len(d.Devices()) > 0
+	case d.Devices != nil && len(d.Devices()) > 0:
+		return "spec.containers[*].resources"
+	}
+	return ""
 }
 
-// selectsNodes reports whether the Pod has a node selector or required node affinity. A selector for Linux does not
-// count, because many charts have one.
-func selectsNodes(pod *decoded.Pod) bool {
+// mayHideNeeds reports whether the real Pod may have such a field although the request does not show one. An operator's
+// resource does not show the volumes of its Pods, and most have some. A stored Pod may have lost its scheduling gates.
+func mayHideNeeds(d *gather.Description) bool {
+	onlyPreferredDefault := d.Kind == gather.StoredPod && d.Record != nil && len(d.Record.Classes) == 0 && len(d.Record.Preferred) > 0
+	return decoded.IsOperatorResource(d.Template) || onlyPreferredDefault
+}
+
+// hasNodeSelector reports whether the Pod has a node selector. A selector for Linux does not count, because many charts
+// have one.
+func hasNodeSelector(pod *decoded.Pod) bool {
 	for key, value := range pod.Spec.NodeSelector {
 		if key != corev1.LabelOSStable || value != string(corev1.Linux) {
 			return true
 		}
 	}
-	return decoded.Required(pod) != nil
+	return false
 }
 
 // prefersNodes reports whether the Pod has preferred node affinity.

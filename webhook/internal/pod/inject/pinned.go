@@ -5,6 +5,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/exclusion"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
@@ -59,13 +60,13 @@ func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*af
 		added.Classes = append(added.Classes, class.Name())
 	}
 
-	// 4. Exclude the reserved nodes that its tolerations could still reach. Complement returns a class that contains
-	// the Pod's node, and no node of the reserved class.
-	for _, class := range d.Reserved {
-		if _, intrudes := checks.Intrudes(class, withOwn.Spec.Tolerations); intrudes {
-			toInject = append(toInject, class.Complement(node))
-			added.ExcludedClasses = append(added.ExcludedClasses, class.Name())
-		}
+	// 4. Exclude the reserved nodes that its tolerations could still reach.
+	reached := exclusion.Reached(d.Reserved, withOwn.Spec.Constraints, withOwn.Spec.Tolerations)
+	if len(reached) > 0 {
+		toInject = append(toInject, affinityclass.ExcludeForNode(node, reached...))
+	}
+	for _, class := range reached {
+		added.ExcludedClasses = append(added.ExcludedClasses, class.Name())
 	}
 
 	// 5. Take the node constraints of all those. Where injection is off, write them as node affinity: some

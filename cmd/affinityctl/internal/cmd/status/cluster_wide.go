@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
@@ -139,6 +140,12 @@ func (r *Report) checkDefaultClass(c *Check, st *state.State) {
 	for _, older := range defaults[1:] {
 		c.addClassWarning(older, "SeveralDefaults", "is marked as the default, but the newer class "+defaults[0]+" is too, and only that one applies",
 			"remove the annotation "+policy.IsDefaultClassAnnotation+" from one of them")
+	}
+
+	class, _ := st.Policy().Class(defaults[0]) // only valid classes are defaults
+	if platforms := taints.OtherPlatforms(class, state.Objects[*corev1.Node](st, state.Node)); len(platforms) > 0 {
+		c.addClassWarning(defaults[0], "OtherPlatformUntainted", "is the default, but Pods that only prefer it can run on nodes with "+output.JoinShort(platforms),
+			"give those nodes a taint that the class does not tolerate")
 	}
 
 	var uninjected []string

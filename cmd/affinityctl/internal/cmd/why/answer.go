@@ -118,7 +118,11 @@ func (i *Item) summary() string {
 	case i.Reason == review.NodeAgent:
 		return "it is a node agent, which the webhook checks only where a label governs the namespace"
 	case i.Verdict == review.NotGoverned && i.PreferredDefault != nil:
-		return "it only prefers the default class " + i.PreferredDefault.Class + ", so it may run elsewhere; to require a class, name it"
+		var cause string
+		if i.PreferredBy != "" {
+			cause = " because of " + i.PreferredBy
+		}
+		return "it only prefers the default class " + i.PreferredDefault.Class + cause + ", so it may run elsewhere; to require a class, name it"
 	case i.Verdict == review.NotGoverned && i.ReservedNodes:
 		return "it stays off the reserved nodes"
 	case i.Verdict == review.NotGoverned:

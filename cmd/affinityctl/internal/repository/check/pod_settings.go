@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -107,7 +108,7 @@ func (r *Report) noteExclusions(item *Item, verdict *review.Verdict) {
 		return
 	}
 	object := item.document.Object
-	r.addGap(gapKeptOff, fmt.Sprintf("%s %s/%s (class %s)", object.Kind, object.Namespace, object.Name, strings.Join(injection.ExcludedClasses, " and ")))
+	r.addGap(gapKeptOff, fmt.Sprintf("%s %s/%s (class %s)", object.Kind, object.Namespace, object.Name, output.JoinShort(injection.ExcludedClasses)))
 }
 
 // isInRole reports whether a role is the innermost one that contains a field.

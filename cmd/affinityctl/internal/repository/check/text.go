@@ -76,7 +76,7 @@ func detailsOf(v *review.Verdict) (details []string) {
 			}
 		}
 		add("nodeSelector "+labels.Set(injection.NodeSelector).String(), len(injection.NodeSelector) > 0)
-		excluded := strings.Join(injection.ExcludedClasses, " and ")
+		excluded := output.JoinShort(injection.ExcludedClasses)
 		add("required node affinity", injection.NodeAffinity != nil && excluded == "")
 		add("node affinity that avoids the reserved nodes of "+excluded, excluded != "")
 		add("preferred node affinity", len(injection.Preferred) > 0 && injection.PreferredClass == "")

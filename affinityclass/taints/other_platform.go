@@ -1,0 +1,45 @@
+package taints
+
+import (
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+)
+
+// OtherPlatforms returns labels such as "kubernetes.io/arch=arm64" for the architectures and operating systems that a
+// class lacks, and that have a node without a taint which would stop its Pods. A Pod that only prefers the class can run
+// on such a node, where its image may not work.
+func OtherPlatforms(class *affinityclass.Class, nodes []*corev1.Node) (labels []string) {
+	members := filter(nodes, class.Has)
+	reachable := filter(nodes, func(node *corev1.Node) bool {
+		_, blocked := blockerOfAll(class, []*corev1.Node{node})
+		return !blocked
+	})
+
+	for _, key := range []string{corev1.LabelArchStable, corev1.LabelOSStable} {
+		own := labelValues(members, key)
+		for _, value := range labelValues(reachable, key) {
+			// Only the selector shows the platform of a class that has no nodes now.
+			platform := affinityclass.Ask(affinityclass.Constraints{NodeSelector: map[string]string{key: value}})
+			differsFromMembers := len(own) > 0 && !slices.Contains(own, value)
+			if differsFromMembers || platform.Avoids(class) {
+				labels = append(labels, key+"="+value)
+			}
+		}
+	}
+	return labels
+}
+
+// labelValues returns the sorted values that the nodes have for a label.
+func labelValues(nodes []*corev1.Node, key string) []string {
+	values := map[string]bool{}
+	for _, node := range nodes {
+		if value := node.Labels[key]; value != "" {
+			values[value] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(values))
+}
