@@ -120,7 +120,7 @@ func TestCheck_UnreadInputFails(t *testing.T) {
 	}{
 		{"an API server error", "{apiVersion: v1, kind: Status, message: forbidden}", "contains an API server error", 2},
 		{"an items field, which kubectl applies instead of the object", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, items: [" + pod + "]}", "its kind is not a List", 2},
-		{"a tenant namespace without its Tenant", pod, "its tenant may deny it", 1},
+		{"a tenant namespace without its Tenant", "---\n{apiVersion: v1, kind: Namespace, metadata: {name: tenant-root}}\n---\n" + pod, "its tenant may deny it", 1},
 	} {
 		if code, out, errs := clitest.Invoke(t, tt.input, "check", "-f", "-"); code != tt.code || !strings.Contains(out+errs, tt.want) {
 			t.Errorf("%s: exit code %d: %s%s", tt.name, code, out, errs)
