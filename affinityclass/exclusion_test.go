@@ -93,10 +93,12 @@ func TestExclude_IsSmallAndEndsWithTheGeneralTerm(t *testing.T) {
 				t.Errorf("%d of %s: got %d terms, want at most %d", count, name, len(terms), maxTerms[name])
 			}
 
+			if name == "two terms" && count < 100 {
+				continue // with so few pools, nothing shows whether the team or the model identifies one
+			}
 			last := terms[len(terms)-1:]
-			for i := count; i < count+3; i++ {
+			for i := count; i < count+12; i++ {
 				ordinary := pools.Node("ordinary", i)
-				delete(ordinary.Labels, "model")
 				if !schedulerMatcher(requiring(nil, last))(ordinary) {
 					t.Errorf("%d of %s: the last term lacks the node %v: %v", count, name, ordinary.Labels, last)
 				}

@@ -160,13 +160,17 @@ func chooseKey(terms []term) (string, []string) {
 	return best, listed[best]
 }
 
-// commonness ranks the labels of which many pools have the same value. Few nodes, or none, match their opposite.
+// commonness ranks the labels of which many pools have the same value. Few nodes, or none, match their opposite. A
+// label such as karpenter.sh/nodepool ranks lowest, because all other pools match its opposite.
 func commonness(key string) int {
 	switch key {
 	case corev1.LabelOSStable, corev1.LabelArchStable, corev1.LabelTopologyRegion:
 		return 2
 	case corev1.LabelTopologyZone:
 		return 1
+	}
+	if strings.HasSuffix(key, "pool") || strings.HasSuffix(key, "nodegroup") {
+		return -1
 	}
 	return 0
 }
