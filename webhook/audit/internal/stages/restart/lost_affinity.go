@@ -3,6 +3,8 @@ package restart
 import (
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 )
 
@@ -16,7 +18,11 @@ func (p planner) mayLackAffinityTarget(w *admit.Workload) bool {
 		return false
 	}
 
-	affinity := w.Items[len(w.Items)-1].Request.Pod.Spec.PodSpec().Affinity.PodAffinity
-	isTarget := func(other *admit.Workload) bool { return other.Pods > 0 && selectsAny(affinity, w, other) }
-	return len(affinity.RequiredDuringSchedulingIgnoredDuringExecution) > 0 && !slices.ContainsFunc(p.Workloads, isTarget)
+	// The scheduler counts only the Pods that match all terms.
+	terms := affinityTermsOf(w)
+	isTarget := func(other *admit.Workload) bool {
+		misses := func(term corev1.PodAffinityTerm) bool { return !selects(term, w, other) }
+		return other.Pods > 0 && !slices.ContainsFunc(terms, misses)
+	}
+	return len(terms) > 0 && !slices.ContainsFunc(p.Workloads, isTarget)
 }

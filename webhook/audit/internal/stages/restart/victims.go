@@ -56,8 +56,8 @@ func (v *victims) harmOf(result *placement.RestartResult) Harm {
 	switch {
 	case !result.StrandsVictims:
 		return VictimsMayRun
-	case slices.ContainsFunc(result.Victims, v.mayBeRecreated):
-		return VictimsLackRoom
+	case slices.ContainsFunc(result.Victims, func(key types.NamespacedName) bool { return !v.mayBeRecreated(key) }):
+		return VictimsAreLost
 	}
-	return VictimsAreLost
+	return VictimsLackRoom
 }
