@@ -115,6 +115,13 @@ func checkTotals(t *testing.T, counts map[string]int) {
 		}
 	}
 	checkExcuses(t, counts)
+
+	// The fixes are followed together, so a few may take each other's room.
+	const minRepairedPercent = 75
+	repaired, failed := counts[repairedByFirstFix], counts[failedFirstFix]
+	if repaired == 0 || 100*repaired < minRepairedPercent*(repaired+failed) {
+		t.Errorf("the first fix repaired %d of %d workloads, want at least %d%%", repaired, repaired+failed, minRepairedPercent)
+	}
 }
 
 // sumCounts adds up the counts of several clusters, and logs them.
