@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Of returns the conclusion about each workload.
@@ -104,4 +105,13 @@ func affectedPods(count, total int) string {
 		return output.Plural(count, "Pod")
 	}
 	return fmt.Sprintf("%d of %d Pods", count, total)
+}
+
+// Verdict returns a verdict as text reports and the web UI show it. NotGoverned would suggest that the namespace is not
+// governed, although it usually is.
+func Verdict(kind review.Kind) string {
+	if kind == review.NotGoverned {
+		return "no class"
+	}
+	return string(kind)
 }

@@ -34,7 +34,7 @@ func objectChip(verdict review.Kind, violates bool) chip {
 
 func verdictChip(verdict review.Kind) chip {
 	kinds := map[review.Kind]string{review.Allowed: "kept", review.Warned: "warned", review.Denied: "denied", review.Unknown: "denied"}
-	return chip{kinds[verdict], string(verdict)}
+	return chip{kinds[verdict], conclusion.Verdict(verdict)}
 }
 
 // releaseChips returns the chips for the problems of a release itself.

@@ -97,7 +97,7 @@ func (w *Workload) row(parts []string) output.Row {
 			strings.ToLower(w.Object.Kind) + "/" + w.Object.Name,
 			cmp.Or(w.DeployedBy.String(), "-"),
 			classCell(strings.Join(w.Classes, ","), w.PreferredDefault),
-			string(w.Verdict),
+			conclusion.Verdict(w.Verdict),
 			strconv.Itoa(w.Pods),
 			string(w.State),
 			strconv.Itoa(counts.Denied),
@@ -141,7 +141,7 @@ func (r *Release) row(workloads []Workload) output.Row {
 			r.Name,
 			cmp.Or(r.Application, "-"),
 			classCell(r.Class, audit.PreferredDefaultOf(r.standings)),
-			cmp.Or(string(r.Verdict), "-"),
+			cmp.Or(conclusion.Verdict(r.Verdict), "-"),
 			strconv.Itoa(r.Pods),
 			output.JoinOrDash(states),
 			strconv.Itoa(r.Denied),
@@ -178,7 +178,7 @@ func (r *Release) countLines() (lines []string) {
 }
 
 func (p *Part) line() string {
-	line := fmt.Sprintf("%s %s: %s", p.Object.Kind, p.Object.Name, p.Verdict)
+	line := fmt.Sprintf("%s %s: %s", p.Object.Kind, p.Object.Name, conclusion.Verdict(p.Verdict))
 	if p.Node != "" {
 		line += " on " + p.Node
 	}

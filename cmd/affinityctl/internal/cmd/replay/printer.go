@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -35,7 +36,7 @@ func (r *Report) Text(width int) string {
 }
 
 func formatVerdict(a *review.Answer) string {
-	text := string(a.Verdict)
+	text := conclusion.Verdict(a.Verdict)
 	if a.Code != 0 {
 		text += fmt.Sprintf(" %d", a.Code)
 	}

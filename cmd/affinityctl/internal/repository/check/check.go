@@ -164,6 +164,10 @@ func (in *Input) newChecker(ctx context.Context, documents []manifest.Document) 
 		noOwners := review.Files(manifest.NewIndex())
 		c.chartClass = audit.NewEvaluator(st, noOwners, &in.Kinds.Kinds, chartOptions).WithoutTenants()
 	}
+	if !in.Inject && !in.hasClassFlag() && in.Rules.Scope.AllMode == "" {
+		options.Inject = true
+		c.injecting = audit.NewEvaluator(st, review.Files(c.owners), &in.Kinds.Kinds, options)
+	}
 	if in.Class != "" { // --class overrides Tenant restrictions
 		c.Evaluator = c.WithoutTenants()
 	}

@@ -30,6 +30,7 @@ import (
 type checker struct {
 	*audit.Evaluator
 	chartClass    *audit.Evaluator // applies Input.ChartClass; nil if that is empty
+	injecting     *audit.Evaluator // assumes injection; nil if the flags or the server's settings decide that
 	in            *Input
 	state         *state.State
 	noteNamespace func(namespace string) // marks the namespace's Tenants as unread if the input lacks them; call before evaluating

@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -117,7 +118,7 @@ func (r *Result) row() output.Row {
 	if r.Place != nil && r.Place.Custom {
 		object += " " + r.Path // an operator's resource can have several Pod templates
 	}
-	row := output.Row{Cells: []string{string(r.Verdict), code, object, cmp.Or(r.Class, "-"), cmp.Or(r.Release, "-")}}
+	row := output.Row{Cells: []string{conclusion.Verdict(r.Verdict), code, object, cmp.Or(r.Class, "-"), cmp.Or(r.Release, "-")}}
 
 	var lines []string
 	if r.Problem != "" {
