@@ -39,6 +39,8 @@ type Scan struct {
 	Problems, Notes []Problem
 	// Unread lists what could not be read, so that a finding may have been missed.
 	Unread []error
+
+	admitted *admit.Result
 }
 
 // Outcome says what would happen to the Pods of a workload if they were created again now.
@@ -53,7 +55,7 @@ const (
 )
 
 // WorkloadRecord is the result for one workload: a top-level owner below its release, or a Pod that
-// has no owner.
+// has no owner. A Pod that another Pod or a Service owns is a workload of its own too.
 type WorkloadRecord struct {
 	Object Object
 	// Owner has the workload's labels, and those of its annotations that affect a verdict or name the

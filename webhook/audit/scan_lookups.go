@@ -3,6 +3,7 @@ package audit
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -15,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/evaluate"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/volumes"
@@ -154,4 +156,22 @@ func (t trials) TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Outcome,
 		return restart.Pending, nodelimit.Limit{} // a denied Pod does not run either
 	}
 	return t.Simulator.TryEdited(w, edited), t.Admitted.LimitOf(edited)
+}
+
+func (t trials) FitTogether(edits []advise.Edit) bool {
+	after := *t.Admitted
+	after.Workloads = slices.Clone(after.Workloads)
+	for _, edit := range edits {
+		w, _ := admit.Edited(t.ctx, t.evaluator, t.Admitted, edit.Template, edit.Pod)
+		if w == nil {
+			return false
+		}
+		after.Workloads[slices.Index(after.Workloads, edit.Template.Workload)] = w
+	}
+
+	t.Admitted = &after
+	results := restart.Run(t.Simulator)
+	return !slices.ContainsFunc(after.Workloads, func(w *admit.Workload) bool {
+		return w.IsEdited && (results.Of(w.Items[0]).Threatens != nil || results.Of(w.Items[0]).Displaced)
+	})
 }

@@ -3,13 +3,19 @@
 package fixbuilder
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
 )
 
 // Workload is the object that a user edits to change a Pod: its top-level owner, or the Pod itself.
@@ -21,6 +27,15 @@ type Workload struct {
 	Source string
 	// Unsaved is set for an object from a file, which no kubectl command can change.
 	Unsaved bool
+}
+
+// StandsAlone reports whether a Pod with these owners is no replica of them. A Pod, a Service or a ConfigMap has no
+// template, and owns Pods only so that they are deleted with it, as in Spark and vcluster.
+func StandsAlone(owners []metav1.OwnerReference) bool {
+	mayHaveReplicas := func(owner metav1.OwnerReference) bool {
+		return owner.APIVersion != "v1" || owner.Kind == "ReplicationController" || owner.Kind == "Node"
+	}
+	return len(owners) > 0 && !slices.ContainsFunc(owners, mayHaveReplicas)
 }
 
 // SourceOf returns the clause that says where to change an object, if a tool would revert a direct edit.
@@ -121,7 +136,24 @@ func ListClasses(names []string) string {
 
 // ChooseClass turns a fix that names a class into one that leaves the choice among the classes to a person.
 // A class stands for more than its nodes show, such as a jurisdiction, a customer or a price.
-func (w Workload) ChooseClass(naming fix.Fix, names []string) fix.Fix {
+//
+// If the fix is about the Pod's nodeSelector, the result lists the selectors to copy. Without classes, it points to the
+// command that lists them.
+func (w Workload) ChooseClass(naming fix.Fix, classes []*affinityclass.Class) fix.Fix {
+	var names, selectors []string
+	for _, class := range classes {
+		names = append(names, class.Name())
+		selectors = append(selectors, fmt.Sprintf("%s (%s)", class.Name(), message.Quoted(class.String())))
+	}
+	seeAll := "see affinityctl classes -n " + w.Namespace
+
+	selectorField := w.Path(affinityclass.NodeSelectorField)
+	hasUnknownTemplate := naming.Field == "" && naming.Object == w.Object && naming.Kind == fix.ChooseClass // see Edit
+	if naming.Field == selectorField || hasUnknownTemplate {
+		text := "select the nodes of a class that suits it in " + selectorField + ": " + cmp.Or(ListClasses(selectors), seeAll)
+		return w.Edit(fix.Fix{Kind: fix.ChooseClass, Actor: fix.User, Field: selectorField, Text: text}, nil) // no patch
+	}
+
 	const annotations = "metadata.annotations"
 	object := naming.Object
 	place := naming.Field
@@ -133,7 +165,7 @@ func (w Workload) ChooseClass(naming fix.Fix, names []string) fix.Fix {
 		}
 	}
 
-	text := "choose a class that suits it (" + ListClasses(names) + ")"
+	text := "choose a class that suits it (" + cmp.Or(ListClasses(names), seeAll) + ")"
 	if place != "" {
 		text += fmt.Sprintf(", and name it in %s of %s %s", place, object.Kind, object.Name)
 	}

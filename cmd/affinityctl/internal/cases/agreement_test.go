@@ -69,7 +69,7 @@ func TestViews_Agree(t *testing.T) {
 			t.Errorf("%d commands printed no report because %s, but the limit is %d", count, reason, most)
 		}
 	}
-	for _, view := range []string{"status", "audit", "why", "workloads", "adopt", "impact", "preview", "ui"} {
+	for _, view := range []string{"status", "audit", "why", "workloads", "adopt", "impact", "preview", "drain", "ui"} {
 		for _, result := range []string{"denied", "finds no node", "is not known to fail"} {
 			if seen.counts[view+": "+result] == 0 {
 				t.Errorf("%s was never compared on a workload that %s", view, result)
@@ -166,6 +166,7 @@ func (c *comparison) run() {
 			c.compareRollout(w)
 		}
 	}
+	c.compareDrain()
 	for _, change := range c.changes {
 		c.compareChange(change)
 	}
@@ -227,8 +228,14 @@ func (c *comparison) compareUI(namespace string, status, listed *response) {
 	}
 
 	headline, _, _ := strings.Cut(status.headline(), ";")
-	if !strings.Contains(get("/"), "<strong>"+headline) {
+	overview := get("/")
+	if !strings.Contains(overview, "<strong>"+headline) {
 		c.t.Errorf("the overview of namespace %s lacks the headline of status: %s", namespace, headline)
+	}
+
+	isDown := func(w conclusion.Workload) bool { return w.Observed }
+	if slices.ContainsFunc(listed.conclusions, isDown) && strings.Contains(overview, "None of the workloads that were evaluated is blocked") {
+		c.t.Errorf("the overview of namespace %s counts a workload with Pending Pods as fine", namespace)
 	}
 
 	rows := strings.Split(get("/applications"), "<tr>")

@@ -1,6 +1,7 @@
 package disruption
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -55,30 +56,34 @@ type Owners struct {
 	Failed  map[Key]error // the reads that failed
 }
 
-// Owner holds the fields of a workload that determine its next Pod.
+// Owner holds the fields of a workload that determine whether it replaces a Pod.
 type Owner struct {
 	*controllerfields.Fields
-	Document       *manifest.Document
-	Metadata       metav1.ObjectMeta
-	Template       corev1.PodTemplateSpec
-	ClaimTemplates []corev1.PersistentVolumeClaim
+	Metadata metav1.ObjectMeta
 }
 
-// Get returns the controller of a Pod, or ErrOwnerAbsent. If a snapshot has a Deployment but not its
-// ReplicaSet, it returns the Deployment, provided that all of its Pods have its current template.
-func (o *Owners) Get(key Key, pod *corev1.Pod) (*Owner, error) {
-	controller, err := o.decode(key)
-	isAbsentReplicaSet := errors.Is(err, ErrOwnerAbsent) && key.GroupKind == replicaSetKind
-	if !isAbsentReplicaSet {
-		return controller, err
+// ControllerOf returns the controller of a Pod, or ErrOwnerAbsent. It returns nil for a kind without a template. If a
+// snapshot has a Deployment but not its ReplicaSet, it returns the Deployment, provided that all of its Pods have its
+// current template.
+func (o *Owners) ControllerOf(pod *corev1.Pod) (*manifest.Document, error) {
+	key, hasTemplate := ControllerKey(pod)
+	if !hasTemplate {
+		return nil, nil
 	}
+
+	_, err := o.decode(key)
+	if err == nil {
+		return o.Objects[key], nil
+	}
+	isAbsentReplicaSet := errors.Is(err, ErrOwnerAbsent) && key.GroupKind == replicaSetKind
 
 	// A Deployment names its ReplicaSets after itself and the template hash.
 	name, hasHash := strings.CutSuffix(key.Name, "-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey])
-	if !hasHash { // the absent ReplicaSet does not belong to a Deployment
+	if !isAbsentReplicaSet || !hasHash {
 		return nil, err
 	}
-	deployment, err := o.decode(Key{deploymentKind, types.NamespacedName{Namespace: key.Namespace, Name: name}})
+	key.GroupKind, key.Name = deploymentKind, name
+	deployment, err := o.decode(key)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +92,7 @@ func (o *Owners) Get(key Key, pod *corev1.Pod) (*Owner, error) {
 	if mayHaveOlderPods {
 		return nil, ErrOwnerAbsent
 	}
-	return deployment, nil
+	return o.Objects[key], nil
 }
 
 // decode returns the workload with the key, or ErrOwnerAbsent if the source has no such workload or no template for it.
@@ -103,33 +108,19 @@ func (o *Owners) decode(key Key) (*Owner, error) {
 		return nil, fmt.Errorf("the template of %s %s is not cached", key.Kind, key.NamespacedName)
 	}
 
-	found, err := decodeOwner(d)
-	if err != nil {
-		return nil, fmt.Errorf("read %s %s: %w", key.Kind, key.NamespacedName, err)
+	var object metav1.PartialObjectMetadata
+	var template corev1.PodSpec
+	fields, err := controllerfields.Read(d.JSON)
+	if err == nil {
+		err = cmp.Or(kjson.UnmarshalCaseSensitivePreserveInts(d.JSON, &object), controllerfields.Decode(fields.Spec.Template.Spec, &template))
 	}
-	if len(found.Template.Spec.Containers) == 0 { // a snapshot with only the metadata of workloads
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", key, err)
+	}
+	if len(template.Containers) == 0 { // a snapshot with only the metadata of workloads
 		return nil, ErrOwnerAbsent
 	}
-	return found, nil
-}
-
-func decodeOwner(d *manifest.Document) (*Owner, error) {
-	fields, err := controllerfields.Read(d.JSON)
-	if err != nil {
-		return nil, err
-	}
-
-	var object struct {
-		Metadata metav1.ObjectMeta `json:"metadata"`
-		Spec     struct {
-			Template             corev1.PodTemplateSpec         `json:"template"`
-			VolumeClaimTemplates []corev1.PersistentVolumeClaim `json:"volumeClaimTemplates"`
-		} `json:"spec"`
-	}
-	if err := kjson.UnmarshalCaseSensitivePreserveInts(d.JSON, &object); err != nil {
-		return nil, err
-	}
-	return &Owner{Fields: fields, Document: d, Metadata: object.Metadata, Template: object.Spec.Template, ClaimTemplates: object.Spec.VolumeClaimTemplates}, nil
+	return &Owner{Fields: fields, Metadata: object.ObjectMeta}, nil
 }
 
 // IsJob reports whether the controller is a Job.

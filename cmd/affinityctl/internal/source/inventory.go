@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
@@ -65,6 +66,8 @@ type InventoryOptions struct {
 
 	Mode   policy.Mode        // evaluate as if every namespace had this mode
 	Needed []schema.GroupKind // kinds that must be readable in a cluster
+	// Scheduler, if set, replaces the default configuration of the scheduler.
+	Scheduler *placement.Scheduler
 	// SkipEvents leaves out the Events about denials. They describe the present policy, and not a proposed one.
 	SkipEvents bool
 	// KeepPodsAsOwners keeps every Pod of a snapshot in the index of owners, because a proposed change could add an
@@ -158,6 +161,7 @@ func (in *Inventory) openSnapshot(options audit.Options) error {
 	}
 
 	options.Options = in.source.Settings.ReviewOptions()
+	options.Scheduler = cmp.Or(in.options.Scheduler, options.Scheduler)
 	in.Snapshot = snapshot
 	in.Scanner = snapshot.scanner
 	in.Evaluator = snapshot.NewEvaluator(options)
@@ -194,6 +198,7 @@ func (in *Inventory) openCluster(ctx context.Context, options audit.Options) err
 
 	// The Evaluator uses the server's settings, and checks binary affinity against the nodes and Pods in st.
 	options.Options = cluster.ServerOptions()
+	options.Scheduler = cmp.Or(in.options.Scheduler, options.Scheduler)
 	options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
 	in.Evaluator, in.Reads, err = cluster.newEvaluator(ctx, st, in.Owners(), options)
 	return err

@@ -129,10 +129,7 @@ func (m *PodModel) Requests(d *manifest.Document, sample nextpod.Sample, copies 
 	isExistingPod := template == nil && d.Object.UID != ""
 	if !isExistingPod {
 		copies.Admit = func(pod *corev1.Pod) podmodel.Result {
-			// The sample is a running Pod of the workload. Remove what was injected into it, because admit injects
-			// the class again under the present policy.
-			uninjected := sample
-			uninjected.Pod = nextpod.WithoutInjection(sample.Pod)
+			uninjected := nextpod.Sample{Pod: nextpod.WithoutInjection(sample.Pod), SameTemplate: sample.SameTemplate}
 			nextpod.Build(pod, nextpod.Spec{Sample: uninjected}, m.state) // FromObject sets the controller's fields
 			result, denied := m.admit(pod, template)
 			denial = cmp.Or(denial, denied)

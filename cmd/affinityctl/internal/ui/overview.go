@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file builds the start page of the web UI from the report of "affinityctl status".
@@ -33,6 +34,7 @@ type overviewView struct {
 
 type verdictCount struct {
 	chip
+	Verdict   review.Kind
 	Workloads int
 }
 
@@ -99,8 +101,9 @@ func firstRows[T any](all []T, limit int) ([]T, int) {
 
 // setCounts adds a chip with the number of workloads for each verdict, and sums them in Workloads.
 func (v *overviewView) setCounts() {
+	v.Workloads = v.WorkloadsPending
 	for _, verdict := range verdicts {
-		count := verdictCount{verdictChip(verdict), v.WorkloadsByVerdict[verdict]}
+		count := verdictCount{verdictChip(verdict), verdict, v.WorkloadsByVerdict[verdict]}
 		v.Workloads += count.Workloads
 		// The Kind of a chip is its colour. Without one, "0 Denied" does not look like an alarm.
 		if count.Workloads == 0 {

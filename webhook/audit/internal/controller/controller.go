@@ -35,6 +35,7 @@ type Status struct {
 	CreateFailure string
 
 	Revision     string // identifies its current template, if the controller records that
+	Edited       bool   // its spec has changed since it was created
 	Partition    int    // the first ordinal that gets the current template during a partitioned rollout, or else 0
 	Partitioned  bool   // a rollout that starts now would leave some replicas as they are
 	FirstOrdinal int
@@ -82,6 +83,7 @@ func Read(owner *lineage.Object, text []byte, controlled bool) (Status, error) {
 	}
 
 	s.Revision = bounded.Shorten(fields.Revision(owner.Annotations), maxRevision)
+	s.Edited = fields.ObservedGeneration() > 1
 	s.Idle = fields.Spec.Suspend
 	isArgoRolloutUnfinished := fields.Status.StableRS != fields.Status.CurrentPodHash
 	s.Halted = fields.Spec.Paused || fields.Condition("Progressing", "False") != nil || isArgoRolloutUnfinished

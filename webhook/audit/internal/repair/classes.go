@@ -9,6 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
@@ -24,9 +25,9 @@ func (f *Search) followsRelease() bool {
 	return f.Release != nil && policy.OfRelease(f.Release).Class != ""
 }
 
-// otherClasses returns the classes that could replace those which limit the workload.
+// otherClasses returns the classes that could replace those of the workload.
 func (f *Search) otherClasses() []*affinityclass.Class {
-	if f.Limit.IsEmpty() || f.followsRelease() {
+	if f.followsRelease() {
 		return nil
 	}
 
@@ -38,23 +39,26 @@ func (f *Search) otherClasses() []*affinityclass.Class {
 
 // NameOneOf is like OtherClass for the given classes. It also serves a workload that has no class.
 func (f *Search) NameOneOf(classes []*affinityclass.Class) []fix.Fix {
-	if f.followsRelease() {
-		return nil
-	}
 	return f.chooseAmong(f.keepFitting(slices.Clone(classes)))
 }
 
 // OtherClass lists the other classes in which the Pods would run. The choice is left to a person, because a class
 // stands for more than its nodes show.
 func (f *Search) OtherClass() []fix.Fix {
-	return f.chooseAmong(f.keepFitting(f.otherClasses()))
+	if f.Limit.IsEmpty() {
+		return nil
+	}
+	return f.chooseAmong(f.FittingClasses())
 }
+
+// FittingClasses returns the other classes in which the Pods would run.
+func (f *Search) FittingClasses() []*affinityclass.Class { return f.keepFitting(f.otherClasses()) }
 
 // keepFitting returns those of the first maxTrials classes in which the workload's Pods would run. It overwrites the
 // slice that it gets.
 func (f *Search) keepFitting(classes []*affinityclass.Class) []*affinityclass.Class {
 	tried := classes[:min(len(classes), maxTrials)]
-	return slices.DeleteFunc(tried, func(class *affinityclass.Class) bool { return !f.runsIn(class) })
+	return slices.DeleteFunc(tried, func(class *affinityclass.Class) bool { return !f.MayOffer(class) || !f.runsIn(class) })
 }
 
 func isExclusive(class *affinityclass.Class) bool { return len(class.ExclusiveTaints()) > 0 }
@@ -66,38 +70,22 @@ func (f *Search) isReserved(node *corev1.Node, own ...*affinityclass.Class) bool
 	return slices.ContainsFunc(f.Policy.Exclusive(), func(class *affinityclass.Class) bool { return class.Has(node) && !slices.Contains(own, class) })
 }
 
-// ClassWithResource lists the classes whose nodes have a resource, such as a GPU, that the Pod's class lacks. It is
-// for a Pod for which OtherClass has found nothing, so it does not check that the resource is free there.
-func (f *Search) ClassWithResource(resource corev1.ResourceName) []fix.Fix {
-	// provides reports whether any of the selected nodes has the resource.
-	provides := func(selects func(*corev1.Node) bool) bool {
-		return slices.ContainsFunc(f.Nodes, func(node *corev1.Node) bool {
-			return selects(node) && !node.Status.Allocatable.Name(resource, "").IsZero()
-		})
-	}
-	if provides(f.Limit.Has) {
-		return nil // its class has the resource, but too little on each node, or only on tainted nodes
-	}
-
-	classes := slices.DeleteFunc(f.otherClasses(), func(class *affinityclass.Class) bool {
-		return !provides(func(node *corev1.Node) bool { return class.Has(node) && !f.isReserved(node, class) })
-	})
-	fixes := f.chooseAmong(classes)
-	for i := range fixes {
-		fixes[i].Text += "; it may have to wait for a free " + string(resource)
-	}
-	return fixes
-}
-
 // chooseAmong returns the fix that leaves the choice of a class to a person, or nil if there are no classes.
 func (f *Search) chooseAmong(classes []*affinityclass.Class) []fix.Fix {
 	if len(classes) == 0 {
 		return nil
 	}
+	return f.Choose(classes)
+}
 
-	var names, reserved []string
+// Choose is like chooseAmong. Without classes, its fix points to the command that lists them.
+func (f *Search) Choose(classes []*affinityclass.Class) []fix.Fix {
+	if f.followsRelease() {
+		return nil
+	}
+
+	var reserved []string
 	for _, class := range classes {
-		names = append(names, class.Name())
 		if isExclusive(class) {
 			reserved = append(reserved, class.Name())
 		}
@@ -105,10 +93,10 @@ func (f *Search) chooseAmong(classes []*affinityclass.Class) []fix.Fix {
 
 	podNamesClass := f.Own.Annotations[policy.ClassAnnotation] != ""
 	target := f.Target
-	if owner := f.ClassOwner; owner != nil && verdict.FixObject(owner) != target.Object {
+	if owner := f.ClassOwner; owner != nil && target.Kind != state.Pod.Kind && verdict.FixObject(owner) != target.Object {
 		target = fixbuilder.Workload{Object: verdict.FixObject(owner), Source: fixbuilder.SourceOf(owner, f.Release)}
 	}
-	choice := target.ChooseClass(target.NameClass(classes[0].Name(), podNamesClass), names)
+	choice := target.ChooseClass(target.NameClass("", podNamesClass), classes)
 	hasClassToLeave := !f.Limit.IsEmpty() && !f.Limit.Fence // with only a fence, the Pod has no class of its own
 	if hasClassToLeave {
 		choice.Text = fmt.Sprintf("if it may leave %s, %s", f.Limit, choice.Text)
@@ -135,7 +123,6 @@ func (f *Search) runsIn(class *affinityclass.Class) bool {
 	}
 
 	// Without injection, the author has to replace the constraints of the old class with those of the new one.
-	platformBefore := platformOf(pod)
 	for _, old := range f.Limit.Classes {
 		constraints.RemoveClass(pod, old)
 	}
@@ -148,32 +135,5 @@ func (f *Search) runsIn(class *affinityclass.Class) bool {
 		written := &affinityclass.Injection{NodeSelector: added.NodeSelector, NodeAffinity: added.NodeAffinity, Tolerations: added.Tolerations}
 		written.Apply(pod)
 	}
-
-	// Reject the class if the Pod has lost a constraint on its platform. For example, if the old class selects
-	// kubernetes.io/arch=arm64, RemoveClass has removed that constraint, although the Pod's image may need it.
-	platformAfter := platformOf(pod)
-	losesPlatform := slices.ContainsFunc(platformBefore, func(constraint string) bool { return !slices.Contains(platformAfter, constraint) })
-	return !losesPlatform && f.Runs(pod)
-}
-
-// platformOf returns the node constraints of a Pod on its platform, such as the CPU architecture, as text.
-func platformOf(pod *corev1.Pod) (found []string) {
-	for key, value := range pod.Spec.NodeSelector {
-		if fixbuilder.IsPlatformLabel(key) {
-			found = append(found, key+"="+value)
-		}
-	}
-
-	required := constraints.RequiredNodeAffinity(&pod.Spec)
-	if required == nil {
-		return found
-	}
-	for _, term := range required.NodeSelectorTerms {
-		for _, r := range term.MatchExpressions {
-			if fixbuilder.IsPlatformLabel(r.Key) {
-				found = append(found, r.String())
-			}
-		}
-	}
-	return found
+	return f.Runs(pod)
 }

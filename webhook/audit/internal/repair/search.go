@@ -26,7 +26,7 @@ type Search struct {
 	Target  fixbuilder.Workload
 	Owner   *lineage.Object // nil if the workload could not be read
 	Release *lineage.Object
-	Classes []string // of all its Pods and templates
+	Classes []string // of its next Pod
 	Limit   nodelimit.Limit
 	// ClassOwner is the owner that names the present class, or nil. It may be below Target.
 	ClassOwner *lineage.Object
@@ -43,6 +43,8 @@ type Search struct {
 	// Runs reports whether all replicas could run if they were created like the given Pod. It returns false only if
 	// they are known to be denied or to find no node.
 	Runs func(*corev1.Pod) bool
+	// MayOffer reports whether a successful trial of a class would be enough to offer it.
+	MayOffer func(*affinityclass.Class) bool
 	// ThenReplacePending adds the step of replacing the Pending Pods to a fix that affects only new Pods.
 	ThenReplacePending func(fix.Fix) fix.Fix
 }
@@ -56,8 +58,8 @@ type Search struct {
 // namespace limit the Pod (Limit.Fence).
 func (f *Search) ClassOrConstraint(isDefault bool) []fix.Fix {
 	removal := f.removeConstraint()
-	if removal == nil {
-		return f.OtherClass()
+	if removal == nil || f.Limit.IsEmpty() {
+		return slices.Concat(removal, f.OtherClass())
 	}
 
 	shared := slices.DeleteFunc(f.otherClasses(), isExclusive)

@@ -1,7 +1,6 @@
 package advise
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -13,7 +12,6 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
-	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
@@ -114,18 +112,10 @@ func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix 
 		return fix.Fix{Kind: fix.CreateClass, Actor: fix.Admin, Text: "create or allow a class that suits it"}
 	}
 
-	var names, selectors []string
-	for _, class := range classes {
-		names = append(names, class.Name())
-		selectors = append(selectors, fmt.Sprintf("%s (%s)", class.Name(), message.Quoted(class.String())))
-	}
-
 	// Naming a first class has no effect unless injection or an application's chart applies that class. Without either,
 	// the workload must select the nodes of a class itself.
 	if old == "" && !a.wouldGetNamedClass() && !a.isOfApplication() {
-		field := a.workload.Path(affinityclass.NodeSelectorField)
-		text := "select the nodes of a class that suits it in " + field + ": " + fixbuilder.ListClasses(selectors)
-		return a.workload.Edit(fix.Fix{Kind: fix.ChooseClass, Actor: fix.User, Field: field, Text: text}, nil) // no patch
+		return a.workload.ChooseClass(fix.Fix{Field: a.workload.Path(affinityclass.NodeSelectorField)}, classes)
 	}
 
 	// Do not advise replacing a default, because it is right for the namespace's other Pods.
@@ -135,7 +125,7 @@ func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix 
 	}
 	// ChooseClass takes from this fix only who names the class and where, so any of the classes will do.
 	example := a.nameClass(classes[0], replaced)
-	return a.namingWorkload().ChooseClass(example, names)
+	return a.namingWorkload().ChooseClass(example, classes)
 }
 
 // isDefault reports whether one of the Pod's classes is a default, either its own or that of its release.

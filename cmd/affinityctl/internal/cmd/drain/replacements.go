@@ -3,18 +3,15 @@ package drain
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/affinityclass/nextpod"
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
-	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -42,6 +39,7 @@ type Predictor struct {
 	errors  sets.Set[string] // why some replacements could not be predicted
 	// These hold the notes on what admission did. A note is uncertain if some input of its replacement was not read.
 	uncertainNotes, certainNotes []string
+	scopeUnread                  bool // the Namespaces or the settings of the server were not read
 }
 
 // NewPredictor predicts the replacements of the Pods on the given nodes, and sets the nodes'
@@ -64,6 +62,7 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 		owners:       owners,
 		evicted:      evicted,
 		absent:       sets.New[string](),
+		scopeUnread:  src.Settings == nil || read.Held(state.Namespace) == 0,
 		errors:       sets.New[string](),
 	}
 	p.model.Owners = snapshot
@@ -144,69 +143,27 @@ func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
 	return request, nil
 }
 
-// newPod returns the Pod that the controller of an evicted Pod sends to the API server. The evicted Pod must
-// have a controller. Missing and unreadable controllers are recorded in p, for Notes.
-//
-// The Pod is normally built from the controller's template. It is a copy of the evicted Pod if:
-//   - the controller is missing or unreadable, or its kind has no known template
-//   - a StatefulSet's partition keeps the Pod at an older revision
-//
-// If that copy may differ from the real replacement, unread names the template that was not read.
+// newPod returns the Pod that the controller of an evicted Pod sends to the API server. If that is not certain,
+// unread names what is missing. Missing and unreadable controllers are recorded in p, for Notes.
 func (p *Predictor) newPod(evicted *corev1.Pod) (pod *corev1.Pod, unread string) {
-	original := unscheduledCopy(evicted)
-	if _, governed := p.state.Policy().Namespace(evicted.Namespace); governed {
-		// In a governed namespace, admission injects the current classes again, so remove the old injection.
-		// Elsewhere nothing is known to add those constraints back, so the copy keeps them.
-		original = nextpod.WithoutInjection(original)
+	key, _ := disruption.ControllerKey(evicted)
+	controller, err := p.owners.ControllerOf(evicted)
+	pod, certain := p.kinds.Replacement(evicted, controller, p.state)
+	if errors.Is(err, disruption.ErrOwnerAbsent) {
+		p.absent.Insert(key.String())
+	} else if err != nil {
+		p.errors.Insert(err.Error())
+		return pod, "the template of " + key.String()
 	}
 
-	ref := metav1.GetControllerOfNoCopy(evicted)
-	name := fmt.Sprintf("%s %s/%s", ref.Kind, evicted.Namespace, ref.Name)
-	if key, hasTemplate := disruption.ControllerKey(evicted); hasTemplate {
-		workload, err := p.owners.Get(key, evicted)
-		switch {
-		case errors.Is(err, disruption.ErrOwnerAbsent):
-			p.absent.Insert(name)
-		case err != nil:
-			p.errors.Insert(err.Error())
-			return original, "the template of " + name
-		case !p.kinds.Templates(workload.Document).KeepsRevision(evicted.Name):
-			return p.fromTemplate(workload, evicted, original), ""
-		}
+	_, governed := p.state.Policy().Namespace(evicted.Namespace)
+	if !governed && p.scopeUnread && evicted.Annotations[affinityclass.InjectedAnnotation] != "" {
+		return pod, "the settings that decide whether the Pod is injected again"
 	}
-
-	// The copy stands in for the template, which is exact only if the Pod is still as it was created.
-	if wasModified(evicted) {
-		return original, "the template of " + name + " (the Pod was modified after its creation)"
+	if !certain {
+		return pod, "the template of " + key.String() + " (it or the Pod was modified after the Pod's creation)"
 	}
-	return original, ""
-}
-
-// wasModified reports whether a Pod's spec has changed since its creation, for example by a resize.
-func wasModified(pod *corev1.Pod) bool {
-	unmodifiedGeneration := int64(1)
-	if pod.DeletionTimestamp != nil {
-		unmodifiedGeneration++ // the start of deletion also increases the generation
-	}
-	return pod.Generation > unmodifiedGeneration
-}
-
-// fromTemplate returns the workload's next Pod, with what other admission plugins added to the
-// evicted one. original is the evicted Pod without the injected classes.
-func (p *Predictor) fromTemplate(workload *disruption.Owner, evicted, original *corev1.Pod) *corev1.Pod {
-	template := workload.Template.DeepCopy()
-	pod := &corev1.Pod{Spec: template.Spec, ObjectMeta: metav1.ObjectMeta{Namespace: evicted.Namespace, Labels: template.Labels, Annotations: template.Annotations}}
-	state.ClampQuantities(pod)
-
-	ref := metav1.GetControllerOfNoCopy(evicted)
-	current := nextpod.Template{Kind: ref.Kind, Revision: workload.Status.UpdateRevision}
-	nextpod.Build(pod, nextpod.Spec{
-		Name:       evicted.Name,
-		Controller: &podmodel.Controller{APIVersion: ref.APIVersion, Kind: ref.Kind, Name: ref.Name, Revision: current.Revision, ClaimTemplates: workload.ClaimTemplates},
-		Sample:     nextpod.Sample{Pod: original, SameTemplate: current.OriginOf(evicted.Labels) != nextpod.Older},
-	}, p.state)
-	pod.OwnerReferences = evicted.OwnerReferences
-	return pod
+	return pod, ""
 }
 
 // Notes describes the missing input and the assumptions behind the predictions so far.
@@ -228,17 +185,4 @@ func (p *Predictor) Notes() []string {
 		notes = append(notes, "some replacements could not be predicted: "+output.Some(sets.List(p.errors), maxListedErrors))
 	}
 	return notes
-}
-
-// unscheduledCopy returns a copy of a running Pod without its node and status. The copy keeps the
-// UID, which tells package podmodel that it has already passed admission.
-func unscheduledCopy(running *corev1.Pod) *corev1.Pod {
-	running = running.DeepCopy()
-	pod := &corev1.Pod{Spec: running.Spec, ObjectMeta: metav1.ObjectMeta{
-		Namespace: running.Namespace, Name: running.Name, UID: running.UID, Generation: running.Generation,
-		Labels: running.Labels, Annotations: running.Annotations, OwnerReferences: running.OwnerReferences,
-	}}
-	pod.Spec.NodeName = ""
-	pod.Spec.EphemeralContainers = nil
-	return pod
 }

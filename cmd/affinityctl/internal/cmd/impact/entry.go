@@ -119,8 +119,14 @@ func describeHarmless(before, after *audit.Stand) string {
 		return "new Pods would no longer stay Pending"
 	case before.Outside && !after.Outside:
 		return "would no longer run outside its class"
-	case after.Injected != before.Injected && hasNoClass:
-		return "new Pods would get other preferences or node affinity, but no class"
+	case after.Prefers != before.Prefers && after.Prefers != "":
+		return "new Pods would prefer " + after.Prefers
+	case after.Prefers != before.Prefers:
+		return "new Pods would no longer prefer " + before.Prefers
+	case hasNoClass && after.Injected && !before.Injected:
+		return "new Pods would be kept off nodes that they may not use"
+	case hasNoClass && before.Injected && !after.Injected:
+		return "new Pods would no longer get injected constraints"
 	case after.Injected && !before.Injected:
 		return "new Pods get their class by injection"
 	case before.Injected && !after.Injected:

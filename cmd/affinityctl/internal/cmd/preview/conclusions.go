@@ -2,7 +2,11 @@ package preview
 
 import (
 	"context"
+	"fmt"
 	"slices"
+
+	jsonpatch "github.com/evanphx/json-patch/v5"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
@@ -17,11 +21,13 @@ import (
 // model the whole rollout: for example, the volumes that old Pods keep attached. The scan of "affinityctl impact"
 // does. So Run calls scanStored after the preview, and addConclusions lets the scan overrule the preview's items.
 
-// asksAboutApplying reports whether the user asks what applying the manifests would do. With an override, the
-// preview is about Pods or a scheduler that applying them would not produce.
-func (o *Options) asksAboutApplying() bool {
-	hasOverrides := o.Replicas != nil || len(o.Nodes) > 0 || len(o.Priorities) > 0 || o.SchedulerConfig != ""
-	return len(o.Manifests) > 0 && !hasOverrides
+// withReplicas returns a manifest whose spec.replicas is overridden, if its kind has that field.
+func withReplicas(d manifest.Document, replicas *int) manifest.Document {
+	if replicas != nil && hasReplicas(d.Object.GroupKind) {
+		// The preview has decoded the manifest, so it is valid JSON.
+		d.JSON, _ = jsonpatch.MergePatch(d.JSON, fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, *replicas))
+	}
+	return d
 }
 
 // isStored reports whether a document is a built-in workload that is known to exist.
@@ -36,12 +42,12 @@ func (s *previewState) isStored(ctx context.Context, d *manifest.Document) bool 
 
 // scanStored returns the records of the existing workloads in the manifests, as they would be after applying those.
 // If the scan is skipped or fails, it adds a note to s.unlisted. A failure also marks the preview as incomplete.
-func (s *previewState) scanStored(ctx context.Context, src *source.Source) []*audit.WorkloadRecord {
+func (s *previewState) scanStored(ctx context.Context, src *source.Source, replicas *int, scheduler *placement.Scheduler) []*audit.WorkloadRecord {
 	var documents []manifest.Document
 	var namespaces []string
 	existing := map[audit.Object]bool{}
 	for _, d := range s.documents {
-		documents = append(documents, *d)
+		documents = append(documents, withReplicas(*d, replicas))
 		if s.isStored(ctx, d) {
 			existing[audit.ObjectOf(d)] = true
 			namespaces = append(namespaces, d.Object.Namespace)
@@ -57,7 +63,7 @@ func (s *previewState) scanStored(ctx context.Context, src *source.Source) []*au
 	}
 
 	slices.Sort(namespaces)
-	after, err := scanChange(ctx, src, documents, slices.Compact(namespaces))
+	after, err := scanChange(ctx, src, documents, slices.Compact(namespaces), scheduler)
 	if err != nil {
 		s.unlisted = append(s.unlisted, "the rollouts of the existing workloads were not evaluated: "+err.Error())
 		s.partial = true
@@ -67,9 +73,11 @@ func (s *previewState) scanStored(ctx context.Context, src *source.Source) []*au
 }
 
 // scanChange scans the namespaces as they would be after applying the documents.
-func scanChange(ctx context.Context, src *source.Source, documents []manifest.Document, namespaces []string) (*audit.Scan, error) {
+func scanChange(ctx context.Context, src *source.Source, documents []manifest.Document, namespaces []string, scheduler *placement.Scheduler) (*audit.Scan, error) {
 	quiet := src.WithoutWarnings() // the first load has printed the warnings
-	in, err := quiet.OpenInventory(ctx, impact.InventoryFor(documents), audit.Options{Running: true})
+	options := impact.InventoryFor(documents)
+	options.Scheduler = scheduler
+	in, err := quiet.OpenInventory(ctx, options, audit.Options{Running: true})
 	if err != nil {
 		return nil, err
 	}
@@ -93,10 +101,17 @@ func scanChange(ctx context.Context, src *source.Source, documents []manifest.Do
 // addConclusions adds the scan's conclusions to the report. If the worst verdict among the items of a
 // workload contradicts the scan, the scan takes precedence. For example, each new Pod may fit although the
 // rollout cannot finish.
-func (r *Report) addConclusions(records []*audit.WorkloadRecord) {
+func (r *Report) addConclusions(records []*audit.WorkloadRecord, o *Options) {
 	for _, record := range records {
 		items := slices.DeleteFunc(slices.Clone(r.Items), func(i Item) bool { return i.workload != record.Object })
 		if len(items) == 0 { // the workload wants no Pods
+			continue
+		}
+
+		// The scan does not know the overrides that are no field of the manifest, so it cannot excuse what they cause.
+		kind := schema.FromAPIVersionAndKind(record.Object.APIVersion, record.Object.Kind).GroupKind()
+		hasOtherOverrides := len(o.Nodes)+len(o.Priorities) > 0 || o.Replicas != nil && !hasReplicas(kind)
+		if hasOtherOverrides && worstOf(items) != placement.Fits {
 			continue
 		}
 		r.Records = append(r.Records, record)

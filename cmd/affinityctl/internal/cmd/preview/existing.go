@@ -2,6 +2,7 @@ package preview
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,11 +13,13 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file finds the existing Pods and Kairon Machines (virtual machines) whose placement is
@@ -116,8 +119,8 @@ func (e *existingObjects) notes() []string {
 }
 
 // requests returns a placement request for each selected object, oldest first, as if it were
-// recreated. It records the Pods in seen, which reports what the snapshot lacks for them.
-func (e *existingObjects) requests(model *source.PodModel, seen *source.Coverage) ([]*placement.Request, error) {
+// recreated. It records the Pods in s.coverage, which reports what the snapshot lacks for them.
+func (e *existingObjects) requests(ctx context.Context, s *previewState) ([]*placement.Request, error) {
 	if e.ref != nil && len(e.found) == 0 {
 		return nil, fmt.Errorf("%s not found in namespace %s", e.ref, e.namespace)
 	}
@@ -138,10 +141,10 @@ func (e *existingObjects) requests(model *source.PodModel, seen *source.Coverage
 		// A running Pod would be recreated and pass admission again. Anything else is scheduled as it is stored.
 		pod, isPod := object.(*corev1.Pod)
 		if isPod {
-			seen.AddPod(pod)
+			s.coverage.AddPod(pod)
 		}
 		if isPod && pod.Spec.NodeName != "" {
-			requests[i] = recreate(model, pod, asStored)
+			requests[i] = s.recreate(ctx, pod, asStored)
 		} else {
 			requests[i] = asStored
 		}
@@ -149,25 +152,27 @@ func (e *existingObjects) requests(model *source.PodModel, seen *source.Coverage
 	return requests, nil
 }
 
-// recreate returns the request for a new copy of a running Pod. The Pod's class may have changed since its
-// creation, so recreate removes what our webhook injected and passes the copy through admission again.
-//
-// stored is the request for the Pod as it runs. recreate returns it if the API server no longer accepts the
-// Pod's affinity terms.
-func recreate(model *source.PodModel, pod *corev1.Pod, stored *placement.Request) *placement.Request {
-	pod = pod.DeepCopy()
-	// The model takes a Pod with a UID to have passed admission once. A handwritten snapshot may have no UIDs.
-	pod.UID = cmp.Or(pod.UID, "stored")
-	pod.Spec.NodeName = ""
-	pod.Status = corev1.PodStatus{}
-	affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
+// recreate returns the request for the replacement of a running Pod. stored is the request for the Pod as it runs.
+// recreate returns it if the API server no longer accepts the Pod's affinity terms.
+func (s *previewState) recreate(ctx context.Context, pod *corev1.Pod, stored *placement.Request) *placement.Request {
+	var controller *manifest.Document
+	if key, hasTemplate := disruption.ControllerKey(pod); hasTemplate {
+		found, err := s.findStoredVersion(ctx, &lineage.Object{GroupKind: key.GroupKind, Namespace: key.Namespace, Name: key.Name})
+		if err != nil {
+			s.unlisted = append(s.unlisted, fmt.Sprintf("the Pod is assumed to be recreated as it runs now: %v", err))
+		}
+		controller = cmp.Or(found...)
+	}
 
-	request, err := model.Request(pod)
+	next, _ := audit.KnownKinds().Replacement(pod, controller, s.State)
+	request, err := s.model.Request(next)
 	if err != nil {
 		return stored
 	}
 	request.Replaces = stored
-	return request.Anew()
+	request = request.Anew()
+	request.NodeName = next.Spec.NodeName // the template may set it
+	return request
 }
 
 // removeFrom returns a view of the snapshot without the selected objects, which frees their

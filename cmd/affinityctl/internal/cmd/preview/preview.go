@@ -81,8 +81,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 
 	// 5. If the manifests change existing workloads, add what an audit scan concludes about them.
-	if o.asksAboutApplying() {
-		report.addConclusions(loaded.scanStored(ctx, src))
+	if len(o.Manifests) > 0 {
+		report.addConclusions(loaded.scanStored(ctx, src, o.Replicas, scheduler), &o)
 	}
 
 	report.Notes = slices.Concat(existing.notes(), admissionNotes(requests), loaded.notes())
@@ -143,7 +143,7 @@ func (o *Options) rank(ctx context.Context, src *source.Source, s *previewState,
 	if o.Replicas != nil {
 		return nil, nil, errors.New("--replicas requires -f or a workload: it does not apply to existing Pods or Machines")
 	}
-	wanted, err := s.existing.requests(s.model, s.coverage)
+	wanted, err := s.existing.requests(ctx, s)
 	if err != nil {
 		return nil, nil, err
 	}

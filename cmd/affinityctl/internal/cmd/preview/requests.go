@@ -58,12 +58,11 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 		// that sets no count keeps the stored one.
 		copies := placement.Copies{Nodes: nodeNames, Replicas: o.Replicas}
 		copies.Most = maxPods(o.MaxEvaluations, len(nodeNames), d.JSON)
-		copies.Update = s.update(ctx, d)
+		update, sample := s.update(ctx, d)
+		copies.Update = update
 		if o.Replicas == nil {
 			copies.Replicas = s.storedReplicas(ctx, d)
 		}
-		// The sample is a running Pod of the workload. It shows what other webhooks add to a new Pod.
-		sample := s.findSample(ctx, d, copies.Update)
 
 		isExistingPod := s.existing.podUIDs.Has(d.Object.UID)
 		found, hasPodSpec, err := placementRequests(s.model, d, sample, copies, isExistingPod)

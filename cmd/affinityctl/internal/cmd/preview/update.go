@@ -1,16 +1,21 @@
 package preview
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/controllerfields"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/nextpod"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -27,58 +32,78 @@ var (
 	daemonSetKind  = schema.GroupKind{Group: appsv1.GroupName, Kind: "DaemonSet"}
 )
 
-// update returns whether the template of a workload is stored already. For a Deployment, it looks for a
-// ReplicaSet that has the template, as the Deployment controller does. For a DaemonSet, it compares with the stored
-// DaemonSet. If nothing matches, and for any other kind, it returns the zero Update, which means a changed template.
-func (s *previewState) update(ctx context.Context, d *manifest.Document) *placement.Update {
+// controllerName identifies the direct controller of a Pod.
+type controllerName struct{ namespace, kind, name string }
+
+// podSamples holds one Pod of each controller, with only the fields that affect scheduling.
+type podSamples map[controllerName]*corev1.Pod
+
+// observe keeps the newest Pod of each controller, because webhooks change over time.
+func (s podSamples) observe(object client.Object) {
+	pod, ok := object.(*corev1.Pod)
+	ref := metav1.GetControllerOfNoCopy(object)
+	if !ok || ref == nil || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
+		return
+	}
+
+	key := controllerName{pod.Namespace, ref.Kind, ref.Name}
+	if known := s[key]; known == nil || known.CreationTimestamp.Before(&pod.CreationTimestamp) {
+		s[key] = &corev1.Pod{Spec: podmodel.Reduce(&pod.Spec), ObjectMeta: metav1.ObjectMeta{
+			Labels: pod.Labels, Annotations: pod.Annotations, Generation: pod.Generation, CreationTimestamp: pod.CreationTimestamp,
+		}}
+	}
+}
+
+// update compares a workload with the stored controllers of its Pods, which for a Deployment are its ReplicaSets. It
+// returns whether one of them has the template already, and a running Pod that shows what other webhooks add.
+func (s *previewState) update(ctx context.Context, d *manifest.Document) (*placement.Update, nextpod.Sample) {
+	object := d.Object
 	update := &placement.Update{}
-
-	var storedKind schema.GroupKind // the kind that holds the templates of the running Pods
-	switch d.Object.GroupKind {
-	case deploymentKind:
-		storedKind = replicaSetKind
-	case daemonSetKind:
-		storedKind = daemonSetKind
-	default:
-		return update
+	sample := nextpod.Sample{Pod: s.samples[controllerName{object.Namespace, object.Kind, object.Name}]}
+	applied, _, err := workload.Find(object.GroupKind, d.JSON)
+	if err != nil || object.Group != appsv1.GroupName || !isBuiltInWorkload(object.GroupKind) {
+		return update, sample // building the requests reports an error
 	}
 
-	applied, _, err := workload.Find(d.Object.GroupKind, d.JSON)
+	controllers, err := s.findControllers(ctx, object)
 	if err != nil {
-		return update // building the requests reports it
+		s.unlisted = append(s.unlisted, fmt.Sprintf("the template of %s is assumed to start a rollout: %v", object, err))
 	}
+	for _, stored := range controllers {
+		pod := s.samples[controllerName{object.Namespace, stored.Object.Kind, stored.Object.Name}]
+		sample.Pod = cmp.Or(sample.Pod, pod)
 
-	belongsToWorkload := func(o *lineage.Object) bool {
-		if o.GroupKind != storedKind || o.Namespace != d.Object.Namespace {
-			return false
+		template, _, err := workload.Find(stored.Object.GroupKind, stored.JSON)
+		if err != nil || !podmodel.SameTemplate(applied.JSON, template.JSON) {
+			continue
 		}
-		if storedKind == daemonSetKind {
-			return o.Name == d.Object.Name
+		update.Unchanged = object.GroupKind == deploymentKind || object.GroupKind == daemonSetKind
+		update.Revision = revisionOf(template.JSON)
+
+		if fields, err := controllerfields.Read(stored.JSON); pod != nil && err == nil {
+			current := nextpod.Template{Kind: stored.Object.Kind, Revision: fields.Status.UpdateRevision, NeverEdited: object.GroupKind == deploymentKind}
+			sample = nextpod.Sample{Pod: pod, SameTemplate: current.OriginOf(pod.Labels) == nextpod.Current}
 		}
+	}
+	return update, sample
+}
+
+// findControllers returns the stored ReplicaSets of a Deployment, or the stored version of another workload.
+func (s *previewState) findControllers(ctx context.Context, object *lineage.Object) ([]*manifest.Document, error) {
+	if object.GroupKind != deploymentKind {
+		return s.findStoredVersion(ctx, object)
+	}
+	return s.findStored(ctx, workloadList{replicaSetKind, object.Namespace}, func(o *lineage.Object) bool {
 		owner := controllerOf(o)
-		return owner != nil && owner.Kind == deploymentKind.Kind && owner.Name == d.Object.Name
-	}
-	found, err := s.findStored(ctx, workloadList{storedKind, d.Object.Namespace}, belongsToWorkload)
-	if err != nil {
-		s.unlisted = append(s.unlisted, fmt.Sprintf("the template of %s is assumed to start a rollout: %v", d.Object, err))
-	}
-
-	for _, stored := range found {
-		template, _, err := workload.Find(storedKind, stored.JSON)
-		if err == nil && podmodel.SameTemplate(applied.JSON, template.JSON) {
-			update.Unchanged = true
-			update.Revision = revisionOf(template.JSON)
-		}
-	}
-	return update
+		isOwned := owner != nil && owner.Kind == object.Kind && owner.Name == object.Name
+		return isOwned && o.GroupKind == replicaSetKind && o.Namespace == object.Namespace
+	})
 }
 
 // storedReplicas returns the replicas of the stored workload if the manifest sets none, as is usual with an
 // autoscaler. It returns nil if the manifest sets replicas, or if no stored workload is found.
 func (s *previewState) storedReplicas(ctx context.Context, d *manifest.Document) *int {
-	kind := d.Object.GroupKind
-	hasReplicas := kind.Group == appsv1.GroupName && kind != daemonSetKind && isBuiltInWorkload(kind)
-	if !hasReplicas || replicasOf(d) != nil {
+	if !hasReplicas(d.Object.GroupKind) || replicasOf(d) != nil {
 		return nil
 	}
 
@@ -90,6 +115,10 @@ func (s *previewState) storedReplicas(ctx context.Context, d *manifest.Document)
 		return nil
 	}
 	return replicasOf(stored[0])
+}
+
+func hasReplicas(kind schema.GroupKind) bool {
+	return kind.Group == appsv1.GroupName && kind != daemonSetKind && isBuiltInWorkload(kind)
 }
 
 func replicasOf(d *manifest.Document) *int {

@@ -59,7 +59,7 @@ is invalid or the named object does not exist; 4 if the cluster could not be rea
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.Filter.Class, "class", "", "only workloads and releases of this AffinityClass")
-	f.StringVar(&o.Filter.Verdict, "verdict", "", "only workloads and releases with this verdict: NotGoverned, Allowed, Warned, Denied or Unknown")
+	f.StringVar(&o.Filter.Verdict, "verdict", "", "only workloads and releases with this verdict: NotGoverned (no class), Allowed, Warned, Denied or Unknown")
 	f.StringVar(&o.Filter.Node, "node", "", "only workloads and releases with Pods on this node; also lists those Pods")
 	o.AddSnapshotFlags(cmd)
 	o.Rules.AddRules(f)

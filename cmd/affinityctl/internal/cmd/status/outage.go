@@ -41,7 +41,7 @@ import (
 // "waits": its new Pods are rejected until the server is back.
 //
 // checkOutage works in four steps: findMissingPolicy checks that the admission policies are installed, the
-// published data is read, next_pod.go predicts the next Pods, and whyWorkloadWaits tests them.
+// published data is read, the scan predicts the next Pods, and whyWorkloadWaits tests them.
 
 // outageCheck is the name of the check.
 const outageCheck = "outage"
@@ -137,17 +137,10 @@ func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, serve
 		return newCheck(outageCheck, NotChecked, "there is no active workload in deny mode")
 	}
 
-	predictor := newReplacementPredictor(cluster.Config, r.Namespace, st, active)
 	covered := 0
 	waiting := map[decisions.Reason][]audit.Object{}
 	for _, workload := range active {
-		replacements, err := predictor.predict(ctx, workload)
-		if err != nil {
-			r.Outage = nil // do not report a partial list
-			return outageUnread("the controllers of the Pods", err)
-		}
-
-		reason := published.whyWorkloadWaits(workload, replacements)
+		reason := published.whyWorkloadWaits(scan, workload)
 		isCovered := reason == ""
 		r.Outage = append(r.Outage, Coverage{Object: workload.Object, Covered: isCovered, Reason: reason})
 		if isCovered {
@@ -270,7 +263,7 @@ func findMissingPolicy(ctx context.Context, reader client.Reader, server *settin
 
 // whyWorkloadWaits returns why some Pod of a workload could not be replaced, or "". The first loop
 // finds the reasons that need no replacement Pod. The second checks the replacement of each running Pod.
-func (f *fallback) whyWorkloadWaits(workload *audit.WorkloadRecord, replacements []replacement) decisions.Reason {
+func (f *fallback) whyWorkloadWaits(scan *audit.Scan, workload *audit.WorkloadRecord) decisions.Reason {
 	for _, standing := range workload.Standings {
 		request, _ := standing.Review()
 		isRunningPod := request.Template == nil
@@ -291,8 +284,15 @@ func (f *fallback) whyWorkloadWaits(workload *audit.WorkloadRecord, replacements
 		}
 	}
 
-	for _, r := range replacements {
-		if reason := f.whyPodWaits(workload.Object.Namespace, r); reason != "" {
+	var last *review.Request
+	for _, standing := range workload.Standings {
+		request, _ := standing.Review()
+		if request.Template != nil || request == last { // similar Pods share a request
+			continue
+		}
+		last = request
+
+		if reason := f.whyPodWaits(scan, standing); reason != "" {
 			return reason
 		}
 	}
@@ -301,32 +301,34 @@ func (f *fallback) whyWorkloadWaits(workload *audit.WorkloadRecord, replacements
 
 // whyPodWaits returns why the replacement of a Pod would not be admitted, or "". It first rules out the Pods
 // that cannot be covered at all, then tries the selectors, and then the replayed decisions.
-func (f *fallback) whyPodWaits(namespace string, r replacement) decisions.Reason {
+func (f *fallback) whyPodWaits(scan *audit.Scan, pod *audit.Standing) decisions.Reason {
 	// A sample holds the fields of a running Pod from which the leader makes a decision. A Pod that no decision
 	// can cover, such as one without an owner, has none.
-	sample, reason := decisions.NewSample(r.running)
+	running, _ := pod.Review()
+	sample, reason := decisions.NewSample(&running.Pod)
 	if sample == nil {
 		return reason
 	}
 
-	current, _ := f.policies.Namespace(namespace)
-	spec := f.replays[namespace]
+	next, certain := scan.Replacement(pod)
+	current, _ := f.policies.Namespace(running.Namespace)
+	spec := f.replays[running.Namespace]
 	switch {
-	case r.next == nil: // it could not be predicted
+	case !certain:
 		return nextPodDiffers
-	case r.next.Spec.NodeName != "":
+	case next.Spec.NodeName != "":
 		return decisions.NodeName
-	case len(r.next.Spec.SchedulingGates) > 0:
+	case len(next.Spec.SchedulingGates) > 0:
 		return decisions.Gated
-	case metav1.HasAnnotation(r.next.ObjectMeta, binaryaffinity.Annotation):
+	case metav1.HasAnnotation(next.ObjectMeta, binaryaffinity.Annotation):
 		return decisions.BinaryAffinity
-	case f.selectorsAdmit(r.next):
+	case f.selectorsAdmit(next):
 		return ""
 	case f.isReplayOff():
 		return replayOff
 	case spec == nil || spec.Settings != decisions.SettingsOf(current): // the namespace's settings have changed since
 		return decisions.NotPublished
-	case spec.Replays(r.next):
+	case spec.Replays(next):
 		return ""
 	}
 
@@ -368,4 +370,22 @@ func (f *fallback) selectorsAdmit(pod *corev1.Pod) bool {
 		selector, err := labels.Parse(text)
 		return err == nil && selector.Matches(labels.Set(pod.Spec.NodeSelector))
 	})
+}
+
+// corePod returns a Pod with the fields that the fail-static policies compare. It shares memory with its argument.
+func corePod(namespace string, from *review.Pod) *corev1.Pod {
+	pod := &corev1.Pod{Spec: from.Spec.PodSpec()}
+	pod.Namespace = namespace
+	pod.Labels = from.Metadata.Labels
+	pod.Annotations = from.Metadata.Annotations
+	pod.OwnerReferences = from.Metadata.OwnerReferences
+
+	pod.Spec.NodeName = from.Spec.NodeName
+	pod.Spec.SchedulingGates = from.Spec.SchedulingGates
+	pod.Spec.Tolerations = from.Spec.Tolerations
+	pod.Spec.TopologySpreadConstraints = from.Spec.TopologySpreadConstraints
+	if from.Spec.RuntimeClassName != "" {
+		pod.Spec.RuntimeClassName = &from.Spec.RuntimeClassName
+	}
+	return pod
 }

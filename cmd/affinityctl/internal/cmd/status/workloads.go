@@ -72,8 +72,11 @@ func (r *Report) countVerdicts(scan *audit.Scan) {
 
 	r.WorkloadsByVerdict = map[review.Kind]int{}
 	for _, record := range scan.Workloads {
-		if len(record.Standings) > 0 {
-			r.WorkloadsByVerdict[releases.VerdictOf(record)]++
+		verdict := releases.VerdictOf(record)
+		if verdict != review.Denied && record.Observed.Pending > 0 {
+			r.WorkloadsPending++
+		} else if len(record.Standings) > 0 {
+			r.WorkloadsByVerdict[verdict]++
 		}
 	}
 }

@@ -112,13 +112,6 @@ func (e *explainer) noteUnreadReleaseClasses(report *Report, namespace string) {
 	}
 }
 
-// isNamespaceUser reports whether the user may not list the nodes of the cluster, as with the edit role. Such a user
-// can run neither a preview nor an admin's commands.
-func (e *explainer) isNamespaceUser() bool {
-	unread := e.inventory.State().Unread("", state.Node)
-	return unread != nil && apierrors.IsForbidden(unread)
-}
-
 // trace returns the chain of owners of an object, as "affinityctl lineage" reports it.
 func (e *explainer) trace(from *lineage.Object) *lineagecmd.Report {
 	return lineagecmd.NewReport(from, lineage.Trace(e.ctx, from, e.inventory.Reads(from.Namespace)))

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
@@ -32,7 +33,7 @@ func (e *explainer) describeScheduling(object []byte) (summary, next string) {
 	if gates := len(pod.Spec.SchedulingGates); gates > 0 {
 		return fmt.Sprintf("blocked by %d scheduling gate(s)", gates), ""
 	}
-	if e.isNamespaceUser() {
+	if unread := e.inventory.State().Unread("", state.Node); unread != nil && apierrors.IsForbidden(unread) {
 		return "no preview is available, because you may not list nodes", ""
 	}
 

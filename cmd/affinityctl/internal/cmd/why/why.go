@@ -51,8 +51,5 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 
 	report.setConclusions()
 	report.addMistakes(e.inventory.State()) // in the settings of the Namespaces and exemptions concerned
-	if e.isNamespaceUser() {                // such a user could not run those commands
-		report.removeAdminCommands()
-	}
 	return report, nil
 }

@@ -55,6 +55,7 @@ func Edited(ctx context.Context, e *evaluate.Evaluator, r *Result, source *Item,
 
 	// 3. Copy the workload. Its running Pods count as older, because they lack the new constraints.
 	w := *source.Workload
+	w.IsEdited = true
 	w.Items = nil
 	w.DaemonPods = nil
 	for _, it := range source.Workload.Items {

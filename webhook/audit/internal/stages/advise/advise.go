@@ -83,14 +83,21 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 
 	// Describe each finding. For Pods that find no node, a simulation may find a better fix. offer then removes the
 	// patches that are not known to work.
-	var aboutKueue []*Finding
-	for _, f := range d.Findings {
+	all := make([]Advice, len(d.Findings))
+	for i, f := range d.Findings {
 		advice := a.describe(f)
 		findsNoNode := f.Cause != nil || f.Kind == diagnose.PendingWithoutClass
 		if findsNoNode {
 			advice.Fixes = a.findFixes(f.Fact, advice.Fixes)
 		}
 		advice.Fixes = a.offer(f.Item, advice.Fixes)
+		all[i] = advice
+	}
+	a.withdrawConflicts()
+
+	var aboutKueue []*Finding
+	for i, f := range d.Findings {
+		advice := all[i]
 		if f.IsObserved() {
 			advice = withNextStep(d.Cluster, f.Item, advice)
 		}

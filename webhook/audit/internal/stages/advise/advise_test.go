@@ -34,6 +34,8 @@ func (f fixedTrials) TryEdited(*admit.Item, *corev1.Pod) (restart.Outcome, nodel
 
 func (f fixedTrials) FitsWithOneUnavailable(*admit.Workload) bool { return bool(f) }
 
+func (f fixedTrials) FitTogether([]Edit) bool { return bool(f) }
+
 func (f fixedTrials) FinishesRollout(*admit.Workload) bool { return bool(f) }
 
 // Budgets returns one that lets no Pod with the label "quorum" stop.

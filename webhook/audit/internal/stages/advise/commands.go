@@ -77,8 +77,6 @@ func previewFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
 	unread := c.State.Unread(metav1.NamespaceAll, state.Node, state.Pod, state.PriorityClass, state.PersistentVolume)
 	if unread != nil && apierrors.IsForbidden(unread) { // the user may not read what a preview needs
 		f.Actor = fix.Admin
-		f.Text += " with affinityctl preview KIND/NAME -n NAMESPACE --explain"
-		return f
 	}
 
 	object := fixObject(it.Object)

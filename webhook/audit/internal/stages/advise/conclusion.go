@@ -3,6 +3,7 @@ package advise
 import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -50,6 +51,11 @@ func (a *adviser) findFixesForUnschedulable() map[*admit.Workload][]fix.Fix {
 		if obstacle.Kind == diagnose.NoFit {
 			obstacle.Kind = diagnose.Unschedulable
 			fixes[w] = a.offer(deciding.Item, a.findFixes(&obstacle, nil))
+		} else if obstacle.Kind == 0 && w.Kind == inventory.StatefulSet && deciding.Item.IsOlder() {
+			// A StatefulSet does not replace a Pending Pod when its template is corrected.
+			replace := a.replacePending(targetOf(a.Cluster, deciding.Item))
+			replace.Text += ", which have an older template"
+			fixes[w] = []fix.Fix{replace}
 		}
 	}
 	return fixes

@@ -22,6 +22,7 @@ type adviser struct {
 	trials   Trials
 	restarts restarts
 	patches  map[triedPatch]restart.Outcome // the Pods of a workload share their fixes
+	edits    []Edit                         // of the commands that offer has built
 }
 
 type triedPatch struct {
@@ -60,6 +61,9 @@ func (a *adviser) offer(it *admit.Item, proposed []fix.Fix) []fix.Fix {
 		if f.Patch != "" && f.Object == fixObject(w.Object) {
 			isBest := i == 0
 			offered[i] = a.offerPatch(w, f, isBest)
+			if offered[i].Command != f.Command {
+				a.recordEdit(w, &offered[i])
+			}
 		}
 	}
 	return offered

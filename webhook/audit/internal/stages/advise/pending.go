@@ -4,13 +4,17 @@ import (
 	"cmp"
 	"fmt"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
 // This file describes Pods that find no node, or may not.
@@ -21,10 +25,25 @@ var moveData = fix.Fix{Kind: fix.MoveData, Actor: fix.User, Text: "move the data
 
 // describeCause returns the cause in words, and the fix to offer if findFixes finds no better one.
 func describeCause(f *diagnose.Fact) Advice {
-	if problem := describeRemedy(f); problem != "" {
-		return newAdvice(problem)
+	advice := newAdvice(describeRemedy(f))
+	if advice.Problem == "" {
+		advice = describeRejection(f)
 	}
+	if f.Cause.Kind != restart.CauseVolume && f.Cause.Kind != restart.CauseQuota {
+		advice.Problem += describeVolumeLimit(f)
+	}
+	return advice
+}
 
+func describeVolumeLimit(f *diagnose.Fact) string {
+	if f.Claim == "" {
+		return ""
+	}
+	return "; the volume of its claim " + f.Claim + " rules out other nodes"
+}
+
+// describeRejection describes the filter that rejects the nodes.
+func describeRejection(f *diagnose.Fact) Advice {
 	c := f.Cause
 	limit := f.Limit
 
@@ -123,8 +142,9 @@ func describeWithoutClass(r restart.Result) Advice {
 }
 
 // describePendingAnyway explains a Pending Pod that would find no node without its class either.
-func describePendingAnyway(failure *restart.Failure) Advice {
-	problem := "Pending, but not because of its class: " + bounded.Shorten(failure.Reason.Summary(), 256)
+func describePendingAnyway(f *diagnose.Fact) Advice {
+	failure := f.Restart.Failure
+	problem := "Pending, but not because of its class: " + bounded.Shorten(failure.Reason.Summary(), 256) + describeVolumeLimit(f)
 
 	// The first obstacle on the nodes of the class, such as a taint, can hide one that the other nodes have too.
 	other := failure.ReasonWithoutClass
@@ -143,14 +163,32 @@ func describeStaleInjection(it *admit.Item) string {
 	return "Pending: an earlier injection keeps it off nodes that its replacement may use"
 }
 
-// withNextStep offers a preview for a Pod that is Pending now, if its advice has no other fix. A preview
-// needs the nodes, so it is not offered to a user who may not read them.
+// withNextStep completes the advice for a Pod that is Pending now, if it has no fix. It offers a preview. A user who
+// may not read Nodes gets what the scheduler's message suggests, and the command to send to an admin.
 func withNextStep(c *inventory.Cluster, it *admit.Item, advice Advice) Advice {
-	canPreview := c.UnreadNodes() == nil
-	if len(advice.Fixes) > 0 || !it.IsUnschedulable() || !canPreview {
+	if len(advice.Fixes) > 0 || !it.IsUnschedulable() {
 		return advice
 	}
-	return newAdvice(advice.Problem, previewFix(c, it))
+
+	unread := c.UnreadNodes()
+	switch rejection := restart.ParseRejection(it.Unschedulable, nodelimit.Limit{}); {
+	case unread == nil:
+		return newAdvice(advice.Problem, previewFix(c, it))
+	case !apierrors.IsForbidden(unread):
+		return advice
+	case rejection.ByClaim:
+		advice.Fixes = []fix.Fix{correct("create its PersistentVolumeClaim; if that exists, its Events say why it cannot be used")}
+	case rejection.ByOtherPods:
+		advice.Fixes = []fix.Fix{correct("relax the Pod affinity, anti-affinity or spread that the scheduler names, or run fewer replicas")}
+	case rejection.ByRequests:
+		w := targetOf(c, it)
+		lower := fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "if it can run with less, lower its requests", Field: w.editable().Path("spec.containers")}
+		advice.Fixes = []fix.Fix{w.thenReplacePending(lower)}
+	}
+
+	ask := fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: "send this command to an admin, who can see the nodes"}
+	advice.Fixes = append(advice.Fixes, fixbuilder.WithAffinityctl(ask, "why pod/%s -n %s", it.Object.Name, it.Object.Namespace))
+	return advice
 }
 
 // describeSymptom returns the clause that comes before the cause.

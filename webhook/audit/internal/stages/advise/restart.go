@@ -3,6 +3,7 @@ package advise
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
@@ -121,7 +122,8 @@ func (r *Result) forScenario(namespace string, advice Advice) Advice {
 
 // thenReplacePending extends a fix that reaches only new Pods.
 func (w target) thenReplacePending(f fix.Fix) fix.Fix {
-	if w.Pending == 0 {
+	startsRollout := w.Kind == inventory.Deployment && strings.HasPrefix(f.Field, "spec.template.")
+	if w.Pending == 0 || startsRollout {
 		return f
 	}
 	if w.isPod() {

@@ -3,9 +3,11 @@ package advise
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/repair"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
@@ -17,10 +19,15 @@ import (
 
 // This file chooses the changes that package repair tries for Pending Pods.
 
-// searchFixes is like findFixes, and returns the fixes as a report may print them.
+// searchFixes is like findFixes, and returns the fixes as a report may print them. They have no command that
+// edits the workload, because nothing tries them together with the other fixes of the report.
 func searchFixes(d *diagnose.Diagnosis, trials Trials, f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
 	a := newAdviser(d, trials)
-	return a.offer(f.Item, a.findFixes(f, fallback))
+	fixes := a.offer(f.Item, a.findFixes(f, fallback))
+	if len(a.edits) > 0 {
+		fixes[0].Command = ""
+	}
+	return fixes
 }
 
 // fixesForCause proposes the changes that remove the Cause of a fact, the best one first. They come from
@@ -88,10 +95,11 @@ func (a *adviser) searchByCause(f *diagnose.Fact, source *admit.Item) []fix.Fix 
 	case restart.CauseVolume:
 		return slices.Concat(search.RelaxInjectedSpread(), search.OtherClass())
 	case restart.CauseResource:
-		if found := search.OtherClass(); found != nil {
-			return found
+		isDevice := strings.Contains(f.Cause.Term, "/")
+		if isDevice && len(f.Cause.Taints) == 0 && !f.Limit.IsEmpty() { // usually another class has it, even if none is free now
+			return search.Choose(search.FittingClasses())
 		}
-		return search.ClassWithResource(corev1.ResourceName(f.Cause.Term))
+		return search.OtherClass()
 	case restart.CauseSelector:
 		return search.ClassOrConstraint(hasDefaultClass(f.Item))
 	}
@@ -100,7 +108,7 @@ func (a *adviser) searchByCause(f *diagnose.Fact, source *admit.Item) []fix.Fix 
 
 // hasDefaultClass reports whether a Pod or template has a class that nobody named for it.
 func hasDefaultClass(it *admit.Item) bool {
-	facts := &it.Review.Verdict.Facts
+	facts := &it.Current().Review.Verdict.Facts
 	if facts.DefaultClass {
 		return true
 	}
@@ -122,7 +130,7 @@ func (a *adviser) leaveDefault(f *diagnose.Fact) []fix.Fix {
 	// allowed class can help. searchByCause tries those classes for any other default, but package repair never
 	// changes the class of a release.
 	namespace := f.Item.Object.Namespace
-	comesFromRelease := !f.Item.Review.Verdict.Facts.DefaultClass // the other case of hasDefaultClass
+	comesFromRelease := !f.Item.Current().Review.Verdict.Facts.DefaultClass // the other case of hasDefaultClass
 	tenancy := a.Cluster.State.Policy().Tenancy(namespace)
 	hasUntriedClasses := comesFromRelease && len(tenancy.Allowed) > 1
 	if !tenancy.Restricted || hasUntriedClasses {
@@ -139,19 +147,22 @@ func (a *adviser) newSearch(f *diagnose.Fact, source *admit.Item) *repair.Search
 	namespaceInjects := c.Settings(w.Object.Namespace).Inject && source.Governed
 
 	search := &repair.Search{
-		Target:             w.editable(),
-		Owner:              w.Owner,
-		Release:            w.Release,
-		Classes:            w.Classes,
-		Limit:              f.Limit,
-		ClassOwner:         source.Review.Verdict.Facts.ClassOwner,
-		Own:                ownPod(source),
-		Injection:          f.Item.Review.Next.Facts.Injection,
-		Injects:            namespaceInjects || source.Injected,
-		HasClaims:          len(f.Item.Claims) > 0,
-		Nodes:              c.Nodes(),
-		Policy:             c.State.Policy(),
-		Runs:               func(pod *corev1.Pod) bool { return a.tryEdit(source, pod) != restart.Pending },
+		Target:     w.editable(),
+		Owner:      w.Owner,
+		Release:    w.Release,
+		Classes:    source.Review.Verdict.Facts.Classes,
+		Limit:      f.Limit,
+		ClassOwner: source.Review.Verdict.Facts.ClassOwner,
+		Own:        ownPod(source),
+		Injection:  f.Item.Current().Review.Next.Facts.Injection,
+		Injects:    namespaceInjects || source.Injected,
+		HasClaims:  len(f.Item.Claims) > 0,
+		Nodes:      c.Nodes(),
+		Policy:     c.State.Policy(),
+		Runs:       func(pod *corev1.Pod) bool { return a.tryEdit(source, pod) != restart.Pending },
+		MayOffer: func(class *affinityclass.Class) bool {
+			return a.knowsVolumes(w.Workload) && a.KeepsPlatform(source, class)
+		},
 		ThenReplacePending: w.thenReplacePending,
 	}
 	if f.Restart.Failure != nil {

@@ -29,6 +29,8 @@ type Trials interface {
 	// TryEdited predicts what happens to all replicas if source, which is a template or a Pod, gets the
 	// constraints of pod. A denial counts as Pending. It also returns the nodes that the policy then allows.
 	TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Outcome, nodelimit.Limit)
+	// FitTogether reports whether several edits leave room for each other, and for the rollouts of their neighbours.
+	FitTogether([]Edit) bool
 	// FitsWithOneUnavailable reports whether raising maxUnavailable to 1 lets a rollout finish.
 	FitsWithOneUnavailable(*admit.Workload) bool
 	// FinishesRollout reports whether a rollout of all Pods is known to finish.
@@ -64,6 +66,14 @@ func (a *adviser) tryEdit(source *admit.Item, pod *corev1.Pod) restart.Outcome {
 		}
 	}
 	return outcome
+}
+
+// knowsVolumes reports whether the bound volumes of a workload were read.
+func (a *adviser) knowsVolumes(w *admit.Workload) bool {
+	return !slices.ContainsFunc(a.claimsOf(w), func(claim string) bool {
+		_, err := a.Lookups.BoundVolume(w.Object.Namespace, claim)
+		return err != nil
+	})
 }
 
 // claimsOf returns the claims of all Pods of a workload, and those that it retains.

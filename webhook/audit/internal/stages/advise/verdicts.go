@@ -1,11 +1,14 @@
 package advise
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -67,43 +70,53 @@ func (a *adviser) adviseOnVerdicts() map[*admit.Item]Advice {
 // adviseOnVerdict returns the cause of a violation, and its fixes as a report may print them.
 func (a *adviser) adviseOnVerdict(it *admit.Item) Advice {
 	advice := OfVerdict(it.Review.Verdict)
-	if len(advice.Fixes) == 0 {
-		return advice
+	if len(advice.Fixes) > 0 {
+		advice.Fixes = a.offer(it, a.proposeForVerdict(it))
 	}
+	return advice
+}
 
+// proposeForVerdict returns the fixes of a verdict, corrected by what only a scan knows.
+func (a *adviser) proposeForVerdict(it *admit.Item) []fix.Fix {
 	proposed := slices.Clone(it.Review.Verdict.Fixes)
 	isCreatedPod := it.Request.Stored && !it.Gated
 	for i, f := range proposed {
 		if isCreatedPod && f.Patch != "" && f.Object == fixObject(it.Object) {
 			proposed[i].Text += ", and create the Pod again" // its constraints are immutable
 		}
+		if f.Kind == fix.ChooseClass {
+			proposed[i] = a.narrowChoice(it, f)
+		}
 	}
-	if proposed[0].Kind == fix.ChooseClass {
-		proposed[0] = a.narrowChoice(it, proposed[0])
-	}
-	advice.Fixes = a.offer(it, proposed)
-	return advice
+	return proposed
 }
 
-// narrowChoice lists only the classes that can run all Pods of a workload with volumes. A verdict does not know
-// where the volumes of the replicas are.
+// narrowChoice lists only the classes in which a trial places all Pods of a workload. A verdict knows neither where
+// they run, nor where their volumes are.
 func (a *adviser) narrowChoice(it *admit.Item, choice fix.Fix) fix.Fix {
 	w := targetOf(a.Cluster, it)
-	source := w.Template()
+	source := cmp.Or(w.Template(), it)
 
-	// Each class is tried by simulating the Pods in it, which needs the whole template and the nodes. That is not
-	// done for the workload of a release.
-	hasWholeTemplate := source != nil && source.Needs != nil
-	canTry := hasWholeTemplate && w.Release == nil && a.Cluster.UnreadNodes() == nil
-	if !canTry || it.Reason != review.FenceBroken || len(a.claimsOf(w.Workload)) == 0 {
-		return choice
+	if source.Needs == nil || a.Cluster.UnreadNodes() != nil || !a.MayTryClasses() {
+		return w.editable().ChooseClass(choice, nil)
 	}
 
 	search := a.newSearch(&diagnose.Fact{Item: it, Limit: a.LimitOf(it)}, source)
-	if found := search.OtherClass(); found != nil {
-		return found[0]
+	if classes := search.FittingClasses(); len(classes) > 0 {
+		return w.editable().ChooseClass(choice, classes)
 	}
-	return fix.Fix{Kind: fix.CreateClass, Actor: fix.Admin, Text: "create or allow a class that suits it; no allowed class can run all its Pods with their volumes"}
+
+	// Its own constraints may rule out every class.
+	if affinity := search.Own.Spec.Affinity; affinity != nil {
+		affinity.NodeAffinity = nil
+	}
+	maps.DeleteFunc(search.Own.Spec.NodeSelector, func(key, _ string) bool { return !fixbuilder.IsPlatformLabel(key) })
+	classes := search.FittingClasses()
+	choice = w.editable().ChooseClass(choice, classes)
+	if len(classes) > 0 {
+		choice.Text += ", and remove the node constraints that exclude that class"
+	}
+	return choice
 }
 
 // explain returns the advice on the verdict of a Pod or template, or that of a finding which must be resolved first.

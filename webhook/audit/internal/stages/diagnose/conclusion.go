@@ -69,7 +69,8 @@ func conclude(findings []*Finding) Conclusion {
 }
 
 // outranks reports whether a is more important than b. Pods that cannot run come first, whatever the cause.
-// Otherwise the severity decides, so that a doubt which is only a note does not hide a warning.
+// Otherwise the severity decides, so that a doubt which is only a note does not hide a warning. In a tie, a Pod
+// that is Pending now outranks a prediction.
 func outranks(a, b *Finding) bool {
 	// Raise the milder outcomes to OutcomeUnknown, so that they tie and only a real failure wins on its outcome.
 	failureOfA := max(a.Result().outcome(), OutcomeUnknown)
@@ -81,7 +82,7 @@ func outranks(a, b *Finding) bool {
 		cmp.Compare(b.Severity, a.Severity),
 		a.Result().Compare(b.Result()),
 	)
-	return order < 0
+	return order < 0 || order == 0 && a.IsObserved() && !b.IsObserved()
 }
 
 // predictWorkload returns the worst prediction for the Pods and templates of a workload, and the Item that has it.

@@ -41,7 +41,7 @@ type Fact struct {
 	Remedy   Remedy           // what would give it one
 	Observed bool             // the Pod is Pending now, for that Cause
 	Volume   *volume.Conflict // VolumeUnreachable
-	Claim    string           // AwaitsVolume: the PersistentVolumeClaim that has no volume yet
+	Claim    string           // a claim whose volume rules out suitable nodes; for AwaitsVolume, one without a volume
 	Pools    []string         // AwaitsAutoscaler: the node pools that may add a node; empty if the class has scalesFromZero
 	// HasPinnedVolume is true if the Cause is a volume, and the Pod has a bound one that only some nodes can reach.
 	HasPinnedVolume bool
@@ -129,7 +129,7 @@ func (s *findingSet) add(f Fact) {
 	}
 	key := findingKey{
 		workload: workload,
-		group:    GroupOf(it.Object.Namespace, it.Review.Verdict),
+		group:    GroupOf(it.Object.Namespace, it.Current().Review.Verdict),
 		reason:   reason,
 		field:    ignoredFieldOf(&f),
 	}

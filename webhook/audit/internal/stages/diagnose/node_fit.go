@@ -32,8 +32,14 @@ func suitsPod(d *Diagnosis, pod *corev1.Pod) func(*corev1.Node) bool {
 	}
 }
 
-// gainsNode reports whether a node suits a Pod only after a change.
+// gainsNode reports whether a node suits a Pod only after a change. If the Nodes were not read, it reports whether
+// the change drops a node constraint or adds a toleration.
 func gainsNode(d *Diagnosis, before, after *corev1.Pod) bool {
+	if d.Cluster.UnreadNodes() != nil {
+		dropped := constraints.Added(&after.Spec, &before.Spec)
+		return len(dropped.Selector) > 0 || dropped.Affinity || len(constraints.Added(&before.Spec, &after.Spec).Tolerations) > 0
+	}
+
 	suited, suits := suitsPod(d, before), suitsPod(d, after)
 	return slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool { return suits(node) && !suited(node) })
 }
@@ -49,8 +55,33 @@ func isLargeEnough(node *corev1.Node, requests corev1.ResourceList) bool {
 
 // reachesVolumes reports whether a node can reach all bound volumes of a Pod.
 func reachesVolumes(d *Diagnosis, pod *corev1.Pod, node *corev1.Node) bool {
-	return !slices.ContainsFunc(controller.ClaimsOf(&pod.Spec), func(claim string) bool {
+	return unreachableClaim(d, pod, node) == ""
+}
+
+// unreachableClaim returns a claim of a Pod whose bound volume a node cannot reach, or "".
+func unreachableClaim(d *Diagnosis, pod *corev1.Pod, node *corev1.Node) string {
+	for _, claim := range controller.ClaimsOf(&pod.Spec) {
 		bound, _ := d.Lookups.BoundVolume(pod.Namespace, claim) // checkVolumes reports the error
-		return bound != nil && volume.CheckNodeAffinity(bound, node.Labels) != nil
-	})
+		if bound != nil && volume.CheckNodeAffinity(bound, node.Labels) != nil {
+			return claim
+		}
+	}
+	return ""
+}
+
+// limitingClaim returns a claim whose volume keeps a Pod off a node that would otherwise suit it, or "".
+func limitingClaim(d *Diagnosis, pod *corev1.Pod) string {
+	if !hasPinnedVolume(d, pod) {
+		return ""
+	}
+
+	withoutVolumes := *pod
+	withoutVolumes.Spec.Volumes = nil
+	suits := suitsPod(d, &withoutVolumes)
+	for _, node := range d.Cluster.Nodes() {
+		if claim := unreachableClaim(d, pod, node); claim != "" && suits(node) {
+			return claim
+		}
+	}
+	return ""
 }

@@ -3,11 +3,11 @@ package diagnose
 import (
 	"cmp"
 	"slices"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/nextpod"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
@@ -23,12 +23,7 @@ import (
 //
 // The restart stage repeats a failure without the policy, which shows whether something that is injected stops the Pod.
 // It cannot show that something is missing: a database on a tainted pool is Pending without any policy too. So each
-// trial gives the Pod another injection. The order is that of the fixes:
-//
-//  1. The injection of today, which a recreated Pod gets: see gainsByRecreation.
-//  2. The injection that is withheld, because of a violation or a missing grant.
-//  3. The injection of another class.
-//  4. The tolerations that were taken away.
+// trial gives the Pod another injection. findRemedy lists the trials.
 
 // Trials simulates a workload with another injection. restart.Simulator implements it.
 type Trials interface {
@@ -60,26 +55,6 @@ const (
 	maxOptionalWork = 30_000
 )
 
-// gainsByRecreation reports whether an existing Pod would have more nodes with the injection of its replacement.
-func gainsByRecreation(d *Diagnosis, it *admit.Item) bool {
-	pod := it.ExistingPod()
-	reinjected := nextpod.WithoutInjection(pod).DeepCopy()
-	if from := cmp.Or(it.Replacement, it); from.Governed {
-		from.Review.Next.Facts.Injection.Apply(reinjected)
-	}
-	if constraints.Equal(pod, reinjected) {
-		return false
-	}
-
-	isRelaxed := func(old corev1.TopologySpreadConstraint) bool {
-		isAsStrict := func(c corev1.TopologySpreadConstraint) bool {
-			return c.TopologyKey == old.TopologyKey && c.WhenUnsatisfiable == corev1.DoNotSchedule && c.MaxSkew <= old.MaxSkew
-		}
-		return old.WhenUnsatisfiable == corev1.DoNotSchedule && !slices.ContainsFunc(reinjected.Spec.TopologySpreadConstraints, isAsStrict)
-	}
-	return slices.ContainsFunc(pod.Spec.TopologySpreadConstraints, isRelaxed) || gainsNode(d, pod, reinjected)
-}
-
 // findRemedies fills d.remedies. The Pods and the template of a built-in workload share one search.
 func findRemedies(d *Diagnosis) {
 	fails := func(it *admit.Item) bool { return d.Restarts.Of(it).Failure != nil }
@@ -103,7 +78,7 @@ func findRemedies(d *Diagnosis) {
 	}
 }
 
-// findRemedy runs the trials 2 to 4 for a Pod or template whose new Pod finds no node.
+// findRemedy runs the trials for a Pod or template whose new Pod finds no node.
 func findRemedy(d *Diagnosis, it *admit.Item) Remedy {
 	if class := neededReservation(d, it); class != nil {
 		return Remedy{ByPolicy: true, Excluded: true, Forbidden: class}
@@ -116,13 +91,30 @@ func findRemedy(d *Diagnosis, it *admit.Item) Remedy {
 	}
 
 	s := newRemedySearch(d, it)
-	s.tryWithheld()
-	s.tryOtherClasses()
-	s.tryLostTolerations()
-	return s.found
+	var remedy Remedy
+	for _, trial := range []func() Remedy{s.tryWithheld, s.tryLostTolerations, s.tryNeededClass, s.tryCutOffClass} {
+		if remedy = trial(); remedy.ByPolicy {
+			break
+		}
+	}
+
+	needsAdvice := remedy.ByPolicy || it.IsUnschedulable() || len(s.lost) > 0 || (s.hasNoNode && !s.hasClass)
+	if needsAdvice && d.MayTryClasses() {
+		remedy.Classes = s.helpfulClasses(func(class *affinityclass.Class) bool {
+			return !class.Terminating() && classref.Works(class, s.tenancy, d.Cluster.State.Policy(), d.Cluster.Nodes(), nil) && d.KeepsPlatform(it, class)
+		})
+	}
+	return remedy
 }
 
-// remedySearch holds the state of the trials for one Pod or template.
+// MayTryClasses counts one search among all classes against maxOptionalWork, and reports whether it may run.
+func (d *Diagnosis) MayTryClasses() bool {
+	spent := d.optionalWork
+	d.optionalWork += len(d.Cluster.State.Policy().Names()) * len(d.Cluster.Nodes())
+	return spent < maxOptionalWork
+}
+
+// remedySearch holds the input of the trials for one Pod or template. No trial changes it.
 type remedySearch struct {
 	*Diagnosis
 	item    *admit.Item
@@ -132,20 +124,24 @@ type remedySearch struct {
 	classes []*affinityclass.Class // those that apply to it
 	lost    []corev1.Toleration    // injected into existing Pods of the workload, but not into the new one
 
-	simulate func(*affinityclass.Injection) bool // nil until the first simulation
-	found    Remedy
+	hasClass   bool
+	hasNoNode  bool                                       // it would have no node even in an empty and healthy cluster
+	simulation func() func(*affinityclass.Injection) bool // prepared on first use
 }
 
 func newRemedySearch(d *Diagnosis, it *admit.Item) *remedySearch {
 	failure := d.Restarts.Of(it).Failure
 	policies := d.Cluster.State.Policy()
 	s := &remedySearch{
-		Diagnosis: d,
-		item:      it,
-		failure:   failure,
-		tenancy:   policies.Tenancy(it.Object.Namespace),
-		own:       d.NextPod(admit.Replica{Of: it, Name: failure.Pod.Name}, admit.WithoutClass),
-		classes:   lookup.ExistingClasses(policies, it.Replacement.Review.Next.Facts.Classes),
+		Diagnosis:  d,
+		item:       it,
+		failure:    failure,
+		tenancy:    policies.Tenancy(it.Object.Namespace),
+		own:        d.NextPod(admit.Replica{Of: it, Name: failure.Pod.Name}, admit.WithoutClass),
+		classes:    lookup.ExistingClasses(policies, it.Replacement.Review.Next.Facts.Classes),
+		hasClass:   !d.LimitOf(it).IsEmpty(),
+		hasNoNode:  !slices.ContainsFunc(d.Cluster.Nodes(), suitsPod(d, failure.Pod)),
+		simulation: sync.OnceValue(func() func(*affinityclass.Injection) bool { return d.Trials.InjectionTrial(it.Replacement) }),
 	}
 
 	for _, other := range it.Workload.Items {
@@ -172,88 +168,15 @@ func (s *remedySearch) opensNode(injection *affinityclass.Injection) bool {
 
 // helps reports whether more Pods find a node with an injection.
 func (s *remedySearch) helps(injection *affinityclass.Injection) bool {
-	if !s.opensNode(injection) {
-		return false
-	}
-	if s.simulate == nil {
-		s.simulate = s.Trials.InjectionTrial(s.item.Replacement)
-	}
-	return s.simulate(injection)
+	return s.opensNode(injection) && s.simulation()(injection)
 }
 
-// lacksSuitableNode reports whether the Pod would have no node even in an empty and healthy cluster.
-func (s *remedySearch) lacksSuitableNode() bool {
-	return !slices.ContainsFunc(s.Cluster.Nodes(), suitsPod(s.Diagnosis, s.failure.Pod))
-}
-
-// tryWithheld gives a Pod that is admitted with a violation the classes that apply to it.
-func (s *remedySearch) tryWithheld() {
-	source := s.item.Replacement
-	if !isTolerated(source) {
-		return
-	}
-
-	var helps bool
-	injection, err := affinityclass.Inject(s.own, s.classes...)
-	switch {
-	case source.Reason == review.ClassNotFound || source.Reason == review.ClassInvalid:
-		helps = s.lacksSuitableNode() && s.helps(tolerateEverything)
-	case len(s.classes) == 0:
-		return
-	case err != nil: // the Pod contradicts its class, and loses the tolerations along with the selector
-		tolerations, _ := affinityclass.Inject(s.own, s.classes[0].AsTolerations()) // without a selector, nothing conflicts
-		helps = s.helps(tolerations)
-	default:
-		helps = s.helps(injection) || (s.classes[0].ScalesFromZero() && s.lacksSuitableNode())
-	}
-	if !helps {
-		return
-	}
-
-	s.found = Remedy{ByPolicy: true, Withheld: true}
-	for _, class := range s.classes {
-		if !classref.MayName(s.tenancy, class) {
-			s.found.Forbidden = class
-		}
-	}
-}
-
-// tryOtherClasses gives the Pod each other class in turn.
-//
-// That a class would help does not make the policy the cause. The cluster may be full except for that class, or the
-// author may have forgotten to name it. The policy is the cause only if no node suits the Pod now, and either the
-// workload has used the nodes of that class, or it is down in a class that does not suit it.
-func (s *remedySearch) tryOtherClasses() {
-	if !s.item.Governed {
-		return
-	}
-
-	isScheduled := func(it *admit.Item) bool { return it.Node != "" }
-	hasClass := !s.LimitOf(s.item).IsEmpty()
-	isDown := s.item.IsUnschedulable() && !slices.ContainsFunc(s.item.Workload.Items, isScheduled)
-	isDownInWrongClass := hasClass && isDown && s.failure.Cause.LacksSuitableNodes()
-	hasNoNode := s.lacksSuitableNode()
-	hasData := s.item.Node == "" && s.failure.Cause.Kind != restart.CauseResource && hasPinnedVolume(s.Diagnosis, s.own)
-	mustLeave := ReservedFor(s.Cluster, s.item)
-
+// helpfulClasses returns those of the selected other classes in which more Pods find a node.
+func (s *remedySearch) helpfulClasses(selects func(*affinityclass.Class) bool) (helpful []*affinityclass.Class) {
 	policies := s.Cluster.State.Policy()
-	isBlamed := s.found.ByPolicy || (hasClass && s.failure.Blame != restart.BlameOther)
-	mayShowCause := !isBlamed && hasNoNode && (hasData || isDownInWrongClass || mustLeave != nil)
-	if !mayShowCause {
-		needsAdvice := s.item.IsUnschedulable() || s.found.ByPolicy || len(s.lost) > 0 || (hasNoNode && !hasClass)
-		if !needsAdvice || s.optionalWork >= maxOptionalWork {
-			return
-		}
-		s.optionalWork += len(policies.Names()) * len(s.Cluster.Nodes())
-	}
-
 	trials := 0
 	for _, class := range lookup.ExistingClasses(policies, policies.Names()) {
-		// The Pod can gain only nodes that reach its volumes, so its data is in every class that helps.
-		wasUsed := hasNoNode && (hasData || class == mustLeave)
-		showsCause := wasUsed || (hasNoNode && isDownInWrongClass)
-		mayName := classref.MayName(s.tenancy, class)
-		if trials == maxClassTrials || slices.Contains(s.classes, class) || (!mayName && !showsCause) {
+		if !s.item.Governed || trials == maxClassTrials || slices.Contains(s.classes, class) || !selects(class) {
 			continue
 		}
 
@@ -262,35 +185,88 @@ func (s *remedySearch) tryOtherClasses() {
 			continue
 		}
 		trials++
-		if !s.helps(injection) {
-			continue
-		}
-
-		s.found.ByPolicy = s.found.ByPolicy || (mayShowCause && showsCause)
-		if !class.Terminating() && classref.Works(class, s.tenancy, policies, s.Cluster.Nodes(), nil) {
-			s.found.Classes = append(s.found.Classes, class)
-		} else if !mayName && wasUsed && mayShowCause {
-			s.found.Forbidden = cmp.Or(s.found.Forbidden, class)
+		if s.simulation()(injection) {
+			helpful = append(helpful, class)
 		}
 	}
+	return helpful
+}
+
+// firstForbidden returns the first of the classes that the namespace may not name, or nil.
+func (s *remedySearch) firstForbidden(classes []*affinityclass.Class) *affinityclass.Class {
+	mayName := func(class *affinityclass.Class) bool { return classref.MayName(s.tenancy, class) }
+	return cmp.Or(slices.DeleteFunc(slices.Clone(classes), mayName)...)
+}
+
+// tryWithheld gives a Pod that is admitted with a violation the classes that apply to it.
+func (s *remedySearch) tryWithheld() Remedy {
+	source := s.item.Replacement
+	if !isTolerated(source) {
+		return Remedy{}
+	}
+
+	var helps bool
+	injection, err := affinityclass.Inject(s.own, s.classes...)
+	switch {
+	case source.Reason == review.ClassNotFound || source.Reason == review.ClassInvalid:
+		helps = s.hasNoNode && s.helps(tolerateEverything)
+	case len(s.classes) == 0:
+		return Remedy{}
+	case err != nil: // the Pod contradicts its class, and loses the tolerations along with the selector
+		tolerations, _ := affinityclass.Inject(s.own, s.classes[0].AsTolerations()) // without a selector, nothing conflicts
+		helps = s.helps(tolerations)
+	default:
+		helps = s.helps(injection) || (s.classes[0].ScalesFromZero() && s.hasNoNode)
+	}
+	if !helps {
+		return Remedy{}
+	}
+
+	return Remedy{ByPolicy: true, Withheld: true, Forbidden: s.firstForbidden(s.classes)}
+}
+
+// tryLostTolerations gives the Pod the tolerations that the workload had, and none of the constraints of its class.
+func (s *remedySearch) tryLostTolerations() Remedy {
+	if len(s.lost) == 0 || !s.helps(&affinityclass.Injection{Tolerations: s.lost}) {
+		return Remedy{}
+	}
+	return Remedy{ByPolicy: true, LostTaint: s.findLostTaint(), Forbidden: s.tryNeededClass().Forbidden}
+}
+
+// tryNeededClass looks for another class that the Pod depends on.
+//
+// That a class would help does not make the policy the cause. The cluster may be full except for that class, or the
+// author may have forgotten to name it. The policy is the cause only if no node suits the Pod now, and either the
+// workload has used the nodes of that class, or it is down in a class that does not suit it.
+func (s *remedySearch) tryNeededClass() Remedy {
+	isBlamedOnClass := s.hasClass && s.failure.Blame != restart.BlameOther
+	if isBlamedOnClass || !s.hasNoNode {
+		return Remedy{}
+	}
+
+	// The Pod can gain only nodes that reach its volumes, so its data is in every class that helps.
+	hasData := s.item.Node == "" && s.failure.Cause.Kind != restart.CauseResource && hasPinnedVolume(s.Diagnosis, s.own)
+	mustLeave := ReservedFor(s.Cluster, s.item)
+	if used := s.helpfulClasses(func(class *affinityclass.Class) bool { return hasData || class == mustLeave }); used != nil {
+		return Remedy{ByPolicy: true, Forbidden: s.firstForbidden(used)}
+	}
+
+	isScheduled := func(it *admit.Item) bool { return it.Node != "" }
+	isDown := s.item.IsUnschedulable() && !slices.ContainsFunc(s.item.Workload.Items, isScheduled)
+	isDownInWrongClass := s.hasClass && isDown && s.failure.Cause.LacksSuitableNodes()
+	return Remedy{ByPolicy: isDownInWrongClass && s.helpfulClasses(func(*affinityclass.Class) bool { return true }) != nil}
 }
 
 // tolerateEverything stands for tolerations of which there is no record.
 var tolerateEverything = &affinityclass.Injection{Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}}}
 
-// tryLostTolerations gives the Pod the tolerations that the workload had, and none of the constraints of its class.
-func (s *remedySearch) tryLostTolerations() {
-	if len(s.lost) > 0 && s.helps(&affinityclass.Injection{Tolerations: s.lost}) {
-		s.found.ByPolicy = true
-		s.found.LostTaint = s.findLostTaint()
-		return
-	}
-	if s.found.ByPolicy || s.failure.Blame != restart.BlameOther || !s.item.Governed || !s.lacksSuitableNode() {
-		return
+// tryCutOffClass looks for an edit of the class that has left no record, because the only Pod has been replaced. Such
+// an edit shows in the class itself, which does not tolerate its own nodes or has none at the Pod's volumes.
+func (s *remedySearch) tryCutOffClass() Remedy {
+	if s.failure.Blame != restart.BlameOther || !s.item.Governed || !s.hasNoNode {
+		return Remedy{}
 	}
 
-	// An edit of its class may have left no record, because the only Pod has been replaced. Such an edit shows in the
-	// class itself, which does not tolerate its own nodes or has none at the Pod's volumes.
 	nodes := s.Cluster.Nodes()
 	classes := s.classes
 	if len(classes) == 0 {
@@ -303,7 +279,7 @@ func (s *remedySearch) tryLostTolerations() {
 		}
 		return s.item.IsUnschedulable() && taints.FindMissingToleration(class, nodes) != nil
 	}
-	s.found.ByPolicy = slices.ContainsFunc(classes, isCutOff) && s.helps(tolerateEverything)
+	return Remedy{ByPolicy: slices.ContainsFunc(classes, isCutOff) && s.helps(tolerateEverything)}
 }
 
 // findLostTaint returns a taint that keeps the Pod off a node which would suit it with its lost tolerations, or "".

@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -136,7 +137,7 @@ func summarizeVerdicts(d *Diagnosis, w *admit.Workload) *Summary {
 func blocksWorkload(it *admit.Item) bool {
 	if it.IsPod() && !it.Gated {
 		// Nothing replaces a bare Pod. If the kind of its owner may not be read, that owner is not a known controller.
-		isBare := it.Workload.Object == it.Object
+		isBare := it.Workload.Object == it.Object && !fixbuilder.StandsAlone(it.Request.Pod.Metadata.OwnerReferences)
 		return it.IsDenied() && it.ForbiddenOwner() == "" && !isBare
 	}
 	return it.IsDenied() && !it.IsIdle()

@@ -37,7 +37,7 @@ func (d *Diagnosis) FindForbiddenNodes(it *admit.Item) ForbiddenNodes {
 
 	isReplacedByChange := it.Before != nil // the class of the new template does not apply to this Pod
 	if !isReplacedByChange && !lacksVolume(d, it) && reachesOutside(d, it, pod) {
-		return ForbiddenNodes{Outside: new(d.LimitOf(it))}
+		return ForbiddenNodes{Outside: new(d.Cluster.LimitOf(pod.Namespace, it.Review.Verdict))}
 	}
 	return ForbiddenNodes{}
 }
@@ -83,7 +83,7 @@ func reachesOutside(d *Diagnosis, it *admit.Item, pod *corev1.Pod) bool {
 		return true
 	}
 
-	limit := d.LimitOf(it)
+	limit := d.Cluster.LimitOf(pod.Namespace, it.Review.Verdict)
 	if limit.IsEmpty() || it.Reason == review.ClassChanging {
 		return false
 	}

@@ -7,11 +7,13 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -35,6 +37,18 @@ func NewCluster(s *state.State, scenario Scenario, now time.Time) *Cluster {
 func (c *Cluster) Node(name string) *corev1.Node {
 	node, _ := state.Object[*corev1.Node](c.State, state.Node, types.NamespacedName{Name: name})
 	return node
+}
+
+// NodeBeforeChange is like Node, and also finds a node that the predicted change deletes.
+func (c *Cluster) NodeBeforeChange(name string) *corev1.Node {
+	if c.Change != nil {
+		for _, changed := range c.Change.Nodes {
+			if changed.Before != nil && changed.Before.Name == name {
+				return changed.Before
+			}
+		}
+	}
+	return c.Node(name)
 }
 
 // UnreadNodes returns why the nodes were not read, or nil.
@@ -115,6 +129,16 @@ func (c *Cluster) LimitOf(namespace string, v *review.Verdict) nodelimit.Limit {
 // nothing limits the Pod.
 func (c *Cluster) LacksNodes(limit nodelimit.Limit) bool {
 	return !limit.IsEmpty() && c.UnreadNodes() == nil && !slices.ContainsFunc(c.Nodes(), limit.Has)
+}
+
+// ReportsNoNodes is like LacksNodes, but reads the status of the classes. It needs no permission to list Nodes.
+func (c *Cluster) ReportsNoNodes(limit nodelimit.Limit) bool {
+	mayHaveNodes := func(class *affinityclass.Class) bool {
+		object, found := state.Object[*v1alpha1.AffinityClass](c.State, state.AffinityClass, types.NamespacedName{Name: class.Name()})
+		isCurrent := func(condition metav1.Condition) bool { return condition.ObservedGeneration == object.Generation }
+		return !found || object.Status.Nodes.Matching > 0 || !slices.ContainsFunc(object.Status.Conditions, isCurrent)
+	}
+	return !limit.IsEmpty() && !slices.ContainsFunc(limit.Classes, mayHaveNodes)
 }
 
 // ClassOfRelease returns the class that a release passes to its chart, now or once the server has

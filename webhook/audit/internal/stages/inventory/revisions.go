@@ -24,9 +24,9 @@ func (t *Templates) KeepsRevision(pod string) bool {
 	return t.Status.Halted || nextpod.Template{Partition: t.Status.Partition}.KeepsRevision(pod)
 }
 
-// originOf returns whether a Pod comes from the current template of t, its direct controller, or from an older
+// OriginOf returns whether a Pod comes from the current template of t, its direct controller, or from an older
 // one. The result is Unknown if t is a custom resource, or records no revision.
-func (t *Templates) originOf(pod *review.Request) nextpod.Origin {
+func (t *Templates) OriginOf(podLabels map[string]string) nextpod.Origin {
 	isBuiltIn := workload.Path(t.Owner.GroupKind) != ""
 	if !isBuiltIn {
 		return nextpod.Unknown
@@ -35,13 +35,13 @@ func (t *Templates) originOf(pod *review.Request) nextpod.Origin {
 	// A Deployment creates a new ReplicaSet for each template, instead of editing one.
 	belongsToDeployment := t.Owner.GroupKind == ReplicaSet && t.Controlled
 	template := nextpod.Template{Kind: t.Owner.Kind, Revision: t.Status.Revision, NeverEdited: belongsToDeployment}
-	return template.OriginOf(pod.Pod.Metadata.Labels)
+	return template.OriginOf(podLabels)
 }
 
 // HasCurrentDaemonPod reports whether a Pod of a DaemonSet is known to come from its current template. No Pod
 // does if replacesPods is set, which means that a predicted change applies a new template.
 func (t *Templates) HasCurrentDaemonPod(pod *Subject) bool {
-	return t.Owner.GroupKind == DaemonSet && !t.replacesPods && t.originOf(pod.Request) == nextpod.Current
+	return t.Owner.GroupKind == DaemonSet && !t.replacesPods && t.OriginOf(pod.Request.Pod.Metadata.Labels) == nextpod.Current
 }
 
 // IsOlder reports whether a Pod comes from an older revision than the current one of the workload t.
@@ -56,7 +56,7 @@ func IsOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
 		replicaSet, deployment := controllers[0], controllers[1]
 		origin = nextpod.CompareRevisions(replicaSet.Status.Revision, deployment.Status.Revision)
 	} else if len(controllers) > 0 {
-		origin = controllers[0].originOf(pod)
+		origin = controllers[0].OriginOf(pod.Pod.Metadata.Labels)
 	}
 	if origin != nextpod.Unknown {
 		return origin == nextpod.Older
@@ -93,5 +93,5 @@ func IsBuiltFrom(pod *Subject, controllers []*Templates) bool {
 	// their Pods to top. A StatefulSet is edited in place, so its revision vouches only for its own template.
 	isFixedCopy := kind != StatefulSet
 	copiesTop := isFixedCopy && direct.Status.Digest == top.Status.Digest
-	return (direct == top || copiesTop) && direct.originOf(pod.Request) == nextpod.Current
+	return (direct == top || copiesTop) && direct.OriginOf(pod.Request.Pod.Metadata.Labels) == nextpod.Current
 }

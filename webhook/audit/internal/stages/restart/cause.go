@@ -173,8 +173,11 @@ func allocatable(node *corev1.Node, name corev1.ResourceName) int64 {
 
 // Rejection is what the real scheduler reports about a Pending Pod.
 type Rejection struct {
-	Cause      *Cause
-	ByAffinity bool // it has ruled out nodes for that reason
+	Cause       *Cause
+	ByAffinity  bool // it has ruled out nodes for that reason
+	ByRequests  bool // some nodes lack free CPU or memory
+	ByClaim     bool // a claim is missing, unbound or being deleted
+	ByOtherPods bool // it has ruled out nodes by the Pod's own Pod affinity, anti-affinity or spread
 }
 
 // ParseRejection reads the message of a Pod's PodScheduled condition, which has no structured form.
@@ -187,7 +190,10 @@ func ParseRejection(message string, limit nodelimit.Limit) Rejection {
 	}
 
 	return Rejection{
-		Cause:      c,
-		ByAffinity: strings.Contains(reasons, "node affinity"),
+		Cause:       c,
+		ByAffinity:  strings.Contains(reasons, "node affinity"),
+		ByRequests:  strings.Contains(reasons, "Insufficient cpu") || strings.Contains(reasons, "Insufficient memory"),
+		ByClaim:     strings.Contains(strings.ToLower(reasons), "persistentvolumeclaim"),
+		ByOtherPods: strings.Contains(reasons, "didn't match pod "),
 	}
 }

@@ -36,7 +36,7 @@ func (p planner) isNewcomer(candidate *plan) bool {
 	switch {
 	case candidate.isProbe():
 		return false
-	case candidate.trigger == Moves || candidate.trigger == Follows || w.HasPodOutside():
+	case candidate.trigger == Moves || candidate.trigger == Follows || w.HasPodOutside() || w.IsEdited:
 		return true
 	case !p.isAfterChange():
 		return false

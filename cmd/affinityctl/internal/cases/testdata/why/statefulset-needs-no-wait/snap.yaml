@@ -9,16 +9,16 @@ apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
 metadata: {name: arm}
 spec:
-  nodeSelector: {kubernetes.io/arch: arm64}
+  nodeSelector: {pool: arm64}
 ---
 apiVersion: v1
 kind: Node
-metadata: {name: n1, labels: {kubernetes.io/hostname: n1, kubernetes.io/arch: amd64}}
+metadata: {name: n1, labels: {kubernetes.io/hostname: n1, pool: amd64}}
 status: {allocatable: {cpu: "96", memory: 8Gi, pods: "110"}, conditions: [{type: Ready, status: "True"}]}
 ---
 apiVersion: v1
 kind: Node
-metadata: {name: n2, labels: {kubernetes.io/hostname: n2, kubernetes.io/arch: arm64}}
+metadata: {name: n2, labels: {kubernetes.io/hostname: n2, pool: arm64}}
 status: {allocatable: {cpu: "4", memory: 8Gi, pods: "110"}, conditions: [{type: Ready, status: "True"}]}
 ---
 apiVersion: apps/v1
@@ -46,10 +46,10 @@ metadata:
   uid: web-0
   labels: {app: web}
   ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: web, uid: web, controller: true}]
-  annotations: {affinity.cozystack.io/injected: '{"classes":["arm"],"nodeSelector":{"kubernetes.io/arch":"arm64"}}'}
+  annotations: {affinity.cozystack.io/injected: '{"classes":["arm"],"nodeSelector":{"pool":"arm64"}}'}
 spec:
   containers: [{name: main, image: "app:1", resources: {requests: {cpu: "64"}}}]
-  nodeSelector: {kubernetes.io/arch: arm64}
+  nodeSelector: {pool: arm64}
 status:
   phase: Pending
   conditions:
@@ -62,4 +62,4 @@ apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
 metadata: {name: amd}
 spec:
-  nodeSelector: {kubernetes.io/arch: amd64}
+  nodeSelector: {pool: amd64}

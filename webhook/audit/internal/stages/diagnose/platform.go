@@ -1,0 +1,70 @@
+package diagnose
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/nextpod"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+)
+
+// KeepsPlatform reports whether another class would keep a workload on the architecture and the operating system that it
+// has now. The scheduler does not know what an image needs, so a successful trial does not show that.
+func (d *Diagnosis) KeepsPlatform(it *admit.Item, class *affinityclass.Class) bool {
+	pod := nextpod.WithoutInjection(podrequest.Pod(it.Current().Request, it.Needs))
+	selected := pod.Spec.NodeSelector
+
+	// Leave out the Pod's node constraints, which its author may have to replace with those of the class.
+	pod.Spec.NodeSelector, pod.Spec.Affinity = nil, nil
+	injection, _ := affinityclass.Inject(pod, class) // without constraints, nothing conflicts
+	injection.Apply(pod)
+	suits := suitsPod(d, pod)
+	nodes := slices.DeleteFunc(slices.Clone(d.Cluster.Nodes()), func(node *corev1.Node) bool { return !suits(node) })
+
+	for _, key := range []string{corev1.LabelArchStable, corev1.LabelOSStable} {
+		offered := sets.New[string]()
+		for _, node := range nodes {
+			offered.Insert(node.Labels[key])
+		}
+
+		selectsOwn := selected[key] != "" && offered.Has(selected[key])
+		if !selectsOwn && !d.platformsOf(it, key).IsSuperset(offered.Delete("")) {
+			return false
+		}
+	}
+	return true
+}
+
+// platformsOf returns the values of a label on the nodes where a workload runs. If no Pod runs, it returns the most
+// common value in its class, or else in the cluster.
+func (d *Diagnosis) platformsOf(it *admit.Item, key string) sets.Set[string] {
+	values := sets.New[string]()
+	for _, pod := range it.Workload.Items {
+		if node := d.Cluster.NodeBeforeChange(pod.Node); node != nil {
+			values.Insert(node.Labels[key])
+		}
+	}
+	if len(values) > 0 {
+		return values
+	}
+
+	limit := d.LimitOf(it)
+	selectsLabel := strings.Contains(limit.Selector(), key)
+	countsAll := d.Cluster.LacksNodes(limit) && !selectsLabel
+	counts := map[string]int{}
+	for _, node := range d.Cluster.Nodes() {
+		if countsAll || limit.Has(node) {
+			counts[node.Labels[key]]++
+		}
+	}
+	if len(counts) == 0 {
+		return nil
+	}
+	return sets.New(slices.MaxFunc(slices.Sorted(maps.Keys(counts)), func(a, b string) int { return counts[a] - counts[b] }))
+}

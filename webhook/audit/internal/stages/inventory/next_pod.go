@@ -1,0 +1,88 @@
+package inventory
+
+import (
+	"cmp"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/nextpod"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file builds the Pod that a controller sends to the API server. The caller then applies admission to it.
+//
+// A rollout uses the template of the top-level workload: see admit.AdmitNextPod. A deleted or evicted Pod is
+// replaced from the template of its direct controller, which may be older: see Replace. Both call Build.
+
+// Build turns pod, a copy of the template, into the Pod of one replica. An empty revision keeps that of the sample.
+func (t *Templates) Build(pod *corev1.Pod, name, revision string, sample nextpod.Sample, admission podmodel.Source) {
+	controller := &podmodel.Controller{
+		APIVersion:     t.Object.APIVersion,
+		Kind:           t.Owner.Kind,
+		Name:           t.Owner.Name,
+		Revision:       revision,
+		ClaimTemplates: t.Status.ClaimTemplates,
+	}
+	nextpod.Build(pod, nextpod.Spec{Controller: controller, Name: name, Sample: sample}, admission)
+}
+
+// AsCreated returns a copy of an existing Pod without its node, its status and its injected classes. It has a UID,
+// which tells package podmodel that it has passed admission.
+func AsCreated(existing *corev1.Pod) *corev1.Pod {
+	pod := nextpod.WithoutInjection(existing)
+	pod.UID = cmp.Or(pod.UID, "stored")
+	pod.DeletionTimestamp = nil
+	pod.Spec.NodeName = ""
+	pod.Spec.EphemeralContainers = nil
+	pod.Status = corev1.PodStatus{}
+	return pod
+}
+
+// Replace returns the Pod that a controller would create if a running Pod were deleted, and whether that is certain.
+// t has the controller's template, and origin says whether the running Pod comes from it. If t is nil or has no
+// template for that Pod, the result is a copy of the Pod.
+func Replace(running *corev1.Pod, t *Templates, origin nextpod.Origin, admission podmodel.Source) (pod *corev1.Pod, certain bool) {
+	original := AsCreated(running)
+	keepsRevision := t == nil || nextpod.Template{Partition: t.Status.Partition}.KeepsRevision(running.Name)
+	if keepsRevision || t.template() == nil {
+		return original, !wasModified(running) && (keepsRevision || origin != nextpod.Older)
+	}
+
+	pod = podrequest.Pod(t.template(), t.Needs).DeepCopy()
+	pod.Spec.SchedulingGates = t.template().Pod.Spec.SchedulingGates
+	if pinned := affinityclass.PinnedNodes(&original.Spec); t.Owner.GroupKind == DaemonSet && len(pinned) > 0 {
+		nextpod.PinToNode(&pod.Spec, pinned[0])
+	}
+
+	// Without a revision, a constraint that only the running Pod has may come from a webhook or from an older template.
+	certain = origin != nextpod.Unknown || !t.Status.Edited || constraints.Added(&pod.Spec, &original.Spec).IsEmpty()
+
+	var revision string
+	if t.Owner.GroupKind == StatefulSet { // for the other kinds, Status.Revision is not the value of a label
+		revision = t.Status.Revision
+	}
+	t.Build(pod, running.Name, revision, nextpod.Sample{Pod: original, SameTemplate: origin != nextpod.Older}, admission)
+	pod.OwnerReferences = original.OwnerReferences
+	return pod, certain
+}
+
+// template returns the Pod template of a built-in workload, or nil if it was not kept.
+func (t *Templates) template() *review.Request {
+	if t.Needs == nil {
+		return nil
+	}
+	return cmp.Or(cmp.Or(t.Requests...), t.Daemon, t.Storage)
+}
+
+// wasModified reports whether a Pod's spec has changed since its creation, for example by a resize.
+func wasModified(pod *corev1.Pod) bool {
+	unmodifiedGeneration := int64(1)
+	if pod.DeletionTimestamp != nil {
+		unmodifiedGeneration++ // the start of deletion also increases the generation
+	}
+	return pod.Generation > unmodifiedGeneration
+}
