@@ -16,19 +16,8 @@ const (
 	maxKey    = maxDomain + len("/") + maxValue
 )
 
-// isLabelValue avoids the regular expression of apimachinery, because an exclusion has hundreds of values.
 func isLabelValue(s string) bool {
-	if len(s) > maxValue {
-		return false
-	}
-	for i, c := range []byte(s) {
-		isAlphanumeric := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
-		isInnerPunctuation := (c == '-' || c == '_' || c == '.') && i > 0 && i < len(s)-1
-		if !isAlphanumeric && !isInnerPunctuation {
-			return false
-		}
-	}
-	return true
+	return len(s) <= maxValue && len(validation.IsValidLabelValue(s)) == 0
 }
 
 func isLabelKey(s string) bool {
