@@ -125,7 +125,7 @@ func TestReleases_TenantNamespaceWithoutTenants(t *testing.T) {
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: a, namespace: NAME}, spec: {nodeName: n1, containers: [{name: a}]}}
 `
-	for namespace, want := range map[string]int{"shop": 0, "tenant-acme": 1} {
+	for namespace, want := range map[string]int{"shop": 0, "tenant-acme": 0, "tenant-root": 1} {
 		code, out, errs := clitest.Invoke(t, strings.ReplaceAll(dump, "NAME", namespace), "releases", "--snapshot", "-")
 		if code != want || strings.Contains(out, "Unknown") != (want == 1) {
 			t.Errorf("%s: exit code %d: %s%s", namespace, code, out, errs)
@@ -174,7 +174,7 @@ func TestCheck_TenantNamespaceWithoutTenants(t *testing.T) {
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: a, namespace: NAME}, spec: {containers: [{name: a}]}}
 `
-	for namespace, unknown := range map[string]bool{"shop": false, "tenant-acme": true} {
+	for namespace, unknown := range map[string]bool{"shop": false, "tenant-acme": false, "tenant-root": true} {
 		if code, out, errs := clitest.Invoke(t, strings.ReplaceAll(files, "NAME", namespace), "check", "-f", "-"); strings.Contains(out, "its tenant may deny it") != unknown || unknown && code != 1 {
 			t.Errorf("%s: exit code %d: %s%s", namespace, code, out, errs)
 		}
