@@ -14,8 +14,8 @@ import (
 // The annotations that record and control the class of a HelmRelease.
 const (
 	// ClassAnnotation names the class. On a HelmRelease, `spec.values.affinityClass` takes precedence, and the
-	// annotation serves charts whose values schema rejects unknown keys. See
-	// docs/guides/developers.md#choose-a-class.
+	// annotation serves charts whose values schema rejects unknown keys. An empty value opts a workload out of
+	// the cluster's default, but gives a HelmRelease its default. See docs/guides/developers.md#choose-a-class.
 	//
 	// Type: annotation. On: HelmRelease, owner of a Pod, Pod. Set by: user.
 	//
@@ -38,7 +38,7 @@ const (
 	PreviousAnnotation = "affinity.cozystack.io/previous-class"
 
 	// ResolveAnnotation makes the server derive and deliver the class again whenever it gets a new value. The
-	// leader sets it to the current time. See docs/guides/charts.md#change-the-class-of-a-release.
+	// leader sets it to the current time. See docs/guides/charts.md#edit-a-delivered-class.
 	//
 	// Type: annotation. On: HelmRelease. Set by: leader or user.
 	//

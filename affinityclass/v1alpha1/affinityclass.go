@@ -86,10 +86,10 @@ type AffinityClassSpec struct {
 	TopologySpread []TopologySpread `json:"topologySpread,omitempty"`
 
 	// Exclusive reserves the nodes in the class for the namespaces that it lists, and for
-	// restricted namespaces that have the class among their allowed classes. Exempt Pods and
-	// the Pods of excluded namespaces can still run there. So can node agents, except in a
-	// namespace in deny mode. The chart value reservedNodes.mode decides whether the
-	// reservation is enforced outside the namespaces in deny mode.
+	// restricted namespaces that have the class among their allowed classes. The chart
+	// value reservedNodes.mode decides whether the reservation is enforced outside the
+	// namespaces in deny mode. For the Pods that can still run there, such as node agents,
+	// see docs/reference/injection.md#reserved-nodes.
 	// +optional
 	Exclusive *Exclusive `json:"exclusive,omitempty"`
 
@@ -99,9 +99,9 @@ type AffinityClassSpec struct {
 	// +optional
 	ScalesFromZero bool `json:"scalesFromZero,omitempty"`
 
-	// EnforcementAction determines what happens to a Pod that violates the class. Deny,
-	// the default, rejects the Pod. Warn admits it with a warning. Audit admits it and
-	// records the violation. The action does not relax any other check.
+	// EnforcementAction determines what happens to a Pod that violates the class. The milder of this
+	// action and the namespace's mode applies. Deny, the default, rejects the Pod. Warn admits it with a
+	// warning. Audit admits it and records the violation. The action does not relax any other check.
 	// +optional
 	// +default="Deny"
 	EnforcementAction EnforcementAction `json:"enforcementAction,omitempty"`

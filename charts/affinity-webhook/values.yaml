@@ -198,13 +198,8 @@ crds:
   tenants: true
 
 # Keep the Pods of every namespace that is not excluded off reserved nodes, unless the namespace is
-# granted their class. Without this, only namespaces in deny mode are kept off. A Pod violates the
-# reservation if it tolerates the taint of reserved nodes and its node constraints do not rule them
-# out, or if it is pinned to a reserved node or to a node that does not exist yet. Exempt Pods and
-# node agents (DaemonSet Pods with hostNetwork or a hostPath volume) are skipped. The check runs when
-# a Pod is created, gets another toleration or loses its last scheduling gate, and only if the Pod
-# sets nodeName or has a toleration that Kubernetes does not add by itself. These checks are not in
-# reviewRecords. See docs/guides/whole-cluster.md.
+# granted their class. Without this, only namespaces in deny mode are kept off. See
+# docs/reference/injection.md#reserved-nodes for the Pods that are checked.
 reservedNodes:
   # `off`, `warn` or `deny`. With deny, Pods are also denied in namespaces in warn or audit mode, and
   # only users with cluster-wide permission, such as a scheduler, may bind a Pod to a node.
@@ -352,7 +347,7 @@ dashboard:
 
 # The web UI (`affinityctl ui`). It has no RBAC permissions of its own. Run it behind a proxy that
 # authenticates users and forwards each user's Kubernetes bearer token. See
-# docs/troubleshooting.md#the-web-ui.
+# docs/guides/web-ui.md.
 ui:
   # Deploy the web UI.
   enabled: false

@@ -153,7 +153,7 @@ func (c constant) row(headings []string) ([]string, error) {
 		if columns[heading] == "" {
 			return nil, fmt.Errorf("%s: the last paragraph of the comment on %s lacks %q", c.position, c.name, heading+": ...")
 		}
-		cells = append(cells, linkPages(prose(columns[heading])))
+		cells = append(cells, prose(columns[heading]))
 	}
 
 	// SARIF output, also that of released versions, links to an anchor made of the code and the reason.

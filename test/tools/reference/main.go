@@ -154,7 +154,9 @@ func printFields(prefix string, parent schema) {
 		if field.MaxLength > 0 {
 			rules = append(rules, fmt.Sprintf("at most %d characters", field.MaxLength))
 		}
-		if entries := max(field.MaxItems, field.MaxProperties); entries > 0 {
+		if entries := max(field.MaxItems, field.MaxProperties); entries == 1 {
+			rules = append(rules, "at most 1 entry")
+		} else if entries > 1 {
 			rules = append(rules, fmt.Sprintf("at most %d entries", entries))
 		}
 		for _, rule := range field.Validations {

@@ -97,7 +97,7 @@ func (s *source) metricTable() (string, error) {
 		if len(m.labels) > 0 {
 			series += "{" + strings.Join(m.labels, ",") + "}"
 		}
-		rows = append(rows, []string{code(series), linkPages(prose(m.help + " " + m.note))})
+		rows = append(rows, []string{code(series), prose(m.help + " " + m.note)})
 	}
 	return formatTable(rows), nil
 }
@@ -120,7 +120,7 @@ func alertTable(file string) (string, error) {
 			if description == "" {
 				return "", fmt.Errorf("%s: the alert %s has no description", file, rule.Alert)
 			}
-			rows = append(rows, []string{code(rule.Alert), rule.Labels["severity"], cmp.Or(rule.For, "0m"), linkPages(prose(description))})
+			rows = append(rows, []string{code(rule.Alert), rule.Labels["severity"], cmp.Or(rule.For, "0m"), prose(description)})
 		}
 	}
 	return formatTable(rows), nil

@@ -48,7 +48,7 @@ func renderPages(repository fs.FS) (map[string]string, error) {
 		if err := page.Execute(&text, nil); err != nil {
 			return nil, err
 		}
-		pages[strings.TrimSuffix(page.Name(), ".tmpl")] = text.String()
+		pages[strings.TrimSuffix(page.Name(), ".tmpl")] = linkPages(repository, text.String())
 	}
 	return pages, s.checkComplete()
 }
@@ -142,14 +142,37 @@ var pagePath = regexp.MustCompile(`docs/((?:\w+/)?([\w-]+)\.md(?:#([\w-]+))?)`)
 
 // linkPages replaces each path of a page with a link from docs/reference. The link is named after its section, or
 // else after its page.
-func linkPages(text string) string {
+func linkPages(repository fs.FS, text string) string {
 	text = pagePath.ReplaceAllStringFunc(text, func(path string) string {
 		parts := pagePath.FindStringSubmatch(path)
 		target, page, section := parts[1], parts[2], parts[3]
-		name := strings.ReplaceAll(cmp.Or(section, page), "-", " ")
+		name := cmp.Or(findHeading(repository, path), section, page)
 		return "[" + name + "](../" + target + ")"
 	})
 	return strings.ReplaceAll(text, "](../reference/", "](")
+}
+
+var (
+	headingLine        = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	headingPunctuation = regexp.MustCompile(`[^\w -]`)
+)
+
+// findHeading returns the heading of PAGE#ANCHOR, or the title of PAGE. It returns "" for a broken link, which the
+// tests of the docs report.
+func findHeading(repository fs.FS, link string) string {
+	page, anchor, _ := strings.Cut(link, "#")
+	text, err := fs.ReadFile(repository, page)
+	if err != nil {
+		return ""
+	}
+
+	for _, match := range headingLine.FindAllStringSubmatch(string(text), -1) {
+		words := headingPunctuation.ReplaceAllString(strings.ToLower(match[1]), "")
+		if anchor == "" || anchor == strings.ReplaceAll(words, " ", "-") {
+			return match[1]
+		}
+	}
+	return ""
 }
 
 func capitalize(text string) string { return strings.ToUpper(text[:1]) + text[1:] }

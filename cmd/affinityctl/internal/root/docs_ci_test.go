@@ -17,15 +17,20 @@ import (
 
 var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
 
-// ciSnippets decodes the YAML blocks of docs/guides/ci.md.
+// ciSnippets decodes the YAML blocks of docs/guides/ci.md, and then those of the sample jobs.
 func ciSnippets(t *testing.T) []map[string]any {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/guides/ci.md")
 	if err != nil {
 		t.Fatal(err)
 	}
+	samples, err := os.ReadFile("../../config/samples/README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	var found []map[string]any
-	for _, block := range yamlBlock.FindAllSubmatch(text, -1) {
+	for _, block := range yamlBlock.FindAllSubmatch(slices.Concat(text, samples), -1) {
 		var snippet map[string]any
 		if err := yaml.UnmarshalStrict(block[1], &snippet); err != nil {
 			t.Fatalf("%v in\n%s", err, block[1])
@@ -43,7 +48,7 @@ func snippetWith(t *testing.T, field string) map[string]any {
 			return snippet
 		}
 	}
-	t.Fatalf("docs/guides/ci.md has no snippet with the field %s", field)
+	t.Fatalf("no CI snippet has the field %s", field)
 	return nil
 }
 

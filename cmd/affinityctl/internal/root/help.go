@@ -19,7 +19,7 @@ import (
 const maxHelpWidth = 80
 
 // mainCommands are those that a new user needs, in the order of the top-level help.
-var mainCommands = []string{"status", "why", "classes", "adopt", "check"}
+var mainCommands = []string{"status", "why", "classes", "impact", "adopt", "check"}
 
 // helpWidth returns the width of the terminal, up to maxHelpWidth. If that width is unknown, it returns maxHelpWidth.
 func helpWidth(w io.Writer) int { return min(cmp.Or(output.Width(w), maxHelpWidth), maxHelpWidth) }

@@ -76,7 +76,7 @@ func TestHelp_MainCommandsComeFirst(t *testing.T) {
 	for _, match := range regexp.MustCompile(`(?m)^  ([a-z]+)  +[A-Z]`).FindAllStringSubmatch(commands, -1) {
 		described = append(described, match[1])
 	}
-	if want := []string{"status", "why", "classes", "adopt", "check"}; !slices.Equal(described, want) {
+	if want := []string{"status", "why", "classes", "impact", "adopt", "check"}; !slices.Equal(described, want) {
 		t.Errorf("the help describes %v, want %v", described, want)
 	}
 	for _, cmd := range append(root.New().Commands(), &cobra.Command{Use: "completion"}) {

@@ -83,10 +83,10 @@ func New() *cobra.Command {
 	}
 
 	whyCommand := why.New()
-	root.AddCommand(status.New(), whyCommand, classes.New(), adopt.New(), checkcmd.New(), newReference())
+	root.AddCommand(status.New(), whyCommand, classes.New(), impact.New(), adopt.New(), checkcmd.New(), newReference())
 	addGroup(root, "List", releases.New(), tenants.New(), nodes.New())
 	addGroup(root, "Diagnose", auditcmd.New(), denials.New(), lineagecmd.New(), uicmd.New())
-	addGroup(root, "Plan", impact.New(), preview.New(), drain.New(), maintain.New())
+	addGroup(root, "Plan", preview.New(), drain.New(), maintain.New())
 	addGroup(root, "Advanced", binary.New(), deliver.New(), depends.New(), export.New(), placements.New(), replay.New())
 	addGroup(root, "Setup", newOptions(whyCommand), version.New())
 

@@ -15,6 +15,9 @@ import (
 const (
 	developersGuide = "docs/guides/developers.md"
 	tenantsGuide    = "docs/guides/tenants.md"
+
+	// walkthroughs has the commands for the tasks that the guides describe only in words.
+	walkthroughs = "test/integration/cli/tasks/testdata/guides/"
 )
 
 // The guides share a cluster, and each has its own namespace.
@@ -55,9 +58,10 @@ func followDevelopersGuide(admin clusterShell) {
 		t.Fatal(err)
 	}
 	developer := newShell(t, kubeconfig)
-	for _, heading := range []string{"## List the classes", "## Choose a class", "## Why a Pod is denied"} {
+	for _, heading := range []string{"## List the classes", "## Choose a class"} {
 		developer.follow(section(t, developersGuide, heading))
 	}
+	developer.follow(readPage(t, walkthroughs+"denied.md"))
 
 	withNodeAccess, withEditRole := splitAt(t, section(t, developersGuide, "## Why a Pod is Pending"), "### With only the edit role")
 	admin.follow(withNodeAccess)
@@ -115,7 +119,12 @@ func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 	const guide = "docs/guides/whole-cluster.md"
 	requireRecommendedInstallation(t, guide)
 	setUpExample(admin, "whole-cluster")
-	admin.keepingPodSecurity(func() { admin.follow(textFrom(t, guide, "## 1. ")) })
+	setUp, turnOff := splitAt(t, textFrom(t, guide, "## 1. "), "## Turn the cluster-wide")
+	admin.keepingPodSecurity(func() {
+		admin.follow(setUp)
+		admin.follow(readPage(t, walkthroughs+"helpers.md"))
+		admin.follow(turnOff)
+	})
 }
 
 // followClassesGuide first checks that the guide does not taint a node that another team's workload needs.
@@ -165,7 +174,7 @@ func TestChartsGuide_BinaryAffinityKeepsPodAnnotations(t *testing.T) {
 	shell := newShell(t, "")
 	shell.succeed("mkdir -p web/charts; cp -R charts/cozy-lib web/charts")
 	shell.save("web/Chart.yaml", "{apiVersion: v2, name: web, version: 1.0.0}")
-	snippet := fencedBlock.FindStringSubmatch(textFrom(t, "docs/guides/charts.md", "### Binary affinity"))[2]
+	snippet := fencedBlock.FindStringSubmatch(textFrom(t, "charts/cozy-lib/README.md", "## Binary affinity"))[2]
 	shell.save("web/templates/deployment.yaml", "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec:\n"+snippet)
 
 	const own, rule = " --set podAnnotations.team=shop", " --set 'binaryAffinity.prefer_with_tag={db}'"

@@ -26,7 +26,7 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	for _, step := range []string{"## 2. ", "## 3. ", "## 4. "} {
 		shell.follow(section(t, quickstartPage, step))
 	}
-	shell.follow(section(t, developersGuide, "## Move a workload"))
+	shell.follow(readPage(t, walkthroughs+"move.md"))
 
 	// The snapshot that the help describes must carry the server's settings, which govern the namespace default.
 	shell.succeed(`affinityctl help snapshots | sed -n '/^  {/,/^  }/p' | sh -e`)
@@ -34,7 +34,7 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 
 	// The uninstall needs a release with a delivered class.
 	requireRecommendedInstallation(t, "docs/guides/charts.md")
-	shell.follow(section(t, "docs/guides/charts.md", "## Try it with Flux"))
+	shell.follow(readPage(t, walkthroughs+"flux.md"))
 	shell.expect(`kubectl get pods -n shop -o 'jsonpath={.items[*].spec.nodeName}' | cut -d- -f1`, "dc1\n")
 	shell.await(`test -n "$(kubectl get affinityclass dc1 -o 'jsonpath={.metadata.finalizers}')"`)
 

@@ -44,20 +44,20 @@ determined. Fix the cause, and run it again. A possible lack of room is only a w
 Exit codes: 0 if the next mode rejects nothing, deny is reached, or --undo succeeded; 1 if
 something must be fixed first, or with --fail-on only for the listed findings; 2 if the
 usage is invalid; 4 if the cluster could not be read or written.`,
-		Example: `  # Show what governing the namespace would change
+		Example: `  # Show what deny mode would reject in the namespace
   affinityctl adopt shop
 
   # Advance the mode as far as is safe
   affinityctl adopt shop --apply
 
-  # Do the same, and have the server add the class to every new Pod
+  # Do the same, and keep injection on whatever the chart values are
   affinityctl adopt shop --inject --apply
 
-  # Check that the namespaces without a mode fit into their classes together
+  # Check that the namespaces without the label are ready for deny mode
   affinityctl adopt -l '!affinity.cozystack.io/enforce' --inject
 
-  # Stop governing the namespace and remove the derived values
-  affinityctl adopt shop --undo --apply`,
+  # List the workloads that could not restart without the server
+  affinityctl adopt shop --undo`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			hasSelector := o.selection.selector != ""
 			hasNamespaceFlag := *o.Namespace != ""

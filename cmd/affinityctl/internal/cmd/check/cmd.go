@@ -40,14 +40,14 @@ func New() *cobra.Command {
 		Short: "Check manifests, a kustomization or a chart against classes",
 		Long: `Evaluate every Pod and Pod template in manifests, a kustomization, a Helm chart, or a Flux
 or Argo CD repository, as the server would. No cluster is needed, and nothing is fetched.
-A namespace is in deny mode unless the input sets another mode. What cannot be evaluated
-is Unknown: see "affinityctl help unknown".
+A namespace is in deny mode unless the input sets another mode. Injection is off unless the
+input or --inject turns it on. What cannot be evaluated is Unknown: see "affinityctl help unknown".
 
 Exit codes: 0 if everything is admitted; 1 if something is denied or Unknown; 2 if the
 usage is invalid, a file that you name cannot be read, the input has no objects, or no
 file defines the class of --class.`,
-		Example: `  # Check a Deployment against class dc1
-  affinityctl check -f deployment.yaml --classes classes/ --class dc1
+		Example: `  # Check a Deployment against class dc1, for a namespace with injection
+  affinityctl check -f deployment.yaml --classes classes/ --class dc1 --inject
 
   # Gate any chart in CI, for namespaces with injection
   kubectl get affinityclasses -o yaml > classes.yaml
@@ -68,7 +68,7 @@ func (o *command) addFlags(cmd *cobra.Command) {
 	o.AddFileFlags(cmd, "filename", "f", "file or directory to check, - for standard input; may be repeated")
 	f.StringArrayVarP(&o.Kustomizations, "kustomize", "k", nil, "directory of a kustomization to build and check, without remote bases; may be repeated")
 	f.StringArrayVar(&o.ClassFiles, "classes", nil, "file or directory of AffinityClasses and other objects that are used but not checked; may be repeated")
-	f.StringArrayVar(&o.Classes, "class", nil, "check every Pod against this AffinityClass instead of its own; may be repeated, to check against each")
+	f.StringArrayVar(&o.Classes, "class", nil, "check every Pod against this AffinityClass in addition to its own; may be repeated, to check against each")
 	f.BoolVar(&o.Inject, "inject", false, "evaluate Pods as if their namespace had the label "+policy.InjectLabel+"=true")
 	f.StringArrayVar(&o.PathFiles, "paths", nil, `file that describes custom resources, as in "help paths"; may be repeated`)
 	f.StringArrayVar(&o.CRDFiles, "crds", nil, "file or directory of CRDs, whose schemas are searched for Pod scheduling fields; may be repeated")

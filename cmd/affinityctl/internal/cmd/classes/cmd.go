@@ -28,8 +28,8 @@ a class shows whether it reserves its nodes, prefers some of them or spreads Pod
 With NAME, also show the Pods and requests on the nodes of the class, by namespace. That
 includes Pods without the class, and needs permission to list nodes and all Pods.
 
-The command reads the cluster or, with --snapshot, the output of "kubectl get -A -o yaml"
-for affinityclasses, nodes, namespaces, pods, workloads, and any helmreleases and tenants.
+The command reads the cluster or, with --snapshot, a file that was saved as
+"affinityctl help snapshots" describes.
 If the Pods cannot be read, the workloads are unknown; that does not affect the exit code.
 
 With -n, show the classes as that namespace sees them: which it may use, which is its

@@ -25,7 +25,7 @@ denials, placement previews, drains and the impact of a change. "affinityctl hel
 lists the paths of these views, and shows how to get one as JSON.
 
 The UI reads the cluster with your credentials. With --snapshot it reads files instead,
-such as the output of "kubectl get -A -o yaml". It listens on a loopback address and
+as "affinityctl help snapshots" describes. It listens on a loopback address and
 prints a URL with an access token, which is different on every start.
 
 With --behind-proxy the UI serves many users behind an authenticating proxy. Each

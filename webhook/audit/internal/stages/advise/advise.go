@@ -1,5 +1,3 @@
-// Package advise is the fifth stage of a scan. It writes the text of each finding, and chooses its fixes.
-// Other files propose fixes. offer.go tries them, and alone decides which patches and commands a report prints.
 package advise
 
 import (
