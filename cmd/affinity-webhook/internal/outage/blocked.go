@@ -7,12 +7,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// After 25 warnings about an object, a controller sends only one Event in five minutes, so a second outage can block a
-// workload without any Event. A workload is therefore checked for longer than that, even once it has its Pods. If it
-// is still blocked by then, a retry has caused a new Event.
+// After 25 warnings about an object, a controller sends only one Event in five minutes, so an outage can block a
+// workload without any Event. A workload is therefore tracked for longer than that after each failure, whatever its
+// cause. The checks last as long: if the workload is still blocked by then, a retry has caused a new Event.
 const (
-	checkInterval  = 30 * time.Second
-	checksPerEvent = 13
+	checkInterval   = 30 * time.Second
+	checksPerOutage = 13
+	trackingTime    = checksPerOutage * checkInterval
 )
 
 // These limits keep the Events of one namespace from delaying the others, or from using up the leader's memory.
@@ -27,47 +28,67 @@ type workload struct {
 }
 
 type checks struct {
-	count int // since the workload's last Event
-	last  time.Time
+	left      int // zero unless an outage may have blocked the workload
+	lastCheck time.Time
+	lastEvent time.Time
 }
 
-// blockedWorkloads holds the workloads that an outage has recently blocked. It is safe for concurrent use.
+// blockedWorkloads tracks the workloads that have recently failed to create a Pod. It is safe for concurrent use.
 type blockedWorkloads struct {
 	mu          sync.Mutex
-	byNamespace map[string]map[workload]checks
+	byNamespace map[string]map[workload]*checks
 }
 
-// add starts the checks of a workload, or extends them.
-func (b *blockedWorkloads) add(w workload) {
+// add records an Event about a workload. Only one that an outage has caused starts the checks.
+func (b *blockedWorkloads) add(w workload, byOutage bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
 	if b.byNamespace == nil {
-		b.byNamespace = map[string]map[workload]checks{}
+		b.byNamespace = map[string]map[workload]*checks{}
 	}
 	if b.byNamespace[w.Namespace] == nil {
-		b.byNamespace[w.Namespace] = map[workload]checks{}
+		b.byNamespace[w.Namespace] = map[workload]*checks{}
 	}
 
 	workloads := b.byNamespace[w.Namespace]
-	if before, known := workloads[w]; known || len(workloads) < maxBlockedPerNamespace {
-		workloads[w] = checks{last: before.last}
+	if workloads[w] == nil {
+		if len(workloads) == maxBlockedPerNamespace {
+			return
+		}
+		workloads[w] = &checks{}
+	}
+
+	workloads[w].lastEvent = time.Now()
+	if byOutage {
+		workloads[w].left = checksPerOutage
 	}
 }
 
-// due returns the workloads to check now, and drops those that have had all their checks.
-func (b *blockedWorkloads) due() []workload {
+// noteOutage starts the checks of every tracked workload.
+func (b *blockedWorkloads) noteOutage() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	var due []workload
+	for _, workloads := range b.byNamespace {
+		for _, c := range workloads {
+			c.left = checksPerOutage
+		}
+	}
+}
+
+// due drops the workloads whose tracking has ended. It returns those to check now, and whether any is still tracked.
+func (b *blockedWorkloads) due() (due []workload, tracksAny bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
 	for namespace, workloads := range b.byNamespace {
 		limit := len(due) + maxDuePerNamespace
-		for w, made := range workloads {
+		for w, c := range workloads {
 			switch {
-			case made.count >= checksPerEvent:
+			case c.left == 0 && time.Since(c.lastEvent) >= trackingTime:
 				delete(workloads, w)
-			case time.Since(made.last) >= checkInterval && len(due) < limit:
+			case c.left > 0 && time.Since(c.lastCheck) >= checkInterval && len(due) < limit:
 				due = append(due, w)
 			}
 		}
@@ -75,15 +96,16 @@ func (b *blockedWorkloads) due() []workload {
 			delete(b.byNamespace, namespace)
 		}
 	}
-	return due
+	return due, len(b.byNamespace) > 0
 }
 
-// countCheck records a check of a workload that is due, and reports whether it is the first since the last Event.
+// countCheck records a check of a workload that is due, and reports whether it is the first after the outage.
 func (b *blockedWorkloads) countCheck(w workload) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	before := b.byNamespace[w.Namespace][w]
-	b.byNamespace[w.Namespace][w] = checks{count: before.count + 1, last: time.Now()}
-	return before.count == 0
+	c := b.byNamespace[w.Namespace][w]
+	c.left--
+	c.lastCheck = time.Now()
+	return c.left == checksPerOutage-1
 }

@@ -26,7 +26,7 @@ var outageError = regexp.MustCompile(`failed calling webhook "[^"]*\.affinity\.c
 	`|Policy '[^']*-(wait-for-server|fail-static)` +
 	`|\.affinity\.cozystack\.io" denied the request: .*; try again$`)
 
-// watchFailures records the workloads whose Pods an outage has blocked, until ctx ends.
+// watchFailures records the workloads that fail to create Pods, until ctx ends.
 func (r *Retrier) watchFailures(ctx context.Context) {
 	wait.UntilWithContext(ctx, func(ctx context.Context) {
 		if err := r.readEvents(ctx); err != nil && ctx.Err() == nil {
@@ -55,8 +55,8 @@ func (r *Retrier) readEvents(ctx context.Context) error {
 		isWorkload := about.APIVersion == appsv1.SchemeGroupVersion.String() && newWorkloadObject(about.Kind) != nil &&
 			len(validation.IsDNS1123Subdomain(about.Name)) == 0
 		isRecent := time.Since(event.LastTimestamp.Time) < maxEventAge
-		if isWorkload && isRecent && outageError.MatchString(event.Message) {
-			r.blocked.add(workload{client.ObjectKey{Namespace: event.Namespace, Name: about.Name}, about.Kind})
+		if isWorkload && isRecent {
+			r.blocked.add(workload{client.ObjectKey{Namespace: event.Namespace, Name: about.Name}, about.Kind}, outageError.MatchString(event.Message))
 		}
 	}
 	return nil

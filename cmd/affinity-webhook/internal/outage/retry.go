@@ -43,7 +43,7 @@ type Retrier struct {
 	lastProbeErr string
 }
 
-// Run retries workloads until ctx ends. While no workload is blocked, it only watches Events.
+// Run retries workloads until ctx ends. While no workload fails to create Pods, it only watches Events.
 func (r *Retrier) Run(ctx context.Context) {
 	var watcher wait.Group
 	defer watcher.Wait()
@@ -53,8 +53,8 @@ func (r *Retrier) Run(ctx context.Context) {
 }
 
 func (r *Retrier) retryDue(ctx context.Context) {
-	due := r.blocked.due()
-	if len(due) == 0 {
+	due, tracksAny := r.blocked.due()
+	if !tracksAny {
 		return
 	}
 
@@ -62,9 +62,10 @@ func (r *Retrier) retryDue(ctx context.Context) {
 	// server's own ReplicaSet needs those workers too.
 	if err := r.Probe(ctx); err != nil {
 		if err.Error() != r.lastProbeErr {
-			r.Log.Info("not retrying the workloads that an outage has blocked yet", "error", err.Error())
+			r.Log.Info("workloads will be retried when the API server reaches the server", "error", err.Error())
 		}
 		r.lastProbeErr = err.Error()
+		r.blocked.noteOutage()
 		return
 	}
 	r.lastProbeErr = ""

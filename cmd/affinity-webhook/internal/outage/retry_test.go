@@ -120,10 +120,10 @@ func TestRetrier_RetriesOnlyAfterAnOutage(t *testing.T) {
 		age           time.Duration
 		retries       int
 	}{
-		{"ReplicaSet", failedCall, 17 * time.Minute, checksPerEvent},
-		{"ReplicaSet", "ValidatingAdmissionPolicy 'x-wait-for-server' with binding", 0, checksPerEvent},
-		{"ReplicaSet", "ValidatingAdmissionPolicy 'x-fail-static-replay' with binding", 0, checksPerEvent},
-		{"ReplicaSet", denied + "its owner could not be read now; try again", 0, checksPerEvent},
+		{"ReplicaSet", failedCall, 17 * time.Minute, checksPerOutage},
+		{"ReplicaSet", "ValidatingAdmissionPolicy 'x-wait-for-server' with binding", 0, checksPerOutage},
+		{"ReplicaSet", "ValidatingAdmissionPolicy 'x-fail-static-replay' with binding", 0, checksPerOutage},
+		{"ReplicaSet", denied + "its owner could not be read now; try again", 0, checksPerOutage},
 		{"ReplicaSet", denied + "no node has the tag; try again when the namespace's scheduled Pods have changed", 0, 0},
 		{"ReplicaSet", denied + "it lacks nodeSelector zone=a", 0, 0},
 		{"ReplicaSet", `failed calling webhook "other.example.org"`, 0, 0},
@@ -134,18 +134,21 @@ func TestRetrier_RetriesOnlyAfterAnOutage(t *testing.T) {
 			c := startRetrier(t, &appsv1.ReplicaSet{ObjectMeta: inShop("web")})
 			c.fail(tc.kind, "web", tc.message, tc.age)
 			c.expectPatches(t, time.Hour, slices.Repeat([]string{"web"}, tc.retries)...)
-			if probes := int(c.probes.Load()); probes != tc.retries {
-				t.Errorf("%+v: got %d probes", tc, probes)
+
+			c.probes.Store(0)
+			c.expectPatches(t, time.Hour)
+			if probes := c.probes.Load(); probes > 0 {
+				t.Errorf("%+v: got %d probes an hour later", tc, probes)
 			}
 		})
 	}
 }
 
-func TestRetrier_CoversASecondOutageWithoutEvents(t *testing.T) {
+func TestRetrier_CoversAnOutageWhoseEventsAreSuppressed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		web := &appsv1.ReplicaSet{ObjectMeta: inShop("web"), Status: appsv1.ReplicaSetStatus{Replicas: 1}}
 		c := startRetrier(t, web)
-		c.fail("ReplicaSet", "web", failedCall, 0)
+		c.fail("ReplicaSet", "web", "exceeded quota", 0)
 		c.expectPatches(t, 5*time.Minute)
 
 		c.unreachable.Store(true)
@@ -163,12 +166,13 @@ func TestRetrier_CoversASecondOutageWithoutEvents(t *testing.T) {
 func TestBlockedWorkloads_LimitsEachNamespace(t *testing.T) {
 	var blocked blockedWorkloads
 	for i := range 2 * maxBlockedPerNamespace {
-		blocked.add(workload{client.ObjectKey{Namespace: "noisy", Name: fmt.Sprint(i)}, "ReplicaSet"})
+		blocked.add(workload{client.ObjectKey{Namespace: "noisy", Name: fmt.Sprint(i)}, "ReplicaSet"}, true)
 	}
 	quiet := workload{client.ObjectKey{Namespace: "quiet", Name: "web"}, "ReplicaSet"}
-	blocked.add(quiet)
+	blocked.add(quiet, true)
 
-	due, stored := blocked.due(), len(blocked.byNamespace["noisy"])
+	due, _ := blocked.due()
+	stored := len(blocked.byNamespace["noisy"])
 	if !slices.Contains(due, quiet) || len(due) != maxDuePerNamespace+1 || stored != maxBlockedPerNamespace {
 		t.Errorf("%d workloads are due, and %d of the noisy namespace are stored", len(due), stored)
 	}
