@@ -109,7 +109,10 @@ func (p *Planner) fromPolicy(current *policy.Snapshot, namespace string) *v1alph
 			outage.UsesClasses = true
 		case enforcesReservations:
 			for _, taint := range class.ExclusiveTaints() {
-				outage.ReservedTaints = append(outage.ReservedTaints, v1alpha1.ReservedTaint{Key: taint.Key, Value: string(taint.Value), Effect: string(taint.Effect)})
+				reserved := v1alpha1.ReservedTaint{Key: taint.Key, Value: string(taint.Value), Effect: string(taint.Effect)}
+				if !slices.Contains(outage.ReservedTaints, reserved) { // many pools can share a taint
+					outage.ReservedTaints = append(outage.ReservedTaints, reserved)
+				}
 			}
 		}
 	}

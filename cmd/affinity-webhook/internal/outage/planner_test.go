@@ -55,6 +55,10 @@ func TestPlanner_Plan(t *testing.T) {
 	want := outages{"default": {ReservedTaints: taints}, "granted": {UsesClasses: true}, "annotation": using, "earlier": using, "own-default": using}
 	check("with classes", st.Set(state.AffinityClass, general, gpu), want)
 
+	second := gpu.DeepCopy()
+	second.Name = "second"
+	check("with a shared taint", st.Set(state.AffinityClass, second), want)
+
 	addReplica := func(name string, args ...string) error {
 		return cluster.Create(t.Context(), &corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "server", Name: name},
