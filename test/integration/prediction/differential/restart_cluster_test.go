@@ -33,6 +33,8 @@ type restarted struct {
 	// running is the workload whose Pods are observed: object, the Job of a CronJob, or nil while it is idle.
 	running *unstructured.Unstructured
 	broken  string // why it does not have all its new Pods
+	// deniedUntilRollout is true for a DaemonSet that could not replace a Pod between the change and its restart.
+	deniedUntilRollout bool
 	// brokenBefore is true if it was started before the change, and did not run.
 	brokenBefore bool
 	wasRepacked  bool // see markRepacked
@@ -217,6 +219,7 @@ func (c *cluster) restartWorkloads(all []*scenario) {
 		})
 		for _, w := range team {
 			if reflect.DeepEqual(w.template, c.storedTemplate(w)) {
+				w.deniedUntilRollout = w.object.GetKind() == "DaemonSet" && c.deniesDaemonPod(w)
 				c.patch(w.object, fmt.Sprintf(restartPatch, time.Now().Format(time.RFC3339Nano)))
 			}
 			c.removePartition(w)
@@ -249,6 +252,25 @@ func (c *cluster) restartWorkloads(all []*scenario) {
 			c.stopIdle(round)
 		}
 	}
+}
+
+// deniesDaemonPod reports whether the server denies a copy of some Pod of a DaemonSet. A restart cannot show that,
+// because it takes the DaemonSet off the nodes on which its Pods would be denied.
+func (c *cluster) deniesDaemonPod(w *restarted) bool {
+	c.t.Helper()
+	var pods corev1.PodList
+	objects.Must(c.t, c.api.List(c.t.Context(), &pods, client.InNamespace(w.object.GetNamespace())))
+
+	return slices.ContainsFunc(pods.Items, func(pod corev1.Pod) bool {
+		owner := metav1.GetControllerOf(&pod)
+		if owner == nil || owner.Kind != "DaemonSet" || owner.Name != w.object.GetName() {
+			return false
+		}
+
+		pod.Name, pod.UID, pod.ResourceVersion, pod.Spec.NodeName = "", "", "", ""
+		err := c.api.Create(c.t.Context(), &pod, client.DryRunAll)
+		return apierrors.IsForbidden(err) && strings.Contains(err.Error(), `.affinity.cozystack.io" denied`)
+	})
 }
 
 // stopIdle stops the idle workloads that were started, and waits until their Pods are gone.

@@ -287,6 +287,8 @@ func (c *cluster) checkAnswers(s *scenario, preemptors []objectName) {
 			switch alarm := a.alarm(key); {
 			case alarm != "" && broken[key]:
 				counts["answers: fails, and it did"]++
+			case a.denied[key] != "" && w.deniedUntilRollout:
+				counts["answers: denied, and it was until its rollout"]++
 			case a.denied[key] == "" && slices.ContainsFunc(rivalsIn(alarm), lostTheRace):
 				c.excuse(rivalFailed, command+" for "+key)
 			case alarm != "":
