@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 )
 
@@ -96,6 +97,12 @@ func (c *cluster) upgradeWithProfile(t *testing.T, previousImage, image string) 
 			podstream.WaitUntilPodsWouldWait(t, c, unlabelled)
 			c.helmStep(t, "rollback", withProfile, "rollback")
 		}
+
+		// Uninstall as the manual says. With a stored time limit, the next installation would start as an outage.
+		c.helm(t, "upgrade", previousChart, "--reuse-values", "--set=waitForServer=false")
+		harness.Holds(t, "the leader has withdrawn status.outage", func() bool {
+			return c.kubectl(t, "get", "namespaceaffinities", "--all-namespaces", "--output=jsonpath={..status.outage}") == ""
+		})
 		c.run(t, "bin/helm", "uninstall", release)
 		c.waitForNoReplica(t)
 
