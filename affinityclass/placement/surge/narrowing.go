@@ -37,7 +37,13 @@ func (a *auditor) evaluateNarrowings() error {
 		return nil // there is no placeholder
 	}
 
-	labels := slices.Concat(a.placeholder.Same, keysOf(a.placeholder.derivedTerms))
+	// A label that only some terms use is a suggestion, which needs the candidate's value.
+	derived := slices.DeleteFunc(keysOf(a.placeholder.derivedTerms), func(label string) bool {
+		_, hasValue := a.candidate.Node.Labels[label]
+		isRequired := len(filterTerms(a.placeholder.derivedTerms, func(key string) bool { return key == label })) > 0
+		return !hasValue && !isRequired
+	})
+	labels := slices.Concat(a.placeholder.Same, derived)
 	if _, ok := a.candidate.Node.Labels[v1.LabelInstanceTypeStable]; ok {
 		labels = append(labels, v1.LabelInstanceTypeStable)
 	}
