@@ -14,7 +14,7 @@ import (
 // may change them.
 const (
 	// DefaultClassAnnotation names the class of Pods and new HelmReleases that name none. An empty value opts
-	// out of the cluster's default. Whoever creates the Namespace may set it in that request.
+	// out of the cluster's default. Anyone who creates the Namespace may set it in that request.
 	//
 	// Type: annotation. On: Namespace. Set by: admin.
 	//

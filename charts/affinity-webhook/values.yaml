@@ -245,7 +245,7 @@ providerNamespaces: []
 # affinity.cozystack.io/default-class and affinity.cozystack.io/allowed-classes. Anyone with RBAC
 # permission to create AffinityClasses may always do so. List other accounts here, such as the one
 # that creates tenant namespaces. Controllers that update a namespace without changing these keys
-# need no entry. Whoever creates a namespace may set its default-class in that request.
+# need no entry. Anyone who creates a namespace may set its default-class in that request.
 namespaceLabels:
   # User names, for example system:serviceaccount:flux-system:helm-controller.
   users: []

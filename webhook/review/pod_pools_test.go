@@ -192,7 +192,7 @@ func TestPools_CachedExclusionFollowsAnEdit(t *testing.T) {
 	}
 }
 
-// Whoever creates a namespace may set its default class.
+// Anyone who creates a namespace may set its default class.
 func TestNamespaceDefault_GrantsNothing(t *testing.T) {
 	underTenant := func(allowed ...string) func(*defaultCase) {
 		return func(c *defaultCase) { c.inTenantRelease(allowed...) }

@@ -43,7 +43,7 @@ func AsCreated(existing *corev1.Pod) *corev1.Pod {
 }
 
 // Replace returns the Pod that a controller would create if a running Pod were deleted, and whether that is certain.
-// t has the controller's template, and origin says whether the running Pod comes from it. If t is nil or has no
+// t has the controller's template, and origin reports whether the running Pod comes from it. If t is nil or has no
 // template for that Pod, the result is a copy of the Pod.
 func Replace(running *corev1.Pod, t *Templates, origin nextpod.Origin, admission podmodel.Source) (pod *corev1.Pod, certain bool) {
 	original := AsCreated(running)
