@@ -82,8 +82,7 @@ type NamespaceAffinityStatus struct {
 	Inject bool `json:"inject,omitempty"`
 
 	// Annotations holds the Namespace's own default-class and allowed-classes annotations.
-	// They differ from defaultClass and allowedClasses where a Tenant restricts them. Keys
-	// under webhook.affinity.cozystack.io are internal to the server.
+	// They differ from defaultClass and allowedClasses where a Tenant restricts them.
 	// +optional
 	Annotations map[string]string `json:"annotations,omitempty"`
 

@@ -75,8 +75,7 @@ spec:
                   type: string
                 description: |-
                   Annotations holds the Namespace's own default-class and allowed-classes annotations.
-                  They differ from defaultClass and allowedClasses where a Tenant restricts them. Keys
-                  under webhook.affinity.cozystack.io are internal to the server.
+                  They differ from defaultClass and allowedClasses where a Tenant restricts them.
                 type: object
               closed:
                 description: |-
