@@ -236,8 +236,14 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 	}
 	found.Workloads, v.MoreRows = firstRows(found.Workloads, pageSize)
 
-	v.Rows = workloadRows(&found, releases.Filter{})
 	v.Findings = release.Findings(found.Workloads)
+	shown := shownFixes{}
+	for i := range v.Findings {
+		f := &v.Findings[i]
+		f.Fixes = shown.omitRepeated(f.Object, f.Fixes)
+	}
+
+	v.Rows = workloadRows(&found, releases.Filter{})
 	v.Graph = lineageGraph(v.Parts)
 	v.addLatestDenial(req, release.Name)
 	v.Parts, v.pages = paginate(req, v.Parts)

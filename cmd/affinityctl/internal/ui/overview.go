@@ -86,6 +86,16 @@ func fillOverview(req *viewRequest, q query) (any, error) {
 	v.setFindings()
 	v.Blocked, v.MoreBlocked = firstRows(v.Blocked, maxOverviewRows)
 	v.Findings, v.MoreFindings = firstRows(v.Findings, maxOverviewRows)
+
+	shown := shownFixes{}
+	for i := range v.Blocked {
+		shown.omitRepeated(v.Blocked[i].Object, v.Blocked[i].Fixes)
+	}
+	for i := range v.Findings {
+		f := &v.Findings[i]
+		f.Fixes = shown.omitRepeated(f.Workload, f.Fixes)
+	}
+
 	if v.Evaluated {
 		var all []nodes.Node
 		all, v.Notes = readNodes(req)

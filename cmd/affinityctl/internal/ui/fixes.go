@@ -1,0 +1,28 @@
+package ui
+
+import (
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
+)
+
+// shownFixes holds the fixes that a page already shows. Several findings about one object often have the same fix.
+type shownFixes map[objectFix]bool
+
+type objectFix struct {
+	object audit.Object
+	fix    fix.Fix
+}
+
+// omitRepeated returns fixes, or nil if the page already shows the best of them for the object.
+func (s shownFixes) omitRepeated(object audit.Object, fixes []fix.Fix) []fix.Fix {
+	if len(fixes) == 0 || object == (audit.Object{}) {
+		return fixes
+	}
+
+	best := objectFix{object, fixes[0]}
+	if s[best] {
+		return nil
+	}
+	s[best] = true
+	return fixes
+}
