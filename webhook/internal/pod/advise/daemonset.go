@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/inject"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
 // This file holds the advice that depends on what a rollout does to the template of a DaemonSet.
@@ -56,14 +57,20 @@ func selectsNode(template *decoded.Pod) func(*corev1.Node) bool {
 }
 
 // restartSuffices reports whether the violation of a DaemonSet or its Pod ends when the template is injected again.
-func (a *adviser) restartSuffices() bool {
+func (a *adviser) restartSuffices(reason verdict.Reason) bool {
 	daemonSet := a.daemonSet()
 	if daemonSet == nil || !a.isInjectionOn() || a.isLarge() || a.Kind == gather.TolerationChange {
 		return false
 	}
 
+	// The review for reserved nodes resolves no class and cannot inject one again, so it keeps the present injection.
+	pod := a.written
+	if a.Template != nil && a.namesOwnClass() && len(a.Classes.Names) == 0 {
+		pod = a.Pod
+	}
+
 	// A Pod stands for its template, which the server does not read.
-	template := a.WithPod(a.written, nil)
+	template := a.WithPod(pod, nil)
 	template.Kind = gather.PodTemplate
 	template.Template = &decoded.Template{Owner: daemonSet}
 	template.Pod.Spec.NodeName = ""
@@ -77,7 +84,7 @@ func (a *adviser) restartSuffices() bool {
 	}
 
 	// In warn mode, a restart ends the denials on reserved nodes, and may leave a violation that only warns.
-	leavesOtherWarning := after.Admits() && after.Finding.Reason != before.Finding.Reason
+	leavesOtherWarning := after.Admits() && reason == verdict.ClassReserved && after.Finding.Reason != reason
 	return len(after.Finding.Violations) == 0 || leavesOtherWarning
 }
 

@@ -33,7 +33,9 @@ func check(d *gather.Description) Finding {
 	brokenClasses := class.violated
 	fence := checkFence(d, &constraints, brokenClasses)
 	reserved := checkEntitlement(d, brokenClasses)
-	reserved = append(reserved, checkTolerations(d, &constraints, d.Pod.Spec.Tolerations)...)
+	if !isSkippedAgentTemplate(d) {
+		reserved = append(reserved, checkTolerations(d, &constraints, d.Pod.Spec.Tolerations)...)
+	}
 	violations := slices.Concat(fence, reserved, class.violations)
 	constraintsPass := len(violations) == 0
 

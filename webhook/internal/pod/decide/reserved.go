@@ -55,6 +55,16 @@ func checkTolerations(d *gather.Description, constraints *affinityclass.Asked, t
 	return violations
 }
 
+// isSkippedAgentTemplate reports whether d is the template of a node agent whose Pods the API server does not send to
+// the server. No reservation applies to those Pods, so a warning about one would be a false alarm.
+func isSkippedAgentTemplate(d *gather.Description) bool {
+	if !d.IsDaemonSetTemplate() || !d.Pod.Spec.Host || len(d.Reserved) == 0 {
+		return false
+	}
+	namespace, _ := d.Policy.Namespace(d.Namespace)
+	return namespace.Unlabelled
+}
+
 // ReachedReservations returns the ReservedTaint violations that the Pod would have with these tolerations.
 func ReachedReservations(d *gather.Description, tolerations []corev1.Toleration) []Violation {
 	constraints := affinityclass.Ask(d.Pod.Spec.Constraints)
