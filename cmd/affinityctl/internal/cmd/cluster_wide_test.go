@@ -57,7 +57,7 @@ affinity.cozystack.io/injected: '{"classes":["gpu"],"sources":{"gpu":"annotation
 	}{
 		{tolerant, "status --snapshot -", 0, "set the chart value reservedNodes.mode to deny"},
 		{tolerant, "status --snapshot - --reserved-nodes=deny --excluded-namespaces=shop", 0, "The policy is not known to block any Pod now"},
-		{running, "status --snapshot -" + all, 0, "(OutsideClass) it was admitted without the constraints of its class fix: apply the settings first"},
+		{running, "status --snapshot -" + all, 0, "(OutsideClass) it was admitted without the current constraints of its class fix: apply the settings first"},
 		{tolerant, "why deployment/web -n shop --snapshot - --reserved-nodes=deny", 1, "the cluster reserves nodes in every namespace"},
 		{running, "why pod/web -n shop --snapshot - --reserved-nodes=deny", 0, "so only reservedNodes applies to it"},
 		{tolerant, "why deployment/web -n shop --snapshot -", 0, "settings for the whole cluster were not read"},

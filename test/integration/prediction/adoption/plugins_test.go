@@ -94,7 +94,7 @@ func TestPlugins_RetiredSelectorConflicted(t *testing.T) {
 
 	n.retirePlugin()
 	n.expect("adopt --inject --apply", 0, "is in mode deny, with injection")
-	n.expect("why deployment/web --mode warn", 0, "it was admitted without the constraints of its class")
+	n.expect("why deployment/web --mode warn", 0, "it was admitted without the current constraints of its class")
 	n.awaitMutatedDryRun(zone + ": dc1")
 	n.kubectl("", "delete", "pods", "--all")
 	n.awaitPods("web-", "dc1")

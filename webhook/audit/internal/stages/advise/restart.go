@@ -59,7 +59,7 @@ func (r *Result) explainOutside(it *admit.Item) Advice {
 
 	problem := "its constraints satisfy the class, but its node is outside the class"
 	if it.Outdated {
-		problem = "it was admitted without the constraints of its class"
+		problem = "it was admitted without the current constraints of its class"
 	}
 
 	// Advise a restart only if nothing stands in its way.
