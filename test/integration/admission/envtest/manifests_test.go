@@ -76,7 +76,7 @@ func TestDefaultManifests_AreAccepted(t *testing.T) {
 	want := map[string]int{
 		"ClusterRole": 6, "ClusterRoleBinding": 3, "ConfigMap": 2, "CustomResourceDefinition": 4, "Deployment": 1,
 		"MutatingWebhookConfiguration": 2, "Namespace": 1, "PodDisruptionBudget": 1, "ResourceQuota": 1, "Role": 3, "RoleBinding": 3,
-		"Service": 1, "ServiceAccount": 1, "ValidatingAdmissionPolicy": 5, "ValidatingAdmissionPolicyBinding": 5,
+		"Service": 1, "ServiceAccount": 1, "ValidatingAdmissionPolicy": 6, "ValidatingAdmissionPolicyBinding": 6,
 		"ValidatingWebhookConfiguration": 1,
 	}
 	if diff := cmp.Diff(want, kinds); diff != "" {
