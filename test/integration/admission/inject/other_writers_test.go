@@ -8,7 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/test/framework/harness"
 )
 
 // These tests check that injection leaves alone what kubectl and the controllers have written.
@@ -56,20 +55,22 @@ func TestClassEdit_StatusReportsTheTemplateUntilItsRestart(t *testing.T) {
 		out, _ := run(t, "", "affinityctl", "status", "-n", namespace) // the classes of other tests may fail it
 		return out
 	}
-	for _, spec := range []string{selector + ", tolerations: [{key: backup, operator: Exists}]", selector} {
-		applyClass(t, "edited-later", spec)
-		out := status()
-		leavesDecision := strings.Contains(out, "decide whether to restart it") && !strings.Contains(out, "kubectl rollout restart")
-		if !leavesDecision || !strings.Contains(out, "was edited") {
-			t.Fatalf("after the edit to {%s}:\n%s", spec, out)
-		}
-		harness.Eventually(t, func() error { // kubectl restarts a workload at most once in a second
-			_, err := run(t, "", "kubectl", "rollout", "restart", "-n", namespace, "daemonset/agent")
-			return err
-		})
-		if out := status(); strings.Contains(out, "was edited") {
-			t.Errorf("after the restart:\n%s", out)
-		}
+
+	applyClass(t, "edited-later", selector+", tolerations: [{key: backup, operator: Exists}]")
+	if out := status(); strings.Contains(out, "TemplateOutdated") {
+		t.Errorf("after an edit that changes none of its nodes:\n%s", out)
+	}
+
+	applyClass(t, "edited-later", "nodeSelectorTerms: [{"+inZones("dc1, dc2")+"}]")
+	out := status()
+	leavesDecision := strings.Contains(out, "decide whether to restart it") && !strings.Contains(out, "kubectl rollout restart")
+	if !leavesDecision || !strings.Contains(out, "TemplateOutdated") {
+		t.Fatalf("after an edit that adds a zone:\n%s", out)
+	}
+
+	mustRun(t, "", "kubectl", "rollout", "restart", "-n", namespace, "daemonset/agent")
+	if out := status(); strings.Contains(out, "TemplateOutdated") {
+		t.Errorf("after the restart:\n%s", out)
 	}
 }
 
