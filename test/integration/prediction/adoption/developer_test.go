@@ -30,8 +30,8 @@ func TestWhy_WithEditRole(t *testing.T) {
 	})
 	pod := strings.TrimSpace(n.kubectl("", "get", "pods", "-l", "app=web", "-o", "name"))
 
-	all := n.expect("why deployment/web "+as, 0, "Deployment developer/web: it has Pending Pods", "now: 1 Pod is Pending\n  scheduler: ", "Insufficient cpu") +
-		n.expect("why "+pod+" "+as, 0, "now: it is Pending\n  scheduler: ", "Insufficient cpu") +
+	all := n.expect("why deployment/web "+as, 0, "Deployment developer/web: it has Pending Pods", "now: 1 Pod is Pending", "Insufficient cpu", "lower its requests") +
+		n.expect("why "+pod+" "+as, 0, "now: it is Pending", "Insufficient cpu", "lower its requests") +
 		n.expect("why deployment/pinned "+as, 4, "pinned to a node", `cannot list resource "nodes"`) +
 		n.expect("why deployment/denied "+as, 1, "new Pods would be denied")
 	for _, unusable := range []string{"affinityctl preview", "kubectl label", "to the input"} {
