@@ -23,7 +23,7 @@ func TestViews_RecommendedInstallation(t *testing.T) {
 	objects.Must(t, err)
 
 	window := screens[0]
-	window.height = 876 // the picture of the overview ends below the classes
+	window.height = 852 // the picture of the overview ends below the classes
 	tab := openTab(t, window)
 	base := logIn(t, tab, startUI(t, "--kubeconfig", cp.Kubeconfig()))
 	wholePage := chromedp.FullScreenshot(100)
