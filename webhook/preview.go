@@ -37,19 +37,20 @@ type User struct {
 const maxWarnings = 8
 
 // withPreview is like newEndpoint, but adds a placement preview to the response when it admits a
-// dry run. The preview is computed after the verdict and cannot change it. A Pod update gets no
-// preview, because its node has already been chosen. O is the type of the whole object, which is
-// decoded only for a preview. draft converts that object to the input of the preview.
-func withPreview[T, O any](config *Config, evaluate evaluator[T], draft func(O) *review.Draft) endpoint {
+// dry run, unless skip is set and returns true. The preview is computed after the verdict and cannot
+// change it. O is the type of the whole object, which is decoded only for a preview. draft converts
+// that object to the input of the preview.
+func withPreview[T, O any](config *Config, evaluate evaluator[T], draft func(O) *review.Draft, skip func(context.Context, *request[T]) bool) endpoint {
 	return func(ctx context.Context, in *inflight.Request) (response, *failure) {
 		// Only the evaluator sees the decoded request, so wrap it to find out whether a preview is wanted.
 		wantsPreview := false
 		respond := newEndpoint(func(ctx context.Context, req *request[T]) (response, error) {
-			wantsPreview = req.DryRun && (req.Resource != podResource || req.Operation == opCreate)
-			return evaluate(ctx, req)
+			resp, err := evaluate(ctx, req)
+			wantsPreview = req.DryRun && resp.Allowed && (skip == nil || !skip(ctx, req))
+			return resp, err
 		})
-		resp, failed := respond(ctx, in) // after a failure, resp is zero and so not Allowed
-		if !wantsPreview || !resp.Allowed || config.Access == nil {
+		resp, failed := respond(ctx, in)
+		if !wantsPreview || failed != nil || config.Access == nil {
 			return resp, failed
 		}
 

@@ -105,6 +105,43 @@ func TestPreview_OnlyForAdmittedDryRunCreation(t *testing.T) {
 	}
 }
 
+// In a namespace that does not deny, another webhook entry denies a Pod for reserved nodes.
+func TestPreview_NoneIfDeniedForReservedNodes(t *testing.T) {
+	class := &v1alpha1.AffinityClass{}
+	class.Name, class.Spec.NodeSelector = "dc1", map[string]string{"zone": "dc1"}
+	class.Spec.Exclusive = &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: "gpu", Effect: corev1.TaintEffectNoSchedule}}}
+
+	for _, tt := range []struct {
+		mode, reservedNodes policy.Mode
+		tolerates           string
+		wantPreview         bool
+	}{
+		{policy.Warn, policy.Deny, "gpu", false},
+		{policy.Audit, policy.Deny, "gpu", false},
+		{policy.Warn, policy.Deny, "spot", true},
+		{policy.Warn, policy.Warn, "gpu", true},
+	} {
+		policies := policy.New(class).WithNamespace("shop", policy.Namespace{Mode: tt.mode})
+		config := configWith(policies, releaseInDC1, review.Options{State: oneNode{&atomic.Int32{}}, ReservedNodes: tt.reservedNodes})
+		config.Access, config.ReservedNodes = &fakeAccess{}, tt.reservedNodes
+		body := asDryRun(fmt.Sprintf(podReview, "", `,"tolerations":[{"key":"`+tt.tolerates+`"}]`))
+
+		got := decodeResponse(t, post(t, webhook.ValidatePod(config, tt.mode), body))
+		other := decodeResponse(t, post(t, webhook.ValidateReservedNodes(config, tt.reservedNodes), body))
+
+		if slices.Contains(got.Warnings, previewWithCounts) != tt.wantPreview || other.Allowed != tt.wantPreview {
+			t.Errorf("%+v: got the warnings %q, and the other entry admits the Pod: %t", tt, got.Warnings, other.Allowed)
+		}
+
+		// A workload is admitted, so its preview says that it gets no Pod.
+		lines := config.Reviewer.Preview(&review.Draft{Namespace: "shop", Workload: fmt.Appendf(nil,
+			`{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"web"},"spec":{"template":{"metadata":{},"spec":{"containers":[{"name":"c"}],"tolerations":[{"key":%q}]}}}}`, tt.tolerates)})
+		if len(lines) == 0 || strings.HasPrefix(lines[0], "preview: no Pod would be created") == tt.wantPreview {
+			t.Errorf("%+v: a Deployment got the preview %q", tt, lines)
+		}
+	}
+}
+
 func TestPreview_ChangesOnlyWarnings(t *testing.T) {
 	for _, body := range []string{asDryRun(compliantPod()), asDryRun(violatingPod())} {
 		s, _, _ := newPreviewServer()

@@ -98,20 +98,22 @@ func withoutSecondReport(config *Config, namespaceMode review.Mode, decide podDe
 		mayReportTwice := v.Reason == review.ClassReserved
 		otherHandlerMayDeny := config.ReservedNodes == policy.Deny
 		mayBeRedundant := admitsViolation && (mayReportTwice || otherHandlerMayDeny)
-		if err != nil || !mayBeRedundant {
-			return v, err
-		}
-
-		// Find out whether ValidateReservedNodes reports the Pod. The API server does not send it node agents, which
-		// are the Pods of a DaemonSet that use the host's network or files.
-		isNodeAgent := slices.Contains(review.Creators(decoded.DaemonSetKind), req.UserInfo.Username) && withHostVolumes(req).Spec.Host
-		otherVerdict, err := reviewReservedNodes(ctx, config.Reviewer, req, policy.Warn) // warn mode reads only caches
-		otherHandlerReports := !isNodeAgent && otherVerdict.Reason == review.ClassReserved
-		if !otherHandlerReports {
+		if err != nil || !mayBeRedundant || !violatesReservedNodes(ctx, config, req) {
 			return v, err
 		}
 
 		// ValidateReservedNodes reports the Pod, so return a verdict that causes no warning and no Event.
 		return review.Verdict{Kind: review.NotGoverned, Reason: review.NoClass, Facts: review.Facts{Subject: v.Facts.Subject, DryRun: v.Facts.DryRun}}, nil
 	}
+}
+
+// violatesReservedNodes predicts from caches whether ValidateReservedNodes reports a Pod. The API server does not send
+// it node agents, which are the Pods of a DaemonSet that use the host's network or files.
+func violatesReservedNodes(ctx context.Context, config *Config, req *request[review.Pod]) bool {
+	isNodeAgent := slices.Contains(review.Creators(decoded.DaemonSetKind), req.UserInfo.Username) && withHostVolumes(req).Spec.Host
+	if isNodeAgent {
+		return false
+	}
+	v, err := reviewReservedNodes(ctx, config.Reviewer, req, policy.Warn) // warn mode reads only caches
+	return err == nil && v.Reason == review.ClassReserved
 }

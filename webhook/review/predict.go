@@ -1,6 +1,7 @@
 package review
 
 import (
+	"context"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
@@ -94,6 +96,27 @@ func predictDraft(g gather.Gatherer, draft *Draft, template *Template, pod *core
 		}
 		req.DryRun = true
 		req.Now = draft.Now
-		return reviewer.Template(ctx, req)
+		return reviewer.withReservedNodes(ctx, *req, reviewer.Template(ctx, req))
 	})
+}
+
+// withReservedNodes replaces v, the verdict on a template in the mode of its namespace, with a denial if the chart
+// value reservedNodes would deny all its Pods. A DaemonSet loses only its Pods on the reserved nodes, and a gated Pod
+// is denied later.
+func (r *Reviewer) withReservedNodes(ctx context.Context, req Request, v Verdict) Verdict {
+	mayBeDenied := r.pods.Settings.ReservedNodes == policy.Deny && v.Admits() && v.Wrong()
+	if !mayBeDenied || req.Template.Owner.GroupKind == decoded.DaemonSetKind || len(req.Pod.Spec.SchedulingGates) > 0 {
+		return v
+	}
+
+	decoded.Edit(&req.Pod, v.Facts.Reverted.Revert)
+	decoded.Edit(&req.Pod, v.Facts.Injection.Apply)
+	req.ReservedNodesOnly = true
+	req.Mode = policy.Warn // warn mode reads only caches
+	reserved := r.Pod(ctx, &req)
+	if reserved.Reason != ClassReserved {
+		return v
+	}
+	reserved.Kind = Denied
+	return reserved
 }
