@@ -1,6 +1,8 @@
 package workload
 
 import (
+	"sync"
+
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
@@ -170,10 +172,13 @@ func operators() []Entry {
 }
 
 // Operators returns the default table of known operators.
-func Operators() *Table {
+func Operators() *Table { return operatorTable() }
+
+// operatorTable is built once, because several commands look up the kind of each object in it.
+var operatorTable = sync.OnceValue(func() *Table {
 	table := &Table{entries: map[schema.GroupKind]Entry{}}
 	return table.With(operators()...)
-}
+})
 
 // publicChartEntries lists operators that popular public charts install. Source: their CRDs, read
 // with OfDefinition (test/integration/delivery/operators checks some of them), the Keycloak operator guide, and the NATS

@@ -43,8 +43,8 @@ var loadCompletion = map[string]string{
 // registerCompletions registers shell completion for the flag values of cmd and its subcommands.
 // Commands take files only through flags, so file names are not offered as arguments.
 //
-// Cobra stores completion functions in a global map, which keeps the command alive until the process
-// exits.
+// Cobra stores completion functions in a global map, which keeps the command and all that it has
+// loaded alive until the process exits. So call this only for a completion request.
 func registerCompletions(cmd *cobra.Command) error {
 	var errs []error
 	flags := cmdutil.FlagsOf(cmd)

@@ -141,10 +141,6 @@ func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 	addCompletionCommand(root)
 	addHelpCommand(root)
 	rejectUnknownCommands(root)
-	if err := registerCompletions(root); err != nil {
-		output.Error(stderr, err)
-		return exit.CodeUsage
-	}
 	root.SetFlagErrorFunc(flagError)
 
 	// The command writes to out and errs, which erase the progress line first.
@@ -153,7 +149,13 @@ func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 	defer cancelStop()
 	root.SetOut(out)
 	root.SetErr(errs)
-	root.PersistentPreRun = pauseProgressForTyping
+	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
+		pauseProgressForTyping(cmd, args)
+		if cmd.Name() == cobra.ShellCompRequestCmd {
+			return registerCompletions(root)
+		}
+		return nil
+	}
 
 	err := root.ExecuteContext(ctx)
 	stopProgress()
