@@ -77,6 +77,15 @@ use_images() {
 	done <<<"$2"
 }
 
+# show_pods prints why the server may not be ready, because Helm reports only that its wait timed out.
+# The Events also explain Pods that could not be created.
+show_pods() {
+	local get=(kubectl --context "$context" --namespace "$namespace" --request-timeout 10s get)
+	say "the Pods of the release, and the latest warnings in namespace $namespace"
+	"${get[@]}" pods --selector app.kubernetes.io/instance=affinity-webhook
+	"${get[@]}" events --field-selector type=Warning --sort-by .metadata.creationTimestamp --no-headers | tail -n 10
+}
+
 repository=${1:-}
 repository=${repository%/}
 shift || true
@@ -133,4 +142,7 @@ else
 fi
 
 say "installing into namespace $namespace of context $context"
-"${upgrade[@]}" --wait "$@"
+if ! "${upgrade[@]}" --wait "$@"; then
+	show_pods >&2 || true
+	fail "Helm failed; if the server's Pods are not ready, see docs/troubleshooting.md#the-server-does-not-start"
+fi

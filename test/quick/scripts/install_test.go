@@ -23,6 +23,9 @@ case $call in
 kubectl*" config view "*) echo "$CONTEXT_PROVIDER" ;;
 kubectl*" get nodes "*) printf '%s\n' ${NODE_PLATFORMS:-linux/arm64 linux/arm64} ;;
 kubectl*" api-versions") printf '%s\n' v1 $API_VERSIONS ;;
+kubectl*" get pods "*) echo ImagePullBackOff && [ -z "$GET_FAILS" ] ;;
+kubectl*" get events "*) echo FailedCreate && [ -z "$GET_FAILS" ] ;;
+helm*" --wait"*) [ -z "$WAIT_FAILS" ] ;;
 "helm list "*) echo "$RELEASES" ;;
 "release push "*) printf '%s\n' 'affinity-webhook dev-1 sha256:1' 'affinityctl dev-2 sha256:2' ;;
 "release save "*) touch "$2" && printf '%s\n' 'affinityctl dev-2' 'affinity-webhook dev-1' ;;
@@ -184,6 +187,18 @@ func TestInstall_FailsWithoutChangingCluster(t *testing.T) {
 				t.Errorf("it ran %q", run.upgrade())
 			}
 		})
+	}
+}
+
+func TestInstall_ShowsPodsIfHelmFails(t *testing.T) {
+	for env, wantFailure := range map[string]bool{"": false, "WAIT_FAILS=yes": true, "WAIT_FAILS=yes GET_FAILS=yes": true} {
+		run := runInstall(t, strings.Fields("CONTEXT=kind-kind "+env), "")
+
+		for _, text := range []string{"ImagePullBackOff", "FailedCreate", "troubleshooting.md#the-server-does-not-start"} {
+			if (run.err != nil) != wantFailure || strings.Contains(run.output, text) != wantFailure {
+				t.Errorf("with %q: got %v and the output %q, want %q only after a failure", env, run.err, run.output, text)
+			}
+		}
 	}
 }
 
