@@ -45,6 +45,8 @@ jobs:
       - name: Sign the checksums
         run: cosign sign-blob --yes --bundle "dist/$VERSION/checksums.txt.sigstore.json" "dist/$VERSION/checksums.txt"
       - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
+        # On most of GitHub's plans, only a public repository can store attestations.
+        if: ${{ !github.event.repository.private }}
         with:
           subject-checksums: dist/${{ github.ref_name }}/checksums.txt
       - name: Publish the files
