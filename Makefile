@@ -9,12 +9,12 @@ cached_build := test/tools/cached-build.sh
 core_list := test/core.txt
 bin := $(CURDIR)/bin
 
-# No kustomize plugin is ever loaded. Plugin support needs the C linker and disables dead code
-# elimination, which makes affinityctl more than a quarter larger.
-no_plugins := kustomize_disable_go_plugin_support
-# make verify runs go vet, so go test skips it. With -trimpath and without cgo, all checkouts and
-# release builds share their compiled packages. Only the race detector needs cgo.
-export GOFLAGS := $(shell go env GOFLAGS) -trimpath -tags=$(no_plugins) -vet=off
+# Every build uses the flags in goflags.txt and no cgo, so that the demo, the tests, make install and releases
+# share their compiled packages. CONTRIBUTING.md explains the flags. Only the race detector needs cgo.
+# make verify runs go vet, so go test skips it.
+build_flags := $(shell cat test/tools/release/goflags.txt)
+build_tags := $(patsubst -tags=%,%,$(filter -tags=%,$(build_flags)))
+export GOFLAGS := $(shell go env GOFLAGS) $(build_flags) -vet=off
 export CGO_ENABLED := 0
 
 # The Kubernetes binaries are stamped with the version in go.mod, because kubectl, envtest and
@@ -33,8 +33,8 @@ kube_ldflags = -s -w $(foreach stamp,$(kube_stamps),\
 components := etcd kube-apiserver kube-controller-manager kube-scheduler kubectl
 kubernetes := $(addprefix bin/,$(components))
 
-# The upgrade tests start from this commit, which is release 0.8.0.
-previous_release := a0653c13
+# The upgrade tests start from this commit, which is release 0.9.0.
+previous_release := bf4d786c
 
 # The oldest supported Kubernetes is 1.$(oldest_minor).
 oldest_minor := 32
@@ -66,6 +66,7 @@ slow_first = $(filter $(1),$(slow_dirs)) $(filter-out $(slow_dirs),$(1))
 jobs := $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 1)))
 
 unit_packages := $(call packages,$(unit_dirs))
+sampled_packages = $(call packages,$(sort $(dir $(shell grep -lF draws.Sample $(addsuffix *.go,$(quick_dirs) $(unit_dirs))))))
 # A package counts as concurrent if its code or its tests start a goroutine.
 starts_goroutine := (^|[{;])[[:space:]]*go [[:alpha:]_][[:alnum:]_.]*\(|\.Go\(|AfterFunc\(|ParallelizeUntil\(
 concurrent_packages = $(call packages,$(sort $(dir $(shell grep -lE '$(starts_goroutine)' $(addsuffix *.go,$(unit_dirs))))))
@@ -88,25 +89,33 @@ browser = $(if $(filter test/integration/cli/ui/,$(call dirs,$(or $(DIRS),test))
 help:
 	@sed -n 's/^## \([^:]*\): /\1\t/p' $(MAKEFILE_LIST) | awk -F'\t' '{ printf "  make %-17s %s\n", $$1, $$2 }'
 
-TOUR ?= short
-tour_needs_none := bin/kwok-stages bin/helm
-tour_needs_short := bin/kwok-stages bin/helm bin/pgop
-tour_needs_long := bin/kwok-stages bin/fluxlike bin/helm bin/pgop
+# The control plane and the test scripts need Linux and GNU tools. Installing does not.
+.PHONY: require-linux
+require-linux:
+	@[ "$$(uname -s)" = Linux ] || { echo "make $(MAKECMDGOALS) needs Linux. Run it in a Linux virtual machine or container." >&2; exit 1; }
+always check-tiers demo-kubernetes oldest-kubernetes test-short test-race lint generate verify: require-linux
 
-## demo: start a local control plane and run a tour; TOUR=long shows Flux, tenants and binary affinity
+TOUR ?= short
+tour_needs_none := bin/kwok-stages
+tour_needs_short := bin/kwok-stages bin/pgop
+tour_needs_long := bin/kwok-stages bin/fluxlike bin/pgop
+
+## demo: start a local control plane and run a tour; TOUR=long shows more of Flux releases and tenants
 .PHONY: demo
-demo: demo-kubernetes programs $(tour_needs_$(TOUR))
+demo: demo-kubernetes demo-helm programs $(tour_needs_$(TOUR))
 	@$(step) "build the demo: up to a minute the first time" go build -buildvcs=false -o bin/demo ./test/tools/demo
 	@bin/demo -tour $(TOUR) up
 
-# The demo uses the Kubernetes in bin/ if it is there, or else prebuilt programs. Building is the
-# last resort.
-.PHONY: demo-kubernetes
+# The demo uses the Kubernetes and Helm in bin/ if they are there, or else prebuilt programs. Building is
+# the last resort. A test replaces the link to a prebuilt Helm with its own version.
+.PHONY: demo-kubernetes demo-helm
 demo-kubernetes:
 	$(if $(tour_needs_$(TOUR)),,$(error TOUR must be short, long or none, not "$(TOUR)"))
-	@ls -L $(kubernetes) >/dev/null 2>&1 || test/cluster/prebuilt.sh bin/prebuilt $(oldest_minor) || $(build_kubernetes)
+	@ls -L $(kubernetes) >/dev/null 2>&1 || test/cluster/prebuilt.sh bin/prebuilt $(oldest_minor) || $(build) $(kubernetes)
+demo-helm:
+	@test/cluster/prebuilt-helm.sh bin/helm || $(build) bin/helm
 # MAKE is hidden in a variable, because make -n would run a line that names it.
-build_kubernetes = $(MAKE) --no-print-directory $(kubernetes)
+build = $(MAKE) --no-print-directory
 
 ## demo-down: stop the demo cluster
 .PHONY: demo-down
@@ -128,8 +137,14 @@ pictures: control-plane programs bin/chromium
 ## test: run the unit, CLI, parity, docs and stored-data tests, which need no control plane
 .PHONY: test
 test: check-tiers bin/affinityctl
-	@$(step) "tests without a control plane: up to 8 minutes the first time" \
+	@AFFINITYCLASS_TEST_SIZE=sample $(step) "tests without a control plane: up to 8 minutes the first time" \
 		$(run_tests) quick . -p $(jobs) -timeout 20m $(call packages,$(quick_dirs)) $(unit_packages)
+	@echo "The exhaustive sweeps ran on a sample. make test-sweeps runs them in full."
+
+## test-sweeps: run in full the exhaustive sweeps of which make test runs a sample
+.PHONY: test-sweeps
+test-sweeps: check-tiers bin/affinityctl
+	@$(step) "exhaustive sweeps: up to 8 minutes" $(run_tests) sweeps . -p $(jobs) -timeout 30m $(sampled_packages)
 
 ## test-short: run only the unit tests, without the slow ones
 .PHONY: test-short
@@ -265,6 +280,11 @@ release: bin/release
 install:
 	@set +o braceexpand; test/tools/install.sh "$(REPOSITORY)" $(HELM_FLAGS)
 
+## install-cli: install affinityctl with go install, reusing the packages that other targets have compiled
+.PHONY: install-cli
+install-cli:
+	go install ./cmd/affinityctl
+
 # To publish a release, run: bin/release publish dist/v0.9.0 REPOSITORY
 .PHONY: bin/release
 bin/release:
@@ -279,7 +299,7 @@ control-plane: $(kubernetes) bin/kwok bin/kwok-stages bin/fluxlike bin/helm bin/
 .PHONY: programs
 programs:
 	@mkdir -p bin
-	@$(step) "affinity-webhook and affinityctl: up to 5 minutes the first time" \
+	@$(step) "affinity-webhook and affinityctl: up to 10 minutes the first time" \
 		go build -buildvcs=false -o bin/ ./cmd/...
 
 .PHONY: bin/affinityctl
@@ -296,7 +316,7 @@ without = $(subst -,_,$(addprefix without_,$(notdir $(taken))))
 .PHONY: always
 
 bin/devkube: always
-	@$(cached_build) $@ 16 test/cluster ./devkube -tags '$(no_plugins) $(without)' -ldflags '$(kube_ldflags)'
+	@$(cached_build) $@ 16 test/cluster ./devkube -tags '$(build_tags) $(without)' -ldflags '$(kube_ldflags)'
 
 $(addprefix bin/,$(built)): bin/devkube
 	@ln -sf devkube $@

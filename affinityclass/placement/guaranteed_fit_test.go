@@ -9,6 +9,7 @@ import (
 	storagev1 "k8s.io/api/storage/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
 // If Assured is true, the Pod must fit after any number of the others were placed in any order on
@@ -39,7 +40,7 @@ func TestAssured_HoldsForEveryOrder(t *testing.T) {
 		}
 	})
 	t.Logf("%d assured, %d unsure", assured, unsure)
-	if assured < 300 || unsure < 300 {
+	if min(assured, unsure) < draws.Sample(30, 300) {
 		t.Errorf("%d assured, %d unsure: the generated cases are too simple", assured, unsure)
 	}
 }

@@ -130,7 +130,7 @@ func (d *drainScenario) others() []string {
 func forEachDrainScenario(t *testing.T, visit func(*drainScenario)) {
 	t.Helper()
 	source := rand.New(rand.NewPCG(draws.Seed(t), 0))
-	for i := range 1000 {
+	for i := range draws.Sample(100, 1000) {
 		d := &drainScenario{Rand: source}
 		d.build()
 		if visit(d); t.Failed() {
@@ -185,7 +185,7 @@ func TestTogether_MatchesRankPerNode(t *testing.T) {
 	})
 	t.Logf("%d accepted, refused %v", accepted, refused)
 	for _, stage := range []string{"taints", "resources", "host_ports", "topology_spread", "pod_affinity", "pod_anti_affinity", "affinity_constraints"} {
-		if refused[stage] < 30 {
+		if refused[stage] < draws.Sample(1, 30) {
 			t.Errorf("%s refused %d times: the generated cases are too simple", stage, refused[stage])
 		}
 	}
@@ -224,7 +224,7 @@ func TestPossible_OmitsNoNode(t *testing.T) {
 			}
 		}
 	})
-	if empty < 10 {
+	if empty < draws.Sample(1, 10) {
 		t.Errorf("%d Pods without any node: the generated cases are too simple", empty)
 	}
 }

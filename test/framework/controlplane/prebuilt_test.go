@@ -60,6 +60,20 @@ func TestPrebuilt_LinksOnlyAConsistentSet(t *testing.T) {
 	}
 }
 
+func TestPrebuiltHelm_LinksOnlyASupportedVersion(t *testing.T) {
+	for version, accepted := range map[string]bool{"v4.0.0+gabc": true, "v3.14.4": true, "v3.9.4": false, "unknown": false} {
+		writeFakeBinary(t, installFakeKubernetes(t, "v1.32.3"), "helm", version)
+		link := filepath.Join(t.TempDir(), "bin", "helm")
+
+		out, err := exec.CommandContext(t.Context(), "../../cluster/prebuilt-helm.sh", link).CombinedOutput()
+
+		_, linkErr := os.Stat(link)
+		if (err == nil) != accepted || (linkErr == nil) != accepted || strings.Contains(string(out), "micromamba ran") == accepted {
+			t.Errorf("%s: want accepted=%t, got %v and for the link %v:\n%s", version, accepted, err, linkErr, out)
+		}
+	}
+}
+
 // The demo accepts an older Kubernetes. No part of it, not even its etcd, may reach bin/.
 func TestInstalledBinaries_OlderKubernetesIsNotReused(t *testing.T) {
 	installFakeKubernetes(t, "v1.32.3")

@@ -29,6 +29,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -46,12 +47,16 @@ func TestUpgrade_NoPodIsWorseOff(t *testing.T) {
 	}
 
 	recorded := readRecording(t)
-	repaired := 0
-	for _, row := range rows {
+	compared, repaired := 0, 0
+	for n, row := range rows {
 		if len(recorded[row.name]) != len(pods) {
 			t.Fatalf("%s has %d cells for %s, want %d", recording, len(recorded[row.name]), row.name, len(pods))
 		}
 		for i, p := range pods {
+			if (n+i)%draws.Sample(13, 1) != 0 { // a sample has every namespace and every Pod
+				continue
+			}
+			compared++
 			before := recorded[row.name][i]
 			after := row.nodesOf(t, p)
 			if problem := row.findRegression(p, before, after); problem != "" {
@@ -63,7 +68,7 @@ func TestUpgrade_NoPodIsWorseOff(t *testing.T) {
 		}
 	}
 
-	t.Logf("compared %d Pods, of which %d could not run before and can now", len(rows)*len(pods), repaired)
+	t.Logf("compared %d Pods, of which %d could not run before and can now", compared, repaired)
 	if repaired == 0 {
 		t.Error("no Pod can run that could not before, so the recording is not that of release 0.7.0")
 	}

@@ -24,8 +24,6 @@ func runAffinityctl(t *testing.T, into any, args ...string) (answered bool) {
 	t.Helper()
 	processSlots <- struct{}{}
 	command := exec.Command(affinityctl, append(args, "-o", "json")...)
-	// The discovery cache is keyed by address, and an earlier server may have had the same port.
-	command.Env = append(command.Environ(), "KUBECACHEDIR="+t.TempDir())
 	out, err := command.Output()
 	<-processSlots
 	var failed *exec.ExitError

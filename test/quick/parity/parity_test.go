@@ -23,6 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
 var affinityctl string
@@ -49,6 +50,7 @@ func buildAffinityctl(t *testing.T) string {
 func TestCommands_MatchTheServer(t *testing.T) {
 	log.SetLogger(logr.Discard())
 	affinityctl = buildAffinityctl(t)
+	t.Setenv("KUBECACHEDIR", t.TempDir())
 	tally := newTally()
 	t.Run("scenarios", func(t *testing.T) {
 		for _, scenario := range corpus(t) {
@@ -125,7 +127,7 @@ func (c *tally) report(t *testing.T) {
 		for _, route := range d.routes {
 			count := c.occurrences[occurrence{d, route}]
 			t.Logf("%5d about %s by %s: %s", count, d.about, route, d.why)
-			if count == 0 {
+			if count == 0 && !draws.Sampled() {
 				t.Errorf("listed difference never occurs on route %s: %+v", route, *d)
 			}
 		}

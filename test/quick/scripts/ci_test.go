@@ -11,7 +11,7 @@ import (
 )
 
 func TestCI_FailsWithAnyStageAndStopsEarly(t *testing.T) {
-	const all = "programs test verify test-race control-plane test-core"
+	const all = "programs test verify test-sweeps test-race control-plane test-core"
 	root := t.TempDir()
 	for _, script := range []string{"times.sh", "../../.ci/run"} {
 		text, err := os.ReadFile(toolPath(t, script))

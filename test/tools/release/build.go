@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"debug/elf"
+	_ "embed"
 	"fmt"
 	"os"
 	"os/exec"
@@ -55,12 +56,17 @@ func (r *release) build(ctx context.Context, platforms []string) error {
 // sourceURLVariable is the variable from which the client takes its links to the manual.
 const sourceURLVariable = "github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check.sourceURL"
 
+// sharedFlags are also the Makefile's, so that a release reuses the packages that any other build has compiled.
+//
+//go:embed goflags.txt
+var sharedFlags string
+
 // goCommand returns a go command for the program's platform, without cgo and without the user's Go flags.
 func (r *release) goCommand(ctx context.Context, p program, args ...string) *exec.Cmd {
 	command := exec.CommandContext(ctx, "go", args...)
 	command.Dir = r.source
 	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+p.os, "GOARCH="+p.arch,
-		"GOFLAGS=-mod=readonly", "GOWORK=off", "GOEXPERIMENT=", "GOAMD64=v1", "GOARM64=v8.0")
+		"GOFLAGS=-mod=readonly "+strings.TrimSpace(sharedFlags), "GOWORK=off", "GOEXPERIMENT=", "GOAMD64=v1", "GOARM64=v8.0")
 	return command
 }
 
@@ -71,7 +77,7 @@ func (r *release) compile(ctx context.Context, p program) error {
 	if r.sourceURL != "" {
 		linkerFlags += " -X " + sourceURLVariable + "=" + r.sourceURL
 	}
-	command := r.goCommand(ctx, p, "build", "-trimpath", "-buildvcs=true", linkerFlags, "-o", p.path, "./cmd/"+p.name)
+	command := r.goCommand(ctx, p, "build", "-buildvcs=true", linkerFlags, "-o", p.path, "./cmd/"+p.name)
 	if _, err := output(command); err != nil {
 		return err
 	}

@@ -10,7 +10,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -40,8 +39,6 @@ func TestViews_Agree(t *testing.T) {
 	t.Setenv("KUBECONFIG", os.DevNull)
 	t.Setenv("KUBECACHEDIR", t.TempDir())
 
-	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the commands keep little memory, so this saves a quarter of the time
-
 	snapshots := storedSnapshots(t)
 	rng := rand.New(rand.NewPCG(draws.Seed(t), 0))
 	for n := range draws.Size(12, 1000) {
@@ -51,7 +48,10 @@ func TestViews_Agree(t *testing.T) {
 	seen := &tally{counts: map[string]int{}, refused: map[string]int{}}
 	ran := 0
 	t.Run("snapshot", func(t *testing.T) {
-		for _, name := range slices.Sorted(maps.Keys(snapshots)) {
+		for i, name := range slices.Sorted(maps.Keys(snapshots)) {
+			if i%draws.Sample(20, 1) != 0 {
+				continue
+			}
 			t.Run(name, func(t *testing.T) {
 				ran++
 				t.Parallel()
@@ -61,7 +61,7 @@ func TestViews_Agree(t *testing.T) {
 	})
 
 	t.Logf("%d snapshots; conclusions by view: %v; refusals: %v", ran, seen.counts, seen.refused)
-	if ran < len(snapshots) { // -run has selected some
+	if ran < len(snapshots) { // a sample, or -run has selected some
 		return
 	}
 	for reason, count := range seen.refused {

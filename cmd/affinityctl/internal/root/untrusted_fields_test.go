@@ -77,7 +77,7 @@ func TestOutput_NoStringFieldForgesALine(t *testing.T) {
 			for i, object := range objects {
 				forgeEachString(object, fmt.Sprintf("%s %s: ", documents[i].Object.Kind, documents[i].Object.Name), nil, func(path string) {
 					// An ordinary run tries a quarter of the fields with each command.
-					if random.IntN(draws.Size(4, 1)) != 0 {
+					if random.IntN(draws.Sample(40, draws.Size(4, 1))) != 0 {
 						return
 					}
 					_, printed := run()

@@ -1,5 +1,6 @@
 // Package draws chooses the seed and size of randomized tests. Ordinary runs use a fixed seed,
-// so that a failure points at the code change. Long runs use a new seed and more cases.
+// so that a failure points at the code change. Long runs use a new seed and more cases. `make test` runs
+// only a sample of the largest sweeps.
 package draws
 
 import (
@@ -13,6 +14,18 @@ const seedVariable = "AFFINITYCLASS_TEST_SEED"
 
 // Long reports whether AFFINITYCLASS_TEST_SIZE is "long", as in `make test-large`.
 func Long() bool { return os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" }
+
+// Sampled reports whether AFFINITYCLASS_TEST_SIZE is "sample", as in `make test`. `make test-sweeps` finds the
+// packages whose tests call Sampled or Sample, and runs them again in full.
+func Sampled() bool { return os.Getenv("AFFINITYCLASS_TEST_SIZE") == "sample" }
+
+// Sample returns sample in a sampled run, and full otherwise.
+func Sample[T any](sample, full T) T {
+	if Sampled() {
+		return sample
+	}
+	return full
+}
 
 // SkipUnlessLong skips a test that is too slow for an ordinary run, and has no smaller form.
 func SkipUnlessLong(t testing.TB, reason string) {
