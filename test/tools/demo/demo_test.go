@@ -60,12 +60,12 @@ func TestDemo_ShortTour(t *testing.T) {
 		t.Fatalf("up: %v\n%s", err, out)
 	}
 	t.Log(out)
-	const maxLines = 130
+	const maxLines = 150
 	if lines := strings.Count(out, "\n"); lines > maxLines || !strings.Contains(out, "== 7 of 7.") {
 		t.Errorf("got %d lines, want seven steps in at most %d", lines, maxLines)
 	}
 	if !strings.Contains(out, "Using Kubernetes v1.") || strings.Contains(out, charts.ReleaseController) {
-		t.Error("the tour must name its Kubernetes, and run without the stand-in for Flux")
+		t.Error("the tour must name its Kubernetes, and run without the release controller")
 	}
 
 	d, err := newDemo(dir, t.Output())
@@ -75,6 +75,9 @@ func TestDemo_ShortTour(t *testing.T) {
 	readme, err := os.ReadFile(filepath.Join(d.root, "README.md"))
 	if err != nil {
 		t.Fatal(err)
+	}
+	if !strings.Contains(strings.Join(strings.Fields(string(readme)), " "), forgottenClass) {
+		t.Error("the README does not quote the denial that the tour shows")
 	}
 	_, section, _ := strings.Cut(string(readme), "\n## The demo")
 	section, _, _ = strings.Cut(section, "\n## ")
@@ -90,8 +93,8 @@ func TestDemo_ShortTour(t *testing.T) {
 	}
 }
 
-func TestShortTour_StartsWithREADMEExample(t *testing.T) {
-	readme, err := os.ReadFile("../../../README.md")
+func TestShortTour_StartsWithDatabaseGuide(t *testing.T) {
+	guide, err := os.ReadFile("../../../docs/guides/database.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,8 +103,8 @@ func TestShortTour_StartsWithREADMEExample(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !strings.Contains(string(readme), "```yaml\n"+string(manifest)+"```") {
-			t.Errorf("manifests/%s differs from the file in the README", name)
+		if !strings.Contains(string(guide), "```yaml\n"+string(manifest)+"```") {
+			t.Errorf("manifests/%s differs from the file in the guide", name)
 		}
 	}
 }

@@ -26,6 +26,16 @@ Three things to try in test/tools/demo/manifests:
     | affinityctl check -f - --classes class-dc2.yaml --class dc2
 `
 
+func injectionStep() step {
+	return step{"Give a namespace its own default class", []action{
+		change("The class dc1 names the nodes of a zone. Namespace team has it as default.",
+			"kubectl apply -f class-dc1.yaml -f team.yaml", shows("dc1 created", "namespace/team created")),
+		change("", "kubectl create deployment hello -n team --image=nginx --replicas=2", shows("hello created")),
+		observe("The Deployment says nothing about nodes, but its Pods get the class.",
+			"kubectl get pods -n team -o custom-columns-file=where.columns", rows(2, "hello-", "Running", " dc1-")),
+	}}
+}
+
 func ownerClassStep() step {
 	return step{"A workload names its own class", []action{
 		change("An annotation on the first Deployment replaces the default of its namespace.",

@@ -6,14 +6,15 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
-// shortTour shows the main features with only kubectl and affinityctl. It starts with the README's example.
+// shortTour shows each part of the system once. It starts with the example of docs/guides/database.md.
+// A script deploys its HelmReleases, because the release controller of the long tour would compile most of Helm.
 func shortTour() tour {
 	return tour{
 		nodes:         nodes(corev1.Taint{Key: "gpu", Effect: corev1.TaintEffectNoSchedule}),
 		installation:  platform.Options{ValuesFiles: []string{platform.ClusterProfile}},
 		needsOperator: true,
-		steps:         []step{exampleStep(), reservationStep(), injectionStep(), impactStep(), spreadStep(), previewStep(), statusStep()},
-		suggestions:   "The manifests are in " + manifests + ".\nFor Flux and tenants, run: make demo-down demo TOUR=long",
+		steps:         []step{exampleStep(), reservationStep(), tenantReleasesStep(), impactStep(), requiredTagStep(), dryRunStep(), statusStep()},
+		suggestions:   "The manifests are in " + manifests + ".\nFor more on releases and tenants, run: make demo-down demo TOUR=long",
 	}
 }
 
@@ -37,17 +38,33 @@ func exampleStep() step {
 func reservationStep() step {
 	return step{"See a denial", []action{
 		observe("Other namespaces cannot use the pool, even with its selector and toleration.",
-			"kubectl apply --dry-run=server -f pod-guest.yaml", shows("(Forbidden)", `"fast"`, "reserved")).exits(1),
+			"kubectl apply --dry-run=server -f pod-guest.yaml", shows("(Forbidden)", `"fast"`, "reserved"), lacks("preview")).exits(1),
 	}}
 }
 
-func injectionStep() step {
-	return step{"Give a namespace its own default class", []action{
-		change("The class dc1 names the nodes of a zone. Namespace team has it as default.",
-			"kubectl apply -f class-dc1.yaml -f team.yaml", shows("dc1 created", "namespace/team created")),
-		change("", "kubectl create deployment hello -n team --image=nginx --replicas=2", shows("hello created")),
-		observe("The Deployment says nothing about nodes, but its Pods get the class.",
-			"kubectl get pods -n team -o custom-columns-file=where.columns", rows(2, "hello-", "Running", " dc1-")),
+// forgottenClass is the denial that the README quotes.
+const forgottenClass = `(TCPBalancer proxy): it lacks nodeSelector topology.kubernetes.io/zone=dc1 of default class "dc1"; ` +
+	`as an admin, set the annotation affinity.cozystack.io/delivery=pod on HelmRelease proxy; the upgrade may restart Pods`
+
+func tenantReleasesStep() step {
+	return step{"Validate the Pods of a tenant's HelmReleases", []action{
+		change("The Tenant acme has the default class dc1. Its namespace only validates: it has the labels enforce=deny and inject=false.",
+			"kubectl apply -f class-dc1.yaml -f tenant.yaml", shows("dc1 created", "tenant.apps.cozystack.io/acme created")),
+		observe("", "kubectl get namespaceaffinities -n tenant-acme", rows(1, "deny", "dc1")),
+		change("Two releases name no class, so the server writes dc1 into their values.",
+			"kubectl apply -f tenant-releases.yaml", shows("site created", "proxy created")),
+		change("A script stands in for Flux. The first chart uses the class with cozy-lib.",
+			"./flux-stand-in.sh tenant-acme site", shows("deployment.apps/site created"), lacks("Warning")),
+		observe("", "kubectl get pods -n tenant-acme -o custom-columns-file=where.columns", rows(1, "site-", "Running", " dc1-")),
+		observe("The server followed the Pod's owners to find its class.",
+			"affinityctl lineage -n tenant-acme $(kubectl get pods -n tenant-acme -o name)",
+			shows("ReplicaSet site-", "HelmRelease tenant-acme/site (AffinityClass dc1)")),
+		change("The second chart forgets the class, so its Pod is denied.",
+			"./flux-stand-in.sh tenant-acme proxy", shows("deployment.apps/proxy created", "Warning")),
+		observe("", "kubectl get events -n tenant-acme -o custom-columns=EVENT:.message \\\n  | grep -m 1 'denied the request'", shows(forgottenClass)),
+		change("The fix from the denial makes the server inject the class for this release.",
+			"kubectl annotate helmrelease proxy -n tenant-acme \\\n  affinity.cozystack.io/delivery=pod", shows("annotated")),
+		observe("", "kubectl wait --for=condition=Available deployment/proxy -n tenant-acme", shows("condition met")),
 	}}
 }
 
@@ -61,24 +78,27 @@ func impactStep() step {
 	}}
 }
 
-func spreadStep() step {
-	return step{"Spread over zones, and prefer some nodes", []action{
-		change("The class ha spreads Pods over both zones, and prefers dc1-b and dc2-b.",
-			"kubectl apply -f class-ha.yaml", shows("ha created")),
-		change("", "kubectl annotate deployment web -n store affinity.cozystack.io/class=ha", shows("annotated")),
-		change("Running Pods move only when they are recreated.",
-			"kubectl rollout restart deployment web -n store", shows("restarted")),
-		observe("", "kubectl get pods -n store -l apps.cozystack.io/affinity-class=ha \\\n  -o custom-columns-file=where.columns",
-			rows(3, "web-", "Running"), shows(" dc1-b", " dc2-b")),
+// runClient returns a command that creates a Pod with a binary affinity annotation.
+func runClient(rules string) string {
+	return "kubectl run client --image=nginx \\\n  --annotations='affinity.cozystack.io/binary=" + rules + "'"
+}
+
+func requiredTagStep() step {
+	return step{"Require a neighbour with binary affinity", []action{
+		observe("A malformed value gets 400 Bad Request.",
+			runClient(`{"require_with_tag":"cache"}`), shows("(BadRequest)", "must be a list")).exits(1),
+		observe("No Pod has the required tag. That can change, so the code is 409 Conflict.",
+			runClient(`{"require_with_tag":["cache"]}`), shows("(Conflict)", "no Pod on the node has this tag")).exits(1),
 	}}
 }
 
-func previewStep() step {
-	return step{"Preview a placement", []action{
-		change("The Deployment train takes the only GPU, in a pool that is reserved for ml.",
-			"kubectl apply -f gpu.yaml", shows("train created")),
-		observe("Is there room for a second GPU Pod?",
-			"affinityctl preview deployment/train -n ml --replicas 2", shows("keeps running on dc1-c", "NoCapacity", "nvidia.com/gpu")).exits(3),
+func dryRunStep() step {
+	const inDC1 = " \\\n  --annotations=affinity.cozystack.io/class=dc1"
+	return step{"Score the nodes in a server dry run", []action{
+		change("This Pod has the tag cache, and runs on dc1-b.", "kubectl apply -f pod-cache.yaml", shows("cache created")),
+		observe("A Pod that prefers the tag would go there too. Nothing is created.",
+			runClient(`{"prefer_with_tag":["cache"]}`)+inDC1+" --dry-run=server",
+			shows("2 of 6 nodes; dc1-b (neighbours +1, score ", "then dc1-a (neighbours +0, score ", "(server dry run)")),
 	}}
 }
 

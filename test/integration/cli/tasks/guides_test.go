@@ -75,13 +75,15 @@ func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 	cp := controlplane.ForTest(t, controlplane.Options{})
 	admin := newShell(t, "").adminOf(installFromPage(t, cp, "README.md"))
 
-	// The README asks for two nodes and CloudNativePG, for which pgop stands in.
+	// This guide asks for two nodes and CloudNativePG, for which pgop stands in.
+	const databaseGuide = "docs/guides/database.md"
+	requireRecommendedInstallation(t, databaseGuide)
 	addNodes(t, cp, []controlplane.NodeSpec{{Name: "node-1"}, {Name: "node-2"}})
 	if err := charts.RunOperator(t.Context(), cp); err != nil {
 		t.Fatal(err)
 	}
 	admin.await("affinityctl status")
-	admin.follow(section(t, "README.md", "## Example"))
+	admin.follow(readPage(t, databaseGuide))
 	admin.await("affinityctl status")
 	// The namespace goes first, because a Pod on a deleted node takes a minute to disappear.
 	admin.succeed("kubectl delete --ignore-not-found namespace/orders")
