@@ -30,7 +30,7 @@ func TestChanges_PredictionMatchesEvaluation(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: evaluates 200 random clusters")
 	}
-	seed, changes, seen := draws.Seed(t), draws.Size(200, 5000), map[string]int{}
+	seed, changes, seen := draws.Seed(t), draws.Sample(3, draws.Size(200, 5000)), map[string]int{}
 	rng := rand.New(rand.NewPCG(seed, 0))
 	for n := range changes {
 		w := newWorld(rng)
@@ -59,7 +59,7 @@ func TestChanges_PredictionMatchesEvaluation(t *testing.T) {
 	}
 	t.Logf("%v", seen)
 	for _, kind := range []string{"AffinityClass", "AffinityExemption", "Tenant", "Namespace", "Node", "Allowed -> Denied", "Denied -> Allowed", "Warned -> Allowed"} {
-		if seen[kind] == 0 {
+		if seen[kind] == 0 && !draws.Sampled() {
 			t.Errorf("in %d changes there was no %s", changes, kind)
 		}
 	}
