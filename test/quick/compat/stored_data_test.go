@@ -33,7 +33,7 @@ import (
 // 9f3baeb had no NamespaceAffinities, placement records or review records. Injection, Namespace
 // annotations and published settings came with ca90d1fc, AffinityReplays with f84eb808, the
 // cluster's default class with f5771330, and grants and preferred defaults with 64fbcfea. Grants by prefix,
-// the mark, status.outage and status.deliveredReleases came with a0653c13. Package
+// the mark, status.outage and status.deliveredReleases came with a0653c13, and disjoint exclusions with bf4d786c. Package
 // cmd/internal/settings tests the settings, and cmd/internal/decisions the AffinityReplays.
 
 // forEachFixture runs test for each release that has the named file. The name may be a glob pattern.

@@ -52,6 +52,27 @@ spec:
     - {topologyKey: zone, minDomains: 2}
     - {topologyKey: rack, maxSkew: 2, whenUnsatisfiable: ScheduleAnyway}
 ---
+# These pools differ in two labels, so their exclusion has several disjoint terms.
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: gpu-dc1}
+spec:
+  nodeSelector: {pool: gpu, zone: dc1}
+  tolerations: [{key: pool, value: gpu, effect: NoSchedule}]
+  exclusive:
+    taints: [{key: pool, value: gpu, effect: NoSchedule}]
+    namespaces: [granted]
+---
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: batch-dc2}
+spec:
+  nodeSelector: {pool: batch, zone: dc2}
+  tolerations: [{key: pool, value: batch, effect: NoSchedule}]
+  exclusive:
+    taints: [{key: pool, value: batch, effect: NoSchedule}]
+    namespaces: [granted]
+---
 apiVersion: v1
 kind: Namespace
 metadata:
