@@ -48,6 +48,7 @@ func TestInject_SpreadIdentifiesWorkload(t *testing.T) {
 		"another Pod":              {ownedByPod, nil},
 		"DaemonSet":                {controlledBy("DaemonSet", "agent", labels{workload: "agents"}), nil},
 		"pinned to a node":         {pinned, nil},
+		"bare Pod, empty label":    {&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: labels{workload: ""}}}, labels{workload: ""}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			injection, err := affinityclass.Inject(tt.pod, class)

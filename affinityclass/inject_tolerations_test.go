@@ -19,6 +19,7 @@ func TestInject_TolerationSecondsReplaceTheDefault(t *testing.T) {
 	notReady := func(seconds int64) corev1.Toleration { return noExecute(corev1.TaintNodeNotReady, &seconds) }
 	unreachable := func(seconds int64) corev1.Toleration { return noExecute(corev1.TaintNodeUnreachable, &seconds) }
 	const fast = `{key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}`
+	const fastNotReady = `{key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}`
 	defaults := list{notReady(300), unreachable(300)}
 	for name, tt := range map[string]struct {
 		class     string
@@ -34,6 +35,8 @@ func TestInject_TolerationSecondsReplaceTheDefault(t *testing.T) {
 			list{notReady(300), unreachable(300), {Key: corev1.TaintNodeNotReady, Operator: "Exists", Effect: "NoSchedule"}}},
 		"wildcard with seconds":    {`{operator: Exists, effect: NoExecute, tolerationSeconds: 5}`, defaults, list{notReady(5), unreachable(5), noExecute("", new(int64(5)))}},
 		"wildcard without seconds": {`{operator: Exists}`, defaults, list{notReady(300), unreachable(300), {Operator: "Exists"}}},
+		"own 300 after a wildcard": {fastNotReady, list{{Operator: "Exists"}, notReady(300)}, list{{Operator: "Exists"}, notReady(300)}},
+		"default after an own one": {fastNotReady, list{unreachable(60), notReady(300)}, list{unreachable(60), notReady(30)}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			class := compileSpec(t, "edge", []byte(`{nodeSelector: {edge: "true"}, tolerations: [`+tt.class+`]}`))

@@ -246,6 +246,11 @@ func TestTrace(t *testing.T) {
 			diagram: []string{"HelmRelease shop/web-db @ shop/web"},
 			want:    "resolved HelmRelease shop/web-db < HelmRelease shop/web",
 		},
+		{
+			name:    "releases of one name in two namespaces are ambiguous",
+			diagram: []string{"Pod shop/p <- ConfigMap a @ shop/web", "Pod shop/p <- ConfigMap b @ flux/web ->shop"},
+			want:    "ambiguous flux/web shop/web",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			got := formatOutcome(trace(chains.Draw(test.diagram...)))
@@ -264,5 +269,37 @@ func TestResolved_ReleasesNearestFirst(t *testing.T) {
 	}
 	if diff := cmp.Diff([]string{"a", "b", "web"}, names); diff != "" {
 		t.Fatalf("wanted (-), got (+):\n%s", diff)
+	}
+}
+
+func TestTrace_ApplicationLabels(t *testing.T) {
+	const noOwner = ": " + string(lineage.WhyNoOwner)
+	web := lineage.Application{Group: "apps.cozystack.io", Kind: "App", Name: "web"}
+	for name, tt := range map[string]struct {
+		diagram string // its last object gets the labels of the application web
+		found   string // the release that a search by labels returns
+		want    string
+	}{
+		"on a Pod":                  {"Pod shop/p", "web", "resolved Pod shop/p < HelmRelease shop/web"},
+		"on an owner":               {"Pod shop/p < ConfigMap c", "web", "resolved Pod shop/p < ConfigMap c < HelmRelease shop/web"},
+		"on a remote release":       {"Pod shop/p < HelmRelease guest !remote", "web", "unmanaged HelmRelease shop/guest" + noOwner},
+		"on a cluster-scoped owner": {"Pod shop/p < Node n", "web", "unmanaged Node n" + noOwner},
+		"of a remote release":       {"Pod shop/p", "web !remote", "unmanaged Pod shop/p" + noOwner},
+		"of another application":    {"Pod shop/p", "db", "unmanaged Pod shop/p" + noOwner},
+	} {
+		t.Run(name, func(t *testing.T) {
+			world := chains.Draw(tt.diagram)
+			world.Objects[len(world.Objects)-1].Labels = web.Labels()
+			get := getter(func(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
+				if ref.Application == web {
+					return chains.Draw("HelmRelease " + tt.found).Start, nil
+				}
+				return world.Get(ctx, ref)
+			})
+
+			if got := formatOutcome(lineage.Trace(t.Context(), world.Start, get)); got != tt.want {
+				t.Errorf("got %q, want %q", got, tt.want)
+			}
+		})
 	}
 }

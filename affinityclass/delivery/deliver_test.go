@@ -195,6 +195,8 @@ func TestDeliver_UndoKeepsUserEdits(t *testing.T) {
 		{"all values are removed", `{}`, `{}`},
 		{"the user adds a term", `{"affinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[` + fmt.Sprintf(term, "n") + `]}}}`,
 			`{"affinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[` + fmt.Sprintf(term, "n") + `]}}}`},
+		{"the user's last entries are removed", `{"nodeSelector":{"disk":"ssd"},"tolerations":[{"key":"fast","operator":"Exists"}]}`,
+			`{"nodeSelector":{},"tolerations":[]}`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			now := had

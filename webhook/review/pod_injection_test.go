@@ -187,6 +187,10 @@ func TestInjection_Sources(t *testing.T) {
 			c.req.Pod.Spec.Affinity = &affinityclass.Affinity{NodeAffinity: &affinityclass.NodeAffinity{Required: &corev1.NodeSelector{
 				NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchExpressions: []corev1.NodeSelectorRequirement{{Key: "a", Operator: "Exists"}}}}}}}
 		}, []string{"dc1", "gpu"}, review.ContractKept, ""},
+		"forbidden owner gets the default that every release has": {func(c *injectionCase) {
+			c.inRelease("dc1")
+			c.namespace.DefaultClass, c.failing["Deployment"] = "dc1", lineage.ErrForbidden
+		}, []string{"dc1"}, review.OwnerForbidden, fix.Correct},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newInjectionCase(t)
@@ -253,12 +257,24 @@ func TestPod_RunningPodIsInjectedAgain(t *testing.T) {
 }
 
 func TestMutate_ReadsNewClassLive(t *testing.T) {
-	c := newInjectionCase(t)
-	c.deployment.Annotations = classAnnotation("dc1")
-	r := c.reviewer()
-	c.classes = c.classes.Without("dc1")
-	if m := r.Mutate(t.Context(), c.req, nil); m.Injection == nil {
-		t.Error("a class that is not cached yet was not injected")
+	bare := func(c *injectionCase) {
+		c.req.Pod.Metadata = review.Metadata{Name: "web", Annotations: classAnnotation("dc1")}
+	}
+	for name, change := range map[string]func(*injectionCase){
+		"named by a Deployment":     func(c *injectionCase) { c.deployment.Annotations = classAnnotation("dc1") },
+		"named by a bare Pod":       bare,
+		"in warn mode":              func(c *injectionCase) { bare(c); c.req.Mode = policy.Warn },
+		"pinned, without injection": func(c *injectionCase) { bare(c); bound(c.req); c.namespace.Inject = false },
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newInjectionCase(t)
+			change(c)
+			r := c.reviewer()
+			c.classes = c.classes.Without("dc1")
+			if m := r.Mutate(t.Context(), c.req, nil); m.Injection == nil {
+				t.Error("a class that is not cached yet was not injected")
+			}
+		})
 	}
 }
 

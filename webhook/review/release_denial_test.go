@@ -139,3 +139,21 @@ func TestRelease_WarnsWithoutClassInRestrictedTenant(t *testing.T) {
 		t.Errorf("got %s %q", v.Reason, v.Warnings)
 	}
 }
+
+func TestRelease_UpdateIsCheckedAgainstANewParent(t *testing.T) {
+	for name, link := range map[string]review.PatchOp{
+		"Flux label":      {Op: "add", Path: "/metadata/labels/helm.toolkit.fluxcd.io~1name", Value: "app"},
+		"owner reference": {Op: "add", Path: "/metadata/ownerReferences", Value: object(lineage.HelmRelease, "web", release("app", "")).Owners},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := tenantWorld()
+			withParent("dc1")(w)
+			stored, _ := admit(t, w, atHome, "", namesDC2)
+
+			_, v := admit(t, w, atHome, stored, apply(t, stored, []review.PatchOp{link}))
+			if v.Kind != review.Denied || v.Reason != review.ClassOfParent {
+				t.Errorf("got %s %s, want a denial for the parent's class: %s", v.Kind, v.Reason, v.Message)
+			}
+		})
+	}
+}

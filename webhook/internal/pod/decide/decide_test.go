@@ -8,11 +8,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
@@ -34,22 +36,29 @@ var (
 
 // pod is the input of a test case. The zero value is a new, unconstrained Pod without owners, in deny mode.
 type pod struct {
-	kind        gather.Kind
-	mode        policy.Mode
-	allowed     string // the namespace's allow-list
-	class       string // the class annotation
-	annotations map[string]string
-	owners      lineage.Outcome
-	zone, node  string
-	nodeErr     error
-	tolerant    bool // it tolerates every taint
-	gated       bool
-	exempt      bool // an exemption names its creator
+	kind         gather.Kind
+	mode         policy.Mode
+	allowed      string // the namespace's allow-list
+	class        string // the class annotation
+	annotations  map[string]string
+	owners       lineage.Outcome
+	zone, node   string
+	nodeErr      error
+	tolerant     bool // it tolerates every taint
+	gated        bool
+	exempt       bool   // an exemption names its creator
+	host         bool   // it has hostNetwork
+	template     string // the kind of the workload, if this is a template
+	unlabelled   bool   // the namespace has no mode label
+	defaultClass string // of the namespace
 }
 
 func (p pod) describe(t *testing.T) *gather.Description {
 	t.Helper()
-	policies := policy.New().WithNamespace("shop", policy.Namespace{Mode: policy.Deny, Inject: true, Restricted: p.allowed != "", AllowedClasses: p.allowed})
+	policies := policy.New().WithNamespace("shop", policy.Namespace{
+		Mode: policy.Deny, Inject: true, Unlabelled: p.unlabelled,
+		Restricted: p.allowed != "", AllowedClasses: p.allowed, DefaultClass: p.defaultClass,
+	})
 	for name, spec := range classSpecs {
 		class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: name}}
 		if err := json.Unmarshal([]byte(spec), &class.Spec); err != nil {
@@ -77,6 +86,11 @@ func (p pod) describe(t *testing.T) *gather.Description {
 	if p.gated {
 		req.Pod.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.org/queue"}}
 	}
+	req.Pod.Spec.Host = p.host
+	if p.template != "" {
+		req.Kind = gather.PodTemplate
+		req.Template = &decoded.Template{Owner: &lineage.Object{GroupKind: schema.GroupKind{Group: "apps", Kind: p.template}}}
+	}
 	if p.owners == nil {
 		p.owners = lineage.Unmanaged{}
 	}
@@ -97,6 +111,10 @@ func inRelease(class, previous string) lineage.Outcome {
 		Labels: map[string]string{policy.ClassLabel: class}, Annotations: map[string]string{policy.PreviousAnnotation: previous},
 	}
 	return lineage.Resolved{Release: release, Chain: []lineage.Hop{{Object: &lineage.Object{}}, {Object: release}}}
+}
+
+func recorded(record string) map[string]string {
+	return map[string]string{affinityclass.InjectedAnnotation: record}
 }
 
 // result is the part of a Decision that the tests compare.
@@ -155,6 +173,11 @@ func TestPod_Class(t *testing.T) {
 		"in the previous class":   {pod{owners: inRelease("dc1", "dc2"), zone: "dc2"}, admitted(verdict.Allowed, verdict.ClassChanging)},
 		"annotation contradicts the release": {
 			pod{owners: inRelease("dc1", ""), class: "dc2", zone: "dc2"}, denied(verdict.ClassesConflict, decide.OutsideClass)},
+		"an empty record does not waive the default": {
+			pod{kind: gather.MutatedPod, defaultClass: "dc1", annotations: recorded(`{"sources":{}}`)}, denied(verdict.ContractBroken, decide.OutsideClass)},
+		"both classes of a record apply": {
+			pod{kind: gather.MutatedPod, zone: "dc1", annotations: recorded(`{"sources":{"dc1":"annotation","dc2":"annotation"}}`)},
+			denied(verdict.ClassesConflict, decide.OutsideClass)},
 	}.run(t)
 }
 
@@ -181,6 +204,14 @@ func TestPod_ReservedNodes(t *testing.T) {
 		"provably avoids the nodes": {pod{tolerant: true, zone: "dc1"}, admitted(verdict.NotGoverned, verdict.NoRelease)},
 		"names the class":           {pod{class: "gpu"}, denied(verdict.ClassReserved, decide.ReservedClass)},
 		"is granted the class":      {pod{allowed: "gpu", class: "gpu", zone: "gpu", tolerant: true}, admitted(verdict.Allowed, verdict.ContractKept)},
+		"host Pod in an unlabelled namespace": {
+			pod{host: true, unlabelled: true, zone: "gpu", tolerant: true}, denied(verdict.ClassReserved, decide.ReservedTaint)},
+		"node agent in an unlabelled namespace": {
+			pod{template: "DaemonSet", host: true, unlabelled: true, tolerant: true}, admitted(verdict.NotGoverned, verdict.NoRelease)},
+		"node agent in a labelled namespace": {
+			pod{template: "DaemonSet", host: true, tolerant: true}, denied(verdict.ClassReserved, decide.ReservedTaint)},
+		"other DaemonSet in an unlabelled namespace": {
+			pod{template: "DaemonSet", unlabelled: true, tolerant: true}, denied(verdict.ClassReserved, decide.ReservedTaint)},
 	}.run(t)
 }
 

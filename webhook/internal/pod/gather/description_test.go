@@ -194,6 +194,16 @@ func TestDescription_ResolvesClasses(t *testing.T) {
 			name: "a malformed name", class: "Dc_1",
 			want: resolved{Classes: oneClass("Dc_1", gather.FromAnnotation, byPod), Unusable: "Dc_1", Malformed: true},
 		},
+		{
+			name: "a DaemonSet that selects the default has it", namespace: policy.Namespace{DefaultClass: "dc1"}, controller: "DaemonSet", zone: "dc1",
+			want: resolved{Classes: oneClass("dc1", gather.FromDefault, byNamespace), Compiled: dc1},
+		},
+		{name: "a missing default skips a DaemonSet", namespace: policy.Namespace{DefaultClass: "dc3"}, controller: "DaemonSet", zone: "dc3"},
+		{
+			name: "a default without a grant skips a DaemonSet", namespace: policy.Namespace{DefaultClass: "gpu"}, extraClass: exclusive,
+			controller: "DaemonSet", zone: "gpu",
+			want: resolved{Reserved: []string{"gpu"}},
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
