@@ -2,9 +2,14 @@ package lineage_test
 
 import (
 	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/lineage"
 )
@@ -72,6 +77,25 @@ func TestReadRelease(t *testing.T) {
 			name:    "a Ready condition that is not True is not ready",
 			content: `{"status":{"conditions":[{"type":"Ready","status":"Unknown"}]}}`,
 		},
+		{
+			name:    "a class that is not a string is no class name",
+			content: `{"spec":{"values":{"affinityClass":7}}}`,
+			want:    lineage.Release{Class: lineage.NoClassName},
+		},
+		{
+			name:    "spec.chart comes before spec.chartRef",
+			content: `{"spec":{"chart":{"spec":{"chart":"redis"}},"chartRef":{"name":"other"}}}`,
+			want:    lineage.Release{Chart: "redis"},
+		},
+		{
+			name:    "an empty targetPath can set the class, and another path cannot",
+			content: `{"spec":{"valuesFrom":[{"kind":"Secret","targetPath":""},{"kind":"ConfigMap","targetPath":"image.tag"}]}}`,
+			want:    lineage.Release{TakesFrom: []string{"Secret"}},
+		},
+		{
+			name:    "a template error about _scheduling is no rejection by a schema",
+			content: `{"status":{"conditions":[{"type":"Ready","status":"False","message":"nil pointer evaluating .Values._scheduling.x"}]}}`,
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var content map[string]any
@@ -109,5 +133,37 @@ func TestChainString(t *testing.T) {
 				t.Errorf("got %q, wanted %q", got, test.want)
 			}
 		})
+	}
+}
+
+func TestRelease_IsSettledOnlyAtItsCurrentGeneration(t *testing.T) {
+	for observed, want := range map[int64]bool{1: false, 2: true} {
+		release := lineage.Release{Ready: true, Generation: 2, ObservedGeneration: observed}
+		if got := release.Settled(); got != want {
+			t.Errorf("observed generation %d: got %t, want %t", observed, got, want)
+		}
+	}
+}
+
+func TestFromMeta_KeepsOnlyReachableOwners(t *testing.T) {
+	type owners = []metav1.OwnerReference
+	var many owners
+	for i := range 20 {
+		many = append(many, reference("v1", "ConfigMap", fmt.Sprint("c", i)))
+	}
+	controller := owners{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "r", Controller: new(true)}}
+	similar := owners{many[0], reference("v1", "Secret", "c0"), {APIVersion: "v1", Kind: "ConfigMap", Name: "c0", UID: "other"}}
+
+	for name, tt := range map[string]struct{ all, want owners }{
+		"one more than a walk follows":     {many, many[:9]},
+		"the first controller after those": {slices.Concat(many, controller, controller), slices.Concat(many[:9], controller)},
+		"no duplicates":                    {owners{many[0], many[0], many[1]}, many[:2]},
+		"owners of one name":               {similar, similar},
+		"no overlong name":                 {owners{{Name: strings.Repeat("x", 1000)}}, owners{{Name: "(too long)"}}},
+	} {
+		got := lineage.FromMeta(schema.GroupKind{Kind: "Pod"}, &metav1.ObjectMeta{OwnerReferences: tt.all}).Owners
+		if diff := cmp.Diff(tt.want, got); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
 	}
 }

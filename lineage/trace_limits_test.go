@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -29,6 +30,14 @@ func TestTrace_HopLimit(t *testing.T) {
 	want := "broken HelmRelease shop/web: " + string(lineage.BrokenBound)
 	if got := formatOutcome(trace(chains.Draw(ownerChain(16)))); got != want {
 		t.Errorf("17 hops: got %q, wanted %q", got, want)
+	}
+}
+
+func TestTrace_HopLimitAppliesToALongerPathToAVisitedOwner(t *testing.T) {
+	direct := strings.Replace(ownerChain(15), " < ", " <- ", 1)
+	outcome := trace(chains.Draw(direct, "Pod shop/p <- ConfigMap detour < ConfigMap c00"))
+	if got, want := formatOutcome(outcome), "broken ConfigMap shop/c00: "+string(lineage.BrokenBound); got != want {
+		t.Errorf("got %q, wanted %q", got, want)
 	}
 }
 

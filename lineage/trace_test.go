@@ -55,9 +55,15 @@ func TestTrace_KnownChainsResolve(t *testing.T) {
 }
 
 func TestTrace(t *testing.T) {
+	dropUIDs := func(w *chains.World) {
+		for _, object := range w.Objects {
+			object.UID = ""
+		}
+	}
 	for _, test := range []struct {
 		name    string
 		diagram []string
+		change  func(*chains.World)
 		want    string
 		reason  string
 	}{
@@ -251,9 +257,49 @@ func TestTrace(t *testing.T) {
 			diagram: []string{"Pod shop/p <- ConfigMap a @ shop/web", "Pod shop/p <- ConfigMap b @ flux/web ->shop"},
 			want:    "ambiguous flux/web shop/web",
 		},
+		{
+			name:    "an unmanaged owner does not hide an earlier release",
+			diagram: []string{"Pod shop/p <- ConfigMap a @ shop/web", "Pod shop/p <- ConfigMap b"},
+			want:    "resolved Pod shop/p < ConfigMap a < HelmRelease shop/web",
+		},
+		{
+			name:    "a label that names no release is reported before an unmanaged owner",
+			diagram: []string{"Pod shop/p < ReplicaSet r", "Pod shop/p @ shop/web !gone"},
+			want:    "unmanaged Pod shop/p: the Flux label names no release that deploys here",
+		},
+		{
+			name:    "the chain ends at a release whose own owner is unmanaged",
+			diagram: []string{"Pod shop/p @ shop/web < ConfigMap c"},
+			want:    "resolved Pod shop/p < HelmRelease shop/web",
+		},
+		{
+			name:    "objects from files need no UID to be told apart",
+			diagram: []string{"Pod shop/web < ConfigMap a < ConfigMap web @ shop/web @ flux/web ->shop"},
+			change:  dropUIDs,
+			want:    "resolved Pod shop/web < ConfigMap a < ConfigMap web < HelmRelease shop/web < HelmRelease flux/web",
+		},
+		{
+			name:    "an earlier object of the same name is no cycle",
+			diagram: []string{"Pod shop/p < ConfigMap c", "Pod shop/old @ shop/web"},
+			change: func(w *chains.World) {
+				w.Start = new(*w.Start)
+				w.Start.Name, w.Start.Owners[0] = "old", reference("v1", "Pod", "old")
+			},
+			want: "resolved Pod shop/old < Pod old < HelmRelease shop/web",
+		},
+		{
+			name:    "a reference without a UID does not leave the namespace",
+			diagram: []string{"Pod shop/p < Node n"},
+			change:  func(w *chains.World) { w.Start.Owners[0].UID = "" },
+			want:    "broken Node shop/n: an owner reference leads to no such object",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			got := formatOutcome(trace(chains.Draw(test.diagram...)))
+			world := chains.Draw(test.diagram...)
+			if test.change != nil {
+				test.change(world)
+			}
+			got := formatOutcome(trace(world))
 			if diff := cmp.Diff(test.want, got); diff != "" {
 				t.Fatalf("wanted (-), got (+): %s\n%s", test.reason, diff)
 			}
@@ -301,5 +347,38 @@ func TestTrace_ApplicationLabels(t *testing.T) {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
 		})
+	}
+}
+
+func TestTrace_IncompleteReferenceIsBrokenWithoutARead(t *testing.T) {
+	for kind, name := range map[string]string{"ConfigMap": "", "": "mine"} {
+		world := chains.Draw("Pod shop/p")
+		world.Start.Owners = append(world.Start.Owners, reference("v1", kind, name))
+		outcome := trace(world)
+		if _, broken := outcome.(lineage.Broken); !broken || len(world.Reads()) > 0 {
+			t.Errorf("kind %q, name %q: got %s after the reads %v", kind, name, formatOutcome(outcome), world.Reads())
+		}
+	}
+}
+
+func TestIsApplication_NeedsAllThreeLabels(t *testing.T) {
+	web := lineage.Application{Group: "apps.cozystack.io", Kind: "App", Name: "web"}
+	for key := range web.Labels() {
+		release := &lineage.Object{Labels: web.Labels()}
+		delete(release.Labels, key)
+		if lineage.IsApplication(release) {
+			t.Errorf("a release without %s is an application", key)
+		}
+	}
+}
+
+func TestApplication_FirstReleaseByNameWins(t *testing.T) {
+	web := lineage.Application{Group: "apps.cozystack.io", Kind: "App", Name: "web"}
+	var releases []*lineage.Object
+	for _, name := range []string{"b", "a", "c"} {
+		releases = append(releases, &lineage.Object{Name: name, Labels: web.Labels(), Release: &lineage.Release{}})
+	}
+	if got := web.Release(releases).Name; got != "a" {
+		t.Errorf("got the release %s, want a", got)
 	}
 }
