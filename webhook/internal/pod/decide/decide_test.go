@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -28,6 +29,7 @@ var (
 		"dc2":     `{"nodeSelector":{"zone":"dc2"}}`,
 		"warned":  `{"nodeSelector":{"zone":"dc1"},"enforcementAction":"Warn"}`,
 		"audited": `{"nodeSelector":{"zone":"dc1"},"enforcementAction":"Audit"}`,
+		"by-name": `{"nodeSelectorTerms":[{"matchFields":[{"key":"metadata.name","operator":"In","values":["future"]}]}]}`,
 		"invalid": `{}`,
 		"gpu":     `{"nodeSelector":{"zone":"gpu"},"tolerations":[{"key":"gpu","operator":"Exists"}],"exclusive":{"taints":[{"key":"gpu","effect":"NoSchedule"}]}}`,
 	}
@@ -51,12 +53,16 @@ type pod struct {
 	template     string // the kind of the workload, if this is a template
 	unlabelled   bool   // the namespace has no mode label
 	defaultClass string // of the namespace
+	noInjection  bool
+	affinityNode string // the one node that its node affinity names
+	policyErr    error
+	runtimeClass gather.RuntimeClass
 }
 
 func (p pod) describe(t *testing.T) *gather.Description {
 	t.Helper()
 	policies := policy.New().WithNamespace("shop", policy.Namespace{
-		Mode: policy.Deny, Inject: true, Unlabelled: p.unlabelled,
+		Mode: policy.Deny, Inject: !p.noInjection, Unlabelled: p.unlabelled,
 		Restricted: p.allowed != "", AllowedClasses: p.allowed, DefaultClass: p.defaultClass,
 	})
 	for name, spec := range classSpecs {
@@ -72,7 +78,7 @@ func (p pod) describe(t *testing.T) *gather.Description {
 		policies = policies.WithExemption(exemption)
 	}
 
-	req := &gather.Request{Kind: p.kind, Namespace: "shop", Mode: p.mode}
+	req := &gather.Request{Kind: p.kind, Namespace: "shop", Mode: p.mode, RuntimeClass: p.runtimeClass}
 	req.Creator.Username, req.Pod.Metadata.Annotations, req.Pod.Spec.NodeName = "alice", p.annotations, p.node
 	if p.class != "" {
 		req.Pod.Metadata.Annotations = map[string]string{policy.ClassAnnotation: p.class}
@@ -86,6 +92,11 @@ func (p pod) describe(t *testing.T) *gather.Description {
 	if p.gated {
 		req.Pod.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.org/queue"}}
 	}
+	if p.affinityNode != "" {
+		byName := []corev1.NodeSelectorRequirement{{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{p.affinityNode}}}
+		terms := &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchFields: byName}}}
+		req.Pod.Spec.Affinity = &affinityclass.Affinity{NodeAffinity: &affinityclass.NodeAffinity{Required: terms}}
+	}
 	req.Pod.Spec.Host = p.host
 	if p.template != "" {
 		req.Kind = gather.PodTemplate
@@ -94,7 +105,11 @@ func (p pod) describe(t *testing.T) *gather.Description {
 	if p.owners == nil {
 		p.owners = lineage.Unmanaged{}
 	}
-	d := gather.Describe(req, &gather.Settings{}, p.owners).WithPolicy(policies)
+	d := gather.Describe(req, &gather.Settings{}, p.owners)
+	d.PolicyErr = p.policyErr
+	if p.policyErr == nil {
+		d = d.WithPolicy(policies)
+	}
 	d.Lookups.Node = func(name string) (*corev1.Node, error) {
 		if p.nodeErr != nil || nodeZones[name] == "" {
 			return nil, p.nodeErr
@@ -178,6 +193,7 @@ func TestPod_Class(t *testing.T) {
 		"both classes of a record apply": {
 			pod{kind: gather.MutatedPod, zone: "dc1", annotations: recorded(`{"sources":{"dc1":"annotation","dc2":"annotation"}}`)},
 			denied(verdict.ClassesConflict, decide.OutsideClass)},
+		"the previous class is missing": {pod{owners: inRelease("dc1", "dc9"), zone: "dc2"}, denied(verdict.ContractBroken, decide.OutsideClass)},
 	}.run(t)
 }
 
@@ -212,10 +228,17 @@ func TestPod_ReservedNodes(t *testing.T) {
 			pod{template: "DaemonSet", host: true, tolerant: true}, denied(verdict.ClassReserved, decide.ReservedTaint)},
 		"other DaemonSet in an unlabelled namespace": {
 			pod{template: "DaemonSet", unlabelled: true, tolerant: true}, denied(verdict.ClassReserved, decide.ReservedTaint)},
+		"its release has the class":                {pod{owners: inRelease("gpu", "")}, denied(verdict.ClassReserved, decide.ReservedClass, decide.OutsideClass)},
+		"names the class, and tolerates its taint": {pod{class: "gpu", tolerant: true}, denied(verdict.ClassReserved, decide.ReservedClass)},
 	}.run(t)
 }
 
 func TestPod_PinnedNode(t *testing.T) {
+	mirror := map[string]string{lineage.AnnotationMirrorPod: "x"}
+	kept := admitted(verdict.Allowed, verdict.ContractKept)
+	stored := func(node string) pod {
+		return pod{kind: gather.StoredPod, owners: inRelease("dc1", ""), zone: "dc1", node: node, annotations: recorded(`{"node":"` + node + `"}`)}
+	}
 	podCases{
 		"in its class":                  {pod{class: "dc1", zone: "dc1", node: "n1"}, admitted(verdict.Allowed, verdict.ContractKept)},
 		"in its class, but no selector": {pod{class: "dc1", node: "n1"}, denied(verdict.ContractBroken, decide.OutsideClass)},
@@ -225,6 +248,37 @@ func TestPod_PinnedNode(t *testing.T) {
 		"reserved":                      {pod{node: "g1"}, denied(verdict.ClassReserved, decide.WrongNode)},
 		"unreadable":                    {pod{class: "dc1", zone: "dc1", node: "n1", nodeErr: errTimeout}, unknown(verdict.ClassUnreadable, decide.WrongNode)},
 		"chosen by the scheduler":       {pod{kind: gather.StoredPod, class: "dc1", zone: "dc1", node: "n2"}, admitted(verdict.Allowed, verdict.ContractKept)},
+		"unreadable, and the Pod contradicts its class": {
+			pod{class: "dc1", zone: "dc2", node: "n1", nodeErr: errTimeout}, denied(verdict.ContractBroken, decide.OutsideClass)},
+		"unreadable, and the Pod lacks its selector": {
+			pod{class: "dc1", node: "n1", nodeErr: errTimeout}, unknown(verdict.ClassUnreadable, decide.WrongNode)},
+		"unreadable in warn mode": {
+			pod{class: "dc1", mode: policy.Warn, node: "n1", nodeErr: errTimeout},
+			waived(verdict.Warned, verdict.ClassUnreadable, decide.ModeNotEnforced, decide.WrongNode)},
+		"outside a class that only warns": {
+			pod{class: "warned", node: "n2"}, waived(verdict.Warned, verdict.ContractBroken, decide.WarnAction, decide.WrongNode)},
+		"reserved, and the class only warns": {pod{class: "warned", node: "g1"}, denied(verdict.ContractBroken, decide.WrongNode)},
+
+		"relabelled under a running Pod": {stored("n2"), kept},
+		"deleted under a running Pod":    {stored("gone"), kept},
+		"reserved under a running Pod":   {stored("g1"), denied(verdict.ContractBroken, decide.WrongNode)},
+
+		"missing, and chosen by the class": {pod{class: "by-name", affinityNode: "future"}, kept},
+		"missing, and also in nodeName":    {pod{class: "by-name", affinityNode: "future", node: "future"}, denied(verdict.ContractBroken, decide.WrongNode)},
+
+		"replaces the selector in warn mode without injection": {pod{mode: policy.Warn, noInjection: true, class: "dc1", node: "n1"}, kept},
+		"does not excuse a contradiction": {
+			pod{mode: policy.Warn, noInjection: true, class: "dc1", zone: "dc2", node: "n1"},
+			waived(verdict.Warned, verdict.ContractBroken, decide.WarnAction, decide.OutsideClass)},
+		"excuses nothing if it is unreadable": {
+			pod{mode: policy.Warn, noInjection: true, class: "dc1", zone: "dc2", node: "n1", nodeErr: errTimeout},
+			waived(verdict.Warned, verdict.ContractBroken, decide.WarnAction, decide.OutsideClass)},
+		"does not excuse an unlisted class": {
+			pod{mode: policy.Warn, noInjection: true, allowed: "dc1", class: "dc2", node: "n1"},
+			waived(verdict.Warned, verdict.FenceBroken, decide.WarnAction, decide.UnlistedClass)},
+		"does not excuse the mirror annotation": {
+			pod{mode: policy.Warn, noInjection: true, allowed: "dc1", annotations: mirror, node: "n1"},
+			waived(verdict.Warned, verdict.FenceBroken, decide.WarnAction, decide.MirrorAnnotation)},
 	}.run(t)
 }
 
@@ -236,6 +290,7 @@ func TestPod_Obstacles(t *testing.T) {
 		"missing class":    {pod{class: "dc9"}, denied(verdict.ClassNotFound)},
 		"malformed class":  {pod{class: "Dc_1"}, denied(verdict.ClassMalformed)},
 		"invalid class":    {pod{class: "invalid"}, denied(verdict.ClassInvalid)},
+		"malformed class in a restricted namespace": {pod{allowed: "dc1", class: "Dc_1"}, denied(verdict.ClassMalformed)},
 	}.run(t)
 }
 
@@ -280,6 +335,138 @@ func TestUnresolvedOwner_Outcomes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			d := pod{owners: lineage.Broken{}}.describe(t)
 			expect(t, decide.UnresolvedOwner(d, decide.Pod(d), tt.admittedUnderAll, tt.err), tt.want)
+		})
+	}
+}
+
+func TestAddedTolerations_UnreadPolicyIsUnknown(t *testing.T) {
+	d := pod{kind: gather.TolerationChange, policyErr: errTimeout}.describe(t)
+	expect(t, decide.AddedTolerations(d, []corev1.Toleration{{Key: "gpu"}}), unknown(verdict.ClassUnreadable))
+}
+
+func TestReservedNodesOnly_Outcomes(t *testing.T) {
+	const update = gather.TolerationChange
+	staysOff := admitted(verdict.NotGoverned, verdict.NoClass)
+	wrongNode := denied(verdict.ClassReserved, decide.WrongNode)
+	for name, tt := range map[string]struct {
+		pod       pod
+		tolerates string // a taint key
+		want      result
+	}{
+		"tolerates the taint":            {pod{}, "gpu", denied(verdict.ClassReserved, decide.ReservedTaint)},
+		"tolerates another taint":        {pod{}, "spot", staysOff},
+		"names an open node":             {pod{node: "n1"}, "gpu", staysOff},
+		"names a reserved node":          {pod{node: "g1"}, corev1.TaintNodeNotReady, wrongNode},
+		"names it in both fields":        {pod{node: "g1", affinityNode: "g1"}, corev1.TaintNodeNotReady, wrongNode},
+		"names it only in its affinity":  {pod{affinityNode: "g1"}, corev1.TaintNodeNotReady, staysOff},
+		"was scheduled there":            {pod{kind: gather.StoredPod, node: "g1", affinityNode: "g1"}, corev1.TaintNodeNotReady, staysOff},
+		"was created there":              {pod{kind: gather.StoredPod, node: "g1", annotations: recorded(`{"node":"g1"}`)}, corev1.TaintNodeNotReady, wrongNode},
+		"adds the toleration there":      {pod{kind: update, node: "g1"}, "gpu", denied(verdict.ClassReserved, decide.ReservedTaint)},
+		"adds it on an unread node":      {pod{kind: update, node: "g1", nodeErr: errTimeout}, "gpu", unknown(verdict.ClassUnreadable, decide.WrongNode)},
+		"adds another on an unread node": {pod{kind: update, node: "g1", nodeErr: errTimeout}, "spot", staysOff},
+		"adds a usual one in an outage":  {pod{kind: update, node: "g1", policyErr: errTimeout}, corev1.TaintNodeNotReady, staysOff},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tolerations := []corev1.Toleration{{Key: tt.tolerates, Operator: corev1.TolerationOpExists}}
+			expect(t, decide.ReservedNodesOnly(tt.pod.describe(t), tolerations), tt.want)
+		})
+	}
+}
+
+func TestTransientError_OnlyIfARetryMaySucceed(t *testing.T) {
+	forbidden := apierrors.NewForbidden(schema.GroupResource{Resource: "affinityclasses"}, "", errors.New("no role"))
+	for name, tt := range map[string]struct {
+		pod  pod
+		want error
+	}{
+		"unreadable policy": {pod{policyErr: errTimeout}, errTimeout},
+		"forbidden policy":  {pod{policyErr: forbidden}, forbidden},
+		"unreadable owner":  {pod{owners: lineage.Unknown{Err: errTimeout}}, errTimeout},
+		"forbidden owner":   {pod{owners: lineage.Unknown{Err: lineage.ErrForbidden, Lasting: true}}, nil},
+	} {
+		if got := decide.TransientError(tt.pod.describe(t)); !errors.Is(got, tt.want) {
+			t.Errorf("%s: got %v, want %v", name, got, tt.want)
+		}
+	}
+}
+
+func TestMustWaitForOwner_IfThePodCouldGetTheWrongClass(t *testing.T) {
+	for name, tt := range map[string]struct {
+		pod  pod
+		want bool
+	}{
+		"injection":               {pod{}, true},
+		"a default":               {pod{noInjection: true, defaultClass: "dc1"}, true},
+		"neither":                 {pod{noInjection: true}, false},
+		"the Pod names its class": {pod{class: "dc1"}, false},
+	} {
+		tt.pod.owners = lineage.Unknown{Err: errTimeout}
+		d := tt.pod.describe(t)
+		if got := decide.MustWaitForOwner(d, d.Policy); got != tt.want {
+			t.Errorf("%s: got %t, want %t", name, got, tt.want)
+		}
+	}
+}
+
+func TestRuntimeClass_Effects(t *testing.T) {
+	unread := gather.RuntimeClass{Unread: true}
+	for name, tt := range map[string]struct {
+		pod    pod
+		noNode bool // its required binary affinity leaves it no node
+		reason verdict.Reason
+		effect decide.RuntimeClassEffect
+	}{
+		"missing":               {pod{runtimeClass: gather.RuntimeClass{Missing: true}}, false, verdict.RuntimeClassRejected, decide.Rejected},
+		"denied violation":      {pod{runtimeClass: unread, class: "dc1"}, false, verdict.RuntimeClassUnread, decide.MayRemoveViolation},
+		"tolerated violation":   {pod{runtimeClass: unread, class: "warned"}, false, verdict.ContractBroken, decide.MayRemoveViolation},
+		"exempt violation":      {pod{runtimeClass: unread, class: "dc1", exempt: true}, false, verdict.Exempt, decide.NoEffect},
+		"missing class":         {pod{runtimeClass: unread, class: "dc9"}, false, verdict.ClassNotFound, decide.NoEffect},
+		"denied for its tags":   {pod{runtimeClass: unread, class: "warned"}, true, verdict.RequireUnsatisfied, decide.NoEffect},
+		"warned about its tags": {pod{runtimeClass: unread, class: "warned", gated: true}, true, verdict.ContractBroken, decide.MayRemoveViolation},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := tt.pod.describe(t)
+			decision := decide.Requirement(d, decide.Pod(d), &gather.Neighbours{Broken: tt.noNode}, nil)
+			tt.pod.tolerant = true
+			worstCase := decide.Pod(tt.pod.describe(t))
+
+			got := decide.RuntimeClass(d, decision, &worstCase, false)
+			if got.Reason != tt.reason || got.RuntimeClass != tt.effect {
+				t.Errorf("got %s with the effect %q, want %s with %q", got.Reason, got.RuntimeClass, tt.reason, tt.effect)
+			}
+		})
+	}
+}
+
+// The derived labels of a Pod are only a guess while its owner is assumed.
+func TestFindExemption_AssumedOwner(t *testing.T) {
+	exists := func(key string) *v1alpha1.PodSelector {
+		return &v1alpha1.PodSelector{MatchExpressions: []v1alpha1.PodSelectorRequirement{{Key: key, Operator: metav1.LabelSelectorOpExists}}}
+	}
+	for name, tt := range map[string]struct {
+		selector *v1alpha1.PodSelector
+		covers   bool
+	}{
+		"no selector":         {nil, true},
+		"the Pod's own label": {exists("tier"), true},
+		"the class label":     {exists(policy.ClassLabel), false},
+		"its value":           {&v1alpha1.PodSelector{MatchLabels: map[string]string{policy.ClassLabel: "dc1"}}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := pod{owners: inRelease("dc1", "")}.describe(t)
+			d.Pod.Metadata.Labels = map[string]string{"tier": "db"}
+			d.Policy = d.Policy.WithExemption(&v1alpha1.AffinityExemption{
+				ObjectMeta: metav1.ObjectMeta{Name: "importer"},
+				Spec:       v1alpha1.AffinityExemptionSpec{Usernames: []string{"alice"}, PodSelector: tt.selector},
+			})
+			if decide.FindExemption(d) == nil {
+				t.Fatal("the Pod is not exempt under its real owner")
+			}
+
+			d.Owners.Assumed = true
+			if got := decide.FindExemption(d) != nil; got != tt.covers {
+				t.Errorf("exempt: got %t, want %t", got, tt.covers)
+			}
 		})
 	}
 }

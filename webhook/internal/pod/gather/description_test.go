@@ -6,6 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -95,6 +96,10 @@ func TestDescription_ResolvesClasses(t *testing.T) {
 	exclusive := zoneClass("gpu")
 	exclusive.Spec.Exclusive = &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: "gpu", Effect: "NoSchedule"}}}
 
+	broadcastJob := schema.GroupKind{Group: "apps.kruise.io", Kind: "BroadcastJob"}
+	operatorOf := func(child schema.GroupKind) *decoded.Template {
+		return &decoded.Template{Owner: &lineage.Object{}, Child: &lineage.Object{GroupKind: child}}
+	}
 	changedFromDC1 := func(classes gather.Classes) gather.Classes {
 		classes.Former = map[string][]string{"dc2": dc1}
 		return classes
@@ -109,6 +114,8 @@ func TestDescription_ResolvesClasses(t *testing.T) {
 		controller string // the kind of the Pod's controller
 		class      string // the Pod's class annotation
 		record     string // the Pod's injection record
+		template   *decoded.Template
+		maker      *schema.GroupKind
 		zone, node string
 		want       resolved
 	}{
@@ -204,6 +211,26 @@ func TestDescription_ResolvesClasses(t *testing.T) {
 			controller: "DaemonSet", zone: "gpu",
 			want: resolved{Reserved: []string{"gpu"}},
 		},
+		{name: "the default skips the Pod of a per-node resource", namespace: policy.Namespace{DefaultClass: "dc1"}, maker: &broadcastJob},
+		{
+			name: "the default skips the template of a per-node resource", namespace: policy.Namespace{DefaultClass: "dc1"},
+			kind: gather.PodTemplate, template: &decoded.Template{Owner: &lineage.Object{GroupKind: broadcastJob}},
+		},
+		{
+			name: "the default skips an operator's DaemonSet", namespace: policy.Namespace{DefaultClass: "dc1"},
+			kind: gather.PodTemplate, template: operatorOf(decoded.DaemonSetKind),
+		},
+		{
+			name: "the default applies to an operator's Job", namespace: policy.Namespace{DefaultClass: "dc1"},
+			kind: gather.PodTemplate, template: operatorOf(decoded.JobKind),
+			want: resolved{Classes: oneClass("dc1", gather.FromDefault, byNamespace), Compiled: dc1},
+		},
+		{name: "a copy loses a malformed class", record: `{"sources":{"Dc_1":"annotation"}}`},
+		{
+			name: "a malformed class in the record counts as none", namespace: policy.Namespace{Inject: true, DefaultClass: "dc1"}, kind: gather.MutatedPod,
+			controller: "ReplicaSet", owners: underDeployment("dc2"), record: `{"sources":{"` + policy.NoneBefore + `":"annotation"}}`,
+			want: resolved{Classes: changedFromDC1(oneClass("dc2", gather.FromAnnotation, byDeployment)), Compiled: dc2, Injects: true},
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -226,7 +253,7 @@ func TestDescription_ResolvesClasses(t *testing.T) {
 				tt.owners = lineage.Unmanaged{}
 			}
 
-			req := &gather.Request{Kind: tt.kind, Namespace: "shop", Pod: pod}
+			req := &gather.Request{Kind: tt.kind, Namespace: "shop", Pod: pod, Template: tt.template, Maker: tt.maker}
 			d := gather.Describe(req, &gather.Settings{}, tt.owners).WithPolicy(policies)
 			if diff := cmp.Diff(tt.want, resolvedIn(d), cmpopts.EquateEmpty()); diff != "" {
 				t.Errorf("unexpected description (-want +got):\n%s", diff)
