@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
@@ -30,6 +31,8 @@ var (
 		"dc2":     `{nodeSelector: {zone: dc2}}`,
 		"general": `{nodeSelector: {pool: general}}`, // the cluster's default
 		"gpu":     `{nodeSelector: {pool: gpu}, tolerations: [{key: gpu, operator: Exists}]}`,
+		"spread":  `{nodeSelector: {pool: ha}, topologySpread: [{topologyKey: zone}]}`,
+		"tainted": `{nodeSelector: {zone: dc1}, tolerations: [{key: dc1, operator: Exists}]}`,
 		"either": `{nodeSelectorTerms: [
 			{matchExpressions: [{key: zone, operator: In, values: [a]}]},
 			{matchExpressions: [{key: zone, operator: In, values: [b]}]}]}`,
@@ -82,8 +85,14 @@ func patched(t *testing.T, pod *corev1.Pod, ops []patch.Op) *corev1.Pod {
 	return &result
 }
 
-// planFor returns the plan for a new Pod without owners. Each node is in the zone that has its name.
+// planFor returns the plan for a new Pod without owners.
 func planFor(t *testing.T, namespace policy.Namespace, pod *corev1.Pod) inject.Plan {
+	t.Helper()
+	return inject.Classes(describe(t, namespace, pod))
+}
+
+// describe returns the description of a new Pod without owners. Each node is in the zone that has its name.
+func describe(t *testing.T, namespace policy.Namespace, pod *corev1.Pod) *gather.Description {
 	t.Helper()
 	policies := policy.New().WithNamespace("shop", namespace)
 	for name, spec := range classSpecs {
@@ -100,7 +109,7 @@ func planFor(t *testing.T, namespace policy.Namespace, pod *corev1.Pod) inject.P
 	d.Lookups.Node = func(name string) (*corev1.Node, error) {
 		return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"zone": name}}}, nil
 	}
-	return inject.Classes(d)
+	return d
 }
 
 // required returns the field affinity of a spec in YAML. Each term is a list of requirements.
@@ -113,6 +122,9 @@ func required(terms ...string) string {
 }
 
 func in(key, value string) string { return "{key: " + key + ", operator: In, values: [" + value + "]}" }
+
+const prefersGeneral = `affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [
+	{weight: 100, preference: {matchExpressions: [{key: pool, operator: In, values: [general]}]}}]}}`
 
 func TestClasses_PatchesThePod(t *testing.T) {
 	// result is a plan, with its patch applied.
@@ -195,6 +207,46 @@ func TestClasses_PatchesThePod(t *testing.T) {
 			name: "a Pod on the wrong node gets no constraints", namespace: injecting, class: "dc1", spec: `{nodeName: dc2}`,
 			want: result{Decided: true, Failed: true, Sources: annotated("dc1"), Node: "dc2"},
 		},
+		{
+			name: "a pinned Pod gets the tolerations that it lacks", namespace: injecting, class: "tainted", spec: `{nodeName: dc1, nodeSelector: {zone: dc1}}`,
+			wantSpec: `{nodeName: dc1, nodeSelector: {zone: dc1}, tolerations: [{key: dc1, operator: Exists}]}`,
+			want:     result{Decided: true, Classes: []string{"tainted"}, Sources: annotated("tainted"), Node: "dc1"},
+		},
+		{
+			name: "a pinned Pod gets no tolerations where injection is off", namespace: notInjecting, class: "tainted",
+			spec: `{nodeName: dc1, nodeSelector: {zone: dc1}}`,
+		},
+		{
+			name: "a pinned Pod with an unlisted class gets no other", class: "dc2", spec: `{nodeName: dc1}`,
+			namespace: policy.Namespace{Mode: policy.Deny, Inject: true, Restricted: true, AllowedClasses: "dc1"},
+			want:      result{Decided: true, Failed: true, Sources: annotated("dc2"), Node: "dc1"},
+		},
+		{
+			name: "a pin in the node affinity needs no record in warn mode", namespace: policy.Namespace{Mode: policy.Warn}, class: "dc1",
+			spec: `{affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [
+				{matchFields: [` + in("metadata.name", "dc1") + `]}]}}}}`,
+		},
+		{
+			name: "the record shows why a pinned Pod lacks the default", namespace: injecting, spec: `{nodeName: dc1}`,
+			want: result{Decided: true, Sources: map[string]string{}, Node: "dc1"},
+		},
+		{
+			name: "a Windows Pod prefers the default", namespace: injecting, spec: `{nodeSelector: {kubernetes.io/os: windows}}`,
+			wantSpec: "{nodeSelector: {kubernetes.io/os: windows}, " + prefersGeneral + "}",
+			want:     result{Decided: true, Sources: map[string]string{}},
+		},
+		{
+			name: "an old record names a class that is gone", namespace: injecting, class: "dc1", spec: `{}`,
+			record:   `{"classes":["gone"],"nodeAffinity":{}}`,
+			wantSpec: `{nodeSelector: {zone: dc1}}`,
+			want:     result{Decided: true, Reverted: true, Classes: []string{"dc1"}, Sources: annotated("dc1")},
+		},
+		{
+			name: "an old record names a class that has lost its terms", namespace: injecting, class: "dc1", spec: `{}`,
+			record:   `{"classes":["dc1"],"nodeAffinity":{}}`,
+			wantSpec: `{nodeSelector: {zone: dc1}}`,
+			want:     result{Decided: true, Reverted: true, Classes: []string{"dc1"}, Sources: annotated("dc1")},
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -219,5 +271,113 @@ func TestClasses_PatchesThePod(t *testing.T) {
 				t.Errorf("unexpected result (-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestClasses_RemovesItsTermsAndKeepsThePodsPreference(t *testing.T) {
+	pod := podWith(t, "{"+prefersGeneral+"}", "either", "")
+	pod = patched(t, pod, planFor(t, injecting, pod).Patch)
+	pod.Annotations[policy.ClassAnnotation] = "dc1"
+
+	got := patched(t, pod, planFor(t, injecting, pod).Patch).Spec
+	if diff := cmp.Diff(fromYAML[corev1.PodSpec](t, "{nodeSelector: {zone: dc1}, "+prefersGeneral+"}"), got); diff != "" {
+		t.Errorf("unexpected spec (-want +got):\n%s", diff)
+	}
+}
+
+func TestClasses_DefaultIsPreferredIfNeedsMayBeHidden(t *testing.T) {
+	const preferred = `"preferred":[{"weight":100,"preference":{}}]`
+	for name, tt := range map[string]struct {
+		kind     gather.Kind
+		template *decoded.Template
+		record   string
+		required bool
+	}{
+		"an operator's resource":         {kind: gather.PodTemplate, template: &decoded.Template{Owner: &lineage.Object{}, SpecUnknown: true}},
+		"a stored Pod that preferred it": {kind: gather.StoredPod, record: `{` + preferred + `}`},
+		"a copy of that Pod":             {record: `{` + preferred + `}`, required: true},
+		"a stored Pod that required it":  {kind: gather.StoredPod, record: `{"classes":["general"],"sources":{"general":"default"},` + preferred + `}`, required: true},
+		"a stored Pod that got nothing":  {kind: gather.StoredPod, record: `{"sources":{}}`, required: true},
+		"a stored Pod without a record":  {kind: gather.StoredPod, required: true},
+	} {
+		d := describe(t, injecting, podWith(t, `{}`, "", tt.record))
+		d.Kind, d.Template = tt.kind, tt.template
+		if added := inject.Classes(d).Added; (len(added.NodeSelector) > 0) != tt.required || (len(added.Preferred) > 0) == tt.required {
+			t.Errorf("%s: got %+v, want the default to be required: %t", name, added, tt.required)
+		}
+	}
+}
+
+func TestClasses_RequiredTagsRelaxTheSpread(t *testing.T) {
+	for value, want := range map[string]corev1.UnsatisfiableConstraintAction{
+		`{"require_with_tag":["db"]}`:    corev1.ScheduleAnyway,
+		`{"require_without_tag":["db"]}`: corev1.ScheduleAnyway,
+		`{"prefer_with_tag":["db"]}`:     corev1.DoNotSchedule,
+	} {
+		pod := podWith(t, `{}`, "spread", "")
+		pod.Labels = map[string]string{affinityclass.WorkloadLabel: "web"}
+		pod.Annotations[binaryaffinity.Annotation] = value
+		if got := planFor(t, injecting, pod).Pod.Spec.TopologySpreadConstraints[0].WhenUnsatisfiable; got != want {
+			t.Errorf("%s: got %s, want %s", value, got, want)
+		}
+	}
+}
+
+func TestClasses_CopyKeepsItsPeers(t *testing.T) {
+	peers := map[string]string{affinityclass.WorkloadLabel: "web", "revision": "1"}
+	spreadOver := func(labels map[string]string) []corev1.TopologySpreadConstraint {
+		return []corev1.TopologySpreadConstraint{{TopologyKey: "zone", LabelSelector: &metav1.LabelSelector{MatchLabels: labels}}}
+	}
+	for name, tt := range map[string]struct {
+		spec     string
+		recorded []corev1.TopologySpreadConstraint
+		want     map[string]string // nil if the copy is not spread
+	}{
+		"it has their labels":            {`{}`, spreadOver(peers), peers},
+		"it has another revision":        {`{}`, spreadOver(map[string]string{affinityclass.WorkloadLabel: "web", "revision": "2"}), nil},
+		"it contradicts its class":       {`{nodeSelector: {pool: other}}`, spreadOver(peers), nil},
+		"the record has no spread":       {`{}`, nil, nil},
+		"the record has no selector":     {`{}`, []corev1.TopologySpreadConstraint{{TopologyKey: "zone"}}, nil},
+		"the record selects no workload": {`{}`, spreadOver(map[string]string{"revision": "1"}), nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			record := affinityclass.Injection{Workload: "web", TopologySpread: tt.recorded}
+			pod := podWith(t, tt.spec, "spread", record.Record(1<<10))
+			pod.Labels = peers
+			pod = patched(t, pod, planFor(t, injecting, pod).Patch)
+
+			var got map[string]string
+			if spread := pod.Spec.TopologySpreadConstraints; len(spread) > 0 {
+				got = spread[0].LabelSelector.MatchLabels
+			}
+			if !cmp.Equal(tt.want, got) || pod.Labels[affinityclass.WorkloadLabel] != tt.want[affinityclass.WorkloadLabel] {
+				t.Errorf("got the peers %v and the labels %v, want the peers %v", got, pod.Labels, tt.want)
+			}
+		})
+	}
+}
+
+// The DaemonSet controller has relied on the tolerations of the template, so only the Pod's own injection is removed.
+func TestClasses_DaemonSetPodKeepsTheTolerationsOfItsTemplate(t *testing.T) {
+	const tolerations = `"tolerations":[{"key":"old","operator":"Exists"}]`
+	for name, tt := range map[string]struct {
+		kind         gather.Kind
+		node, record string
+		keeps        bool
+	}{
+		"the template's record":                 {gather.UnmutatedPod, "dc1", `"sources":{},`, true},
+		"the template's record, first format":   {gather.UnmutatedPod, "dc1", ``, true},
+		"the template's record on a stored Pod": {gather.StoredPod, "dc1", `"sources":{},`, true},
+		"its own record":                        {gather.UnmutatedPod, "dc1", `"sources":{},"node":"dc1",`, false},
+		"its own record, first format":          {gather.StoredPod, "dc1", ``, false},
+		"not pinned":                            {gather.UnmutatedPod, "", `"sources":{},`, false},
+	} {
+		pod := podWith(t, "{"+tolerations+"}", "dc1", "{"+tt.record+tolerations+"}")
+		pod.Spec.NodeName = tt.node
+		d := describe(t, injecting, pod)
+		d.Kind, d.Maker = tt.kind, &decoded.DaemonSetKind
+		if got := inject.Classes(d).Pod.Spec.Tolerations; (len(got) > 0) != tt.keeps {
+			t.Errorf("%s: got the tolerations %v, want them kept: %t", name, got, tt.keeps)
+		}
 	}
 }

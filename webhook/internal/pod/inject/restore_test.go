@@ -1,6 +1,7 @@
 package inject_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -17,15 +18,17 @@ func TestRestore_PutsBackOnlyTheInjection(t *testing.T) {
 		gated = "schedulingGates: [{name: example.org/queue}], "
 	)
 	ssd := in("disk", "ssd")
+	hdd := in("disk", "hdd")
 	rack := in("rack", "r1")
 	inZoneA := ssd + "," + in("zone", "a")
 	inZoneB := ssd + "," + in("zone", "b")
 
 	tests := []struct {
 		name, class string
-		created     string // the spec before injection
-		update      string // the spec in the update, which has no record
-		want        string // "" if the update is left as it is
+		created     string                         // the spec before injection
+		update      string                         // the spec in the update, which has no record
+		want        string                         // "" if the update is left as it is
+		edit        func(*affinityclass.Injection) // changes the stored record
 	}{
 		{
 			name: "an unchanged manifest", class: "gpu",
@@ -71,6 +74,81 @@ func TestRestore_PutsBackOnlyTheInjection(t *testing.T) {
 			created: "{" + gated + required(ssd) + "}",
 			update:  "{" + gated + required(rack) + "}",
 		},
+		{
+			name: "a manifest without affinity", class: "either",
+			created: "{}",
+			update:  "{}",
+			want:    "{" + required(in("zone", "a"), in("zone", "b")) + "}",
+		},
+		{
+			name: "the Pod's own requirements in another order", class: "either",
+			created: "{" + required(ssd+","+rack) + "}",
+			update:  "{" + required(rack+","+ssd) + "}",
+			want:    "{" + required(ssd+","+rack+","+in("zone", "a"), ssd+","+rack+","+in("zone", "b")) + "}",
+		},
+		{
+			name: "a gated Pod drops its affinity", class: "either",
+			created: "{" + gated + required(ssd) + "}",
+			update:  "{" + gated + "}",
+		},
+		{
+			name: "a gated Pod adds a term", class: "either",
+			created: "{" + gated + required(ssd) + "}",
+			update:  "{" + gated + required(ssd, rack) + "}",
+		},
+		{
+			name: "a gated Pod adds too many requirements to compare", class: "either",
+			created: "{" + gated + required(ssd) + "}",
+			update:  "{" + gated + required(ssd+strings.Repeat(","+rack, 256)) + "}",
+		},
+		{
+			name: "a gated Pod extends one of two terms", class: "either",
+			created: "{" + gated + required(ssd, hdd) + "}",
+			update:  "{" + gated + required(ssd+","+rack, hdd) + "}",
+			want:    "{" + gated + required(inZoneA+","+rack, inZoneB+","+rack, hdd+","+in("zone", "a"), hdd+","+in("zone", "b")) + "}",
+		},
+		{
+			name: "an old record is enough for one term", class: "either",
+			created: "{" + gated + required(ssd) + "}",
+			update:  "{" + gated + required(ssd+","+rack) + "}",
+			want:    "{" + gated + required(inZoneA+","+rack, inZoneB+","+rack) + "}",
+			edit:    func(record *affinityclass.Injection) { record.Requirements = nil },
+		},
+		{
+			name: "an old record is not enough for two terms", class: "either",
+			created: "{" + gated + required(ssd, hdd) + "}",
+			update:  "{" + gated + required(ssd+","+rack, hdd) + "}",
+			edit:    func(record *affinityclass.Injection) { record.Requirements = nil },
+		},
+		{
+			name: "the record has a negative term index", class: "either",
+			created: "{" + gated + required(ssd) + "}",
+			update:  "{" + gated + required(ssd+","+rack) + "}",
+			edit:    func(record *affinityclass.Injection) { record.Requirements[0].Term = -1 },
+		},
+		{
+			name: "the record has a term index that is too high", class: "either",
+			created: "{" + gated + required(ssd) + "}",
+			update:  "{" + gated + required(ssd+","+rack) + "}",
+			edit:    func(record *affinityclass.Injection) { record.Requirements[0].Term = 1 },
+		},
+		{
+			name: "the record lists a selector that the Pod never had", class: "dc1",
+			created: "{}",
+			update:  "{nodeSelector: {zone: dc1}}",
+			edit:    func(record *affinityclass.Injection) { record.NodeSelector["disk"] = "ssd" },
+		},
+		{
+			name: "the record lists terms that the Pod never had", class: "dc1",
+			created: "{" + gated + "}",
+			update:  "{nodeSelector: {zone: dc1}, " + gated + required(rack) + "}",
+			edit:    func(record *affinityclass.Injection) { record.NodeAffinity = &affinityclass.AffinityChange{} },
+		},
+		{
+			name: "an update that changes the Pod's own tolerationSeconds", class: "gpu",
+			created: "{tolerations: [{key: own, tolerationSeconds: 5}]}",
+			update:  "{nodeSelector: {pool: gpu}, tolerations: [{key: own, tolerationSeconds: 9}]}",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -81,6 +159,12 @@ func TestRestore_PutsBackOnlyTheInjection(t *testing.T) {
 				t.Fatal("the class was not injected")
 			}
 
+			if tt.edit != nil {
+				edited := affinityclass.RecordedInjection(stored.Annotations)
+				tt.edit(edited)
+				record = edited.Record(1 << 20)
+				stored.Annotations[affinityclass.InjectedAnnotation] = record
+			}
 			update := podWith(t, tt.update, tt.class, "")
 			got := patched(t, update, inject.Restore(decode(t, update), decode(t, stored)))
 
