@@ -12,6 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -119,5 +121,76 @@ func TestMutateTemplate_ReplacesTheInjectionOfAnExportedManifest(t *testing.T) {
 	got := fromYAML[appsv1.DaemonSet](t, apply(t, toJSON(t, set), mutation.Patch)).Spec.Template
 	if !slices.Equal(allowedNodes(got.Spec), exported.wantedNodes()) {
 		t.Errorf("the template is %s", toJSON(t, got))
+	}
+}
+
+func TestMutateTemplate_JobChangesOnlyBeforeItStarts(t *testing.T) {
+	const queue = decoded.KueueQueueLabel
+	r := zoneReviewer(t)
+	write := func(t *testing.T, job batchv1.Job, old []byte) batchv1.Job {
+		mutation, err := r.MutateTemplate(t.Context(), "shop", "batch", []byte(toJSON(t, job)), old, time.Time{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return fromYAML[batchv1.Job](t, apply(t, toJSON(t, job), mutation.Patch))
+	}
+	enqueue := func(job *batchv1.Job) { job.Labels[queue] = "other" }
+	nameClass := func(job *batchv1.Job) { job.Annotations[policy.ClassAnnotation] = "a" }
+	handOver := func(job *batchv1.Job) {
+		job.Spec.ManagedBy = new("kueue.x-k8s.io/multikueue")
+		job.Annotations[policy.ClassAnnotation] = "b-or-c"
+	}
+
+	for name, tt := range map[string]struct {
+		class, queue string // at its creation
+		started      bool
+		update       func(*batchv1.Job)
+		zone         string
+	}{
+		"its first queue":                 {"a", "", false, enqueue, "a"},
+		"its first queue after its start": {"a", "", true, enqueue, ""},
+		"another class":                   {"b-or-c", "q", false, nameClass, "a"},
+		"another class after its start":   {"b-or-c", "q", true, nameClass, ""},
+		"a class that exists":             {"missing", "q", false, nameClass, "a"},
+		"another class, but no queue":     {"b-or-c", "", false, nameClass, ""},
+		"another class and controller":    {"a", "q", false, handOver, "a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			job := fromYAML[batchv1.Job](t, `{kind: Job, metadata: {name: train}}`)
+			job.Labels, job.Annotations, job.Spec.Suspend = map[string]string{queue: tt.queue}, classAnnotation(tt.class), new(!tt.started)
+			job = write(t, job, nil)
+			stored := toJSON(t, job)
+
+			tt.update(&job)
+			if got := write(t, job, []byte(stored)).Spec.Template.Spec.NodeSelector["zone"]; got != tt.zone {
+				t.Errorf("the template selects the zone %q, want %q", got, tt.zone)
+			}
+		})
+	}
+}
+
+func TestMutateTemplate_OtherUpdatesOfAQueuedJobInjectNothing(t *testing.T) {
+	job := []byte(`{"kind":"Job","metadata":{"name":"a","labels":{"kueue.x-k8s.io/queue-name":"q"},"annotations":{"affinity.cozystack.io/class":"a"}},
+		"spec":{"suspend":true,"template":{"metadata":{},"spec":{}}}}`)
+	if mutation, err := zoneReviewer(t).MutateTemplate(t.Context(), "shop", "batch", job, job, time.Time{}); err != nil || len(mutation.Patch) > 0 {
+		t.Errorf("got the patch %+v and the error %v", mutation.Patch, err)
+	}
+}
+
+func TestMutateTemplate_ReplaceMakesTheSelectorTheAuthors(t *testing.T) {
+	r := zoneReviewer(t)
+	stored := injectedDaemonSet(t, r, "a", nodeConstraints{})
+	next := *stored
+	next.class, next.template.Annotations = "", nil
+
+	for manager, want := range map[string]string{"kubectl-replace": "a", "helm": ""} {
+		mutation, err := r.MutateTemplate(decoded.WithFieldManager(t.Context(), manager), "shop", "apps", next.daemonSet(t), stored.daemonSet(t), time.Time{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := fromYAML[appsv1.DaemonSet](t, apply(t, string(next.daemonSet(t)), mutation.Patch))
+		if zone := got.Spec.Template.Spec.NodeSelector["zone"]; zone != want {
+			t.Errorf("%s: the template selects the zone %q, want %q", manager, zone, want)
+		}
 	}
 }

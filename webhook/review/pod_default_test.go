@@ -133,6 +133,16 @@ func TestDefaultClass_RequiredOrPreferred(t *testing.T) {
 		prefersSpare = "affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, preference: {matchExpressions: [{key: pool, operator: In, values: [spare]}]}}]}}"
 	)
 	optOut := func(c *defaultCase) { c.deployment.Annotations = classAnnotation("") }
+	tenantDefault := func(class string) func(*defaultCase) {
+		return func(c *defaultCase) {
+			c.inTenantRelease()
+			c.classes = c.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "root", Default: class})
+		}
+	}
+	reserveByName := func(c *defaultCase) {
+		c.classes = c.classes.With(classFromJSON(t, "gpu", `{"exclusive":{"taints":[{"key":"gpu","effect":"NoSchedule"}]},
+			"nodeSelectorTerms":[{"matchFields":[{"key":"metadata.name","operator":"In","values":["gpu"]}]}]}`))
+	}
 	tolerantDefault := func(c *defaultCase) {
 		c.setDefault(t, `{"nodeSelector":{"pool":"general","disk":"any"},"tolerations":[{"key":"gpu","operator":"Exists"}]}`)
 	}
@@ -271,6 +281,22 @@ func TestDefaultClass_RequiredOrPreferred(t *testing.T) {
 			},
 			nodes: "general spare", kind: review.NotGoverned,
 		},
+		"needed for an allow-list that only warns": {
+			spec: zone, change: func(c *defaultCase) { c.allow("general,spare"); c.warn() },
+			nodes: required, class: "general", kind: review.Allowed,
+		},
+		"ruled out, and an allow-list that only warns": {
+			spec: "nodeSelector: {pool: spare}", change: func(c *defaultCase) { c.allow("general"); c.warn() },
+			nodes: "spare", kind: review.Warned,
+		},
+		"the Tenant's default is missing":  {change: tenantDefault("gone"), nodes: anywhere, kind: review.NotGoverned},
+		"the Tenant's default is reserved": {change: tenantDefault("gpu"), nodes: anywhere, kind: review.NotGoverned},
+		"scheduling gate, and nodes reserved by name": {
+			spec: "schedulingGates: [{name: queue}]", change: reserveByName, nodes: preferred, kind: review.NotGoverned,
+		},
+		"scheduling gate, and tolerated nodes reserved by name": {
+			spec: gpuKey + "schedulingGates: [{name: queue}]", change: reserveByName, nodes: "general* spare", kind: review.NotGoverned,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newDefaultCase(t)
@@ -304,6 +330,75 @@ func TestDefaultClass_RequiredOrPreferred(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// Validation requires the class of each release that could own the Pod, so a preference would get it denied.
+func TestDefaultClass_IsRequiredIfAnUnknownOwnerMayHaveIt(t *testing.T) {
+	for name, tt := range map[string]struct {
+		addRelease   func(*injectionCase, string) *lineage.Object
+		class, nodes string
+	}{
+		"a release has it":                {(*injectionCase).inRelease, "general", "general"},
+		"a release has no class":          {(*injectionCase).inRelease, "", "general* spare gpu"},
+		"another tenant's release has it": {(*injectionCase).targetedByAnotherTenant, "general", "general* spare gpu"},
+	} {
+		c := newDefaultCase(t)
+		c.setSpec(t, "nodeSelector: {zone: a}")
+		c.failing["Deployment"] = lineage.ErrForbidden
+		tt.addRelease(c.injectionCase, tt.class)
+		if got := describePlacement(t, new(c.reviewer().Mutate(t.Context(), c.req, nil).Pod)); got != tt.nodes {
+			t.Errorf("%s: its nodes are %q, want %q", name, got, tt.nodes)
+		}
+	}
+}
+
+func TestMutate_MissingClassGetsOnlyAnExclusionThatPreventsADenial(t *testing.T) {
+	const wildcard = "tolerations: [{operator: Exists}]"
+	for name, tt := range map[string]struct {
+		spec     string
+		change   func(*defaultCase)
+		excluded bool
+	}{
+		"toleration":                 {wildcard, nil, true},
+		"scheduling gate":            {"schedulingGates: [{name: queue}]", nil, true},
+		"neither":                    {"", nil, false},
+		"pinned":                     {wildcard + ", nodeName: spare", nil, false},
+		"deny mode":                  {wildcard, func(c *defaultCase) { c.req.Mode = policy.Deny }, false},
+		"the reservation only warns": {wildcard, func(c *defaultCase) { c.options.ReservedNodes = policy.Warn }, false},
+		"nothing is reserved":        {wildcard, func(c *defaultCase) { c.classes = c.classes.Without("gpu") }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newDefaultCase(t)
+			c.warn()
+			c.setSpec(t, tt.spec)
+			c.options.ReservedNodes, c.namespace.DefaultClass = policy.Deny, "gone"
+			if tt.change != nil {
+				tt.change(c)
+			}
+
+			m := c.reviewer().Mutate(t.Context(), c.req, nil)
+			if nodes := describePlacement(t, &m.Pod); (nodes == "general spare") != tt.excluded || (len(m.Patch) > 0) != tt.excluded {
+				t.Errorf("got the nodes %q by the patch %+v, want an exclusion: %t", nodes, m.Patch, tt.excluded)
+			}
+		})
+	}
+}
+
+func TestDeriveLabels_DefaultCountsOnlyIfItIsRequired(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change   func(*defaultCase)
+		labelled bool
+	}{
+		"required":   {func(*defaultCase) {}, true},
+		"preferred":  {func(c *defaultCase) { c.setSpec(t, "nodeSelector: {zone: a}") }, false},
+		"mirror Pod": {(*defaultCase).asMirrorPod, false},
+	} {
+		c := newDefaultCase(t)
+		tt.change(c)
+		if ops, _ := c.reviewer().DeriveLabels(t.Context(), c.req, review.ClassLabels()); (len(ops) > 0) != tt.labelled {
+			t.Errorf("%s: got the patch %+v, want a class label: %t", name, ops, tt.labelled)
+		}
 	}
 }
 

@@ -168,6 +168,10 @@ func TestExclusive_Create(t *testing.T) {
 			c.req.Pod.Spec.NodeName, c.req.Pod.Spec.NodeSelector = "g2", map[string]string{"gpu": "false"}
 			c.req.Pod.Metadata.Annotations = map[string]string{lineage.AnnotationMirrorPod: "x"}
 		}, review.Denied, review.ClassReserved},
+		"a node's mirror Pod, where only reservations apply": {func(c *exclusiveCase) {
+			c.asMirrorPod()
+			c.req.Pod.Spec.NodeName, c.req.ReservedNodesOnly = "g1", true
+		}, review.NotGoverned, review.MirrorPod},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newExclusiveCase(t)
@@ -233,6 +237,15 @@ func TestExclusive_AdviceNamesTheListToChange(t *testing.T) {
 				t.Errorf("got %s: %s\nwant the fix: %s", v.Reason, v.Message, tt.want)
 			}
 		})
+	}
+}
+
+func TestMayUseClass_NeedsTheClassAndItsGrant(t *testing.T) {
+	c := newExclusiveCase(t)
+	for class, want := range map[string]bool{"dc1": true, "gpu": false, "gone": false} {
+		if got := review.MayUseClass(c.classes, "shop", class, nil); got != want {
+			t.Errorf("class %s: got %t, want %t", class, got, want)
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package review_test
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -54,6 +55,20 @@ func (c *injectionCase) inRelease(class string) *lineage.Object {
 	c.deployment.Labels = map[string]string{lineage.LabelFluxName: "web"}
 	c.cached["HelmRelease/web"] = release("web", class)
 	return c.cached["HelmRelease/web"]
+}
+
+// targetedByAnotherTenant adds a release of an unrelated tenant that deploys into the Pod's namespace.
+func (c *injectionCase) targetedByAnotherTenant(class string) *lineage.Object {
+	far := release("far", class)
+	far.Namespace, far.Release.TargetNamespace = "tenant-other", c.req.Namespace
+	c.cached["HelmRelease/far"] = far
+	c.classes = c.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "other"})
+	return far
+}
+
+func (c *injectionCase) asMirrorPod() {
+	c.req.Pod.Metadata.Annotations = map[string]string{lineage.AnnotationMirrorPod: "x"}
+	c.req.Creator.Groups = []string{"system:nodes"}
 }
 
 func (c *injectionCase) reviewer() *review.Reviewer {
@@ -191,6 +206,19 @@ func TestInjection_Sources(t *testing.T) {
 			c.inRelease("dc1")
 			c.namespace.DefaultClass, c.failing["Deployment"] = "dc1", lineage.ErrForbidden
 		}, []string{"dc1"}, review.OwnerForbidden, fix.Correct},
+		"forbidden owner gets the default beside a release without a class": {func(c *injectionCase) {
+			c.inRelease("")
+			c.namespace.DefaultClass, c.failing["Deployment"] = "dc1", lineage.ErrForbidden
+		}, []string{"dc1"}, review.OwnerForbidden, fix.Correct},
+		"forbidden owner gets the default despite another tenant's release": {func(c *injectionCase) {
+			c.targetedByAnotherTenant("dc2")
+			c.namespace.DefaultClass, c.failing["Deployment"] = "dc1", lineage.ErrForbidden
+		}, []string{"dc1"}, review.OwnerForbidden, fix.Correct},
+		"forbidden owner gets no default while a release awaits its class": {func(c *injectionCase) {
+			c.inRelease("").Annotations = map[string]string{policy.SourceAnnotation: string(policy.Taken)}
+			c.namespace.DefaultClass, c.failing["Deployment"] = "dc1", lineage.ErrForbidden
+		}, nil, review.OwnerForbidden, fix.Correct},
+		"mirror Pod": {func(c *injectionCase) { c.asMirrorPod(); c.namespace.DefaultClass = "dc1" }, nil, review.MirrorPod, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newInjectionCase(t)
@@ -244,6 +272,19 @@ func TestPod_OwnerAnnotatedBetweenMutationAndValidation(t *testing.T) {
 	}
 }
 
+// The release's class takes the place of the default, so the Pod was right to be mutated without that default.
+func TestPod_OwnerInAReleaseAnnotatedAfterMutation(t *testing.T) {
+	c := newInjectionCase(t)
+	c.inRelease("dc1")
+	c.namespace.DefaultClass = "dc2"
+	c.req.Pod, _ = c.admit(t)
+
+	c.deployment.Annotations = classAnnotation("gpu")
+	if got := c.reviewer().Pod(t.Context(), c.req); got.Reason != review.ClassChanging {
+		t.Errorf("got %s %s: %s", got.Kind, got.Reason, got.Message)
+	}
+}
+
 // After a class change, the replacement of a running Pod starts from the template again.
 func TestPod_RunningPodIsInjectedAgain(t *testing.T) {
 	c := newInjectionCase(t)
@@ -291,6 +332,36 @@ func TestMutate_ReadsStatefulSetLive(t *testing.T) {
 	m := c.reviewer().Mutate(t.Context(), req, nil)
 	if got := m.Pod.Spec.NodeSelector["zone"]; got != "dc2" {
 		t.Errorf("the Pod selects zone %q, want dc2 of the StatefulSet's new class", got)
+	}
+}
+
+func TestMutate_KeepsTheCachedClassIfALiveReadFails(t *testing.T) {
+	for name, fail := range map[string]func(*world){
+		"of the policy": func(w *world) { w.liveClassesErr = context.DeadlineExceeded },
+		"of the owner":  func(w *world) { w.live = nil },
+		"of a new, forbidden owner": func(w *world) {
+			w.live = maps.Clone(w.cached)
+			w.live["ReplicaSet/web-7c"] = object(replicaSet, "web-7c", object(schema.GroupKind{Group: "example.com", Kind: "Site"}, "shop"))
+			w.failing["Site"] = lineage.ErrForbidden
+		},
+	} {
+		c := newInjectionCase(t)
+		c.deployment.Annotations = classAnnotation("dc1") // its ReplicaSet lacks it, so the cache may be stale
+		fail(c.world)
+		if got := c.reviewer().Mutate(t.Context(), c.req, nil).Pod.Spec.NodeSelector["zone"]; got != "dc1" || c.liveReads == 0 {
+			t.Errorf("%s: the Pod selects the zone %q after %d live reads, want dc1", name, got, c.liveReads)
+		}
+	}
+}
+
+func TestMutate_ReadsTheAllowedClassesOfAGatedPodLive(t *testing.T) {
+	c := newInjectionCase(t)
+	c.req.Pod = gatedBy(c.req.Pod, "quota")
+	c.req.Pod.Metadata.Annotations = classAnnotation("dc1")
+	r := c.reviewer()
+	c.classes = c.classes.WithNamespace("shop", policy.Namespace{Mode: policy.Deny, Inject: true, Restricted: true, AllowedClasses: "dc2"})
+	if m := r.Mutate(t.Context(), c.req, nil); m.Injection == nil {
+		t.Error("a class that was just allowed was not injected")
 	}
 }
 
@@ -369,5 +440,16 @@ func TestInjection_PatchesPreferencesAndSpread(t *testing.T) {
 				t.Errorf("got labels %v", labels)
 			}
 		})
+	}
+}
+
+func TestResource_WarnsIfItsClassContradictsItsRelease(t *testing.T) {
+	for class, want := range map[string]review.Reason{"gpu": review.ClassPermitted, "dc2": review.ClassesConflict, "dc9": review.ClassNotFound} {
+		c := newInjectionCase(t)
+		c.inRelease("dc1")
+		c.deployment.Annotations = classAnnotation(class)
+		if got := c.reviewer().Resource(t.Context(), c.deployment); got.Reason != want || !got.Admits() {
+			t.Errorf("class %s: got %s %s, want %s", class, got.Kind, got.Reason, want)
+		}
 	}
 }

@@ -322,6 +322,24 @@ func TestNeighbours_IgnoresOwnTerms(t *testing.T) {
 	}
 }
 
+func TestRecord_GateRemovalKeepsNeighboursAndDropsForeignAnnotations(t *testing.T) {
+	const foreign = "example.com/token"
+	w, req := shop()
+	asks(t, req, withWeb)
+	req.Pod.Metadata.Annotations[foreign] = "secret"
+	old := gatedBy(req.Pod, "quota")
+	options := review.Options{State: &placedAt{live: []any{ssd("n1")}}}
+
+	_, recording := review.New(review.RecordReads(w.begin), w, options).Record(t.Context(), req, &old)
+
+	if text := toJSON(t, recording); strings.Contains(text, foreign) {
+		t.Errorf("the recording has a foreign annotation: %s", text)
+	}
+	if v := recording.Replay(t.Context(), w.classes, review.Options{}); v.Reason != review.RequireUnsatisfied {
+		t.Errorf("the replay gives %s: %s", v.Reason, v.Message)
+	}
+}
+
 func gatedBy(pod review.Pod, gate string) review.Pod {
 	pod.Spec.SchedulingGates = append(pod.Spec.SchedulingGates, corev1.PodSchedulingGate{Name: gate})
 	return pod

@@ -8,8 +8,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/lineage/namedclass"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -176,5 +178,32 @@ func TestOwnerClass_DaemonSetIgnoresTheClassOfItsOperatorsDeployment(t *testing.
 	site.Annotations = classAnnotation("dc2")
 	if v := evaluateUnder(site); v.Facts.Injection == nil || !slices.Equal(v.Facts.Injection.Classes, []string{"dc2"}) {
 		t.Errorf("under an operator's resource, got the injection %+v and %q", v.Facts.Injection, v.Message)
+	}
+}
+
+func TestOwnerClass_WhichWorkloadsInherit(t *testing.T) {
+	const daemonSet, site = "DaemonSet.apps", "Site.example.com"
+	for name, tt := range map[string]struct {
+		workload, owner string // the owner names the class dc1
+		host            bool
+		recordedSource  string // of dc1, in the Pod's injection record
+		want            string
+	}{
+		"a DaemonSet from a Job":                {daemonSet, "Job.batch", false, "", ""},
+		"a DaemonSet from a ConfigMap":          {daemonSet, "ConfigMap", false, "", ""},
+		"a custom kind named DaemonSet":         {"DaemonSet.example.com", "Deployment.apps", false, "", "dc1"},
+		"a Deployment with hostNetwork":         {"Deployment.apps", site, true, "", "dc1"},
+		"a node agent":                          {daemonSet, site, true, "", ""},
+		"a node agent that inherited it before": {daemonSet, site, true, "annotation", "dc1"},
+		"a node agent that had it as a default": {daemonSet, site, true, "default", ""},
+	} {
+		owner := object(schema.ParseGroupKind(tt.owner), "top")
+		owner.Annotations = classAnnotation("dc1")
+		chain := namedclass.ChainOf(object(schema.ParseGroupKind(tt.workload), "agent", owner), owner)
+		chain.Host = tt.host
+		record := map[string]string{affinityclass.InjectedAnnotation: `{"sources":{"dc1":"` + tt.recordedSource + `"}}`}
+		if got := namedclass.Find(record, chain).Class; got != tt.want {
+			t.Errorf("%s: got the class %q, want %q", name, got, tt.want)
+		}
 	}
 }

@@ -95,8 +95,20 @@ func TestPod_UnresolvedOwnerInDenyMode(t *testing.T) {
 			parent.Namespace = "platform"
 			w.cached["HelmRelease/z"] = parent
 		}, false},
-		"releases cannot be listed": {func(w *world, _ *review.Request) { w.failing["HelmReleaseList"] = errors.New("not synced") }, false},
-		"a release cannot be read":  {func(w *world, _ *review.Request) { w.failing["HelmRelease"] = errors.New("timeout") }, false},
+		"a release awaits its class": {func(w *world, _ *review.Request) {
+			w.cached["HelmRelease/z"] = release("z", "")
+			w.cached["HelmRelease/z"].Annotations = map[string]string{policy.SourceAnnotation: string(policy.Taken)}
+		}, false},
+		"a release inherits a class through its Flux label": {func(w *world, _ *review.Request) {
+			part(w)
+			child, parent := w.cached["HelmRelease/web"], release("z", "dc2")
+			child.Owners, child.Labels = nil, map[string]string{lineage.LabelFluxName: "z"}
+			parent.Namespace = "platform"
+			w.cached["HelmRelease/z"] = parent
+		}, false},
+		"a denial cannot be confirmed": {func(w *world, r *review.Request) { w.liveClassesErr = errors.New("timeout"); unconstrained(r) }, false},
+		"releases cannot be listed":    {func(w *world, _ *review.Request) { w.failing["HelmReleaseList"] = errors.New("not synced") }, false},
+		"a release cannot be read":     {func(w *world, _ *review.Request) { w.failing["HelmRelease"] = errors.New("timeout") }, false},
 	}
 	for name, tt := range tests {
 		for reason, failure := range map[review.Reason]error{
@@ -113,7 +125,7 @@ func TestPod_UnresolvedOwnerInDenyMode(t *testing.T) {
 				if tt.admitted && (got.Kind != review.Warned || got.Reason != reason || len(got.Warnings) == 0) {
 					t.Errorf("got %s %s with warnings %q, want Warned %s", got.Kind, got.Reason, got.Warnings, reason)
 				}
-				if undetermined := w.failing["HelmReleaseList"] != nil || w.failing["HelmRelease"] != nil; undetermined && got.Kind != review.Unknown {
+				if undetermined := w.failing["HelmReleaseList"] != nil || w.failing["HelmRelease"] != nil || w.liveClassesErr != nil; undetermined && got.Kind != review.Unknown {
 					t.Errorf("got %s, want Unknown", got.Kind)
 				}
 			})
@@ -128,6 +140,29 @@ func TestPod_UnresolvedOwnerChecksReleaseNamedByLabel(t *testing.T) {
 	req.Pod.Metadata.Labels, req.Pod.Spec.NodeSelector = map[string]string{lineage.LabelFluxName: "web"}, nil
 	if got := review.New(w.begin, w, review.Options{Deployers: &world{}}).Pod(t.Context(), req); got.Admits() {
 		t.Errorf("got %s: %s", got.Kind, got.Message)
+	}
+}
+
+// The Pod's owner is a release that is too new for that list, and whose own owner is forbidden.
+func TestPod_UnresolvedOwnerChecksReleaseOnTheChain(t *testing.T) {
+	for class, want := range map[string]bool{"dc1": true, "dc2": false} {
+		w, _ := shop()
+		w.failing["ReplicaSet"] = lineage.ErrForbidden
+		child := object(lineage.HelmRelease, "web", object(replicaSet, "above"))
+		child.Release = &lineage.Release{Class: class}
+		w.cached["HelmRelease/web"] = child
+		if got := review.New(w.begin, w, review.Options{Deployers: &world{}}).Pod(t.Context(), podOwnedBy(child)); got.Admits() != want {
+			t.Errorf("class %s: got %s: %s", class, got.Kind, got.Message)
+		}
+	}
+}
+
+func TestPod_UnresolvedOwnerCausesNoLiveReadInWarnMode(t *testing.T) {
+	w, req := shop()
+	w.failing["ReplicaSet"] = lineage.ErrForbidden
+	req.Mode, req.Pod.Spec.NodeSelector = policy.Warn, nil
+	if got := review.New(w.begin, w, review.Options{Deployers: w}).Pod(t.Context(), req); got.Kind != review.Warned || w.liveReads > 0 {
+		t.Errorf("got %s after %d live reads", got.Kind, w.liveReads)
 	}
 }
 

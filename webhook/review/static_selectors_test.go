@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
@@ -93,6 +94,40 @@ func TestStatic_FallsBackToFence(t *testing.T) {
 		got := review.New(w.begin, w, review.Options{}).Static(t.Context(), []string{web.Namespace}, []*lineage.Object{web})
 		if len(got.Selectors) > 0 || got.Fences[web.Namespace] != want {
 			t.Errorf("%v: %+v, want the fence %q", allowed, got, want)
+		}
+	}
+}
+
+func TestStatic_PodDeliveryNeedsTheServer(t *testing.T) {
+	for name, tt := range map[string]struct {
+		addRelease  func(*injectionCase, string) *lineage.Object
+		hasSelector bool
+	}{
+		"a release of the namespace": {(*injectionCase).inRelease, false},
+		"another tenant's release":   {(*injectionCase).targetedByAnotherTenant, true},
+	} {
+		c := newInjectionCase(t)
+		c.namespace.Inject = false
+		injected := tt.addRelease(c, "dc1")
+		injected.Annotations = map[string]string{delivery.FormAnnotation: "pod"}
+
+		got := c.reviewer().Static(t.Context(), []string{"shop"}, []*lineage.Object{injected})
+		if _, found := got.Selectors["shop"]; found != tt.hasSelector {
+			t.Errorf("%s: got %+v, want a selector: %t", name, got, tt.hasSelector)
+		}
+	}
+}
+
+func TestStaticParameter_Fields(t *testing.T) {
+	for want, namespace := range map[string]policy.Namespace{
+		"zone=dc1;gpu":          {},
+		"zone=dc1;gpu;dc1":      {DefaultClass: "dc1"},
+		"zone=dc1;gpu;/":        {Restricted: true},
+		"zone=dc1;;dc1/dc1,gpu": {DefaultClass: "dc1", Restricted: true, AllowedClasses: "dc1,gpu"},
+	} {
+		namespace.Mode = policy.Deny
+		if got := review.StaticParameter(newExclusiveCase(t).classes.WithNamespace("shop", namespace), "shop", "zone=dc1"); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }
