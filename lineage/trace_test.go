@@ -293,6 +293,11 @@ func TestTrace(t *testing.T) {
 			change:  func(w *chains.World) { w.Start.Owners[0].UID = "" },
 			want:    "broken Node shop/n: an owner reference leads to no such object",
 		},
+		{
+			name:    "a broken reference outranks a later release",
+			diagram: []string{"Pod shop/p <- ConfigMap a !gone", "Pod shop/p <- ConfigMap b @ shop/web"},
+			want:    "broken ConfigMap shop/a: an owner reference leads to no such object",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			world := chains.Draw(test.diagram...)

@@ -152,4 +152,9 @@ func TestBinary_RefuseWeights(t *testing.T) {
 	if v.Reason != review.BinaryMalformed || v.Code != 400 || !strings.Contains(v.Message, `weights are not allowed in this cluster; write {"prefer_with_tag":["db"]}`) {
 		t.Errorf("%s %d: %s", v.Reason, v.Code, v.Message)
 	}
+
+	asks(t, req, `{"prefer_with_tag":["db"]}`)
+	if v := review.New(w.begin, w, review.Options{Binary: policy.Binary{RefuseWeights: true}}).Pod(t.Context(), req); !v.Admits() {
+		t.Errorf("a value without weights is denied: %s", v.Message)
+	}
 }

@@ -113,6 +113,7 @@ func TestExemption_CoversTemplatesByTheirCreator(t *testing.T) {
 	for name, c := range map[string]struct {
 		kind            schema.GroupKind
 		exempt, creator string
+		maker           *schema.GroupKind
 		gated, want     bool
 	}{
 		"the controller":                      {kind: deployment, exempt: replicaSets, want: true},
@@ -123,6 +124,7 @@ func TestExemption_CoversTemplatesByTheirCreator(t *testing.T) {
 		"Pods with gates":                     {kind: deployment, exempt: replicaSets, gated: true},
 		"an operator":                         {kind: operated, exempt: queue, creator: queue, want: true},
 		"an operator that is not known":       {kind: operated, exempt: queue},
+		"a creator that the caller supplies":  {kind: deployment, maker: &replicaSet, exempt: queue, creator: queue, want: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{Usernames: []string{c.exempt}, Reason: "ours"}}
@@ -131,6 +133,7 @@ func TestExemption_CoversTemplatesByTheirCreator(t *testing.T) {
 			w.classes = w.classes.WithExemption(exemption)
 			owner := &lineage.Object{GroupKind: c.kind, Namespace: "shop", Name: "own", Annotations: map[string]string{policy.ClassAnnotation: "dc1"}}
 			req := &review.Request{Namespace: "shop", Creator: review.Creator{Username: c.creator}, Template: &review.Template{Owner: owner, Path: "spec.template"}}
+			req.Maker = c.maker
 			if c.gated {
 				req.Pod = gatedBy(req.Pod, "quota")
 			}

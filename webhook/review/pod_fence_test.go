@@ -122,6 +122,7 @@ func TestPod_PreviousClassOfChildRelease(t *testing.T) {
 		{"a class that it chose itself counts for nothing", "dc1", "dc1", "explicit", "", true, review.ContractBroken},
 		{"nor does one outside the fence", "dc3", "dc3", "parent", "", true, review.FenceBroken},
 		{"from no class to one, before the child is updated", "dc1", "", "", "", true, review.ContractBroken},
+		{"a malformed label waives nothing", "dc1", policy.NoneBefore, "parent", "", true, review.ContractBroken},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := tenantWorld()

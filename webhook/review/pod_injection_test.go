@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -450,6 +451,43 @@ func TestResource_WarnsIfItsClassContradictsItsRelease(t *testing.T) {
 		c.deployment.Annotations = classAnnotation(class)
 		if got := c.reviewer().Resource(t.Context(), c.deployment); got.Reason != want || !got.Admits() {
 			t.Errorf("class %s: got %s %s, want %s", class, got.Kind, got.Reason, want)
+		}
+	}
+}
+
+// unreadPolicy is a policy whose cache has not synced.
+type unreadPolicy struct{ *world }
+
+func (unreadPolicy) Current(context.Context, string) (*policy.Snapshot, error) {
+	return nil, context.DeadlineExceeded
+}
+
+func TestPod_UnreadPolicyInjectsAndAdmitsNothing(t *testing.T) {
+	for _, owner := range []string{"web-7c", "gone"} {
+		c := newInjectionCase(t)
+		c.req.Pod.Metadata.Annotations, c.req.Pod.Metadata.OwnerReferences[0].Name = classAnnotation("dc1"), owner
+		r := review.New(c.begin, unreadPolicy{c.world}, review.Options{Deployers: c.world, Inject: true})
+
+		if m := r.Mutate(t.Context(), c.req, nil); len(m.Patch) > 0 || m.ReadError == nil {
+			t.Errorf("owner %s: got the patch %+v and the error %v", owner, m.Patch, m.ReadError)
+		}
+		if v := r.Pod(t.Context(), c.req); v.Kind != review.Unknown {
+			t.Errorf("owner %s: got %s: %s", owner, v.Kind, v.Message)
+		}
+	}
+}
+
+func TestMutate_TooManyClaimsRelaxTheSpread(t *testing.T) {
+	for claims, want := range map[int]corev1.UnsatisfiableConstraintAction{1: corev1.DoNotSchedule, decoded.MaxClaims + 1: corev1.ScheduleAnyway} {
+		c := newDefaultCase(t)
+		c.setDefault(t, spreadPool)
+		c.namespace.DefaultClass = "general"
+		c.setSpec(t, "volumes: [{persistentVolumeClaim: {claimName: data-"+c.req.Pod.Metadata.Name+"}}]")
+		c.req.Pod.Spec.Claims = slices.Repeat(c.req.Pod.Spec.Claims, claims)
+		c.options.BoundVolumes = func(context.Context, string, []string) ([]*corev1.PersistentVolume, error) { return nil, nil }
+
+		if got := c.reviewer().Mutate(t.Context(), c.req, nil).Pod.Spec.TopologySpreadConstraints[0].WhenUnsatisfiable; got != want {
+			t.Errorf("%d claims: got %s, want %s", claims, got, want)
 		}
 	}
 }

@@ -63,6 +63,9 @@ func TestOwnerClass_HighestReadableOwnerDecides(t *testing.T) {
 		}, "dc2", "ReplicaSet web-7c"},
 		"an owned Pod does not count": {func(c *injectionCase, site *lineage.Object) { c.underDriver(site) }, "", ""},
 		"a top-level Pod counts":      {func(c *injectionCase, _ *lineage.Object) { c.underDriver() }, "dc2", "Pod driver"},
+		"a ReplicaSet under an unreadable owner does not count": {func(c *injectionCase, _ *lineage.Object) {
+			c.failing["Deployment"], c.replicaSet.Annotations = lineage.ErrForbidden, classAnnotation("dc2")
+		}, "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, site := newOwnedCase(t)

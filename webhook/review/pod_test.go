@@ -178,6 +178,10 @@ func TestPod_Verdicts(t *testing.T) {
 			r.Pod.Metadata.Labels = map[string]string{policy.ClassLabel: "dc2"}
 			r.Pod.Spec.NodeSelector = map[string]string{"zone": "dc2", "disk": "ssd"}
 		}, review.Denied, review.ContractBroken, 403, ""},
+		{"a node's other Pods are governed", func(_ *world, r *review.Request) {
+			r.Pod.Spec.NodeSelector = nil
+			r.Creator.Groups = []string{"system:nodes"}
+		}, review.Denied, review.ContractBroken, 403, ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -194,6 +194,11 @@ func TestPod_Class(t *testing.T) {
 			pod{kind: gather.MutatedPod, zone: "dc1", annotations: recorded(`{"sources":{"dc1":"annotation","dc2":"annotation"}}`)},
 			denied(verdict.ClassesConflict, decide.OutsideClass)},
 		"the previous class is missing": {pod{owners: inRelease("dc1", "dc9"), zone: "dc2"}, denied(verdict.ContractBroken, decide.OutsideClass)},
+		"a record does not waive the release's class": {
+			pod{kind: gather.MutatedPod, owners: inRelease("dc1", ""), annotations: recorded(`{"sources":{}}`)}, denied(verdict.ContractBroken, decide.OutsideClass)},
+		"a record does not waive the Pod's own annotation": {
+			pod{kind: gather.MutatedPod, annotations: map[string]string{policy.ClassAnnotation: "dc1", affinityclass.InjectedAnnotation: `{"sources":{}}`}},
+			denied(verdict.ContractBroken, decide.OutsideClass)},
 	}.run(t)
 }
 
@@ -211,6 +216,7 @@ func TestPod_Fence(t *testing.T) {
 			pod{kind: gather.MutatedPod, allowed: "dc1", zone: "dc2", annotations: forged}, denied(verdict.FenceBroken, decide.UnlistedClass)},
 		"the action of a class does not relax it": {
 			pod{allowed: "audited", class: "audited"}, denied(verdict.FenceBroken, decide.OutsideFence, decide.OutsideClass)},
+		"unlisted class that does not exist": {pod{allowed: "dc1", class: "dc9"}, denied(verdict.FenceBroken, decide.UnlistedClass)},
 	}.run(t)
 }
 
@@ -279,6 +285,14 @@ func TestPod_PinnedNode(t *testing.T) {
 		"does not excuse the mirror annotation": {
 			pod{mode: policy.Warn, noInjection: true, allowed: "dc1", annotations: mirror, node: "n1"},
 			waived(verdict.Warned, verdict.FenceBroken, decide.WarnAction, decide.MirrorAnnotation)},
+		"unreadable, and the Pod is exempt": {
+			pod{class: "dc1", exempt: true, node: "n1", nodeErr: errTimeout}, waived(verdict.Allowed, verdict.Exempt, decide.Exempted, decide.WrongNode)},
+		"unreadable during a class change": {
+			pod{owners: inRelease("dc1", "dc2"), zone: "dc2", node: "n2", nodeErr: errTimeout}, unknown(verdict.ClassUnreadable, decide.WrongNode)},
+		"outside its class, by affinity":       {pod{class: "dc1", zone: "dc1", affinityNode: "n2"}, denied(verdict.ContractBroken, decide.WrongNode)},
+		"outside its class, like its selector": {pod{class: "dc1", zone: "dc2", node: "n2"}, denied(verdict.ContractBroken, decide.WrongNode)},
+		"outside a class that only warns, and the Pod can leave the fence": {
+			pod{allowed: "warned,dc2", class: "warned", node: "n2"}, denied(verdict.FenceBroken, decide.WrongNode)},
 	}.run(t)
 }
 

@@ -1,6 +1,7 @@
 package gather_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -231,6 +232,31 @@ func TestDescription_ResolvesClasses(t *testing.T) {
 			controller: "ReplicaSet", owners: underDeployment("dc2"), record: `{"sources":{"` + policy.NoneBefore + `":"annotation"}}`,
 			want: resolved{Classes: changedFromDC1(oneClass("dc2", gather.FromAnnotation, byDeployment)), Compiled: dc2, Injects: true},
 		},
+		{
+			name: "a record waives nothing without injection", kind: gather.MutatedPod,
+			controller: "ReplicaSet", owners: underDeployment("dc2"), record: `{"sources":{}}`,
+			want: resolved{Classes: oneClass("dc2", gather.FromAnnotation, byDeployment), Compiled: dc2},
+		},
+		{
+			name: "a record waives nothing at the last gate", namespace: policy.Namespace{Inject: true}, kind: gather.GateRemoval,
+			controller: "ReplicaSet", owners: underDeployment("dc2"), record: `{"sources":{}}`,
+			want: resolved{Classes: oneClass("dc2", gather.FromAnnotation, byDeployment), Compiled: dc2, Injects: true},
+		},
+		{
+			name: "a record of the first format waives nothing", namespace: policy.Namespace{Inject: true}, kind: gather.MutatedPod,
+			controller: "ReplicaSet", owners: underDeployment("dc2"), record: `{"classes":["dc1"]}`,
+			want: resolved{Classes: oneClass("dc2", gather.FromAnnotation, byDeployment), Compiled: dc2, Injects: true},
+		},
+		{
+			name: "an annotation repeats the release's class", class: "dc1", owners: underRelease("dc1", ""),
+			want: resolved{Classes: oneClass("dc1", gather.FromRelease, ""), Compiled: dc1},
+		},
+		{name: "a record without a node is no pin", kind: gather.StoredPod, node: "n1", record: `{"sources":{}}`},
+		{
+			name: "the cluster's default skips a DaemonSet", namespace: policy.Namespace{Inject: true}, extraClass: clusterDefault,
+			kind: gather.PodTemplate, template: &decoded.Template{Owner: &lineage.Object{GroupKind: decoded.DaemonSetKind}},
+			want: resolved{Injects: true},
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -259,5 +285,47 @@ func TestDescription_ResolvesClasses(t *testing.T) {
 				t.Errorf("unexpected description (-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestDescription_ClassMayBeOutdated(t *testing.T) {
+	const ofDC1, ofDC2 = `{"sources":{"dc1":"annotation"}}`, `{"sources":{"dc2":"annotation"}}`
+	for name, tt := range map[string]struct {
+		owners        string // each as kind=class, starting with the Pod's controller
+		class, record string
+		want          bool
+	}{
+		"a StatefulSet":                  {owners: "StatefulSet=dc1", want: true},
+		"a Pod that names its class":     {owners: "StatefulSet=dc1", class: "dc2"},
+		"a ReplicaSet that agrees":       {owners: "ReplicaSet=dc1 Deployment=dc1", record: ofDC2},
+		"a ReplicaSet that differs":      {owners: "ReplicaSet=dc2 Deployment=dc1", want: true},
+		"a ReplicaSet of another kind":   {owners: "ReplicaSet= Rollout=dc1"},
+		"a DaemonSet that agrees":        {owners: "DaemonSet=dc1", record: ofDC1},
+		"a DaemonSet that differs":       {owners: "DaemonSet=dc1", record: ofDC2, want: true},
+		"a record of the first format":   {owners: "DaemonSet=dc1", record: `{"classes":["dc1"]}`},
+		"a DaemonSet under a Deployment": {owners: "DaemonSet= Deployment=dc1"},
+	} {
+		chain := []lineage.Hop{{Object: &lineage.Object{}}}
+		for owner := range strings.FieldsSeq(tt.owners) {
+			kind, class, _ := strings.Cut(owner, "=")
+			chain = append(chain, lineage.Hop{Object: &lineage.Object{
+				GroupKind: schema.GroupKind{Group: "apps", Kind: kind}, Annotations: map[string]string{policy.ClassAnnotation: class},
+			}})
+		}
+		req := &gather.Request{}
+		req.Pod.Metadata.Annotations = map[string]string{policy.ClassAnnotation: tt.class, affinityclass.InjectedAnnotation: tt.record}
+		req.Pod.Metadata.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: chain[1].Object.Kind, Controller: new(true)}}
+
+		if got := gather.Describe(req, &gather.Settings{}, lineage.Unmanaged{Chain: chain}).ClassMayBeOutdated(); got != tt.want {
+			t.Errorf("%s: got %t, want %t", name, got, tt.want)
+		}
+	}
+}
+
+func TestExemptionLabels_HaveOnlyTheClassOfARelease(t *testing.T) {
+	for want, owners := range map[string]lineage.Outcome{"dc1": underRelease("dc1", ""), "": underDeployment("dc1")} {
+		if got := gather.Describe(&gather.Request{}, &gather.Settings{}, owners).ExemptionLabels()[policy.ClassLabel]; got != want {
+			t.Errorf("got the class label %q, want %q", got, want)
+		}
 	}
 }

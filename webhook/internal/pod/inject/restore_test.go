@@ -142,7 +142,9 @@ func TestRestore_PutsBackOnlyTheInjection(t *testing.T) {
 			name: "the record lists terms that the Pod never had", class: "dc1",
 			created: "{" + gated + "}",
 			update:  "{nodeSelector: {zone: dc1}, " + gated + required(rack) + "}",
-			edit:    func(record *affinityclass.Injection) { record.NodeAffinity = &affinityclass.AffinityChange{} },
+			edit: func(record *affinityclass.Injection) {
+				record.NodeAffinity = &affinityclass.AffinityChange{Digest: "forged"}
+			},
 		},
 		{
 			name: "an update that changes the Pod's own tolerationSeconds", class: "gpu",
