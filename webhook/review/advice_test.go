@@ -25,6 +25,21 @@ func TestTenant_DefaultNotInOwnList(t *testing.T) {
 	}
 }
 
+func TestTenant_ClassesMustExistAndBeAllowedByItsParent(t *testing.T) {
+	for class, want := range map[string]review.Reason{"dc1": review.TenantSound, "dc3": review.ClassNotAllowed, "dc9": review.ClassNotFound} {
+		var listing, defaulting review.Tenant
+		listing.Spec.AllowedAffinityClasses, defaulting.Spec.DefaultAffinityClass = []string{class}, class
+		for _, tenant := range []*review.Tenant{&listing, &defaulting} {
+			tenant.Name = "lab"
+			w := tenantWorld()
+			v := review.New(w.begin, w, review.Options{}).Tenant(t.Context(), &review.TenantRequest{Namespace: atHome, Object: tenant})
+			if v.Reason != want {
+				t.Errorf("%+v: got %s, want %s: %s", tenant.Spec, v.Reason, want, v.Message)
+			}
+		}
+	}
+}
+
 func TestEventMessage_StatesOutcome(t *testing.T) {
 	for mode, want := range map[policy.Mode]string{
 		policy.Deny: "Pod shop/", policy.Warn: "admitted with a warning: Pod shop/", policy.Audit: "admitted and audited: Pod shop/",

@@ -345,6 +345,11 @@ func TestMutate_KeepsTheCachedClassIfALiveReadFails(t *testing.T) {
 			w.live["ReplicaSet/web-7c"] = object(replicaSet, "web-7c", object(schema.GroupKind{Group: "example.com", Kind: "Site"}, "shop"))
 			w.failing["Site"] = lineage.ErrForbidden
 		},
+		"of an owner below a forbidden one": func(w *world) {
+			site := object(schema.GroupKind{Group: "example.com", Kind: "Site"}, "shop")
+			w.cached["Deployment/web"].Owners = podOwnedBy(site).Pod.Metadata.OwnerReferences
+			w.failing["Site"], w.live = lineage.ErrForbidden, nil
+		},
 	} {
 		c := newInjectionCase(t)
 		c.deployment.Annotations = classAnnotation("dc1") // its ReplicaSet lacks it, so the cache may be stale

@@ -231,6 +231,19 @@ func TestPod_DenialUsesLiveReads(t *testing.T) {
 	}
 }
 
+func TestReplay_KeepsCachedAndLiveReadsApart(t *testing.T) {
+	w, req := shop()
+	w.cached = map[string]*lineage.Object{"ReplicaSet/web-7c": w.live["ReplicaSet/web-7c"], "HelmRelease/web": release("web", "dc2")}
+	_, recording := review.New(review.RecordReads(w.begin), w, review.Options{}).Record(t.Context(), req, nil)
+
+	// If the cached class admits the Pod, the live read is not needed.
+	for want, policies := range map[string]*policy.Snapshot{"dc1": w.classes, "dc2": w.classes.With(class("dc2", "dc1"))} {
+		if got := recording.Replay(t.Context(), policies, review.Options{}); !got.Admits() || got.Facts.Class() != want {
+			t.Errorf("got %s with the class %q, want it admitted with %s", got.Kind, got.Facts.Class(), want)
+		}
+	}
+}
+
 func TestPod_NamesWhatCouldNotBeRead(t *testing.T) {
 	w, req := shop()
 	w.classes, w.liveClassesErr = policy.New(), &policy.Unread{What: "the AffinityExemptions", Reason: errors.New("timeout")}

@@ -60,6 +60,7 @@ func TestRelease_ClassFromValuesFrom(t *testing.T) {
 		{name: "what is optional may be absent", object: take("", `{"kind":"ConfigMap","name":"absent","optional":true}`), reads: true},
 		{name: "an empty name of its own is none, and nothing is read", object: take(`"affinityClass":""`, from("one"))},
 		{name: "an unreadable source is unknown", object: take("", from("one")), err: errors.New("away"), code: 503, message: "spec.valuesFrom[0], ConfigMap shop/one could not be read now", reads: true},
+		{name: "so is an unreadable optional source", object: take("", `{"kind":"ConfigMap","name":"one","optional":true}`), err: errors.New("timeout"), code: 503, reads: true},
 		{name: "invalid YAML is unknown", object: take("", from("bad")), code: 503, message: "ConfigMap shop/bad", reads: true},
 		{name: "a source that is too long is unknown", object: take("", from("long")), code: 503, message: "ConfigMap shop/long", reads: true},
 		{name: "a source whose aliases expand too far is unknown", object: take("", from("repeating")), code: 503, message: "ConfigMap shop/repeating", reads: true},

@@ -247,6 +247,11 @@ func TestClasses_PatchesThePod(t *testing.T) {
 			wantSpec: `{nodeSelector: {zone: dc1}}`,
 			want:     result{Decided: true, Reverted: true, Classes: []string{"dc1"}, Sources: annotated("dc1")},
 		},
+		{
+			name: "a bare Pod without a class gets no record", spec: `{}`,
+			namespace: policy.Namespace{Mode: policy.Deny, Inject: true, NoClusterDefault: true},
+			want:      result{Decided: true},
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

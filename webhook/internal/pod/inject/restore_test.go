@@ -151,6 +151,11 @@ func TestRestore_PutsBackOnlyTheInjection(t *testing.T) {
 			created: "{tolerations: [{key: own, tolerationSeconds: 5}]}",
 			update:  "{nodeSelector: {pool: gpu}, tolerations: [{key: own, tolerationSeconds: 9}]}",
 		},
+		{
+			name: "an update that keeps the injected toleration", class: "gpu",
+			created: "{}",
+			update:  "{nodeSelector: {pool: gpu}, tolerations: [" + added + "," + gpu + "]}",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -23,14 +23,13 @@ func TestTemplatePatch_RemovesAnInjectionOnlyIfNoneApplies(t *testing.T) {
 		want      inject.TemplateResult
 		zone      string
 	}{
-		"the same class":                  {injecting, "dc1", nil, inject.Injected, "dc1"},
-		"another class":                   {injecting, "dc2", nil, inject.Replaced, "dc2"},
-		"another class, and a manifest":   {injecting, "dc2", func(d *gather.Description) { d.Manifest = &decoded.Manifest{} }, inject.Injected, "dc2"},
-		"a missing class":                 {injecting, "dc3", nil, inject.Undetermined, "dc1"},
-		"injection is off":                {notInjecting, "dc1", nil, inject.Removed, ""},
-		"off, and the template is pinned": {notInjecting, "dc1", func(d *gather.Description) { d.PinnedNode = "dc1" }, inject.Removed, ""},
-		"the policy is unread":            {notInjecting, "dc1", func(d *gather.Description) { d.Policy = nil }, inject.Undetermined, "dc1"},
-		"an owner is unread":              {notInjecting, "dc1", func(d *gather.Description) { d.Owners.Unresolved = true }, inject.Undetermined, "dc1"},
+		"the same class":                {injecting, "dc1", nil, inject.Injected, "dc1"},
+		"another class":                 {injecting, "dc2", nil, inject.Replaced, "dc2"},
+		"another class, and a manifest": {injecting, "dc2", func(d *gather.Description) { d.Manifest = &decoded.Manifest{} }, inject.Injected, "dc2"},
+		"a missing class":               {injecting, "dc3", nil, inject.Undetermined, "dc1"},
+		"injection is off":              {notInjecting, "dc1", nil, inject.Removed, ""},
+		"the policy is unread":          {notInjecting, "dc1", func(d *gather.Description) { d.Policy = nil }, inject.Undetermined, "dc1"},
+		"an owner is unread":            {notInjecting, "dc1", func(d *gather.Description) { d.Owners.Unresolved = true }, inject.Undetermined, "dc1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			template := podWith(t, `{nodeSelector: {zone: dc1}}`, tt.class, record)
@@ -45,6 +44,14 @@ func TestTemplatePatch_RemovesAnInjectionOnlyIfNoneApplies(t *testing.T) {
 				t.Errorf("got the result %d and the zone %q, want %d and %q", got, zone, tt.want, tt.zone)
 			}
 		})
+	}
+}
+
+func TestClasses_LeavesAPinnedTemplateAloneWithoutInjection(t *testing.T) {
+	d := describe(t, notInjecting, podWith(t, `{nodeName: dc1}`, "dc1", ""))
+	d.Kind, d.Template = gather.TemplateWrite, &decoded.Template{Owner: &lineage.Object{GroupKind: decoded.JobKind}}
+	if plan := inject.Classes(d); plan.Decided {
+		t.Errorf("got the patch %+v", plan.Patch)
 	}
 }
 
