@@ -24,7 +24,7 @@ type placement map[string]string
 func TestGrid_DaemonSetsFollowChangesAsPredicted(t *testing.T) {
 	current := placement{
 		"open/plain": "ac", "open/agent": "ac", "open/tolerant": "abcr", "open/tolerant-agent": "abcr",
-		"open/named": "ab", "open/named-agent": "ab", "open/operator": "ab", "open/operator-agent": "ac", "open/release": "ac",
+		"open/named": "ab", "open/named-agent": "ab", "open/operator": "ab", "open/operator-agent": "ac", "open/release": "ab",
 		"deny/release": "ab", "deny/deployment-agent": "ac", "deny/operator-agent": "ac", "deny/tolerant": "abcr",
 		"restricted/tolerant": "ab", "restricted/tolerant-exempt": "abcr",
 	}
@@ -41,11 +41,11 @@ func TestGrid_DaemonSetsFollowChangesAsPredicted(t *testing.T) {
 		{"reserve a pool", reservation("other"), placement{"open/tolerant": "abc", "deny/tolerant": "abc"}},
 		{"grant it", reservation("open"), placement{"open/tolerant": "abcr"}},
 		{"remove a toleration", class("app", "a, b", "tolerations: []"),
-			placement{"open/named": "a", "open/named-agent": "a", "open/operator": "a", "deny/release": "a"}},
+			placement{"open/named": "a", "open/named-agent": "a", "open/operator": "a", "open/release": "a", "deny/release": "a"}},
 		{"move a class", class("app", "c", ""),
-			placement{"open/named": "c", "open/named-agent": "c", "open/operator": "c", "deny/release": "c", "restricted/tolerant": "c"}},
+			placement{"open/named": "c", "open/named-agent": "c", "open/operator": "c", "open/release": "c", "deny/release": "c", "restricted/tolerant": "c"}},
 		{"taint a node", "{apiVersion: v1, kind: Node, metadata: {name: a}, spec: {taints: [{key: new, effect: NoSchedule}]}}", placement{
-			"open/plain": "c", "open/agent": "c", "open/operator-agent": "c", "open/release": "c", "deny/deployment-agent": "c", "deny/operator-agent": "c",
+			"open/plain": "c", "open/agent": "c", "open/operator-agent": "c", "deny/deployment-agent": "c", "deny/operator-agent": "c",
 		}},
 	} {
 		t.Log(step.name)
