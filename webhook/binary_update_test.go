@@ -98,9 +98,9 @@ func TestValidateWorkload_ReportsWeights(t *testing.T) {
 		{"a replacement too long for a warning", workload(deploymentWithBinary(long)),
 			[]string{"spec.template." + binaryPath + "*weights*affinityctl binary convert*"}},
 		{"a malformed value is reported with its path", workload(deploymentWithBinary(`{"a":7.5}`)),
-			[]string{"Deployment shop/web (Postgres web): spec.template." + binaryPath + `[a]: Invalid value: "7.5": *`}},
+			[]string{"Deployment shop/web (Postgres web): its Pods will be denied: spec.template." + binaryPath + `[a]: Invalid value: "7.5": *`}},
 		{"a key with a control character", workload(deploymentWithBinary(`{"a\u0001":"x"}`)),
-			[]string{"Deployment shop/web (Postgres web): spec.template." + binaryPath + "[a\uFFFD]" + `: Invalid value: "\"x\"": *`}},
+			[]string{"Deployment shop/web (Postgres web): its Pods will be denied: spec.template." + binaryPath + "[a\uFFFD]" + `: Invalid value: "\"x\"": *`}},
 	} {
 		if !matchAll(tt.got, tt.want...) {
 			t.Errorf("%s: got %q, want %q", tt.reason, tt.got, tt.want)

@@ -21,7 +21,7 @@ func TestValidateWorkload_OnlyWarns(t *testing.T) {
 		mode       policy.Mode
 		want       string
 	}{
-		{"violating template in deny", ``, policy.Deny, warning},
+		{"violating template in deny", ``, policy.Deny, strings.Replace(warning, ": ", ": its Pods will be denied: ", 1)},
 		{"violating template in warn", ``, policy.Warn, warning},
 		{"violating template in audit", ``, policy.Audit, ""},
 		{"compliant template", `"nodeSelector":{"zone":"dc1"}`, policy.Deny, ""},

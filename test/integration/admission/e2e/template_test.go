@@ -97,14 +97,14 @@ func TestTemplate_ViolationGetsWarning(t *testing.T) {
 	lost := deploy(t, release{ns, "lost", "dc8"})
 	audited := deploy(t, release{createNamespace(t, "template-audit", map[string]string{enforce: "audit"}), "web", "dc1"})
 	for kind, object := range workloadsByKind(bare) {
-		want := lacksZone("dc1") + "; " + deliverToPods("web")
+		want := "its Pods will be denied: " + lacksZone("dc1") + "; " + deliverToPods("web")
 		if kind == "DaemonSet" {
-			want = lacksZone("dc1") + "; " + editDaemonSet
+			want = "its Pods will be denied on forbidden nodes: " + lacksZone("dc1") + "; " + editDaemonSet
 		}
 		awaitWarnings(t, "jane", kind, []string{kind + " template/web (Bucket web): " + want}, dryCreate(t, object))
 	}
 	for kind, object := range workloadsByKind(lost) {
-		awaitWarnings(t, "jane", kind, []string{kind + ` template/lost (Bucket lost): AffinityClass "dc8" not found; as an admin, create it`}, dryCreate(t, object))
+		awaitWarnings(t, "jane", kind, []string{kind + ` template/lost (Bucket lost): its Pods will be denied: AffinityClass "dc8" not found; as an admin, create it`}, dryCreate(t, object))
 	}
 	before := countTemplateReviews(t)
 	for kind, object := range workloadsByKind(bare.inZone("dc1")) {
@@ -170,7 +170,7 @@ func TestTemplate_OnlyTemplateUpdatesAreReviewed(t *testing.T) {
 		t.Errorf("an edit outside the template was reviewed %v times", asked)
 	}
 	awaitWarnings(t, "jane", "an edit that drops the selector",
-		[]string{`Deployment template-edit/web (Bucket web): ` + lacksZone("dc1") + "; " + deliverToPods("web")},
+		[]string{`Deployment template-edit/web (Bucket web): its Pods will be denied: ` + lacksZone("dc1") + "; " + deliverToPods("web")},
 		edit(func(d *appsv1.Deployment) { d.Spec.Template.Spec.NodeSelector = nil }))
 }
 
@@ -179,7 +179,7 @@ const deploymentSeries = `affinity_review_total{action="Deny",class="dc1",reason
 func TestTemplate_WarningShownByKubectl(t *testing.T) {
 	ns := governed(t, "template-shell")
 	w := deploy(t, release{ns, "web", "dc1"})
-	want := `Warning: Deployment template-shell/web (Bucket web): ` + lacksZone("dc1") + "; " + deliverToPods("web") + "\n"
+	want := `Warning: Deployment template-shell/web (Bucket web): its Pods will be denied: ` + lacksZone("dc1") + "; " + deliverToPods("web") + "\n"
 	harness.Eventually(t, func() error {
 		out, output, err := kubectl(t, toManifest(t, w.deployment(0)), "apply", "--dry-run=server", "-f", "-")
 		if err != nil || output != want || !strings.Contains(out, "deployment.apps/web created") {

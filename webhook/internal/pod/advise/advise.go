@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -138,9 +139,21 @@ func OnAddedTolerations(o *Outcome) verdict.Verdict { return newWriter(o).explai
 func (w *writer) explainInWarnings() verdict.Verdict {
 	v := w.explainFinding()
 	if w.decision.Finding.Kind == verdict.Denied && w.decision.Waiver == decide.NoWaiver { // explainFinding handles waivers
-		w.repeatInWarnings(&v)
+		w.repeatInWarnings(&v, w.announceDenial())
 	}
 	return v
+}
+
+// announceDenial returns the words that begin the warning about a workload whose Pods are denied.
+func (w *writer) announceDenial() string {
+	dependsOnNode := len(w.decision.Finding.Violations) > 0 && len(w.Forbidden) == 0
+	switch {
+	case w.decision.Kind != verdict.Denied: // for example, a RuntimeClass that was not read may remove the violation
+		return ""
+	case dependsOnNode && (w.IsDaemonSetTemplate() || w.IsPerNodeTemplate()):
+		return "its Pods will be denied on forbidden nodes: "
+	}
+	return "its Pods will be denied: "
 }
 
 // explainFinding returns the facts of the Pod, with the message of its finding and of the waiver, if any.
@@ -173,9 +186,9 @@ func (w *writer) explainFinding() verdict.Verdict {
 	case decide.AuditAction:
 		v.Code = 0
 	case decide.WarnAction:
-		w.repeatInWarnings(&v)
+		w.repeatInWarnings(&v, "")
 	case decide.StillGated:
-		w.repeatInWarnings(&v)
+		w.repeatInWarnings(&v, "")
 		v.Code = 0
 		v.Facts.Classes = w.permittedClasses()
 	case decide.ModeNotEnforced:
@@ -258,14 +271,18 @@ func (w *writer) explainRejectedRuntimeClass(v verdict.Verdict) verdict.Verdict 
 }
 
 // repeatInWarnings replaces the warnings of v with its message, because the user sees only the warnings of an
-// admitted request. It sets v.Repeated to their number. Call it before any other warning is added.
-func (w *writer) repeatInWarnings(v *verdict.Verdict) {
-	v.Warnings = verdict.MessageWarnings(v)
+// admitted request. It sets v.Repeated to their number. Call it before any other warning is added. effect goes
+// between the name of the object and the problem.
+func (w *writer) repeatInWarnings(v *verdict.Verdict, effect string) {
+	announced := *v
+	announced.Problem = effect + v.Problem
+	announced.Message = strings.Replace(v.Message, v.Problem, announced.Problem, 1)
+	v.Warnings = verdict.MessageWarnings(&announced)
 	if w.decision.Finding.Reason == verdict.BinaryMalformed {
 		// Use one warning for each error instead. Leave space for the notices, which addNotices adds later.
 		ignoredKeyWarnings, _ := w.ignoredKeys()
 		space := message.MaxWarnings - len(w.notices(ignoredKeyWarnings))
-		v.Warnings = binaryWarnings(w.Description, v.Violations, space)
+		v.Warnings = binaryWarnings(w.Description, effect, v.Violations, space)
 	}
 	v.Repeated = len(v.Warnings)
 

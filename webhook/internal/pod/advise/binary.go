@@ -45,10 +45,11 @@ func binaryText(d *gather.Description, v affinityclass.Violation) string {
 }
 
 // binaryWarnings returns one warning for each error in the annotation, and at most limit. If there are more errors,
-// the last warning counts the remaining ones. limit must be at least 1.
-func binaryWarnings(d *gather.Description, violations []affinityclass.Violation, limit int) (warnings []string) {
+// the last warning counts the remaining ones. limit must be at least 1. effect precedes the first error.
+func binaryWarnings(d *gather.Description, effect string, violations []affinityclass.Violation, limit int) (warnings []string) {
 	for _, violation := range violations {
-		warnings = append(warnings, message.Clip(title(d)+": "+binaryText(d, violation)))
+		warnings = append(warnings, message.Clip(title(d)+": "+effect+binaryText(d, violation)))
+		effect = ""
 	}
 	if len(warnings) > limit {
 		shown := limit - 1
