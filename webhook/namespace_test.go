@@ -20,7 +20,9 @@ func TestValidateNamespace_WarnsAndAdmits(t *testing.T) {
 	class := func(name string) *v1alpha1.AffinityClass {
 		return objects.Class(name, map[string]string{"zone": name})
 	}
-	policies := policy.New(class("dc1"), class("dc2")).WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{"dc1"}})
+	gpu := class("gpu")
+	gpu.Spec.Exclusive = &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: "gpu", Effect: "NoSchedule"}}, Namespaces: []string{"ml"}}
+	policies := policy.New(class("dc1"), class("dc2"), gpu).WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{"dc1"}})
 	s := newServer(releaseInDC1)
 	s.config.Reviewer = review.New(review.Files(getter(releaseInDC1)), fixed.Policies{Policy: policies}, review.Options{})
 	handler := webhook.ValidateNamespace(s.config, policy.Scope{Excluded: []string{"kube-system"}})
@@ -29,6 +31,9 @@ func TestValidateNamespace_WarnsAndAdmits(t *testing.T) {
 	for _, tt := range []struct{ name, namespace, labels, annotations, want string }{
 		{"usable classes", "shop", governed, pair(policy.AllowedClassesAnnotation, "dc1, dc2"), ""},
 		{"a missing default", "shop", governed, pair(policy.DefaultClassAnnotation, "dc3"), "dc3 does not exist"},
+		{"a reserved default", "shop", governed, pair(policy.DefaultClassAnnotation, "gpu"), "gpu is reserved for other namespaces"},
+		{"a default that lists it", "ml", governed, pair(policy.DefaultClassAnnotation, "gpu"), ""},
+		{"a default that it allows", "shop", governed, pair(policy.DefaultClassAnnotation, "gpu") + "," + pair(policy.AllowedClassesAnnotation, "gpu"), ""},
 		{"a misspelled class of the Tenant", "tenant-acme", governed, pair(policy.DefaultClassAnnotation, "dc-1"), "did you mean dc1?"},
 		{"a misspelled key", "shop", governed, pair("affinity.cozystack.io/allowed-class", "dc1"), policy.AllowedClassesAnnotation},
 		{"a missing allowed class", "shop", governed, pair(policy.AllowedClassesAnnotation, "dc1,dc3"), "AffinityClass dc3 does not exist"},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/internal/objects/helmrelease"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -31,7 +32,10 @@ func MutateReleaseInMode(config Config, mode review.Mode) http.Handler {
 		if err != nil {
 			return response{}, err
 		}
-		return patchResponse(&config, req.UID, config.Reviewer.CompleteRelease(ctx, reviewRequest)), nil
+
+		resp := patchResponse(&config, req.UID, config.Reviewer.CompleteRelease(ctx, reviewRequest))
+		resp.Warnings = helmrelease.MutationWarnings(reviewRequest)
+		return resp, nil
 	}))
 }
 

@@ -20,7 +20,22 @@ func CheckNew(namespace string, r *Ref, policies *policy.Snapshot) *verdict.Deni
 	if d := CheckAllowed(namespace, r, policies); d != nil {
 		return d
 	}
-	return CheckExists(r, policies)
+	if d := CheckExists(r, policies); d != nil {
+		return d
+	}
+	return CheckGranted(namespace, r, policies)
+}
+
+// CheckGranted returns a denial if the class reserves its nodes for other namespaces. It returns nil for a namespace
+// that is not governed, because no reservation may apply there.
+func CheckGranted(namespace string, r *Ref, policies *policy.Snapshot) *verdict.Denial {
+	_, governed := policies.Namespace(namespace)
+	class, err := policies.Class(r.Class)
+	if !governed || err != nil || len(class.ExclusiveTaints()) == 0 || policies.Tenancy(namespace).Entitles(r.Class) {
+		return nil
+	}
+	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassReserved, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: r.Field,
+		Problem: r.String() + " is reserved for other namespaces", Fixes: append([]fix.Fix{Grant(namespace, r.Class)}, verdict.ByUser(nameAnother)...)}
 }
 
 // CheckExists returns a denial if the class is missing, invalid or being deleted.

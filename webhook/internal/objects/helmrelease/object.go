@@ -143,17 +143,22 @@ func (h *HelmRelease) deliveryForm(config delivery.Config, target delivery.Targe
 func (h *HelmRelease) deliveredByEarlierConfig(scheduling jsontext.Value) bool {
 	annotations := h.Metadata.Annotations
 	selectsForm := annotations[delivery.FormAnnotation] != "" || annotations[delivery.InjectAnnotation] != ""
-	if selectsForm || patch.IsEmpty(scheduling) {
+	if selectsForm {
 		return false
 	}
+	class := classOfScheduling(scheduling)
+	return class != "" && class == h.derived().Class
+}
 
+// classOfScheduling returns the name of the class in a value _scheduling, or "".
+func classOfScheduling(scheduling jsontext.Value) string {
 	var delivered struct {
 		AffinityClass string `json:"affinityClass"`
 	}
 	if err := json.Unmarshal(scheduling, &delivered); err != nil {
-		return false
+		return ""
 	}
-	return delivered.AffinityClass != "" && delivered.AffinityClass == h.derived().Class
+	return delivered.AffinityClass
 }
 
 // storedClass returns the class of a release before an update. Normally its label records that class.

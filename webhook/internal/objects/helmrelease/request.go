@@ -30,8 +30,8 @@ type Request struct {
 	// Mode is the mode of the namespace; empty means deny. In warn and audit mode, a release that
 	// names no class is never denied.
 	Mode policy.Mode
-	// ClassOnly checks only that the release may use its class. It skips delivery and the check that
-	// the derived fields are set.
+	// ClassOnly checks only that the release may use its class. It skips delivery, the check that
+	// the derived fields are set, and that of a reservation, which applies only when a class is first named.
 	ClassOnly bool
 	// ClassOrigin is set if the class in the values of Object was copied from somewhere else. Messages then name
 	// ClassOrigin as the field that sets the class.
@@ -39,8 +39,9 @@ type Request struct {
 	// InstalledChart is the chart name in the status.history of Old, if it has one.
 	InstalledChart string
 
-	valuesFromClass *classref.Ref // the class from valuesFrom; nil until it is read
-	skippedEntry    string        // a valuesFrom entry that is not read but might name a class
+	valuesFromClass  *classref.Ref // the class from valuesFrom; nil until it is read
+	skippedEntry     string        // a valuesFrom entry that is not read but might name a class
+	mutationWarnings []string      // set by CompleteRelease
 }
 
 // classRef returns the class that the release names, directly or through valuesFrom. It sees valuesFrom only after

@@ -59,6 +59,7 @@ func (r *Reviewer) CompleteRelease(ctx context.Context, req *Request) []patch.Op
 	if d.denial != nil {
 		return nil
 	}
+	req.mutationWarnings = d.replacedClassWarnings()
 	return d.patch()
 }
 
@@ -95,7 +96,9 @@ func (r *Reviewer) deriveCached(ctx context.Context, req *Request) *derivation {
 	if err != nil {
 		return &derivation{req: req, denial: verdict.PolicyUnread(err)}
 	}
-	return r.derive(ctx, req, r.Begin(req.Namespace), policies)
+	return r.derive(ctx, req, r.Begin(req.Namespace), policies, func(namespace string) (*policy.Snapshot, error) {
+		return r.Policies.Current(ctx, namespace)
+	})
 }
 
 func (r *Reviewer) deriveLive(ctx context.Context, req *Request) *derivation {
@@ -119,12 +122,17 @@ func (r *Reviewer) deriveLive(ctx context.Context, req *Request) *derivation {
 		return &derivation{req: req, denial: verdict.PolicyUnread(err)}
 	}
 
-	return r.derive(ctx, req, get, policies)
+	return r.derive(ctx, req, get, policies, func(namespace string) (*policy.Snapshot, error) {
+		return r.Policies.Live(ctx, namespace, valid)
+	})
 }
+
+// policyReader reads the policy of another namespace than that of the release.
+type policyReader func(namespace string) (*policy.Snapshot, error)
 
 // derive determines the release's class and delivers it. It stores the class from valuesFrom in req, so that a
 // second call does not read those objects again.
-func (r *Reviewer) derive(ctx context.Context, req *Request, get lineage.Getter, policies *policy.Snapshot) *derivation {
+func (r *Reviewer) derive(ctx context.Context, req *Request, get lineage.Getter, policies *policy.Snapshot, readPolicy policyReader) *derivation {
 	d := &derivation{req: req, tenancy: policies.Tenancy(req.Namespace)}
 
 	// 1. Read the inputs that are outside the release: its parent, and the objects in its valuesFrom.
@@ -141,6 +149,9 @@ func (r *Reviewer) derive(ctx context.Context, req *Request, get lineage.Getter,
 	d.derived = policy.Derive(req.choice(&parent, d.tenancy))
 	if d.denial == nil {
 		d.denial = d.resolveClass(parent.class, policies)
+	}
+	if d.denial == nil && d.namesNewClass() {
+		d.denial = d.checkGrant(policies, readPolicy)
 	}
 
 	// 3. If the class has become unusable but the update does not ask for a change, keep the stored fields.
@@ -222,6 +233,31 @@ func (d *derivation) resolveDerivedClass(ref *classref.Ref, policies *policy.Sna
 		d.scheduling, _ = json.Marshal(class.Scheduling(), json.Deterministic(true)) // plain data
 	}
 	return nil
+}
+
+// namesNewClass reports whether the release names a class that it did not have. A ClassOnly request describes a stored
+// release, and names even a default.
+func (d *derivation) namesNewClass() bool {
+	isNamed := d.derived.Source == policy.Explicit || d.derived.Source == policy.Taken
+	hadClass := d.req.Old != nil && d.req.Old.storedClass().Class == d.derived.Class
+	return isNamed && !hadClass && !d.req.ClassOnly
+}
+
+// checkGrant returns a denial if the class is reserved for others. The namespace of the release's Pods needs the grant,
+// so a release in flux-system can deploy to a team's pool.
+func (d *derivation) checkGrant(policies *policy.Snapshot, readPolicy policyReader) *verdict.Denial {
+	class, err := policies.Class(d.derived.Class)
+	if err != nil || len(class.ExclusiveTaints()) == 0 {
+		return nil
+	}
+
+	target := cmp.Or(d.req.Object.Spec.TargetNamespace, d.req.Namespace)
+	if target != d.req.Namespace {
+		if policies, err = readPolicy(target); err != nil {
+			return verdict.PolicyUnread(err)
+		}
+	}
+	return classref.CheckGranted(target, new(d.req.classRef()), policies)
 }
 
 // inputsUnchanged reports whether the update leaves the class's inputs alone. Such an update is not

@@ -105,6 +105,13 @@ func (r *Reviewer) namespaceClassWarnings(ctx context.Context, name string, sett
 		}
 		warnings = append(warnings, fmt.Sprintf("its Tenant does not allow AffinityClass %s, so the annotations cannot grant it; %s", joinNames(notAllowed), advice))
 	}
+
+	// Here the namespace's own annotations count, because its allowed classes can be the grant.
+	defaultClass := &classref.Ref{Class: settings.DefaultClass}
+	if byTenants.Allows(defaultClass.Class) && classref.CheckGranted(name, defaultClass, policies.WithNamespace(name, settings)) != nil {
+		warnings = append(warnings, fmt.Sprintf("its default AffinityClass %s is reserved for other namespaces, so no Pod here can use it; add the namespace to the class's %s, or correct the annotation",
+			defaultClass.Class, classref.GrantField))
+	}
 	return warnings
 }
 

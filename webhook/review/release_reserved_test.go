@@ -1,0 +1,76 @@
+package review_test
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// reservedWorld has the class gpu, which is reserved for one namespace, and is the default of the namespace lab.
+func reservedWorld(t *testing.T, granted string) *world {
+	w := tenantWorld()
+	w.classes = w.classes.
+		With(classFromJSON(t, "gpu", `{"nodeSelector":{"pool":"gpu"},"exclusive":{"taints":[{"key":"gpu","effect":"NoSchedule"}],"namespaces":["`+granted+`"]}}`)).
+		WithNamespace("ml", policy.Namespace{Mode: policy.Deny}).
+		WithNamespace("lab", policy.Namespace{Mode: policy.Deny, DefaultClass: "gpu"})
+	w.liveClasses = w.classes
+	return w
+}
+
+func releaseInGPU(target string) string {
+	return `{"metadata":{"name":"web"},"spec":{"targetNamespace":"` + target + `","values":{"affinityClass":"gpu"}}}`
+}
+
+func TestRelease_NamesAReservedClass(t *testing.T) {
+	const byAnnotation = `{"metadata":{"name":"web","annotations":{"affinity.cozystack.io/class":"gpu"}},"spec":{}}`
+	stored, _ := admit(t, reservedWorld(t, elsewhere), elsewhere, "", releaseInGPU(""))
+
+	for name, tt := range map[string]struct {
+		namespace, before, object string
+		want                      review.Reason
+	}{
+		"with the grant":              {"ml", "", byAnnotation, review.ClassDerived},
+		"without the grant":           {elsewhere, "", byAnnotation, review.ClassReserved},
+		"in an update":                {elsewhere, namesDC1, byAnnotation, review.ClassReserved},
+		"after the grant was revoked": {elsewhere, stored, byAnnotation, review.ClassDerived},
+		"stored without admission":    {elsewhere, byAnnotation, byAnnotation, review.ClassDerived},
+		"as a default":                {"lab", "", namesNone, review.ClassDerived},
+		"its target has the grant":    {elsewhere, "", releaseInGPU("ml"), review.ClassDerived},
+		"its target lacks the grant":  {"ml", "", releaseInGPU(elsewhere), review.ClassReserved},
+		"its target is not governed":  {elsewhere, "", releaseInGPU("kube-system"), review.ClassDerived},
+	} {
+		_, v := admit(t, reservedWorld(t, "ml"), tt.namespace, tt.before, tt.object)
+		if v.Reason != tt.want || v.Admits() != (tt.want == review.ClassDerived) {
+			t.Errorf("%s: got %s (%s) %q, want %s", name, v.Kind, v.Reason, v.Message, tt.want)
+		}
+	}
+}
+
+func TestRelease_MissingGrantIsConfirmedLive(t *testing.T) {
+	for _, namespace := range []string{"ml", elsewhere} {
+		w := reservedWorld(t, "other")
+		w.liveClasses = reservedWorld(t, "ml").classes
+		if _, v := admit(t, w, namespace, "", releaseInGPU("ml")); !v.Admits() {
+			t.Errorf("in %s, with a grant that is not cached yet: %s", namespace, v.Message)
+		}
+
+		w.liveClassesErr = errors.New("timeout")
+		if _, v := admit(t, w, namespace, "", releaseInGPU("ml")); v.Kind != review.Unknown {
+			t.Errorf("in %s, with a failed read: got %s", namespace, v.Kind)
+		}
+	}
+}
+
+func TestApplication_NamesAReservedClass(t *testing.T) {
+	w := reservedWorld(t, "ml")
+	application := &review.Application{Kind: "Postgres"}
+	application.Spec.AffinityClass = []byte(`"gpu"`)
+	for namespace, want := range map[string]review.Reason{"ml": review.ClassPermitted, elsewhere: review.ClassReserved} {
+		v := review.New(w.begin, w, review.Options{}).Application(t.Context(), &review.ApplicationRequest{Namespace: namespace, Object: application})
+		if v.Reason != want {
+			t.Errorf("in %s: got %s, want %s", namespace, v.Reason, want)
+		}
+	}
+}
