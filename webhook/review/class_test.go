@@ -73,6 +73,20 @@ func TestClass_WarnsAboutEdit(t *testing.T) {
 	}
 }
 
+func TestClass_WarnsAboutAReservationWhoseNodesAreToCome(t *testing.T) {
+	reviewer := review.New(nil, nil, review.Options{Nodes: daemonSetNodes})
+	for pool, want := range map[string]bool{"r": false, "new": true} {
+		spec := `{"scalesFromZero":true,"nodeSelector":{"pool":"` + pool + `"},"tolerations":[{"key":"r","operator":"Exists"}]`
+		reserved := classFromJSON(t, "pool", spec+`,"exclusive":{"taints":[{"key":"r","effect":"NoSchedule"}]}}`)
+		for _, old := range []*review.AffinityClass{nil, classFromJSON(t, "pool", spec+"}")} {
+			v := reviewer.Class(t.Context(), &review.ClassRequest{Object: reserved, Old: old})
+			if strings.Contains(strings.Join(v.Warnings, ""), "restart or exempt any DaemonSet") != want {
+				t.Errorf("pool %s, as an update: %t: got the warnings %q", pool, old != nil, v.Warnings)
+			}
+		}
+	}
+}
+
 func TestClass_WarnsAboutMissingNamespace(t *testing.T) {
 	for name, tt := range map[string]struct {
 		listed  []string

@@ -14,13 +14,13 @@ import (
 // editWarnings describes what an update does to the nodes of a class. old is nil for a create.
 func (r *Reviewer) editWarnings(old *AffinityClass, after *affinityclass.Class) []string {
 	if old == nil {
-		return nil
+		return r.warnIfReservationGrows(nil, after)
 	}
 	before, err := affinityclass.Compile(old)
 	if err != nil {
 		return nil
 	}
-	return slices.Concat(r.warnIfSelectorChanges(before, after), r.warnIfReservationShrinks(before, after), warnIfReservationGrows(before, after))
+	return slices.Concat(r.warnIfSelectorChanges(before, after), r.warnIfReservationShrinks(before, after), r.warnIfReservationGrows(before, after))
 }
 
 func (r *Reviewer) warnIfSelectorChanges(before, after *affinityclass.Class) []string {
@@ -80,19 +80,26 @@ func warnIfReservationEnds(class *AffinityClass) []string {
 		"AffinityClass %s: its reservation ends; unless another class reserves its nodes, any Pod that tolerates their taints can use them", class.Name))}
 }
 
-// warnIfReservationGrows warns that the exclusions of existing Pods cover only the old selector. It compares the
-// selectors and not the nodes, because the new nodes may not exist yet.
-func warnIfReservationGrows(before, after *affinityclass.Class) []string {
-	if len(before.ExclusiveTaints()) == 0 || len(after.ExclusiveTaints()) == 0 {
+// warnIfReservationGrows warns that existing Pods and DaemonSets do not exclude the nodes that are yet to join. before
+// is nil for a create.
+func (r *Reviewer) warnIfReservationGrows(before, after *affinityclass.Class) []string {
+	if len(after.ExclusiveTaints()) == 0 || !r.expectsNodes(before, after) {
 		return nil
+	}
+	return []string{message.Clip(fmt.Sprintf(
+		"AffinityClass %s: before you add nodes, restart or exempt any DaemonSet that affinityctl status lists, and recreate the Pending Pods of other namespaces that tolerate its taint; they are not kept off those nodes",
+		after.Name()))}
+}
+
+// expectsNodes reports whether a reservation is new and has no nodes, or has a wider selector than before. The server
+// cannot see whether any workload is affected, so it does not warn about every new reservation.
+func (r *Reviewer) expectsNodes(before, after *affinityclass.Class) bool {
+	if before == nil || len(before.ExclusiveTaints()) == 0 {
+		nodes := r.knownNodes()
+		return len(nodes) > 0 && !slices.ContainsFunc(nodes, after.Has)
 	}
 
 	edited := &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: after.Scheduling().NodeAffinity.Required}
 	constraints := affinityclass.ConstraintsOf(&corev1.PodSpec{Affinity: &corev1.Affinity{NodeAffinity: edited}})
-	if len(before.Check(constraints)) == 0 {
-		return nil
-	}
-	return []string{message.Clip(fmt.Sprintf(
-		"AffinityClass %s: existing Pods are not kept off the nodes that join; before you add nodes, recreate the Pending Pods of other namespaces that tolerate its taint",
-		after.Name()))}
+	return len(before.Check(constraints)) > 0
 }

@@ -47,6 +47,8 @@ func (e *entry) groupKey() groupKey {
 		key.cause, key.term = c.Cause.Kind, c.Cause.Term
 	case e.Result == audit.ResultUnknown: // only the text tells its causes apart
 		key.term = c.Problem
+	case e.Result == audit.ResultAttention: // each DaemonSet has its own command
+		key.term = conclusion.Name(e.Object)
 	}
 	return key
 }

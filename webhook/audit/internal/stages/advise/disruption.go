@@ -44,6 +44,8 @@ func runningPods(w *admit.Workload) []*admit.Item {
 	return slices.DeleteFunc(slices.Clone(w.Items), func(it *admit.Item) bool { return !it.IsPod() || it.Node == "" })
 }
 
+const mayStayPending = "its new Pods are not known to fit, so they may stay Pending"
+
 // costOfRestart returns the cost of restarting a workload. It is empty only if kubectl rollout restart is known to
 // replace every Pod while the workload keeps serving, and to leave room for the other workloads.
 func (a *adviser) costOfRestart(w *admit.Workload) string {
@@ -62,8 +64,6 @@ func (a *adviser) costOfRestart(w *admit.Workload) string {
 
 // costToItself returns what a restart costs the restarted workload.
 func (a *adviser) costToItself(w *admit.Workload) string {
-	const mayStayPending = "its new Pods are not known to fit, so they may stay Pending"
-
 	// 1. Would every Pod come back?
 	running := runningPods(w)
 	if cost := costOfDeleting(running); cost != "" {

@@ -148,7 +148,7 @@ func (a *adviser) overridesChoice(w target, kind fix.Kind) bool {
 	return needsDecision(kind) || replacesClass
 }
 
-// fixFor returns the fix that replaces the running Pods of a workload. No other function advises that.
+// fixFor returns the fix that replaces the running Pods of a workload. Only restartForExclusion also advises that.
 func (all restarts) fixFor(w target) fix.Fix {
 	f := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Object: fixObject(w.Object), Text: "restart it"}
 	switch {
@@ -176,6 +176,33 @@ func (all restarts) fixFor(w target) fix.Fix {
 		f.Command = f.Object.Kubectl("rollout restart")
 	}
 	return f
+}
+
+// restartForExclusion returns the fix that makes the server exclude reserved nodes in the template of a DaemonSet. It
+// has a command if the DaemonSet keeps its nodes, and the restart stage has found room for each new Pod.
+func (a *adviser) restartForExclusion(it *admit.Item) fix.Fix {
+	w := targetOf(a.Cluster, it)
+	f := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Object: fixObject(w.Object), Text: "restart it before the nodes join"}
+	if w.Kind != inventory.DaemonSet || w.Template() == nil {
+		f.Text = "restart the DaemonSets that it owns before the nodes join"
+		return f
+	}
+
+	var cost string
+	running := len(runningPods(w.Workload))
+	switch {
+	case it.DaemonNodes.Lost > 0:
+		cost = "this takes it off some nodes"
+	case slices.ContainsFunc(w.Items, a.mayNotRunAgain):
+		cost = mayStayPending
+	case w.RollsOut() && running > 1 && w.Template().Templates.Status.Strategy.MaxUnavailable >= running:
+		cost = "its update strategy stops all its Pods at once"
+	default:
+		f.Command = f.Object.Kubectl("rollout restart")
+		return f
+	}
+	f.Text = "decide whether to " + f.Text
+	return withCost(f, cost)
 }
 
 // replacePending returns the fix that replaces only the Pending Pods. It has a command if the restart stage has

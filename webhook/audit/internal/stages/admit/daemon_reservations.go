@@ -1,0 +1,57 @@
+package admit
+
+import (
+	"context"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/evaluate"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/internal/exclusion"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Reservations describes the reserved nodes on which the Pods of a DaemonSet would be denied, even if none of them
+// exists yet. The controller stops at its first denied Pod, so one such node can keep the DaemonSet off any other.
+type Reservations struct {
+	Classes []string // those that the stored template does not exclude
+	// AwaitsNodes is true if there are Classes, but the DaemonSet selects none of their nodes, so no verdict shows them yet.
+	AwaitsNodes bool
+	// RestartExcludes is true if a restart would exclude all Classes.
+	RestartExcludes bool
+}
+
+// examineReservations takes the template of a DaemonSet before and after a restart.
+func examineReservations(ctx context.Context, e *evaluate.Evaluator, t *inventory.Templates, stored, restarted *corev1.Pod) Reservations {
+	namespace := t.Owner.Namespace
+	policies := e.State.Policy()
+	tenancy := policies.Tenancy(namespace)
+	reachedBy := func(pod *corev1.Pod) []*affinityclass.Class {
+		reached := exclusion.Reached(policies.Exclusive(), affinityclass.ConstraintsOf(&pod.Spec), pod.Spec.Tolerations)
+		return slices.DeleteFunc(reached, func(class *affinityclass.Class) bool { return tenancy.Entitles(class.Name()) })
+	}
+	reached := reachedBy(stored)
+	if len(reached) == 0 || t.Owner.UID == "" { // the verdict on a new DaemonSet already covers future nodes
+		return Reservations{}
+	}
+
+	// The verdict accounts for the mode, the exemptions, and the node agents that the API server does not send.
+	request := new(*t.Daemon)
+	v := e.Verdict(ctx, request)
+	if effectOf(e.Cluster, namespace, &Review{Request: request, Verdict: &v}).Kind != review.Denied {
+		return Reservations{}
+	}
+
+	found := Reservations{AwaitsNodes: true, RestartExcludes: len(reachedBy(restarted)) == 0}
+	selected := constraints.DaemonNodes(ctx, stored, e.Nodes())
+	for _, class := range reached {
+		found.Classes = append(found.Classes, class.Name())
+		if slices.ContainsFunc(selected, class.Has) {
+			found.AwaitsNodes = false
+		}
+	}
+	return found
+}

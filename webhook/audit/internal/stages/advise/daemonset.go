@@ -1,0 +1,40 @@
+package advise
+
+import (
+	"fmt"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/fix"
+)
+
+// OfReservations explains the Pod or template of a DaemonSet whose Pods would be denied on reserved nodes that are yet
+// to join.
+func OfReservations(d *diagnose.Diagnosis, it *admit.Item) Advice {
+	nodes := it.DaemonNodes
+	classes := nodes.Reservations.Classes
+	problem := fmt.Sprintf("its Pods will be denied on reserved nodes that join class %s, and those denials can keep it off other nodes too",
+		bounded.JoinTruncated(classes, MaxNames, len(classes)))
+	if nodes.Gained+nodes.Lost > 0 {
+		problem = describeOutdatedTemplate(nodes) + "; " + problem
+	}
+
+	if nodes.Reservations.RestartExcludes {
+		return newAdvice(problem, newAdviser(d, nil).restartForExclusion(it))
+	}
+	// An exemption opens the pool, so it comes first only for a node agent.
+	if it.Request.Pod.Spec.Host {
+		return newAdvice(problem, fix.Fix{Kind: fix.Exempt, Actor: fix.Admin,
+			Text: "before the nodes join, create an AffinityExemption for this node agent if it must run there, or else exclude them in its node affinity"})
+	}
+	return newAdvice(problem, correct("before the nodes join, exclude them in its node affinity, or ask an admin to grant its namespace the class"))
+}
+
+// OfLostDelivery explains a DaemonSet that may leave a class which its chart no longer gets.
+func OfLostDelivery(class string) Advice {
+	return newAdvice(
+		fmt.Sprintf("its chart would no longer get class %s, and the server does not inject it into this DaemonSet; it leaves the class, unless the chart selects those nodes by itself", class),
+		correct(fmt.Sprintf("keep the delivery of the release, or first give the DaemonSet the annotation %s=%s in its chart", policy.ClassAnnotation, class)))
+}
