@@ -26,7 +26,7 @@ import (
 // The engine's result has Reasons only if some new Pod finds no node, and Victims only if Pods would be preempted.
 //
 // Every plan records a Trigger, such as HasOlderPods or Moves, which says why the workload restarts. inputOf tells
-// the engine only whether it is a probe or Follows.
+// the engine only whether it is a probe or restarts last.
 
 // maxSchedulingSteps bounds the work for one workload, because tenants choose the number and size of replicas.
 const maxSchedulingSteps = 200_000_000
@@ -118,7 +118,7 @@ func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, erro
 		Name:           fmt.Sprint(p.workload.Object, p.trigger == Idle), // tells the two plans of a CronJob apart
 		Replicas:       make([]placement.Replica, len(p.replicas)),
 		Idle:           p.isProbe(),
-		Later:          p.trigger == Follows,
+		Later:          planner{s.Admitted}.restartsLast(p),
 		MaxSurge:       p.strategy.MaxSurge,
 		MaxUnavailable: p.strategy.MaxUnavailable,
 		Paired:         p.strategy.Paired,
