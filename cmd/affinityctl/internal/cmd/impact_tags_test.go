@@ -15,12 +15,12 @@ func TestImpact_RemovesARequiredTag(t *testing.T) {
 		renamed  = "labels: {tag.affinity.cozystack.io/database: x}"
 		requires = `annotations: {affinity.cozystack.io/binary: '{"require_with_tag":["db"]}'}`
 	)
-	deployment := func(name, metadata, image string, replicas int) string {
+	deployment := func(name, metadata, image string) string {
 		return clitest.Object("apps/v1", "Deployment", name, "",
-			fmt.Sprintf("spec: {replicas: %d, template: {metadata: {%s}, spec: {containers: [{name: c, image: %s}]}}}, status: {replicas: 1}", replicas, metadata, image))
+			fmt.Sprintf("spec: {replicas: 1, template: {metadata: {%s}, spec: {containers: [{name: c, image: %s}]}}}, status: {replicas: 1}", metadata, image))
 	}
 	running := func(name, metadata string) string {
-		workload := deployment(name, metadata, "old", 1)
+		workload := deployment(name, metadata, "old")
 		replicaSet := strings.NewReplacer("Deployment", "ReplicaSet",
 			"name: "+name, "name: "+name+"-1", "uid: "+name+", ", "uid: "+name+"-1, "+clitest.OwnedBy("apps/v1", "Deployment", name)).Replace(workload)
 		pod := clitest.Object("v1", "Pod", name+"-1-a", metadata+", "+clitest.OwnedBy("apps/v1", "ReplicaSet", name+"-1"),
@@ -29,7 +29,7 @@ func TestImpact_RemovesARequiredTag(t *testing.T) {
 	}
 	world := "{apiVersion: v1, kind: Namespace, metadata: {name: shop}}\n---\n" + clitest.Class("pool", inPool) + "\n---\n" +
 		sizedNode("a", "kubernetes.io/hostname: a", "") + running("db", tagged) + running("client", requires)
-	untagged := deployment("db", strings.Replace(renamed, "{", "{tag.affinity.cozystack.io/db: null, ", 1), "old", 1)
+	untagged := deployment("db", strings.Replace(renamed, "{", "{tag.affinity.cozystack.io/db: null, ", 1), "old")
 
 	for name, tt := range map[string]struct {
 		world  string
@@ -37,11 +37,10 @@ func TestImpact_RemovesARequiredTag(t *testing.T) {
 		code   int
 	}{
 		"the tag is renamed":           {world, []string{untagged}, 1},
-		"the client changes too":       {world, []string{untagged, deployment("client", requires, "new", 1)}, 1},
-		"the tagged Pods are stopped":  {world, []string{deployment("db", tagged, "old", 0)}, 1},
-		"the tag stays":                {world, []string{deployment("db", tagged, "new", 1)}, 0},
+		"the client changes too":       {world, []string{untagged, deployment("client", requires, "new")}, 1},
+		"the tag stays":                {world, []string{deployment("db", tagged, "new")}, 0},
 		"another workload has the tag": {world + running("replica", tagged), []string{untagged}, 0},
-		"a new workload has the tag":   {world, []string{untagged, deployment("next", tagged, "new", 1)}, 0},
+		"a new workload has the tag":   {world, []string{untagged, deployment("next", tagged, "new")}, 0},
 	} {
 		code, report := impactAsRecommended(t, tt.world, tt.change...)
 		if code != tt.code || strings.Contains(report, "shop/client: new Pods would") != (tt.code == 1) {

@@ -28,8 +28,7 @@ func (p planner) mayLackAffinityTarget(w *admit.Workload) bool {
 		misses := func(term corev1.PodAffinityTerm) bool {
 			return !selects(term, w, other.Items[len(other.Items)-1].Subject)
 		}
-		stops := other.Template() != nil && other.Template().Templates.Status.Idle
-		return other.Pods > 0 && !stops && !slices.ContainsFunc(terms, misses)
+		return other.Pods > 0 && !slices.ContainsFunc(terms, misses)
 	}
 	return len(terms) > 0 && !slices.ContainsFunc(p.Workloads, isTarget)
 }
