@@ -29,7 +29,7 @@ func TestImpact_RemovesARequiredTag(t *testing.T) {
 	}
 	world := "{apiVersion: v1, kind: Namespace, metadata: {name: shop}}\n---\n" + clitest.Class("pool", inPool) + "\n---\n" +
 		sizedNode("a", "kubernetes.io/hostname: a", "") + running("db", tagged) + running("client", requires)
-	untagged := deployment("db", strings.Replace(renamed, "{", "{tag.affinity.cozystack.io/db: null, ", 1), "old")
+	untagged := deployment("db", renamed, "old")
 
 	for name, tt := range map[string]struct {
 		world  string
@@ -43,7 +43,7 @@ func TestImpact_RemovesARequiredTag(t *testing.T) {
 		"a new workload has the tag":   {world, []string{untagged, deployment("next", tagged, "new")}, 0},
 	} {
 		code, report := impactAsRecommended(t, tt.world, tt.change...)
-		if code != tt.code || strings.Contains(report, "shop/client: new Pods would") != (tt.code == 1) {
+		if code != tt.code || strings.Contains(report, "shop/client: new Pods would") != (tt.code == 1) || strings.Contains(report, "add capacity") {
 			t.Errorf("%s: impact exits with %d: %s", name, code, report)
 		}
 	}

@@ -53,6 +53,9 @@ func describeRejection(f *diagnose.Fact) Advice {
 		problem := fmt.Sprintf("its rollouts would stall, because the new Pods of %s leave no room for its next Pod (%s)", describeObjects(c.Rivals), c.Detail)
 		return newAdvice(problem, addCapacity(f.Item, f.Restart.Failure))
 	}
+	if hasRivals && c.Kind == restart.CauseAffinity && !f.IsShortage() {
+		return newAdvice(fmt.Sprintf("its affinity to other Pods leaves it no node after the restart of %s (%s)", describeObjects(c.Rivals), c.Detail))
+	}
 	if hasRivals && c.Kind != restart.CauseQuota {
 		problem := fmt.Sprintf("its nodes have no room both for it and for %s, which also restarts (%s); the order decides which of them stays Pending", describeObjects(c.Rivals), c.Detail)
 		return newAdvice(problem, addCapacity(f.Item, f.Restart.Failure))
