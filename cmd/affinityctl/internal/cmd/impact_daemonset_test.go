@@ -52,6 +52,7 @@ func TestImpact_NewReservationStarvesADaemonSet(t *testing.T) {
 		exemption = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: agents},
   spec: {reason: test, namespaces: [shop], usernames: ["system:serviceaccount:kube-system:daemon-set-controller"]}}`
 	)
+	poolNode := sizedNode("r", "pool: new", "taints: [{key: r, effect: NoSchedule}]")
 	for name, tt := range map[string]struct{ world, granted, fix string }{
 		"it tolerates the taint":    {daemonWorld("", "", tolerant), "other", restart},
 		"in deny mode":              {daemonWorld(clitest.Injecting, "", tolerant), "other", restart},
@@ -61,6 +62,7 @@ func TestImpact_NewReservationStarvesADaemonSet(t *testing.T) {
 		"an exempt node agent":      {daemonWorld(clitest.Injecting, "", agent, exemption), "other", ""},
 		"a node agent in warn mode": {daemonWorld("affinity.cozystack.io/enforce: warn", "", agent), "other", ""},
 		"an unchecked node agent":   {daemonWorld("", "", agent), "other", ""},
+		"it selects other nodes":    {daemonWorld("", "", tolerant+", nodeSelector: {host: a}", poolNode), "other", ""},
 		"with the grant":            {daemonWorld("", "", tolerant), "shop", ""},
 		"without a toleration":      {daemonWorld("", "", ""), "other", ""},
 	} {
@@ -93,6 +95,13 @@ func TestImpact_NewReservationStarvesADaemonSet(t *testing.T) {
 	}
 	if _, report := impactAsRecommended(t, world, futurePool("old", "third")); !strings.Contains(report, "is safe") {
 		t.Errorf("the reservation is not new: %s", report)
+	}
+
+	const excluded = ", affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: NotIn, values: [new]}]}]}}}"
+	world = strings.Replace(daemonWorld("", "", tolerant, poolNode, futurePool("new", "other")), tolerant, tolerant+excluded, 1)
+	wider := strings.Replace(futurePool("new", "other"), "nodeSelector: {pool: new}", "nodeSelector: null, nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: In, values: [new, next]}]}]", 1)
+	if _, report := impactAsRecommended(t, world, wider); !strings.Contains(report, command) {
+		t.Errorf("the reservation becomes wider: %s", report)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
@@ -45,13 +46,36 @@ func examineReservations(ctx context.Context, e *evaluate.Evaluator, t *inventor
 		return Reservations{}
 	}
 
-	found := Reservations{AwaitsNodes: true, RestartExcludes: len(reachedBy(restarted)) == 0}
+	found := Reservations{RestartExcludes: len(reachedBy(restarted)) == 0}
+	isDeniedNow := false
 	selected := constraints.DaemonNodes(ctx, stored, e.Nodes())
 	for _, class := range reached {
-		found.Classes = append(found.Classes, class.Name())
-		if slices.ContainsFunc(selected, class.Has) {
-			found.AwaitsNodes = false
+		switch {
+		case slices.ContainsFunc(selected, class.Has):
+			isDeniedNow = true
+		case slices.ContainsFunc(e.Nodes(), class.Has) && !hasAffinityOnLabelOf(stored, class):
+			// Its own selector avoids all nodes of the pool, as that of a GPU plugin avoids a pool without GPUs. More such
+			// nodes do no harm.
+			continue
 		}
+		found.Classes = append(found.Classes, class.Name())
 	}
+	found.AwaitsNodes = len(found.Classes) > 0 && !isDeniedNow
 	return found
+}
+
+// hasAffinityOnLabelOf reports whether the required node affinity of a Pod uses a label by which a class selects. An
+// exclusion does that, and no longer covers a class whose selector has become wider.
+func hasAffinityOnLabelOf(pod *corev1.Pod, class *affinityclass.Class) bool {
+	keysOf := func(selector *corev1.NodeSelector) sets.Set[string] {
+		keys := sets.New[string]()
+		for _, term := range selector.NodeSelectorTerms {
+			for _, requirement := range slices.Concat(term.MatchExpressions, term.MatchFields) {
+				keys.Insert(requirement.Key)
+			}
+		}
+		return keys
+	}
+	required := constraints.RequiredNodeAffinity(&pod.Spec)
+	return required != nil && keysOf(required).Intersection(keysOf(class.Scheduling().NodeAffinity.Required)).Len() > 0
 }

@@ -12,7 +12,7 @@ import (
 
 // OfReservations explains the Pod or template of a DaemonSet whose Pods would be denied on reserved nodes that are yet
 // to join.
-func OfReservations(d *diagnose.Diagnosis, it *admit.Item) Advice {
+func OfReservations(d *diagnose.Diagnosis, trials Trials, it *admit.Item) Advice {
 	nodes := it.DaemonNodes
 	classes := nodes.Reservations.Classes
 	problem := fmt.Sprintf("its Pods will be denied on reserved nodes that join class %s, and those denials can keep it off other nodes too",
@@ -22,7 +22,7 @@ func OfReservations(d *diagnose.Diagnosis, it *admit.Item) Advice {
 	}
 
 	if nodes.Reservations.RestartExcludes {
-		return newAdvice(problem, newAdviser(d, nil).restartForExclusion(it))
+		return newAdvice(problem, newAdviser(d, trials).restartForExclusion(it))
 	}
 	// An exemption opens the pool, so it comes first only for a node agent.
 	if it.Request.Pod.Spec.Host {

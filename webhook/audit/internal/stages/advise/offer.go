@@ -179,7 +179,7 @@ func (all restarts) fixFor(w target) fix.Fix {
 }
 
 // restartForExclusion returns the fix that makes the server exclude reserved nodes in the template of a DaemonSet. It
-// has a command if the DaemonSet keeps its nodes, and the restart stage has found room for each new Pod.
+// has a command if the DaemonSet keeps its nodes, and its rollout is known to finish.
 func (a *adviser) restartForExclusion(it *admit.Item) fix.Fix {
 	w := targetOf(a.Cluster, it)
 	f := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Object: fixObject(w.Object), Text: "restart it before the nodes join"}
@@ -193,7 +193,7 @@ func (a *adviser) restartForExclusion(it *admit.Item) fix.Fix {
 	switch {
 	case it.DaemonNodes.Lost > 0:
 		cost = "this takes it off some nodes"
-	case slices.ContainsFunc(w.Items, a.mayNotRunAgain):
+	case slices.ContainsFunc(w.Items, a.mayNotRunAgain), !a.trials.FinishesRollout(w.Workload):
 		cost = mayStayPending
 	case w.RollsOut() && running > 1 && w.Template().Templates.Status.Strategy.MaxUnavailable >= running:
 		cost = "its update strategy stops all its Pods at once"
