@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -323,5 +324,33 @@ func TestPreview_SkipsPodsThatKeepRunning(t *testing.T) {
 		if got := strings.Join(r.Preview(update), "\n"); !strings.Contains(got, want) {
 			t.Errorf("parallelism %d: got %q, want %q", parallelism, got, want)
 		}
+	}
+}
+
+func TestPreview_ReservedNodesDenyInWarnMode(t *testing.T) {
+	const onGPU = `"nodeSelector":{"gpu":"true"},"tolerations":[{"key":"gpu","operator":"Exists"}]`
+	const denial = "no Pod would be created: the affinity webhook denies it (ClassReserved)"
+	for name, tt := range map[string]struct {
+		kind, spec    string
+		reservedNodes policy.Mode
+		defaultClass  string
+		want          string
+	}{
+		"a Deployment is denied":            {"Deployment", onGPU, policy.Deny, "", denial},
+		"the reservation only warns":        {"Deployment", onGPU, policy.Warn, "", "of 4 nodes"},
+		"a DaemonSet keeps its other Pods":  {"DaemonSet", `"tolerations":[{"operator":"Exists"}]`, policy.Deny, "", "4 nodes would run its Pod"},
+		"a gated Pod is denied later":       {"Deployment", onGPU + `,"schedulingGates":[{"name":"queue"}]`, policy.Deny, "", "of 4 nodes"},
+		"a violation of a class only warns": {"Deployment", `"nodeSelector":{"zone":"dc2"}`, policy.Deny, "dc1", "of 4 nodes"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newExclusiveCase(t)
+			c.classes = c.classes.WithNamespace("shop", policy.Namespace{Mode: policy.Warn, DefaultClass: tt.defaultClass})
+			r := review.New(c.begin, c.world, review.Options{State: &placedAt{cached: stage()}, ReservedNodes: tt.reservedNodes})
+			workload := strings.Replace(fmt.Sprintf(deployment, tt.kind, 1), `"nodeSelector":{"zone":"dc1"}`, tt.spec, 1)
+
+			if got := strings.Join(r.Preview(draft(t, "shop", workload, false)), "\n"); !strings.Contains(got, tt.want) {
+				t.Errorf("got %q, want %q", got, tt.want)
+			}
+		})
 	}
 }
