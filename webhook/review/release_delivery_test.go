@@ -221,3 +221,31 @@ func TestDelivery_MatchesInstalledChart(t *testing.T) {
 		}
 	}
 }
+
+// The mutating webhook is skipped here, so nothing restores what the update removes.
+func TestDelivery_UpdateCannotRemoveTheDeliveredClass(t *testing.T) {
+	for path, annotations := range map[string]map[string]string{
+		"/spec/values/controller": atNodeSelector,
+		"/spec/postRenderers":     {delivery.FormAnnotation: "postRenderer"},
+	} {
+		w := tenantWorld()
+		stored, _ := admit(t, w, elsewhere, "", annotatedRelease(annotations, `{"values":{"affinityClass":"dc1"}}`))
+		removed := apply(t, stored, []review.PatchOp{{Op: "remove", Path: path}})
+
+		for updated, want := range map[string]review.Reason{stored: review.Unchanged, removed: review.ClassUnderived} {
+			req := &review.ReleaseRequest{Namespace: elsewhere, Old: decodeRelease(t, stored), Object: decodeRelease(t, updated)}
+			if v := review.New(w.begin, w, review.Options{}).Release(t.Context(), req); v.Reason != want {
+				t.Errorf("%s: got %s, want %s", path, v.Reason, want)
+			}
+		}
+	}
+}
+
+func TestDelivery_NoValuesIfInjectionIsOnEverywhere(t *testing.T) {
+	w := tenantWorld()
+	req := &review.ReleaseRequest{Namespace: elsewhere, Object: decodeRelease(t, namesDC1)}
+	patch := review.New(w.begin, w, review.Options{Inject: true}).CompleteRelease(t.Context(), req)
+	if got := derivedFields(t, apply(t, namesDC1, patch)); got != "dc1/explicit/" {
+		t.Errorf("got %q, want the class without _scheduling", got)
+	}
+}

@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -13,6 +16,9 @@ import (
 func TestRelease_Denials(t *testing.T) {
 	named := func(value string) string {
 		return `{"metadata":{"name":"web"},"spec":{"values":{"affinityClass":` + value + `}}}`
+	}
+	annotated := func(key, value string) string {
+		return annotatedRelease(map[string]string{key: value}, `{"values":{"affinityClass":"dc1"}}`)
 	}
 	for _, tt := range []struct {
 		name, namespace, before, object string
@@ -30,11 +36,7 @@ func TestRelease_Denials(t *testing.T) {
 			`AffinityClass "dc3" (spec.values.affinityClass) is not allowed`},
 		{"whether it exists or not", atHome, "", named(`"dc7"`), nil, 403, review.ClassNotAllowed, "dc1, dc2 and dc9"},
 		{"for a class that does not exist", atHome, "", named(`"dc9"`), nil, 403, review.ClassNotFound, `AffinityClass "dc9" (spec.values.affinityClass) not found`},
-		{"for a class that is being deleted", atHome, "", named(`"dc2"`), func(w *world) {
-			going := simple("dc2")
-			going.DeletionTimestamp = &pastTime
-			w.classes = w.classes.With(going)
-		}, 403, review.ClassNotFound, `AffinityClass "dc2" (spec.values.affinityClass) is being deleted`},
+		{"for a class that is being deleted", atHome, "", named(`"dc2"`), deleteDC2, 403, review.ClassNotFound, `AffinityClass "dc2" (spec.values.affinityClass) is being deleted`},
 		{"in a tenant whose Tenant is missing", atHome, "", named(`"dc1"`), func(w *world) { w.classes = w.classes.WithoutTenant("tenant-root", "acme") },
 			403, review.ClassNotAllowed, "does not exist, so no class is allowed"},
 		{"for another class than before", atHome, namesDC1, named(`"dc3"`), nil, 403, review.ClassNotAllowed, "dc3"},
@@ -42,6 +44,12 @@ func TestRelease_Denials(t *testing.T) {
 			withParent("dc1"), 403, review.ClassOfParent, `differs from "dc1", the class of its parent release`},
 		{"while its parent cannot be read", atHome, "", `{"metadata":{"name":"web","labels":{"helm.toolkit.fluxcd.io/name":"app"}},"spec":{}}`,
 			func(w *world) { w.failing = map[string]error{"HelmRelease": errors.New("away")} }, 503, review.OwnerUnreadable, "could not be read now"},
+		{"for another class in its annotation", atHome, byNote, strings.Replace(byNote, "dc2", "dc3", 1), nil, 403, review.ClassNotAllowed, "dc3"},
+		{"for a change to a class that is being deleted", atHome, namesDC1, namesDC2, deleteDC2, 403, review.ClassNotFound, "is being deleted"},
+		{"for a change to an invalid delivery form", atHome, namesDC1, annotated(delivery.FormAnnotation, "magic"), nil, 400, review.ClassMalformed, delivery.FormAnnotation},
+		{"for a change to invalid delivery paths", atHome, namesDC1, annotated(delivery.ValuesAnnotation, "a: b"), nil, 400, review.ClassMalformed, delivery.ValuesAnnotation},
+		{"for an owner that the server may not read", atHome, "", `{"metadata":{"name":"web","ownerReferences":[{"apiVersion":"example.com/v1","kind":"Site","name":"a","uid":"a"}]},"spec":{}}`,
+			func(w *world) { w.failing = map[string]error{"Site": lineage.ErrForbidden} }, 403, review.OwnerForbidden, "cannot be read"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := tenantWorld()
@@ -58,6 +66,12 @@ func TestRelease_Denials(t *testing.T) {
 			}
 		})
 	}
+}
+
+func deleteDC2(w *world) {
+	going := simple("dc2")
+	going.DeletionTimestamp = &pastTime
+	w.classes = w.classes.With(going)
 }
 
 func withParent(class string) func(*world) {
@@ -155,5 +169,92 @@ func TestRelease_UpdateIsCheckedAgainstANewParent(t *testing.T) {
 				t.Errorf("got %s %s, want a denial for the parent's class: %s", v.Kind, v.Reason, v.Message)
 			}
 		})
+	}
+}
+
+func TestRelease_KeepsAClassThatIsBeingDeleted(t *testing.T) {
+	w := tenantWorld()
+	stored, _ := admit(t, w, atHome, "", namesDC2)
+	deleteDC2(w)
+	w.liveClasses = w.classes
+
+	// The update moves the name from the values to the annotation.
+	if _, v := admit(t, w, atHome, stored, byNote); v.Reason != review.ClassDerived {
+		t.Errorf("got %s: %s", v.Reason, v.Message)
+	}
+}
+
+// ownedRelease returns a release that names no class.
+func ownedRelease(t *testing.T, owners ...metav1.OwnerReference) string {
+	return `{"metadata":{"name":"web","ownerReferences":` + toJSON(t, owners) + `},"spec":{}}`
+}
+
+func TestRelease_EditedOwnerReferenceIsValidated(t *testing.T) {
+	missing := metav1.OwnerReference{APIVersion: "v1", Kind: "ConfigMap", Name: "a", UID: "a"}
+	for field, edit := range map[string]func(*metav1.OwnerReference){
+		"apiVersion": func(o *metav1.OwnerReference) { o.APIVersion = "example.com/v1" },
+		"kind":       func(o *metav1.OwnerReference) { o.Kind = "Service" },
+		"name":       func(o *metav1.OwnerReference) { o.Name = "b" },
+		"uid":        func(o *metav1.OwnerReference) { o.UID = "b" },
+		"controller": func(o *metav1.OwnerReference) { o.Controller = new(true) },
+	} {
+		edited := missing
+		edit(&edited)
+		if _, v := admit(t, tenantWorld(), atHome, ownedRelease(t, missing), ownedRelease(t, edited)); v.Reason != review.OwnerBroken {
+			t.Errorf("%s: got %s: %s", field, v.Reason, v.Message)
+		}
+	}
+}
+
+func TestRelease_ClassOfItsOwners(t *testing.T) {
+	for name, tt := range map[string]struct {
+		owners []*lineage.Object
+		want   string
+		reason review.Reason
+	}{
+		"no release":          {[]*lineage.Object{object(replicaSet, "a")}, "dc1/default/ injected", review.ClassDerived},
+		"parents that agree":  {[]*lineage.Object{release("a", "dc2"), release("b", "dc2")}, "dc2/parent/ injected", review.ClassDerived},
+		"one without a class": {[]*lineage.Object{release("a", ""), release("b", "dc2")}, "dc2/parent/ injected", review.ClassDerived},
+		"parents that differ": {[]*lineage.Object{release("a", "dc1"), release("b", "dc2")}, "//", review.ClassOfParent},
+	} {
+		w := tenantWorld()
+		for _, owner := range tt.owners {
+			owner.Namespace = atHome
+			w.cached[owner.Kind+"/"+owner.Name] = owner
+		}
+		w.live = w.cached
+		references := object(lineage.HelmRelease, "web", tt.owners...).Owners
+		references[0].Controller = nil // a controller would be the only parent
+
+		got, v := admit(t, w, atHome, "", ownedRelease(t, references...))
+		if fields := derivedFields(t, got); fields != tt.want || v.Reason != tt.reason {
+			t.Errorf("%s: got %q and %s, want %q and %s", name, fields, v.Reason, tt.want, tt.reason)
+		}
+	}
+}
+
+func TestApplication_VerdictsWhileLiveReadsFail(t *testing.T) {
+	for class, want := range map[string]review.Kind{`"dc1"`: review.Allowed, `""`: review.NotGoverned, `7`: review.Denied, `"dc9"`: review.Unknown} {
+		w := tenantWorld()
+		w.liveClassesErr = errors.New("timeout")
+		req := &review.ApplicationRequest{Namespace: atHome, Object: &review.Application{Kind: "Redis"}}
+		req.Object.Spec.AffinityClass = []byte(class)
+
+		if v := review.New(w.begin, w, review.Options{}).Application(t.Context(), req); v.Kind != want {
+			t.Errorf("class %s: got %s, want %s: %s", class, v.Kind, want, v.Message)
+		}
+	}
+}
+
+func TestRelease_ClassOnlySkipsDelivery(t *testing.T) {
+	for class, want := range map[string]review.Reason{"dc1": review.ClassDerived, "dc3": review.ClassNotAllowed} {
+		w := tenantWorld()
+		text := annotatedRelease(map[string]string{policy.ClassAnnotation: class, delivery.FormAnnotation: "magic"}, `{}`)
+		req := &review.ReleaseRequest{Namespace: atHome, Object: decodeRelease(t, text), ClassOnly: true, ClassOrigin: "its stored label"}
+
+		v := review.New(w.begin, w, review.Options{}).Release(t.Context(), req)
+		if v.Reason != want || !v.Admits() && !strings.Contains(v.Message, req.ClassOrigin) {
+			t.Errorf("class %s: got %s, want %s: %s", class, v.Reason, want, v.Message)
+		}
 	}
 }

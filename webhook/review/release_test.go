@@ -141,6 +141,13 @@ func TestRelease_DerivesClass(t *testing.T) {
 		{"a class that is no longer allowed stays until another is named", atHome, stored(isDC3, explicit, `"affinityClass":"dc3","_scheduling":{"affinityClass":"dc3"}`, ready),
 			stored("", "", `"affinityClass":"dc3"`, ready), "dc3/explicit/ injected", review.Unchanged},
 		{"what is being deleted passes", atHome, namesDC1, `{"metadata":{"name":"web","deletionTimestamp":"2026-01-01T00:00:00Z"},"spec":{"values":{"affinityClass":"dc3"}}}`, "//", review.Unchanged},
+		{"a remote release may have a malformed name", atHome, "", `{"metadata":{"name":"web"},"spec":{"kubeConfig":{},"values":{"affinityClass":7}}}`, "//", review.ClassDerived},
+		{"a release that stays remote is not governed", elsewhere, `{"metadata":{"name":"web"},"spec":{"kubeConfig":{}}}`,
+			`{"metadata":{"name":"web"},"spec":{"kubeConfig":{},"values":{"affinityClass":"dc1"}}}`, "//", review.NoClass},
+		{"an invalid delivery is ignored without a class", elsewhere, "", stored("", `"affinity.cozystack.io/delivery":"magic"`, "", ready), "//", review.ClassDerived},
+		{"a malformed name is no previous class", atHome, stored("", "", `"affinityClass":"Dc1"`, ready), namesDC1, "dc1/explicit/- injected", review.ClassDerived},
+		{"the user's own _scheduling stays", atHome, stored(isDC1, explicit+`,"affinity.cozystack.io/inject-values":"false"`, `"affinityClass":"dc1","_scheduling":`+scheduling, ready),
+			stored(isDC1, explicit+`,"affinity.cozystack.io/inject-values":"false"`, `"affinityClass":"dc1","_scheduling":`+scheduling, ready), "dc1/explicit/ injected", review.Unchanged},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got, verdict := admit(t, tenantWorld(), tt.namespace, tt.before, tt.object)

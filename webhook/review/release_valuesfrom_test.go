@@ -28,11 +28,18 @@ func (k *kept) Values(_ context.Context, _ string, from review.ValuesReference) 
 }
 
 func TestRelease_ClassFromValuesFrom(t *testing.T) {
+	manyValues := "a: [" + strings.Repeat("1,", 40_000) + "1]"
 	texts := map[string]string{
 		"ConfigMap one values.yaml": "affinityClass: dc1\nreplicas: 2", "ConfigMap two values.yaml": "affinityClass: dc2",
 		"ConfigMap plain values.yaml": "replicas: 2", "ConfigMap path class": "dc2", "ConfigMap bad values.yaml": "a: [", "ConfigMap seven values.yaml": "affinityClass: 7",
 		"Secret hidden values.yaml":      "affinityClass: dc2",
 		"ConfigMap anchored values.yaml": "where: &where dc2\naffinityClass: *where", "ConfigMap repeating values.yaml": "a: &a " + strings.Repeat("x", 16<<10) + "\nb: [" + strings.Repeat("*a,", 4000) + "*a]",
+		"ConfigMap single class":     `'dc2'`,
+		"ConfigMap unclosed class":   `"dc2`,
+		"ConfigMap empty class":      "",
+		"ConfigMap list values.yaml": "[a]",
+		"ConfigMap many values.yaml": manyValues,
+		"ConfigMap both values.yaml": "affinityClass: dc1\n" + manyValues,
 		"ConfigMap quoted class":     `"dc2"`,
 		"ConfigMap long values.yaml": "a: " + strings.Repeat("x", 256<<10),
 	}
@@ -40,6 +47,9 @@ func TestRelease_ClassFromValuesFrom(t *testing.T) {
 		return `{"metadata":{"name":"web"},"spec":{"values":{` + own + `},"valuesFrom":[` + strings.Join(references, ",") + `]}}`
 	}
 	from := func(name string) string { return `{"kind":"ConfigMap","name":"` + name + `"}` }
+	atPath := func(name string) string {
+		return `{"kind":"ConfigMap","name":"` + name + `","valuesKey":"class","targetPath":"affinityClass"}`
+	}
 	for _, tt := range []struct {
 		name, object string
 		config       delivery.Config
@@ -71,6 +81,13 @@ func TestRelease_ClassFromValuesFrom(t *testing.T) {
 		{name: "Secrets are left alone", object: take("", `{"kind":"Secret","name":"hidden"}`), warning: "spec.valuesFrom[0], Secret shop/hidden, is not read, so an AffinityClass named there is ignored"},
 		{name: "the platform's own Secret causes no warning", object: take("", `{"kind":"Secret","name":"cozystack-values"}`)},
 		{name: "Secrets are read if that is configured", object: take("", `{"kind":"Secret","name":"hidden"}`), config: delivery.Config{ValuesFrom: []string{"Secret"}}, class: "dc2", reads: true},
+		{name: "single quotes at a path", object: take("", atPath("single")), class: "dc2", reads: true},
+		{name: "an unclosed quote at a path", object: take("", atPath("unclosed")), code: 400, reads: true},
+		{name: "no text at a path", object: take("", atPath("empty")), reads: true},
+		{name: "a list is unknown", object: take("", from("list")), code: 503, reads: true},
+		{name: "too many values without a class are skipped", object: take("", from("two"), from("many")), class: "dc2", reads: true},
+		{name: "too many values with a class are unknown", object: take("", from("both")), code: 503, reads: true},
+		{name: "nothing is read for a remote release", object: strings.Replace(take("", from("bad")), `"spec":{`, `"spec":{"kubeConfig":{},`, 1)},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w, values := tenantWorld(), &kept{texts: texts, err: tt.err}
@@ -95,5 +112,25 @@ func TestRelease_ClassFromValuesFrom(t *testing.T) {
 				t.Errorf("an unrelated edit: %s", v.Message)
 			}
 		})
+	}
+}
+
+func TestRelease_ChildIgnoresUnreadableValuesFrom(t *testing.T) {
+	w := tenantWorld()
+	w.cached["HelmRelease/app"] = release("app", "dc2")
+	child := strings.Replace(takesCommon, `"name":"web"`, `"name":"web","labels":{"helm.toolkit.fluxcd.io/name":"app"}`, 1)
+
+	got, v := written(t, w, &kept{err: errors.New("timeout")}, "", child)
+	if fields := derivedFields(t, got); fields != "dc2/parent/ injected" || !v.Admits() {
+		t.Errorf("got %q and %s: %s", fields, v.Kind, v.Message)
+	}
+}
+
+func TestTaken_ReturnsTheReadError(t *testing.T) {
+	w := tenantWorld()
+	r := review.New(w.begin, w, review.Options{Values: &kept{err: context.DeadlineExceeded}})
+	class, err := r.Taken(t.Context(), &review.ReleaseRequest{Namespace: elsewhere, Object: decodeRelease(t, takesCommon)})
+	if !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("got the class %q and the error %v", class, err)
 	}
 }
