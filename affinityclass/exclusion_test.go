@@ -122,3 +122,16 @@ func TestExclude_PoolsWithKeysOfTheirOwn(t *testing.T) {
 		}
 	}
 }
+
+func TestExcludeForNode_WorksForANumericClass(t *testing.T) {
+	class := compileSpec(t, "old", []byte(`nodeSelectorTerms: [{}, {matchExpressions: [{key: a, operator: Lt, values: ["2"]}]}]`))
+	if class.Excludable() {
+		t.Error("a class with Lt counts as excludable for every node")
+	}
+	reserved := slices.DeleteFunc(allNodes(), func(node *corev1.Node) bool { return !class.Has(node) })
+	for _, node := range slices.DeleteFunc(allNodes(), class.Has) {
+		if got := affinityclass.ExcludeForNode(node, class); got == nil || !got.Has(node) || slices.ContainsFunc(reserved, got.Has) {
+			t.Errorf("node %v: got %s", node.Labels, got)
+		}
+	}
+}

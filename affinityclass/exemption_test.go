@@ -67,3 +67,23 @@ func TestCompileExemption_RejectsInvalidSelector(t *testing.T) {
 		t.Error("a selector that cannot be read was taken for one that matches")
 	}
 }
+
+func TestExemption_NeedsAValidAccountAndAController(t *testing.T) {
+	exemption, err := affinityclass.CompileExemption(&v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{
+		Usernames: []string{"system:serviceaccount:cdi:*"}, OwnerKind: &v1alpha1.OwnerKind{Group: "batch", Kind: "Job"},
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	job := &schema.GroupKind{Group: "batch", Kind: "Job"}
+	for _, tt := range []struct {
+		account    string
+		controller *schema.GroupKind
+		want       bool
+	}{{"cdi:importer", job, true}, {"cdi:importer", nil, false}, {"cdi", job, false}, {"cdi:", job, false}, {"cdi:a:b", job, false}} {
+		creation := affinityclass.Creation{Username: "system:serviceaccount:" + tt.account, Controller: tt.controller}
+		if got := exemption.Covers(creation, time.Time{}); got != tt.want {
+			t.Errorf("account %q, controller %v: got %t", tt.account, tt.controller, got)
+		}
+	}
+}

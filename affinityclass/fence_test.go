@@ -58,6 +58,9 @@ func TestFence_EmptyAllowsNoNode(t *testing.T) {
 		if _, outside := fence.Check(pod); !outside {
 			t.Errorf("a fence %s lets a Pod through", name)
 		}
+		if class := fence.AsClass(); class != nil {
+			t.Errorf("a fence %s would inject %s", name, class)
+		}
 	}
 }
 

@@ -49,6 +49,7 @@ func TestInject_SpreadIdentifiesWorkload(t *testing.T) {
 		"DaemonSet":                {controlledBy("DaemonSet", "agent", labels{workload: "agents"}), nil},
 		"pinned to a node":         {pinned, nil},
 		"bare Pod, empty label":    {&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: labels{workload: ""}}}, labels{workload: ""}},
+		"name with a colon":        {controlledBy("Cluster", "a:b", nil), labels{workload: "a50282c8891d467e479d"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			injection, err := affinityclass.Inject(tt.pod, class)
@@ -127,5 +128,28 @@ func TestInject_OwnSpreadAndPreferenceWin(t *testing.T) {
 		if diff := cmp.Diff(original, got, cmpopts.EquateEmpty()); diff != "" {
 			t.Errorf("-original +got:\n%s", diff)
 		}
+	}
+}
+
+func TestInject_SpreadOverHostsReplacesTheDefault(t *testing.T) {
+	class := compileSpec(t, "ha", []byte(`{nodeSelector: {dc: a}, topologySpread: [{topologyKey: kubernetes.io/hostname}]}`))
+	injection, err := affinityclass.Inject(controlledBy("StatefulSet", "db", nil), class)
+	if err != nil || len(injection.TopologySpread) != 1 || injection.TopologySpread[0].MaxSkew != 1 {
+		t.Errorf("got %+v, %v", injection, err)
+	}
+}
+
+func TestRevert_SpreadWithMatchLabelKeysAndAnEditedLabel(t *testing.T) {
+	recorded := corev1.TopologySpreadConstraint{TopologyKey: "zone", MatchLabelKeys: []string{"hash"}, LabelSelector: &metav1.LabelSelector{}}
+	merged := recorded.DeepCopy() // by the API server
+	merged.LabelSelector.MatchExpressions = []metav1.LabelSelectorRequirement{{Key: "hash", Operator: "In", Values: []string{"7c"}}}
+	want := controlledBy("StatefulSet", "db", map[string]string{affinityclass.WorkloadLabel: "edited"})
+	want.Spec.TopologySpreadConstraints = []corev1.TopologySpreadConstraint{{TopologyKey: "zone"}}
+	pod := want.DeepCopy()
+	pod.Spec.TopologySpreadConstraints = append(pod.Spec.TopologySpreadConstraints, *merged)
+
+	(&affinityclass.Injection{Workload: "statefulset-db", TopologySpread: []corev1.TopologySpreadConstraint{recorded}}).Revert(pod)
+	if diff := cmp.Diff(want, pod, cmpopts.EquateEmpty()); diff != "" {
+		t.Errorf("-want +got:\n%s", diff)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -264,5 +265,95 @@ func TestInject_LimitsTerms(t *testing.T) {
 	_, err = affinityclass.Inject(podWith(requiring(nil, alternatives("pod", affinityclass.MaxInjectedTerms/16+1))), class)
 	if failure, ok := errors.AsType[*affinityclass.InjectionError](err); !ok || failure.Contradiction {
 		t.Errorf("over the limit: got %v", err)
+	}
+}
+
+func podFromYAML(t *testing.T, spec string) *corev1.Pod {
+	t.Helper()
+	pod := &corev1.Pod{}
+	if err := yaml.UnmarshalStrict([]byte(spec), &pod.Spec); err != nil {
+		t.Fatal(err)
+	}
+	return pod
+}
+
+func specRequiring(terms ...string) string {
+	return "affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [" + strings.Join(terms, ",") + "]}}}"
+}
+
+const (
+	hasGPU        = "{matchExpressions: [{key: gpu, operator: Exists}]}"
+	hasDisk       = "{matchExpressions: [{key: disk, operator: Exists}]}"
+	hasDiskAndGPU = "{matchExpressions: [{key: disk, operator: Exists}, {key: gpu, operator: Exists}]}"
+	onN1          = "{matchFields: [{key: metadata.name, operator: In, values: [n1]}]}"
+	onN2          = "{matchFields: [{key: metadata.name, operator: In, values: [n2]}]}"
+)
+
+func TestInject_EmptyTermOfAClassMatchesNoNode(t *testing.T) {
+	pod := podFromYAML(t, specRequiring(hasDisk))
+	injection, err := affinityclass.Inject(pod, compileSpec(t, "gpu", []byte("nodeSelectorTerms: [{}, "+hasGPU+"]")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	injection.Apply(pod)
+	if diff := cmp.Diff(podFromYAML(t, specRequiring(hasDiskAndGPU)), pod, cmpopts.EquateEmpty()); diff != "" {
+		t.Errorf("-want +got:\n%s", diff)
+	}
+}
+
+func TestInject_AddsAPreferenceForAnotherNode(t *testing.T) {
+	class := compileSpec(t, "c", []byte("{nodeSelector: {dc: a}, preferredNodeSelectorTerms: [{weight: 1, preference: "+onN1+"}]}"))
+	pod := podFromYAML(t, "affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, preference: "+onN2+"}]}}")
+	if injection, err := affinityclass.Inject(pod, class); err != nil || len(injection.Preferred) != 1 {
+		t.Errorf("got %+v, %v", injection, err)
+	}
+}
+
+func TestAsPreference_SkipsEmptyAndExcessPreferences(t *testing.T) {
+	for preference, want := range map[string]int{"{}": 16, hasDisk: affinityclass.MaxInjectedTerms} {
+		class := compileSpec(t, "c", fmt.Appendf(nil, "{nodeSelectorTerms: [%s], preferredNodeSelectorTerms: [%s]}",
+			strings.Repeat(hasGPU+",", 16), strings.Repeat("{weight: 1, preference: "+preference+"},", 4)))
+		if got := len(class.AsPreference().Scheduling().NodeAffinity.Preferred); got != want {
+			t.Errorf("%s: got %d preferences, want %d", preference, got, want)
+		}
+	}
+}
+
+func TestRevert_EditedTerms(t *testing.T) {
+	class := compileSpec(t, "gpu", []byte("nodeSelectorTerms: ["+hasGPU+"]"))
+	tooMany := specRequiring(append(slices.Repeat([]string{onN1}, 2*affinityclass.MaxInjectedTerms), hasGPU)...)
+	for name, tt := range map[string]struct {
+		own, edited, want string
+		termIndex         int // in the record
+	}{
+		"a term had only the class": {edited: specRequiring(hasGPU, onN1)},
+		"too many terms":            {edited: tooMany, want: tooMany},
+		"a negative index":          {specRequiring(hasDisk), specRequiring(hasDiskAndGPU, onN1), specRequiring(hasDisk, onN1), -1},
+		"an index past the end":     {specRequiring(hasDisk), specRequiring(hasDiskAndGPU, onN1), specRequiring(hasDisk, onN1), 1},
+	} {
+		injection, err := affinityclass.Inject(podFromYAML(t, tt.own), class)
+		if err != nil {
+			t.Fatal(err)
+		}
+		injection.Requirements[0].Term = tt.termIndex
+		pod := podFromYAML(t, tt.edited)
+
+		injection.Revert(pod)
+		if diff := cmp.Diff(podFromYAML(t, tt.want), pod, cmpopts.EquateEmpty()); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
+	}
+}
+
+func TestRecordedInjection_IgnoresAnOversizedRecord(t *testing.T) {
+	for classes, want := range map[string]bool{
+		strings.Repeat(`"a",`, 127) + `"a"`:     true,
+		strings.Repeat(`"a",`, 128) + `"a"`:     false,
+		`"` + strings.Repeat("a", 32<<10) + `"`: false,
+	} {
+		got := affinityclass.RecordedInjection(map[string]string{affinityclass.InjectedAnnotation: `{"classes":[` + classes + `]}`})
+		if (got != nil) != want {
+			t.Errorf("%d bytes of classes: got a record: %t", len(classes), got != nil)
+		}
 	}
 }

@@ -37,6 +37,14 @@ func TestInject_TolerationSecondsReplaceTheDefault(t *testing.T) {
 		"wildcard without seconds": {`{operator: Exists}`, defaults, list{notReady(300), unreachable(300), {Operator: "Exists"}}},
 		"own 300 after a wildcard": {fastNotReady, list{{Operator: "Exists"}, notReady(300)}, list{{Operator: "Exists"}, notReady(300)}},
 		"default after an own one": {fastNotReady, list{unreachable(60), notReady(300)}, list{unreachable(60), notReady(30)}},
+		"the class's first match wins": {fast + `, {operator: Exists, effect: NoExecute, tolerationSeconds: 5}`, defaults,
+			list{notReady(5), unreachable(30), noExecute("", new(int64(5)))}},
+		"own unreachable after a wildcard": {fast, list{{Operator: "Exists"}, unreachable(300)}, list{{Operator: "Exists"}, unreachable(300)}},
+		"default after another effect": {fastNotReady, list{{Operator: "Exists", Effect: "NoSchedule"}, notReady(300)},
+			list{{Operator: "Exists", Effect: "NoSchedule"}, notReady(30)}},
+		"the class repeats the default": {`{key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 300}`, defaults, defaults},
+		"own comparison of the same value": {`{key: gpu, value: "4"}`, list{{Key: "gpu", Operator: "Gt", Value: "4"}},
+			list{{Key: "gpu", Operator: "Gt", Value: "4"}, {Key: "gpu", Value: "4"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			class := compileSpec(t, "edge", []byte(`{nodeSelector: {edge: "true"}, tolerations: [`+tt.class+`]}`))

@@ -3,6 +3,7 @@ package affinityclass_test
 import (
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -31,6 +32,14 @@ func TestConstraints_InvalidLabel(t *testing.T) {
 		}
 		if found.Field != tt.field || found.Got != tt.got {
 			t.Errorf("%s: got %q in %q", tt.spec, found.Got, found.Field)
+		}
+	}
+}
+
+func TestInvalidToleration(t *testing.T) {
+	for toleration, invalid := range map[corev1.Toleration]bool{{Operator: "Exists"}: false, {Key: "gpu"}: false, {Key: "${KEY}"}: true} {
+		if got := affinityclass.InvalidToleration([]corev1.Toleration{toleration}); (got != nil) != invalid {
+			t.Errorf("%+v: got %+v", toleration, got)
 		}
 	}
 }

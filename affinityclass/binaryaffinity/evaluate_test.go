@@ -79,6 +79,13 @@ func TestNeighbour_Exclusions(t *testing.T) {
 	}
 }
 
+func TestNeighbour_UnnamedPodsAreDistinct(t *testing.T) {
+	asker := binaryaffinity.Asker{Namespace: "shop"}
+	if !asker.Neighbour(new(pod("", "n1", "web"))) {
+		t.Error("two Pods without names count as the same Pod")
+	}
+}
+
 func TestLook_Refusals(t *testing.T) {
 	for name, test := range map[string]struct {
 		value string

@@ -67,6 +67,7 @@ func TestOwn_MatchesOnlyEquivalentTerms(t *testing.T) {
 			s := p.LabelSelector
 			s.MatchExpressions = append(s.MatchExpressions, s.MatchExpressions...)
 		},
+		"Exists with values": func(p *v1.PodAffinityTerm) { p.LabelSelector.MatchExpressions[0].Values = []string{"x"} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := value(t, `{"require_with_tag":["a"]}`)
@@ -89,6 +90,9 @@ func TestOwn_MatchesOnlyEquivalentTerms(t *testing.T) {
 	soft := binaryaffinity.Translate(v, nil).PreferredAffinity[0]
 	if !v.OwnPreferred(binaryaffinity.PreferWith, &soft) || v.OwnPreferred(binaryaffinity.PreferWithout, &soft) || v.Own(binaryaffinity.PreferWith, &soft.PodAffinityTerm) {
 		t.Error("a soft term is not known by its word")
+	}
+	if value(t, `{"require_with_tag":["a"]}`).OwnPreferred(binaryaffinity.RequireWith, &soft) {
+		t.Error("a preferred term counts as the translation of a required tag")
 	}
 	if soft.Weight = 50; v.OwnPreferred(binaryaffinity.PreferWith, &soft) {
 		t.Error("a term of another weight is taken for the translation")

@@ -2,6 +2,7 @@ package delivery_test
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -21,6 +22,10 @@ func TestConfigFor_Precedence(t *testing.T) {
 	config, err := delivery.ReadConfig([]byte(configured))
 	if err != nil {
 		t.Fatal(err)
+	}
+	var manyPaths []string
+	for i := range 129 {
+		manyPaths = append(manyPaths, fmt.Sprintf("p%d: nodeSelector", i))
 	}
 	at := func(place string) map[string]delivery.Part {
 		return map[string]delivery.Part{place: delivery.NodeSelector}
@@ -44,6 +49,10 @@ func TestConfigFor_Precedence(t *testing.T) {
 		{"no such part", "web", map[string]string{delivery.ValuesAnnotation: "a: selector"}, delivery.Delivery{}, delivery.ValuesAnnotation},
 		{"an element of a list", "web", map[string]string{delivery.ValuesAnnotation: "a[0].b: nodeSelector"}, delivery.Delivery{}, delivery.ValuesAnnotation},
 		{"nested paths", "web", map[string]string{delivery.ValuesAnnotation: "{a: affinity, a.nodeAffinity: nodeAffinity}"}, delivery.Delivery{}, delivery.ValuesAnnotation},
+		{"an empty step", "web", map[string]string{delivery.ValuesAnnotation: "a..b: nodeSelector"}, delivery.Delivery{}, delivery.ValuesAnnotation},
+		{"a path that is too deep", "web", map[string]string{delivery.ValuesAnnotation: strings.Repeat("a.", 16) + "b: nodeSelector"}, delivery.Delivery{}, delivery.ValuesAnnotation},
+		{"too many paths", "web", map[string]string{delivery.ValuesAnnotation: strings.Join(manyPaths, "\n")}, delivery.Delivery{}, delivery.ValuesAnnotation},
+		{"an annotation that is too long", "web", map[string]string{delivery.ValuesAnnotation: "a: nodeSelector" + strings.Repeat(" ", 64<<10)}, delivery.Delivery{}, delivery.ValuesAnnotation},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got, err := config.For(tt.chart, tt.annotations)
@@ -63,7 +72,8 @@ func TestReadConfig_ErrorNamesField(t *testing.T) {
 		"deliveries: [{delivery: none}]":                             "deliveries[0].chart",
 		"deliveries: [{chart: a, delivery: values}]":                 "deliveries[0].values",
 		"deliveries: [{chart: a, delivery: values, values: {x: z}}]": "deliveries[0].values[x]",
-		"delivery: []": "delivery",
+		"delivery: []":                         "delivery",
+		"valuesFrom: [ConfigMap, Secret, Pod]": "valuesFrom[2]",
 	} {
 		if _, err := delivery.ReadConfig([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", text, err, want)
@@ -80,5 +90,34 @@ func TestReadConfig_ChartExample(t *testing.T) {
 	config, err := delivery.ReadConfig(text)
 	if err != nil || len(config.Deliveries) != 10 {
 		t.Errorf("%d charts, %v", len(config.Deliveries), err)
+	}
+}
+
+func TestOutdated_ComparesTheRecordWithTheForm(t *testing.T) {
+	config, err := delivery.ReadConfig([]byte(configured + `- {chart: own, delivery: none}
+- {chart: spot, delivery: values, values: {affinity: affinity}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const preferred = `{"class":{},"places":[{"path":["affinity"],"part":"affinity"},{"path":["affinity"],"part":"affinity","preferred":true}]}`
+	for name, tt := range map[string]struct {
+		target delivery.Target
+		record string
+		want   bool
+	}{
+		"_scheduling with a leftover record":   {delivery.Target{Chart: "web", Given: true}, `{"class":{}}`, true},
+		"none with a leftover record":          {delivery.Target{Chart: "own"}, `{"class":{}}`, true},
+		"a post renderer beside _scheduling":   {delivery.Target{Chart: "closed", Given: true}, `{"class":{}}`, true},
+		"a post renderer is missing":           {delivery.Target{Chart: "closed"}, "", true},
+		"values with preferences":              {delivery.Target{Chart: "spot"}, preferred, false},
+		"values beside _scheduling":            {delivery.Target{Chart: "spot", Given: true}, preferred, true},
+		"the installed chart is not recorded":  {delivery.Target{InstalledChart: "own"}, "", true},
+		"only the installed chart is recorded": {delivery.Target{InstalledChart: "own"}, `{"chart":"own"}`, false},
+		"the installed chart's post renderer":  {delivery.Target{InstalledChart: "closed"}, `{"chart":"closed","class":{}}`, false},
+	} {
+		tt.target.Annotations = map[string]string{delivery.RecordAnnotation: tt.record}
+		if got := config.Outdated(tt.target); got != tt.want {
+			t.Errorf("%s: got %t, want %t", name, got, tt.want)
+		}
 	}
 }

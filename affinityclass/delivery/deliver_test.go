@@ -69,7 +69,43 @@ var places = map[string]delivery.Part{
 	`db.a\.b`: delivery.Tolerations,
 }
 
+// classOfSpec is like classJSON for a spec in JSON.
+func classOfSpec(t *testing.T, text string) jsontext.Value {
+	t.Helper()
+	var spec v1alpha1.AffinityClassSpec
+	if err := json.Unmarshal([]byte(text), &spec); err != nil {
+		t.Fatal(err)
+	}
+	return classJSON(t, "c", spec)
+}
+
+// valuesRequiring returns values whose key affinity is a node affinity with the terms.
+func valuesRequiring(terms ...string) string {
+	return `{"affinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[` + strings.Join(terms, ",") + `]}}}`
+}
+
+func termOf(expressions ...string) string {
+	return `{"matchExpressions":[` + strings.Join(expressions, ",") + `]}`
+}
+
+func termOnNode(name string) string {
+	return `{"matchFields":[{"key":"metadata.name","operator":"In","values":["` + name + `"]}]}`
+}
+
+const (
+	inDC1      = `{"key":"` + zone + `","operator":"In","values":["dc1"]}`
+	inDC1OrDC2 = `{"key":"` + zone + `","operator":"In","values":["dc1","dc2"]}`
+	notInDC1   = `{"key":"` + zone + `","operator":"NotIn","values":["dc1"]}`
+	hasSSD     = `{"key":"disk","operator":"In","values":["ssd"]}`
+	hasGPU     = `{"key":"gpu","operator":"Exists"}`
+)
+
 func TestDeliver_ValuesForm(t *testing.T) {
+	atAffinity := map[string]delivery.Part{"affinity": delivery.NodeAffinity}
+	atSelector := map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}
+	needsAffinity := []string{`no values path receives an affinity, but AffinityClass "c" has nodeSelectorTerms: the Pods will violate the class`}
+	manyTerms := valuesRequiring(slices.Repeat([]string{termOf(hasGPU)}, 129)...)
+	almostTooLarge := `{"nodeSelector":{"x":"` + strings.Repeat("y", 64<<10-len(zoneClass(t, "dc1"))-20) + `"}}`
 	const wanted = `{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[` +
 		`{"matchExpressions":[%[1]s{"key":"disk","operator":"In","values":["ssd"]},{"key":"topology.kubernetes.io/zone","operator":"In","values":["dc1","dc2"]}]},` +
 		`{"matchExpressions":[%[1]s{"key":"disk","operator":"In","values":["ssd"]},{"key":"gpu","operator":"Exists"}]}]}}`
@@ -97,6 +133,23 @@ func TestDeliver_ValuesForm(t *testing.T) {
 		{"values of the wrong type", map[string]delivery.Part{"a.nodeSelector": delivery.NodeSelector, "nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"a":"x","nodeSelector":[]}`, `{"a":"x","nodeSelector":[]}`, []string{
 			`spec.values.a.nodeSelector: class not delivered: a parent value is not an object`, `spec.values.nodeSelector: class not delivered: the value is not an object`}},
 		{"_scheduling is removed", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"_scheduling":{}}`, `{"nodeSelector":{"` + zone + `":"dc1"}}`, nil},
+		{"the user's term has other values", atAffinity, zoneClass(t, "dc1"), valuesRequiring(termOf(inDC1OrDC2)), valuesRequiring(termOf(inDC1OrDC2, inDC1)), nil},
+		{"the user's term has another operator", atAffinity, zoneClass(t, "dc1"), valuesRequiring(termOf(notInDC1)), valuesRequiring(termOf(notInDC1, inDC1)), nil},
+		{"the class only adds a node name", atAffinity, classOfSpec(t, `{"nodeSelectorTerms":[`+termOnNode("n1")+`]}`), valuesRequiring(termOf(hasGPU)),
+			valuesRequiring(`{"matchExpressions":[` + hasGPU + `],` + termOnNode("n1")[1:]), nil},
+		{"a term that has the class keeps its text", atAffinity, zoneClass(t, "dc1"), valuesRequiring(`{"matchFields":[],"matchExpressions":[` + inDC1 + `]}`),
+			valuesRequiring(`{"matchFields":[],"matchExpressions":[` + inDC1 + `]}`), nil},
+		{"terms of the wrong type", atAffinity, zoneClass(t, "dc1"), valuesRequiring("7"), valuesRequiring("7"),
+			[]string{"spec.values.affinity: class not delivered: the value is not a list of node selector terms"}},
+		{"too many terms", atAffinity, zoneClass(t, "dc1"), manyTerms, manyTerms,
+			[]string{"spec.values.affinity: class not delivered: combining 129 terms with the class's 1 exceeds the limit of 128"}},
+		{"the value fits, but its record does not", atSelector, zoneClass(t, "dc1"), almostTooLarge, almostTooLarge,
+			[]string{"spec.values: class not delivered: the existing values at the delivery paths are too large to record"}},
+		{"a class without a selector sets none", atSelector, classOfSpec(t, `{"nodeSelectorTerms":[`+termOf(hasGPU)+`]}`), `{}`, `{}`, needsAffinity},
+		{"a selector cannot express a term", atSelector, classOfSpec(t, `{"nodeSelector":{"a":"b"},"nodeSelectorTerms":[`+termOf(hasGPU)+`]}`),
+			`{}`, `{"nodeSelector":{"a":"b"}}`, needsAffinity},
+		{"a selector cannot express a node name", atSelector, classOfSpec(t, `{"nodeSelector":{"a":"b"},"nodeSelectorTerms":[`+termOnNode("n1")+`]}`),
+			`{}`, `{"nodeSelector":{"a":"b"}}`, needsAffinity},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			form := delivery.Delivery{Form: delivery.Values, Values: tt.places}
@@ -197,6 +250,12 @@ func TestDeliver_UndoKeepsUserEdits(t *testing.T) {
 			`{"affinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[` + fmt.Sprintf(term, "n") + `]}}}`},
 		{"the user's last entries are removed", `{"nodeSelector":{"disk":"ssd"},"tolerations":[{"key":"fast","operator":"Exists"}]}`,
 			`{"nodeSelector":{},"tolerations":[]}`},
+		{"the values become null", `{"nodeSelector":null,"tolerations":null}`, `{"nodeSelector":null,"tolerations":null}`},
+		{"the values get other types", `{"nodeSelector":7,"tolerations":7}`, `{"nodeSelector":7,"tolerations":7}`},
+		{"the terms get another type", valuesRequiring("7"), valuesRequiring("7")},
+		{"the terms become null", strings.Replace(valuesRequiring(), "[]", "null", 1), strings.Replace(valuesRequiring(), "[]", "null", 1)},
+		{"one delivered term is removed", valuesRequiring(termOf(hasSSD, hasGPU)), `{}`},
+		{"each delivered term is narrowed", valuesRequiring(termOf(hasSSD, inDC1OrDC2, notInDC1), termOf(hasSSD, hasGPU, notInDC1)), valuesRequiring(termOf(notInDC1))},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			now := had
@@ -233,6 +292,10 @@ func TestDeliver_UndoSkipsOversizedInput(t *testing.T) {
 		{"long terms", a, `{"path":["p"],"part":"nodeAffinity"}`, `{"matchExpressions":[` + many(`{"key":"a"}`, 10_000) + `]}`, `{"matchExpressions":[` + many(`{"key":"a"}`, 10_000) + `]}`},
 		{"a class over the CRD limits", many(a, 17), `{"path":["p"],"part":"nodeAffinity"}`, b, b},
 		{"a duplicate path", a, many(`{"path":["p"],"part":"nodeAffinity"}`, 2), b, b},
+		{"one term too many", a, `{"path":["p"],"part":"nodeAffinity"}`, many(b, 129), many(b, 129)},
+		{"an invalid part", a, `{"path":["p"],"part":"nodeAffinity"},{"path":["q"],"part":"x"}`, b, b},
+		{"an invalid preferred part", a, `{"path":["p"],"part":"nodeAffinity"},{"path":["q"],"part":"x","preferred":true}`, b, b},
+		{"a class of named nodes", termOnNode("n1") + "," + termOnNode("n2"), `{"path":["p"],"part":"nodeAffinity"}`, termOnNode("n2") + "," + a, a},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			record := `{"class":{"nodeAffinity":` + affinity(tt.class) + `},"places":[` + tt.places + `]}`
@@ -294,7 +357,7 @@ func TestDeliver_PostRendererRunsFirst(t *testing.T) {
 
 func TestDeliver_PostRendererWarnings(t *testing.T) {
 	form := delivery.Delivery{Form: delivery.PostRenderer}
-	for class, want := range map[string]int{string(zoneClass(t, "dc1")): 2, string(fullClass(t)): 3} {
+	for class, want := range map[string]int{string(zoneClass(t, "dc1")): 2, string(fullClass(t)): 3, string(spotClass(t)): 3} {
 		_, notes := form.Deliver(delivery.Release{}, jsontext.Value(class))
 		if len(notes) != want {
 			t.Errorf("%q", notes)
@@ -419,6 +482,20 @@ func TestDeliver_WarnsAboutUndeliveredPreferencesAndSpread(t *testing.T) {
 			if strings.Contains(strings.Join(notes, "\n"), field) != strings.Contains(want, field) {
 				t.Errorf("%s: want warnings about %q, got %q", form.Form, want, notes)
 			}
+		}
+	}
+}
+
+func TestDeliver_KeepsWhatItDidNotWrite(t *testing.T) {
+	for name, release := range map[string]delivery.Release{
+		"values that are not an object":     {Values: jsontext.Value(`[1]`)},
+		"a patch that mentions the record":  {Values: jsontext.Value(`[1]`), PostRenderers: jsontext.Value(`[{"kustomize":{"patches":[{"patch":"` + delivery.RecordAnnotation + `"}]}}]`)},
+		"an image that mentions the record": {Values: jsontext.Value(`[1]`), PostRenderers: jsontext.Value(`[{"kustomize":{"images":[{"name":"` + delivery.RecordAnnotation + `"}]}}]`)},
+	} {
+		delivered, _ := (&delivery.Delivery{Form: delivery.PostRenderer}).Deliver(release, zoneClass(t, "dc1"))
+		got, _ := (&delivery.Delivery{Form: delivery.Scheduling}).Deliver(delivered, zoneClass(t, "dc1"))
+		if string(got.Values) != string(release.Values) || string(got.PostRenderers) != string(release.PostRenderers) {
+			t.Errorf("%s: got the values %s and the post renderers %s", name, got.Values, got.PostRenderers)
 		}
 	}
 }

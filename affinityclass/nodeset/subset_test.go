@@ -82,6 +82,7 @@ func TestSubset(t *testing.T) {
 		{"a term that contradicts itself", "a in x; a notin x", "none", "inside", ""},
 		{"a nodeSelector that contradicts a term", "a=x; a in y | a in x", "a in x", "inside", ""},
 		{"a class term that contradicts itself", "zone in dc1", "zone in dc1; zone in dc2", "zone=dc1", ""},
+		{"an invalid key in a nodeSelector", "a/b/c=x", "none", "inside", "no node has it"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -212,4 +213,20 @@ func tenants(n int) Set {
 		sets = append(sets, Of(map[string]string{"pool": "p" + value(i)[1:]}, nil))
 	}
 	return Union(sets...)
+}
+
+func TestComplement_Limits(t *testing.T) {
+	for _, tt := range []struct {
+		set      string
+		maxTerms int
+		want     bool
+	}{
+		{"a gt 1", 8, false},
+		{"a exists; a notin x", 2, true}, // a is absent, or a is x
+		{"a exists; a notin x", 1, false},
+	} {
+		if got, ok := Complement(tt.maxTerms, parse(tt.set).set()); ok != tt.want {
+			t.Errorf("%s in %d terms: got %v, %t", tt.set, tt.maxTerms, got, ok)
+		}
+	}
 }

@@ -37,6 +37,9 @@ func TestNevers(t *testing.T) {
 		{"a field that a node has not", fields(is("metadata.uid", "In", "x")), "matchFields[0] (metadata.uid In x): the only supported field is metadata.name, so it matches no node"},
 		{"two names", fields(is("metadata.name", "In", "a", "b")), "matchFields[0] (metadata.name In a,b): it needs In or NotIn with exactly one valid node name, so it matches no node"},
 		{"two fields that exclude each other", fields(is("metadata.name", "In", "a"), is("metadata.name", "In", "b")), "its requirements on metadata.name contradict each other"},
+		{"Lt with a word", expressions(is("ver", "Lt", "x")), "matchExpressions[0] (ver Lt x): the value is not a non-negative integer, so it matches no node"},
+		{"a comparison without a value", expressions(is("ver", "Gt")), "matchExpressions[0] (ver Gt): the operator or the number of values is invalid, so it matches no node"},
+		{"an invalid key", expressions(is("a/b/c", "Exists")), "matchExpressions[0] (a/b/c Exists): the label key or value is invalid, so it matches no node"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

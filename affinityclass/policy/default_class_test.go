@@ -32,6 +32,13 @@ func TestDefaultClasses_NewestFirst(t *testing.T) {
 	}
 }
 
+func TestDefaultClasses_RecreatedClassIsNewest(t *testing.T) {
+	s := policy.New(markedDefault("a", 2021), markedDefault("b", 2020)).With(markedDefault("b", 2022))
+	if diff := cmp.Diff([]string{"b", "a"}, s.DefaultClasses()); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
 func TestTenancy_ClusterDefaultComesLast(t *testing.T) {
 	const namespace, allowed, own = "tenant-a", policy.AllowedClassesAnnotation, policy.DefaultClassAnnotation
 	for name, tc := range map[string]struct {

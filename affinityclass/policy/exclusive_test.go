@@ -28,7 +28,7 @@ func TestTenancy_ClassListsNamespace(t *testing.T) {
 		WithTenant(policy.Tenant{Namespace: "tenant-a", Name: "inherits"}).
 		WithTenant(policy.Tenant{Namespace: "tenant-a", Name: "claims", Allowed: []string{"gpu"}}).
 		WithTenant(policy.Tenant{Namespace: "tenant-a", Name: "listed", Allowed: []string{"gpu"}})
-	listing := before.With(poolFor("ungoverned", "tenant-a-listed", "tenant-a", "restricted", "governed", "defaulted"))
+	listing := before.With(poolFor("ungoverned", "tenant-a-listed", "tenant-a", "restricted", "governed", "defaulted", "preview-*"))
 
 	for namespace, want := range map[string]struct{ entitles, allows bool }{
 		"governed":          {entitles: true, allows: true},
@@ -40,6 +40,8 @@ func TestTenancy_ClassListsNamespace(t *testing.T) {
 		"tenant-a-inherits": {allows: true},
 		"tenant-a-claims":   {allows: true},
 		"tenant-a-listed":   {entitles: true, allows: true},
+		"preview-7":         {entitles: true, allows: true},
+		"previews":          {allows: true},
 	} {
 		t.Run(namespace, func(t *testing.T) {
 			before.Tenancy(namespace) // fills the cache, which the snapshots share

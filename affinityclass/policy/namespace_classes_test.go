@@ -36,3 +36,13 @@ func TestTenancy_IntersectsAnnotationsOfAncestors(t *testing.T) {
 	s = s.WithoutNamespace(parent)
 	expect("the parent is gone", "dc2", false, "dc1", "dc2", "gpu")
 }
+
+func TestTenancy_RootAnnotationLeavesGrantsToTheTenant(t *testing.T) {
+	s := policy.New().WithNamespace("tenant-root", policy.Namespace{Mode: policy.Deny, Restricted: true, AllowedClasses: "gpu"}).
+		WithTenant(tenantEntry("tenant-root", "listing", "", "gpu")).WithTenant(tenantEntry("tenant-root", "open", ""))
+	for namespace, want := range map[string]bool{"tenant-listing": true, "tenant-open": false} {
+		if got := s.Tenancy(namespace).Entitles("gpu"); got != want {
+			t.Errorf("%s: got %t, want %t", namespace, got, want)
+		}
+	}
+}

@@ -52,6 +52,11 @@ func TestDerive(t *testing.T) {
 		{"an existing release keeps its class meanwhile", policy.Choice{Unread: true, Before: had("dc1", policy.Explicit), Settled: true},
 			policy.Derived{Class: "dc1", Source: policy.Taken}},
 		{"an existing release without a class stays so", policy.Choice{Unread: true, Before: had("", ""), Settled: true}, policy.Derived{}},
+		{"a default keeps its source while valuesFrom is missing", policy.Choice{Unread: true, Before: had("dc1", policy.Default)}, policy.Derived{Class: "dc1", Source: policy.Default}},
+		{"a move to another cluster leaves no previous class", policy.Choice{Remote: true, Before: had("dc1", policy.Explicit)}, policy.Derived{}},
+		{"going back to no class", policy.Choice{Before: had("dc1", policy.Explicit, policy.NoneBefore)}, policy.Derived{Previous: []string{"dc1"}}},
+		{"a previous class is listed once", policy.Choice{Named: "dc2", Before: had("dc1", policy.Explicit, "dc1")},
+			policy.Derived{Class: "dc2", Source: policy.Explicit, Previous: []string{"dc1"}}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got := policy.Derive(tt.choice)
