@@ -90,3 +90,13 @@ func TestScheduling_ExpressesWholeClass(t *testing.T) {
 		t.Errorf("a key would be left out: %+v", given)
 	}
 }
+
+func TestFence_EmptyLabelValueNeedsTheKey(t *testing.T) {
+	class := compileSpec(t, "worker", []byte(`nodeSelector: {worker: ""}`))
+	if class.Has(&corev1.Node{}) {
+		t.Error("a node without the label is in the class")
+	}
+	if _, outside := affinityclass.NewFence([]string{"worker"}, []*affinityclass.Class{class}).Check(affinityclass.Constraints{}); !outside {
+		t.Error("a Pod without the selector is inside the fence")
+	}
+}

@@ -50,6 +50,7 @@ func TestInject_SpreadIdentifiesWorkload(t *testing.T) {
 		"pinned to a node":         {pinned, nil},
 		"bare Pod, empty label":    {&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: labels{workload: ""}}}, labels{workload: ""}},
 		"name with a colon":        {controlledBy("Cluster", "a:b", nil), labels{workload: "a50282c8891d467e479d"}},
+		"Job with a copied hash":   {controlledBy("Job", "web-7c", labels{hash: "7c"}), labels{workload: "job-web-7c"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			injection, err := affinityclass.Inject(tt.pod, class)

@@ -45,6 +45,7 @@ func TestInject_TolerationSecondsReplaceTheDefault(t *testing.T) {
 		"the class repeats the default": {`{key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 300}`, defaults, defaults},
 		"own comparison of the same value": {`{key: gpu, value: "4"}`, list{{Key: "gpu", Operator: "Gt", Value: "4"}},
 			list{{Key: "gpu", Operator: "Gt", Value: "4"}, {Key: "gpu", Value: "4"}}},
+		"default before a later addition": {fastNotReady, list{unreachable(60), notReady(300), {Key: "gpu"}}, list{unreachable(60), notReady(30), {Key: "gpu"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			class := compileSpec(t, "edge", []byte(`{nodeSelector: {edge: "true"}, tolerations: [`+tt.class+`]}`))

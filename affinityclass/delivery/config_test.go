@@ -95,6 +95,7 @@ func TestReadConfig_ChartExample(t *testing.T) {
 
 func TestOutdated_ComparesTheRecordWithTheForm(t *testing.T) {
 	config, err := delivery.ReadConfig([]byte(configured + `- {chart: own, delivery: none}
+- {chart: ./apps/db, delivery: none}
 - {chart: spot, delivery: values, values: {affinity: affinity}}`))
 	if err != nil {
 		t.Fatal(err)
@@ -114,6 +115,9 @@ func TestOutdated_ComparesTheRecordWithTheForm(t *testing.T) {
 		"the installed chart is not recorded":  {delivery.Target{InstalledChart: "own"}, "", true},
 		"only the installed chart is recorded": {delivery.Target{InstalledChart: "own"}, `{"chart":"own"}`, false},
 		"the installed chart's post renderer":  {delivery.Target{InstalledChart: "closed"}, `{"chart":"closed","class":{}}`, false},
+		"the chart in the spec comes first":    {delivery.Target{Chart: "own", InstalledChart: "closed"}, "", false},
+		"the installed chart has no entry":     {delivery.Target{InstalledChart: "web", Given: true}, "", false},
+		"an entry for a whole path":            {delivery.Target{Chart: "./apps/db"}, "", false},
 	} {
 		tt.target.Annotations = map[string]string{delivery.RecordAnnotation: tt.record}
 		if got := config.Outdated(tt.target); got != tt.want {

@@ -150,6 +150,12 @@ func TestDeliver_ValuesForm(t *testing.T) {
 			`{}`, `{"nodeSelector":{"a":"b"}}`, needsAffinity},
 		{"a selector cannot express a node name", atSelector, classOfSpec(t, `{"nodeSelector":{"a":"b"},"nodeSelectorTerms":[`+termOnNode("n1")+`]}`),
 			`{}`, `{"nodeSelector":{"a":"b"}}`, needsAffinity},
+		{"the user has the same label", atSelector, zoneClass(t, "dc1"), `{"nodeSelector":{"` + zone + `":"dc1"}}`, `{"nodeSelector":{"` + zone + `":"dc1"}}`, nil},
+		{"an empty term still matches no node", atAffinity, zoneClass(t, "dc1"), valuesRequiring("{}"), valuesRequiring("{}"), nil},
+		{"another component's selector does not replace the affinity", map[string]delivery.Part{"affinity": delivery.NodeAffinity, "db.nodeSelector": delivery.NodeSelector},
+			zoneClass(t, "dc1"), `{}`, `{"db":{"nodeSelector":{"` + zone + `":"dc1"}},` + valuesRequiring(termOf(inDC1))[1:], nil},
+		{"a class without tolerations sets none", map[string]delivery.Part{"affinity": delivery.NodeAffinity, "tolerations": delivery.Tolerations},
+			zoneClass(t, "dc1"), `{}`, valuesRequiring(termOf(inDC1)), nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			form := delivery.Delivery{Form: delivery.Values, Values: tt.places}
@@ -256,6 +262,7 @@ func TestDeliver_UndoKeepsUserEdits(t *testing.T) {
 		{"the terms become null", strings.Replace(valuesRequiring(), "[]", "null", 1), strings.Replace(valuesRequiring(), "[]", "null", 1)},
 		{"one delivered term is removed", valuesRequiring(termOf(hasSSD, hasGPU)), `{}`},
 		{"each delivered term is narrowed", valuesRequiring(termOf(hasSSD, inDC1OrDC2, notInDC1), termOf(hasSSD, hasGPU, notInDC1)), valuesRequiring(termOf(notInDC1))},
+		{"a delivered label is changed", `{"nodeSelector":{"disk":"hdd"}}`, `{"nodeSelector":{"disk":"hdd"}}`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			now := had
@@ -496,6 +503,17 @@ func TestDeliver_KeepsWhatItDidNotWrite(t *testing.T) {
 		got, _ := (&delivery.Delivery{Form: delivery.Scheduling}).Deliver(delivered, zoneClass(t, "dc1"))
 		if string(got.Values) != string(release.Values) || string(got.PostRenderers) != string(release.PostRenderers) {
 			t.Errorf("%s: got the values %s and the post renderers %s", name, got.Values, got.PostRenderers)
+		}
+	}
+}
+
+func TestDeliver_SchedulingValueOfTheUser(t *testing.T) {
+	const own = `{"_scheduling":{"mine":true}}`
+	class := zoneClass(t, "dc1")
+	for form, want := range map[delivery.Form]string{delivery.None: own, delivery.Scheduling: `{"_scheduling":` + canonical(t, class) + `}`} {
+		got, _ := (&delivery.Delivery{Form: form}).Deliver(delivery.Release{Values: jsontext.Value(own), Given: class}, class)
+		if canonical(t, got.Values) != want {
+			t.Errorf("%s: got %s, want %s", form, got.Values, want)
 		}
 	}
 }

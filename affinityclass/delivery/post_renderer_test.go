@@ -116,3 +116,13 @@ func TestPostRenderer_PreferencesKeepRequiredAffinity(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
+
+func TestPostRenderer_SetsTermsAndTolerations(t *testing.T) {
+	const head = "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\nspec: "
+	want := head + "{nodeSelector: {disk: ssd}, tolerations: [{key: fast, operator: Exists}], " +
+		"affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [" +
+		termOf(hasSSD, inDC1OrDC2) + "," + termOf(hasSSD, hasGPU) + "]}}}}"
+	if diff := diffYAML(t, want, postRender(t, fullClass(t), head+"{}")); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}

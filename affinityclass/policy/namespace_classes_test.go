@@ -31,6 +31,8 @@ func TestTenancy_IntersectsAnnotationsOfAncestors(t *testing.T) {
 	expect("the parent allows nothing", "", false)
 	s = s.WithNamespace(parent, policy.Namespace{Restricted: true})
 	expect("the parent is not governed", "dc2", false, "dc1", "dc2", "gpu")
+	s = s.WithNamespace(parent, policy.Namespace{Mode: policy.Deny})
+	expect("the parent has no list", "dc2", false, "dc1", "dc2", "gpu")
 	s = s.WithNamespace(parent, allowing("dc1"))
 	expect("the parent restricts again", "dc1", false, "dc1")
 	s = s.WithoutNamespace(parent)

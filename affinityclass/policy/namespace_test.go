@@ -45,13 +45,26 @@ func TestScope_SelectsPlatformNamespaces(t *testing.T) {
 		labels map[string]string
 		want   policy.Namespace
 	}{
-		"a listed value":     {map[string]string{"tier": "apps"}, policy.Namespace{Mode: policy.Warn, Inject: true}},
-		"another value":      {map[string]string{"tier": "infra"}, policy.Namespace{}},
-		"only a mode label":  {map[string]string{policy.EnforceLabel: "deny"}, policy.Namespace{Mode: policy.Deny}},
-		"a system namespace": {map[string]string{policy.EnforceLabel: "deny", "cozystack.io/system": "true"}, policy.Namespace{}},
+		"a listed value":          {map[string]string{"tier": "apps"}, policy.Namespace{Mode: policy.Warn, Inject: true}},
+		"another value":           {map[string]string{"tier": "infra"}, policy.Namespace{}},
+		"only a mode label":       {map[string]string{policy.EnforceLabel: "deny"}, policy.Namespace{Mode: policy.Deny}},
+		"a system namespace":      {map[string]string{policy.EnforceLabel: "deny", "cozystack.io/system": "true"}, policy.Namespace{}},
+		"injection is turned off": {map[string]string{"tier": "apps", policy.InjectLabel: "false"}, policy.Namespace{Mode: policy.Warn}},
 	} {
 		if got, governed := scope.Read("shop", tt.labels); got != tt.want || governed != (tt.want.Mode != "") {
 			t.Errorf("%s: got %+v and governed=%t, want %+v", name, got, governed, tt.want)
+		}
+	}
+}
+
+func TestScope_AllModeSkipsExcludedNamespaces(t *testing.T) {
+	scope := policy.Scope{AllMode: policy.Warn, PlatformInject: true, Excluded: []string{"kube-system"}}
+	for name, want := range map[string]policy.Namespace{
+		"shop":        {Mode: policy.Warn, Inject: true, Unlabelled: true, DefaultClass: "dc1"},
+		"kube-system": {DefaultClass: "dc1"},
+	} {
+		if got, _ := scope.ReadMetadata(name, nil, map[string]string{policy.DefaultClassAnnotation: "dc1"}); got != want {
+			t.Errorf("%s: got %+v, want %+v", name, got, want)
 		}
 	}
 }

@@ -44,6 +44,7 @@ func TestOfRelease_UsesNamedClassUntilDerived(t *testing.T) {
 		{"a previous class is listed once", storedRelease("dc2", "dc1", "explicit", "dc1"), "dc2", "dc1", true},
 		{"being deleted", &lineage.Object{Release: &lineage.Release{Class: "dc1", Terminating: true}}, "dc1", "", false},
 		{"only its metadata was read", &lineage.Object{Labels: map[string]string{policy.ClassLabel: "dc1"}}, "dc1", "", false},
+		{"a parent source without a label", storedRelease("dc1", "", "parent", ""), "dc1", "", true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got := policy.OfRelease(tt.release)

@@ -59,6 +59,8 @@ func TestTenancy_IntersectsListsAlongPath(t *testing.T) {
 			policy.Tenancy{}},
 		{"the root may lack its Tenant, not the one between", []policy.Tenant{open("tenant-acme", "web", "dc1")}, "tenant-acme-web",
 			policy.Tenancy{Tenant: true, Restricted: true, Missing: true}},
+		{"an update adds an empty list", []policy.Tenant{open("tenant-root", "acme", ""), {Namespace: "tenant-root", Name: "acme", Allowed: []string{}}}, "tenant-acme",
+			policy.Tenancy{Tenant: true, Restricted: true}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got := *tenants(tt.tenants...).Tenancy(tt.namespace)
