@@ -16,14 +16,26 @@ import (
 // and Lt. It is true to match the packages that evaluate the tolerations of Pods.
 const enableComparisonOperators = true
 
+// transientPrefixes start the keys of the taints that describe a node's condition or lifecycle.
+var transientPrefixes = []string{
+	"node.kubernetes.io/",
+	"node.cloudprovider.kubernetes.io/",
+	"readiness.k8s.io/",
+	"startup-taint.cluster-autoscaler.kubernetes.io/",
+	"ignore-taint.cluster-autoscaler.kubernetes.io/",
+}
+
 // IsTransient reports whether a taint describes a node's condition or lifecycle. Source: the well-known
 // taints of Kubernetes, its cloud providers, Karpenter and the cluster autoscaler.
 func IsTransient(key string) bool {
 	switch key {
-	case "karpenter.sh/disrupted", "karpenter.sh/disruption", "ToBeDeletedByClusterAutoscaler", "DeletionCandidateOfClusterAutoscaler":
+	case "karpenter.sh/disrupted", "karpenter.sh/disruption", "karpenter.sh/unregistered",
+		"ToBeDeletedByClusterAutoscaler", "DeletionCandidateOfClusterAutoscaler":
 		return true
 	}
-	return strings.HasPrefix(key, "node.kubernetes.io/") || strings.HasPrefix(key, "node.cloudprovider.kubernetes.io/")
+
+	awaitsAgent := strings.HasSuffix(key, "/agent-not-ready") // such as that of Cilium or of a CSI driver
+	return awaitsAgent || slices.ContainsFunc(transientPrefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
 
 // Blocking returns the taints that keep a Pod with only the class's tolerations off a node.

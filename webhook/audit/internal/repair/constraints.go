@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
@@ -141,20 +142,14 @@ func (f *Search) untolerated(node *corev1.Node) []corev1.Taint {
 	return constraints.Untolerated(node, f.Pending.Spec.Tolerations)
 }
 
-// protectedTaintPrefixes mark the nodes that are unhealthy, starting, leaving or part of the control plane.
-var protectedTaintPrefixes = []string{
-	"node.kubernetes.io/",
-	"node.cloudprovider.kubernetes.io/",
-	"node-role.kubernetes.io/control-plane",
-	"karpenter.sh/",
-	"ToBeDeletedByClusterAutoscaler",
-}
+// protectedTaintPrefixes mark the nodes of the control plane, and those that Karpenter is working on.
+var protectedTaintPrefixes = []string{"node-role.kubernetes.io/control-plane", "karpenter.sh/"}
 
 // mustNotTolerate reports whether no fix may add a toleration for a taint. That includes every NoExecute taint,
 // because an admin may be emptying the node, and no trial can show that.
 func mustNotTolerate(t corev1.Taint) bool {
 	hasPrefix := func(prefix string) bool { return strings.HasPrefix(t.Key, prefix) }
-	return t.Effect == corev1.TaintEffectNoExecute || slices.ContainsFunc(protectedTaintPrefixes, hasPrefix)
+	return t.Effect == corev1.TaintEffectNoExecute || taints.IsTransient(t.Key) || slices.ContainsFunc(protectedTaintPrefixes, hasPrefix)
 }
 
 // Tolerate adds the tolerations for a node that has the taint. If they belong in the class, that fix comes first.
