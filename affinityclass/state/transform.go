@@ -64,6 +64,9 @@ func stripNode(options Options, object client.Object) {
 		status.Features = node.Status.Features
 		status.RuntimeHandlers = node.Status.RuntimeHandlers
 	}
+	if node.Labels[NodePool.Group+"/nodepool"] != "" { // only the limits of a NodePool count capacity
+		status.Capacity = node.Status.Capacity
+	}
 	node.Status = status
 }
 

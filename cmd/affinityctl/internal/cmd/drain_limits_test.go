@@ -54,6 +54,8 @@ func TestDrain_NodePoolLimit(t *testing.T) {
 		{"one more node is allowed", with("10, nodes: 3"), nil, 0, isSufficient, true},
 		{"the status has no node count", strings.Replace(with("10, nodes: 1"), `, nodes: "2"`, "", 1), nil, 0, lacksNode, true},
 		{"a node limit in the flag", with("10"), []string{"--limit", "nodes=4", "--in-use", "nodes=4"}, 0, lacksNode, false},
+		{"a static pool", strings.Replace(with("10"), "{limits:", "{replicas: 2, limits:", 1), nil, 0, lacksNode, true},
+		{"a pool that is not ready", strings.Replace(with("10"), "status: {resources", "status: {conditions: [{type: Ready, status: Unknown}], resources", 1), nil, 0, lacksNode, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			want := fmt.Sprintf(`(%s) and any(.notes[]; contains("NodePool general")) == %t`, tt.want, tt.usesPool)

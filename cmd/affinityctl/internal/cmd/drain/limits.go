@@ -7,12 +7,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/internal/nodepool"
 )
 
 // This file handles the flags that limit how much capacity may be reserved for a drain.
@@ -86,51 +85,22 @@ func PoolLimit(read *state.State, node *corev1.Node) (*surge.Budget, []string, e
 	if missing := read.Unread("", state.NodePool); missing != nil {
 		return nil, []string{fmt.Sprintf("NodePool %s was not read: the placeholder is not checked against its limit (%s)", name, missing)}, nil
 	}
-	pool, ok := state.Object[*unstructured.Unstructured](read, state.NodePool, types.NamespacedName{Name: name})
-	if !ok {
+	pool := nodepool.Read(read).Of(node)
+	if pool == nil {
 		return nil, []string{fmt.Sprintf("the node's NodePool %s does not exist, so no new node like it would be provisioned", name)}, nil
 	}
 
-	limit, err := readAmounts(pool, "spec", "limits")
-	if err != nil {
+	limits, inUse, err := pool.Limits()
+	budget := &surge.Budget{Limit: limitAmounts(limits), InUse: limitAmounts(inUse)}
+	switch {
+	case err != nil:
 		return nil, nil, err
-	}
-	if len(limit) == 0 {
+	case !pool.IsReady():
+		return &surge.Budget{Limit: placement.Amounts{surge.Nodes: 0}}, []string{"NodePool " + name + " is not ready, so its limit is taken as no new node"}, nil
+	case pool.IsStatic():
+		return budget, []string{"NodePool " + name + " is static, so spec.replicas limits its nodes"}, nil
+	case len(budget.Limit) == 0:
 		return nil, nil, nil
 	}
-
-	inUse, err := readAmounts(pool, "status", "resources")
-	if err != nil {
-		return nil, nil, err
-	}
-
-	// Count the pool's nodes if its status does not.
-	if _, reported := inUse[surge.Nodes]; !reported {
-		for _, other := range state.Objects[*corev1.Node](read, state.Node) {
-			if other.Labels[surge.PoolLabel] == name {
-				inUse[surge.Nodes]++
-			}
-		}
-	}
-
-	note := "headroom is calculated from NodePool " + name + " (spec.limits and status.resources)"
-	return &surge.Budget{Limit: limit, InUse: inUse}, []string{note}, nil
-}
-
-// readAmounts reads the resource list at path in a NodePool.
-func readAmounts(object *unstructured.Unstructured, path ...string) (placement.Amounts, error) {
-	found, _, err := unstructured.NestedMap(object.Object, path...)
-	if err != nil {
-		return nil, fmt.Errorf("NodePool %s: %w", object.GetName(), err)
-	}
-
-	list := corev1.ResourceList{}
-	for name, value := range found {
-		quantity, err := resource.ParseQuantity(fmt.Sprint(value))
-		if err != nil {
-			return nil, fmt.Errorf("NodePool %s: %s.%s %v: %w", object.GetName(), path[len(path)-1], name, value, err)
-		}
-		list[corev1.ResourceName(name)] = quantity
-	}
-	return limitAmounts(list), nil
+	return budget, []string{"headroom is calculated from NodePool " + name + " (spec.limits and status.resources)"}, nil
 }

@@ -7,9 +7,14 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/internal/nodepool"
 )
 
 // This file runs "affinityctl preview", which reports the nodes that Pods can be scheduled on.
@@ -101,11 +106,12 @@ func (s *previewState) completeItem(item *Item, request *placement.Request, prev
 
 	reachesScheduler := isPod && request.NodeName == "" && !isRejected
 	if fitsNowhere && reachesScheduler && !isOverQuota(preview) {
-		item.NodePools = source.MatchingNodePools(s.State, request.Pod)
+		item.NodePools, _ = nodepool.Read(s.State).Match(request.Pod)
 	}
 
 	if explain && isPod {
 		item.omitFixes(source.ReservedForOthers(s.State, request.Pod.Namespace, s.Placement().NodeObjects()))
+		item.omitFixes(s.startingNodes())
 	}
 
 	switch {
@@ -155,10 +161,22 @@ func (o *Options) rank(ctx context.Context, src *source.Source, s *previewState,
 	return wanted, ranked, overrides.checkAllUsed()
 }
 
-// omitFixes removes the fixes for reserved nodes, because the webhook would deny a Pod that follows one.
-func (i *Item) omitFixes(reserved map[string]bool) {
+// startingNodes returns the nodes that have a startup taint, or another one that passes by itself. A cordon does not.
+func (s *previewState) startingNodes() map[string]bool {
+	passes := func(t corev1.Taint) bool { return taints.IsTransient(t.Key) && t.Key != corev1.TaintNodeUnschedulable }
+	nodes := state.Objects[*corev1.Node](s.State, state.Node)
+
+	starting := map[string]bool{}
+	for i, started := range nodepool.Read(s.State).WithoutStartupTaints(nodes) {
+		starting[started.Name] = len(started.Spec.Taints) < len(nodes[i].Spec.Taints) || slices.ContainsFunc(started.Spec.Taints, passes)
+	}
+	return starting
+}
+
+// omitFixes removes the fixes for nodes that the Pod should not be sent to, such as reserved or starting ones.
+func (i *Item) omitFixes(nodes map[string]bool) {
 	for n := range i.Matrix {
-		if reserved[i.Matrix[n].Node] {
+		if nodes[i.Matrix[n].Node] {
 			i.Matrix[n].Fix = ""
 		}
 	}

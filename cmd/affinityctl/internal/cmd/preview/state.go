@@ -82,7 +82,7 @@ func loadState(ctx context.Context, src *source.Source, existing *existingObject
 	}
 
 	// The State keeps the objects of the kinds in Whole. From the other kinds it only extracts what it needs.
-	options := state.Options{Whole: []schema.GroupKind{state.NodePool, state.Namespace, state.ResourceQuota}}
+	options := state.Options{Whole: []schema.GroupKind{state.NodePool, state.Node, state.Namespace, state.ResourceQuota}}
 	kinds := append(state.Placing(), state.NodePool)
 
 	isSnapshot := len(src.Files) > 0
