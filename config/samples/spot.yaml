@@ -5,9 +5,9 @@ metadata:
   name: cheap
 spec:
   description: Spot nodes first, then on-demand nodes
-  nodeSelectorTerms:
-    - matchExpressions:
-        - {key: karpenter.sh/capacity-type, operator: In, values: [spot, on-demand]}
+  # Some providers label only their spot nodes, so the class allows every Linux node.
+  nodeSelector:
+    kubernetes.io/os: linux
   preferredNodeSelectorTerms:
     - weight: 100
       preference:

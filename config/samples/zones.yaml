@@ -5,8 +5,12 @@ metadata:
   name: zones
 spec:
   description: Spread over the zones dc1 and dc2
+  # A Pod that selects a label which the class does not would get no minDomains.
+  nodeSelector:
+    kubernetes.io/os: linux
   nodeSelectorTerms:
     - matchExpressions:
         - {key: topology.kubernetes.io/zone, operator: In, values: [dc1, dc2]}
+  # Set minDomains to the number of zones.
   topologySpread:
-    - {topologyKey: topology.kubernetes.io/zone, maxSkew: 1, whenUnsatisfiable: DoNotSchedule}
+    - {topologyKey: topology.kubernetes.io/zone, maxSkew: 1, minDomains: 2, whenUnsatisfiable: DoNotSchedule}

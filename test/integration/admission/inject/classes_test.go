@@ -65,7 +65,8 @@ func TestSpread_IsEvenForEachWorkloadAndAfterRollout(t *testing.T) {
 
 func TestPreference_FillsPreferredNodesThenFallsBack(t *testing.T) {
 	t.Parallel()
-	applySampleClass(t, "spot.yaml")
+	// The other tests share the cluster, so limit the class to two nodes.
+	applySampleClass(t, "spot.yaml", "  nodeSelector:", "  nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [spot, on-demand]}]}]\n  nodeSelector:")
 	namespace := govern(t, "prefer", true)
 	applyAsPreviewed(t, namespace, "first", deployment("first", "cheap", 2, "1"), capacityType, map[string]int{"spot": 2})
 	applyAsPreviewed(t, namespace, "second", deployment("second", "cheap", 4, "1"), capacityType, map[string]int{"spot": 2, "on-demand": 2})
