@@ -94,8 +94,9 @@ type AffinityClassSpec struct {
 	Exclusive *Exclusive `json:"exclusive,omitempty"`
 
 	// ScalesFromZero declares that an autoscaler adds nodes to the class when Pods need
-	// them. Reports then do not treat an empty or full class as a problem. It does not
-	// affect admission.
+	// them. It suits any pool that grows, whatever its minimum size. Reports then expect any
+	// node that the selector allows, and do not treat an empty or full class as a problem
+	// unless cluster-autoscaler refuses a Pod. It does not affect admission.
 	// +optional
 	ScalesFromZero bool `json:"scalesFromZero,omitempty"`
 
