@@ -40,7 +40,8 @@ type Scanner struct {
 	AssumedSettings bool
 	// RequireClassNodes reports NoNodeInClass for every Pod and workload whose class has no node.
 	RequireClassNodes bool
-	// NodePools, if set, returns the node pools that could add a node for a Pod.
+	// NodePools, if set, returns the node pools that could add a node for a Pod. The scan calls it only if no
+	// Karpenter NodePool of the State can.
 	NodePools func(*corev1.Pod) []string
 	// KueueFlavors, if set, adds a KueueFlavor finding to each queued workload that cannot run in its class. It gets
 	// the workload and its Pods, and returns their flavors if they are known, or false if Kueue has chosen none.
@@ -169,14 +170,17 @@ func (sc *Scanner) AddHeld(held *feed.CachedObject) error {
 	return nil
 }
 
-// LacksPods reports whether some added workload is missing Pods or has gated ones. Only then does a
-// controller's Event have an effect in AddDenial.
+// LacksPods reports whether some added workload is missing Pods or has gated or unschedulable ones. Only then does
+// the Event of a controller or an autoscaler have an effect in AddDenial.
 func (sc *Scanner) LacksPods() bool {
-	return slices.ContainsFunc(sc.inventory.Subjects, func(s *inventory.Subject) bool { return s.Missing() > 0 || podrequest.IsGated(s.Request) })
+	return slices.ContainsFunc(sc.inventory.Subjects, func(s *inventory.Subject) bool {
+		return s.Missing() > 0 || podrequest.IsGated(s.Request) || s.IsUnschedulable()
+	})
 }
 
 // AddDenial adds an Event in which the server reports that it denied a request, or a controller that it
-// failed to create a Pod. It explains missing Pods whose template passes.
+// failed to create a Pod. It explains missing Pods whose template passes. AddDenial also takes cluster-autoscaler's
+// TriggeredScaleUp and NotTriggerScaleUp, which say whether a Pending Pod gets a node.
 func (sc *Scanner) AddDenial(event *corev1.Event) { sc.inventory.AddEvent(event) }
 
 // ListedIn limits the scan to the Pods and workloads of a namespace, and of those from earlier

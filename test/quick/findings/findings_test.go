@@ -75,7 +75,7 @@ func TestFindings_HaveFailOnGroup(t *testing.T) {
 	byReason := namesIn(t, "cmd/affinityctl/internal/cmdutil/fail_on.go", "problemReasons")
 	// No group selects these. They stop no Pod, or only explain a finding that does.
 	informational := []string{
-		"DeniedIfRecreated", "NeedsAddedConstraint", "LimitedByAddedConstraint", "AnnotationInactive", "Skewed",
+		"DeniedIfRecreated", "NeedsAddedConstraint", "LimitedByAddedConstraint", "AnnotationInactive", "Skewed", "SingleDomain",
 		"NodeAgentInDeny", "CertManagerInDeny", "TemplateOutdated", "QueuedByKueue", "ReleaseKeyMistake", "ClassChanging",
 	}
 

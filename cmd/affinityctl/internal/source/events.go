@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/json"
 
@@ -17,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file reads the warnings that the admission server records as Events.
+// This file reads the Events of the admission server, of controllers and of cluster-autoscaler.
 
 // EventSource is the source component of the admission server's Events.
 const EventSource = "affinity-webhook"
@@ -31,12 +32,7 @@ const eventPageSize = 50
 
 // VisitEvents calls visit for each warning of the server in a namespace, or in all if it is "".
 func (c *Cluster) VisitEvents(ctx context.Context, namespace string, visit func(*corev1.Event)) error {
-	return c.Each(ctx, &corev1.EventList{}, func(object client.Object) error {
-		if event, ok := object.(*corev1.Event); ok && isServerWarning(event) {
-			visit(event)
-		}
-		return nil
-	}, client.InNamespace(namespace), client.MatchingFields{"source": EventSource}, client.Limit(eventPageSize))
+	return c.visitMatchingEvents(ctx, namespace, client.MatchingFields{"source": EventSource}, isServerWarning, visit)
 }
 
 // FailedCreate is the reason of the Event in which a controller reports that it could not create a Pod.
@@ -44,12 +40,30 @@ const FailedCreate = "FailedCreate"
 
 // visitFailedCreates calls visit for each FailedCreate Event in a namespace, or in all if it is "".
 func (c *Cluster) visitFailedCreates(ctx context.Context, namespace string, visit func(*corev1.Event)) error {
+	isFailedCreate := func(e *corev1.Event) bool { return e.Reason == FailedCreate }
+	return c.visitMatchingEvents(ctx, namespace, client.MatchingFields{"reason": FailedCreate}, isFailedCreate, visit)
+}
+
+// AutoscalerSource is the source component of cluster-autoscaler's Events.
+const AutoscalerSource = "cluster-autoscaler"
+
+// visitScaleUps calls visit for each decision of cluster-autoscaler about a Pod in a namespace, or in all if it is "".
+func (c *Cluster) visitScaleUps(ctx context.Context, namespace string, visit func(*corev1.Event)) error {
+	return c.visitMatchingEvents(ctx, namespace, client.MatchingFields{"source": AutoscalerSource}, isScaleUp, visit)
+}
+
+func isScaleUp(e *corev1.Event) bool {
+	return e.Source.Component == AutoscalerSource && (e.Reason == "TriggeredScaleUp" || e.Reason == "NotTriggerScaleUp")
+}
+
+// visitMatchingEvents lists the Events that have the fields, and calls visit for those that also match.
+func (c *Cluster) visitMatchingEvents(ctx context.Context, namespace string, fields client.MatchingFields, matches func(*corev1.Event) bool, visit func(*corev1.Event)) error {
 	return c.Each(ctx, &corev1.EventList{}, func(object client.Object) error {
-		if event, ok := object.(*corev1.Event); ok && event.Reason == FailedCreate {
+		if event, ok := object.(*corev1.Event); ok && matches(event) {
 			visit(event)
 		}
 		return nil
-	}, client.InNamespace(namespace), client.MatchingFields{"reason": FailedCreate}, client.Limit(eventPageSize))
+	}, client.InNamespace(namespace), fields, client.Limit(eventPageSize))
 }
 
 // VisitEvent calls visit if a document is a warning of the server. d may be nil.
@@ -78,12 +92,12 @@ func isServerWarning(e *corev1.Event) bool {
 	return e.Source.Component == EventSource && e.Type == corev1.EventTypeWarning
 }
 
-// DenialsTo returns a visitor that passes to a Scanner the Events that explain missing Pods: the
-// server's denials, and the failures of controllers.
+// DenialsTo returns a visitor that passes to a Scanner the Events that explain missing or Pending Pods: the
+// server's denials, the failures of controllers, and the decisions of cluster-autoscaler.
 func DenialsTo(scanner *audit.Scanner) func(*corev1.Event) {
 	return func(e *corev1.Event) {
 		isDenial := isServerWarning(e) && EventVerdict(e) == review.Denied
-		if !isDenial && e.Reason != FailedCreate {
+		if !isDenial && e.Reason != FailedCreate && !isScaleUp(e) {
 			return
 		}
 		scanner.AddDenial(shortenEvent(e))
@@ -100,6 +114,7 @@ func shortenEvent(e *corev1.Event) *corev1.Event {
 			APIVersion: bounded.Shorten(e.InvolvedObject.APIVersion, maxName),
 			Kind:       bounded.Shorten(e.InvolvedObject.Kind, maxName),
 			Name:       bounded.Shorten(e.InvolvedObject.Name, maxName),
+			UID:        types.UID(bounded.Shorten(string(e.InvolvedObject.UID), maxName)),
 		},
 		Reason:        e.Reason,
 		Message:       bounded.Shorten(e.Message, maxMessage),

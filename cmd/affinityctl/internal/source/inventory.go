@@ -68,7 +68,7 @@ type InventoryOptions struct {
 	Needed []schema.GroupKind // kinds that must be readable in a cluster
 	// Scheduler, if set, replaces the default configuration of the scheduler.
 	Scheduler *placement.Scheduler
-	// SkipEvents leaves out the Events about denials. They describe the present policy, and not a proposed one.
+	// SkipEvents leaves out the Events about denials and scale-ups. They describe the present policy, not a proposed one.
 	SkipEvents bool
 	// KeepPodsAsOwners keeps every Pod of a snapshot in the index of owners, because a proposed change could add an
 	// object that a Pod owns. By default, the index saves memory by dropping the Pods that own nothing.
@@ -272,11 +272,11 @@ func (in *Inventory) LoadWorkloads(ctx context.Context, namespace string) error 
 		return err
 	}
 
-	// Events only explain missing Pods, so the scan goes on without them.
+	// Events only explain missing and Pending Pods, so the scan goes on without them.
 	addDenial := DenialsTo(in.Scanner)
 	err = in.Cluster.VisitEvents(ctx, namespace, addDenial)
 	if err == nil && in.LacksPods() {
-		err = in.Cluster.visitFailedCreates(ctx, namespace, addDenial)
+		err = cmp.Or(in.Cluster.visitFailedCreates(ctx, namespace, addDenial), in.Cluster.visitScaleUps(ctx, namespace, addDenial))
 	}
 	if err != nil && !apierrors.IsForbidden(err) {
 		in.Note("cannot determine whether Pods were denied: " + err.Error())

@@ -27,16 +27,16 @@ func (in *Inventory) NodePoolCaveat() string {
 	return ""
 }
 
-// nodePoolLookup returns the scan's lookup of NodePools. It prints the NodePoolCaveat on first use, because most users
-// may not list NodePools, and most scans do not need them.
+// nodePoolLookup returns the function that a scan calls when it finds no NodePool for a Pod. Only then is the
+// NodePoolCaveat printed, because most users may not list NodePools, and most scans do not need them.
 func (in *Inventory) nodePoolLookup() func(*corev1.Pod) []string {
 	warn := sync.OnceFunc(func() {
 		if caveat := in.NodePoolCaveat(); caveat != "" && !in.options.ReportsCaveats {
 			output.Message(in.source.Stderr, "warning: %s", caveat)
 		}
 	})
-	return func(pod *corev1.Pod) []string {
+	return func(*corev1.Pod) []string {
 		warn()
-		return MatchingNodePools(in.State(), pod)
+		return nil
 	}
 }

@@ -71,10 +71,11 @@ func (b *SourceBackend) newObjectCache() *feed.ObjectCache {
 	return &feed.ObjectCache{Reduce: reduce}
 }
 
-// mayReportDenial reports, without decoding an Event, whether it may come from the server or from a
-// controller that failed to create a Pod.
+// mayReportDenial reports, without decoding an Event, whether it may come from the server, from
+// cluster-autoscaler, or from a controller that failed to create a Pod.
 func mayReportDenial(event []byte) bool {
-	return bytes.Contains(event, []byte(source.EventSource)) || bytes.Contains(event, []byte(source.FailedCreate))
+	has := func(text string) bool { return bytes.Contains(event, []byte(text)) }
+	return has(source.EventSource) || has(source.AutoscalerSource) || has(source.FailedCreate)
 }
 
 // cacheFiles reads the snapshot into the cache, and indexes its owners.

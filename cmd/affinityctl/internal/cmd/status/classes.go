@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,8 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
+	"github.com/cozystack/affinityclass/internal/nodepool"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -24,14 +25,14 @@ import (
 // This file checks that each class has usable nodes.
 
 // checkClasses checks that each class has usable nodes, and then runs the checks in cluster_wide.go. For one
-// namespace it checks only the nodes of the classes that the namespace refers to. standings has the scan's
-// result for each Pod and Pod template.
-func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, standings []*audit.Standing, server *settings.Settings) Check {
+// namespace it checks only the nodes of the classes that the namespace refers to.
+func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, scan *audit.Scan, server *settings.Settings) Check {
 	if missing := st.Unread("", state.AffinityClass); missing != nil {
 		return failedCheck("classes", Unknown, "Unread", missing.Error(), "add the AffinityClasses to the snapshot")
 	}
 
-	used, allowed := r.referencedClasses(standings)
+	used, allowed := r.referencedClasses(scan.Standings)
+	pools := nodepool.Read(st)
 	c := Check{Name: "classes", Result: OK}
 	var listed []string    // the checked classes for the summary, each with its number of nodes if that is known
 	var uncounted []string // the classes whose number of nodes is not known
@@ -48,7 +49,7 @@ func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, stand
 		}
 
 		listed = append(listed, fmt.Sprintf("%s (%s)", class.Name, output.Plural(int(class.NodeCounts.Matching), "node")))
-		for _, f := range classFindings(st, class, used[class.Name], poolsOf(st, class.Name)) {
+		for _, f := range classFindings(st, class, used[class.Name], pools, scan) {
 			f.Object = &audit.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class.Name}
 			c.add(f)
 		}
@@ -102,22 +103,28 @@ func (r *Report) referencedClasses(standings []*audit.Standing) (used, allowed m
 	return used, allowed
 }
 
-// poolsOf returns the node pools that can add a node to a class, whatever their taints.
-func poolsOf(st *state.State, name string) []string {
-	class, err := st.Policy().Class(name)
-	if err != nil {
-		return nil
+// awaitsNode reports whether the scan expects an autoscaler to add a node for a workload of a class.
+func awaitsNode(scan *audit.Scan, class string) bool {
+	return slices.ContainsFunc(scan.Workloads, func(w *audit.WorkloadRecord) bool {
+		return w.Conclusion.Reason == audit.AwaitingNodePool && slices.Equal(w.Classes, []string{class})
+	})
+}
+
+// poolsOf returns the node pools that can add a node to a class, whatever their taints. class may be nil.
+func poolsOf(pools *nodepool.Pools, class *affinityclass.Class) ([]string, *nodepool.Refusal) {
+	if class == nil {
+		return nil, nil
 	}
 
 	// Ask about a Pod that has only the node affinity of the class, and tolerates every taint.
 	pod := &corev1.Pod{Spec: affinityclass.Constraints{Affinity: &affinityclass.Affinity{NodeAffinity: new(class.Scheduling().NodeAffinity)}}.PodSpec()}
 	pod.Spec.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
-	return source.MatchingNodePools(st, pod)
+	return pools.Match(pod)
 }
 
 // classFindings reports why a class cannot run Pods or does not reserve its nodes. A class without
 // nodes is a problem only if it is in use, because a node pool may be scaled to zero.
-func classFindings(st *state.State, class *classes.Class, used bool, pools []string) (found []Finding) {
+func classFindings(st *state.State, class *classes.Class, used bool, pools *nodepool.Pools, scan *audit.Scan) (found []Finding) {
 	add := func(result Result, reason, message, advice string) {
 		found = append(found, Finding{Result: result, Reason: reason, Message: "class " + class.Name + " " + message, Fix: advice})
 	}
@@ -130,15 +137,20 @@ func classFindings(st *state.State, class *classes.Class, used bool, pools []str
 	compiled, _ := st.Policy().Class(class.Name) // nil if it is invalid
 	selector := (&v1alpha1.AffinityClassSpec{NodeSelector: class.Selector, NodeSelectorTerms: class.Terms}).Text()
 	counts := class.NodeCounts
+	growing, refusal := poolsOf(pools, compiled)
 	switch {
 	case class.Invalid != "":
 		add(Problem, "ClassInvalid", "is invalid: "+class.Invalid, "create it again with a valid spec")
-	case counts.Matching == 0 && len(pools) > 0:
-		add(Note, string(audit.AwaitingNodePool), "has no nodes now, but NodePool "+output.JoinShort(pools)+" can add them", "")
+	case counts.Matching == 0 && len(growing) > 0:
+		add(Note, string(audit.AwaitingNodePool), "has no nodes now, but NodePool "+output.JoinShort(growing)+" can add them", "")
 	case counts.Ready == 0 && compiled.ScalesFromZero(): // the first case has ruled out an invalid class
 		add(Note, string(audit.AwaitingNodePool), "has no ready node now, but it has scalesFromZero, so an autoscaler may add one", "")
+	case counts.Ready == 0 && awaitsNode(scan, class.Name):
+		add(Note, string(audit.AwaitingNodePool), "has no ready node now, but an autoscaler may add one for its Pods", "")
+	case counts.Matching == 0 && refusal != nil:
+		add(severity, "NoNodes", "has no nodes, so its Pods stay Pending", "check the conditions, limits and replicas of NodePool "+refusal.Pool)
 	case counts.Matching == 0:
-		add(severity, "NoNodes", "has no nodes, so its Pods stay Pending", "add or label nodes that match "+selector)
+		add(severity, "NoNodes", "has no nodes, so its Pods stay Pending", "add or label nodes that match "+selector+"; if an autoscaler does that, set scalesFromZero in the class")
 	case counts.Ready == 0:
 		add(severity, "NoReadyNodes", "has no node that is ready and not cordoned", "repair or uncordon one; list them with affinityctl nodes --class "+class.Name)
 	}
@@ -153,7 +165,7 @@ func classFindings(st *state.State, class *classes.Class, used bool, pools []str
 			Fixes:   []review.Fix{audit.TaintFix(compiled, nodes)},
 		}))
 	}
-	if missing := taints.FindMissingToleration(compiled, nodes); missing != nil {
+	if missing := taints.FindMissingToleration(compiled, pools.WithoutStartupTaints(nodes)); missing != nil {
 		add(Warning, "NodesNotTolerated", missing.Problem, missing.Fix)
 	}
 	return found

@@ -155,7 +155,7 @@ func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, 
 	workloads := r.checkWorkloads(scan, loaded.PodsUnread())
 	addReleasesWithoutClass(&workloads, st.Policy(), scan)
 	owners := r.checkOwners(ctx, loaded, scan, src.Settings)
-	checks := []Check{r.checkNamespaces(st, loaded.Evaluator, scan), r.checkClasses(st, loaded.Evaluator, scan.Standings, src.Settings), owners, workloads}
+	checks := []Check{r.checkNamespaces(st, loaded.Evaluator, scan), r.checkClasses(st, loaded.Evaluator, scan, src.Settings), owners, workloads}
 
 	usesFailStatic := loaded.Cluster != nil && src.Settings != nil && src.Settings.FailStatic
 	if usesFailStatic {

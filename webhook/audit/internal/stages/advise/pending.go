@@ -32,7 +32,7 @@ func describeCause(f *diagnose.Fact) Advice {
 	if f.Cause.Kind != restart.CauseVolume && f.Cause.Kind != restart.CauseQuota {
 		advice.Problem += describeVolumeLimit(f)
 	}
-	return advice
+	return withGrowth(advice, f)
 }
 
 func describeVolumeLimit(f *diagnose.Fact) string {
@@ -154,7 +154,7 @@ func describePendingAnyway(f *diagnose.Fact) Advice {
 	if other != nil && other.Stage != failure.Reason.Stage {
 		problem += "; without the class: " + bounded.Shorten(other.Summary(), 256)
 	}
-	return newAdvice(problem)
+	return withGrowth(newAdvice(problem), f)
 }
 
 // describeStaleInjection explains a Pending Pod that only has to be replaced. A Pod without a record may be older than
@@ -209,13 +209,6 @@ func describeSymptom(f *diagnose.Fact) string {
 		return "it runs on no node"
 	}
 	return "a new Pod would stay Pending"
-}
-
-func describeScaling(f *diagnose.Fact) string {
-	if len(f.Pools) > 0 {
-		return "no node fits now, but NodePool " + bounded.JoinTruncated(f.Pools, MaxNames, len(f.Pools)) + " may add one"
-	}
-	return fmt.Sprintf("no node fits now, but %s has scalesFromZero, so an autoscaler may add one", f.Limit)
 }
 
 // OfPreemption explains a restart that has Victims.

@@ -35,7 +35,7 @@ func (a *adviser) examineRestarts() {
 		}
 	}
 	for _, f := range a.Findings {
-		if f.Kind == diagnose.OnReservedNode || f.Kind == diagnose.Skewed || f.Kind == diagnose.TemplateOutdated {
+		if f.Kind == diagnose.OnReservedNode || f.Spread != nil || f.Kind == diagnose.TemplateOutdated {
 			examine(f.Item.Workload)
 		}
 	}

@@ -157,7 +157,7 @@ func (a *adviser) newSearch(f *diagnose.Fact, source *admit.Item) *repair.Search
 		Injection:  f.Item.Current().Review.Next.Facts.Injection,
 		Injects:    namespaceInjects || source.Injected,
 		HasClaims:  len(f.Item.Claims) > 0,
-		Nodes:      c.Nodes(),
+		Nodes:      a.StartedNodes(), // so that no fix tolerates a startup taint
 		Policy:     c.State.Policy(),
 		Runs:       func(pod *corev1.Pod) bool { return a.tryEdit(source, pod) != restart.Pending },
 		MayOffer: func(class *affinityclass.Class) bool {

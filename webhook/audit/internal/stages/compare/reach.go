@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
@@ -25,14 +26,12 @@ func (c *Change) compareReach(nodes []inventory.NodeChange) {
 	was, is := c.Before.details(), c.After.details()
 	keepsClass := c.Before.Class == c.After.Class
 
-	if is.reach > was.reach && !c.stallsEitherWay() {
+	// A workload that already waits for a new kind of node keeps its Reach when the class loses its last node.
+	losesLastNode := keepsClass && was.reach == diagnose.DeclaredNodes && was.offer != nil && is.offer != nil && !was.offer.isEmpty && is.offer.isEmpty
+	if (is.reach > was.reach || losesLastNode) && !c.stallsEitherWay() {
 		c.Before.Pending = ""
-
-		// scalesFromZero would excuse a typo too. It does promise that a deleted node comes back.
-		editsNode := func(node inventory.NodeChange) bool { return node.Before != nil && node.After != nil }
-		isEdit := was.hints.selector != is.hints.selector || slices.ContainsFunc(nodes, editsNode)
-		if is.reach == diagnose.DeclaredNodes && is.warning != nil && keepsClass && isEdit {
-			c.setPending(obstacle{Advice: advise.OfEmptiedClass(), cause: &restart.Cause{Kind: restart.CauseNoNode}})
+		if is.reach == diagnose.DeclaredNodes && is.warning != nil && keepsClass {
+			c.failIfEditTakesNodes(nodes)
 		}
 	}
 
@@ -42,6 +41,22 @@ func (c *Change) compareReach(nodes []inventory.NodeChange) {
 			pending.Fixes = slices.Concat([]fix.Fix{advise.KeepInClass(lost, c.After.Class)}, pending.Fixes)
 			c.setPending(pending)
 		}
+	}
+}
+
+// failIfEditTakesNodes turns the warning that rests on scalesFromZero into a failure if an edit has taken away the
+// nodes, because that field would excuse a typo too. It does promise that a deleted node comes back.
+func (c *Change) failIfEditTakesNodes(nodes []inventory.NodeChange) {
+	was, is := c.Before.details(), c.After.details()
+	editsNode := slices.ContainsFunc(nodes, func(node inventory.NodeChange) bool { return node.Before != nil && node.After != nil })
+	editsSelector := was.hints.selector != is.hints.selector
+	keepsNodes := was.offer != nil && is.offer != nil && is.offer.nodes.IsSuperset(was.offer.nodes)
+
+	switch cause := is.warning.newKind; {
+	case cause == nil && (editsNode || editsSelector) && (is.offer == nil || is.offer.isEmpty):
+		c.setPending(obstacle{Advice: advise.OfEmptiedClass(), cause: &restart.Cause{Kind: restart.CauseNoNode}})
+	case cause != nil && (editsNode || editsSelector && !keepsNodes):
+		c.setPending(obstacle{Advice: advise.OfNarrowedClass(cause), cause: cause})
 	}
 }
 
@@ -56,11 +71,12 @@ func (c *Change) setPending(pending obstacle) {
 	c.After.Capacity = ""
 }
 
-// classOffer has the zones and the taints of the nodes of a class.
+// classOffer has the names, the zones and the taints of the nodes of a class.
 type classOffer struct {
-	isEmpty       bool
-	zones, taints sets.Set[string]
-	blocking      sets.Set[string] // the taints that the class does not tolerate
+	class                *affinityclass.Class
+	isEmpty              bool
+	nodes, zones, taints sets.Set[string]
+	blocking             sets.Set[string] // the taints that the class does not tolerate
 }
 
 // offerOf returns the classOffer of a limit, or nil unless that is exactly one class.
@@ -73,11 +89,15 @@ func (s *Side) offerOf(c *inventory.Cluster, l nodelimit.Limit) *classOffer {
 		return cached
 	}
 
-	offer := &classOffer{isEmpty: c.LacksNodes(l), zones: sets.New[string](), taints: sets.New[string](), blocking: sets.New[string]()}
+	offer := &classOffer{
+		class: class, isEmpty: c.LacksNodes(l),
+		nodes: sets.New[string](), zones: sets.New[string](), taints: sets.New[string](), blocking: sets.New[string](),
+	}
 	for _, node := range c.Nodes() {
 		if !class.Has(node) {
 			continue
 		}
+		offer.nodes.Insert(node.Name)
 		if zone := node.Labels[corev1.LabelTopologyZone]; zone != "" {
 			offer.zones.Insert(zone)
 		}

@@ -4,6 +4,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 )
 
 // This file compares the answers to the second question: is there room for a workload today?
@@ -13,6 +14,8 @@ type roomWarning struct {
 	advise.Advice
 	kind      diagnose.Kind
 	displaced bool // it would have room if no other workload restarted
+	// newKind is why it needs a node unlike those of its class, if only scalesFromZero promises one.
+	newKind *restart.Cause
 }
 
 // roomWarningOf returns the warning about the new Pod of a Pod or template, or nil.
@@ -21,7 +24,12 @@ func roomWarningOf(scan Scan, it *admit.Item) *roomWarning {
 	if fact.Kind == 0 {
 		return nil
 	}
-	return &roomWarning{Advice: advise.OfCapacity(&fact), kind: fact.Kind, displaced: fact.Restart.Displaced}
+
+	warning := &roomWarning{Advice: advise.OfCapacity(&fact), kind: fact.Kind, displaced: fact.Restart.Displaced}
+	if fact.Growth.NewKind {
+		warning.newKind = fact.Restart.Failure.Cause
+	}
+	return warning
 }
 
 // compareRoom corrects c.Before.Pending, which decides whether a shortage counts as new.
@@ -60,7 +68,8 @@ func (c *Change) causesRoomWarning() bool {
 	}
 
 	// Both sides have a warning. Without a node or a NodePool, nothing shows that a new selector is right.
-	hasUncheckedSelector := is.reach == diagnose.DeclaredNodes && was.hints.selector != is.hints.selector
+	hasNodes := is.offer != nil && !is.offer.isEmpty
+	hasUncheckedSelector := is.reach == diagnose.DeclaredNodes && !hasNodes && was.hints.selector != is.hints.selector
 	hasNewCause := was.warning.kind != is.warning.kind || is.warning.displaced && !was.warning.displaced
-	return hasUncheckedSelector || hasNewCause || c.Before.Class != c.After.Class
+	return hasUncheckedSelector || c.describeUncheckedEdit() != "" || hasNewCause || c.Before.Class != c.After.Class
 }

@@ -42,7 +42,7 @@ type Fact struct {
 	Observed bool             // the Pod is Pending now, for that Cause
 	Volume   *volume.Conflict // VolumeUnreachable
 	Claim    string           // a claim whose volume rules out suitable nodes; for AwaitsVolume, one without a volume
-	Pools    []string         // AwaitsAutoscaler: the node pools that may add a node; empty if the class has scalesFromZero
+	Growth   Growth           // whether an autoscaler may add a node
 	// HasPinnedVolume is true if the Cause is a volume, and the Pod has a bound one that only some nodes can reach.
 	HasPinnedVolume bool
 
@@ -52,7 +52,7 @@ type Fact struct {
 	Source  string               // KeyIgnored, NamespaceUngoverned: where the ignored class is named, in the verdict's words
 	Event   *corev1.Event        // the kinds about Pods that were not created, such as CreateFailed: the denial, if any
 	Failure string               // the same kinds: the controller's message, if any
-	Spread  *Spread              // Skewed
+	Spread  *Spread              // Skewed, SingleDomain
 	Queue   *Queue               // QueuedByKueue
 	Release *ReleaseFact         // the kinds about a release, except ReleaseKeyMistake
 }

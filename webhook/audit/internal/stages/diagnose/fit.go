@@ -1,6 +1,9 @@
 package diagnose
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 )
@@ -18,7 +21,7 @@ type Reach int
 const (
 	ExistingNodes Reach = iota
 	AddedNodes          // an autoscaler has to add one, and a NodePool or a node of the class shows that it can
-	DeclaredNodes       // its class has no nodes, and only scalesFromZero promises one
+	DeclaredNodes       // its class has no such node, and only scalesFromZero promises one
 	NoNodes
 )
 
@@ -31,7 +34,7 @@ func (d *Diagnosis) ReachOf(w *admit.Workload) Reach {
 		case obstacle.Kind == nothingInTheWay, obstacle.IsShortage():
 		case obstacle.Kind != AwaitsAutoscaler:
 			return NoNodes
-		case len(obstacle.Pools) == 0 && d.Cluster.LacksNodes(obstacle.Limit):
+		case obstacle.Growth.NewKind, len(obstacle.Growth.Pools) == 0 && d.Cluster.LacksNodes(obstacle.Limit):
 			worst = DeclaredNodes
 		default:
 			worst = max(worst, AddedNodes)
@@ -65,16 +68,24 @@ func (d *Diagnosis) CapacityWarning(it *admit.Item) Fact {
 // KindOfPreemption returns Preempts if the victims of a new Pod would not run again, and otherwise PreemptsForNow.
 func (d *Diagnosis) KindOfPreemption(it *admit.Item) Kind {
 	harm := d.Restarts.Of(it).Harm
-	if harm == restart.VictimsAreLost || harm == restart.VictimsLackRoom && !grows(d, it) {
+	if harm == restart.VictimsAreLost || harm == restart.VictimsLackRoom && !growsForVictims(d, it) {
 		return Preempts
 	}
 	return PreemptsForNow
 }
 
+// growsForVictims reports whether an autoscaler may add a node for each victim of a new Pod that finds no other. The
+// new Pod stands in for a victim that the scan does not have.
+func growsForVictims(d *Diagnosis, it *admit.Item) bool {
+	stranded := d.Restarts.Of(it).Stranded
+	staysPending := func(victim *admit.Item) bool { return !d.growsForVictim[cmp.Or(victim, it)] }
+	return len(stranded) > 0 && !slices.ContainsFunc(stranded, staysPending)
+}
+
 // kindOfDisplacement returns Displaces if a workload outside the adoption would stop, and otherwise MayDisplace.
 func kindOfDisplacement(d *Diagnosis, it *admit.Item) Kind {
 	result := d.Restarts.Of(it)
-	if result.DisplacedFails && !grows(d, result.Displaces.Items[0]) {
+	if result.DisplacedFails && !growsForRoom(d, result.Displaces.Items[0]) {
 		return Displaces
 	}
 	return MayDisplace

@@ -52,7 +52,7 @@ const (
 
 	// A new Pod may lack room. See fit.go.
 	AwaitsAutoscaler       // an autoscaler may add a node for it
-	AwaitsAutoscalerToMove // no finding has this Kind; ruleKind chooses it for AwaitsAutoscaler if the Pod runs now
+	AwaitsAutoscalerToMove // no finding has this Kind; ruleKind chooses it for AwaitsAutoscaler if the Pod runs now, or needs a new kind of node
 	RoomInDoubt            // the order of events decides
 	MayDisplace            // like Displaces, but the other workload may find room
 	PreemptsForNow         // its victims may run again
@@ -99,6 +99,7 @@ const (
 	JobDenied
 	HookUnlabelled
 	Skewed
+	SingleDomain
 	NodeAgentInDeny
 	CertManagerInDeny
 	TemplateOutdated
@@ -183,6 +184,7 @@ var rules = map[Kind]struct {
 	JobDenied:         {ResultDenied, "JobBlocked", Problem, Problem},
 	HookUnlabelled:    {ResultAttention, "HookWithoutRelease", Warning, Warning},
 	Skewed:            {ResultAttention, "NotSpread", Warning, Warning},
+	SingleDomain:      {ResultAttention, "NotSpread", Warning, Warning},
 	NodeAgentInDeny:   {ResultAttention, "BlocksRecovery", Warning, Warning},
 	CertManagerInDeny: {ResultAttention, "BlocksRecovery", Warning, Warning},
 	TemplateOutdated:  {ResultAttention, "TemplateOutdated", Warning, Warning},
@@ -225,7 +227,7 @@ func (f *Fact) ruleKind() Kind {
 	if f.Kind == VolumeUnreachable && staysOutside(f.Item, f.Restart) {
 		return VolumeOutside
 	}
-	if f.Kind == AwaitsAutoscaler && f.Item != nil && f.Item.Node != "" {
+	if f.Kind == AwaitsAutoscaler && (f.Growth.NewKind || f.Item != nil && f.Item.Node != "") {
 		return AwaitsAutoscalerToMove
 	}
 	return f.Kind

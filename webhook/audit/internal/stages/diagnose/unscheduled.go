@@ -89,9 +89,11 @@ func reachesOutside(d *Diagnosis, it *admit.Item, pod *corev1.Pod) bool {
 	}
 	var poolsInside []string
 	for _, class := range limit.Classes {
-		poolsInside = append(poolsInside, d.Lookups.NodePools(anyPodOf(class))...)
+		pools, _ := matchPools(d, anyPodOf(class))
+		poolsInside = append(poolsInside, pools...)
 	}
-	return slices.ContainsFunc(d.Lookups.NodePools(pod), func(pool string) bool { return !slices.Contains(poolsInside, pool) })
+	pools, _ := matchPools(d, pod)
+	return slices.ContainsFunc(pools, func(pool string) bool { return !slices.Contains(poolsInside, pool) })
 }
 
 // anyPodOf returns a Pod that tolerates every taint, and has no constraints but those of a class.

@@ -43,10 +43,10 @@ func CheckUnmountedClaims(d *Diagnosis, it *admit.Item) {
 // checkVolumes finds the claims whose bound volumes cannot be reached from the allowed nodes. Besides adding
 // findings, it records the first such volume in d.Stranded, and a failed read in d.UnreadVolumes.
 func checkVolumes(d *Diagnosis, it *admit.Item, limit nodelimit.Limit, claims []string) {
-	// If a node pool can add a node that reaches the volumes of the new Pod, those volumes are not a fault.
+	// If an autoscaler may add a node that reaches the volumes of the new Pod, those volumes are not a fault.
 	var reachable []string
 	failure := d.Restarts.Of(it).Failure // set if the simulated restart fails
-	if len(claims) > 0 && failure != nil && len(poolsAtVolumes(d, failure.Pod)) > 0 {
+	if len(claims) > 0 && failure != nil && d.growth[it].Expected && termsOfVolumes(d, failure.Pod) != nil {
 		reachable = controller.ClaimsOf(&failure.Pod.Spec)
 	}
 
@@ -106,6 +106,7 @@ func volumeFact(d *Diagnosis, it *admit.Item, limit nodelimit.Limit, conflict *v
 		Cause:   restart.NewCause(restart.CauseVolume, limit),
 		Restart: d.Restarts.Of(it),
 		Remedy:  d.remedies[it],
+		Growth:  d.growth[it],
 	}
 }
 
