@@ -119,7 +119,8 @@ func (g group) fixes() []review.Fix {
 	case !conclusion.Fails(worst.Conclusion):
 		return nil
 	}
-	return []review.Fix{{Kind: fix.AddNodes, Actor: fix.Admin, Text: "add nodes that these workloads can use, before the change"}}
+	return []review.Fix{{Kind: fix.AddNodes, Actor: fix.Admin,
+		Text: "add nodes that these workloads can use, before the change; if cluster-autoscaler does that, set scalesFromZero in their class"}}
 }
 
 // describeUnharmed counts the workloads for which nothing gets worse, and names the most common effects.
