@@ -41,7 +41,7 @@ func TestAutoscaler_NodePool(t *testing.T) {
 	})
 
 	n.run(admin, applyCommand, podInEmptyClass)
-	n.awaitPending()
+	n.awaitPods(1)
 	n.run(admin, applyCommand, `{apiVersion: karpenter.sh/v1, kind: NodePool, metadata: {name: burst}, spec: {limits: {nodes: 0},
   template: {metadata: {labels: {pool: empty}}, spec: {requirements: [{key: example.com/generation, operator: Gte, values: ["3"]}]}}}}`)
 	n.awaitStatus("PendingInClass", "raise spec.limits.nodes of NodePool burst", true)
@@ -56,7 +56,7 @@ func TestAutoscaler_NodePool(t *testing.T) {
 func TestAutoscaler_Events(t *testing.T) {
 	n := newNamespace(t, "scale-up")
 	n.run(admin, applyCommand, podInEmptyClass)
-	n.awaitPending()
+	n.awaitPods(1)
 	record := func(second int, reason, message string) {
 		n.run(admin, applyCommand, fmt.Sprintf(`{apiVersion: v1, kind: Event, metadata: {name: e%d}, lastTimestamp: "2026-01-01T00:00:0%[1]dZ",
   source: {component: cluster-autoscaler}, type: Normal, reason: %s, message: %s,
