@@ -9,12 +9,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass/nodepool"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/internal/nodepool"
 )
 
 // This file runs "affinityctl preview", which reports the nodes that Pods can be scheduled on.

@@ -11,13 +11,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/nodepool"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
-	"github.com/cozystack/affinityclass/internal/nodepool"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )

@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
-	"github.com/cozystack/affinityclass/internal/nodepool"
+	"github.com/cozystack/affinityclass/affinityclass/nodepool"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"

@@ -9,8 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/yaml"
 
+	"github.com/cozystack/affinityclass/affinityclass/nodepool"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/internal/nodepool"
 )
 
 func decode[T any](t *testing.T, text string) *T {
