@@ -98,7 +98,7 @@ func (w *scenario) compareWhyFile(t *testing.T, s *server, all []*evaluation, ta
 
 // compareWhyStored runs why on the stored objects by name. Each object takes a process, so an ordinary
 // run takes only the first case of each topic and outcome, unless the scenario has a fault.
-// A sample has one case. compareWhyFile covers all cases.
+// compareWhyFile covers all cases.
 func (w *scenario) compareWhyStored(t *testing.T, s *server, all []*evaluation, tally *tally) {
 	var wait sync.WaitGroup
 	compareEvery := draws.Long() || w.fault != nil
@@ -121,9 +121,6 @@ func (w *scenario) compareWhyStored(t *testing.T, s *server, all []*evaluation, 
 			answered := runAffinityctl(t, &report, append(args, creatorFlag(a.creatorFlag())...)...)
 			compareAll(t, tally, routeWhyStored, group, report.Items, answered)
 		})
-		if draws.Sampled() {
-			break
-		}
 	}
 	wait.Wait()
 }
@@ -236,9 +233,6 @@ func (w *scenario) comparePreview(t *testing.T, s *server, all []*evaluation, ta
 				got = report.Items[0].toOutcome(&j.server)
 			}
 			tally.compare(j, route, got)
-		}
-		if draws.Sampled() { // each Pod takes two processes
-			return
 		}
 	}
 }

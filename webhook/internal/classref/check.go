@@ -26,12 +26,10 @@ func CheckNew(namespace string, r *Ref, policies *policy.Snapshot) *verdict.Deni
 	return CheckGranted(namespace, r, policies)
 }
 
-// CheckGranted returns a denial if the class reserves its nodes for other namespaces. It returns nil for a namespace
-// that is not governed, because no reservation may apply there.
+// CheckGranted returns a denial if the class reserves its nodes for other namespaces.
 func CheckGranted(namespace string, r *Ref, policies *policy.Snapshot) *verdict.Denial {
-	_, governed := policies.Namespace(namespace)
 	class, err := policies.Class(r.Class)
-	if !governed || err != nil || len(class.ExclusiveTaints()) == 0 || policies.Tenancy(namespace).Entitles(r.Class) {
+	if err != nil || len(class.ExclusiveTaints()) == 0 || policies.Tenancy(namespace).Entitles(r.Class) {
 		return nil
 	}
 	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassReserved, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: r.Field,

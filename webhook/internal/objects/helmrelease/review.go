@@ -256,6 +256,9 @@ func (d *derivation) checkGrant(policies *policy.Snapshot, readPolicy policyRead
 		if policies, err = readPolicy(target); err != nil {
 			return verdict.PolicyUnread(err)
 		}
+		if _, governed := policies.Namespace(target); !governed { // no reservation may apply there
+			return nil
+		}
 	}
 	return classref.CheckGranted(target, new(d.req.classRef()), policies)
 }

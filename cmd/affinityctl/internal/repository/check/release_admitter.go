@@ -42,6 +42,9 @@ func (a *ReleaseAdmitter) Admit(ctx context.Context, release *manifest.Document)
 	if err := files.NewLoader(c.state).Add(release); err != nil {
 		return review.Verdict{}, err
 	}
+	if _, err := grantExclusiveClass(c.state, c.in.ChartClass, documents); err != nil {
+		return review.Verdict{}, err
+	}
 	if _, err := assumeNamespaces(c.state, documents); err != nil {
 		return review.Verdict{}, err
 	}
