@@ -131,3 +131,16 @@ func TestImpact_NodeAgentLosesItsDeliveredClass(t *testing.T) {
 		}
 	}
 }
+
+func TestReports_AdviseNoRestartThatEmptiesADaemonSet(t *testing.T) {
+	t.Parallel()
+	world := daemonWorld("", clitest.InRelease, "nodeSelector: {host: a}", clitest.Release("far", "", clitest.Ready),
+		clitest.Class("far", "nodeSelector: {pool: far}"), sizedNode("f", "pool: far", ""))
+
+	for _, command := range []string{"audit -A", "status", "why daemonset/agent -n shop"} {
+		_, report := reportAsRecommended(t, world, strings.Fields(command)...)
+		if !strings.Contains(report, "fix: do not restart it") || strings.Contains(report, "roll out the DaemonSet") {
+			t.Errorf("%s: %s", command, report)
+		}
+	}
+}

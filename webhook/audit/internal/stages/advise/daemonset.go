@@ -38,3 +38,10 @@ func OfLostDelivery(class string) Advice {
 		fmt.Sprintf("its chart would no longer get class %s, and the server does not inject it into this DaemonSet; it leaves the class, unless the chart selects those nodes by itself", class),
 		correct(fmt.Sprintf("keep the delivery of the release, or first give the DaemonSet the annotation %s=%s in its chart", policy.ClassAnnotation, class)))
 }
+
+func losesAllNodes(it *admit.Item) bool { return it.DaemonNodes != nil && it.DaemonNodes.LosesAll }
+
+// postponeRestart replaces the advice to restart a DaemonSet that would then have no node.
+func postponeRestart() fix.Fix {
+	return correct("do not restart it yet, because the policy would leave it no node; first correct its class or its node constraints, or ask an admin for an AffinityExemption")
+}

@@ -54,6 +54,9 @@ func (a *adviser) offer(it *admit.Item, proposed []fix.Fix) []fix.Fix {
 	if w.unsaved { // the workload comes from a file, so its patches do not edit a cluster
 		return proposed
 	}
+	if proposed[0].Kind == fix.Recreate && losesAllNodes(it) {
+		return []fix.Fix{postponeRestart()}
+	}
 
 	// A scan cannot try the patch of another object. For a release, it would have to render the chart.
 	offered := withoutPatches(proposed)
@@ -150,6 +153,10 @@ func (a *adviser) overridesChoice(w target, kind fix.Kind) bool {
 
 // fixFor returns the fix that replaces the running Pods of a workload. Only restartForExclusion also advises that.
 func (all restarts) fixFor(w target) fix.Fix {
+	if slices.ContainsFunc(w.Items, losesAllNodes) {
+		return postponeRestart()
+	}
+
 	f := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Object: fixObject(w.Object), Text: "restart it"}
 	switch {
 	case w.isPod():
