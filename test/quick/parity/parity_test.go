@@ -53,7 +53,10 @@ func TestCommands_MatchTheServer(t *testing.T) {
 	t.Setenv("KUBECACHEDIR", t.TempDir())
 	tally := newTally()
 	t.Run("scenarios", func(t *testing.T) {
-		for _, scenario := range corpus(t) {
+		for i, scenario := range corpus(t) {
+			if i%draws.Sample(5, 1) != 0 {
+				continue
+			}
 			t.Run(scenario.name, func(t *testing.T) {
 				t.Parallel()
 				scenario.run(t, tally)
@@ -123,17 +126,21 @@ func (c *tally) report(t *testing.T) {
 			t.Logf("%5d %s", counts[name], name)
 		}
 	}
+	for _, kind := range slices.Sorted(maps.Keys(c.unexpected)) {
+		t.Errorf("%d times %s, such as\n%s", len(c.unexpected[kind]), kind, c.unexpected[kind][0])
+	}
+	if draws.Sampled() { // the other checks are about the whole corpus
+		return
+	}
+
 	for _, d := range c.accepted {
 		for _, route := range d.routes {
 			count := c.occurrences[occurrence{d, route}]
 			t.Logf("%5d about %s by %s: %s", count, d.about, route, d.why)
-			if count == 0 && !draws.Sampled() {
+			if count == 0 {
 				t.Errorf("listed difference never occurs on route %s: %+v", route, *d)
 			}
 		}
-	}
-	for _, kind := range slices.Sorted(maps.Keys(c.unexpected)) {
-		t.Errorf("%d times %s, such as\n%s", len(c.unexpected[kind]), kind, c.unexpected[kind][0])
 	}
 	if c.cases < 300 {
 		t.Errorf("only %d cases", c.cases)
