@@ -11,14 +11,19 @@ import (
 
 // MutationWarnings returns the warnings about the patch that CompleteRelease has returned for req. The validating
 // webhook cannot give them, because it does not see what the patch has replaced.
-func MutationWarnings(req *Request) []string { return req.mutationWarnings }
+func MutationWarnings(req *Request) []string {
+	if req.mutationWarning == "" {
+		return nil
+	}
+	return []string{req.mutationWarning}
+}
 
-// replacedClassWarnings warns if a release has its class only in a derived field, and the patch replaces that class.
-func (d *derivation) replacedClassWarnings() []string {
+// replacedClassWarning warns if a release has its class only in a derived field, and the patch replaces that class.
+func (d *derivation) replacedClassWarning() string {
 	req := d.req
 	ref := req.classRef()
 	if d.untouched || req.Object.remote() || !ref.IsEmpty() || d.derived.Awaited() {
-		return nil
+		return ""
 	}
 
 	written, field := req.Object.derived().Class, "the label "+policy.ClassLabel
@@ -28,7 +33,7 @@ func (d *derivation) replacedClassWarnings() []string {
 	}
 	isFromServer := req.Old != nil && req.Old.derived().Source != "" && req.Old.derived().Class == written
 	if written == "" || written == d.derived.Class || isFromServer {
-		return nil
+		return ""
 	}
 
 	gets := "no class"
@@ -42,5 +47,5 @@ func (d *derivation) replacedClassWarnings() []string {
 	}
 	text := fmt.Sprintf("HelmRelease %s/%s: it gets %s instead of %q, because the server overwrites %s; %s",
 		req.Namespace, req.Object.Metadata.Name, gets, written, field, advice)
-	return []string{message.Clip(message.Printable(text))}
+	return message.Clip(message.Printable(text))
 }

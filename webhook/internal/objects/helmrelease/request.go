@@ -39,9 +39,9 @@ type Request struct {
 	// InstalledChart is the chart name in the status.history of Old, if it has one.
 	InstalledChart string
 
-	valuesFromClass  *classref.Ref // the class from valuesFrom; nil until it is read
-	skippedEntry     string        // a valuesFrom entry that is not read but might name a class
-	mutationWarnings []string      // set by CompleteRelease
+	valuesFromClass *classref.Ref // the class from valuesFrom; nil until it is read
+	skippedEntry    string        // a valuesFrom entry that is not read but might name a class
+	mutationWarning string        // set by CompleteRelease
 }
 
 // classRef returns the class that the release names, directly or through valuesFrom. It sees valuesFrom only after

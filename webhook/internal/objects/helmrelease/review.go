@@ -59,7 +59,7 @@ func (r *Reviewer) CompleteRelease(ctx context.Context, req *Request) []patch.Op
 	if d.denial != nil {
 		return nil
 	}
-	req.mutationWarnings = d.replacedClassWarnings()
+	req.mutationWarning = d.replacedClassWarning()
 	return d.patch()
 }
 
