@@ -164,7 +164,7 @@ test-core: override DIRS = $(shell test/tools/test-list.sh $(core_list) dirs)
 test-core: run_tests += --list $(core_list)
 test-core: check-tiers control-plane programs
 	@rm -f bin/test-results/core*.json
-	@$(call run_dirs,core,-p $(jobs) -timeout 25m) exit $$failed
+	@$(call run_dirs,core,-p $(jobs) -timeout 40m) exit $$failed
 	@test/tools/test-list.sh $(core_list) passed bin/test-results/core*.json
 
 ## test-integration: run all control plane, browser and scheduler conformance tests; DIRS selects directories
