@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/walk"
 )
 
-// Delivery says whether a DaemonSet depends on its chart for the class of its release. A node agent does, because that
+// Delivery reports whether a DaemonSet depends on its chart for the class of its release. A node agent does, because that
 // class is never injected into it.
 type Delivery struct {
 	ChartHasClass bool
