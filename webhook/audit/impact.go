@@ -81,7 +81,6 @@ type baseline struct {
 	change    inventory.Change // the nodes and workloads that any version of the change touches
 	accounts  []string         // the users who may create the Pods; see candidateCreators
 	side      *compare.Side    // the results of the scans before the change
-	access    *compare.Access
 }
 
 // Foretell predicts the effect of a change: it applies the changes to the State, and reports the results that
@@ -102,7 +101,7 @@ func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes .
 		return nil, err
 	}
 
-	report := &ImpactReport{Rejected: sc.rejected, Caveats: slices.Clone(sc.caveats), Openings: sc.findOpenings(before.access, changes)}
+	report := &ImpactReport{Rejected: sc.rejected, Caveats: slices.Clone(sc.caveats), Openings: sc.findOpenings(before.side.Access, changes)}
 	// The server's warnings list only the changes, so it does not need the complete scan.
 	if !after.admitted.Cluster.InServer {
 		report.After = newScan(after)
@@ -124,7 +123,7 @@ func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes .
 		}
 		// If the alternative lacks a regression of the likely version, that regression is not certain.
 		avoidsRegression := !comparedOther.Regressed().Includes(likelyRegressions)
-		opensOtherNodes := !reflect.DeepEqual(report.Openings, sc.findOpenings(before.access, other.changes))
+		opensOtherNodes := !reflect.DeepEqual(report.Openings, sc.findOpenings(before.side.Access, other.changes))
 		if (avoidsRegression || opensOtherNodes) && !slices.Contains(report.Caveats, other.why) {
 			report.Caveats = append(report.Caveats, other.why)
 		}
@@ -151,7 +150,6 @@ func (sc *Scanner) scanBaseline(ctx context.Context, evaluator *Evaluator, chang
 		inventory: sc.inventory.Filter(isPodOrTopLevelTemplate),
 		change:    inventory.Change{Nodes: sc.nodeChanges(possible)},
 		accounts:  sc.candidateCreators(possible),
-		access:    compare.NewAccess(sc.state),
 	}
 	for _, a := range sc.applied {
 		b.change.Workloads = append(b.change.Workloads, owners.KeyOf(a.applied.Object))
@@ -250,7 +248,7 @@ func (sc *Scanner) scanSide(ctx context.Context, evaluator *Evaluator, in *inven
 	scenario := sc.scenario(evaluator)
 	scenario.Namespaces = nil // scan all namespaces, because the change may move the Pods of any
 
-	side := compare.NewSide()
+	side := compare.NewSide(compare.NewAccess(sc.state))
 	var first *stages
 	toScan := in
 	for _, account := range accounts {

@@ -70,5 +70,6 @@ func (o *command) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	return o.Print(cmd, report, report.fails(o.failOn))
+	report.failOn = o.failOn
+	return o.Print(cmd, report, report.fails())
 }

@@ -107,20 +107,39 @@ func (g group) names(limit int) string {
 	return output.Some(output.MapSlice(g, func(e *entry) string { return conclusion.Name(e.Object) }), limit)
 }
 
-// fixes returns those of the worst workload, unless they would end a shortage only for that workload.
+// fixes returns the corrections that the workloads need, as one fix. The other fixes are those of the worst workload,
+// unless they would end a shortage only for that workload.
 func (g group) fixes() []review.Fix {
 	worst := g[0]
-	fixes := worst.Worst.Fixes
-	helpsAll := len(fixes) > 0 && fixes[0].Actor == fix.Admin && fixes[0].Kind != fix.AddNodes // such as keeping a zone
-
-	switch {
-	case !worst.isShortage() || helpsAll:
-		return fixes
-	case !conclusion.Fails(worst.Conclusion):
-		return nil
+	fixes := slices.DeleteFunc(slices.Clone(worst.Worst.Fixes), isCorrection)
+	if worst.isShortage() {
+		if !conclusion.Fails(worst.Conclusion) {
+			return nil
+		}
+		fixes = []review.Fix{{Kind: fix.AddNodes, Actor: fix.Admin,
+			Text: "add nodes that these workloads can use, before the change; if cluster-autoscaler does that, set scalesFromZero in their class"}}
 	}
-	return []review.Fix{{Kind: fix.AddNodes, Actor: fix.Admin,
-		Text: "add nodes that these workloads can use, before the change; if cluster-autoscaler does that, set scalesFromZero in their class"}}
+
+	var correction review.Fix
+	var texts []string
+	for _, e := range g {
+		if own := e.Worst.Fixes; len(own) > 0 && isCorrection(own[0]) && !slices.Contains(texts, own[0].Text) {
+			correction = cmp.Or(correction, own[0])
+			texts = append(texts, own[0].Text)
+		}
+	}
+	if len(texts) == 0 {
+		return fixes
+	}
+
+	if len(texts) > maxNamed {
+		texts = append(texts[:maxNamed], "for the other workloads, see -o yaml")
+	}
+	correction.Text = strings.Join(texts, "; ")
+	if len(fixes) > 0 && (worst.isShortage() || !isCorrection(worst.Worst.Fixes[0])) {
+		fixes[0].Text = ifIntended + fixes[0].Text
+	}
+	return append([]review.Fix{correction}, fixes...)
 }
 
 // describeUnharmed counts the workloads for which nothing gets worse, and names the most common effects.

@@ -54,6 +54,7 @@ func (o *Options) addChange(ctx context.Context, in *source.Inventory, c *change
 	created, caveats := o.addOthers(ctx, in, c)
 	likely.policies = append(likely.policies, created...)
 	likely.caveats = caveats
+	likely.warnings = append(c.describeNew(in.State(), stored), likely.warnings...)
 
 	for i, applied := range likely.applications {
 		if err := in.Apply(stored[i], applied); err != nil {
@@ -111,11 +112,33 @@ func (o *Options) merge(ctx context.Context, s *state.State, c *change, stored [
 		}
 
 		applications = append(applications, applied)
-		if stored[i] == nil {
-			warnings = append(warnings, d.Object.String()+" does not exist and is treated as new")
-		}
 	}
 	return &merged{policies: policies, applications: applications, unclear: merger.Unclear, warnings: warnings}, nil
+}
+
+// describeNew returns at most one warning about the objects that do not exist yet, because a new name may be a typo.
+func (c *change) describeNew(s *state.State, stored []*manifest.Document) []string {
+	var names []string
+	for _, d := range c.policies {
+		// An exemption takes effect whatever its name is.
+		name := d.Object.Kind + " " + d.Object.Name
+		if check.IsNew(s, &d) && d.Object.GroupKind != state.AffinityExemption && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	for i, d := range c.applications {
+		if stored[i] == nil {
+			names = append(names, d.Object.String())
+		}
+	}
+
+	switch len(names) {
+	case 0:
+		return nil
+	case 1:
+		return []string{names[0] + " does not exist and is treated as new"}
+	}
+	return []string{output.Some(names, maxNamed) + " do not exist and are treated as new"}
 }
 
 // keyWarnings returns the warnings about labels and annotations that have no effect, as "affinityctl check" gives them.

@@ -55,20 +55,29 @@ func (r Report) answer(entries []*conclusion.Affected) string {
 		return "The API server would reject this change:"
 	}
 
-	var caused []audit.Conclusion
+	var selected, accepted []audit.Conclusion
 	for _, e := range entries {
-		if e.ByPolicy { // the change or the policy is known to cause this result
-			caused = append(caused, e.Conclusion)
+		if !e.ByPolicy { // nothing gets worse
+			continue
 		}
-		if warning, exists := e.CapacityWarning(); exists && warning.Result != e.Result {
-			caused = append(caused, warning)
+
+		all := e.Regressions()
+		at := slices.IndexFunc(all, func(c audit.Conclusion) bool { return r.failOn.Selects(c) })
+		if at >= 0 {
+			selected = append(selected, all[at])
+		}
+		if at != 0 {
+			accepted = append(accepted, e.Conclusion)
+		}
+		if warning, exists := e.CapacityWarning(); exists && warning.Result != e.Result && (at < 0 || all[at].Result != warning.Result) {
+			accepted = append(accepted, warning)
 		}
 	}
 
 	isIncomplete := len(r.Notes) > 0 // the notes list what could not be read
-	headline := conclusion.ChangeHeadline(caused, isIncomplete)
+	headline := conclusion.ChangeHeadline(selected, accepted, isIncomplete)
 	switch {
-	case len(caused) > 0 || isIncomplete:
+	case len(selected)+len(accepted) > 0 || isIncomplete:
 		return headline + "."
 	case len(entries) > 0:
 		return fmt.Sprintf("%s: it affects %s, and nothing gets worse.", headline, output.Plural(len(entries), "workload"))

@@ -46,10 +46,9 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 		kind := d.Object.GroupKind
 		// If an earlier document changed the same object, this one applies on top of that result.
 		before := cmp.Or(existingObject(applied, &d), existingObject(s, &d))
-		isNew := before == nil
 
 		if gone {
-			if isNew {
+			if before == nil {
 				return nil, nil, errorAt(&d, fmt.Errorf("%s does not exist", d.Object))
 			}
 			changes = append(changes, audit.Change{Kind: kind, Object: before, Gone: true})
@@ -59,12 +58,6 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 		// Loading the merged object appends it to changes, through the observer above.
 		if err := applyDocument(ctx, loader, merger, before, &d); err != nil {
 			return nil, nil, err
-		}
-
-		// A new name may be a typo. An exemption takes effect whatever its name is.
-		if isNew && kind != state.AffinityExemption {
-			warnings = append(warnings, fmt.Sprintf("%s %s does not exist and is treated as new", kind.Kind, d.Object.Name))
-			continue
 		}
 
 		// Warn if a Namespace keeps settings that the file omits, and the merger could not determine whether
@@ -82,6 +75,9 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 	}
 	return changes, append(warnings, ignoredDefaults(applied.Policy(), changes)...), nil
 }
+
+// IsNew reports whether a State lacks the object of a document.
+func IsNew(s *state.State, d *manifest.Document) bool { return existingObject(s, d) == nil }
 
 // ignoredDefaults warns about each changed Namespace whose allow-list lacks its default class. Such a default has no
 // effect, so the verdicts say only that the Pods name no class.

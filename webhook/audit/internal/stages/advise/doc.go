@@ -3,6 +3,7 @@
 //
 // # The first fix in each situation
 //
+//   - A change that is not applied yet takes something from the workload: Keep it. Package compare adds that fix.
 //   - The Pod is a node agent or a pinned helper, and names no class: Exempt it, or exclude its namespace.
 //   - The class is not injected: Turn on injection for the HelmRelease, or for the namespace if there is no
 //     release. For a DaemonSet, or a tenant's workload without a release, add the class's selector and

@@ -86,4 +86,4 @@ func OfNarrowedClass(cause *restart.Cause) Advice {
 		cmp.Or(cause.Detail, cause.Term)), startOneNode)
 }
 
-var startOneNode = fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: "to move to an empty pool, start one node there first"}
+var startOneNode = fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: "start one node in the empty pool first"}

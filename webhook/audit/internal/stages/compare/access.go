@@ -14,24 +14,29 @@ import (
 
 // Access holds the policy, Namespaces and Nodes of a State at one moment.
 type Access struct {
-	policies   *policy.Snapshot
-	scope      policy.Scope
-	namespaces map[string]*corev1.Namespace
-	nodes      []*corev1.Node
-	members    map[string][]string // a cache of the node names of each class
+	policies    *policy.Snapshot
+	scope       policy.Scope
+	namespaces  map[string]*corev1.Namespace
+	nodes       []*corev1.Node
+	nodesByName map[string]*corev1.Node
+	members     map[string][]string // a cache of the node names of each class
 }
 
 // NewAccess returns the Access of a State. Later changes of the State do not affect it.
 func NewAccess(s *state.State) *Access {
 	a := &Access{
-		policies:   s.Policy(),
-		scope:      s.Options().Scope,
-		namespaces: map[string]*corev1.Namespace{},
-		nodes:      state.Objects[*corev1.Node](s, state.Node),
-		members:    map[string][]string{},
+		policies:    s.Policy(),
+		scope:       s.Options().Scope,
+		namespaces:  map[string]*corev1.Namespace{},
+		nodes:       state.Objects[*corev1.Node](s, state.Node),
+		nodesByName: map[string]*corev1.Node{},
+		members:     map[string][]string{},
 	}
 	for _, namespace := range state.Objects[*corev1.Namespace](s, state.Namespace) {
 		a.namespaces[namespace.Name] = namespace
+	}
+	for _, node := range a.nodes {
+		a.nodesByName[node.Name] = node
 	}
 	return a
 }

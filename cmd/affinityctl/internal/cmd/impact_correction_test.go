@@ -1,0 +1,140 @@
+package cmd_test
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+)
+
+func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
+	t.Parallel()
+	const (
+		taint     = "{key: t, effect: NoSchedule}"
+		tolerates = "tolerations: [" + taint + "], "
+		apart     = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: db}}}]}}"
+	)
+	join := func(documents ...string) string { return "---\n" + strings.Join(documents, "\n---\n") }
+	shop := func(annotations string) string {
+		return "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {" + clitest.Injecting + "}, annotations: {" + annotations + "}}}"
+	}
+	reservedFor := func(namespaces string) string {
+		return classOfPool("old", "old", tolerates+"exclusive: {taints: ["+taint+"], namespaces: ["+namespaces+"]}")
+	}
+	nodes := func(spec string) string { return join(zonalNode("old", "a", spec), zonalNode("old", "b", spec)) }
+
+	plain, tainted := nodes(""), nodes("taints: ["+taint+"]")
+	open, class := shop(""), classOfPool("old", "old", "")
+	db := settledSet("db", "1", apart, "old-a", "old-b")
+	unnamed := strings.Replace(db, "affinity.cozystack.io/class: old", "", 1)
+	template, _, _ := strings.Cut(db, "\n---\n")
+	otherPool := []string{classOfPool("new", "new", ""), zonalNode("new", "a", ""), zonalNode("spare", "a", "")}
+
+	// The test follows a fix by replacing from with to in the change. $1 stands for the name that the fix gives.
+	for _, tt := range []struct {
+		name     string
+		objects  []string
+		change   string
+		isDelete bool
+		fix      string
+		from, to string
+	}{
+		{name: "zone", objects: []string{open, plain, class, db}, change: classOfPool("old", "old", "nodeSelectorTerms: [{matchExpressions: [{key: "+zoneLabel+", operator: In, values: [a]}]}]"),
+			fix: `keep zone (\w+) in class "old"`, from: "[a]", to: "[a, $1]"},
+		{name: "selector", objects: []string{open, plain, class, db}, change: classOfPool("old", "typo", tolerates),
+			fix: `keep the selector of class "(\w+)"`, from: "typo", to: "$1"},
+		{name: "toleration", objects: []string{open, tainted, classOfPool("old", "old", tolerates), db},
+			change: classOfPool("old", "old", "tolerations: [{key: u, operator: Exists}]"),
+			fix:    `keep the toleration of (\w+):(\w+) in class "old"`, from: "tolerations: [", to: "tolerations: [{key: $1, effect: $2}, "},
+
+		{name: "node", objects: []string{open, plain, class, db}, change: join(zonalNode("spare", "a", ""), zonalNode("old", "b", "")), isDelete: true,
+			fix: `keep node (\w+)-(\w+)`, from: zonalNode("${1}", "${2}", "")},
+		{name: "taint", objects: []string{open, plain, class, db}, change: zonalNode("old", "b", "taints: ["+taint+"]"),
+			fix: `do not add the taint (\w+):(\w+) to node old-b`, from: "{key: $1, effect: $2}"},
+		{name: "cordon", objects: []string{open, plain, class, db}, change: zonalNode("old", "b", "unschedulable: true"),
+			fix: `do not cordon node old-b`, from: "unschedulable: true"},
+		{name: "label", objects: []string{open, plain, class, db}, change: strings.Replace(zonalNode("old", "b", ""), "nodepool: old", "nodepool: typo", 1),
+			fix: `keep the labels of node (\w+)-b`, from: "typo", to: "$1"},
+
+		{name: "class", objects: []string{open, plain, class, db}, change: join(otherPool[0], class), isDelete: true,
+			fix: `keep class "(\w+)"`, from: classOfPool("${1}", "${1}", "")},
+		{name: "named class", objects: []string{open, plain, class, db}, change: strings.Replace(template, "class: old", "class: new", 1),
+			fix: `keep the moved workload in class "(\w+)"`, from: "class: new", to: "class: $1"},
+		{name: "default class", objects: []string{shop("affinity.cozystack.io/default-class: old"), plain, class, unnamed},
+			change: shop("affinity.cozystack.io/default-class: new"),
+			fix:    `keep "(\w+)" as the default class for namespace shop`, from: "class: new", to: "class: $1"},
+		{name: "allowed class", objects: []string{open, plain, class, db}, change: shop("affinity.cozystack.io/allowed-classes: 'new'"),
+			fix: `allow class "(\w+)" in annotation affinity.cozystack.io/allowed-classes of namespace shop`, from: "'new'", to: "'new,$1'"},
+
+		{name: "grant", objects: []string{open, tainted, reservedFor("shop"), db}, change: reservedFor("ml"),
+			fix: `keep (\w+) in spec.exclusive.namespaces of class "old"`, from: "[ml]", to: "[ml, $1]"},
+		{name: "grant by the allowed classes", objects: []string{shop("affinity.cozystack.io/allowed-classes: old"), tainted, reservedFor("ml"), db},
+			change: shop("affinity.cozystack.io/allowed-classes: 'new'"),
+			fix:    `allow class "(\w+)" in annotation \S+ of namespace shop`, from: "'new'", to: "'new,$1'"},
+		{name: "new reservation", objects: []string{open, plain, class, db}, change: join(reservedFor("ml"), tainted),
+			fix: `add (\w+) to spec.exclusive.namespaces of class "old"`, from: "[ml]", to: "[ml, $1]"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			snapshot := clitest.WriteFile(t, join(slices.Concat(otherPool, tt.objects)...))
+			args := []string{"impact", "-f", "-", "--snapshot", snapshot, fmt.Sprint("--delete=", tt.isDelete)}
+
+			code, out, errs := clitest.Invoke(t, tt.change, args...)
+			fixes := regexp.MustCompile(`\n  fix: (?:as an admin, )?` + tt.fix + `\n  or: if you mean it`)
+			match := fixes.FindStringSubmatchIndex(out)
+			if code != 1 || match == nil {
+				t.Fatalf("exit code %d, want 1 and %s:\n%s%s", code, fixes, out, errs)
+			}
+
+			expand := func(text string) string { return string(fixes.ExpandString(nil, text, out, match)) }
+			corrected := strings.Replace(tt.change, expand(tt.from), expand(tt.to), 1)
+			if code, out, errs := clitest.Invoke(t, corrected, args...); code != 0 {
+				t.Errorf("after the first fix: exit code %d:\n%s%s", code, out, errs)
+			}
+		})
+	}
+}
+
+func TestImpact_GroupHasTheCorrectionOfEachWorkload(t *testing.T) {
+	t.Parallel()
+	reservedFor := func(namespaces string) string {
+		return classOfPool("old", "old", "tolerations: [{key: t, effect: NoSchedule}], exclusive: {taints: [{key: t, effect: NoSchedule}], namespaces: ["+namespaces+"]}")
+	}
+	objects := []string{
+		"{apiVersion: v1, kind: Namespace, metadata: {name: etl, labels: {" + clitest.Injecting + "}}}",
+		zonalNode("old", "a", "taints: [{key: t, effect: NoSchedule}]"), reservedFor("etl, shop"),
+		settledSet("db", "1", "", "old-a"), strings.ReplaceAll(settledSet("queue", "1", "", "old-a"), "shop", "etl"),
+	}
+	expectReport(t, objects, reservedFor("ml"), "impact -f -", 1, `keep etl in spec.exclusive.namespaces of class "old"; keep shop in`)
+}
+
+func TestImpact_SecondFixAcceptsTheLoss(t *testing.T) {
+	t.Parallel()
+	bare := clitest.Object("v1", "Pod", "notebook", "", "spec: {nodeName: n1, containers: [{name: a}]}")
+	args := []string{"impact", "--delete", "-f", "-", "--snapshot", clitest.WriteFile(t, clitest.TwoZones(clitest.Injecting, "", bare))}
+	const node = "{apiVersion: v1, kind: Node, metadata: {name: n1}}"
+
+	code, out, errs := clitest.Invoke(t, node, args...)
+	flag := regexp.MustCompile(`keep node n1\n  or: if you mean it, add (--fail-on) (\S+)`).FindStringSubmatch(out)
+	if code != 1 || flag == nil {
+		t.Fatalf("exit code %d, want 1 and a value for --fail-on:\n%s%s", code, out, errs)
+	}
+	if code, out, errs := clitest.Invoke(t, node, append(args, flag[1:]...)...); code != 0 {
+		t.Errorf("with %s: exit code %d:\n%s%s", flag[2], code, out, errs)
+	}
+}
+
+func TestImpact_WarnsOnceAboutNewObjects(t *testing.T) {
+	t.Parallel()
+	change := clitest.Class("extra", "nodeSelector: {a: b}")
+	for i := range 5 {
+		change += "\n---\n" + clitest.Object("apps/v1", "Deployment", fmt.Sprint("app", i), "", "spec: {template: {spec: {containers: [{name: a}]}}}")
+	}
+
+	_, _, errs := clitest.Invoke(t, "---\n"+change, "impact", "-f", "-", "--snapshot", clitest.WriteFile(t, clitest.TwoZones(clitest.Injecting, "")))
+	if strings.Count(errs, "treated as new") != 1 || !strings.Contains(errs, "AffinityClass extra") {
+		t.Errorf("want one warning that names the class:\n%s", errs)
+	}
+}

@@ -1,0 +1,50 @@
+package compare
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+)
+
+// footprint has the classes and nodes that a workload or release uses on one side of a change.
+type footprint struct {
+	class  string // it need not exist
+	limit  nodelimit.Limit
+	runsOn sets.Set[string]
+
+	// The constraints of its next Pod. They are empty if that Pod cannot be built.
+	required    nodeaffinity.RequiredNodeAffinity
+	tolerations []corev1.Toleration
+}
+
+func footprintOf(scan Scan, w *admit.Workload) *footprint {
+	first := w.Items[0] // its template, if it has one
+	f := &footprint{limit: scan.LimitOf(first), runsOn: sets.New[string]()}
+	if first.Governed {
+		f.class = first.Current().Review.Verdict.Facts.Class()
+	}
+	for _, it := range w.Items {
+		f.runsOn.Insert(it.Node)
+	}
+
+	if first.Replacement != nil {
+		next := scan.NextPod(admit.Replica{Of: first}, admit.WithPolicy)
+		f.required = nodeaffinity.GetRequiredNodeAffinity(next)
+		f.tolerations = next.Spec.Tolerations
+	}
+	return f
+}
+
+// uses reports whether the workload runs on a node, or could.
+func (f *footprint) uses(node *corev1.Node) bool {
+	return f.runsOn.Has(node.Name) || f.limit.Has(node) && constraints.NodeAccepts(node, f.tolerations, f.required)
+}
+
+func (f *footprint) selects(node *corev1.Node) bool {
+	matches, _ := f.required.Match(node) // invalid terms match no node
+	return matches
+}
