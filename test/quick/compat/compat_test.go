@@ -45,6 +45,18 @@ type report struct {
 const reasonBroken = "ContractBroken"
 var names = []string{"affinity_review_total", "/validate-pod", "affinity.cozystack.io/enforce"}
 `,
+	"webhook/probes.go": `package webhook
+type manager interface {
+	AddHealthzCheck(string, func())
+	AddReadyzCheck(string, func())
+}
+func addProbes(m manager) {
+	for name, check := range map[string]func(){"caches": nil, "listener": nil} {
+		m.AddReadyzCheck(name, check)
+	}
+	m.AddHealthzCheck("alive", nil)
+}
+`,
 	"cmd/ctl/main.go": `package main
 import "github.com/spf13/cobra"
 func main() {
@@ -154,6 +166,8 @@ func TestCheckBaseline(t *testing.T) {
 			"ContractBroken", "ClassViolated",
 			"affinity_review_total", "affinity_reviews_total",
 			"/validate-pod", "/validate",
+			`"caches": nil, `, "",
+			`AddHealthzCheck("alive"`, `AddReadyzCheck("alive"`,
 			"cozystack.io/enforce", "cozystack.io/mode",
 			"replicas", "count",
 			`"deny", "warn"`, `"deny"`,
@@ -176,6 +190,7 @@ func TestCheckBaseline(t *testing.T) {
 			"reasons: ContractBroken",
 			"metrics: affinity_review_total",
 			"http-paths: /validate-pod",
+			"health-checks: /readyz/caches", "health-checks: /healthz/alive",
 			"labels: affinity.cozystack.io/enforce",
 			"chart-values: app values .server.replicas",
 			`chart-values: app schema .mode = "warn"`,

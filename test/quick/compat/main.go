@@ -1,6 +1,6 @@
 // Command compat checks that the project still offers everything that its releases offered:
-// Go API, commands, flags, JSON keys, reasons, labels, metrics, HTTP paths, chart values,
-// chart helpers and CRD fields. Run it from the repository root:
+// Go API, commands, flags, JSON keys, reasons, labels, metrics, HTTP paths, health checks,
+// chart values, chart helpers and CRD fields. Run it from the repository root:
 //
 //	go run ./test/quick/compat                   # compare the tree with every baseline
 //	go run ./test/quick/compat -record v0.9.0    # record the tree as a new baseline
@@ -48,6 +48,7 @@ var surfaces = []surface{
 	{"labels", describeLabels, findRemoved},
 	{"metrics", describeMetrics, findRemoved},
 	{"http-paths", describeHTTPPaths, findRemoved},
+	{"health-checks", describeHealthChecks, findRemoved},
 	{"chart-values", describeChartValues, findRemoved},
 	{"chart-helpers", describeChartHelpers, findRemoved},
 	{"crds", describeCRDs, findCRDBreaks},
