@@ -262,9 +262,12 @@ func (c *cluster) outage(t *testing.T) {
 		return nil
 	})
 	probes := append(podstream.Violating(), podstream.Selecting(podstream.Fenced))
-	podstream.Check(t, podstream.During(c, probes, streamInterval, func() {
+	var stopping, stopped time.Time
+	results := podstream.During(c, probes, streamInterval, func() {
+		stopping = time.Now()
 		c.kubectl(t, "scale", deployment, "--namespace", namespace, "--replicas=0")
 		c.waitForNoReplica(t)
+		stopped = time.Now()
 		if replays {
 			c.checkReplacedByReplay(t, &original)
 		} else {
@@ -273,7 +276,21 @@ func (c *cluster) outage(t *testing.T) {
 		c.checkAlertSeries(t)
 		c.kubectl(t, "scale", deployment, "--namespace", namespace, fmt.Sprint("--replicas=", replicas))
 		c.waitForRollout(t)
-	}), nil)
+	})
+
+	// A request fails if the server stops between mutating and validating its Pod: see
+	// docs/operations/fail-static.md#what-it-admits. The valid probe sends one request at a time, so each replica
+	// that stops can interrupt only one.
+	interrupted := 0
+	podstream.Check(t, results, func(r podstream.Result) bool {
+		whileStopping := r.Answered.After(stopping) && r.Sent.Before(stopped)
+		failedValidation := r.Lost() && strings.Contains(r.Err.Error(), `failed calling webhook "validate-pod.affinity.cozystack.io"`)
+		if !whileStopping || !failedValidation {
+			return false
+		}
+		interrupted++
+		return interrupted <= replicas
+	})
 	podstream.WaitUntilEnforced(t, c, podstream.All())
 }
 
