@@ -29,27 +29,5 @@
 // changed template. It does not overwrite a Pod's own constraints. A Pod that contradicts its class
 // is a mistake that should be reported, and adding the class to it would only leave it Pending.
 //
-// # Other mutating webhooks
-//
-// If another mutating webhook changes the Pod afterwards, the API server calls the server again, which
-// removes its earlier additions and repeats the injection. It keeps any spread constraint, preference or
-// tolerationSeconds that the other webhook has changed. The server validates the Pod after all mutating
-// webhooks have run, so the verdict covers their changes too.
-//
-// # A template that changes its class
-//
-// When you name another class, the server removes what it injected for the old class, and keeps your own
-// constraints. The template's injected annotation records which constraints came from the server.
-//
-//   - If you or another webhook added requirements to the node affinity terms, the server keeps those
-//     requirements. If you deleted or changed only some of the injected terms, the server treats all the
-//     terms as yours and keeps them.
-//   - If an apply deletes the template's annotations, the server recovers the injected annotation from the
-//     stored object.
-//   - If you add a constraint to your manifest that was already injected, the server cannot always detect
-//     that the constraint now belongs to your manifest. The server detects this with a client-side kubectl
-//     apply, with kubectl replace, and with a server-side apply that also changes the class. With other
-//     tools, such as Helm 3, a class change removes the constraint, and a warning asks you to apply the
-//     manifest again.
-//   - If the new class cannot be injected, the template stays as it is, with a warning.
+// docs/reference/injection.md covers other mutating webhooks, and templates that change their class.
 package inject
