@@ -136,7 +136,7 @@ func followClassesGuide(admin clusterShell) {
 	t := admin.t
 	requireRecommendedInstallation(t, page)
 
-	preparePool := fencedBlock.FindStringSubmatch(readPage(t, page))[2]
+	preparePool := fencedBlock.FindStringSubmatch(section(t, page, "## Label and taint a pool"))[2]
 	output, err := admin.run(preparePool)
 	if err == nil || !strings.Contains(output, "other-team/pinned") {
 		t.Fatalf("the commands that taint the pool must stop for other-team/pinned, but got error %v and:\n%s", err, output)
@@ -144,8 +144,11 @@ func followClassesGuide(admin clusterShell) {
 	admin.expect(taints, "")
 	admin.succeed("kubectl delete deployment pinned -n other-team --cascade=foreground")
 
-	admin.follow(readPage(t, page))
+	// The page sends a reader whose pool has no label to these commands before the recipes.
+	admin.succeed(preparePool)
 	admin.expect(taints, "batch batch")
+
+	admin.follow(readPage(t, page))
 	admin.succeed("kubectl apply -f dc12.yaml")
 }
 
