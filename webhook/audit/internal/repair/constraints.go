@@ -172,7 +172,7 @@ func (f *Search) Tolerate(taint string) []fix.Fix {
 	for _, t := range f.untolerated(nodes[at]) {
 		added = append(added, corev1.Toleration{Key: t.Key, Value: t.Value, Effect: t.Effect})
 	}
-	text := "add that toleration"
+	text := "add that toleration to the workload"
 	if len(added) > 1 {
 		text = fmt.Sprintf("add tolerations for their %d taints", len(added))
 	}
