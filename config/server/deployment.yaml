@@ -7,7 +7,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
 spec:
   replicas: 2
   selector:
@@ -77,7 +77,7 @@ spec:
           tolerationSeconds: 30
       containers:
         - name: affinity-webhook
-          image: cozystack/affinity-webhook:0.9.0
+          image: cozystack/affinity-webhook:0.10.0
           imagePullPolicy: IfNotPresent
           command:
             - /affinity-webhook
