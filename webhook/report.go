@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -39,11 +40,11 @@ func withReporting[T any](config *Config, resource string, decide func(context.C
 		logVerdict(config.Log, info, &verdict)
 
 		if verdict.Wrong() { // a denial, or a violation that was admitted
-			recordEvent(config.Recorder, &verdict, req.body)
+			recordEvent(config.Recorder, &verdict, info.user, req.body)
 		}
 		if keptOff := verdict.Facts.KeptOff; keptOff != nil {
 			warning := review.Verdict{Kind: review.Warned, Reason: review.ClassReserved, Message: keptOff.Message, Facts: verdict.Facts}
-			recordEvent(config.Recorder, &warning, req.body)
+			recordEvent(config.Recorder, &warning, info.user, req.body)
 		}
 		recordWeights(config.Recorder, &verdict)
 
@@ -52,16 +53,20 @@ func withReporting[T any](config *Config, resource string, decide func(context.C
 }
 
 // recordEvent records the message of a verdict in an Event, unless the request is a dry run. body is that request.
-func recordEvent(recorder Recorder, v *review.Verdict, body []byte) {
+func recordEvent(recorder Recorder, v *review.Verdict, user string, body []byte) {
 	if v.Facts.DryRun {
 		return
 	}
 
 	// The Event is recorded on the top-level owner or the release. If neither could be read, take the object from
-	// the request. For a denied Pod, the Recorder itself falls back on an Event that names the Pod.
-	hasEventTarget := v.Facts.Top != nil || v.Facts.Release != nil
-	if v.Kind == review.Warned && !hasEventTarget {
-		v.Facts.Top = summarize(body).eventTarget()
+	// the request. A denied Pod takes no quota, so its owner reference counts only if that owner's controller sent it.
+	// For other denied Pods, the Recorder falls back on a rate-limited Event that names the Pod.
+	if v.Facts.Top == nil && v.Facts.Release == nil {
+		target := summarize(body).eventTarget()
+		isReplica := target != nil && slices.Contains(review.Creators(target.Object.GroupKind), user)
+		if v.Kind == review.Warned || isReplica && v.Kind == review.Denied && v.Reason != review.OwnerBroken {
+			v.Facts.Top = target
+		}
 	}
 	recorder.Record(v)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -71,5 +73,29 @@ func TestValidateReservedNodes_ReadsLiveOnlyBeforeDenial(t *testing.T) {
 				t.Errorf("got %+v, want %+v: %v", got, tc.want, response)
 			}
 		})
+	}
+}
+
+// The rule for reserved nodes denies a Pod even if its owners cannot be read in time.
+func TestValidateReservedNodes_RecordsEventOnUnreadOwner(t *testing.T) {
+	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "gpu"}}
+	class.Spec.NodeSelector = map[string]string{"pool": "gpu"}
+	class.Spec.Exclusive = &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: "gpu", Effect: corev1.TaintEffectNoSchedule}}}
+	timesOut := func(lineage.Ref) (*lineage.Object, error) { return nil, context.DeadlineExceeded }
+	pod := fmt.Sprintf(podReview, "", `,"tolerations":[{"key":"gpu","operator":"Exists"}]`)
+
+	for user, want := range map[string]string{
+		"system:serviceaccount:kube-system:replicaset-controller": "ReplicaSet shop/db ClassReserved",
+		"jane": "",
+	} {
+		events := &recorder{}
+		config := configWith(policy.New(class), timesOut, review.Options{})
+		config.Recorder = events
+		body := strings.NewReplacer("jane", user, "helm.toolkit.fluxcd.io/v2", "apps/v1", "HelmRelease", "ReplicaSet").Replace(pod)
+
+		response := decodeResponse(t, post(t, webhook.ValidateReservedNodes(config, policy.Deny), body))
+		if got := strings.Join(events.targets, ","); response.Allowed || got != want {
+			t.Errorf("%s: allowed=%t with an Event on %q, want a denial and %q", user, response.Allowed, got, want)
+		}
 	}
 }
