@@ -60,7 +60,7 @@ func TestClass_WarnsAboutEdit(t *testing.T) {
 	}{
 		"the description":        {pools("a") + reserved, pools("a") + reserved + ", description: fast", nil},
 		"other nodes":            {"nodeSelector: {pool: a}", pools("b, c"), []string{"join: 2, that leave: 1; only new Pods"}},
-		"a wider reservation":    {pools("a") + reserved, pools("a, b") + reserved, []string{"affinityctl impact", "recreate the Pending Pods"}},
+		"a wider reservation":    {pools("a") + reserved, pools("a, b") + reserved, []string{"affinityctl impact", "its fixes for Pending Pods"}},
 		"a narrower reservation": {pools("a, b") + reserved, pools("a") + reserved, []string{"join: 0, that leave: 1", "no longer reserves these nodes: node-b"}},
 		"no reservation":         {pools("a, b") + reserved, pools("a, b"), []string{"no longer reserves these nodes: node-a, node-b"}},
 	} {

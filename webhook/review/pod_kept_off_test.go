@@ -98,6 +98,21 @@ func TestKeptOff_WarnsIfOnlyReservedNodesSuitThePod(t *testing.T) {
 	}
 }
 
+func TestKeptOff_DoesNotAdviseDeletingThePodOfAJob(t *testing.T) {
+	c := newDefaultCase(t)
+	c.warn()
+	c.options.ReservedNodes = policy.Deny
+	c.setSpec(t, toleratesGPU+requestsGPU)
+	c.req.BeforeMutation = true
+	owner := &c.req.Pod.Metadata.OwnerReferences[0]
+	owner.APIVersion, owner.Kind = "batch/v1", "Job"
+
+	warnings := strings.Join(c.reviewer().Pod(t.Context(), c.req).Warnings, " ")
+	if strings.Contains(warnings, "delete the") || !strings.Contains(warnings, "can make a Job or a similar owner fail") {
+		t.Errorf("got the warnings %q", warnings)
+	}
+}
+
 // A Pod keeps its exclusion for life, so a grant that the cache has missed would leave it Pending.
 func TestKeptOff_ReadsTheGrantLive(t *testing.T) {
 	c := newDefaultCase(t)

@@ -87,7 +87,7 @@ func (r *Reviewer) warnIfReservationGrows(before, after *affinityclass.Class) []
 		return nil
 	}
 	return []string{message.Clip(fmt.Sprintf(
-		"AffinityClass %s: before you add nodes, restart or exempt any DaemonSet that affinityctl status lists, and recreate the Pending Pods of other namespaces that tolerate its taint; they are not kept off those nodes",
+		"AffinityClass %s: before you add nodes, restart or exempt any DaemonSet that affinityctl status lists, and follow its fixes for Pending Pods; they are not kept off those nodes",
 		after.Name()))}
 }
 

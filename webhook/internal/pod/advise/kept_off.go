@@ -29,9 +29,12 @@ func (w *writer) explainExclusion(v verdict.Verdict) verdict.Verdict {
 
 	// A Pod keeps its exclusion after a grant. So does the template of a queued Job, which has no Pods while it waits.
 	isQueuedJob := w.Template != nil && w.Template.Owner.Kind == "Job" && w.Subject().Labels[decoded.KueueQueueLabel] != ""
-	if isQueuedJob {
+	switch {
+	case isQueuedJob:
 		grant.Text += ", and then create the Job again"
-	} else {
+	case mayFailByDeletion(w.Description):
+		grant.Text += "; that helps only new Pods, and " + deletionCost
+	default:
 		grant.Text += ", and then delete the Pending Pods"
 	}
 
