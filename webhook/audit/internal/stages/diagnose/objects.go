@@ -85,9 +85,10 @@ func checkAgainstClass(d *Diagnosis, it *admit.Item) {
 	}
 
 	// Skip the volumes of a Pod that would be Pending even without its class, because the class is not the cause.
+	// The simulation cannot show that for the Pod of a DaemonSet, which stays pinned to a node of its class.
 	failure := d.Restarts.Of(it).Failure
 	isPendingAnyway := !isScheduled && failure != nil && failure.Blame == restart.BlameOther && !d.remedies[it].ByPolicy
-	if !isPendingAnyway {
+	if !isPendingAnyway || it.IsDaemonPod() {
 		checkVolumes(d, it, limit, it.Claims)
 	}
 }
