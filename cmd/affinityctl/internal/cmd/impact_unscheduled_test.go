@@ -49,7 +49,7 @@ func TestImpact_UnscheduledPodKeepsItsConstraints(t *testing.T) {
 		"the change is unrelated":        {[]string{reserved("new", "ml"), tolerating("gpu")}, own("dc1"), ""},
 		"its class moves":                {[]string{own("dc1"), inZone("dc1")}, own("dc2"), `outside class "own"`},
 		"its class leaves a NodePool":    {[]string{own("dc3"), inZone("dc3")}, own("dc2"), `outside class "own"`},
-		"its claim does not exist":       {[]string{own("dc1"), withoutClaim}, own("dc2"), ""},
+		"its claim does not exist":       {[]string{own("dc1"), withoutClaim}, own("dc2"), `outside class "own"`},
 		"its class grows":                {[]string{own("dc1"), inZone("dc1")}, own("dc1, dc2"), ""},
 		"a typo is corrected":            {[]string{own("cd1"), inZone("cd1")}, own("dc1"), ""},
 	} {
@@ -59,11 +59,17 @@ func TestImpact_UnscheduledPodKeepsItsConstraints(t *testing.T) {
 			cluster.Serve(chains.Kind{GroupVersionKind: state.NodePool.WithVersion("v1"), Resource: "nodepools", ClusterScoped: true})
 			cluster.Add(t, []byte(nodePool))
 
-			code, out, errs := clitest.Invoke(t, test.change, "impact", "-f", "-", "--fail-on", "-outside,-foreign", "--kubeconfig", cluster.Kubeconfig(t, ""))
+			args := []string{"impact", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "")}
+			code, out, errs := clitest.Invoke(t, test.change, append(args, "--fail-on", "-outside,-foreign")...)
+			if (code != 0) != strings.HasPrefix(test.nodes, "reserved") {
+				t.Errorf("exit status %d without the finding outside:\n%s%s", code, out, errs)
+			}
+
+			code, out, errs = clitest.Invoke(t, test.change, args...)
 
 			isRight := code == 0
 			if test.nodes != "" {
-				isRight = code == 1 && strings.Contains(out, test.nodes) && strings.Contains(out, "fix: delete the Pending Pods")
+				isRight = code == 1 && strings.Contains(out, test.nodes) && strings.Contains(out, "delete the Pod and create it again")
 			}
 			if !isRight {
 				t.Errorf("exit status %d:\n%s%s", code, out, errs)

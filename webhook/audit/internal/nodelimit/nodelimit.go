@@ -60,10 +60,22 @@ func (l Limit) IsEmpty() bool { return len(l.Classes) == 0 }
 
 // Has reports whether a node is inside the limit.
 func (l Limit) Has(node *corev1.Node) bool {
+	return l.isMet(func(class *affinityclass.Class) bool { return class.Has(node) })
+}
+
+// Confines reports whether the constraints of a Pod show that it stays inside the limit. For a fence, they must satisfy
+// a single class.
+func (l Limit) Confines(pod *corev1.Pod) bool {
+	return l.isMet(func(class *affinityclass.Class) bool {
+		return len(class.Check(affinityclass.ConstraintsOf(&pod.Spec))) == 0
+	})
+}
+
+func (l Limit) isMet(by func(*affinityclass.Class) bool) bool {
 	if l.Fence {
-		return slices.ContainsFunc(l.Classes, func(class *affinityclass.Class) bool { return class.Has(node) })
+		return slices.ContainsFunc(l.Classes, by)
 	}
-	return !slices.ContainsFunc(l.Classes, func(class *affinityclass.Class) bool { return !class.Has(node) })
+	return !slices.ContainsFunc(l.Classes, func(class *affinityclass.Class) bool { return !by(class) })
 }
 
 // ScalesFromZero reports whether an autoscaler adds nodes to the limit.

@@ -80,7 +80,9 @@ func (r *Report) failed() bool {
 		return false
 	}
 	// There is no next step. That is a success only if the last one was reached and nothing is blocked.
-	return !r.isFenced() || r.blocked() || r.injectBlocked
+	// A stale Pod stops no earlier step, because its replacement may need that step to get the right constraints.
+	hasStalePods := r.Audit.Summary.Problems[audit.StaleConstraints] > 0
+	return !r.isFenced() || r.blocked() || r.injectBlocked || hasStalePods
 }
 
 func (r *Report) namespace() string { return r.Audit.Namespace }

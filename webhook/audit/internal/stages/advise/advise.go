@@ -175,6 +175,16 @@ func (r *Result) find(w *admit.Workload, reasons ...review.Reason) *Advice {
 	return nil
 }
 
+// OnFact returns the advice of the finding that has the kind and the workload of a fact, or nil.
+func (r *Result) OnFact(fact *diagnose.Fact) *Advice {
+	for _, f := range r.ByWorkload[fact.Item.Workload] {
+		if f.Kind == fact.Kind {
+			return &f.Advice
+		}
+	}
+	return nil
+}
+
 // GapError describes a gap, which is a check that the diagnosis could not make because a read failed.
 func GapError(gap diagnose.Gap) error {
 	check := [...]string{

@@ -53,7 +53,7 @@ func (a *adviser) findFixesForUnschedulable() map[*admit.Workload][]fix.Fix {
 			fixes[w] = a.offer(deciding.Item, a.findFixes(&obstacle, nil))
 		} else if obstacle.Kind == 0 && w.Kind == inventory.StatefulSet && deciding.Item.IsOlder() {
 			// A StatefulSet does not replace a Pending Pod when its template is corrected.
-			replace := a.replacePending(targetOf(a.Cluster, deciding.Item))
+			replace := a.replacePending(targetOf(a.Cluster, deciding.Item), unschedulablePods(w))
 			replace.Text += ", which have an older template"
 			fixes[w] = []fix.Fix{replace}
 		}

@@ -134,6 +134,23 @@ func costOfBudgets(trials Trials, stopped []*admit.Item) string {
 	return ""
 }
 
+// describeReplacement says how to replace Pods of a workload that have no node, and what that costs.
+func describeReplacement(w *admit.Workload, pending []*admit.Item) string {
+	// A Job does not count the Pods that a suspension removes as failed.
+	const suspend = "suspend the Job until its Pods are gone, and resume it; deleting them instead can make the Job fail"
+	isJob := w.Kind == inventory.Job || w.Kind == inventory.CronJob
+
+	switch cost := costOfDeleting(pending); {
+	case isJob && len(runningPods(w)) > 0:
+		return "let its running Pods finish, or accept that they lose their work; then " + suspend
+	case isJob:
+		return suspend
+	case cost != "":
+		return "decide whether to delete the Pending Pods; " + cost
+	}
+	return "delete the Pending Pods"
+}
+
 // costOfDeleting returns the cost of deleting Pods. It is empty if their controllers replace them and no work is
 // lost. It does not consider downtime.
 func costOfDeleting(pods []*admit.Item) string {

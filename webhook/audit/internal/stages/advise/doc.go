@@ -38,7 +38,7 @@
 //     of them without preempting others. At least one Pod must keep running, and no more may stop at once
 //     than its PodDisruptionBudgets allow.
 //   - Delete Pending Pods: A command, if a built-in controller replaces them and each replacement finds a
-//     node. A Job does not qualify, because it counts a deleted Pod as failed.
+//     node. A Job counts a deleted Pod as failed, so its fix is to suspend and resume it.
 //   - Govern a namespace, or turn on injection: affinityctl adopt, which checks every workload of the
 //     namespace. It changes nothing without --apply.
 //   - Taint nodes, or change a class or a namespace's default: A kubectl dry run that is piped into

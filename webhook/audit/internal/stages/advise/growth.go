@@ -45,7 +45,7 @@ func withGrowth(advice Advice, f *diagnose.Fact) Advice {
 		advice.Problem += "; " + quoteAutoscaler(g.Event)
 		if addsNodes {
 			advice.Fixes[0].Text = "check that a node group has the labels, taints and node size for the Pod, and is below its maximum; " +
-				"if you correct the class, recreate the Pending Pods"
+				"a correction of the class applies only to new Pods"
 		}
 	case g.PoolRefusal != nil:
 		problem, text := describePoolRefusal(g.PoolRefusal)

@@ -122,7 +122,7 @@ func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 	needsDeletion := w.Kind != inventory.Deployment && w.Kind != inventory.DaemonSet && w.Kind != inventory.CronJob
 	deletesPending := patch.editsPods() && isEditable && needsDeletion && w.Pending > 0
 	if deletesPending {
-		f.Text += ", and delete the Pending Pods"
+		f.Text += ", and " + describeReplacement(w.Workload, unschedulablePods(w.Workload))
 	}
 	if cost := costOfEdit(w.Workload, patch); cost != "" {
 		return withCost(f, cost)
@@ -212,18 +212,14 @@ func (a *adviser) restartForExclusion(it *admit.Item) fix.Fix {
 	return withCost(f, cost)
 }
 
-// replacePending returns the fix that replaces only the Pending Pods. It has a command if the restart stage has
+// replacePending returns the fix that replaces Pods without a node. It has a command if the restart stage has
 // found a node for each replacement.
-func (a *adviser) replacePending(w target) fix.Fix {
+func (a *adviser) replacePending(w target, pending []*admit.Item) fix.Fix {
 	if w.isPod() {
 		return fix.Fix{Kind: fix.Recreate, Actor: fix.User, Text: "delete the Pod and create it again"}
 	}
 
-	f := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Text: "delete the Pending Pods"}
-	pending := unschedulablePods(w.Workload)
-	if cost := costOfDeleting(pending); cost != "" {
-		return withCost(f, cost)
-	}
+	f := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Text: describeReplacement(w.Workload, pending)}
 	if !slices.ContainsFunc(pending, a.mayNotRunAgain) {
 		f.Command = deleteCommand(w, pending)
 	}

@@ -136,6 +136,6 @@ func (w target) thenReplacePending(f fix.Fix) fix.Fix {
 	if namesClass && w.Kind != inventory.StatefulSet {
 		f.Text += "; then wait ten seconds"
 	}
-	f.Text += ", and delete the Pending Pods"
-	return withCost(f, costOfDeleting(unschedulablePods(w.Workload)))
+	f.Text += ", and " + describeReplacement(w.Workload, unschedulablePods(w.Workload))
+	return f
 }

@@ -1,25 +1,29 @@
 package advise
 
 import (
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
-	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 )
 
-// DescribeStale describes the nodes that an unscheduled Pod can reach but may not use, or returns "".
-func DescribeStale(nodes diagnose.ForbiddenNodes) string {
+// DescribeStale describes a fact of the kind Stale or StaleOutside.
+func DescribeStale(f *diagnose.Fact) string {
 	const start = "a Pending Pod keeps the constraints that it was created with, so it can be scheduled "
-	switch {
-	case nodes.ReservedFor != nil:
-		return start + "on the nodes reserved for class " + nodes.ReservedFor.Name()
-	case nodes.Outside != nil:
-		return start + "outside " + nodes.Outside.String()
+	if f.Class != nil {
+		return start + "on the nodes reserved for class " + f.Class.Name()
 	}
-	return ""
+	return start + "outside " + f.Limit.String()
 }
 
-// OfStale returns the advice for a problem that DescribeStale has described. The fix has no command, because a Pod that
-// is recreated before the change gets the old constraints again.
-func OfStale(problem string) Advice {
-	return newAdvice(problem, fix.Fix{Kind: fix.Recreate, Actor: fix.User,
-		Text: "delete the Pending Pods; if a controller recreates them, do that right after the change"})
+// adviseOnStale offers no fix if the policy leaves a replacement no node. Another finding then has the fix for that.
+func (a *adviser) adviseOnStale(f *diagnose.Finding) Advice {
+	var pods []*admit.Item
+	for _, fact := range f.Facts {
+		failure := a.Restarts.Of(fact.Item).Failure
+		if a.IsStranded(fact.Item) || failure != nil && failure.Blame == restart.BlamePolicy && !failure.LacksOnlyRoom {
+			return newAdvice(DescribeStale(f.Fact))
+		}
+		pods = append(pods, fact.Item)
+	}
+	return newAdvice(DescribeStale(f.Fact), a.replacePending(targetOf(a.Cluster, f.Item), pods))
 }

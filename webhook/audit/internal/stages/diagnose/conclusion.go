@@ -73,12 +73,16 @@ func conclude(findings []*Finding) Conclusion {
 // that is Pending now outranks a prediction.
 func outranks(a, b *Finding) bool {
 	// Raise the milder outcomes to OutcomeUnknown, so that they tie and only a real failure wins on its outcome.
-	failureOfA := max(a.Result().outcome(), OutcomeUnknown)
-	failureOfB := max(b.Result().outcome(), OutcomeUnknown)
+	failureOf := func(f *Finding) Outcome {
+		if f.Kind == Stale { // its Pod is Pending too, and a note on why must not hide where it can start
+			return OutcomePending
+		}
+		return max(f.Result().outcome(), OutcomeUnknown)
+	}
 
 	// A negative order puts a first. The first two comparisons are reversed, because a higher value is more important.
 	order := cmp.Or(
-		cmp.Compare(failureOfB, failureOfA),
+		cmp.Compare(failureOf(b), failureOf(a)),
 		cmp.Compare(b.Severity, a.Severity),
 		a.Result().Compare(b.Result()),
 	)

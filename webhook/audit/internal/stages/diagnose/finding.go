@@ -46,7 +46,7 @@ type Fact struct {
 	// HasPinnedVolume is true if the Cause is a volume, and the Pod has a bound one that only some nodes can reach.
 	HasPinnedVolume bool
 
-	Class   *affinityclass.Class // OnReservedNode: the class for which the nodes are reserved
+	Class   *affinityclass.Class // OnReservedNode, Stale: the class for which the nodes are reserved
 	Err     error                // in a Conclusion: the failed read that makes a prediction unknown
 	Mistake *review.Mistake      // ReleaseKeyMistake, and KeyIgnored unless Source is set
 	Source  string               // KeyIgnored, NamespaceUngoverned: where the ignored class is named, in the verdict's words

@@ -74,6 +74,10 @@ const (
 	// A Pod is Pending now, but the scheduler has not rejected it.
 	AwaitsVolume // one of its claims has no volume yet
 
+	// A Pod has no node yet, and has older constraints than its replacement would get.
+	Stale        // it can reach reserved nodes, or leave the allowed classes of its namespace
+	StaleOutside // it can only leave its class
+
 	// Events show that Pods were not created.
 	DeniedDespiteTemplate
 	DeniedUnknownOwner
@@ -162,6 +166,9 @@ var rules = map[Kind]struct {
 	PendingUntilChange:    {ResultPending, "PendingAnyway", Note, Note},
 	PendingUntilRecreated: {ResultPending, ReasonPendingInClass, Problem, Problem},
 	AwaitsVolume:          {ResultUnknown, ReasonSchedulingUnknown, Note, Note}, // the volume may be only seconds away
+
+	Stale:        {ResultStale, "StaleConstraints", Warning, Warning},
+	StaleOutside: {ResultOutside, "OutsideClass", Warning, Warning},
 
 	DeniedDespiteTemplate: {ResultDenied, ReasonPodsDenied, Problem, Problem},
 	DeniedUnknownOwner:    {ResultUnknown, ReasonPodsDenied, Warning, Warning}, // it may have been fixed since

@@ -9,55 +9,59 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file evaluates a Pod that has no node yet, as it is stored. The other checks evaluate its replacement. Admission
 // does not see the Pod again, so the scheduler places it by the constraints that it got when it was created.
 
-// ForbiddenNodes describes the nodes that an unscheduled Pod can reach but may not use. It is zero if there are none.
-type ForbiddenNodes struct {
-	ReservedFor *affinityclass.Class
-	Outside     *nodelimit.Limit // its class, or the allowed classes of its namespace
+// checkStale reports a Pod that can be scheduled where its replacement cannot. If the replacement would violate the
+// policy too, the verdict is the finding.
+func checkStale(d *Diagnosis, it *admit.Item) {
+	if review.RankOf(it.Kind, it.Message) != review.Clean {
+		return
+	}
+	if f := d.ForbiddenReach(it); f.Kind != 0 {
+		d.add(f)
+	}
 }
 
-// FindForbiddenNodes returns the nodes on which the scheduler could place an existing Pod against the policy.
-func (d *Diagnosis) FindForbiddenNodes(it *admit.Item) ForbiddenNodes {
+// ForbiddenReach returns where the scheduler could place an existing Pod against the policy. Its Kind is Stale or
+// StaleOutside, and zero if there is no such node.
+func (d *Diagnosis) ForbiddenReach(it *admit.Item) Fact {
 	// A gated Pod is reviewed when it loses its gates, and a DaemonSet has already chosen the node of its Pod.
 	awaitsScheduler := it.IsPod() && it.Node == "" && it.Ends.IsZero() && !it.Gated && !it.IsDaemonPod()
-	if !awaitsScheduler || !it.Governed || it.Reason == review.Exempt {
-		return ForbiddenNodes{}
+	if !awaitsScheduler || !it.Governed || it.Reason == review.Exempt || it.Kind == review.Unknown {
+		return Fact{}
 	}
 
 	pod := it.ExistingPod()
-	if class := reachableReservation(d, pod); class != nil {
-		return ForbiddenNodes{ReservedFor: class}
+	if inventory.UnreadTenants(d.Cluster.State, pod.Namespace) == nil { // otherwise the scan reports the failed read
+		if class := reachableReservation(d, pod); class != nil {
+			return Fact{Kind: Stale, Item: it, Class: class}
+		}
+
+		policies := d.Cluster.State.Policy()
+		tenancy := policies.Tenancy(pod.Namespace)
+		fence := nodelimit.Limit{Fence: true, Classes: lookup.ExistingClasses(policies, tenancy.Allowed)}
+		if tenancy.Restricted && reachesOutside(d, pod, fence) {
+			return Fact{Kind: Stale, Item: it, Limit: fence}
+		}
 	}
 
-	isReplacedByChange := it.Before != nil // the class of the new template does not apply to this Pod
-	if !isReplacedByChange && !lacksVolume(d, it) && reachesOutside(d, it, pod) {
-		return ForbiddenNodes{Outside: new(d.Cluster.LimitOf(pod.Namespace, it.Review.Verdict))}
+	// The class of a new template does not apply to this Pod, and a release may still use its previous class.
+	keepsOldClass := it.Before != nil || it.Reason == review.ClassChanging
+	limit := d.Cluster.LimitOf(pod.Namespace, it.Review.Verdict)
+	if !keepsOldClass && !limit.Fence && reachesOutside(d, pod, limit) {
+		return Fact{Kind: StaleOutside, Item: it, Limit: limit}
 	}
-	return ForbiddenNodes{}
-}
-
-// lacksVolume reports whether a claim that is missing or cannot be bound keeps a Pod off every node, whatever its class.
-func lacksVolume(d *Diagnosis, it *admit.Item) bool {
-	failure := d.Restarts.Of(it).Failure
-	if failure == nil || failure.Cause.Kind != restart.CauseVolume || failure.Cause.VolumeInUse {
-		return false
-	}
-	return failure.Blame == restart.BlameOther && !hasPinnedVolume(d, failure.Pod)
+	return Fact{}
 }
 
 // reachableReservation returns a class whose reserved nodes a Pod can use without a grant, or nil. As in admission,
 // nodes that do not exist yet count too, because a reservation is usually widened before its pool grows.
 func reachableReservation(d *Diagnosis, pod *corev1.Pod) *affinityclass.Class {
-	if inventory.UnreadTenants(d.Cluster.State, pod.Namespace) != nil {
-		return nil // the scan reports that the grants are not known
-	}
-
 	policies := d.Cluster.State.Policy()
 	asked := affinityclass.Ask(affinityclass.ConstraintsOf(&pod.Spec))
 	pinned := affinityclass.PinnedNodes(&pod.Spec)
@@ -74,19 +78,18 @@ func reachableReservation(d *Diagnosis, pod *corev1.Pod) *affinityclass.Class {
 	return nil
 }
 
-// reachesOutside reports whether a node or a NodePool outside its class suits a Pod. It does not compare the selectors,
-// because an edit that only corrects or respells one would then fail.
-func reachesOutside(d *Diagnosis, it *admit.Item, pod *corev1.Pod) bool {
-	isOutside := admit.OutsideChecker(d.Cluster, pod.Namespace, it.Review.Verdict)
+// reachesOutside reports whether a node or a NodePool outside a limit suits a Pod. Different selectors are not enough,
+// because an edit may only correct or respell one.
+func reachesOutside(d *Diagnosis, pod *corev1.Pod, limit nodelimit.Limit) bool {
+	if limit.Confines(pod) { // true of nearly all Pods, so a long queue costs no search of the nodes
+		return false
+	}
+
 	suits := suitsPod(d, pod)
-	if slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool { return isOutside(node.Name) && suits(node) }) {
+	if slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool { return !limit.Has(node) && suits(node) }) {
 		return true
 	}
 
-	limit := d.Cluster.LimitOf(pod.Namespace, it.Review.Verdict)
-	if limit.IsEmpty() || it.Reason == review.ClassChanging {
-		return false
-	}
 	var poolsInside []string
 	for _, class := range limit.Classes {
 		pools, _ := matchPools(d, anyPodOf(class))
