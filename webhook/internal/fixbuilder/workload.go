@@ -67,6 +67,9 @@ func SourceOf(object, release *lineage.Object) string {
 // RestartsDaemonSet is the cost of any change to a DaemonSet's template or class.
 const RestartsDaemonSet = "this restarts its Pods and may take it off some nodes"
 
+// PostponeRestart is the advice for a DaemonSet that a restart would leave without a node.
+const PostponeRestart = "do not restart it yet, because the policy would leave it no node; first correct its class or its node constraints, or ask an admin for an AffinityExemption"
+
 func (w Workload) isPod() bool { return w.Group == "" && w.Kind == "Pod" }
 
 func (w Workload) hasImmutableTemplate() bool {

@@ -56,11 +56,11 @@ func selectsNode(template *decoded.Pod) func(*corev1.Node) bool {
 	return func(node *corev1.Node) bool { return matcher.match(node) == noMismatch }
 }
 
-// restartSuffices reports whether the violation of a DaemonSet or its Pod ends when the template is injected again.
-func (a *adviser) restartSuffices(reason verdict.Reason) bool {
+// templateToRestart describes the template of the Pod's DaemonSet. It returns nil if a restart cannot be predicted.
+func (a *adviser) templateToRestart() *gather.Description {
 	daemonSet := a.daemonSet()
 	if daemonSet == nil || !a.isInjectionOn() || a.isLarge() || a.Kind == gather.TolerationChange {
-		return false
+		return nil
 	}
 
 	// The review for reserved nodes resolves no class and cannot inject one again, so it keeps the present injection.
@@ -76,6 +76,27 @@ func (a *adviser) restartSuffices(reason verdict.Reason) bool {
 	template.Pod.Spec.NodeName = ""
 	template.PinnedNode = ""
 	template.Injects = true
+	return template
+}
+
+// restartLosesAllNodes reports whether a restart would take a DaemonSet off all nodes. A Pod does not show the node
+// affinity of its template, so the result for a Pod misses a loss that only this affinity causes.
+func (a *adviser) restartLosesAllNodes() bool {
+	template := a.templateToRestart()
+	if template == nil {
+		return false
+	}
+
+	hasNode := func(pod decoded.Pod) bool { return slices.ContainsFunc(a.nodes(), selectsNode(&pod)) }
+	return hasNode(a.Pod) && !hasNode(inject.Restarted(template))
+}
+
+// restartSuffices reports whether the violation of a DaemonSet or its Pod ends when the template is injected again.
+func (a *adviser) restartSuffices(reason verdict.Reason) bool {
+	template := a.templateToRestart()
+	if template == nil {
+		return false
+	}
 
 	before := decide.Pod(template)
 	after := decide.Pod(template.WithPod(inject.Restarted(template), nil))
