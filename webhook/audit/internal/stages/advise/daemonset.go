@@ -8,6 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
 // OfReservations explains the Pod or template of a DaemonSet whose Pods would be denied on reserved nodes that are yet
@@ -42,6 +43,4 @@ func OfLostDelivery(class string) Advice {
 func losesAllNodes(it *admit.Item) bool { return it.DaemonNodes != nil && it.DaemonNodes.LosesAll }
 
 // postponeRestart replaces the advice to restart a DaemonSet that would then have no node.
-func postponeRestart() fix.Fix {
-	return correct("do not restart it yet, because the policy would leave it no node; first correct its class or its node constraints, or ask an admin for an AffinityExemption")
-}
+func postponeRestart() fix.Fix { return correct(fixbuilder.PostponeRestart) }
