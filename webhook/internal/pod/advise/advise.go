@@ -138,11 +138,16 @@ func OnAddedTolerations(o *Outcome) verdict.Verdict { return newWriter(o).explai
 // explainInWarnings is explainFinding for an object that is stored even if its Pods would be denied.
 func (w *writer) explainInWarnings() verdict.Verdict {
 	v := w.explainFinding()
-	if w.decision.Finding.Kind == verdict.Denied && w.decision.Waiver == decide.NoWaiver { // explainFinding handles waivers
+	switch {
+	case w.decision.Finding.Kind == verdict.Denied && w.decision.Waiver == decide.NoWaiver: // explainFinding handles waivers
 		w.repeatInWarnings(&v, w.announceDenial())
+	case w.isDeniedForReservedNodes():
+		w.repeatInWarnings(&v, podsDenied)
 	}
 	return v
 }
+
+const podsDenied = "its Pods will be denied: "
 
 // announceDenial returns the words that begin the warning about a workload whose Pods are denied.
 func (w *writer) announceDenial() string {
@@ -153,7 +158,7 @@ func (w *writer) announceDenial() string {
 	case dependsOnNode && (w.IsDaemonSetTemplate() || w.IsPerNodeTemplate()):
 		return "its Pods will be denied on forbidden nodes: "
 	}
-	return "its Pods will be denied: "
+	return podsDenied
 }
 
 // explainFinding returns the facts of the Pod, with the message of its finding and of the waiver, if any.

@@ -1,6 +1,7 @@
 package advise
 
 import (
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
@@ -11,4 +12,18 @@ func OnReservedNodes(o *Outcome) verdict.Verdict {
 	v := w.explainRuntimeClass(w.explainFinding())
 	v.Facts.ReservedNodesOnly = true
 	return v
+}
+
+// isDeniedForReservedNodes reports whether the chart value reservedNodes denies all Pods of a template whose violation
+// the mode allows. A per-node workload loses only some Pods, and the constraints of a gated Pod can still change.
+func (w *writer) isDeniedForReservedNodes() bool {
+	isWaived := w.decision.Waiver == decide.WarnAction || w.decision.Waiver == decide.AuditAction
+	mayGetPods := w.IsDaemonSetTemplate() || w.IsPerNodeTemplate() || len(w.Pod.Spec.SchedulingGates) > 0 || w.RuntimeClass.Unread
+	if !isWaived || mayGetPods || !w.EnforcesReservations() {
+		return false
+	}
+
+	d := *w.Description
+	d.Forbidden = nil // that rule also checks a class that the Pod names without a grant
+	return decide.ReservedNodesOnly(&d, d.Pod.Spec.Tolerations).Finding.Kind == verdict.Denied
 }
