@@ -41,12 +41,14 @@ func KeepMutations(pod, running *corev1.Pod, sameTemplate bool, from Source) {
 	asAdmitted := sameTemplate && running.Generation <= 1
 	// The Vertical Pod Autoscaler sets this annotation on the Pods whose requests it manages.
 	autoscaled := metav1.HasAnnotation(running.ObjectMeta, "vpaObservedContainers")
+	// Kueue adds the node labels and tolerations of a flavor in an update. Assume that it chooses that flavor again.
+	keepsFlavor := sameTemplate && running.Labels["kueue.x-k8s.io/queue-name"] != ""
 
 	// keepSidecars must come first. The later steps expect pod to have every container of running.
 	keepSidecars(spec, &running.Spec)
 	takeLarger := asAdmitted || autoscaled
 	keepRequests(spec, &running.Spec, takeLarger)
-	keepTolerations(spec, &running.Spec, asAdmitted)
+	keepTolerations(spec, &running.Spec, asAdmitted || keepsFlavor)
 	if sameTemplate {
 		keepConstraints(spec, &running.Spec, asAdmitted)
 		keepOtherFields(spec, &running.Spec)
@@ -184,13 +186,13 @@ func keepOtherFields(pod, running *corev1.PodSpec) {
 }
 
 // keepTolerations copies the tolerations that the template does not have. Users can add tolerations
-// to a running Pod, so unless asAdmitted is true it copies only those that the ExtendedResourceToleration
+// to a running Pod, so unless all is true it copies only those that the ExtendedResourceToleration
 // plugin adds, which are named after a requested resource.
-func keepTolerations(pod, running *corev1.PodSpec, asAdmitted bool) {
+func keepTolerations(pod, running *corev1.PodSpec, all bool) {
 	resources := extendedResources(running)
 	for _, old := range running.Tolerations {
 		known := slices.ContainsFunc(pod.Tolerations, func(t corev1.Toleration) bool { return t.MatchToleration(&old) })
-		if !known && (asAdmitted || slices.Contains(resources, old.Key)) {
+		if !known && (all || slices.Contains(resources, old.Key)) {
 			pod.Tolerations = append(pod.Tolerations, old)
 		}
 	}
