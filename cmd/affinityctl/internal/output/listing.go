@@ -68,7 +68,7 @@ func (l Listing) bareRows() string {
 		return ""
 	}
 	// The first row takes the place of the header. The width of the table does not matter, because no line is wrapped.
-	lines, _ := alignColumns(l.Rows[0].Cells, l.Rows[1:])
+	lines := alignColumns(l.Rows[0].Cells, l.Rows[1:])
 	return strings.Join(lines, "\n") + "\n"
 }
 

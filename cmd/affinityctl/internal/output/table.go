@@ -34,15 +34,11 @@ func (row Row) details(width int) string {
 // Table formats rows in aligned columns under a header. Notes are indented below their row and do
 // not affect column widths.
 //
-// If width is not 0 and the table is wider, each row becomes a block with one cell per line and the
-// first cell as its title. This keeps the terminal from breaking names at its edge.
+// Only the notes are wrapped to width. A row stays one line, as in kubectl's tables.
 func Table(width int, header []string, rows []Row) string {
-	lines, widest := alignColumns(header, rows)
-	if width > 0 && widest > width {
-		return formatBlocks(width, header, rows)
-	}
-
+	lines := alignColumns(header, rows)
 	headerLine, rowLines := lines[0], lines[1:]
+
 	var b strings.Builder
 	b.WriteString(headerLine + "\n")
 	for i, row := range rows {
@@ -51,8 +47,8 @@ func Table(width int, header []string, rows []Row) string {
 	return b.String()
 }
 
-// alignColumns returns one line for the header and one for each row, and the width of the longest line.
-func alignColumns(header []string, rows []Row) (lines []string, widest int) {
+// alignColumns returns one line for the header and one for each row.
+func alignColumns(header []string, rows []Row) (lines []string) {
 	const gap = 2 // spaces between columns
 	var b strings.Builder
 	columns := tabwriter.NewWriter(&b, 0, 0, gap, ' ', 0)
@@ -65,33 +61,9 @@ func alignColumns(header []string, rows []Row) (lines []string, widest int) {
 	_ = columns.Flush() // writing to a strings.Builder cannot fail
 
 	for line := range strings.Lines(b.String()) {
-		line = strings.TrimRight(line, " \n")
-		lines = append(lines, line)
-		widest = max(widest, utf8.RuneCountInString(line))
+		lines = append(lines, strings.TrimRight(line, " \n"))
 	}
-	return lines, widest
-}
-
-// formatBlocks formats each row as a block. It leaves out the cells that have only a dash.
-func formatBlocks(width int, header []string, rows []Row) string {
-	labels := header[1:] // the first cell is the title, and has no label
-	labelWidth := 0
-	for _, name := range labels {
-		labelWidth = max(labelWidth, utf8.RuneCountInString(name))
-	}
-
-	var b strings.Builder
-	for _, row := range rows {
-		fmt.Fprintln(&b, escapeLine(row.Cells[0]))
-		for i, cell := range row.Cells[1:] {
-			if cell != "-" {
-				lead := fmt.Sprintf("    %-*s  ", labelWidth, strings.TrimSpace(labels[i]))
-				b.WriteString(Wrap(lead+cell, width, len(lead)))
-			}
-		}
-		b.WriteString(row.details(width))
-	}
-	return b.String()
+	return lines
 }
 
 // formatNote indents and wraps the note of a row, which may have several lines.

@@ -22,26 +22,12 @@ func rows() []output.Row {
 
 func fit(width int) string { return output.Table(width, []string{"NAME", "READY", "TAINTS"}, rows()) }
 
-func TestTable_FitsWidth(t *testing.T) {
+func TestTable_KeepsRowsAtAnyWidth(t *testing.T) {
 	t.Parallel()
-	for _, width := range []int{0, 160} {
+	for _, width := range []int{0, 80, 160} {
 		if got := fit(width); !strings.HasPrefix(got, "NAME ") || strings.Count(got, "\n") != 4 {
 			t.Errorf("at %d columns:\n%s", width, got)
 		}
-	}
-}
-
-func TestTable_TooWideBecomesBlocks(t *testing.T) {
-	t.Parallel()
-	want := long + `
-    READY   True
-    TAINTS  a=b:NoSchedule,c=d:NoExecute
-  a note of some words that is longer than the terminal is wide, so it goes on
-b
-    READY   False
-`
-	if diff := cmp.Diff(want, fit(80)); diff != "" {
-		t.Error(diff)
 	}
 }
 

@@ -107,6 +107,7 @@ func TestConventions_ValuesAreCaseInsensitive(t *testing.T) {
 
 var (
 	timestamp  = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d`)
+	tableRow   = regexp.MustCompile(`\S  +\S.*  +\S`) // at least three cells
 	objectName = regexp.MustCompile(`^([a-z0-9.]+/[a-z0-9.-]+\n)+$`)
 )
 
@@ -132,7 +133,7 @@ func TestConventions_Output(t *testing.T) {
 			}
 			for text := range strings.Lines(clitest.WithoutColor(screen)) {
 				copied := strings.Contains(text, "kubectl ") || strings.Contains(text, "affinityctl ") // commands are not wrapped
-				if len([]rune(text)) > columns+1 && len(strings.Fields(text)) > 1 && !copied {
+				if len([]rune(text)) > columns+1 && len(strings.Fields(text)) > 1 && !copied && !tableRow.MatchString(text) {
 					t.Errorf("the line is too long for the terminal: %s", text)
 				}
 				if timestamp.MatchString(text) {
