@@ -157,7 +157,7 @@ func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error) Verdict 
 		v.Problem = fmt.Sprintf("%s%s; %s", conflicts[0], more, effect)
 		v.Fixes = verdict.ByUser(advice)
 		v.Message = fmt.Sprintf("%s: %s; %s", title, v.Problem, advice)
-		v.Warnings = append(v.Warnings, effect+"; "+advice+more)
+		v.Warnings = append(v.Warnings, message.Clip(title+": a Pod stays Pending if its class cannot reach its volume; "+advice+more))
 	}
 
 	v.Facts.Err = err

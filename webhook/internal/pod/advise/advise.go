@@ -165,10 +165,12 @@ func (w *writer) explainFinding() verdict.Verdict {
 	case finding.Reason == verdict.ContractKept: // the Pod satisfies its classes
 		// It may still be unschedulable. A missing toleration or a reservation is the more specific cause.
 		warnings := missingTolerationWarnings(w.Description)
+		facts := w.facts()
 		if warnings == nil && w.keptOff == nil {
 			warnings = noNodeWarnings(w.Description)
+			facts.NoNode = warnings
 		}
-		return verdict.Verdict{Facts: w.facts(), Warnings: warnings}
+		return verdict.Verdict{Facts: facts, Warnings: warnings}
 	case finding.Kind == verdict.Allowed || finding.Kind == verdict.NotGoverned:
 		return verdict.Verdict{Facts: w.facts(), Warnings: selectedPoolWarnings(w.Description)}
 	case w.decision.Waiver == decide.Exempted:

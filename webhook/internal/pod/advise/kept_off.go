@@ -43,7 +43,8 @@ func (w *writer) explainExclusion(v verdict.Verdict) verdict.Verdict {
 
 	v.Facts.KeptOff = &verdict.KeptOff{Class: w.keptOff.Name(), Message: explained.Message}
 	v.Facts.Top = topOwner(w.Owners.Chain)
-	for _, warning := range slices.Backward(verdict.MessageWarnings(&explained)) {
+	v.Facts.NoNode = verdict.MessageWarnings(&explained)
+	for _, warning := range slices.Backward(v.Facts.NoNode) {
 		v = verdict.PrependWarning(v, warning)
 	}
 	return v
