@@ -24,13 +24,12 @@ type pendingCase struct {
 	then        string // an admin runs it once the Pod is Pending
 	fix         string // a part of the developer's first fix
 	follow      string // how the developer follows that fix
-	// adminFix is a part of the first fix that an admin gets from the command which the developer sends.
+	// adminFix is a part of the first fix that an admin gets from the command in the developer's last fix.
 	adminFix string
 }
 
 func pendingCases() []pendingCase {
 	const (
-		sendsCommand  = "send this command to an admin"
 		deletePending = "kubectl delete pods -n $NS --field-selector status.phase=Pending"
 		lowerRequests = "kubectl set resources -n $NS statefulset app --requests=cpu=1m && " + awaitController
 		huge          = "containers: [{name: main, image: app, resources: {requests: {cpu: 9999}}}]"
@@ -46,10 +45,10 @@ func pendingCases() []pendingCase {
 			fix: "create its PersistentVolumeClaim", follow: "echo '" + volumePart(1) + "' | " + applyCommand},
 		{name: "anti-affinity", apply: statefulSet(names("dc2"), apart), fix: "run fewer replicas", follow: "kubectl scale -n $NS statefulset app --replicas=1"},
 		{name: "missing-toleration", apply: "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: $NS}, spec: {nodeSelector: {pool: east}}}\n---\n" + statefulSet(names("$NS")),
-			fix: sendsCommand, adminFix: "tolerat"},
-		{name: "own-selector", apply: statefulSet(names("dc1"), onSSD), fix: sendsCommand, adminFix: "remove disk from its nodeSelector"},
-		{name: "volume-elsewhere", apply: volumeInDC2 + statefulSet(names("dc1"), mountsData), fix: sendsCommand, adminFix: "(dc2)"},
-		{name: "device-elsewhere", apply: statefulSet(names("dc1"), wantsGPU), fix: sendsCommand, adminFix: "(gpu)"},
+			fix: "add the toleration, or name another class", adminFix: "tolerat"},
+		{name: "own-selector", apply: statefulSet(names("dc1"), onSSD), fix: "matches its nodeSelector", adminFix: "remove disk from its nodeSelector"},
+		{name: "volume-elsewhere", apply: volumeInDC2 + statefulSet(names("dc1"), mountsData), fix: "choose a class that includes the volume", adminFix: "(dc2)"},
+		{name: "device-elsewhere", apply: statefulSet(names("dc1"), wantsGPU), fix: "name a class that has such nodes", adminFix: "(gpu)"},
 	}
 }
 
@@ -77,7 +76,7 @@ func TestDeveloper_GetsFixOrRequestForAdmin(t *testing.T) {
 			}
 
 			const why = "affinityctl why statefulset/app -n $NS"
-			first := n.awaitFirstFix(developer, why, c.fix)
+			fixes := n.awaitFirstFix(developer, why, c.fix)
 			text, err := shell(t.Context(), developer, n.name, why, "")
 			t.Logf("%s", text)
 			if count := strings.Count(string(text), "the scheduler reports:") + strings.Count(string(text), "scheduler: "); err != nil || count != 1 {
@@ -85,7 +84,7 @@ func TestDeveloper_GetsFixOrRequestForAdmin(t *testing.T) {
 			}
 
 			if c.adminFix != "" {
-				t.Log(n.awaitFirstFix(admin, first.Command, c.adminFix))
+				t.Log(n.awaitFirstFix(admin, fixes[len(fixes)-1].Command, c.adminFix))
 			}
 			if c.follow != "" {
 				n.run(developer, c.follow, "")
@@ -98,8 +97,8 @@ func TestDeveloper_GetsFixOrRequestForAdmin(t *testing.T) {
 	}
 }
 
-// awaitFirstFix runs affinityctl why until its first fix contains a text.
-func (n *namespace) awaitFirstFix(actor, command, want string) (first review.Fix) {
+// awaitFirstFix runs affinityctl why until its first fix contains a text, and returns all its fixes.
+func (n *namespace) awaitFirstFix(actor, command, want string) (fixes []review.Fix) {
 	n.t.Helper()
 	harness.Eventually(n.t, func() error {
 		var report struct{ Conclusions []finding }
@@ -112,8 +111,8 @@ func (n *namespace) awaitFirstFix(actor, command, want string) (first review.Fix
 		if len(found.Fixes) == 0 || !strings.Contains(found.Fixes[0].Instruction(), want) {
 			return fmt.Errorf("the first fix for the %s lacks %q: %+v", actor, want, found)
 		}
-		first = found.Fixes[0]
+		fixes = found.Fixes
 		return nil
 	})
-	return first
+	return fixes
 }

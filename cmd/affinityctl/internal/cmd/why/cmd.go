@@ -31,7 +31,8 @@ injection adds. For a Pending Pod, the output quotes the scheduler's reason
 from the Pod's status. If you may read the nodes, it also shows where the Pod can be scheduled.
 
 If another admission plugin seems to change the Pods of the namespace, the command sends the
-next Pod to the API server as a dry run. That needs permission to create Pods.
+next Pod to the API server as a dry run. If you may not read the nodes, it does the same with a
+copy of a Pending Pod, and quotes the server's warning. Both need permission to create Pods.
 
 It also lists the problems that "affinityctl audit" reports for the object, such as a
 volume outside the class, a stuck class change or an annotation that has no effect. Only

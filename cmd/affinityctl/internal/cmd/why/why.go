@@ -49,6 +49,9 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		report.Notes = append(report.Notes, "the workloads of other namespaces may need the same nodes, and were not read: "+unread.Error())
 	}
 
+	if e.inventory.Cluster != nil {
+		e.addServerAdvice(report)
+	}
 	report.setConclusions()
 	report.addMistakes(e.inventory.State()) // in the settings of the Namespaces and exemptions concerned
 	return report, nil
