@@ -197,9 +197,17 @@ func TestPlaceholder_InGovernedNamespace(t *testing.T) {
 			plan, _ := invokeJSON[maintain.Report](t, tt.snapshot, append([]string{"maintain"}, args...)...)
 			code, out, errs := clitest.Invoke(t, tt.snapshot, append([]string{"drain", "-o", "manifest"}, args...)...)
 			if tt.denied {
-				if code != 1 || out != "" || len(report.Blockers) != 1 || report.Blockers[0].Reason != drain.ReasonPlaceholderDenied ||
-					len(plan.Stops) != 1 || plan.Stops[0].Reason != drain.ReasonPlaceholderDenied {
+				if code != 1 || out != "" || len(report.Blockers) != 0 || !plan.Works || !strings.HasSuffix(report.Placeholder.Denied, "use -n shop") {
 					t.Errorf("exit code %d, blockers %+v, stops %+v: %s%s", code, report.Blockers, plan.Stops, out, errs)
+				}
+				if _, text, _ := clitest.Invoke(t, tt.snapshot, append([]string{"drain"}, args...)...); strings.Contains(text, "--no-require-same") {
+					t.Errorf("the report blames a label for the denial:\n%s", text)
+				}
+				if _, script, _ := clitest.Invoke(t, tt.snapshot, append([]string{"maintain", "-o", "script"}, args...)...); !strings.Contains(script, "# skip placeholder") || strings.Contains(script, "pod/surge-n1") {
+					t.Errorf("the script does not skip the placeholder:\n%s", script)
+				}
+				if followed, code := invokeJSON[drain.Report](t, tt.snapshot, "drain", "n1", "--snapshot", "-", "-n", "shop"); code != 0 || len(followed.Absorb) != 1 {
+					t.Errorf("with -n shop: exit code %d, hosts %+v", code, followed.Absorb)
 				}
 				return
 			}

@@ -64,7 +64,7 @@ func TestMaintain_WholeClass(t *testing.T) {
 	text := editedSnapshot(t, "nodeName: n1\n", "nodeName: n1\n      nodeSelector: {rack: r1}\n", "nodeName: n2\n", "nodeName: n2\n      nodeSelector: {rack: r1}\n", "nodeName: n3\n", "nodeName: n3\n      nodeSelector: {rack: r1}\n") +
 		"---\napiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: first}\nspec: {nodeSelector: {rack: r1}}\n"
 	_, out, errs := clitest.Invoke(t, text, "maintain", "--class", "first", "-f", "-")
-	for _, want := range []string{"The plan is blocked:\n  Pod shop/mq-0 on n3: fits on no node", "note: the plan includes every node of AffinityClass first, so its Pods have no other node to go to\n", "note: more Pods would fit with --rolling"} {
+	for _, want := range []string{"Use --rolling. The plan is blocked only because it cordons all the nodes at once:\n  Pod shop/mq-0 on n3: fits on no node", "note: the plan includes every node of AffinityClass first, so its Pods have no other node to go to\n", "note: more Pods would fit with --rolling"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("no %q in\n%s%s", want, out, errs)
 		}

@@ -207,19 +207,13 @@ func (v *drainView) addUnplaced(kind string, moved []drain.Elsewhere, explained 
 	}
 }
 
-// addProblem adds an object to the group of its cause. If the placeholder was denied, it also adds the advice to
-// choose another namespace, once.
+// addProblem adds an object to the group of its cause.
 func (v *drainView) addProblem(stop maintain.Stop) {
 	object := stop.Kind + " " + stop.Name
 	if stop.Node != "" {
 		object += " on " + stop.Node
 	}
 	v.Problems.add(chip{"denied", stop.Reason}, v.explainStop(stop), object)
-
-	offer := advice{"the placeholder may be admitted in another namespace", "Choose a namespace", "#placeholder-namespace"}
-	if stop.Reason == drain.ReasonPlaceholderDenied && !slices.Contains(v.Advice, offer) {
-		v.Advice = append(v.Advice, offer)
-	}
 }
 
 // addNotes adds each note that recommends an option to Advice, with a link that applies the option. The other notes

@@ -18,8 +18,6 @@ const (
 	ReasonReturns = "Returns"
 	// ReasonNotReplaced means that the eviction makes a Job or a workflow fail.
 	ReasonNotReplaced = "NotReplaced"
-	// ReasonPlaceholderDenied means that admission would reject the placeholder.
-	ReasonPlaceholderDenied = "PlaceholderDenied"
 	// ReasonNoPlace means that the replacement fits on no existing node.
 	ReasonNoPlace = "NoPlace"
 	// ReasonBudget means that a PodDisruptionBudget does not allow the eviction.
@@ -29,7 +27,7 @@ const (
 // Blocker is a Pod that prevents a drain from succeeding.
 type Blocker struct {
 	Pod     string `json:"pod"`    // namespace/name
-	Reason  string `json:"reason"` // Denied, Returns, NotReplaced, PlaceholderDenied, NoPlace or Budget
+	Reason  string `json:"reason"` // Denied, Returns, NotReplaced, NoPlace or Budget
 	Message string `json:"message"`
 }
 
@@ -46,11 +44,6 @@ func ReplacementBlocker(pod string, replacement *placement.Request, returns bool
 		return &Blocker{pod, ReasonReturns, "its template sets spec.nodeName, so its replacement runs on " + replacement.NodeName + " despite the cordon; remove the field or scale the workload down"}
 	}
 	return &Blocker{pod, ReasonReturns, "it tolerates the cordon taint, so it may be scheduled again on a node under maintenance"}
-}
-
-// PlaceholderBlocker returns the Blocker for a placeholder that admission rejects.
-func PlaceholderBlocker(pod, denial string) *Blocker {
-	return &Blocker{pod, ReasonPlaceholderDenied, "the placeholder would be denied; choose another namespace for it with -n: " + denial}
 }
 
 // PlaceholderUnreadNote returns the note for a placeholder whose admission could not be evaluated.
@@ -73,11 +66,6 @@ func findBlockers(simulated *surge.Report, unreplaced []Unreplaced) []Blocker {
 		if blocker := ReplacementBlocker(place.Pod.String(), place.Request, place.Returns); blocker != nil {
 			found = append(found, *blocker)
 		}
-	}
-
-	// Size returns the result for the placeholder of the selected size.
-	if denial := simulated.Size().Denied; denial != "" {
-		found = append(found, *PlaceholderBlocker(simulated.Placeholder.Namespace+"/"+simulated.Placeholder.Name, denial))
 	}
 	return found
 }

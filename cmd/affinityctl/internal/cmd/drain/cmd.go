@@ -107,12 +107,11 @@ func (o *command) print(cmd *cobra.Command, report *Report) error {
 	noPlaceholder := func(why string) error {
 		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s: %s", report.Candidate, why)}
 	}
-	denial := report.audit.Size().Denied // why admission would deny the placeholder of the chosen size, or ""
 	switch {
-	case denial != "":
-		return noPlaceholder(PlaceholderBlocker("", denial).Message) // the message does not use the Pod name
 	case report.HasManifest():
 		return report.WriteManifest(cmd.OutOrStdout())
+	case report.Placeholder != nil:
+		return noPlaceholder(report.Placeholder.Denied)
 	case len(report.Refused) > 0: // a requested resource cannot be reserved
 		return noPlaceholder(report.Refused[0].Reason)
 	case report.OnlyMachines():

@@ -98,7 +98,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	notes := slices.Concat(coverageNotes, modeNotes, limitNotes, predictor.Notes())
 	report := newReport(simulation, reportContext{Notes: notes, Classes: classes, Unreplaced: predictor.Unreplaced})
 	report.Suggests = Suggestions{WholeNode: modeNotes, PriorityClass: preemptionNotes(simulation)}
-	report.Certain = report.Covered() && inputIsComplete
+	report.Certain = report.isCovered(simulation) && inputIsComplete
 	return report, nil
 }
 

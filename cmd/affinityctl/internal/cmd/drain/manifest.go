@@ -16,11 +16,11 @@ import (
 // drain evicts.
 
 // HasManifest reports whether there is a placeholder to print. One that admission would deny is not printed.
-func (r *Report) HasManifest() bool { return r.audit.Placeholder != nil && r.audit.Size().Denied == "" }
+func (r *Report) HasManifest() bool { return r.Placeholder != nil && r.Placeholder.Denied == "" }
 
 // WriteManifest writes the placeholder as YAML. Call it only if HasManifest returns true.
 func (r *Report) WriteManifest(w io.Writer) error {
-	content, err := ManifestContent(r.audit.Placeholder)
+	content, err := ManifestContent(r.Placeholder.pod)
 	if err != nil {
 		return err
 	}
@@ -30,7 +30,7 @@ func (r *Report) WriteManifest(w io.Writer) error {
 	}
 	_, err = fmt.Fprintf(w, "# Reserves capacity for the drain of %s (%s). Cordon the node first, so that this\n"+
 		"# Pod is scheduled elsewhere. Delete it when you evict the node's Pods.\n%s%s",
-		r.Candidate, r.audit.Mode, r.manifestComments(), text)
+		r.Candidate, r.mode, r.manifestComments(), text)
 	return err
 }
 

@@ -1,10 +1,12 @@
 package drain
 
 import (
+	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -12,16 +14,46 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
+
+// reasonPlaceholderDenied marks the denial of a placeholder. It is no Blocker, because a drain needs no placeholder.
+const reasonPlaceholderDenied = "PlaceholderDenied"
 
 // AdmitPlaceholder returns a placeholder as admission will store it. A placeholder is an idle Pod that reserves
 // capacity for the Pods that a drain evicts.
+func (p *Predictor) AdmitPlaceholder(placeholder *corev1.Pod) (*placement.Request, error) {
+	request, err := p.admitInBestClass(placeholder)
+	if err != nil || request.Admission.Rejected == "" {
+		return request, err
+	}
+
+	// The webhook's own fixes, such as a grant, would change the policy for good for the sake of a temporary Pod.
+	request.Admission.Rejected = fmt.Sprintf("it cannot be created in namespace %s (%s), because %s; to reserve capacity, %s",
+		placeholder.Namespace, reasonPlaceholderDenied, p.model.Rejection(request).Problem, p.suggestNamespace(placeholder))
+	return request, nil
+}
+
+// suggestNamespace returns the fix for a denied placeholder. It tries the namespaces of the evicted Pods.
+func (p *Predictor) suggestNamespace(placeholder *corev1.Pod) string {
+	namespaces := sets.New(output.MapSlice(p.evicted, (*corev1.Pod).GetNamespace)...)
+	for _, namespace := range sets.List(namespaces) {
+		moved := placeholder.DeepCopy()
+		moved.Namespace = namespace
+		if request, err := p.admitInBestClass(moved); err == nil && request.Admission.Rejected == "" {
+			return "use -n " + namespace
+		}
+	}
+	return "choose another namespace with -n"
+}
+
+// admitInBestClass passes a placeholder through admission.
 //
 // In a governed namespace, the default class could send the placeholder to nodes that are useless to
-// the evicted Pods, and the namespace's allow-list could deny it. AdmitPlaceholder then tries the placeholder
+// the evicted Pods, and the namespace's allow-list could deny it. admitInBestClass then tries the placeholder
 // in each class, and picks the admitted variant that can use the most of the original's nodes. It overwrites
 // *placeholder with that variant, so that the printed manifest names the class.
-func (p *Predictor) AdmitPlaceholder(placeholder *corev1.Pod) (*placement.Request, error) {
+func (p *Predictor) admitInBestClass(placeholder *corev1.Pod) (*placement.Request, error) {
 	bestRequest, err := p.model.Request(placeholder.DeepCopy())
 	if err != nil {
 		return nil, err

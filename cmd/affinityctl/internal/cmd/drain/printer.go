@@ -17,12 +17,8 @@ import (
 
 // This file prints a drain report. Start reading at Text, which prints the sections in order. The placeholder is
 // an idle Pod that reserves capacity for the evicted Pods, and a Machine is a Kairon virtual machine. The report has
-// two sets of results: where the placeholder fits (printHosts), and where the evicted Pods fit without one
+// two sets of results: where the placeholder fits (printPlaceholder), and where the evicted Pods fit without one
 // (printElsewhere). r.Candidate is the node to drain.
-//
-// Some sections read r.audit, the surge.Report of the simulation from which the Report was built. Its
-// method Size returns the result for the placeholder of the selected mode: drain-sized or whole-node. In that
-// result, Absorb lists the nodes that fit the placeholder, and Excluded the other nodes.
 
 // isPlaced reports whether the simulation found a node for the Pod or Machine.
 func (e *Elsewhere) isPlaced() bool { return e.Node != "" }
@@ -35,9 +31,10 @@ func (r *Report) Text(width int) string {
 	// The table must not be wrapped, so the text before it and the text after it are built separately.
 	var head, tail strings.Builder
 	table := ""
-	r.printSummary(&head)
+	output.Fprintf(&head, "Drain of %s: %s.\n", r.Candidate, r.summary())
+	r.printBlockers(&head)
 	if len(r.Reschedulable) > 0 {
-		r.printHosts(&head)
+		r.printPlaceholder(&head)
 		r.printElsewhere(&head)
 		table = r.comparison(width)
 		r.printCaveats(&tail)
@@ -61,70 +58,57 @@ func wrapLines(text string, width int) string {
 	return b.String()
 }
 
-func (r *Report) printSummary(b *strings.Builder) {
-	if r.nothingToMove() {
-		output.Fprintf(b, "Drain of %s: no Pod needs to move, so nothing is reserved.\n", r.Candidate)
-		r.printBlockers(b)
-		return
+func (r *Report) summary() string {
+	if len(r.Reschedulable)+len(r.Machines) == 0 {
+		return "no Pod needs to move, so nothing is reserved"
 	}
-
-	output.Fprintf(b, "Drain of %s: %s to move.\n", r.Candidate, CountMovers(len(r.Reschedulable), len(r.Machines), "needs", "need"))
-	r.printBlockers(b)
-	if len(r.Reschedulable) == 0 {
-		return
-	}
-
-	size := r.audit.Size()
-	output.Fprintf(b, "Placeholder, %s%s: ", size.Mode, r.modeReason())
-	if len(size.Refused) > 0 {
-		fmt.Fprintln(b, "cannot be created.")
-		for _, refusal := range size.Refused {
-			output.Fprintf(b, "  %s.\n", refusal)
-		}
-		return
-	}
-
-	output.Fprintf(b, "%s.\n", FormatQuantities(Quantities(size.Requests), "one Pod slot (the evicted Pods have no resource requests)"))
-	if r.Placeholder != nil && len(r.Placeholder.Tolerates) > 0 {
-		output.Fprintf(b, "  It tolerates the node's taints: %s.\n", strings.Join(r.Placeholder.Tolerates, ", "))
-	}
-	if len(size.Clamped) > 0 {
-		output.Fprintf(b, "  The Pods request more than the node's capacity minus its DaemonSets and static Pods; the excess is not reserved: %s.\n", FormatQuantities(r.Clamped, ""))
-	}
+	return CountMovers(len(r.Reschedulable), len(r.Machines), "needs", "need") + " to move"
 }
 
-func (r *Report) modeReason() string {
-	if len(r.inputs.Classes) == 0 {
-		return ""
+// printPlaceholder describes the placeholder, and then where it fits or why it cannot be created.
+func (r *Report) printPlaceholder(b *strings.Builder) {
+	output.Fprintf(b, "Placeholder, %s", r.mode)
+	if len(r.modeClasses) > 0 {
+		output.Fprintf(b, " (set by every class of the node: %s)", strings.Join(r.modeClasses, ", "))
 	}
-	return " (set by every class of the node: " + strings.Join(r.inputs.Classes, ", ") + ")"
+
+	p := r.Placeholder
+	if p == nil {
+		fmt.Fprintln(b, ": cannot be created.")
+		printFirst(b, r.Refused, func(resource Refused) string { return resource.Reason + "." })
+		return
+	}
+
+	output.Fprintf(b, ": %s.\n", FormatQuantities(p.Requests, "one Pod slot (the evicted Pods have no resource requests)"))
+	if len(p.Tolerates) > 0 {
+		output.Fprintf(b, "  It tolerates the node's taints: %s.\n", strings.Join(p.Tolerates, ", "))
+	}
+	if len(r.Clamped) > 0 {
+		output.Fprintf(b, "  The Pods request more than the node's capacity minus its DaemonSets and static Pods; the excess is not reserved: %s.\n", FormatQuantities(r.Clamped, ""))
+	}
+
+	switch {
+	case p.Denied != "":
+		output.Fprintf(b, "The placeholder is optional, and %s.\n", p.Denied)
+	case p.overQuota != nil:
+		output.Fprintf(b, "The placeholder exceeds a quota, so even a new node would not help: %s.\n", p.overQuota)
+	default:
+		r.printHosts(b)
+	}
 }
 
 // printHosts lists the nodes that fit the placeholder, and the evicted Pods that do not fit there.
 func (r *Report) printHosts(b *strings.Builder) {
-	size := r.audit.Size()
-	// There are no nodes to list if no placeholder can be built, or if admission would reject it.
-	isDenied := size.Denied != ""
-	if !size.Reserves() || isDenied {
-		return
+	names := output.JoinShort(output.MapSlice(r.Absorb, func(h Host) string { return h.Node }))
+	output.Fprintf(b, "The placeholder fits on %d of %d other nodes: %s.\n", len(r.Absorb), len(r.Absorb)+len(r.Excluded), cmp.Or(names, "it needs a new node"))
+	if len(r.exclusions) > 0 {
+		output.Fprintf(b, "  Excluded: %s.\n", strings.Join(r.exclusions, "; "))
 	}
-	if size.OverQuota != nil {
-		output.Fprintf(b, "The placeholder exceeds a quota, so even a new node would not help: %s.\n", size.OverQuota)
-		return
-	}
-	if len(size.Absorb) == 0 {
-		output.Fprintf(b, "The placeholder fits on 0 of %d other nodes: it needs a new node.\n", len(size.Excluded))
-		printExcluded(b, size)
-		return
-	}
-
-	output.Fprintf(b, "The placeholder fits on %d of %d other nodes: %s.\n", len(size.Absorb), len(size.Absorb)+len(size.Excluded), output.JoinShort(size.Absorb))
-	printExcluded(b, size)
 
 	var fitAll []string
-	var fitSome []surge.Host
-	for _, host := range r.candidateHosts() {
-		if len(host.Refused) == 0 {
+	var fitSome []Host
+	for _, host := range r.Absorb {
+		if len(host.refused) == 0 {
 			fitAll = append(fitAll, host.Node)
 		} else {
 			fitSome = append(fitSome, host)
@@ -142,26 +126,19 @@ func (r *Report) printHosts(b *strings.Builder) {
 	}
 }
 
-// printExcluded explains why the placeholder does not fit on the other nodes.
-func printExcluded(b *strings.Builder, size *surge.Size) {
-	if len(size.Why) > 0 {
-		output.Fprintf(b, "  Excluded: %s.\n", strings.Join(size.Why, "; "))
-	}
-}
-
 // printHost explains which evicted Pods do not fit on a node that fits the placeholder.
-func (r *Report) printHost(b *strings.Builder, host *surge.Host) {
-	describe := func(refused surge.Refused) string {
-		return fmt.Sprintf("%s does not: %s (%s)", refused.Pod, describeReason(refused.Reason), r.audit.Remedy(&refused))
+func (r *Report) printHost(b *strings.Builder, host *Host) {
+	describe := func(refused refusedOnHost) string {
+		return fmt.Sprintf("%s does not: %s (%s)", refused.Pod, describeReason(refused.Reason), refused.remedy)
 	}
 
-	output.Fprintf(b, "%s on %s;", r.podsFit(len(r.Reschedulable)-len(host.Refused)), host.Node)
-	if len(host.Refused) == 1 {
-		output.Fprintf(b, " %s\n", describe(host.Refused[0]))
+	output.Fprintf(b, "%s on %s;", r.podsFit(len(host.Pods)-len(host.refused)), host.Node)
+	if len(host.refused) == 1 {
+		output.Fprintf(b, " %s\n", describe(host.refused[0]))
 		return
 	}
 	fmt.Fprintln(b)
-	printFirst(b, host.Refused, describe)
+	printFirst(b, host.refused, describe)
 }
 
 // printFirst prints up to output.MaxListed items, followed by a count of the rest.
@@ -262,8 +239,7 @@ func FormatQuantities(quantities map[string]string, none string) string {
 func (r *Report) podsFit(pods int) string {
 	verb := "fit"
 	switch {
-	// A Pod that fits nowhere is not among those counted, so a doubt about it does not turn "fit" into "may fit".
-	case pods > 0 && slices.ContainsFunc(r.audit.Elsewhere, func(p surge.Place) bool { return p.Preview.Doubtful() && !p.Nowhere() }):
+	case pods > 0 && r.doubtful:
 		verb = "may fit"
 	case pods == 1:
 		verb = "fits"
@@ -330,8 +306,7 @@ func (r *Report) printUnreplaced(b *strings.Builder) {
 
 // newNodeHint returns a hint if the Machine would fit on a new node, and "" otherwise.
 func (r *Report) newNodeHint(e *Elsewhere) string {
-	// New.Machines lists the Machines that a new node would reject.
-	if slices.ContainsFunc(r.audit.New.Machines, func(m surge.Refused) bool { return m.Pod.String() == e.Pod }) {
+	if slices.Contains(r.NewNode.refusedMachines, e.Pod) {
 		return ""
 	}
 	return "; a new node like " + r.Candidate + " would fit it"
@@ -365,7 +340,9 @@ func (r *Report) printCaveats(b *strings.Builder) {
 		output.Fprintf(b, "  %s: %s (%s)\n", residual.Host, residual.Name, residual.Detail)
 	}
 
-	r.printNarrowing(b)
+	if r.Placeholder == nil || r.Placeholder.Denied == "" { // a denied placeholder fits nowhere, but not because of a label
+		r.printNarrowing(b)
+	}
 	slowing := slices.DeleteFunc(slices.Clone(r.Budgets), func(budget Budget) bool { return budget.Stops })
 	printBudgets(b, "\nPodDisruptionBudgets slow down the drain:", slowing)
 	if len(r.Unmanaged) > 0 {

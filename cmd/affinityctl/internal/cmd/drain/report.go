@@ -1,8 +1,9 @@
 package drain
 
 import (
-	"slices"
+	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
@@ -41,8 +42,10 @@ type Report struct {
 	// Certain is true if every Pod fits and everything that could block the drain was read.
 	Certain bool `json:"-"`
 
-	audit  *surge.Report
-	inputs reportContext
+	mode        surge.Mode
+	modeClasses []string // the AffinityClasses that selected the mode, if any
+	exclusions  []string // the reasons of Excluded, with the number of nodes for each
+	doubtful    bool     // a Pod that seems to fit has constraints that were not checked
 }
 
 // Placeholder describes the Pod that reserves capacity for the evicted Pods.
@@ -51,6 +54,10 @@ type Placeholder struct {
 	Requests map[string]string `json:"requests"`
 	// Tolerates lists the drained node's taints that the placeholder tolerates.
 	Tolerates []string `json:"tolerates"`
+	Denied    string   `json:"denied,omitempty"` // why admission would reject the placeholder
+
+	pod       *corev1.Pod
+	overQuota *placement.Reason
 }
 
 // Refused is a requested resource that the placeholder cannot reserve.
@@ -64,6 +71,14 @@ type Refused struct {
 type Host struct {
 	Node string `json:"node"`
 	Pods []Pod  `json:"pods"`
+
+	refused []refusedOnHost
+}
+
+// refusedOnHost is an evicted Pod that does not fit on a Host.
+type refusedOnHost struct {
+	surge.Refused
+	remedy string
 }
 
 // Pod is the result of placing one evicted Pod on a node together with the others.
@@ -105,6 +120,8 @@ type NewNode struct {
 	// Types has the same result for the other instance types in the node's NodePool. It is set only
 	// if some Pod does not fit on a node of the same type.
 	Types []NewType `json:"types,omitempty"`
+
+	refusedMachines []string
 }
 
 // NewType is the result for a new node of another instance type, modelled on an existing node.
@@ -192,52 +209,6 @@ const (
 	VerdictContended   = "Contended"
 	VerdictNowhere     = "Nowhere"
 )
-
-// Covered reports whether every Pod and Machine can be evicted and is certain to fit. That requires all of
-// the following:
-//
-//   - No Blocker or PodDisruptionBudget stops an eviction.
-//   - No quota rejects a Pod or the placeholder.
-//   - No Pod has unchecked constraints.
-//   - Each Pod fits on every node that fits the placeholder. If there is no such node, each Pod fits on some
-//     existing node.
-func (r *Report) Covered() bool {
-	size := r.audit.Size()                // the simulation's result for the placeholder of the selected size
-	needsNewNode := len(size.Absorb) == 0 // no existing node fits the placeholder
-	anyPod := func(matches func(surge.Place) bool) bool { return slices.ContainsFunc(r.audit.Elsewhere, matches) }
-
-	// Every eviction must be allowed, and every Machine must have a node.
-	if len(r.PodBlockers()) > 0 || slices.ContainsFunc(r.Budgets, func(b Budget) bool { return b.Stops }) {
-		return false
-	}
-	if slices.ContainsFunc(r.Machines, func(e Elsewhere) bool { return e.Verdict != VerdictPlaced }) {
-		return false
-	}
-
-	// The placeholder must be possible, and every node that fits it must accept all Pods.
-	if needsNewNode && size.Headroom == surge.InsufficientHeadroom {
-		return false
-	}
-	cannotReserve := len(size.Refused) > 0 || size.OverQuota != nil
-	if cannotReserve || len(size.Unplaced) > 0 {
-		return false
-	}
-
-	// Quotas and unchecked constraints apply on the placeholder's node too.
-	if anyPod(func(p surge.Place) bool { return p.OverQuota() != nil || p.Preview.Doubtful() }) {
-		return false
-	}
-
-	if !needsNewNode {
-		return true
-	}
-	// No existing node fits the placeholder, so the Pods must fit without it.
-	isUnplaced := func(p surge.Place) bool { return p.Node == "" }
-	return !anyPod(isUnplaced)
-}
-
-// nothingToMove reports whether the node has no Pod or Machine that must move.
-func (r *Report) nothingToMove() bool { return len(r.Reschedulable)+len(r.Machines) == 0 }
 
 // OnlyMachines reports whether only Machines must move. A placeholder reserves nothing for them.
 func (r *Report) OnlyMachines() bool { return len(r.Reschedulable) == 0 && len(r.Machines) > 0 }

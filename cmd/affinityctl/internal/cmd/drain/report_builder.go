@@ -13,7 +13,7 @@ import (
 )
 
 // This file converts the result of a simulated drain to a Report. The placeholder is a Pod that reserves
-// capacity for the evicted Pods. The simulation is a surge.Report, which is called sim here and audit in Report:
+// capacity for the evicted Pods. The simulation is a surge.Report, which is called sim here:
 //
 //	DrainSized, WholeNode  the placeholder in each of its two sizes; Size() returns the selected one
 //	Size().Absorb          the existing nodes that fit that placeholder
@@ -43,6 +43,7 @@ func newReport(sim *surge.Report, inputs reportContext) *Report {
 		Refused:       output.MapSlice(size.Refused, newRefused),
 		Blockers:      findBlockers(sim, inputs.Unreplaced),
 		Unreplaced:    append([]Unreplaced{}, inputs.Unreplaced...),
+		Absorb:        newHosts(sim),
 		Excluded:      output.MapSlice(size.Excluded, func(e surge.Exclusion) Excluded { return Excluded{e.Node, e.Reason.String()} }),
 		Elsewhere:     output.MapSlice(sim.Elsewhere, newElsewhere),
 		Machines:      output.MapSlice(sim.Machines, newElsewhere),
@@ -60,15 +61,19 @@ func newReport(sim *surge.Report, inputs reportContext) *Report {
 		Unmodelled: unmodelled(sim),
 		Unmanaged:  keyStrings(sim.Unmanaged),
 		Notes:      output.NonNil(slices.Concat(inputs.Notes, assumptions(sim))),
-		audit:      sim,
-		inputs:     inputs,
+
+		mode:        sim.Mode,
+		modeClasses: inputs.Classes,
+		exclusions:  size.Why,
+		doubtful:    slices.ContainsFunc(sim.Elsewhere, func(p surge.Place) bool { return p.Preview.Doubtful() && !p.Nowhere() }),
 	}
 
 	if sim.Placeholder != nil {
-		r.Placeholder = &Placeholder{sim.Placeholder.Name, Quantities(size.Requests), ToleratedTaints(sim.Placeholder)}
+		r.Placeholder = &Placeholder{
+			Name: sim.Placeholder.Name, Requests: Quantities(size.Requests), Tolerates: ToleratedTaints(sim.Placeholder),
+			Denied: size.Denied, pod: sim.Placeholder, overQuota: size.OverQuota,
+		}
 	}
-	// These two steps read the fields that were set above.
-	r.Absorb = output.MapSlice(r.candidateHosts(), r.newHost)
 	r.addCapacityBlockers()
 	return r
 }
@@ -103,29 +108,30 @@ func Quantities(amounts placement.Amounts) map[string]string {
 	return all
 }
 
-// candidateHosts returns the nodes that fit the placeholder of the selected size.
-func (r *Report) candidateHosts() []surge.Host {
-	names := r.audit.Size().Absorb
-	var hosts []surge.Host
-	for _, host := range r.audit.Hosts {
+// newHosts returns the nodes that fit the placeholder of the selected size.
+func newHosts(sim *surge.Report) []Host {
+	names := keyStrings(sim.Leaving)
+	hosts := []Host{}
+	for _, host := range sim.Hosts {
 		// Hosts covers the placeholders of both sizes. Absorb is sorted, and covers only the selected size.
-		if _, ok := slices.BinarySearch(names, host.Node); ok {
-			hosts = append(hosts, host)
+		if _, ok := slices.BinarySearch(sim.Size().Absorb, host.Node); ok {
+			hosts = append(hosts, newHost(sim, host, names))
 		}
 	}
 	return hosts
 }
 
-// newHost returns the result for every evicted Pod on h.
-func (r *Report) newHost(h surge.Host) Host {
+// newHost returns the result for every evicted Pod on h. names is sim.Leaving as strings, which all hosts share.
+func newHost(sim *surge.Report, h surge.Host, names []string) Host {
+	host := Host{Node: h.Node, Pods: make([]Pod, 0, len(names))}
 	why := make(map[types.NamespacedName]surge.Refused, len(h.Refused))
 	for _, refused := range h.Refused {
 		why[refused.Pod] = refused
+		host.refused = append(host.refused, refusedOnHost{refused, sim.Remedy(&refused)})
 	}
 
-	host := Host{Node: h.Node, Pods: make([]Pod, 0, len(r.audit.Leaving))}
-	for i, key := range r.audit.Leaving { // r.Reschedulable has the same Pods, as strings
-		pod := Pod{Pod: r.Reschedulable[i], Verdict: VerdictAccepted}
+	for i, key := range sim.Leaving {
+		pod := Pod{Pod: names[i], Verdict: VerdictAccepted}
 		if because, ok := why[key]; ok {
 			pod = refusedPod(because)
 		}
@@ -217,6 +223,7 @@ func unmodelled(sim *surge.Report) []Unmodelled {
 func newNodeResult(sim *surge.Report) NewNode {
 	takes := func(t *surge.Twin) int { return len(sim.Leaving) - len(t.Refused) }
 	n := NewNode{Takes: takes(sim.New), Refused: output.MapSlice(sim.New.Refused, refusedPod)}
+	n.refusedMachines = output.MapSlice(sim.New.Machines, func(m surge.Refused) string { return m.Pod.String() })
 	for _, t := range sim.Types {
 		n.Types = append(n.Types, NewType{t.Type, t.Like, takes(t), output.MapSlice(t.Refused, refusedPod)})
 	}
@@ -226,7 +233,7 @@ func newNodeResult(sim *surge.Report) NewNode {
 // preemptionNotes returns a note if some evicted Pods cannot preempt the placeholder.
 func preemptionNotes(sim *surge.Report) []string {
 	cannotPreempt := sim.Equals() // the Pods whose priority is not above that of the placeholder
-	if len(cannotPreempt) == 0 {
+	if len(cannotPreempt) == 0 || sim.Size().Denied != "" {
 		return nil
 	}
 	return []string{"delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: " + output.JoinShort(keyStrings(cannotPreempt))}
@@ -261,4 +268,47 @@ func assumptions(sim *surge.Report) []string {
 		notes = append(notes, "terminating Pods are included, because they may be recreated: "+output.JoinShort(keyStrings(sim.Terminating)))
 	}
 	return notes
+}
+
+// isCovered reports whether every Pod and Machine can be evicted and is certain to fit. That requires all of
+// the following:
+//
+//   - No Blocker or PodDisruptionBudget stops an eviction.
+//   - No quota rejects a Pod or the placeholder.
+//   - No Pod has unchecked constraints.
+//   - Each Pod fits on every node that fits the placeholder. If there is no such node, each Pod fits on some
+//     existing node.
+func (r *Report) isCovered(sim *surge.Report) bool {
+	size := sim.Size()
+	needsNewNode := len(size.Absorb) == 0 // no existing node fits the placeholder
+	anyPod := func(matches func(surge.Place) bool) bool { return slices.ContainsFunc(sim.Elsewhere, matches) }
+
+	// Every eviction must be allowed, and every Machine must have a node.
+	if len(r.PodBlockers()) > 0 || slices.ContainsFunc(r.Budgets, func(b Budget) bool { return b.Stops }) {
+		return false
+	}
+	if slices.ContainsFunc(r.Machines, func(e Elsewhere) bool { return e.Verdict != VerdictPlaced }) {
+		return false
+	}
+
+	// The placeholder must be possible, and every node that fits it must accept all Pods.
+	if needsNewNode && size.Headroom == surge.InsufficientHeadroom {
+		return false
+	}
+	cannotReserve := len(size.Refused) > 0 || size.OverQuota != nil
+	if cannotReserve || len(size.Unplaced) > 0 {
+		return false
+	}
+
+	// Quotas and unchecked constraints apply on the placeholder's node too.
+	if anyPod(func(p surge.Place) bool { return p.OverQuota() != nil || p.Preview.Doubtful() }) {
+		return false
+	}
+
+	if !needsNewNode {
+		return true
+	}
+	// No existing node fits the placeholder, so the Pods must fit without it.
+	isUnplaced := func(p surge.Place) bool { return p.Node == "" }
+	return !anyPod(isUnplaced)
 }

@@ -89,7 +89,6 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	progress.End()
 
 	// 4. Build the report.
 	unread, inputNotes := objects.unreadNotes(read)
@@ -107,6 +106,16 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 
 	report := newReport(plan, predictor, o.Parallel, nodes.done, unread, notes)
 	report.Suggests = drain.Suggestions{Rolling: rollingNotes, PriorityClass: preemptionNotes(plan)}
+
+	// 5. Try --rolling before recommending it, because moving a Pod twice can fail its Job.
+	if len(rollingNotes) > 0 {
+		q.Rolling = true
+		rolling, err := maintenance.Make(q)
+		if err != nil {
+			return nil, err
+		}
+		report.NeedsRolling = len(newReport(rolling, predictor, o.Parallel, nil, nil, nil).Stops) == 0
+	}
 	return report, nil
 }
 

@@ -54,6 +54,8 @@ func (r *Report) headline() string {
 	}
 	text := fmt.Sprintf("Maintenance of %s, %d at a time.", output.Plural(nodes, "node"), r.Parallel)
 	switch {
+	case r.NeedsRolling:
+		text += " Use --rolling. The plan is blocked only because it cordons all the nodes at once:"
 	case len(r.Stops) > 0:
 		text += " The plan is blocked:"
 	case !r.Works:
@@ -69,6 +71,10 @@ func (s *Step) print(number int, line func(indent int, format string, values ...
 		line(3, "cordon %s until maintenance is done", strings.Join(s.Cordon, ", "))
 	}
 	for _, p := range s.Placeholders {
+		if p.Denied != "" {
+			line(3, "skip placeholder %s: %s", p.Name, p.Denied)
+			continue
+		}
 		line(3, "reserve %s with placeholder %s%s", drain.FormatQuantities(p.Requests, "one Pod slot"), p.Name, p.describeHosts())
 	}
 
@@ -113,8 +119,6 @@ func (s *Step) summary() string {
 
 func (p *Reservation) describeHosts() string {
 	switch {
-	case p.Denied != "":
-		return ", which would be denied"
 	case p.Refused != "":
 		return ", which exceeds a quota: " + p.Refused
 	case p.Stands != "": // the node of a placeholder from an earlier run

@@ -28,6 +28,8 @@ type Report struct {
 	Given     Cost              `json:"given"`               // cost in the order given, cordoning each node just before its drain
 	Notes     []string          `json:"notes"`               // missing input and assumptions
 	Suggests  drain.Suggestions `json:"-"`
+	// NeedsRolling is true if the plan is blocked, and would not be with --rolling.
+	NeedsRolling bool `json:"-"`
 
 	plan *maintenance.Plan
 }
@@ -53,7 +55,6 @@ type Reservation struct {
 	// the drain.
 	Yields  bool   `json:"yields"`
 	Refused string `json:"refused,omitempty"` // the quota that the placeholder exceeds
-	Denied  string `json:"denied,omitempty"`  // why admission would reject the placeholder
 	Stands  string `json:"stands,omitempty"`  // the node of an existing placeholder from an earlier run
 }
 
@@ -168,11 +169,11 @@ func newReservation(p maintenance.Placeholder) Reservation {
 			Name:      p.Pod.Name,
 			Requests:  drain.Quantities(placement.Requests(p.Pod)),
 			Tolerates: drain.ToleratedTaints(p.Pod),
+			Denied:    p.Denied,
 		},
 		Node:   p.For,
 		Hosts:  output.NonNil(p.Hosts),
 		Yields: p.Yields,
-		Denied: p.Denied,
 		Stands: p.Stands,
 	}
 	if p.OverQuota != nil {
@@ -220,7 +221,7 @@ func verdictOf(p *maintenance.Place) string {
 // preemptionNotes returns a note if the evicted Pods cannot preempt some placeholder.
 func preemptionNotes(plan *maintenance.Plan) []string {
 	for i := range plan.Steps {
-		if slices.ContainsFunc(plan.Steps[i].Placeholders, func(p maintenance.Placeholder) bool { return !p.Yields }) {
+		if slices.ContainsFunc(plan.Steps[i].Placeholders, func(p maintenance.Placeholder) bool { return !p.Yields && p.Denied == "" }) {
 			return []string{"each placeholder is deleted just before its drain, because the evicted Pods cannot preempt it; give it a lower priority with --priority-class to hold the capacity until they arrive"}
 		}
 	}
@@ -244,7 +245,7 @@ type Stop struct {
 	Kind    string `json:"kind"`           // Pod, Machine or PodDisruptionBudget
 	Name    string `json:"name"`           // namespace/name
 	Node    string `json:"node,omitempty"` // current node of the Pod or Machine
-	Reason  string `json:"reason"`         // NoPlace, Unmanaged, Returns, Denied, NotReplaced, PlaceholderDenied or Budget
+	Reason  string `json:"reason"`         // NoPlace, Unmanaged, Returns, Denied, NotReplaced or Budget
 	Message string `json:"message"`
 }
 
@@ -254,12 +255,6 @@ func findStops(plan *maintenance.Plan) []Stop {
 	for i := range plan.Steps {
 		for _, place := range plan.Steps[i].Places {
 			found = append(found, placeStops(&place)...)
-		}
-		for _, p := range plan.Steps[i].Placeholders {
-			if p.Denied != "" {
-				blocker := drain.PlaceholderBlocker(p.Pod.Namespace+"/"+p.Pod.Name, p.Denied)
-				found = append(found, Stop{Kind: "Pod", Name: blocker.Pod, Reason: blocker.Reason, Message: blocker.Message})
-			}
 		}
 		for _, hold := range plan.Steps[i].Holds {
 			budget := drain.NewBudget(hold)

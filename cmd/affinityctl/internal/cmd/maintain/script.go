@@ -85,6 +85,10 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 		s.run(append([]string{"cordon"}, nodeArgs(plan.Cordon)...)...)
 	}
 	for i := range plan.Placeholders {
+		if p := &report.Placeholders[i]; p.Denied != "" {
+			s.note("skip placeholder %s: %s", p.Name, p.Denied)
+			continue
+		}
 		if err := s.reserve(&plan.Placeholders[i], report.Placeholders[i].describeHosts()); err != nil {
 			return err
 		}
@@ -161,7 +165,7 @@ func notPreemptible(p *maintenance.Placeholder) bool { return !p.Yields }
 // deletePlaceholders appends commands that delete the selected placeholders of a step.
 func (s *script) deletePlaceholders(plan *maintenance.Step, selects func(*maintenance.Placeholder) bool) {
 	for i := range plan.Placeholders {
-		if p := &plan.Placeholders[i]; selects(p) {
+		if p := &plan.Placeholders[i]; selects(p) && p.Denied == "" {
 			s.delete(p)
 		}
 	}
