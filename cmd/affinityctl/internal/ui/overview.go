@@ -162,6 +162,18 @@ func (v *overviewView) setFindings() {
 	}
 }
 
+// PathOf returns the path of a workload's page, or "" if the object is not a workload of the report.
+func (v *overviewView) PathOf(workload audit.Object) string {
+	at := slices.IndexFunc(v.Records, func(r *audit.WorkloadRecord) bool { return r.Object == workload })
+	if at < 0 {
+		return ""
+	}
+	if release := v.Records[at].Release; release != nil {
+		return workloadPath(workload, release.Namespace+"/"+release.Name)
+	}
+	return workloadPath(workload, "")
+}
+
 // setMap adds a card for each class. If the page shows one namespace, it adds only the classes that the
 // namespace may use.
 func (v *overviewView) setMap(all []nodes.Node) {

@@ -79,6 +79,8 @@ type Part struct {
 	Workload audit.Object `json:"workload,omitzero"`
 	// ClassSource says where the classes come from that are not the release's own.
 	ClassSource string `json:"classSource,omitempty"`
+	// PreferredDefault is the default class that it only prefers, for the web UI.
+	PreferredDefault *audit.PreferredDefault `json:"-"`
 	// Injected is true if injection adds the class to a new Pod.
 	Injected bool `json:"injected,omitempty"`
 	// Outdated is true if a Pod violates its class, but its replacement would not.
@@ -281,5 +283,7 @@ func newPart(s *audit.Standing) Part {
 		ClassSource: s.Source,
 		Injected:    s.Injected,
 		Outdated:    s.Outdated,
+
+		PreferredDefault: audit.PreferredDefaultOf([]*audit.Standing{s}),
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"html"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
@@ -152,5 +153,47 @@ func TestUI_UsesServerFlags(t *testing.T) {
 	at, _ := startUI(t, "--snapshot", dump, "--refuse-weights")
 	if status, text := fetchPage(t, strings.Replace(at, "/?", "/applications?", 1)); status != http.StatusOK || !strings.Contains(text, "chip denied") {
 		t.Errorf("%d: %s", status, text)
+	}
+}
+
+// fetchView returns a page of the UI that startUI has started at a URL.
+func fetchView(t *testing.T, at, path string) string {
+	t.Helper()
+	base, token, _ := strings.Cut(at, "/?")
+	path, query, _ := strings.Cut(path, "?")
+	code, page := fetchPage(t, base+path+"?"+token+"&"+query)
+	if code != http.StatusOK {
+		t.Fatalf("%s?%s: status %d: %s", path, query, code, page)
+	}
+	return page
+}
+
+func TestUI_FindingLinksToWorkload(t *testing.T) {
+	// The workloads of the first snapshot have a HelmRelease, and that of the second has none.
+	for _, snapshot := range []string{clitest.ShopSnapshot, "internal/cases/testdata/why/stuck-rollout-blames-old-class/cluster.yaml"} {
+		at, _ := startUI(t, "--snapshot", snapshot)
+		links := regexp.MustCompile(`<a href="([^"]+)">Show (\w+) `).FindAllStringSubmatch(fetchView(t, at, "/"), -1)
+		if len(links) == 0 {
+			t.Errorf("%s: no finding has a link", snapshot)
+		}
+		for _, link := range links {
+			if page := fetchView(t, at, html.UnescapeString(link[1])); !strings.Contains(page, "<h1>"+link[2]) {
+				t.Errorf("%s is not the page of a %s: %s", link[1], link[2], page)
+			}
+		}
+	}
+}
+
+func TestUI_ShowsPreferredDefault(t *testing.T) {
+	at, _ := startUI(t, "--snapshot", "internal/cases/testdata/why/preferred-default/snap.yaml", "--platform-all=warn", "--platform-inject")
+	for path, want := range map[string]string{
+		"/applications": "general</a> (preferred)",
+		"/applications/shop/-?workload=StatefulSet/db": "2 Pods, 1 outside the class",
+		"/classes":         "Preferred as a default by 3 Pods",
+		"/classes/general": "Preferred as a default by 3 Pods",
+	} {
+		if page := fetchView(t, at, path); !strings.Contains(page, want) {
+			t.Errorf("%s lacks %q: %s", path, want, page)
+		}
 	}
 }
