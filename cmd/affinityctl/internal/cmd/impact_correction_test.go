@@ -15,6 +15,7 @@ func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
 	const (
 		taint     = "{key: t, effect: NoSchedule}"
 		tolerates = "tolerations: [" + taint + "], "
+		inZoneA   = "nodeSelector: {" + zoneLabel + ": a}, "
 		apart     = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: db}}}]}}"
 	)
 	join := func(documents ...string) string { return "---\n" + strings.Join(documents, "\n---\n") }
@@ -31,6 +32,8 @@ func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
 	db := settledSet("db", "1", apart, "old-a", "old-b")
 	unnamed := strings.Replace(db, "affinity.cozystack.io/class: old", "", 1)
 	template, _, _ := strings.Cut(db, "\n---\n")
+	relabelled := join(classOfPool("old", "renamed", ""), strings.Replace(zonalNode("old", "a", ""), "nodepool: old", "nodepool: renamed", 1))
+	untolerated := join(strings.Replace(reservedFor("shop"), tolerates, "", 1), tainted)
 	otherPool := []string{classOfPool("new", "new", ""), zonalNode("new", "a", ""), zonalNode("spare", "a", "")}
 
 	// The test follows a fix by replacing from with to in the change. $1 stands for the name that the fix gives.
@@ -45,7 +48,7 @@ func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
 		{name: "zone", objects: []string{open, plain, class, db}, change: classOfPool("old", "old", "nodeSelectorTerms: [{matchExpressions: [{key: "+zoneLabel+", operator: In, values: [a]}]}]"),
 			fix: `keep zone (\w+) in class "old"`, from: "[a]", to: "[a, $1]"},
 		{name: "selector", objects: []string{open, plain, class, db}, change: classOfPool("old", "typo", tolerates),
-			fix: `keep the selector of class "(\w+)"`, from: "typo", to: "$1"},
+			fix: `keep the selector \S+=(\w+) in class "old"`, from: "typo", to: "$1"},
 		{name: "toleration", objects: []string{open, tainted, classOfPool("old", "old", tolerates), db},
 			change: classOfPool("old", "old", "tolerations: [{key: u, operator: Exists}]"),
 			fix:    `keep the toleration of (\w+):(\w+) in class "old"`, from: "tolerations: [", to: "tolerations: [{key: $1, effect: $2}, "},
@@ -53,16 +56,26 @@ func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
 		{name: "node", objects: []string{open, plain, class, db}, change: join(zonalNode("spare", "a", ""), zonalNode("old", "b", "")), isDelete: true,
 			fix: `keep node (\w+)-(\w+)`, from: zonalNode("${1}", "${2}", "")},
 		{name: "taint", objects: []string{open, plain, class, db}, change: zonalNode("old", "b", "taints: ["+taint+"]"),
-			fix: `do not add the taint (\w+):(\w+) to node old-b`, from: "{key: $1, effect: $2}"},
+			fix: `do not change node old-b`, from: taint},
 		{name: "cordon", objects: []string{open, plain, class, db}, change: zonalNode("old", "b", "unschedulable: true"),
-			fix: `do not cordon node old-b`, from: "unschedulable: true"},
+			fix: `do not change node old-b`, from: "unschedulable: true"},
 		{name: "label", objects: []string{open, plain, class, db}, change: strings.Replace(zonalNode("old", "b", ""), "nodepool: old", "nodepool: typo", 1),
-			fix: `keep the labels of node (\w+)-b`, from: "typo", to: "$1"},
+			fix: `do not change node (\w+)-b`, from: "typo", to: "$1"},
+		{name: "a label renamed on only one node", objects: []string{open, plain, class, db}, change: join(otherPool[0], relabelled),
+			fix: `do not change node old-a, and do not change class "old"`, from: relabelled},
+		{name: "a reservation that lacks its toleration", objects: []string{open, plain, class, db}, change: join(otherPool[0], untolerated),
+			fix: `do not change node old-a, old-b, and do not change class "old"`, from: untolerated},
 
+		{name: "constraint of a workload", objects: []string{open, plain, class, db}, change: strings.Replace(template, apart, inZoneA+apart, 1),
+			fix: `keep the tolerations and node constraints of StatefulSet db`, from: inZoneA},
+		{name: "restriction", objects: []string{open, plain, class, unnamed}, change: shop("affinity.cozystack.io/allowed-classes: new"),
+			fix: `do not change the settings of namespace shop yet`, from: "affinity.cozystack.io/allowed-classes: new"},
+		{name: "new default class", objects: []string{open, plain, class, unnamed}, change: shop("affinity.cozystack.io/default-class: new"),
+			fix: `do not set a default class for namespace shop`, from: "affinity.cozystack.io/default-class: new"},
 		{name: "class", objects: []string{open, plain, class, db}, change: join(otherPool[0], class), isDelete: true,
 			fix: `keep class "(\w+)"`, from: classOfPool("${1}", "${1}", "")},
 		{name: "named class", objects: []string{open, plain, class, db}, change: strings.Replace(template, "class: old", "class: new", 1),
-			fix: `keep the moved workload in class "(\w+)"`, from: "class: new", to: "class: $1"},
+			fix: `keep StatefulSet db in class "(\w+)"`, from: "class: new", to: "class: $1"},
 		{name: "default class", objects: []string{shop("affinity.cozystack.io/default-class: old"), plain, class, unnamed},
 			change: shop("affinity.cozystack.io/default-class: new"),
 			fix:    `keep "(\w+)" as the default class for namespace shop`, from: "class: new", to: "class: $1"},
@@ -117,7 +130,7 @@ func TestImpact_SecondFixAcceptsTheLoss(t *testing.T) {
 	const node = "{apiVersion: v1, kind: Node, metadata: {name: n1}}"
 
 	code, out, errs := clitest.Invoke(t, node, args...)
-	flag := regexp.MustCompile(`keep node n1\n  or: if you mean it, add (--fail-on) (\S+)`).FindStringSubmatch(out)
+	flag := regexp.MustCompile(`keep node n1\n  or: if you mean it, add (--fail-on) (\S+), `).FindStringSubmatch(out)
 	if code != 1 || flag == nil {
 		t.Fatalf("exit code %d, want 1 and a value for --fail-on:\n%s%s", code, out, errs)
 	}

@@ -172,13 +172,13 @@ func (f *Search) Tolerate(taint string) []fix.Fix {
 	for _, t := range f.untolerated(nodes[at]) {
 		added = append(added, corev1.Toleration{Key: t.Key, Value: t.Value, Effect: t.Effect})
 	}
-	text := "add that toleration to the workload"
+	text := "add that toleration"
 	if len(added) > 1 {
 		text = fmt.Sprintf("add tolerations for their %d taints", len(added))
 	}
 	pod := f.Own.DeepCopy()
 	pod.Spec.Tolerations = append(pod.Spec.Tolerations, added...)
-	inWorkload := f.edit(fix.AddToleration, text, pod)
+	inWorkload := f.edit(fix.AddToleration, text+" to the workload", pod)
 	if inWorkload == nil || !f.tolerationBelongsInClass(taint) {
 		return inWorkload
 	}

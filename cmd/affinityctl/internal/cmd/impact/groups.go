@@ -45,7 +45,7 @@ func (e *entry) groupKey() groupKey {
 	case c.Cause != nil && e.Result != audit.ResultDenied: // the result and the reason also depend on whether it has Pods
 		key.result, key.reason = audit.ResultPending, ""
 		key.cause, key.term = c.Cause.Kind, c.Cause.Term
-	case e.Result == audit.ResultUnknown: // only the text tells its causes apart
+	case e.Result == audit.ResultUnknown, e.Result == audit.ResultOutside: // only the text distinguishes their causes
 		key.term = c.Problem
 	case e.Result == audit.ResultAttention: // each DaemonSet has its own command
 		key.term = conclusion.Name(e.Object)

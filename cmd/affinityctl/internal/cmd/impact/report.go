@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -22,10 +23,14 @@ type Report struct {
 }
 
 func newReport(predicted *audit.ImpactReport) *Report {
+	entries := output.MapSlice(conclusion.OfChange(predicted), func(a *conclusion.Affected) *entry { return &entry{a} })
+	for _, g := range groupBy(entries, (*entry).groupKey) {
+		g.offerFailOn()
+	}
+
 	report := &Report{ImpactReport: predicted}
-	for _, affected := range conclusion.OfChange(predicted) {
-		offerFailOn(affected)
-		report.Conclusions = append(report.Conclusions, affected.Workload)
+	for _, e := range entries {
+		report.Conclusions = append(report.Conclusions, e.Workload)
 	}
 	return report
 }
@@ -35,19 +40,23 @@ const ifIntended = "if you mean it, "
 
 func isCorrection(f fix.Fix) bool { return f.Kind == fix.CorrectChange }
 
-// offerFailOn adds the fix that accepts the loss, if the only fix of a workload corrects the change.
-func offerFailOn(a *conclusion.Affected) {
-	if len(a.Fixes) != 1 || !isCorrection(a.Fixes[0]) {
-		return
-	}
-
+// offerFailOn adds the fix that accepts the losses of a group to each workload whose only fix corrects the change.
+func (g group) offerFailOn() {
 	values := sets.New[string]()
-	for _, c := range a.Regressions() {
-		values.Insert(conclusion.FailOn(c)...)
+	for _, e := range g {
+		for _, c := range e.Regressions() {
+			values.Insert(conclusion.FailOn(c)...)
+		}
 	}
+	values.Delete("unknown") // nobody can mean a result that is not known
+
 	flag := "--fail-on -" + strings.Join(sets.List(values), ",-")
-	a.Fixes = append(a.Fixes, fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: ifIntended + "add " + flag + " to accept this for every workload"})
-	a.Worst.Fixes = a.Fixes
+	for _, e := range g {
+		if len(e.Fixes) == 1 && isCorrection(e.Fixes[0]) {
+			e.Fixes = append(e.Fixes, fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: ifIntended + "add " + flag + ", which accepts every such finding"})
+			e.Worst.Fixes = e.Fixes
+		}
+	}
 }
 
 // fails reports whether the report has a finding that --fail-on selects.

@@ -15,7 +15,7 @@ import (
 )
 
 // This file puts the fix first that corrects a harmful change. A correction only keeps what a workload has today, so
-// it is safe whatever the author of the change intended. losses.go finds what there is to keep.
+// it is safe whatever the author of the change intended. losses.go and lost_nodes.go find what to keep.
 
 // harm is what a change does to the Pods and templates of one workload.
 type harm struct {
@@ -85,8 +85,9 @@ func (r *Result) addCorrections(in *Input) {
 
 // correction is a list of edits to a change.
 type correction struct {
-	steps    []step
-	replaces []fix.Kind // the fixes that would only repeat a step
+	steps      []step
+	replaces   []fix.Kind // the fixes that would only repeat a step
+	needsAdmin bool
 }
 
 // step is one edit. Its text has a placeholder for the names, as in `keep zone NAMES in class "eu"`.
@@ -95,27 +96,32 @@ type step struct {
 	names sets.Set[string]
 }
 
-// add adds a name to the step with the given text.
+// add adds a name to a step that edits the policy or a node.
 func (c *correction) add(text, name string, replaces ...fix.Kind) {
+	c.needsAdmin = true
+	c.replaces = append(c.replaces, replaces...)
+	c.addForUser(text, name)
+}
+
+// addForUser adds a name to a step that edits a workload.
+func (c *correction) addForUser(text, name string) {
 	if at := slices.IndexFunc(c.steps, func(s step) bool { return s.text == text }); at >= 0 {
 		c.steps[at].names.Insert(name)
 		return
 	}
 	c.steps = append(c.steps, step{text: text, names: sets.New(name)})
-	c.replaces = append(c.replaces, replaces...)
 }
 
 // prependTo returns the correction, followed by those fixes that accept the change.
 func (c *correction) prependTo(fixes []fix.Fix) []fix.Fix {
-	first := fix.Fix{Kind: fix.CorrectChange, Actor: fix.User}
 	var texts []string
 	for _, s := range c.steps {
 		texts = append(texts, strings.Replace(s.text, "NAMES", bounded.JoinTruncated(sets.List(s.names), advise.MaxNames, len(s.names)), 1))
-		if s.text != keepNamedClass {
-			first.Actor = fix.Admin
-		}
 	}
-	first.Text = strings.Join(texts, ", and ")
+	first := fix.Fix{Kind: fix.CorrectChange, Actor: fix.Admin, Text: strings.Join(texts, ", and ")}
+	if !c.needsAdmin {
+		first.Actor = fix.User
+	}
 
 	all := []fix.Fix{first}
 	for _, f := range fixes {

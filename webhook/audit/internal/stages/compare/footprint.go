@@ -8,6 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
 // footprint has the classes and nodes that a workload or release uses on one side of a change.
@@ -16,6 +17,10 @@ type footprint struct {
 	limit  nodelimit.Limit
 	runsOn sets.Set[string]
 
+	named     string           // its class, unless that is a default
+	namedBy   inventory.Object // its release, or else the workload
+	isApplied bool             // the change may write it
+
 	// The constraints of its next Pod. They are empty if that Pod cannot be built.
 	required    nodeaffinity.RequiredNodeAffinity
 	tolerations []corev1.Toleration
@@ -23,9 +28,15 @@ type footprint struct {
 
 func footprintOf(scan Scan, w *admit.Workload) *footprint {
 	first := w.Items[0] // its template, if it has one
-	f := &footprint{limit: scan.LimitOf(first), runsOn: sets.New[string]()}
-	if first.Governed {
-		f.class = first.Current().Review.Verdict.Facts.Class()
+	f := &footprint{limit: scan.LimitOf(first), runsOn: sets.New[string](), namedBy: w.Object, isApplied: scan.Cluster.IsUnsaved(w.Object)}
+	if facts := &first.Current().Review.Verdict.Facts; first.Governed {
+		f.class = facts.Class()
+		if !facts.DefaultClass {
+			f.named = f.class
+		}
+	}
+	if w.Release != nil && !f.isApplied {
+		f.namedBy = inventory.ReleaseObject(w.Release)
 	}
 	for _, it := range w.Items {
 		f.runsOn.Insert(it.Node)
@@ -41,7 +52,11 @@ func footprintOf(scan Scan, w *admit.Workload) *footprint {
 
 // uses reports whether the workload runs on a node, or could.
 func (f *footprint) uses(node *corev1.Node) bool {
-	return f.runsOn.Has(node.Name) || f.limit.Has(node) && constraints.NodeAccepts(node, f.tolerations, f.required)
+	return f.runsOn.Has(node.Name) || f.limit.Has(node) && f.accepts(node)
+}
+
+func (f *footprint) accepts(node *corev1.Node) bool {
+	return constraints.NodeAccepts(node, f.tolerations, f.required)
 }
 
 func (f *footprint) selects(node *corev1.Node) bool {

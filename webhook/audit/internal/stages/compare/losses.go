@@ -8,13 +8,11 @@ import (
 	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/taints"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
@@ -54,11 +52,9 @@ func (c *correction) keepLosses(in *Input, workload inventory.Object, h *harm) {
 	d.keepChoiceOfClass()
 	d.keepReservedNodes()
 	d.keepExemptions()
-
-	for _, node := range in.Nodes {
-		if node.Before != nil && d.was.uses(node.Before) {
-			d.keepNode(node.Before, d.after.nodesByName[node.Before.Name])
-		}
+	d.keepNodes()
+	if len(d.steps) == 0 {
+		d.keepEditedObject()
 	}
 }
 
@@ -76,13 +72,21 @@ func (d *difference) keepClass(old *affinityclass.Class) {
 	if tenancy := d.after.policies.Tenancy(namespace); couldUse && !tenancy.Allows(name) && !tenancy.Missing {
 		d.add("allow class NAMES in "+classref.AllowListOf(namespace, tenancy), strconv.Quote(name), fix.AllowClass)
 	}
+
 	if encodeSelector(old) != encodeSelector(edited) {
 		d.keepMembers(old, edited)
 	}
 	if !d.was.limit.Fence {
 		for _, taint := range lostTolerations(old, edited) {
-			d.add(fmt.Sprintf("keep the toleration of NAMES in class %q", name), taint, fix.TolerateInClass)
+			d.keepInClass(name, "the toleration of", taint, fix.TolerateInClass)
 		}
+	}
+}
+
+// keepInClass keeps one part of a class, such as a zone.
+func (d *difference) keepInClass(class, part, name string, replaces ...fix.Kind) {
+	if !d.keepWithNodes(class) {
+		d.add(fmt.Sprintf("keep %s NAMES in class %q", part, class), name, replaces...)
 	}
 }
 
@@ -91,7 +95,7 @@ func (d *difference) keepMembers(old, edited *affinityclass.Class) {
 	// A verdict depends on the selector itself, whichever nodes exist.
 	members := sets.New(d.after.nodesOf(edited.Name())...)
 	if len(members) == 0 || d.violations.HasAny(review.ContractBroken, review.FenceBroken) {
-		d.add("keep the selector of class NAMES", strconv.Quote(old.Name()))
+		d.keepInClass(old.Name(), "the selector", old.String())
 		return
 	}
 
@@ -104,52 +108,77 @@ func (d *difference) keepMembers(old, edited *affinityclass.Class) {
 			continue
 		}
 		if zone := node.Labels[corev1.LabelTopologyZone]; zone != "" && !zones.Has(zone) {
-			d.add(fmt.Sprintf("keep zone NAMES in class %q", old.Name()), zone)
+			d.keepInClass(old.Name(), "zone", zone)
 		} else {
-			d.add(fmt.Sprintf("keep node NAMES in class %q", old.Name()), node.Name)
+			d.keepInClass(old.Name(), "node", node.Name)
 		}
 	}
 }
 
-// keepChoiceOfClass keeps the default or the annotation that gives the workload its class.
+// keepChoiceOfClass keeps the annotation or the default that gives the workload its class.
 func (d *difference) keepChoiceOfClass() {
-	class, namespace := d.was.class, d.workload.Namespace
-	settings, _ := d.after.policies.Namespace(namespace)
-	if class == "" || class == d.is.class || settings.Mode == "" {
+	namespace := d.workload.Namespace
+	oldSettings, wasGoverned := d.before.policies.Namespace(namespace)
+	settings, isGoverned := d.after.policies.Namespace(namespace)
+	if d.was.class == d.is.class || !wasGoverned || !isGoverned {
 		return
 	}
 
-	oldSettings, _ := d.before.policies.Namespace(namespace)
-	losesDefault := d.before.policies.Tenancy(namespace).Default == class && d.after.policies.Tenancy(namespace).Default != class
-	if losesDefault {
-		d.add(fmt.Sprintf("keep %q as the default class for namespace NAMES", class), namespace)
-	} else if settings == oldSettings && len(d.steps) == 0 {
-		d.add(keepNamedClass, strconv.Quote(class))
+	owner := d.is.namedBy.Kind + " " + d.is.namedBy.Name
+	isRenamed := d.was.named != d.is.named && (d.is.isApplied || d.is.namedBy != d.workload)
+	switch {
+	case isRenamed && d.was.named == "":
+		d.addForUser(fmt.Sprintf("do not name class %q for NAMES", d.is.named), owner)
+	case isRenamed:
+		d.addForUser(fmt.Sprintf("keep NAMES in class %q", d.was.named), owner)
+	}
+
+	// A namespace's default is stricter than the cluster's, so one cannot take the place of the other.
+	old := d.before.policies.Tenancy(namespace)
+	switch {
+	case d.was.named != "" || old.Default == d.after.policies.Tenancy(namespace).Default:
+	case old.Default != "" && !old.DefaultByCluster:
+		d.add(fmt.Sprintf("keep %q as the default class for namespace NAMES", old.Default), namespace)
+	case settings.DefaultClass != oldSettings.DefaultClass:
+		d.add("do not set a default class for namespace NAMES", namespace)
+	case !slices.Equal(d.before.policies.DefaultClasses(), d.after.policies.DefaultClasses()):
+		d.add("do not change which class has the annotation NAMES", policy.IsDefaultClassAnnotation)
 	}
 }
 
-// keepNamedClass is the only step that needs no admin.
-const keepNamedClass = "keep the moved workload in class NAMES"
+// keepEditedObject keeps the settings of the namespace or the workload, if no single loss explains the harm.
+func (d *difference) keepEditedObject() {
+	oldSettings, _ := d.before.policies.Namespace(d.workload.Namespace)
+	settings, isGoverned := d.after.policies.Namespace(d.workload.Namespace)
+	isLost := func(node *corev1.Node) bool { return d.was.accepts(node) && !d.is.accepts(node) }
+
+	if isGoverned && settings != oldSettings {
+		d.add("do not change the settings of namespace NAMES yet", d.workload.Namespace)
+	} else if d.is.isApplied && slices.ContainsFunc(d.used, isLost) {
+		d.addForUser("keep the tolerations and node constraints of NAMES", d.workload.Kind+" "+d.workload.Name)
+	}
+}
 
 // keepReservedNodes keeps the access to nodes that become reserved for others. A grant opens the whole pool, so it
-// is only for a workload that has the class, or that runs there and could return.
+// is only for a workload that has no other nodes, or that runs there and could return.
 func (d *difference) keepReservedNodes() {
 	namespace := d.workload.Namespace
 	closedBefore := d.before.rulesOf(namespace).reserved
 	for _, class := range d.after.rulesOf(namespace).reserved {
-		needed := slices.DeleteFunc(slices.Clone(d.after.nodesOf(class)), func(node string) bool {
-			return !d.was.runsOn.Has(node) || len(constraints.Untolerated(d.after.nodesByName[node], d.was.tolerations)) > 0
+		usable := slices.DeleteFunc(slices.Clone(d.after.nodesOf(class)), func(name string) bool {
+			old := d.before.nodesByName[name]
+			return old == nil || !d.was.uses(old) || len(constraints.Untolerated(d.after.nodesByName[name], d.was.tolerations)) > 0
 		})
-		hasClass := class == cmp.Or(d.was.class, d.is.class)
+		hasNoOthers := class == cmp.Or(d.was.class, d.is.class) || len(usable) > 0 && len(usable) == len(d.used)
 		wasListed := slices.Contains(d.before.policies.Tenancy(namespace).ListedBy, class)
 		wasAllowed := slices.Contains(d.before.policies.Tenancy(namespace).Allowed, class)
 
 		switch {
+		case !hasNoOthers && !d.was.runsOn.HasAny(usable...):
 		case slices.Contains(closedBefore, class):
-			for node := range sets.New(needed...).Delete(d.before.nodesOf(class)...) {
+			for node := range sets.New(usable...).Delete(d.before.nodesOf(class)...) {
 				d.add(fmt.Sprintf("keep node NAMES out of class %q", class), node)
 			}
-		case !hasClass && len(needed) == 0:
 		case wasListed:
 			d.add(fmt.Sprintf("keep NAMES in %s of class %q", classref.GrantField, class), namespace, fix.GrantClass)
 		case wasAllowed && !d.after.policies.Tenancy(namespace).Allows(class): // keepClass restores that grant
@@ -165,42 +194,5 @@ func (d *difference) keepExemptions() {
 		if d.wasExempt && !slices.ContainsFunc(d.after.policies.Exemptions(), isSame) {
 			d.add("keep AffinityExemption NAMES as it is", old.Name(), fix.Exempt)
 		}
-	}
-}
-
-// keepNode keeps a node usable. edited is nil if the change deletes the node.
-func (d *difference) keepNode(old, edited *corev1.Node) {
-	lacksNodes := d.results.HasAny(diagnose.ResultPending, diagnose.ResultPreempts)
-	losesPods := d.results.HasAny(diagnose.ResultEvicted, diagnose.ResultMismatched)
-	if edited == nil {
-		if lacksNodes || d.was.runsOn.Has(old.Name) {
-			d.add("keep node NAMES", old.Name)
-		}
-		return
-	}
-	if !lacksNodes && !losesPods {
-		return
-	}
-
-	if lacksNodes && edited.Spec.Unschedulable && !old.Spec.Unschedulable {
-		d.add("do not cordon node NAMES", old.Name, fix.Uncordon)
-	}
-
-	// A new Pod gets the tolerations of its class once the other steps let it use that class.
-	blocking := sets.New(constraints.Untolerated(edited, d.is.tolerations)...)
-	if class, err := d.after.policies.Class(d.was.class); err == nil {
-		blocking = blocking.Intersection(sets.New(taints.Blocking(class, edited)...))
-	}
-	for _, taint := range edited.Spec.Taints {
-		evicts := taint.Effect == corev1.TaintEffectNoExecute && d.results.Has(diagnose.ResultEvicted)
-		if (evicts || blocking.Has(taint)) && !constraints.HasTaint(old, taint.ToString()) {
-			d.add("do not add the taint "+taint.ToString()+" to node NAMES", old.Name)
-		}
-	}
-
-	// Volumes and spreads depend on labels too, so every lost label counts.
-	losesLabel := !labels.SelectorFromValidatedSet(old.Labels).Matches(labels.Set(edited.Labels))
-	if losesLabel || d.was.selects(old) && !d.was.selects(edited) {
-		d.add("keep the labels of node NAMES", old.Name)
 	}
 }
