@@ -63,7 +63,7 @@
 //     and one whose required Pod affinity selects a workload that moves. If a simulated restart
 //     fails, the stage repeats it without the class, to find out whether the class is the cause.
 //   - Workloads that can use the same nodes are neighbours, in any namespace. When one moves, the
-//     restart stage tests whether the others still have room for their next rollout. A scan of one
+//     restart stage tests whether it and the others have room for their next rollout. A scan of one
 //     namespace therefore also simulates the related workloads of the others, if the Scanner has
 //     them. restart/neighbours.go explains the design.
 //   - What the cluster shows takes precedence over a prediction. If a workload has missing or gated

@@ -29,6 +29,7 @@ type writtenCase struct {
 	Prepare           string   `json:"prepare"`
 	Score             string   `json:"score"`
 	Reported          []string `json:"reported"`
+	StallsNext        []string `json:"stallsNext"`
 }
 
 // TestRestarts_WrittenCases runs each directory in testdata, or in AFFINITYCLASS_TEST_CASES, on a control
@@ -51,6 +52,9 @@ func TestRestarts_WrittenCases(t *testing.T) {
 			results[i] = c.counts
 			c.runScenarios([]*scenario{s})
 			written.check(t, s)
+			if len(written.StallsNext) > 0 {
+				c.checkNextRollout(s, written.StallsNext)
+			}
 			for _, w := range s.workloads {
 				t.Logf("%s: broken: %q", w.key(), w.broken)
 				for _, command := range slices.Sorted(maps.Keys(s.answers)) {
@@ -74,6 +78,25 @@ func (w writtenCase) check(t *testing.T, s *scenario) {
 		for _, key := range w.Reported {
 			if a.describe(key) == "safe" {
 				t.Errorf("%s does not report %s", command, key)
+			}
+		}
+	}
+}
+
+// checkNextRollout restarts the workloads again. Exactly the given ones must stall, and have a warning about room.
+func (c *cluster) checkNextRollout(s *scenario, stalling []string) {
+	c.t.Helper()
+	c.recordTemplates([]*scenario{s})
+	c.restartWorkloads([]*scenario{s})
+
+	for _, w := range s.workloads {
+		stalls := slices.Contains(stalling, w.key())
+		if stalls != (w.broken != "") {
+			c.t.Errorf("the next rollout of %s: got %q, want a stall: %t", w.key(), w.broken, stalls)
+		}
+		for command, a := range s.answers {
+			if stalls != (a.capacity[w.key()] != "") {
+				c.t.Errorf("%s for %s: got %q, want a warning about room: %t", command, w.key(), a.describe(w.key()), stalls)
 			}
 		}
 	}

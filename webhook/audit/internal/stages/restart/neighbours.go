@@ -18,6 +18,8 @@ import (
 // and would blame the newcomer for what their restarts do to each other. A rollout that may stop an old Pod first
 // reuses that Pod's capacity. Any other rollout needs room for one more Pod, so only that surge Pod is tested.
 // An ephemeral volume is not reused, so a neighbour that has one is tested with all its Pods.
+//
+// A newcomer is its own neighbour. While it moves, its old Pods are on other nodes. At its next rollout they are not.
 
 // withOtherNamespaces returns the workloads of the scan together with those outside it. They are sorted by namespace,
 // so that their order does not depend on which namespaces are scanned.
@@ -47,21 +49,22 @@ func (p planner) isNewcomer(candidate *plan) bool {
 }
 
 // planNeighbours returns a plan for the surge Pod of each workload that shares nodes with a newcomer.
-// It skips the workloads of the given plans.
+// It skips the workloads of the given plans, except the newcomers that leave their nodes.
 func (r *run) planNeighbours(plans []*plan) (neighbours []*plan) {
 	if !slices.ContainsFunc(plans, r.planner.isNewcomer) || r.cluster.InServer { // the server does not check free capacity
 		return nil
 	}
 
-	isPlanned := map[*admit.Workload]bool{}
+	planOf := map[*admit.Workload]*plan{}
 	for _, p := range plans {
-		isPlanned[p.workload] = true
+		planOf[p.workload] = p
 	}
 
 	for _, w := range r.Admitted.Workloads {
+		move := planOf[w]
 		needsSurge := w.RollsOut() && w.Template().Templates.Status.Strategy.MaxUnavailable == 0
-		needsVolumes := w.RollsOut() && slices.ContainsFunc(w.Template().Needs.Volumes, isEphemeral)
-		if isPlanned[w] || w.Pods == 0 || !needsSurge && !needsVolumes {
+		needsVolumes := move == nil && w.RollsOut() && slices.ContainsFunc(w.Template().Needs.Volumes, isEphemeral)
+		if w.Pods == 0 || !needsSurge && !needsVolumes || move != nil && !r.leavesNodes(move) {
 			continue
 		}
 
@@ -69,6 +72,9 @@ func (r *run) planNeighbours(plans []*plan) (neighbours []*plan) {
 		p.replicas = filter(p.replicas, replica.createsPod)
 		if w.Kind != inventory.DaemonSet && !needsVolumes && len(p.replicas) > 1 { // a DaemonSet surges on each of its nodes
 			p.replicas = slices.Clone(p.replicas[:1])
+		}
+		if move != nil {
+			p.startAfter(move)
 		}
 		neighbours = append(neighbours, p)
 	}
@@ -81,6 +87,30 @@ func (r *run) planNeighbours(plans []*plan) (neighbours []*plan) {
 }
 
 func isEphemeral(v corev1.Volume) bool { return v.Ephemeral != nil }
+
+// checkNextRollouts turns a safe move into a doubt about room if the rollout after it is not safe. That is no failure,
+// because all the moved Pods run. results has one entry for each of r.plans, and is edited in place.
+func (r *run) checkNextRollouts(results []placement.RestartResult) {
+	for i, p := range r.plans {
+		if p.after == nil {
+			continue
+		}
+
+		next := results[i]
+		results[i] = placement.RestartResult{} // the result of the move stands for the workload
+		if next.Reasons == nil && !next.Displaced {
+			continue
+		}
+
+		doubt := "it can move, but its next rollout needs room for one more Pod"
+		if reason := cmp.Or(next.Reasons...); reason != nil {
+			doubt += ": " + reason.Summary()
+		}
+		if move := slices.Index(r.plans, p.after); move >= 0 && isSafe(&results[move]) {
+			results[move] = placement.RestartResult{Unknown: []string{doubt}, DependsOnRoom: true}
+		}
+	}
+}
 
 // selectRelated returns the plans of the scanned namespaces, and those that can affect them or be affected by them,
 // directly or through other plans. The simulation has a limited number of trials, which the rest would use up.

@@ -68,6 +68,20 @@ type plan struct {
 	optional bool
 	// leaders has the plans that may move the Pods which its required Pod affinity selects.
 	leaders []*plan
+	// after is the move of the same workload that precedes this rollout, or nil.
+	after *plan
+}
+
+// startAfter makes the plan the rollout that follows a move. The move has replaced the existing Pods, and its new Pods
+// share neither a revision nor a name, and thus an ephemeral volume, with those of this plan.
+func (p *plan) startAfter(move *plan) {
+	p.after = move
+	for i := range p.replicas {
+		r := &p.replicas[i]
+		r.old = nil
+		r.Name += "-next"
+		r.Revision += "-next"
+	}
 }
 
 // isProbe reports whether the plan only tests if its Pods would fit after the other restarts. It takes no capacity.

@@ -115,7 +115,7 @@ func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, erro
 	_ = s.Lookups.LoadPlacement() // unreadNeighbours reports the error
 
 	input := placement.Restart{
-		Name:           fmt.Sprint(p.workload.Object, p.trigger == Idle), // tells the two plans of a CronJob apart
+		Name:           fmt.Sprint(p.workload.Object, p.trigger == Idle || p.after != nil), // a workload can have two plans
 		Replicas:       make([]placement.Replica, len(p.replicas)),
 		Idle:           p.isProbe(),
 		Later:          planner{s.Admitted}.restartsLast(p),
