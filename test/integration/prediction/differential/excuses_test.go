@@ -8,8 +8,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
+	resourcehelpers "k8s.io/component-helpers/resource"
 
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // This file lists the cases in which the tests accept an answer that the control plane has not confirmed.
@@ -99,6 +101,37 @@ func lacksRoom(failure string, usableBefore, usableNow sets.Set[string]) bool {
 	shortages := []string{"Insufficient", "free ports", "pod affinity", "anti-affinity", "topology spread", "allocate all claims", "available persistent volumes", multiAttach}
 	namesShortage := slices.ContainsFunc(shortages, func(shortage string) bool { return strings.Contains(failure, shortage) })
 	return namesShortage && usableNow.IsSuperset(usableBefore)
+}
+
+// hasShortage reports whether a broken workload waits for resources that other Pods use.
+func (c *cluster) hasShortage(w *restarted) bool {
+	c.t.Helper()
+	var nodes corev1.NodeList
+	objects.Must(c.t, c.api.List(c.t.Context(), &nodes))
+	return isShortage(w.broken, w.stuckPod, nodes.Items)
+}
+
+// isShortage is stricter than lacksRoom: a conflict, such as an anti-affinity or a host port, does not count. Neither
+// does a Pod that is too large for each of its nodes. pod is nil if the controller could not create it.
+func isShortage(failure string, pod *corev1.Pod, nodes []corev1.Node) bool {
+	if pod == nil {
+		return strings.Contains(failure, "exceeded quota")
+	}
+
+	usable := matchingNodes(pod, nodes)
+	fitsIfEmpty := func(node corev1.Node) bool {
+		for name, request := range resourcehelpers.PodRequests(pod, resourcehelpers.PodResourcesOptions{}) {
+			if request.Cmp(node.Status.Allocatable[name]) > 0 {
+				return false
+			}
+		}
+		return usable.Has(node.Name)
+	}
+
+	reasons, _, _ := strings.Cut(failure, " preemption:")
+	shortages := []string{"Insufficient", "Too many pods", "allocate all claims", "max volume count"}
+	namesShortage := slices.ContainsFunc(shortages, func(shortage string) bool { return strings.Contains(reasons, shortage) })
+	return namesShortage && slices.ContainsFunc(nodes, fitsIfEmpty)
 }
 
 // markRepacked finds the workloads that lack CPU on exactly the nodes that they could use before. The change

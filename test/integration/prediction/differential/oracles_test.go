@@ -38,6 +38,34 @@ func TestOracle_LacksRoom(t *testing.T) {
 	}
 }
 
+func TestOracle_IsShortage(t *testing.T) {
+	nodes := []corev1.Node{
+		{ObjectMeta: metav1.ObjectMeta{Name: "small"}, Status: corev1.NodeStatus{Allocatable: cpu("2")}},
+		{ObjectMeta: metav1.ObjectMeta{Name: "large"}, Status: corev1.NodeStatus{Allocatable: cpu("8")}, Spec: corev1.NodeSpec{Taints: taint("other")}},
+	}
+	requesting := func(cpus string) *corev1.Pod {
+		return &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: cpu(cpus)}}}}}
+	}
+
+	for name, test := range map[string]struct {
+		failure string
+		pod     *corev1.Pod
+		want    bool
+	}{
+		"its node is full":        {"1 Insufficient cpu", requesting("2"), true},
+		"its node is too small":   {"1 Insufficient cpu", requesting("3"), false},
+		"its node has no slot":    {"1 Too many pods", requesting("1"), true},
+		"it has an anti-affinity": {"1 node(s) didn't match pod anti-affinity rules", requesting("1"), false},
+		"it waits for its disk":   {multiAttach, requesting("1"), false},
+		"its quota is used up":    {"exceeded quota: own", nil, true},
+		"it is denied":            {"denied the request", nil, false},
+	} {
+		if got := isShortage(test.failure, test.pod, nodes); got != test.want {
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
+		}
+	}
+}
+
 func TestOracle_AwaitsRestart(t *testing.T) {
 	keptOff := outcome{kind: pending, detail: "2 node(s) had untolerated taint(s)"}
 	tolerant := outcome{kind: runs, tolerated: sets.New("gpu")}

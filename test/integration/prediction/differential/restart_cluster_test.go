@@ -33,6 +33,8 @@ type restarted struct {
 	// running is the workload whose Pods are observed: object, the Job of a CronJob, or nil while it is idle.
 	running *unstructured.Unstructured
 	broken  string // why it does not have all its new Pods
+	// stuckPod is the Pod that broken is about, or nil if Pods are missing.
+	stuckPod *corev1.Pod
 	// deniedUntilRollout is true for a DaemonSet that could not replace a Pod between the change and its restart.
 	deniedUntilRollout bool
 	// brokenBefore is true if it was started before the change, and did not run.
@@ -457,12 +459,14 @@ func (c *cluster) observeRestart(w *restarted, pods []corev1.Pod, stalled map[ty
 	number := func(path ...string) int64 { n, _, _ := unstructured.NestedInt64(stored.Object, path...); return n }
 	selector, _, _ := unstructured.NestedStringMap(stored.Object, "spec", "selector", "matchLabels")
 	scheduled := int64(0)
+	w.stuckPod = nil
 	for i := range pods {
 		pod := &pods[i]
 		if pod.Namespace != stored.GetNamespace() || !labels.SelectorFromSet(selector).Matches(labels.Set(pod.Labels)) {
 			continue
 		}
 		if w.broken = cmp.Or(unschedulable(pod), stalled[pod.UID]); w.broken != "" {
+			w.stuckPod = pod
 			return true
 		}
 		if pod.Spec.NodeName != "" {

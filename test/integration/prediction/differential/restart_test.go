@@ -293,9 +293,11 @@ func (c *cluster) checkAnswers(s *scenario, preemptors []objectName) {
 				c.excuse(rivalFailed, command+" for "+key)
 			case alarm != "":
 				fault("false alarm", command, key, alarm)
-			case a.capacity[key] != "" && broken[key]:
+			case a.capacity[key] != "" && broken[key] && c.hasShortage(w):
 				counts["answers: may lack room, and it failed"]++
-			case a.capacity[key] != "":
+			case a.capacity[key] != "" && broken[key] && a.unknown[key] == "":
+				fault("only a warning about room for another failure", command, key, a.capacity[key]+"; but: "+w.broken)
+			case a.capacity[key] != "" && !broken[key]:
 				counts["answers: may lack room, and it ran"]++
 			case a.unknown[key] != "":
 				c.excuse(unknownAnswer, command+" for "+key+": "+a.unknown[key])
