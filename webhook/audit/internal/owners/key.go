@@ -19,7 +19,13 @@ func KeyOf(object *lineage.Object) Key {
 	return Key{object.GroupKind, object.Namespace, object.Name}
 }
 
-// Controller returns the reference to the controller, or nil.
+// Controller returns the reference to the controller, or nil. A scan calls it several times for each Pod, so it avoids
+// metav1.GetControllerOfNoCopy, which would need an ObjectMeta on the heap.
 func Controller(owners []metav1.OwnerReference) *metav1.OwnerReference {
-	return metav1.GetControllerOfNoCopy(&metav1.ObjectMeta{OwnerReferences: owners})
+	for i, owner := range owners {
+		if owner.Controller != nil && *owner.Controller {
+			return &owners[i]
+		}
+	}
+	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -60,10 +61,8 @@ func ControllerKind(request *review.Request) *schema.GroupKind {
 		return &kind
 	}
 
-	for _, owner := range request.Pod.Metadata.OwnerReferences {
-		if owner.Controller != nil && *owner.Controller {
-			return new(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
-		}
+	if owner := owners.Controller(request.Pod.Metadata.OwnerReferences); owner != nil {
+		return new(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
 	}
 	return nil
 }
