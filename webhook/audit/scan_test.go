@@ -144,7 +144,11 @@ func TestScan_Findings(t *testing.T) {
 		noInject bool
 		want     []string
 	}{
-		"it fits": {objects: []any{a1, deployment{name: "web", template: needs("3"), nodes: g1}}},
+		"it fits, and so does its next rollout": {objects: []any{a1, deployment{name: "web", template: needs("2"), nodes: g1}}},
+		"it fits, but its next rollout does not": {
+			objects: []any{a1, deployment{name: "web", template: needs("3"), nodes: g1}},
+			want:    []string{"web warning MayLackRoom"},
+		},
 		"a Pod of another namespace fills the class": {
 			objects: []any{a1, neighbour("a1", "2"), deployment{name: "web", template: needs("3"), nodes: g1}},
 			want:    []string{"web warning MayStayPending Capacity"},
