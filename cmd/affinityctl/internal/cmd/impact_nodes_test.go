@@ -66,7 +66,7 @@ func TestImpact_NodeChanges(t *testing.T) {
 		{"a rollout needs the node of a Pod that may move", replaceable, taint("n2", "NoSchedule"), "pending,unknown", concludes("Deployment", "web", audit.ResultUnknown)},
 		{"an idle workload loses a contested node", contested, taint("n2", "NoSchedule"), "pending", concludes("CronJob", "report", audit.ResultPending)},
 		{"an idle workload keeps a contested node", contested, "{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {rack: r1}}}", "", ""},
-		{"a moved Pod takes the spare node of a neighbour", neighbours, taint("n1", "NoSchedule"), "pending", concludes("Deployment", "cache", audit.ResultPending)},
+		{"a moved Pod takes the spare node of a neighbour", neighbours, taint("n1", "NoSchedule"), "pending,unknown", concludes("Deployment", "cache", audit.ResultPending)},
 		{"a delayed eviction", world("tolerations: [{key: t, operator: Exists, effect: NoExecute, tolerationSeconds: 60}]"), taint("n1", "NoExecute"), "missing,pending", mentions("after 60 seconds")},
 		{"a tolerated taint", world(tolerates), taint("n1", "NoExecute"), "", ""},
 		{"a removed label", world(inDC1, spare), "{apiVersion: v1, kind: Node, metadata: {name: n1, labels: {zone: null}}}", "missing", mentions("nodeSelector zone=dc1")},

@@ -50,15 +50,16 @@ func TestImpact_NewcomerStallsOtherNamespace(t *testing.T) {
 	const stalls = `any(.conclusions[]; .object.name == "ledger" and .result == "MayStayPending" and (.problem | contains("second/api")))`
 	const isQuiet = `all(.conclusions[]?; .object.name != "ledger")`
 	for _, tt := range []struct {
-		name, first string
-		arriving    int // CPUs
-		code        int
-		want        string // a jq expression
+		name, first       string
+		arriving          int // CPUs
+		moveCode, addCode int
+		want              string // a jq expression
 	}{
-		{"no room for the surge Pod", firstTeam(4, ""), 3, 1, stalls},
-		{"room for the surge Pod", firstTeam(4, ""), 2, 0, isQuiet},
-		{"the rollout needs no surge Pod", firstTeam(4, "strategy: {type: Recreate}"), 3, 0, isQuiet},
-		{"the rollout stalls already", firstTeam(6, ""), 3, 0, isQuiet},
+		{"no room for the surge Pod", firstTeam(4, ""), 3, 1, 1, stalls},
+		{"room for the surge Pod", firstTeam(4, ""), 2, 0, 0, isQuiet},
+		{"the rollout needs no surge Pod", firstTeam(4, "strategy: {type: Recreate}"), 3, 0, 0, isQuiet},
+		// The moved workload lacks room for its own next rollout.
+		{"the rollout stalls already", firstTeam(6, ""), 3, 1, 0, isQuiet + ` and all(.conclusions[]?; .result == "Capacity" or .result == "Runs")`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			kubeconfig := servePools(t, tt.first, secondTeam(clitest.Injecting, "", tt.arriving)).Kubeconfig(t, "")
@@ -66,10 +67,10 @@ func TestImpact_NewcomerStallsOtherNamespace(t *testing.T) {
 			addWorkload := "---\n{apiVersion: apps/v1, kind: Deployment, metadata: {name: api2, namespace: second}, spec: {selector: {matchLabels: {a: b}}, " +
 				"template: {metadata: {labels: {a: b}}, spec: {nodeSelector: {pool: new}, " + requesting(tt.arriving) + "}}}}"
 
-			for _, change := range []string{moveNamespace, addWorkload} {
+			for change, code := range map[string]int{moveNamespace: tt.moveCode, addWorkload: tt.addCode} {
 				args := []string{"impact", "-f", "-", "--fail-on", "pending,unknown", "--kubeconfig", kubeconfig}
-				clitest.ExpectJSON(t, change, tt.code, tt.want, args...)
-				clitest.ExpectJSON(t, change, tt.code, tt.want, append(args, "-n", "second")...)
+				clitest.ExpectJSON(t, change, code, tt.want, args...)
+				clitest.ExpectJSON(t, change, code, tt.want, append(args, "-n", "second")...)
 			}
 		})
 	}
