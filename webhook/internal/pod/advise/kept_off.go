@@ -33,7 +33,7 @@ func (w *writer) explainExclusion(v verdict.Verdict) verdict.Verdict {
 	case isQueuedJob:
 		grant.Text += ", and then create the Job again"
 	case mayFailByDeletion(w.Description):
-		grant.Text += "; that helps only new Pods, and " + deletionCost
+		grant.Text += "; that helps only new Pods"
 	default:
 		grant.Text += ", and then delete the Pending Pods"
 	}
