@@ -108,7 +108,7 @@ func TestKeptOff_DoesNotAdviseDeletingThePodOfAJob(t *testing.T) {
 	owner.APIVersion, owner.Kind = "batch/v1", "Job"
 
 	warnings := strings.Join(c.reviewer().Pod(t.Context(), c.req).Warnings, " ")
-	if strings.Contains(warnings, "delete the") || !strings.Contains(warnings, "can make a Job or a similar owner fail") {
+	if strings.Contains(warnings, "delete the") || !strings.Contains(warnings, "that helps only new Pods") {
 		t.Errorf("got the warnings %q", warnings)
 	}
 }

@@ -74,8 +74,9 @@ func (r *Result) addCorrections(in *Input) {
 			continue
 		}
 
+		first := found.asFix()
 		for _, c := range h.changes {
-			c.Advice.Fixes = found.prependTo(c.Advice.Fixes)
+			c.Advice.Fixes = append([]fix.Fix{first}, found.alternatives(c.Advice.Fixes)...)
 			if c.Causes(diagnose.ResultPending) {
 				c.After.Pending = c.Advice.Sentence()
 			}
@@ -112,8 +113,7 @@ func (c *correction) addForUser(text, name string) {
 	c.steps = append(c.steps, step{text: text, names: sets.New(name)})
 }
 
-// prependTo returns the correction, followed by those fixes that accept the change.
-func (c *correction) prependTo(fixes []fix.Fix) []fix.Fix {
+func (c *correction) asFix() fix.Fix {
 	var texts []string
 	for _, s := range c.steps {
 		texts = append(texts, strings.Replace(s.text, "NAMES", bounded.JoinTruncated(sets.List(s.names), advise.MaxNames, len(s.names)), 1))
@@ -122,8 +122,11 @@ func (c *correction) prependTo(fixes []fix.Fix) []fix.Fix {
 	if !c.needsAdmin {
 		first.Actor = fix.User
 	}
+	return first
+}
 
-	all := []fix.Fix{first}
+// alternatives returns those fixes that accept the change, worded to follow the correction.
+func (c *correction) alternatives(fixes []fix.Fix) (all []fix.Fix) {
 	for _, f := range fixes {
 		if !slices.Contains(c.replaces, f.Kind) {
 			f.Text = strings.Replace("if you mean it, "+f.Text, "mean it, if ", "mean it and ", 1)

@@ -45,7 +45,7 @@ func (c *correction) keepLosses(in *Input, workload inventory.Object, h *harm) {
 		d.keepClass(class)
 	}
 	for _, class := range d.was.limit.Classes {
-		if slices.ContainsFunc(d.used, class.Has) {
+		if class.Name() != d.was.class && slices.ContainsFunc(d.used, class.Has) {
 			d.keepClass(class)
 		}
 	}
@@ -77,16 +77,18 @@ func (d *difference) keepClass(old *affinityclass.Class) {
 		d.keepMembers(old, edited)
 	}
 	if !d.was.limit.Fence {
-		for _, taint := range lostTolerations(old, edited) {
-			d.keepInClass(name, "the toleration of", taint, fix.TolerateInClass)
-		}
+		d.keepInClass(name, "the toleration of", lostTolerations(old, edited), fix.TolerateInClass)
 	}
 }
 
-// keepInClass keeps one part of a class, such as a zone.
-func (d *difference) keepInClass(class, part, name string, replaces ...fix.Kind) {
-	if !d.keepWithNodes(class) {
-		d.add(fmt.Sprintf("keep %s NAMES in class %q", part, class), name, replaces...)
+// keepInClass keeps parts of a class, such as zones.
+func (d *difference) keepInClass(class, part string, names []string, replaces ...fix.Kind) {
+	if len(names) == 0 || d.keepWithNodes(class) {
+		return
+	}
+	text := fmt.Sprintf("keep %s NAMES in class %q", part, class)
+	for _, name := range names {
+		d.add(text, name, replaces...)
 	}
 }
 
@@ -95,7 +97,7 @@ func (d *difference) keepMembers(old, edited *affinityclass.Class) {
 	// A verdict depends on the selector itself, whichever nodes exist.
 	members := sets.New(d.after.nodesOf(edited.Name())...)
 	if len(members) == 0 || d.violations.HasAny(review.ContractBroken, review.FenceBroken) {
-		d.keepInClass(old.Name(), "the selector", old.String())
+		d.keepInClass(old.Name(), "the selector", []string{old.String()})
 		return
 	}
 
@@ -103,16 +105,20 @@ func (d *difference) keepMembers(old, edited *affinityclass.Class) {
 	for name := range members {
 		zones.Insert(d.after.nodesByName[name].Labels[corev1.LabelTopologyZone])
 	}
+
+	var lostZones, lostNodes []string
 	for _, node := range d.used {
 		if !old.Has(node) || edited.Has(node) || members.Has(node.Name) {
 			continue
 		}
 		if zone := node.Labels[corev1.LabelTopologyZone]; zone != "" && !zones.Has(zone) {
-			d.keepInClass(old.Name(), "zone", zone)
+			lostZones = append(lostZones, zone)
 		} else {
-			d.keepInClass(old.Name(), "node", node.Name)
+			lostNodes = append(lostNodes, node.Name)
 		}
 	}
+	d.keepInClass(old.Name(), "zone", lostZones)
+	d.keepInClass(old.Name(), "node", lostNodes)
 }
 
 // keepChoiceOfClass keeps the annotation or the default that gives the workload its class.

@@ -84,7 +84,7 @@ func (d *difference) keepWithNodes(class string) bool {
 	editsNode := false
 	for _, name := range slices.Concat(d.before.nodesOf(class), d.after.nodesOf(class)) {
 		was, is := d.before.nodesByName[name], d.after.nodesByName[name]
-		if was != nil && is != nil && (!labels.Equals(was.Labels, is.Labels) || !reflect.DeepEqual(was.Spec.Taints, is.Spec.Taints)) {
+		if was != is && was != nil && is != nil && (!labels.Equals(was.Labels, is.Labels) || !reflect.DeepEqual(was.Spec.Taints, is.Spec.Taints)) {
 			d.add(keepNodeText, name)
 			editsNode = true
 		}
