@@ -84,7 +84,7 @@ func createNamespace(t *testing.T, cp *controlplane.ControlPlane, name string, l
 func restrictNamespace(t *testing.T, cp *controlplane.ControlPlane, admin user) {
 	createNamespace(t, cp, "shop", nil)
 	admin.mustRun(t, "kubectl cordon dc1")
-	admin.mustRun(t, "kubectl -n shop create deployment running --image=none")
+	admin.mustRun(t, "kubectl -n shop create deployment web --image=none")
 	waitForNodes(t, admin, "shop", "dc2")
 	admin.mustRun(t, "kubectl uncordon dc1")
 
@@ -93,7 +93,7 @@ func restrictNamespace(t *testing.T, cp *controlplane.ControlPlane, admin user) 
 	task.do(t, "kubectl annotate namespace shop affinity.cozystack.io/allowed-classes=dc1 affinity.cozystack.io/default-class=dc1", 0)
 	admin.waitForStatus(t, 1, "namespaces Problem NotEnforced") // an admin who stops here is told so
 	task.do(t, "affinityctl adopt shop --inject --apply", 0)
-	task.do(t, "kubectl rollout restart deployment -n shop", 0)
+	task.do(t, "kubectl rollout restart deployment web -n shop", 0)
 	waitForNodes(t, admin, "shop", "dc1")
 	if out := strings.Join(strings.Fields(task.do(t, "affinityctl status", 0)), " "); !strings.Contains(out, "shop deny dc1 dc1 yes") {
 		t.Errorf("status does not show the namespace's policy")
