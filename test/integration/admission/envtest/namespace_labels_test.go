@@ -46,11 +46,23 @@ func installPolicies(t *testing.T) {
 			t.Errorf("the deleted policies are still in effect: %v", denial)
 		}
 	})
+
+	// The API server loads the objects of each kind in order. The label guard comes last, so that its effect shows
+	// that the other policies are loaded too.
+	var labelGuard []client.Object
 	for _, o := range defaultManifests(t) {
-		if strings.HasPrefix(o.GetKind(), "ValidatingAdmissionPolicy") {
+		switch {
+		case !strings.HasPrefix(o.GetKind(), "ValidatingAdmissionPolicy"):
+		case strings.HasSuffix(o.GetName(), "-namespace-labels"):
+			labelGuard = append(labelGuard, o)
+		default:
 			createForTest(t, c, o)
 		}
 	}
+	for _, o := range labelGuard {
+		createForTest(t, c, o)
+	}
+
 	subject := rbacv1.Subject{APIGroup: rbacv1.GroupName, Kind: rbacv1.GroupKind, Name: writers}
 	createForTest(t, c, &rbacv1.ClusterRole{
 		ObjectMeta: metav1.ObjectMeta{Name: writers},
