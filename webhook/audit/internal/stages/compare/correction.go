@@ -14,8 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file puts the fix first that corrects a harmful change. A correction only keeps what a workload has today, so
-// it is safe whatever the author of the change intended. losses.go and lost_nodes.go find what to keep.
+// This file puts the fix first that corrects a harmful change. A correction keeps what a workload has today, so
+// it can undo a restriction that the author intended. losses.go and lost_nodes.go find what to keep.
 
 // harm is what a change does to the Pods and templates of one workload.
 type harm struct {
@@ -23,7 +23,7 @@ type harm struct {
 	results    sets.Set[diagnose.Result]
 	violations sets.Set[review.Reason] // those that it did not have before
 	wasExempt  bool
-	rivals     []inventory.Object // the workloads that take its room
+	rivals     []inventory.Object // the workloads that take the capacity which it needs
 }
 
 // harmful has the results that call for a correction. To move Pods, or to clear reserved nodes, is usually the
