@@ -22,11 +22,19 @@ func TestImpact_NamesOpenedNodes(t *testing.T) {
 	namespace := func(name string) string {
 		return "{apiVersion: v1, kind: Namespace, metadata: {name: " + name + ", labels: {" + clitest.Denying + "}}}"
 	}
+	node3 := func(taints string) string {
+		return "{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {zone: dc3}}, spec: {taints: [" + taints + "]}}"
+	}
+	const gpuTaint = "{key: gpu, effect: NoSchedule}"
 	const allowed = "affinity.cozystack.io/allowed-classes: "
 	var (
 		both       = pool("dc1, dc2", "ml")
 		reserved   = clitest.TwoZones(clitest.Denying, "", both, namespace("ml"), namespace("preview-1"))
 		restricted = clitest.TwoZones(clitest.Denying, allowed+"dc1")
+
+		taintedPool  = pool("dc3", "ml") + "\n---\n" + node3(gpuTaint)
+		tainted      = clitest.TwoZones(clitest.Denying, "", taintedPool, namespace("ml"))
+		twiceTainted = strings.ReplaceAll(tainted, gpuTaint, gpuTaint+", {key: team, effect: NoSchedule}")
 	)
 
 	for name, tt := range map[string]struct {
@@ -41,12 +49,18 @@ func TestImpact_NamesOpenedNodes(t *testing.T) {
 		"prefixes end at a dash":         {reserved, pool("dc1, dc2", "ml, pre-*, shop-*"), "", "the reserved nodes n1, n2 of class pool to namespaces pre-*, shop-*"},
 		"a grant by the allowed classes": {reserved, shop("annotations: {" + allowed + "pool}"), "", "the reserved nodes n1, n2 of class pool to namespace shop"},
 		"a relabelled node":              {reserved, "{apiVersion: v1, kind: Node, metadata: {name: n1, labels: {zone: dc3}}}", "", "the reserved node n1 of class pool to namespaces preview-1, shop"},
+		"a removed taint":                {tainted, node3(""), "", "the reserved node n3 of class pool to namespace shop"},
+		"a taint with a weaker effect":   {tainted, node3("{key: gpu, effect: PreferNoSchedule}"), "", "the reserved node n3 of class pool to namespace shop"},
+		"a taint renamed in the class":   {tainted, strings.ReplaceAll(pool("dc3", "ml"), "gpu", "team"), "", "the reserved node n3 of class pool to namespace shop"},
 		"a pool without nodes":           {clitest.TwoZones(clitest.Denying, "", pool("dc3", "")), pool("dc3", ""), "--delete", "the reserved nodes of class pool to namespace shop"},
 		"a wider allowed class":          {restricted, clitest.Class("dc1", inAnyZone), "", "node n2 to the restricted namespace shop"},
 		"another allowed class":          {restricted, shop("annotations: {" + allowed + "'dc1,dc2'}"), "", "node n2 to the restricted namespace shop"},
 		"warn mode":                      {restricted, shop("labels: {affinity.cozystack.io/enforce: warn}"), "", "node n2 to the restricted namespace shop"},
 
 		"a revoked grant":                       {world: reserved, change: pool("dc1, dc2", "")},
+		"a taint renamed everywhere":            {world: tainted, change: strings.ReplaceAll(taintedPool, "gpu", "team")},
+		"one of two taints remains":             {world: twiceTainted, change: node3(gpuTaint)},
+		"no taint, but a restricted namespace":  {world: restricted + "\n---\n" + taintedPool, change: node3("")},
 		"a second class reserves the nodes":     {world: reserved + "\n---\n" + strings.Replace(both, "pool", "twin", 1), change: both, flags: "--delete"},
 		"a grant outside the allowed classes":   {world: restricted + "\n---\n" + pool("dc2", ""), change: pool("dc2", "shop")},
 		"an allowed class gains reserved nodes": {world: restricted + "\n---\n" + pool("dc2", ""), change: clitest.Class("dc1", inAnyZone)},

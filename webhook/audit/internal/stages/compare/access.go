@@ -3,11 +3,13 @@ package compare
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
 // This file determines which nodes the policy closes to a namespace, whether or not the namespace has workloads.
@@ -95,31 +97,52 @@ func (a *Access) rulesOf(namespace string) nodeRules {
 	return rules
 }
 
-// barrier is the strictest rule that keeps a namespace off a node.
+// barrier holds the rules that keep a namespace off a node.
 type barrier struct {
-	strictness strictness
-	reservedBy string // empty if the rule is that of the allowed classes
+	outsideAllowed strictness
+	onReserved     strictness
+	reservedBy     string // empty if no class reserves the node for other namespaces
+	isTainted      bool   // the node has a taint of such a class
+}
+
+// isWeakerThan reports whether the node is easier to reach than it was behind the old barrier.
+func (b barrier) isWeakerThan(old barrier) bool {
+	// A reservation acts on the Pods that tolerate its taints, and relies on those taints to repel the others.
+	if old.isTainted && !b.isTainted {
+		b.onReserved = podAdmitted
+	}
+	return max(b.outsideAllowed, b.onReserved) < max(old.outsideAllowed, old.onReserved)
 }
 
 // barriers returns the barrier of every node, by name.
 func (a *Access) barriers(rules nodeRules) map[string]barrier {
 	found := make(map[string]barrier, len(a.nodes))
 	for _, node := range a.nodes {
-		found[node.Name] = barrier{strictness: rules.outsideAllowed}
+		found[node.Name] = barrier{outsideAllowed: rules.outsideAllowed}
 	}
 	for _, class := range rules.allowed {
 		for _, node := range a.nodesOf(class) {
-			found[node] = barrier{strictness: podAdmitted}
+			found[node] = barrier{outsideAllowed: podAdmitted}
 		}
 	}
 
-	// A reservation is always at least as strict as the allowed classes.
 	for _, class := range rules.reserved {
 		for _, node := range a.nodesOf(class) {
-			found[node] = barrier{strictness: rules.onReserved, reservedBy: class}
+			b := found[node]
+			b.onReserved, b.reservedBy = rules.onReserved, class
+			b.isTainted = b.isTainted || a.hasTaintOf(node, class)
+			found[node] = b
 		}
 	}
 	return found
+}
+
+// hasTaintOf reports whether a node has one of the taints with which a class reserves its nodes.
+func (a *Access) hasTaintOf(node, className string) bool {
+	class, err := a.policies.Class(className)
+	return err == nil && slices.ContainsFunc(class.ExclusiveTaints(), func(taint v1alpha1.ExclusiveTaint) bool {
+		return slices.ContainsFunc(a.nodesByName[node].Spec.Taints, taint.Matches)
+	})
 }
 
 // nodesOf returns the names of the nodes of a class. A missing or invalid class has none.

@@ -56,7 +56,7 @@ func compareRules(before, after *Access, was, is nodeRules) (found []Opening) {
 	opened := map[string][]string{} // node names, by the class that reserved them
 	earlier := before.barriers(was)
 	for node, now := range after.barriers(is) {
-		if old := earlier[node]; now.strictness < old.strictness {
+		if old := earlier[node]; now.isWeakerThan(old) {
 			opened[old.reservedBy] = append(opened[old.reservedBy], node)
 		}
 	}
