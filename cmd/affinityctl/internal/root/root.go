@@ -76,7 +76,8 @@ func New() *cobra.Command {
   kubectl annotate deployment web affinity.cozystack.io/class=dc1
 
   # Check a Helm chart against a class, without a cluster
-  affinityctl check --chart . --classes classes/ --class dc1 --inject`,
+  affinityctl check --chart . --classes classes/ --class dc1 \
+    --inject --lookup /dev/null`,
 		Version:       version.Client(),
 		SilenceUsage:  true,
 		SilenceErrors: true,

@@ -52,10 +52,11 @@ file defines the class of --class.`,
   # Gate any chart in CI, for namespaces with injection
   kubectl get affinityclasses -o yaml > classes.yaml
   affinityctl check --chart . --classes classes.yaml --class dc1 \
-    --inject --strict
+    --inject --lookup /dev/null --strict
 
   # Check a Flux or Argo CD repository
-  affinityctl check -R -f . --classes classes.yaml --class dc1 --inject --strict`,
+  affinityctl check -R -f . --classes classes.yaml --class dc1 \
+    --inject --lookup /dev/null --strict`,
 		Args: cmdutil.RejectArgs(cmdutil.UseFileFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}

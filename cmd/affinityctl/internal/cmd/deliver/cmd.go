@@ -37,7 +37,7 @@ Exit codes: 0 on success; 2 if the chart cannot be read.`,
   # Verify that they keep every Pod of the chart in its class
   affinityctl deliver --chart . > delivery.yaml
   affinityctl check --chart . --delivery delivery.yaml \
-    --classes classes/ --class dc1`,
+    --classes classes/ --class dc1 --lookup /dev/null`,
 		Args: cmdutil.RejectArgs("specify the chart with --chart ARG"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if options.Dir == "" {
