@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// previousChart is release 0.9.0, and previousProfile has the values that it recommends.
-	previousChart   = "testdata/affinity-webhook-bf4d786c.tgz"
+	// previousChart is release 0.10.0, and previousProfile has the values that it recommends.
+	previousChart   = "testdata/affinity-webhook-ee1bbfba.tgz"
 	previousProfile = "--set=platformNamespaces.all=true,platformNamespaces.inject=true,reservedNodes.mode=deny,waitForServer=true"
 	currentProfile  = "--values=../../../../" + platform.ClusterProfile
 )
