@@ -71,7 +71,7 @@ type Choice struct {
 	Child  bool     // the release has a parent release
 	Parent string   // the parent's class, if any
 	Before *Derived // the stored release's class; nil on creation
-	// Settled is true if the stored release was ready at its current generation, so no Pods of its
+	// Settled is true if Flux has deployed the spec of the stored release, so no Pods of its
 	// previous classes remain.
 	Settled bool
 	Default string // the tenant's effective default class

@@ -235,6 +235,8 @@ func TestAdoption_FollowsInjectionAndInstalledChart(t *testing.T) {
 		{"a release keeps its values", true, lineage.Release{Given: true}, "", 0},
 		{"the schema rejects the values", true, lineage.Release{Given: true, Closed: true}, "", 1},
 		{"injection was turned off", false, lineage.Release{}, "", 1},
+		{"Helm will create the target", false, lineage.Release{TargetNamespace: "new", CreatesNamespace: true}, "", 0},
+		{"the target is missing", true, lineage.Release{TargetNamespace: "new"}, "", 1},
 		{"the status names a configured chart", false, lineage.Release{Given: true, InstalledChart: "redis"}, "", 1},
 		{"the name is not recorded yet", true, lineage.Release{InstalledChart: "redis"}, "", 1},
 		{"the name is recorded", false, lineage.Release{}, `{"chart":"redis"}`, 0},
@@ -244,7 +246,8 @@ func TestAdoption_FollowsInjectionAndInstalledChart(t *testing.T) {
 			object := c.releases[web.NamespacedName]
 			object.Release, object.Annotations[delivery.RecordAnnotation] = &tt.release, tt.record
 			c.ignoreTouches, c.changed = true, 1
-			enableAdoption(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny, Inject: tt.inject}))
+			scope := policy.Scope{AllMode: policy.Warn, PlatformInject: true}
+			enableAdoption(c, dc1().WithScope(scope).WithNamespace("shop", policy.Namespace{Mode: policy.Deny, Inject: tt.inject}))
 			c.children.Adopt.Deliveries = redis
 			if _, err := c.children.newResyncReconciler(c).Reconcile(t.Context(), web); err != nil || c.dryRuns != tt.touches || len(c.patches) != tt.touches {
 				t.Errorf("%d dry runs, %d touches, %v", c.dryRuns, len(c.patches), err)

@@ -146,7 +146,7 @@ func (c *ReleaseChecks) inputsOf(release *lineage.Object) (checkInputs, bool) {
 		undelivered: needsDelivery && !seenByAdmission && !hasSchedulingValue,
 	}
 
-	// The templates are checked only after the release is Ready at its current generation, because an
+	// The templates are checked only after Flux has deployed the current spec, because an
 	// upgrade in progress may still change them. A missing delivery can be reported at once.
 	due := targetIsGoverned && (inputs.undelivered || release.Release.Settled())
 	return inputs, due

@@ -2,6 +2,7 @@ package review_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -44,6 +45,38 @@ func TestRelease_NamesAReservedClass(t *testing.T) {
 		_, v := admit(t, reservedWorld(t, "ml"), tt.namespace, tt.before, tt.object)
 		if v.Reason != tt.want || v.Admits() != (tt.want == review.ClassDerived) {
 			t.Errorf("%s: got %s (%s) %q, want %s", name, v.Kind, v.Reason, v.Message, tt.want)
+		}
+	}
+}
+
+func TestRelease_TargetThatHelmCreates(t *testing.T) {
+	scope := policy.Scope{AllMode: policy.Warn, PlatformInject: true, Excluded: []string{"listed"}}
+
+	for name, tt := range map[string]struct {
+		target, install string
+		storedEarlier   bool // by a server that took every missing target for ungoverned
+		want            review.Reason
+		getsScheduling  bool
+	}{
+		"it has the grant":               {"granted", "true", false, review.ClassDerived, false},
+		"it lacks the grant":             {"new", "true", false, review.ClassReserved, false},
+		"its manifest may bring a grant": {"new", "false", false, review.ClassDerived, true},
+		"its name is excluded":           {"listed", "true", false, review.ClassDerived, true},
+		"it exists and is excluded":      {"system", "true", false, review.ClassDerived, true},
+		"a stored release":               {"new", "true", true, review.ClassDerived, true},
+	} {
+		object := strings.Replace(releaseInGPU(tt.target), `"spec":{`, `"spec":{"install":{"createNamespace":`+tt.install+`},`, 1)
+		w := reservedWorld(t, "granted")
+		var before string
+		if tt.storedEarlier {
+			before, _ = admit(t, w, elsewhere, "", object)
+		}
+		w.classes = w.classes.WithScope(scope).WithExcluded("system", true)
+		w.liveClasses = w.classes
+
+		stored, v := admit(t, w, elsewhere, before, object)
+		if v.Reason != tt.want || strings.Contains(stored, "_scheduling") != tt.getsScheduling {
+			t.Errorf("%s: got %s %q and %s, want %+v", name, v.Reason, v.Message, stored, tt)
 		}
 	}
 }

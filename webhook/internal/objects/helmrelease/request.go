@@ -76,8 +76,8 @@ func (req *Request) choice(parent *parentage, tenancy *policy.Tenancy) policy.Ch
 
 	if req.Old != nil {
 		choice.Before = new(req.Old.storedClass())
-		choice.Settled = req.Old.object(req.Namespace).Release.Settled() // ready at its current generation
-		choice.Anew = req.asksDefault()                                  // apply the current default, as on creation
+		choice.Settled = req.Old.object(req.Namespace).Release.Settled()
+		choice.Anew = req.asksDefault() // apply the current default, as on creation
 	}
 	return choice
 }

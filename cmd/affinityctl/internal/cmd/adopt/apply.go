@@ -103,9 +103,9 @@ func pendingReleases(read *state.State, namespaces ...string) (names []string, s
 		// A release that no controller has reconciled is not upgrading.
 		isReconciled := status.ObservedGeneration > 0
 		isBehind := status.ObservedGeneration < status.Generation
-		// After a failed upgrade, the server still admits Pods of the previous class. Their verdicts then say
+		// After a failed or suspended upgrade, the server still admits Pods of the previous class. Their verdicts then say
 		// nothing about the new class, so keep waiting.
-		keepsPreviousClass := !status.Ready && len(derived.Previous) > 0
+		keepsPreviousClass := !status.Settled() && len(derived.Previous) > 0
 		isUpgrading := isReconciled && (isBehind || keepsPreviousClass)
 		// A release that deploys to another cluster, or is being deleted, will create no Pods here.
 		createsPodsHere := !status.Remote && !status.Terminating

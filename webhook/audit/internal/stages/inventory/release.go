@@ -32,7 +32,7 @@ func TargetNamespace(release *lineage.Object) string {
 
 // IsChangingClass reports whether a release has had another class since it was last ready.
 func IsChangingClass(release *lineage.Object) bool {
-	if release.Release.Settled() { // it is Ready at its current generation
+	if release.Release.Settled() {
 		return false
 	}
 	// OfRelease also infers a previous class for a release that was stored without admission. That alone does not count.
@@ -47,27 +47,31 @@ type Upgrade struct {
 }
 
 // Condition is a condition of a HelmRelease.
-type Condition struct{ Type, Status, Reason, Message string }
+type Condition struct {
+	Type, Status, Reason, Message string
+	ObservedGeneration            int64
+}
 
-// ReadUpgrade returns the progress of a release. The State keeps neither its conditions nor spec.suspend, so they
-// come from the whole document, which may be nil.
+// ReadUpgrade returns the progress of a release. The State does not keep its conditions, so they come from the
+// whole document, which may be nil.
 func ReadUpgrade(release *lineage.Object, document *manifest.Document) Upgrade {
+	r := release.Release
 	var whole struct {
-		Spec   struct{ Suspend bool }
 		Status struct{ Conditions []Condition }
 	}
 	isRead := document != nil &&
 		json.Unmarshal(document.JSON, &whole, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true)) == nil
 	if !isRead {
-		r := release.Release
 		// Without its conditions, a release counts as failed if Flux has seen its current spec and it is not ready.
-		return Upgrade{Failed: !r.Ready && r.ObservedGeneration == r.Generation}
+		return Upgrade{Suspended: r.Suspended, Failed: !r.Ready && r.ObservedGeneration == r.Generation}
 	}
 
 	for _, c := range whole.Status.Conditions {
-		if (c.Type == "Ready" || c.Type == "Released") && c.Status == "False" {
-			return Upgrade{Suspended: whole.Spec.Suspend, Failed: true, Condition: &c}
+		// Flux keeps the Released condition of a failed upgrade while it deploys the corrected spec.
+		isCurrent := cmp.Or(c.ObservedGeneration, r.Generation) == r.Generation
+		if (c.Type == "Ready" || c.Type == "Released" && isCurrent) && c.Status == "False" {
+			return Upgrade{Suspended: r.Suspended, Failed: true, Condition: &c}
 		}
 	}
-	return Upgrade{Suspended: whole.Spec.Suspend}
+	return Upgrade{Suspended: r.Suspended}
 }
