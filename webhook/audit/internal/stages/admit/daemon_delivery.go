@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
@@ -18,7 +19,13 @@ import (
 // Delivery reports whether a DaemonSet depends on its chart for the class of its release. A node agent does, because that
 // class is never injected into it.
 type Delivery struct {
-	ChartHasClass bool
+	// Form identifies the way in which the chart gets the class. It is empty if the chart does not get it.
+	Form string
+	// NarrowsTo names the class if the chart gets it, and the DaemonSet selects nodes outside it. Outside counts them.
+	NarrowsTo string
+	Outside   int
+	// FollowsClass is true for a node agent whose template has the class that was delivered before the change.
+	FollowsClass bool
 	// LeavesClass names the class if the chart does not have it, and the DaemonSet would select other nodes once its
 	// template loses the constraints that were delivered before the change.
 	LeavesClass string
@@ -30,16 +37,22 @@ func examineDelivery(ctx context.Context, e *evaluate.Evaluator, t *inventory.Te
 	if e.Change == nil || class == nil {
 		return Delivery{}
 	}
-	for _, branch := range walk.Branches(e.Lineage(ctx, t.Owner)) {
-		// The nearest release is the one whose chart renders the DaemonSet.
-		if releases := branch.Releases(); len(releases) > 0 && policy.DeliveredClass(releases[0]) != "" {
-			return Delivery{ChartHasClass: true}
-		}
-	}
-
 	template := t.Daemon.Pod
 	delivered := e.Change.Delivered[inventory.ReleaseName(top)]
-	if delivered == nil || len(delivered.Check(template.Spec.Constraints)) > 0 {
+	hasDeliveredClass := delivered != nil && len(delivered.Check(template.Spec.Constraints)) == 0
+
+	if form := deliveryForm(e.Lineage(ctx, t.Owner)); form != "" {
+		result := Delivery{Form: form, FollowsClass: hasDeliveredClass && template.Spec.Host}
+		for _, node := range constraints.DaemonNodes(ctx, restartedTemplate(ctx, e, t, template), e.Nodes()) {
+			if !class.Has(node) {
+				result.NarrowsTo = class.Name()
+				result.Outside++
+			}
+		}
+		return result
+	}
+
+	if !hasDeliveredClass {
 		return Delivery{}
 	}
 	decoded.Edit(&template, func(pod *corev1.Pod) {
@@ -53,4 +66,22 @@ func examineDelivery(ctx context.Context, e *evaluate.Evaluator, t *inventory.Te
 		return Delivery{LeavesClass: class.Name()}
 	}
 	return Delivery{}
+}
+
+// deliveryForm returns the Form of the nearest release, whose chart renders the DaemonSet. It includes the value paths,
+// because a new path can reach another template.
+func deliveryForm(outcome lineage.Outcome) string {
+	for _, branch := range walk.Branches(outcome) {
+		releases := branch.Releases()
+		if len(releases) == 0 || policy.DeliveredClass(releases[0]) == "" {
+			continue
+		}
+
+		annotations := releases[0].Annotations
+		if len(delivery.Delivered(annotations[delivery.RecordAnnotation])) == 0 { // the other forms record the class
+			return string(delivery.Scheduling)
+		}
+		return annotations[delivery.FormAnnotation] + ":" + annotations[delivery.ValuesAnnotation]
+	}
+	return ""
 }

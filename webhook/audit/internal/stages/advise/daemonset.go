@@ -40,6 +40,13 @@ func OfLostDelivery(class string) Advice {
 		correct(fmt.Sprintf("keep the delivery of the release, or first give the DaemonSet the annotation %s=%s in its chart", policy.ClassAnnotation, class)))
 }
 
+// OfNewDelivery explains a DaemonSet that selects a number of nodes outside the class which its chart would get.
+func OfNewDelivery(class string, outside int) Advice {
+	return newAdvice(
+		fmt.Sprintf("its chart would get class %s; if that reaches this DaemonSet, it loses its Pods on %d of its nodes", class, outside),
+		correct("keep the class and the delivery of the release, or deliver the class only to values that this DaemonSet does not use"))
+}
+
 func losesAllNodes(it *admit.Item) bool { return it.DaemonNodes != nil && it.DaemonNodes.LosesAll }
 
 // postponeRestart replaces the advice to restart a DaemonSet that would then have no node.
