@@ -154,6 +154,28 @@ spec:
         - {name: main, image: a}
 %s`
 
+// Without the tolerations, the resource would pass the check, and its Pods would stay Pending in a tainted class.
+func TestChart_FixHintForAnOperatorIncludesTolerations(t *testing.T) {
+	t.Parallel()
+	include := func(path, helper string, indent int) string {
+		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.%s" $ | nindent %d }}`, path, helper, indent)
+	}
+	for _, tt := range []struct{ apiVersion, kind, spec, nodes, tolerations string }{
+		{"postgresql.cnpg.io/v1", "Cluster", "instances: 2", include("spec.affinity", "nodeSelector", 4), include("spec.affinity", "tolerations", 4)},
+		{"kafka.strimzi.io/v1beta2", "KafkaConnect", "replicas: 2",
+			include("spec.template.pod.affinity", "nodeAffinity", 8), include("spec.template.pod", "tolerations", 6)},
+		{"psmdb.percona.com/v1", "PerconaServerMongoDB", "replsets:\n    - name: rs0",
+			include("spec.replsets[0].affinity.advanced", "nodeAffinity", 10), include("spec.replsets[0]", "tolerations", 6)},
+	} {
+		resource := fmt.Sprintf("apiVersion: %s\nkind: %s\nmetadata: {name: db}\nspec:\n  %s\n", tt.apiVersion, tt.kind, tt.spec)
+		dir := writeChart(t, map[string]string{"templates/db.yaml": resource})
+		_, out, _ := checkChart(t, dir, "--class", "dc1", "-o", "json")
+		if hint := tracedResults(t, dir, out)[0].FixHint; !strings.Contains(hint, tt.nodes) || !strings.Contains(hint, tt.tolerations) {
+			t.Errorf("%s: got %s\nwant %s and %s", tt.kind, hint, tt.nodes, tt.tolerations)
+		}
+	}
+}
+
 func TestChart_FixHintForOwnSelector(t *testing.T) {
 	t.Parallel()
 	const toPods = "set affinity.cozystack.io/delivery: pod on the HelmRelease (check it with --delivery pod)" // --delivery implies Flux

@@ -218,6 +218,14 @@ func (c *Chart) includeHint(r *check.Result, found region) string {
 		return podSpecHint(where, indent, found)
 	}
 
+	indentOf := func(path string) int { return indent + 2*(strings.Count(path, ".")-strings.Count(where, ".")) }
+	include := func(helper, path string) string {
+		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.%s" $ | nindent %d }}`, path, helper, indentOf(path))
+	}
+	includeWithTolerations := func(helper, path, tolerationsParent string) string {
+		return include(helper, path) + ", and " + include("tolerations", tolerationsParent) + "; merge each with the chart's own field, if it has one"
+	}
+
 	// The helper for a custom resource depends on how its scheduling fields are arranged.
 	selector := r.Place.NodeSelector
 	selectorParent := enclosingPath(selector)
@@ -229,14 +237,17 @@ func (c *Chart) includeHint(r *check.Result, found region) string {
 		return fmt.Sprintf("no cozy-lib helper covers these Pods: set %s, see docs/guides/charts.md", selector)
 	// The fields are arranged as in a Pod spec: spec.nodeSelector and spec.affinity.nodeAffinity.
 	case selectorParent+".affinity" == affinityParent:
-		return podSpecHint(selectorParent, indent, found)
+		return podSpecHint(selectorParent, indentOf(selectorParent), found)
 	// The fields are siblings: spec.affinity.nodeSelector and spec.affinity.nodeAffinity. A resource with only a
 	// nodeSelector matches too, because a missing field gets the path of the other one.
 	case selectorParent == affinityParent && strings.HasSuffix(selector, ".nodeSelector"):
-		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.nodeSelector" $ | nindent %d }}; a class with nodeSelectorTerms also needs "cozy-lib.scheduling.nodeAffinity" there`, affinityParent, indent)
+		return includeWithTolerations("nodeSelector", affinityParent, affinityParent) +
+			`; a class with nodeSelectorTerms also needs "cozy-lib.scheduling.nodeAffinity" there`
 	// Any other arrangement, such as spec.template.pod.affinity.nodeAffinity in a resource without a nodeSelector.
+	// The tolerations are beside the field affinity.
 	default:
-		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.nodeAffinity" $ | nindent %d }}`, affinityParent, indent)
+		tolerationsParent, _, _ := strings.Cut(affinityParent, ".affinity")
+		return includeWithTolerations("nodeAffinity", affinityParent, tolerationsParent)
 	}
 }
 
