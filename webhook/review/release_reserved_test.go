@@ -63,7 +63,7 @@ func TestRelease_TargetThatHelmCreates(t *testing.T) {
 		"its manifest may bring a grant": {"new", "false", false, review.ClassDerived, true},
 		"its name is excluded":           {"listed", "true", false, review.ClassDerived, true},
 		"it exists and is excluded":      {"system", "true", false, review.ClassDerived, true},
-		"a stored release":               {"new", "true", true, review.ClassDerived, true},
+		"a stored release":               {"new", "true", true, review.Unchanged, true},
 	} {
 		object := strings.Replace(releaseInGPU(tt.target), `"spec":{`, `"spec":{"install":{"createNamespace":`+tt.install+`},`, 1)
 		w := reservedWorld(t, "granted")
