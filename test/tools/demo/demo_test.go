@@ -65,7 +65,7 @@ func TestDemo_ShortTour(t *testing.T) {
 		t.Errorf("got %d lines, want seven steps in at most %d", lines, maxLines)
 	}
 	if !strings.Contains(out, "Using Kubernetes v1.") || strings.Contains(out, charts.ReleaseController) {
-		t.Error("the tour must name its Kubernetes, and run without the release controller")
+		t.Error("the tour must name its Kubernetes, and run without helm-controller")
 	}
 
 	d, err := newDemo(dir, t.Output())
@@ -188,6 +188,8 @@ func checkStillRunning(t *testing.T, dir string) {
 		t.Fatal(err)
 	}
 	steps := []step{{"after the demo has ended", []action{
+		observe("helm-controller has installed the releases with a correct chart",
+			"kubectl get helmreleases web db -n shop", rows(2, "True", "succeeded for release shop/")),
 		change("a Pod of the release without a node selector is denied",
 			`kubectl run probe -n shop --image=none --dry-run=server -l helm.toolkit.fluxcd.io/name=web`,
 			shows("(Forbidden)", needsZone)).exits(1),

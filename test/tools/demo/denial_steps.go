@@ -56,7 +56,7 @@ func retryStep() step {
 
 func failedReleaseStep() step {
 	return step{"Meanwhile, the release with the incorrect chart has failed", []action{
-		observe("The release controller waits for the Deployment until the release's timeout.",
+		observe("Flux waits for the Deployment until the release's timeout.",
 			"kubectl wait --for=condition=Ready=False helmrelease/proxy -n shop", shows("condition met")),
 		observe("The Ready condition names the Deployment. The Event shown earlier gives the cause.",
 			`kubectl get helmrelease proxy -n shop \

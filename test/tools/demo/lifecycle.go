@@ -112,7 +112,7 @@ func install(ctx context.Context, cp *controlplane.ControlPlane, t tour) error {
 	}
 	if t.needsFlux {
 		if err := charts.Run(ctx, cp, charts.Examples); err != nil {
-			return fmt.Errorf("start the release controller and database operator: %w", err)
+			return fmt.Errorf("start helm-controller and the database operator: %w", err)
 		}
 	}
 	if t.needsOperator {

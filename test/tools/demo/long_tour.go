@@ -72,7 +72,7 @@ func releaseStep() step {
 
 func correctChartStep() step {
 	return step{"A chart that uses its class runs in dc1", []action{
-		observe("The release controller installs the chart and waits until it is ready.",
+		observe("Flux's helm-controller installs the chart and waits until it is ready.",
 			"kubectl wait --for=condition=Ready helmrelease/web -n shop --timeout=90s", shows("condition met")),
 		observe("The chart has two hook Jobs: one runs before the install and one after it.",
 			"kubectl get jobs -n shop", rows(2, "web-", "Complete", "1/1")),

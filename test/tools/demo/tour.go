@@ -13,7 +13,7 @@ import (
 type tour struct {
 	nodes         []controlplane.NodeSpec
 	installation  platform.Options
-	needsFlux     bool   // start the stand-ins for Flux and a database operator
+	needsFlux     bool   // start Flux's helm-controller and the stand-in for a database operator
 	needsOperator bool   // start only the stand-in for the database operator
 	steps         []step // each depends on those before it
 	suggestions   string // printed at the end

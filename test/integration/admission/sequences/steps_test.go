@@ -271,7 +271,7 @@ func (p *sequence) deletion() (string, error) {
 	return p.checkAgreement("delete release "+key, world.Client.Delete(p.ctx, newRelease(space, name)), true)
 }
 
-// markReady marks a release ready at its current generation, as the release controller would.
+// markReady marks a release ready at its current generation, as helm-controller would.
 func (p *sequence) markReady() (string, error) {
 	keys := p.keys()
 	if len(keys) == 0 {

@@ -11,7 +11,7 @@ import (
 const uninstallPage = "docs/install/server.md"
 
 // Follows the quickstart, the pages that build on it, and the uninstall page on a real control plane.
-// fluxlike stands in for Flux, and testdata/charts/podinfo for the public chart.
+// testdata/charts/podinfo stands in for the public chart.
 func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	t.Parallel()
 	cp := controlplane.ForTest(t, controlplane.Options{})

@@ -120,7 +120,7 @@ func (s clusterShell) follow(text string) {
 	for _, block := range fencedBlock.FindAllStringSubmatch(text, -1) {
 		switch language, body := block[1], block[2]; {
 		case strings.HasPrefix(body, "flux create source "):
-			// fluxlike reads charts from a directory and needs no source.
+			// The stand-in for source-controller reads charts from a directory.
 		case strings.HasPrefix(body, "helm upgrade affinity-webhook "):
 			s.server.upgrade(s.t, body, s.dir)
 		case fileComment.MatchString(body):

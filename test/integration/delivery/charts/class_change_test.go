@@ -91,7 +91,7 @@ func (r release) assertNoDenials(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, event := range events.Items {
-		if event.Reason == "FailedCreate" {
+		if event.Reason == "FailedCreate" && !strings.Contains(event.Message, "quota: no-pods") {
 			t.Errorf("a Pod was denied: %s", event.Message)
 		}
 	}
@@ -133,6 +133,7 @@ func TestClassChange_AdmitsPodsOfDeployedRevision(t *testing.T) {
 	// While the release is suspended, its class label can differ from the deployed class
 	// indefinitely.
 	r.moveTo(t, "dc1", `,"spec":{"suspend":true}`)
+	r.reconcile(t)
 	r.recreateWorkers(t, "dc2")
 	r.moveTo(t, "nowhere", "") // a second change while suspended
 	r.recreateWorkers(t, "dc2")
@@ -158,11 +159,32 @@ func TestClassChange_FirstClassAdmitsExistingPods(t *testing.T) {
 	r := release{chart: "web", namespace: "first-class"}
 	r.deployWithClass(t, "")
 	r.moveTo(t, "dc1", `,"spec":{"suspend":true}`)
+	r.reconcile(t)
 	r.recreateWorkers(t, "")
 	r.patch(t, `{"spec":{"suspend":false}}`)
 	harness.Eventually(t, func() error { return r.settledIn("dc1", t) })
 	r.recreateWorkers(t, "dc1")
 	r.awaitDenialIn(t, "dc2")
+}
+
+// If an upgrade ends during a suspension, even the Ready condition has a generation that Flux never deployed.
+func TestClassChange_SuspendedDuringAnUpgrade(t *testing.T) {
+	t.Parallel()
+	r := release{chart: "web", namespace: "suspended-upgrade"}
+	r.deployWithClass(t, "dc1")
+
+	// The upgrade waits until the quota admits its Pods.
+	quota := &corev1.ResourceQuota{ObjectMeta: metav1.ObjectMeta{Namespace: r.namespace, Name: "no-pods"}}
+	quota.Spec.Hard = corev1.ResourceList{corev1.ResourcePods: {}}
+	objects.Must(t, world.Client.Create(t.Context(), quota))
+	r.moveTo(t, "dc2", `,"spec":{"timeout":"2m"}`)
+	r.awaitReady(t, "Unknown", "'upgrade'")
+	r.moveTo(t, "dc1", `,"spec":{"suspend":true}`)
+	objects.Must(t, world.Client.Delete(t.Context(), quota))
+	r.awaitReady(t, "True", "upgrade succeeded")
+	r.reconcile(t)
+
+	r.recreateWorkers(t, "dc2")
 }
 
 // settledIn returns nil if the release's current generation is ready and its Pods have the class.

@@ -1,6 +1,8 @@
-// Package charts runs the controllers that deploy charts on a test control plane: a release
-// controller for HelmReleases (test/cluster/fluxlike) and a database operator (test/cluster/pgop).
-// Both are stand-ins that run as separate processes and know nothing about AffinityClasses.
+// Package charts runs the controllers that deploy charts on a test control plane: Flux's real
+// helm-controller, and stand-ins for its chart source (test/cluster/flux/chartsource) and for a database
+// operator (test/cluster/pgop). They run as separate processes and know nothing about AffinityClasses.
+//
+// Give no release a spec.kubeConfig, because helm-controller would try to log in to that cluster.
 //
 // Install package platform first, because it provides the CRDs that the controllers watch. The
 // caller supplies the charts, usually from charts/examples.

@@ -1,3 +1,0 @@
-{{- define "lib.labels" }}
-app: {{ .Release.Name }}
-{{- end }}
