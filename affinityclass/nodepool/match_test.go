@@ -27,9 +27,14 @@ func TestMatch_Rules(t *testing.T) {
 	requires := func(key, operator, value string) string {
 		return "template: {spec: {requirements: [{key: " + key + ", operator: " + operator + ", values: ['" + value + "']}]}}"
 	}
+	provider := func(group string) string { return "template: {spec: {nodeClassRef: {group: " + group + "}}}" }
+	aws, azure := provider("karpenter.k8s.aws"), provider("karpenter.azure.com")
+	lacksGPU := &nodepool.Refusal{Device: "example.com/gpu"}
 	const (
-		taint   = "{key: t, effect: NoSchedule}"
-		tainted = "template: {spec: {taints: [" + taint + "]}}"
+		gpu      = "example.com/gpu: 1"
+		starting = "startupTaints: [{key: t, effect: NoSchedule}]" // with nodeTaint, the pool counts as empty
+		taint    = "{key: t, effect: NoSchedule}"
+		tainted  = "template: {spec: {taints: [" + taint + "]}}"
 	)
 
 	for name, tt := range map[string]struct {
@@ -52,6 +57,28 @@ func TestMatch_Rules(t *testing.T) {
 		"NotIn lists no zone":  {spec: requires(zone, "NotIn", "a"), selector: zone + ": b"},
 		"a CSI driver's label": {selector: "topology.disk.csi.azure.com/zone: a", adds: true},
 
+		"a label of Karpenter":          {spec: aws, selector: "karpenter.sh/capacity-type: spot", adds: true},
+		"a misspelled one":              {spec: aws, selector: "karpenter.sh/capacitytype: spot"},
+		"a label of AWS":                {spec: aws, selector: "karpenter.k8s.aws/instance-family: m6i, topology.k8s.aws/zone-id: a", adds: true},
+		"a misspelled one of AWS":       {spec: aws, selector: "karpenter.k8s.aws/instance-famly: m6i"},
+		"a newer one that a node has":   {spec: aws, selector: "karpenter.k8s.aws/newer: b", adds: true},
+		"a label of Azure":              {spec: azure, selector: "karpenter.azure.com/sku-cpu: '8', kubernetes.azure.com/scalesetpriority: spot", adds: true},
+		"a misspelled one of Azure":     {spec: azure, selector: "karpenter.azure.com/sku-cpus: '8'"},
+		"a label of the wrong provider": {spec: azure, selector: "karpenter.k8s.aws/instance-family: m6i"},
+		"a provider without a list":     {spec: provider("karpenter.example.com"), selector: "karpenter.example.com/size: big", adds: true},
+
+		"no sign of a device":           {requests: gpu, refusal: lacksGPU},
+		"none in the chosen pool":       {selector: "karpenter.sh/nodepool: p", requests: gpu, refusal: lacksGPU},
+		"none in a pool for other Pods": {spec: tainted, requests: gpu},
+		"a device on a node":            {requests: "example.com/fpga: 1", adds: true},
+		"a device in the status":        {status: "resources: {" + gpu + "}", requests: gpu, adds: true},
+		"a device in the limits":        {spec: "limits: {" + gpu + "}", requests: gpu, adds: true},
+		"a request for no device":       {requests: "example.com/gpu: 0", adds: true},
+		"a network interface of AWS":    {requests: "vpc.amazonaws.com/pod-eni: 1", adds: true},
+		"an empty pool for all Pods":    {spec: "template: {spec: {" + starting + "}}", nodeTaint: taint, requests: gpu, refusal: lacksGPU},
+		"an empty pool that is chosen":  {spec: "template: {spec: {" + starting + "}}", nodeTaint: taint, selector: "karpenter.sh/nodepool: p", requests: gpu, adds: true},
+		"an empty pool that is tainted": {spec: "template: {spec: {taints: [{key: gpu, effect: NoSchedule}], " + starting + "}}", nodeTaint: taint, requests: gpu, adds: true},
+
 		"capacity at the limit":    {spec: "limits: {cpu: 4}", refusal: &nodepool.Refusal{Limit: "cpu"}},
 		"nodes at the limit":       {spec: "limits: {nodes: 1}", refusal: &nodepool.Refusal{Limit: "nodes"}},
 		"below the limits":         {spec: "limits: {nodes: 2, cpu: 8}", requests: "cpu: 3", adds: true},
@@ -71,7 +98,7 @@ func TestMatch_Rules(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			pool := decode[unstructured.Unstructured](t, "{apiVersion: karpenter.sh/v1, kind: NodePool, metadata: {name: p, "+tt.metadata+"}, spec: {"+tt.spec+"}, status: {"+tt.status+"}}")
-			node := decode[corev1.Node](t, "{metadata: {name: n1, labels: {karpenter.sh/nodepool: p, "+zone+": a}}, spec: {taints: ["+tt.nodeTaint+"]}, status: {capacity: {cpu: 4}, allocatable: {cpu: 3}}}")
+			node := decode[corev1.Node](t, "{metadata: {name: n1, labels: {karpenter.sh/nodepool: p, karpenter.k8s.aws/newer: a, "+zone+": a}}, spec: {taints: ["+tt.nodeTaint+"]}, status: {capacity: {cpu: 4, example.com/fpga: 1}, allocatable: {cpu: 3}}}")
 			s := state.New(state.Options{Whole: []schema.GroupKind{state.Node, state.NodePool}})
 			for _, err := range []error{s.Set(state.NodePool, pool), s.Set(state.Node, node)} {
 				if err != nil {
@@ -82,7 +109,7 @@ func TestMatch_Rules(t *testing.T) {
 			if tt.refusal != nil {
 				tt.refusal.Pool = "p"
 			}
-			pod := decode[corev1.Pod](t, "spec: {nodeSelector: {"+tt.selector+"}, containers: [{resources: {requests: {"+tt.requests+"}}}]}")
+			pod := decode[corev1.Pod](t, "spec: {tolerations: [{key: gpu}], nodeSelector: {"+tt.selector+"}, containers: [{resources: {requests: {"+tt.requests+"}}}]}")
 			names, refusal := nodepool.Read(s).Match(pod)
 			if (len(names) > 0) != tt.adds || !cmp.Equal(refusal, tt.refusal) {
 				t.Errorf("got the pools %v and the refusal %+v, want a pool: %t, and %+v", names, refusal, tt.adds, tt.refusal)

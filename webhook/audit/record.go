@@ -8,6 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -40,7 +41,8 @@ type Scan struct {
 	// Unread lists what could not be read, so that a finding may have been missed.
 	Unread []error
 
-	admitted *admit.Result
+	admitted  *admit.Result
+	diagnosis *diagnose.Diagnosis
 }
 
 // Outcome says what would happen to the Pods of a workload if they were created again now.

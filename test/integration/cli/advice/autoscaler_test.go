@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/harness"
 )
 
-// No autoscaler runs here. A CRD without a schema stands in for Karpenter's, and the test writes the Event of
-// cluster-autoscaler.
+// No autoscaler runs here. A CRD without a schema stands in for Karpenter's, and the test writes the Events of
+// the autoscalers.
 const nodePoolCRD = `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: nodepools.karpenter.sh},
   spec: {group: karpenter.sh, scope: Cluster, names: {kind: NodePool, plural: nodepools}, versions: [
     {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}`
@@ -28,6 +28,16 @@ func (n *namespace) awaitStatus(reason, text string, wantProblem bool) {
 		}
 		return nil
 	})
+}
+
+const eventFormat = `{apiVersion: v1, kind: Event, metadata: {name: e%d}, lastTimestamp: "2026-01-01T00:00:0%[1]dZ",
+  source: {component: %s}, type: Normal, reason: %s, message: %s,
+  involvedObject: {apiVersion: v1, kind: Pod, namespace: $NS, name: app, uid: %q}}`
+
+// recordEvent writes an Event about the Pod app.
+func (n *namespace) recordEvent(second int, source, reason, message string) {
+	n.t.Helper()
+	n.run(admin, applyCommand, fmt.Sprintf(eventFormat, second, source, reason, message, n.pods("app")[0].UID))
 }
 
 // The test is not parallel, because other tests expect that the class stays empty.
@@ -49,6 +59,11 @@ func TestAutoscaler_NodePool(t *testing.T) {
 	n.run(admin, `kubectl patch nodepool burst --type=merge -p '{"spec":{"limits":{"nodes":1}}}'`, "")
 	n.awaitStatus("AwaitingNodePool", "NodePool burst may add one", false)
 
+	for i, source := range []string{"karpenter", "eks-auto-mode/compute"} {
+		n.recordEvent(i, source, "FailedScheduling", "refused by "+source)
+		n.awaitStatus("PendingInClass", "refused by "+source, true)
+	}
+
 	n.run(admin, `kubectl patch nodepool burst --type=merge -p '{"status":{"conditions":[{"type":"Ready","status":"False"}]}}'`, "")
 	n.awaitStatus("PendingInClass", "NodePool burst is not ready", true)
 }
@@ -57,14 +72,9 @@ func TestAutoscaler_Events(t *testing.T) {
 	n := newNamespace(t, "scale-up")
 	n.run(admin, applyCommand, podInEmptyClass)
 	n.awaitPods(1)
-	record := func(second int, reason, message string) {
-		n.run(admin, applyCommand, fmt.Sprintf(`{apiVersion: v1, kind: Event, metadata: {name: e%d}, lastTimestamp: "2026-01-01T00:00:0%[1]dZ",
-  source: {component: cluster-autoscaler}, type: Normal, reason: %s, message: %s,
-  involvedObject: {apiVersion: v1, kind: Pod, namespace: $NS, name: app, uid: %q}}`, second, reason, message, n.pods("app")[0].UID))
-	}
 
-	record(1, "TriggeredScaleUp", "a node is coming")
+	n.recordEvent(1, "cluster-autoscaler", "TriggeredScaleUp", "a node is coming")
 	n.awaitStatus("AwaitingNodePool", "a node is coming", false)
-	record(2, "NotTriggerScaleUp", "the group is at its maximum")
+	n.recordEvent(2, "cluster-autoscaler", "NotTriggerScaleUp", "the group is at its maximum")
 	n.awaitStatus("PendingInClass", "the group is at its maximum", true)
 }

@@ -69,6 +69,7 @@ func (s *previewState) scanStored(ctx context.Context, src *source.Source, repli
 		s.partial = true
 		return nil
 	}
+	s.afterChange = after
 	return slices.DeleteFunc(slices.Clone(after.Workloads), func(r *audit.WorkloadRecord) bool { return !existing[r.Object] })
 }
 

@@ -90,13 +90,18 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		report.addConclusions(loaded.scanStored(ctx, src, o.Replicas, scheduler), &o)
 	}
 
+	// 6. Name the NodePools that may add a node for the Pods that fit nowhere.
+	if err := loaded.addNodePools(ctx, src, report.Items, len(o.Manifests) > 0); err != nil {
+		loaded.unlisted = append(loaded.unlisted, "Karpenter's NodePools were not evaluated: "+err.Error())
+	}
+
 	report.Notes = slices.Concat(existing.notes(), admissionNotes(requests), loaded.notes())
 	report.Incomplete = o.isIncomplete(loaded, len(ranked))
 	return report, nil
 }
 
-// completeItem adds to an item what the placement does not know: its workload, the node pools that could
-// add a node for it, and the advice for a Pod that fits nowhere.
+// completeItem adds to an item what the placement does not know: its workload, whether a new node could
+// help it, and the advice for a Pod that fits nowhere.
 func (s *previewState) completeItem(item *Item, request *placement.Request, preview *placement.Preview, explain bool) {
 	item.workload = s.workloadOf[request]
 	item.Rejected = request.Admission.Rejected
@@ -106,7 +111,7 @@ func (s *previewState) completeItem(item *Item, request *placement.Request, prev
 
 	reachesScheduler := isPod && request.NodeName == "" && !isRejected
 	if fitsNowhere && reachesScheduler && !isOverQuota(preview) {
-		item.NodePools, _ = nodepool.Read(s.State).Match(request.Pod)
+		item.needsNode = request.Pod
 	}
 
 	if explain && isPod {

@@ -1,6 +1,8 @@
 package preview
 
 import (
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -60,6 +62,7 @@ type Item struct {
 	IsWorkload bool `json:"-"`
 
 	workload   audit.Object // the object in the manifests that the Pod comes from
+	needsNode  *corev1.Pod  // the Pod, if it fits nowhere and a new node could help
 	total      int          // number of nodes considered
 	unknown    []string     // lines of text output that say what was not evaluated or not read
 	maxReasons int          // number of reasons in text output; 0 for all
