@@ -45,7 +45,7 @@ spec:
   # What happens to a Pod that could run outside the class: Deny (the default), Warn or Audit.
   enforcementAction: Deny
 
-  # An autoscaler adds nodes on demand, so reports accept an empty or full class.
+  # cluster-autoscaler adds nodes on demand, so reports accept an empty or full class.
   scalesFromZero: true
 
   # Make "affinityctl drain" plan for a whole spare node, not only for the evicted Pods.

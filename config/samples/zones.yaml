@@ -14,3 +14,6 @@ spec:
   # Set minDomains to the number of zones.
   topologySpread:
     - {topologyKey: topology.kubernetes.io/zone, maxSkew: 1, minDomains: 2, whenUnsatisfiable: DoNotSchedule}
+    # Karpenter buys extra nodes for the soft host spread that the server adds. To avoid that, enable
+    # this line, and set maxSkew to the number of replicas that may share a node.
+    # - {topologyKey: kubernetes.io/hostname, maxSkew: 10, whenUnsatisfiable: ScheduleAnyway}
