@@ -143,7 +143,7 @@ func TestClassChange_AdmitsPodsOfDeployedRevision(t *testing.T) {
 	r.awaitDenialIn(t, "dc2")
 
 	// An upgrade whose Pods fit no node is rolled back.
-	r.moveTo(t, "nowhere", "")
+	r.moveTo(t, "nowhere", withShortTimeout)
 	r.recreateWorkers(t, "dc1")
 	r.awaitReady(t, "False", "")
 	harness.Eventually(t, func() error { return r.rolledBack(t) })
@@ -177,7 +177,7 @@ func TestClassChange_SuspendedDuringAnUpgrade(t *testing.T) {
 	quota := &corev1.ResourceQuota{ObjectMeta: metav1.ObjectMeta{Namespace: r.namespace, Name: "no-pods"}}
 	quota.Spec.Hard = corev1.ResourceList{corev1.ResourcePods: {}}
 	objects.Must(t, world.Client.Create(t.Context(), quota))
-	r.moveTo(t, "dc2", `,"spec":{"timeout":"2m"}`)
+	r.moveTo(t, "dc2", "")
 	r.awaitReady(t, "Unknown", "'upgrade'")
 	r.moveTo(t, "dc1", `,"spec":{"suspend":true}`)
 	objects.Must(t, world.Client.Delete(t.Context(), quota))

@@ -50,7 +50,7 @@ func TestDelivery_AllModes(t *testing.T) {
 			r.awaitRunningIn(t, "dc1")
 			r.moveTo(t, "dc2", "")
 			r.awaitRunningIn(t, "dc2")
-			r.moveTo(t, "lost", "")
+			r.moveTo(t, "lost", withShortTimeout)
 			await := func(check func() error) {
 				t.Helper()
 				harness.Eventually(t, func() error {

@@ -48,7 +48,7 @@ func TestHooks_UseClassOfRelease(t *testing.T) {
 
 func TestHooks_ViolationFailsInstall(t *testing.T) {
 	t.Parallel()
-	r := release{chart: "web", namespace: "bad-hooks"}
+	r := release{chart: "web", namespace: "bad-hooks", timeout: shortTimeout}
 	r.deploy(t)
 	const refusal = `Pod bad-hooks/app-prepare-\* .*class "dc1"`
 	r.awaitMatchingEvent(t, "FailedCreate", "Job", refusal)

@@ -1,6 +1,7 @@
 package charts_test
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -24,11 +25,18 @@ type release struct {
 	namespace string
 	in        string // zone set in the values; none if empty
 	hooks     string // spec.postRenderStrategy; Flux's default when empty
+	timeout   string // spec.timeout; long enough for a busy machine if empty
 
 	annotations map[string]string // annotations of the HelmRelease
 	values      map[string]any
 	valuesFrom  string // ConfigMap for valuesFrom; none if empty
 }
+
+// shortTimeout is for an action that is meant to time out. helm-controller checks readiness every five seconds.
+const (
+	shortTimeout     = "20s"
+	withShortTimeout = `,"spec":{"timeout":"` + shortTimeout + `"}`
+)
 
 // deploy creates a governed namespace and the release in it.
 func (r release) deploy(t *testing.T) {
@@ -43,7 +51,7 @@ func (r release) deploy(t *testing.T) {
 
 func (r release) object() *unstructured.Unstructured {
 	spec := map[string]any{
-		"interval": "5m", "timeout": "20s",
+		"interval": "5m", "timeout": cmp.Or(r.timeout, "90s"),
 		"chart": map[string]any{"spec": map[string]any{
 			"chart": r.folder(), "sourceRef": map[string]any{"kind": "HelmRepository", "name": "examples"},
 		}},
