@@ -30,7 +30,7 @@ const (
 	SourceAnnotation = "affinity.cozystack.io/class-source"
 
 	// PreviousAnnotation lists the release's classes before a class change, oldest first and separated by
-	// commas. Its Pods may still use them until the release is `Ready`.
+	// commas. Its Pods may still use them until Flux has completed the upgrade.
 	//
 	// Type: annotation. On: HelmRelease. Set by: server.
 	//
