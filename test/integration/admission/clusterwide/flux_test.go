@@ -44,6 +44,8 @@ func TestFlux_InjectedDaemonSetKeepsItsPods(t *testing.T) {
 
 	// The namespace that Helm will create needs the grant, and has injection.
 	c.await(t, 1, "reserved for other namespaces", ingressRelease("other", "first"), dryRun)
+	c.expect(t, 1, "reserved for other namespaces", ingressRelease("other", "first"), "affinityctl impact -n flux -f -")
+	c.checkUnreadTarget(t)
 	c.expect(t, 0, "applied", ingressRelease("edge", "first"), serverSideApply)
 	c.await(t, 0, "install succeeded", "", ready)
 	c.awaitNodes(t, "edge", "ingress", "gpu")
@@ -72,4 +74,16 @@ func TestFlux_InjectedDaemonSetKeepsItsPods(t *testing.T) {
 	c.await(t, 0, "upgrade succeeded", "", ready)
 	c.expect(t, 0, "^4,second,own gpu$", "", daemonSet)
 	c.awaitNodes(t, "edge", "ingress", "gpu")
+}
+
+// checkUnreadTarget checks that impact does not take a Namespace that its user may not read for a missing one.
+func (c cluster) checkUnreadTarget(t *testing.T) {
+	c.createNamespace(t, "granted", "annotations: {affinity.cozystack.io/allowed-classes: gpu}")
+	c.expect(t, 0, "created", "", "kubectl create rolebinding ci -n flux --clusterrole=cluster-admin --user=ci")
+	c.expect(t, 0, "created", "", "kubectl create clusterrole ci --verb=get,list --resource=nodes,affinityclasses,affinityexemptions")
+	c.expect(t, 0, "created", "", "kubectl create clusterrolebinding ci --clusterrole=ci --user=ci")
+
+	release := ingressRelease("granted", "first")
+	c.await(t, 0, "created", release, dryRun+" --as=ci")
+	c.expect(t, 1, "cannot determine whether HelmRelease flux/ingress is admitted", release, "affinityctl impact -n flux -f - --as=ci")
 }
