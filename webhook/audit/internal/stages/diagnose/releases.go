@@ -186,6 +186,12 @@ func addClassChange(d *Diagnosis, release *lineage.Object, namespace string, tar
 		PodsUnknown:     mayLackPods(d) || d.Cluster.UnreadNodes() != nil,
 	}
 
+	// An injected class needs no upgrade, so a suspension holds nothing up once the Pods have moved.
+	podsHaveMoved := len(change.Pods) == 0 && targetScanned && !change.PodsUnknown
+	if change.Upgrade.Suspended && policy.DeliveredClass(release) == "" && podsHaveMoved {
+		return
+	}
+
 	kind := ClassChanging
 	if change.Upgrade.Suspended || change.Upgrade.Failed {
 		kind = ClassChangeStuck
