@@ -84,6 +84,7 @@ func TestAutoscalerEvents_Status(t *testing.T) {
 		{"Karpenter refuses", []string{full, pool, refused}, 1, noMachine},
 		{"in an empty class", []string{empty, pool, refused}, 1, noMachine},
 		{"with scalesFromZero and unread NodePools", []string{web(inNodePool, grows, inNodePool), refused}, 1, noMachine},
+		{"at the limit of an unread NodePool", []string{full, refusal("karpenter", "incompatible requirements, key a; over limits (NodePool=general)")}, 1, "over limits"},
 		{"after the causes of many pools", []string{full, pool, refusal("karpenter", strings.Repeat("did not tolerate taint (taint=t:NoSchedule); ", 99)+noMachine)}, 1, noMachine},
 		{"at the limit", []string{full, karpenterPool("general", "limits: {cpu: 4}"), refused}, 1, "cpu limit"},
 		{"at the limit of a pool that the class does not name", []string{web(big, "", big+", "+inNodePool), exhausted, refused}, 1, "cpu limit"},
@@ -127,6 +128,16 @@ func TestAutoscalerEvents_Status(t *testing.T) {
 				t.Errorf("a report promises a node: %s", out)
 			}
 		})
+	}
+}
+
+// A tenant usually may not read Nodes, so only the scheduler's message shows that the Pod waits for room.
+func TestAutoscalerEvents_QueueWithUnreadNodes(t *testing.T) {
+	t.Parallel()
+	replicas, _, _ := strings.Cut(queuedReplicas("pool: a", "pool: a"), "\n---\n{apiVersion: v1, kind: Node")
+	refused := podEvent("web-1", "cluster-autoscaler", "NotTriggerScaleUp", "no group suits", 1)
+	for spec, code := range map[string]int{"": 0, "scalesFromZero: true": 1} {
+		expectReport(t, []string{replicas, refused, clitest.Class("web", "nodeSelector: {pool: a}, "+spec)}, "", "status -n shop", code, "")
 	}
 }
 

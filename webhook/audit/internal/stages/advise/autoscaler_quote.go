@@ -17,20 +17,20 @@ func quoteAutoscaler(g diagnose.Growth) string {
 	case inventory.KarpenterNominated:
 		name = "Karpenter"
 	case inventory.KarpenterRefused:
-		name, message = "Karpenter", closestCauses(message, g.Pools)
+		name, message = "Karpenter", closestCauses(message, g)
 	}
 	return fmt.Sprintf("%s reports %q", name, bounded.Shorten(message, 512))
 }
 
 // closestCauses shortens a refusal of Karpenter, which has a cause for every NodePool, to the causes of the pools that
-// come closest. pools are those that seem to suit the Pod. Unknown wording is kept, and no result depends on it.
-func closestCauses(message string, pools []string) string {
+// come closest. Unknown wording is kept, and no result depends on it.
+func closestCauses(message string, g diagnose.Growth) string {
 	var closest, labels, taints, otherLimits []string
 	for cause := range strings.SplitSeq(strings.TrimPrefix(message, "Failed to schedule pod, "), "; ") {
 		startsWith := func(prefix string) bool { return strings.HasPrefix(cause, prefix) }
 		_, pool, namesPool := strings.Cut(strings.TrimSuffix(cause, ")"), "(NodePool=")
 		switch {
-		case namesPool && !slices.Contains(pools, pool):
+		case namesPool && !slices.Contains(g.Pools, pool):
 			otherLimits = append(otherLimits, cause)
 		case startsWith("did not tolerate "):
 			taints = append(taints, cause)
@@ -41,6 +41,9 @@ func closestCauses(message string, pools []string) string {
 		}
 	}
 
+	if g.PoolsUnread && len(closest) == 0 {
+		closest = slices.Concat(otherLimits, labels, taints)
+	}
 	for _, causes := range [][]string{closest, labels, taints} {
 		if len(causes) > 0 {
 			return strings.Join(slices.Compact(causes), "; ")

@@ -3,6 +3,8 @@ package advise
 import (
 	"strings"
 	"testing"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 )
 
 func TestClosestCauses(t *testing.T) {
@@ -20,7 +22,7 @@ func TestClosestCauses(t *testing.T) {
 		taint:      {taint, otherLimit, taint},
 		otherLimit: {otherLimit},
 	} {
-		if got := closestCauses("Failed to schedule pod, "+strings.Join(causes, "; "), []string{"web"}); got != want {
+		if got := closestCauses("Failed to schedule pod, "+strings.Join(causes, "; "), diagnose.Growth{Pools: []string{"web"}}); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
