@@ -3,6 +3,7 @@ package taints
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/go-logr/logr"
@@ -10,6 +11,7 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
 // MissingToleration describes a class that keeps its own Pods off the nodes that it is meant for.
@@ -41,8 +43,8 @@ func FindMissingToleration(class *affinityclass.Class, nodes []*corev1.Node) *Mi
 	}
 
 	members := filter(nodes, class.Has)
-	if taint, blocked := blockerOfAll(class, members); blocked {
-		return &MissingToleration{Problem: "tolerates none of its nodes, " + staysPending, Fix: tolerateFix(taint)}
+	if blockers := blockersOfAll(class, members); blockers != nil {
+		return &MissingToleration{Problem: "tolerates none of its nodes, " + staysPending, Fix: tolerateFix(blockers, len(members))}
 	}
 
 	for _, term := range class.Scheduling().NodeAffinity.Preferred {
@@ -51,33 +53,42 @@ func FindMissingToleration(class *affinityclass.Class, nodes []*corev1.Node) *Mi
 			matches, _ := selector.Match(node) // an invalid term matches nothing
 			return matches
 		})
-		if taint, blocked := blockerOfAll(class, preferred); blocked {
-			return &MissingToleration{Problem: "prefers nodes whose taints it does not tolerate, so that preference has no effect", Fix: tolerateFix(taint)}
+		if blockers := blockersOfAll(class, preferred); blockers != nil {
+			return &MissingToleration{Problem: "prefers nodes whose taints it does not tolerate, so that preference has no effect", Fix: tolerateFix(blockers, len(preferred))}
 		}
 	}
 	return nil
 }
 
-// tolerateFix is conditional, because the taint may reserve the nodes for other Pods.
-func tolerateFix(taint string) string {
-	return fmt.Sprintf("if its Pods should run there, add a toleration for %s to spec.tolerations", taint)
+// tolerateFix advises a toleration only for a taint that all the nodes have. Even that advice is conditional, because
+// the taint may reserve the nodes for other Pods.
+func tolerateFix(blockers map[string]int, nodes int) string {
+	names := slices.Sorted(maps.Keys(blockers))
+	if at := slices.IndexFunc(names, func(name string) bool { return blockers[name] == nodes }); at >= 0 {
+		return fmt.Sprintf("if its Pods should run there, add a toleration for %s to spec.tolerations", names[at])
+	}
+	const maxNames = 3
+	return "decide which nodes it is for; their taints are " + bounded.JoinTruncated(names, maxNames, len(names))
 }
 
-// blockerOfAll reports whether there are nodes and each has a lasting taint that the class does not tolerate. It
-// returns the first such taint by name.
-func blockerOfAll(class *affinityclass.Class, nodes []*corev1.Node) (taint string, blocked bool) {
-	var names []string
+// blockersOfAll counts the nodes that have each lasting taint which the class does not tolerate. It returns nil unless
+// there are nodes, and each has such a taint.
+func blockersOfAll(class *affinityclass.Class, nodes []*corev1.Node) map[string]int {
+	if len(nodes) == 0 {
+		return nil
+	}
+
+	counts := map[string]int{}
 	for _, node := range nodes {
 		lasting := slices.DeleteFunc(Blocking(class, node), func(t corev1.Taint) bool { return IsTransient(t.Key) })
 		if len(lasting) == 0 {
-			return "", false
+			return nil
 		}
-		names = append(names, lasting[0].ToString())
+		for _, taint := range lasting {
+			counts[taint.ToString()]++
+		}
 	}
-	if len(names) == 0 {
-		return "", false
-	}
-	return slices.Min(names), true
+	return counts
 }
 
 func filter(nodes []*corev1.Node, keep func(*corev1.Node) bool) (kept []*corev1.Node) {

@@ -15,8 +15,7 @@ import (
 func OtherPlatforms(class *affinityclass.Class, nodes []*corev1.Node) (labels []string) {
 	members := filter(nodes, class.Has)
 	reachable := filter(nodes, func(node *corev1.Node) bool {
-		_, blocked := blockerOfAll(class, []*corev1.Node{node})
-		return !blocked
+		return blockersOfAll(class, []*corev1.Node{node}) == nil
 	})
 
 	for _, key := range []string{corev1.LabelArchStable, corev1.LabelOSStable} {

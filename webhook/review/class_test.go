@@ -29,8 +29,11 @@ func TestClass_WriteIsAllowed(t *testing.T) {
 
 func TestClass_WarnsAboutItsNodes(t *testing.T) {
 	spot := fromYAML[corev1.Node](t, "{metadata: {labels: {pool: spot}}, spec: {taints: [{key: spot, effect: NoSchedule}]}}")
-	reviewer := review.New(nil, nil, review.Options{Nodes: func() []*corev1.Node { return []*corev1.Node{&spot} }})
+	gpu := fromYAML[corev1.Node](t, "{metadata: {labels: {pool: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}}")
+	reviewer := review.New(nil, nil, review.Options{Nodes: func() []*corev1.Node { return []*corev1.Node{&spot, &gpu} }})
 	for spec, want := range map[string]string{
+		"nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: Exists}]}]": "their taints are gpu:NoSchedule, spot:NoSchedule",
+
 		"nodeSelector: {pool: spot}": "add a toleration for spot:NoSchedule to spec.tolerations",
 		"nodeSelector: {pool: spot}, tolerations: [{key: spot, operator: Exists}]": "",
 		"nodeSelector: {pool: batch}, scalesFromZero: true":                        "",

@@ -16,6 +16,7 @@ func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
 		taint     = "{key: t, effect: NoSchedule}"
 		tolerates = "tolerations: [" + taint + "], "
 		inZoneA   = "nodeSelector: {" + zoneLabel + ": a}, "
+		onlyZoneA = "nodeSelectorTerms: [{matchExpressions: [{key: " + zoneLabel + ", operator: In, values: [a]}]}]"
 		apart     = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: db}}}]}}"
 	)
 	join := func(documents ...string) string { return "---\n" + strings.Join(documents, "\n---\n") }
@@ -45,9 +46,11 @@ func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
 		fix      string
 		from, to string
 	}{
-		{name: "zone", objects: []string{open, plain, class, db}, change: classOfPool("old", "old", "nodeSelectorTerms: [{matchExpressions: [{key: "+zoneLabel+", operator: In, values: [a]}]}]"),
-			fix: `keep zone (\w+) in class "old"`, from: "[a]", to: "[a, $1]"},
-		{name: "selector", objects: []string{open, plain, class, db}, change: classOfPool("old", "typo", tolerates),
+		{name: "zone", objects: []string{open, plain, class, db}, change: classOfPool("old", "old", onlyZoneA),
+			fix: `keep the selector \S+=old in class "old"`, from: onlyZoneA},
+		{name: "several fields", objects: []string{open, plain, class, db}, change: classOfPool("old", "typo", tolerates),
+			fix: `do not change class "old"`, from: classOfPool("old", "typo", tolerates), to: class},
+		{name: "selector", objects: []string{open, plain, class, db}, change: classOfPool("old", "typo", ""),
 			fix: `keep the selector \S+=(\w+) in class "old"`, from: "typo", to: "$1"},
 		{name: "toleration", objects: []string{open, tainted, classOfPool("old", "old", tolerates), db},
 			change: classOfPool("old", "old", "tolerations: [{key: u, operator: Exists}]"),
@@ -121,6 +124,34 @@ func TestImpact_GroupHasTheCorrectionOfEachWorkload(t *testing.T) {
 		settledSet("db", "1", "", "old-a"), strings.ReplaceAll(settledSet("queue", "1", "", "old-a"), "shop", "etl"),
 	}
 	expectReport(t, objects, reservedFor("ml"), "impact -f -", 1, `keep etl in spec.exclusive.namespaces of class "old"; keep shop in`)
+}
+
+func TestImpact_ToleratesOnlyChosenTaints(t *testing.T) {
+	t.Parallel()
+	tainted := func(zone, key string) string {
+		return zonalNode("old", zone, "taints: [{key: "+key+", effect: NoSchedule}]")
+	}
+	const tolerates = "tolerations: [{key: db, effect: NoSchedule}]"
+	plain, db, tolerant := zonalNode("old", "b", ""), settledSet("db", "1", "", "old-b"), settledSet("db", "1", tolerates, "old-b")
+	template, _, _ := strings.Cut(db, "\n---\n")
+
+	for _, tt := range []struct {
+		name         string
+		objects      []string
+		change, flag string
+		want         string
+	}{
+		{"the change adds the taint", []string{plain, db}, tainted("b", "db"), "", "add a toleration for db:NoSchedule to the workload"},
+		{"another pool has the added taint", []string{plain, db}, tainted("b", "gpu"), "", "provide a node without those taints"},
+		{"only other pools remain", []string{plain, db}, plain, "--delete", "provide a node without those taints"},
+		{"it tolerated the taint before", []string{tainted("b", "db"), tolerant}, strings.Replace(template, "containers:", "tolerations: [], containers:", 1), "",
+			"add a toleration for db:NoSchedule to the workload"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			objects := append(tt.objects, classOfPool("old", "old", ""), tainted("a", "arm"), tainted("c", "gpu"))
+			expectReport(t, objects, tt.change, "impact -f - "+tt.flag, 1, "or: if you mean it, "+tt.want)
+		})
+	}
 }
 
 func TestImpact_SecondFixAcceptsTheLoss(t *testing.T) {

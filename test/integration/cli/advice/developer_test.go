@@ -97,6 +97,30 @@ func TestDeveloper_GetsFixOrRequestForAdmin(t *testing.T) {
 	}
 }
 
+// A developer cannot read the nodes and Pods that decide a required tag, so only the server's denial has the cause.
+func TestDeveloper_GetsOnlyTheDenialIfTheVerdictIsUnknown(t *testing.T) {
+	var err error
+	kubeconfigs[developer], err = installed.Kubeconfig(developer, developer)
+	objects.Must(t, err)
+
+	n := &namespace{t, "developer-missing-tag"}
+	objects.Must(t, cp.CreateNamespace(t.Context(), n.name, nil))
+	n.run(admin, "kubectl create rolebinding -n $NS edit --clusterrole=edit --user="+developer+" && "+applyCommand, `
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: app}, spec: {selector: {matchLabels: {app: app}}, template: {
+  metadata: {labels: {app: app}, annotations: {affinity.cozystack.io/binary: '{"require_with_tag":["cache"]}'}},
+  spec: {containers: [{name: main, image: app}]}}}}`)
+	defer n.run(admin, "kubectl delete -n $NS deployment/app", "")
+
+	harness.Eventually(t, func() error {
+		out, err := shell(t.Context(), developer, n.name, "affinityctl why deployment/app -n $NS", "")
+		text := string(out)
+		if !strings.Contains(text, "last denial was") || strings.Contains(text, "template passes") || strings.Contains(text, "another webhook") {
+			return errors.Join(err, fmt.Errorf("want only the denial:\n%s", text))
+		}
+		return nil
+	})
+}
+
 // awaitFirstFix runs affinityctl why until its first fix contains a text, and returns all its fixes.
 func (n *namespace) awaitFirstFix(actor, command, want string) (fixes []review.Fix) {
 	n.t.Helper()

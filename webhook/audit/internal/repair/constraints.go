@@ -1,7 +1,6 @@
 package repair
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
@@ -142,48 +140,76 @@ func (f *Search) untolerated(node *corev1.Node) []corev1.Taint {
 	return constraints.Untolerated(node, f.Pending.Spec.Tolerations)
 }
 
-// protectedTaintPrefixes mark the nodes of the control plane, and those that Karpenter is working on.
-var protectedTaintPrefixes = []string{"node-role.kubernetes.io/control-plane", "karpenter.sh/"}
+// Tolerate adds the tolerations for one of the tainted nodes. It does not guess which pool a workload is meant for: each
+// node that they open must have only taints that the change adds to it, or that chosenTolerations covers. reported has
+// the taints that the problem names.
+func (f *Search) Tolerate(reported ...string) []fix.Fix {
+	chosen := slices.Concat(f.Pending.Spec.Tolerations, f.chosenTolerations())
+	isChosen := func(node *corev1.Node) bool {
+		before := f.NodeBeforeChange(node.Name)
+		isOld := func(t corev1.Taint) bool { return constraints.HasTaint(before, t.ToString()) }
+		return !slices.ContainsFunc(constraints.Untolerated(node, chosen), isOld)
+	}
 
-// mustNotTolerate reports whether no fix may add a toleration for a taint. That includes every NoExecute taint,
-// because an admin may be emptying the node, and no trial can show that.
-func mustNotTolerate(t corev1.Taint) bool {
-	hasPrefix := func(prefix string) bool { return strings.HasPrefix(t.Key, prefix) }
-	return t.Effect == corev1.TaintEffectNoExecute || taints.IsTransient(t.Key) || slices.ContainsFunc(protectedTaintPrefixes, hasPrefix)
+	nodes := f.selectedNodes()
+	tried := map[string]bool{}
+	for _, node := range nodes {
+		blocking := f.untolerated(node)
+		names := fixbuilder.TaintNames(blocking)
+		list := strings.Join(names, " and ")
+		if list == "" || tried[list] || len(tried) == maxTrials || !isChosen(node) || slices.ContainsFunc(blocking, fixbuilder.MustNotTolerate) {
+			continue
+		}
+		tried[list] = true
+
+		// A toleration applies to every node with the taint.
+		tolerations := slices.Concat(f.Pending.Spec.Tolerations, fixbuilder.Tolerations(blocking))
+		opensOther := func(n *corev1.Node) bool { return len(constraints.Untolerated(n, tolerations)) == 0 && !isChosen(n) }
+		opensReserved := func(n *corev1.Node) bool {
+			hasTaint := func(name string) bool { return constraints.HasTaint(n, name) }
+			return f.Limit.Has(n) && slices.ContainsFunc(names, hasTaint) && f.isReserved(n, f.ownClasses()...)
+		}
+		if slices.ContainsFunc(nodes, opensOther) || slices.ContainsFunc(f.Nodes, opensReserved) {
+			continue
+		}
+
+		text := "add a toleration for " + list
+		if len(names) == 1 && slices.Equal(names, reported) {
+			text = "add that toleration"
+		}
+		if found := f.addTolerations(text, blocking); found != nil {
+			return found
+		}
+	}
+	return nil
 }
 
-// Tolerate adds the tolerations for a node that has the taint. If they belong in the class, that fix comes first.
-func (f *Search) Tolerate(taint string) []fix.Fix {
-	// 1. Find a node with the taint. A fix must be allowed to tolerate every taint that keeps the Pod off that node.
-	nodes := f.selectedNodes()
-	at := slices.IndexFunc(nodes, func(node *corev1.Node) bool {
-		return constraints.HasTaint(node, taint) && !slices.ContainsFunc(f.untolerated(node), mustNotTolerate)
-	})
-	// A toleration applies to every node with the taint, so it must not open one that is reserved for another class.
-	opensReservedNode := slices.ContainsFunc(f.Nodes, func(node *corev1.Node) bool {
-		return f.Limit.Has(node) && constraints.HasTaint(node, taint) && f.isReserved(node, f.ownClasses()...)
-	})
-	if at < 0 || opensReservedNode {
-		return nil
+// chosenTolerations returns the tolerations that the workload had before, and those for the taints that all nodes of
+// its class have. A default counts as its class even if it is only preferred.
+func (f *Search) chosenTolerations() []corev1.Toleration {
+	var shared []corev1.Taint
+	if !f.Limit.IsEmpty() {
+		shared = fixbuilder.SharedTaints(f.Nodes, f.Limit.Has)
+	} else if class, err := f.Policy.Class(f.Policy.Tenancy(f.Target.Namespace).Default); err == nil {
+		shared = fixbuilder.SharedTaints(f.Nodes, class.Has)
 	}
 
-	// 2. Try the workload with tolerations for all taints of that node.
-	var added []corev1.Toleration
-	for _, t := range f.untolerated(nodes[at]) {
-		added = append(added, corev1.Toleration{Key: t.Key, Value: t.Value, Effect: t.Effect})
-	}
-	text := "add that toleration"
-	if len(added) > 1 {
-		text = fmt.Sprintf("add tolerations for their %d taints", len(added))
-	}
+	choosesNoPool := func(t corev1.Toleration) bool { return t.Key == "" }
+	return slices.DeleteFunc(slices.Concat(f.Tolerated, fixbuilder.Tolerations(shared)), choosesNoPool)
+}
+
+// addTolerations tries the workload with tolerations for the taints. If they belong in the class, that fix comes first.
+func (f *Search) addTolerations(text string, taints []corev1.Taint) []fix.Fix {
+	added := fixbuilder.Tolerations(taints)
 	pod := f.Own.DeepCopy()
 	pod.Spec.Tolerations = append(pod.Spec.Tolerations, added...)
 	inWorkload := f.edit(fix.AddToleration, text+" to the workload", pod)
-	if inWorkload == nil || !f.tolerationBelongsInClass(taint) {
+	isOnlyForWorkload := func(t corev1.Taint) bool { return !f.tolerationBelongsInClass(t.ToString()) }
+	if inWorkload == nil || slices.ContainsFunc(taints, isOnlyForWorkload) {
 		return inWorkload
 	}
 
-	// 3. Offer the same change for the class. A merge patch replaces the whole list.
+	// Offer the same change for the class. A merge patch replaces the whole list.
 	class := f.Limit.Classes[0] // tolerationBelongsInClass has checked that there is exactly one
 	var all []any
 	for _, t := range class.Scheduling().Tolerations {

@@ -35,10 +35,13 @@ type Search struct {
 	Pending   *corev1.Pod              // the Pod as the scheduler sees it; nil if its volumes already rule out its class
 	Injection *affinityclass.Injection // what the server adds to that Pod, or nil
 	Injects   bool                     // the server would inject a class that the workload names
+	Tolerated []corev1.Toleration      // those of its existing Pods and stored templates
 	HasClaims bool
 
 	Nodes  []*corev1.Node
 	Policy *policy.Snapshot
+	// NodeBeforeChange returns one of the Nodes as it is without the predicted change. It returns a new node as it is.
+	NodeBeforeChange func(name string) *corev1.Node
 
 	// Runs reports whether all replicas could run if they were created like the given Pod. It returns false only if
 	// they are known to be denied or to find no node.

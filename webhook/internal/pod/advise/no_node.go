@@ -13,8 +13,10 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
@@ -52,15 +54,17 @@ func (m *nodeMatcher) match(node *corev1.Node) mismatch {
 		}
 	}
 
-	blocks := func(taint *corev1.Taint) bool {
-		return taint.Effect != corev1.TaintEffectPreferNoSchedule && !taints.IsTransient(taint.Key)
-	}
-	const enableComparisonOperators = true // the API server accepts Gt and Lt only in a cluster where they work
-	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, m.tolerations, blocks, enableComparisonOperators)
-	if untolerated {
+	if slices.ContainsFunc(node.Spec.Taints, m.isBlockedBy) {
 		return hasTaints
 	}
 	return noMismatch
+}
+
+// isBlockedBy reports whether a lasting taint keeps the Pod off a node.
+func (m *nodeMatcher) isBlockedBy(taint corev1.Taint) bool {
+	const enableComparisonOperators = true // the API server accepts Gt and Lt only in a cluster where they work
+	blocks := taint.Effect != corev1.TaintEffectPreferNoSchedule && !taints.IsTransient(taint.Key)
+	return blocks && !schedulinghelpers.TolerationsTolerateTaint(logr.Discard(), m.tolerations, &taint, enableComparisonOperators)
 }
 
 // noNodeWarnings warns if the Pod's classes have nodes, and none meets its selector, affinity, devices and
@@ -84,9 +88,7 @@ func noNodeWarnings(d *gather.Description) []string {
 	matcher := matcherFor(d)
 	closest := outsideClass
 	for _, node := range d.Caches.Nodes() {
-		lacksNode := func(class *affinityclass.Class) bool { return !class.Has(node) }
-		isInEveryClass := !slices.ContainsFunc(d.Compiled, lacksNode)
-		if isInEveryClass {
+		if isInEveryClass(d, node) {
 			closest = max(closest, matcher.match(node))
 		}
 		if closest == noMismatch {
@@ -102,11 +104,42 @@ func noNodeWarnings(d *gather.Description) []string {
 	case lacksDevices:
 		problem = fmt.Sprintf("no node that it selects in %s has %s; name a class that has such nodes", class, message.Quoted(strings.Join(matcher.devices, " and ")))
 	case hasTaints:
-		problem = fmt.Sprintf("every node that suits it in %s has a taint that it does not tolerate; add the toleration, or name another class", class)
+		problem = describeTaints(d, matcher, class)
 	default:
 		return nil // the class has no nodes, which its own status reports
 	}
 	return []string{message.Clip(message.Printable(title(d) + ": it cannot be scheduled, because " + problem))}
+}
+
+func isInEveryClass(d *gather.Description, node *corev1.Node) bool {
+	return !slices.ContainsFunc(d.Compiled, func(class *affinityclass.Class) bool { return !class.Has(node) })
+}
+
+// describeTaints lists the taints that keep a Pod off the nodes of its class. It advises a toleration only for taints
+// that all those nodes have.
+func describeTaints(d *gather.Description, matcher *nodeMatcher, class string) string {
+	nodes := d.Caches.Nodes()
+	isInClass := func(node *corev1.Node) bool { return isInEveryClass(d, node) }
+	shared := slices.DeleteFunc(fixbuilder.SharedTaints(nodes, isInClass), fixbuilder.MustNotTolerate)
+	ifTolerated := *matcher
+	ifTolerated.tolerations = slices.Concat(matcher.tolerations, fixbuilder.Tolerations(shared))
+	list := func(all []corev1.Taint) string {
+		names := fixbuilder.TaintNames(slices.DeleteFunc(all, func(t corev1.Taint) bool { return !matcher.isBlockedBy(t) }))
+		return bounded.JoinTruncated(names, message.MaxNamed, len(names))
+	}
+
+	var present []corev1.Taint
+	for _, node := range nodes {
+		if !isInClass(node) || matcher.match(node) != hasTaints {
+			continue
+		}
+		isReserved := slices.ContainsFunc(d.Reserved, func(reserved *affinityclass.Class) bool { return reserved.Has(node) })
+		if !isReserved && ifTolerated.match(node) == noMismatch {
+			return fmt.Sprintf("every node of %s has the taint %s; add the toleration, or name another class", class, list(shared))
+		}
+		present = append(present, node.Spec.Taints...)
+	}
+	return fmt.Sprintf("every node that suits it in %s has a taint that it does not tolerate (%s)", class, list(present))
 }
 
 // requiredNodes returns the node constraints of a Pod, without a selector for Linux. Nearly all nodes run Linux,

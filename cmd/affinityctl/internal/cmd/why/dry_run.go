@@ -17,7 +17,7 @@ import (
 // This file explains a Pending Pod to a user who may not read Nodes. The server can read them, and warns about a Pod
 // that no node of its class suits.
 
-// addServerAdvice puts the server's warning before the fixes of each workload that would be referred to an admin.
+// addServerAdvice adds the server's warning to the fixes of each workload that would be referred to an admin.
 func (e *explainer) addServerAdvice(report *Report) {
 	asked := map[*audit.WorkloadRecord]bool{}
 	for n := range report.Items {
@@ -32,7 +32,9 @@ func (e *explainer) addServerAdvice(report *Report) {
 		asked[item.Record] = true
 		if warning := e.dryRunCopy(client.ObjectKey{Namespace: item.Object.Namespace, Name: item.pendingPod}); warning != "" {
 			follow := fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "follow the server's warning about Pod " + item.pendingPod + ": " + warning}
-			c.Fixes = append([]fix.Fix{follow}, c.Fixes...)
+			// A fix that lists classes is more specific than the warning.
+			at := slices.IndexFunc(c.Fixes, func(f fix.Fix) bool { return f.Kind != fix.ChooseClass })
+			c.Fixes = slices.Concat(c.Fixes[:at], []fix.Fix{follow}, c.Fixes[at:])
 		}
 	}
 }

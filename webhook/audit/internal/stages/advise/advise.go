@@ -97,12 +97,12 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 	for i, f := range d.Findings {
 		advice := all[i]
 		if f.IsObserved() {
-			advice = withNextStep(d.Cluster, f.Item, advice)
+			advice = a.withNextStep(f.Item, advice)
 		}
 
 		advised := &Finding{
 			Finding:  f,
-			Advice:   r.forScenario(f.Group.Namespace, advice),
+			Advice:   forScenario(r.cluster, f.Group.Namespace, advice),
 			Details:  detailsOf(f),
 			direct:   advice,
 			sentence: advice.Sentence(),

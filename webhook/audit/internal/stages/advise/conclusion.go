@@ -17,11 +17,12 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 	}
 
 	// The deciding finding is not among those that Run has advised on, so describe it here.
+	var noTrials Trials
 	switch deciding.Kind {
 	case diagnose.Unschedulable:
 		advice := describeUnschedulable(d, deciding.Item)
 		advice.Fixes = r.unschedulable[w]
-		return withNextStep(d.Cluster, deciding.Item, advice)
+		return newAdviser(d, noTrials).withNextStep(deciding.Item, advice)
 	case diagnose.AwaitsAutoscaler:
 		return describeUnschedulable(d, deciding.Item)
 	case diagnose.RoomInDoubt:
@@ -31,7 +32,6 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 	}
 
 	if deciding.Item == nil { // it comes from an Event, so it has no fix to try
-		var noTrials Trials
 		return newAdviser(d, noTrials).describe(deciding)
 	}
 	return r.OnItem(deciding.Item)

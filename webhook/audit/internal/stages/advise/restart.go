@@ -92,22 +92,22 @@ func (r *Result) explainOutside(it *admit.Item) Advice {
 //   - If the scan assumes that injection is off, the fix that turns it on is removed.
 //   - A restart is postponed until the settings apply. For example, in the scan for an adoption, "restart it"
 //     becomes "adopt the namespace first, and only then restart it", and loses its command.
-func (r *Result) forScenario(namespace string, advice Advice) Advice {
+func forScenario(c *inventory.Cluster, namespace string, advice Advice) Advice {
 	// In the cluster, injection is still on, so turning it on is no fix.
-	injects, isOverridden := r.cluster.Injection[namespace]
+	injects, isOverridden := c.Injection[namespace]
 	assumesInjectionOff := isOverridden && !injects
 	if assumesInjectionOff {
 		advice.Fixes = without(advice.Fixes, fix.EnableInjection)
 	}
-	if !r.cluster.AwaitsSettings(namespace) {
+	if !c.AwaitsSettings(namespace) {
 		return advice
 	}
 
 	// A restart would not move the Pods until the assumed settings apply.
 	first := "adopt the namespace"
-	if r.cluster.Change != nil {
+	if c.Change != nil {
 		first = "apply the change"
-	} else if r.cluster.AssumedSettings {
+	} else if c.AssumedSettings {
 		first = "apply the settings"
 	}
 	advice.Fixes = slices.Clone(advice.Fixes)

@@ -27,7 +27,7 @@ func searchFixes(d *diagnose.Diagnosis, trials Trials, f *diagnose.Fact, fallbac
 	if len(a.edits) > 0 {
 		fixes[0].Command = ""
 	}
-	return fixes
+	return forScenario(d.Cluster, f.Item.Object.Namespace, Advice{Fixes: fixes}).Fixes
 }
 
 // fixesForCause proposes the changes that remove the Cause of a fact, the best one first. They come from
@@ -85,7 +85,7 @@ func (a *adviser) searchByCause(f *diagnose.Fact, source *admit.Item) []fix.Fix 
 	case restart.CauseRollout:
 		return slices.Concat(allowUnavailable(a.trials, targetOf(a.Cluster, source)), search.RelaxInjectedSpread())
 	case restart.CauseTaint:
-		return search.Tolerate(f.Cause.Term)
+		return search.Tolerate(blockingTaints(f)...)
 	case restart.CauseCordon:
 		return search.Uncordon()
 	case restart.CauseSpread:
@@ -164,6 +164,10 @@ func (a *adviser) newSearch(f *diagnose.Fact, source *admit.Item) *repair.Search
 			return a.knowsVolumes(w.Workload) && a.KeepsPlatform(source, class)
 		},
 		ThenReplacePending: w.thenReplacePending,
+		NodeBeforeChange:   c.NodeBeforeChange,
+	}
+	for _, it := range w.Items {
+		search.Tolerated = append(search.Tolerated, cmp.Or(it.Before, it.Subject).Request.Pod.Spec.Tolerations...)
 	}
 	if f.Restart.Failure != nil {
 		search.Pending = f.Restart.Failure.Pod

@@ -91,7 +91,7 @@ type correction struct {
 	needsAdmin bool
 }
 
-// step is one edit. Its text has a placeholder for the names, as in `keep zone NAMES in class "eu"`.
+// step is one edit. Its text has a placeholder for the names, as in "keep node NAMES".
 type step struct {
 	text  string
 	names sets.Set[string]
@@ -111,6 +111,10 @@ func (c *correction) addForUser(text, name string) {
 		return
 	}
 	c.steps = append(c.steps, step{text: text, names: sets.New(name)})
+}
+
+func (c *correction) has(text, name string) bool {
+	return slices.ContainsFunc(c.steps, func(s step) bool { return s.text == text && s.names.Has(name) })
 }
 
 func (c *correction) asFix() fix.Fix {

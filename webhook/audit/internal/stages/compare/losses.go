@@ -53,6 +53,7 @@ func (c *correction) keepLosses(in *Input, workload inventory.Object, h *harm) {
 	d.keepReservedNodes()
 	d.keepExemptions()
 	d.keepNodes()
+	d.offerToleration()
 	if len(d.steps) == 0 {
 		d.keepEditedObject()
 	}
@@ -73,52 +74,43 @@ func (d *difference) keepClass(old *affinityclass.Class) {
 		d.add("allow class NAMES in "+classref.AllowListOf(namespace, tenancy), strconv.Quote(name), fix.AllowClass)
 	}
 
-	if encodeSelector(old) != encodeSelector(edited) {
-		d.keepMembers(old, edited)
+	// A verdict depends on the selector itself, whichever nodes exist.
+	members := sets.New(d.after.nodesOf(name)...)
+	isLost := func(node *corev1.Node) bool { return old.Has(node) && !edited.Has(node) && !members.Has(node.Name) }
+	needsSelector := len(members) == 0 || d.violations.HasAny(review.ContractBroken, review.FenceBroken) || slices.ContainsFunc(d.used, isLost)
+	if needsSelector && encodeSelector(old) != encodeSelector(edited) {
+		d.keepField(old, edited, "the selector", old.String())
 	}
 	if !d.was.limit.Fence {
-		d.keepInClass(name, "the toleration of", lostTolerations(old, edited), fix.TolerateInClass)
+		for _, taint := range lostTolerations(old, edited) {
+			d.keepField(old, edited, "the toleration of", taint, fix.TolerateInClass)
+		}
 	}
 }
 
-// keepInClass keeps parts of a class, such as zones.
-func (d *difference) keepInClass(class, part string, names []string, replaces ...fix.Kind) {
-	if len(names) == 0 || d.keepWithNodes(class) {
-		return
-	}
-	text := fmt.Sprintf("keep %s NAMES in class %q", part, class)
-	for _, name := range names {
-		d.add(text, name, replaces...)
+// keepField keeps one field of a class, or the whole class if several have changed. The fields depend on each other:
+// to restore only the toleration of a renamed taint would leave a reserved pool open.
+func (d *difference) keepField(old, edited *affinityclass.Class, field, value string, replaces ...fix.Kind) {
+	switch {
+	case d.keepWithNodes(old.Name()):
+	case countChangedFields(old, edited) > 1:
+		d.add(keepClassText, strconv.Quote(old.Name()), replaces...)
+	default:
+		d.add(fmt.Sprintf("keep %s NAMES in class %q", field, old.Name()), value, replaces...)
 	}
 }
 
-// keepMembers keeps the zones or nodes that a class loses with a new selector.
-func (d *difference) keepMembers(old, edited *affinityclass.Class) {
-	// A verdict depends on the selector itself, whichever nodes exist.
-	members := sets.New(d.after.nodesOf(edited.Name())...)
-	if len(members) == 0 || d.violations.HasAny(review.ContractBroken, review.FenceBroken) {
-		d.keepInClass(old.Name(), "the selector", []string{old.String()})
-		return
+// countChangedFields counts the fields that describe the nodes of a class. keepReservedNodes compares its grants.
+func countChangedFields(old, edited *affinityclass.Class) int {
+	was, is := old.Scheduling(), edited.Scheduling()
+	unchanged := []bool{
+		encodeSelector(old) == encodeSelector(edited),
+		encode(was.Tolerations) == encode(is.Tolerations),
+		encode(was.NodeAffinity.Preferred) == encode(is.NodeAffinity.Preferred),
+		encode(was.TopologySpread) == encode(is.TopologySpread),
+		slices.Equal(old.ExclusiveTaints(), edited.ExclusiveTaints()),
 	}
-
-	zones := sets.New[string]()
-	for name := range members {
-		zones.Insert(d.after.nodesByName[name].Labels[corev1.LabelTopologyZone])
-	}
-
-	var lostZones, lostNodes []string
-	for _, node := range d.used {
-		if !old.Has(node) || edited.Has(node) || members.Has(node.Name) {
-			continue
-		}
-		if zone := node.Labels[corev1.LabelTopologyZone]; zone != "" && !zones.Has(zone) {
-			lostZones = append(lostZones, zone)
-		} else {
-			lostNodes = append(lostNodes, node.Name)
-		}
-	}
-	d.keepInClass(old.Name(), "zone", lostZones)
-	d.keepInClass(old.Name(), "node", lostNodes)
+	return len(slices.DeleteFunc(unchanged, func(same bool) bool { return same }))
 }
 
 // keepChoiceOfClass keeps the annotation or the default that gives the workload its class.
@@ -181,15 +173,27 @@ func (d *difference) keepReservedNodes() {
 
 		switch {
 		case !hasNoOthers && !d.was.runsOn.HasAny(usable...):
+		case d.has(keepClassText, strconv.Quote(class)): // that step keeps its grants too
 		case slices.Contains(closedBefore, class):
-			for node := range sets.New(usable...).Delete(d.before.nodesOf(class)...) {
-				d.add(fmt.Sprintf("keep node NAMES out of class %q", class), node)
-			}
+			d.keepOutOfClass(class, sets.New(usable...).Delete(d.before.nodesOf(class)...))
 		case wasListed:
 			d.add(fmt.Sprintf("keep NAMES in %s of class %q", classref.GrantField, class), namespace, fix.GrantClass)
 		case wasAllowed && !d.after.policies.Tenancy(namespace).Allows(class): // keepClass restores that grant
 		default:
 			d.add(fmt.Sprintf("add NAMES to %s of class %q", classref.GrantField, class), namespace, fix.GrantClass)
+		}
+	}
+}
+
+// keepOutOfClass keeps the selector or the labels through which nodes would join a class that exists on both sides.
+func (d *difference) keepOutOfClass(class string, nodes sets.Set[string]) {
+	old, _ := d.before.policies.Class(class)
+	edited, _ := d.after.policies.Class(class)
+	for _, node := range sets.List(nodes) {
+		if old.Has(d.after.nodesByName[node]) {
+			d.add(keepNodeText, node)
+		} else {
+			d.keepField(old, edited, "the selector", old.String())
 		}
 	}
 }

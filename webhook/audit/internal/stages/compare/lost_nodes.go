@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -13,12 +14,16 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
 // This file corrects a change of Nodes. It keeps a node whole, together with each class that the change adapts to it.
 // To undo only a part of a renamed taint or label would open a reserved pool, or empty a class.
 
-const keepNodeText = "do not change node NAMES"
+const (
+	keepNodeText  = "do not change node NAMES"
+	keepClassText = "do not change class NAMES"
+)
 
 // keepNodes keeps the nodes that the workload loses.
 func (d *difference) keepNodes() {
@@ -75,8 +80,8 @@ func (d *difference) keepWithNodes(class string) bool {
 	}
 	text := "do not create class NAMES"
 	if old, err := d.before.policies.Class(class); err == nil {
-		text = "do not change class NAMES"
-		if reflect.DeepEqual(old.Scheduling(), edited.Scheduling()) && slices.Equal(old.ExclusiveTaints(), edited.ExclusiveTaints()) {
+		text = keepClassText
+		if countChangedFields(old, edited) == 0 {
 			return false
 		}
 	}
@@ -93,4 +98,35 @@ func (d *difference) keepWithNodes(class string) bool {
 		d.add(text, strconv.Quote(class))
 	}
 	return editsNode
+}
+
+// offerToleration adds the fix for a DaemonSet that new taints take off some of its nodes. Its other Pods still fit, so
+// the scan has no advice.
+func (d *difference) offerToleration() {
+	if len(d.changes) == 0 || d.changes[0].After.details().daemonNodes == nil {
+		return
+	}
+
+	added := sets.New[string]()
+	barriers := d.after.barriers(d.after.rulesOf(d.workload.Namespace))
+	for _, old := range d.used {
+		taint := d.changes[0].After.details().daemonNodes.Departures[old.Name].Taint
+		if taint == nil || constraints.HasTaint(old, taint.ToString()) {
+			continue
+		}
+		for _, t := range constraints.Untolerated(d.after.nodesByName[old.Name], d.is.tolerations) {
+			wouldOpen := func(node *corev1.Node) bool { return d.is.selects(node) && constraints.HasTaint(node, t.ToString()) }
+			if fixbuilder.MustNotTolerate(t) || barriers[old.Name].reservedBy != "" || slices.ContainsFunc(d.before.nodes, wouldOpen) {
+				return
+			}
+			added.Insert(t.ToString())
+		}
+	}
+
+	for _, c := range d.changes {
+		if len(added) > 0 && len(c.Advice.Fixes) == 0 {
+			text := "if it must stay there, first give it a toleration for " + strings.Join(sets.List(added), " and ")
+			c.Advice.Fixes = []fix.Fix{{Kind: fix.AddToleration, Actor: fix.User, Text: text}}
+		}
+	}
 }

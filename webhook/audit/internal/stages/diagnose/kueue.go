@@ -30,7 +30,7 @@ func checkKueue(d *Diagnosis) {
 	isDenied := func(it *admit.Item) bool { return admit.ViolatesClass(it.Kind, it.Reason) && !it.IsIdle() }
 	for _, w := range d.Workloads {
 		cannotRun := fails[w.Object] || slices.ContainsFunc(w.Items, isDenied)
-		if !cannotRun || queueOf(w) == "" {
+		if !cannotRun || QueueOf(w) == "" {
 			continue
 		}
 
@@ -46,16 +46,16 @@ func checkKueue(d *Diagnosis) {
 		if !chosen {
 			continue // Kueue has chosen no flavor, or this scan does not read them
 		}
-		fact := Fact{Kind: QueuedByKueue, Queue: &Queue{Name: queueOf(w), Flavors: flavors}}
+		fact := Fact{Kind: QueuedByKueue, Queue: &Queue{Name: QueueOf(w), Flavors: flavors}}
 		finding := d.addFinding(fact, Group{Namespace: w.Object.Namespace}, members...)
 		finding.Workload = w.Object
 	}
 }
 
-// queueOf returns the workload's LocalQueue, or "". It prefers the label with which the user submitted the
+// QueueOf returns the workload's LocalQueue, or "". It prefers the label with which the user submitted the
 // workload. The scan does not keep the labels of an owner of unknown kind, so the fallback is a different label,
 // which Kueue adds to the Pod templates when it admits the workload.
-func queueOf(w *admit.Workload) (queue string) {
+func QueueOf(w *admit.Workload) (queue string) {
 	if w.Owner != nil {
 		queue = w.Owner.Labels[decoded.KueueQueueLabel]
 	}

@@ -8,9 +8,13 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"k8s.io/component-helpers/storage/volume"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
 // This file compares a Pod with nodes as if they ran no other Pods. That is much cheaper than a simulation.
@@ -30,6 +34,27 @@ func suitsPod(d *Diagnosis, pod *corev1.Pod) func(*corev1.Node) bool {
 		isTainted := slices.ContainsFunc(constraints.Untolerated(node, pod.Spec.Tolerations), isLasting)
 		return !isTainted && reachesVolumes(d, pod, node)
 	}
+}
+
+// findBlockingTaints returns Remedy.Taints. It returns nil for a pinned Pod, because the other Pods of its workload
+// share the result.
+func findBlockingTaints(d *Diagnosis, it *admit.Item) []string {
+	failure := d.Restarts.Of(it).Failure
+	if failure.Cause.Kind != restart.CauseTaint || len(affinityclass.PinnedNodes(&failure.Pod.Spec)) > 0 {
+		return nil
+	}
+
+	tolerant := *failure.Pod
+	tolerant.Spec.Tolerations = tolerateEverything.Tolerations
+	suits, limit := suitsPod(d, &tolerant), d.LimitOf(it)
+
+	var blocking []corev1.Taint
+	for _, node := range d.Cluster.Nodes() {
+		if !node.Spec.Unschedulable && limit.Has(node) && suits(node) {
+			blocking = append(blocking, constraints.Untolerated(node, failure.Pod.Spec.Tolerations)...)
+		}
+	}
+	return fixbuilder.TaintNames(blocking)
 }
 
 // gainsNode reports whether a node suits a Pod only after a change. If the Nodes were not read, it reports whether

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -8,21 +9,23 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/internal/classref"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 )
 
-// This file finds the Pods that get no node because injection keeps them off reserved nodes.
+// This file finds the Pods that get no node because the nodes that they need are reserved.
 
 // neededReservation returns the exclusive class whose exclusion leaves the new Pod of a Pod or template no node, or nil.
 // Its restart must have failed.
 func neededReservation(d *Diagnosis, it *admit.Item) *affinityclass.Class {
 	result := d.RestartOf(it)
 
-	// Agree with the server's warning.
+	// Agree with the server's warning. An old Pod may lack the toleration because of which its replacement is kept off.
 	facts := &it.Review.Next.Facts
 	policies := d.Cluster.State.Policy()
-	if facts.KeptOff != nil {
-		class, _ := policies.Class(facts.KeptOff.Class) // only valid classes are excluded
+	if keptOff := cmp.Or(facts.KeptOff, cmp.Or(it.Replacement, it).Review.Next.Facts.KeptOff); keptOff != nil {
+		class, _ := policies.Class(keptOff.Class) // only valid classes are excluded
 		return class
 	}
 
@@ -45,4 +48,39 @@ func neededReservation(d *Diagnosis, it *admit.Item) *affinityclass.Class {
 		}
 	}
 	return excluded[0]
+}
+
+// ReservedDevice is a device that only reserved nodes have.
+type ReservedDevice struct {
+	Name, Class string
+	MayName     bool // the Pod's namespace may name the class
+}
+
+// findReservedDevice returns Remedy.Device. Tenants read the server's reports, so those do not describe other pools.
+func (s *remedySearch) findReservedDevice() *ReservedDevice {
+	if !s.hasNoNode || s.Cluster.InServer {
+		return nil
+	}
+
+	reservers := s.Cluster.State.Policy().Exclusive()
+	for _, device := range fixbuilder.DevicesOf(&s.own.Spec) {
+		var found *ReservedDevice
+		for _, node := range s.Cluster.Nodes() {
+			if node.Status.Allocatable.Name(corev1.ResourceName(device), "").IsZero() {
+				continue
+			}
+			at := slices.IndexFunc(reservers, func(class *affinityclass.Class) bool { return class.Has(node) })
+			if at < 0 || slices.Contains(s.classes, reservers[at]) {
+				found = nil
+				break
+			}
+			if found == nil || !found.MayName { // prefer the namespace's own pool
+				found = &ReservedDevice{Name: device, Class: reservers[at].Name(), MayName: classref.MayName(s.tenancy, reservers[at])}
+			}
+		}
+		if found != nil {
+			return found
+		}
+	}
+	return nil
 }
