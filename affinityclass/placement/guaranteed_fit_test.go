@@ -95,3 +95,26 @@ func TestAssured_ComparesVolumes(t *testing.T) {
 		}
 	}
 }
+
+func TestAssured_ZoneSpreadNeedsRoomInEveryZone(t *testing.T) {
+	for name, test := range map[string]struct {
+		second     *v1.Node
+		minDomains int32
+		want       bool
+	}{
+		"both zones have room":  {node("b", zone("z2")), 2, true},
+		"a zone is cordoned":    {node("b", zone("z2"), cordoned), 1, false},
+		"a zone can fill up":    {node("b", zone("z2"), allocatable(v1.ResourceCPU, "1")), 1, false},
+		"fewer than minDomains": {node("b", zone("z2")), 3, false},
+	} {
+		spread := spreads("web", v1.LabelTopologyZone, 1, func(c *v1.TopologySpreadConstraint) { c.MinDomains = &test.minDomains })
+		var requests []*placement.Request
+		for i := range 4 {
+			requests = append(requests, request(t, pod(fmt.Sprint("web-", i), app("web"), asks(v1.ResourceCPU, "1"), spread)))
+		}
+
+		if got := cluster(node("a", zone("z1")), test.second).Overlay().Assured(requests[0], requests[1:]); got != test.want {
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
+		}
+	}
+}

@@ -32,6 +32,9 @@ type Options struct {
 	// their anti-affinity. The preview then reveals no terms from other namespaces, but may have
 	// more candidates than kube-scheduler finds.
 	Heard string
+	// Retry makes Rank try a request once more after the others are placed, if it found no node and its affinity or
+	// spread depends on other Pods. If it then fits, the new preview takes the place of the first.
+	Retry bool
 }
 
 func (o Options) overlay(s *Snapshot) *cluster.Overlay { return o.configure(s.NewOverlay(o.Limit)) }

@@ -39,7 +39,7 @@ func rankInOverlay(o *cluster.Overlay, requests []*Request, options Options) []*
 		p.Index = i
 		previews = append(previews, p)
 		if p.Cut { // Options.Limit was exceeded
-			break
+			return previews
 		}
 
 		// Let the later requests see this Pod. A Pod that keeps running is in the snapshot already.
@@ -49,7 +49,34 @@ func rankInOverlay(o *cluster.Overlay, requests []*Request, options Options) []*
 			assumePlaced(o, requests[i], node)
 		}
 	}
+
+	if options.Retry {
+		retryUnplaced(o, requests, previews, options)
+	}
 	return previews
+}
+
+// retryUnplaced imitates kube-scheduler, which queues an unschedulable Pod again when another Pod gets a node. It
+// replaces the previews of the requests that now fit.
+func retryUnplaced(o *cluster.Overlay, requests []*Request, previews []*Preview, options Options) {
+	for at, first := range previews {
+		r := requests[first.Index]
+		if first.Assumed() != "" || first.Running || !mayWaitForOthers(r) {
+			continue
+		}
+
+		second := buildPreview(o, r, options)
+		if node := second.Assumed(); node != "" {
+			second.Index = first.Index
+			previews[at] = second
+			assumePlaced(o, r, node)
+		}
+	}
+}
+
+// mayWaitForOthers reports whether placing another Pod can make a node feasible for a request.
+func mayWaitForOthers(r *Request) bool {
+	return len(r.RequiredAffinity)+len(r.Spread) > 0 || r.Binary.Requires()
 }
 
 // assumePlaced adds a Pod to a node in the overlay, charges its quotas and binds its pending

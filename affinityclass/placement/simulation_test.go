@@ -168,7 +168,7 @@ func TestTogether_MatchesRankPerNode(t *testing.T) {
 		requests, after := d.requests(t), d.after()
 		for _, lodging := range d.before().Drain("n0", d.keys()).Together(requests, d.others()) {
 			want, got := map[int]string{}, map[int]string{}
-			for _, p := range placement.Rank(after, requests, placement.Options{Nodes: []string{lodging.Node}}) {
+			for _, p := range placement.Rank(after, requests, placement.Options{Nodes: []string{lodging.Node}, Retry: true}) {
 				if p.Winner == "" {
 					want[p.Index] = dropped(p)
 				}
@@ -226,6 +226,22 @@ func TestPossible_OmitsNoNode(t *testing.T) {
 	})
 	if empty < draws.Sample(1, 10) {
 		t.Errorf("%d Pods without any node: the generated cases are too simple", empty)
+	}
+}
+
+func TestDrain_RetriesPodThatWaitsForAnother(t *testing.T) {
+	for cpu, want := range map[string]string{"1": "b", "3": ""} {
+		d := cluster(node("a"), node("b", allocatable(v1.ResourceCPU, "4"))).Drain("a", nil)
+		pair := []*placement.Request{
+			request(t, pod("api", app("api"), near("redis", host), asks(v1.ResourceCPU, cpu))),
+			request(t, pod("redis", app("redis"), asks(v1.ResourceCPU, cpu))),
+		}
+
+		ranked := d.Rank(pair, placement.Options{Retry: true})
+		refused := d.Together(pair, []string{"b"})[0].Refused
+		if ranked[0].Winner != want || ranked[1].Winner != "b" || (len(refused) == 0) != (want == "b") {
+			t.Errorf("%s CPUs each: got the nodes %q and %q, and the refusals %v", cpu, ranked[0].Winner, ranked[1].Winner, refused)
+		}
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 // Place is the predicted destination of an evicted Pod or Machine among the remaining nodes.
 type Place struct {
 	Pod  types.NamespacedName
-	Node string // empty if no node fits after the earlier Pods are placed
+	Node string // empty if no node fits next to the other evicted Pods
 	// Possible is set if Node is empty. It lists the nodes that might fit if the other Pods were
 	// placed differently. It is empty if no node can fit or a quota rejects the Pod.
 	Possible []string
@@ -59,7 +59,7 @@ func (p *Place) Class() Class {
 func (a *auditor) placeEvicted() {
 	names, all := a.allEvicted()
 	places := make([]Place, len(all))
-	for _, preview := range a.drained.Rank(all, placement.Options{}) {
+	for _, preview := range a.drained.Rank(all, placement.Options{Retry: true}) {
 		place := Place{Pod: names[preview.Index], Node: preview.Assumed(), Preview: preview, Request: all[preview.Index]}
 		place.Returns = Returns(place.Request, a.candidate.Node.Name)
 

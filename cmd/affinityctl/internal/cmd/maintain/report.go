@@ -72,6 +72,8 @@ type Move struct {
 	Unknown []string `json:"unknown,omitempty"` // constraints that were not checked, and kinds that were not read
 	// EmptyDir is true if the Pod has an emptyDir volume, whose data the eviction deletes.
 	EmptyDir bool `json:"emptyDir,omitempty"`
+
+	doubt string // why the Verdict may not be Placed
 }
 
 // Cost measures the disruption of maintaining the nodes in one order.
@@ -136,7 +138,7 @@ func uncertainMoves(steps []Step) (reasons []string) {
 	for i := range steps {
 		for _, move := range slices.Concat(steps[i].Pods, steps[i].Machines) {
 			if move.Verdict != drain.VerdictPlaced {
-				reasons = append(reasons, move.Name+": "+cmp.Or(strings.Join(move.Unknown, "; "), "other evicted or pending Pods may take its room first"))
+				reasons = append(reasons, move.Name+": "+move.doubt)
 			}
 		}
 	}
@@ -196,11 +198,24 @@ func newMove(p maintenance.Place) Move {
 		Others:   others[:min(maxOtherHosts, len(others))],
 		Unknown:  p.Preview.Unknown(),
 		EmptyDir: p.EmptyDir,
+		doubt:    describeDoubt(&p),
 	}
 	if !isPlaced(&p) {
 		m.Reasons = p.Preview.Reasons()
 	}
 	return m
+}
+
+// describeDoubt says what can keep a Pod or Machine from the node that the planner found for it.
+func describeDoubt(p *maintenance.Place) string {
+	r := p.Request
+	switch unknown := p.Preview.Unknown(); {
+	case len(unknown) > 0:
+		return strings.Join(unknown, "; ")
+	case len(r.RequiredAffinity)+len(r.RequiredAntiAffinity)+len(r.Spread) > 0 || r.Binary.Requires():
+		return "whether a node with room suits its affinity or spread depends on where other evicted or pending Pods go"
+	}
+	return "other evicted or pending Pods may take its room first"
 }
 
 // isPlaced reports whether the planner found a node for an evicted Pod or Machine.
