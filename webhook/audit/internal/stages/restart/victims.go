@@ -40,7 +40,7 @@ func (v *victims) mayBeRecreated(key types.NamespacedName) bool {
 // recreate returns the replacement of a Pod, or nil if none is known.
 func (v *victims) recreate(key types.NamespacedName) *placement.Request {
 	it := v.find(key)
-	if it == nil || !v.mayBeRecreated(key) {
+	if it == nil || it.IsStatic() || !v.mayBeRecreated(key) {
 		return nil
 	}
 
