@@ -110,7 +110,7 @@ func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
 	}
 }
 
-func TestImpact_GroupHasTheCorrectionOfEachWorkload(t *testing.T) {
+func TestImpact_WorkloadsWithOtherFixesGetOwnEntries(t *testing.T) {
 	t.Parallel()
 	reservedFor := func(namespaces string) string {
 		return classOfPool("old", "old", "tolerations: [{key: t, effect: NoSchedule}], exclusive: {taints: [{key: t, effect: NoSchedule}], namespaces: ["+namespaces+"]}")
@@ -120,7 +120,9 @@ func TestImpact_GroupHasTheCorrectionOfEachWorkload(t *testing.T) {
 		zonalNode("old", "a", "taints: [{key: t, effect: NoSchedule}]"), reservedFor("etl, shop"),
 		settledSet("db", "1", "", "old-a"), strings.ReplaceAll(settledSet("queue", "1", "", "old-a"), "shop", "etl"),
 	}
-	expectReport(t, objects, reservedFor("ml"), "impact -f -", 1, `keep etl in spec.exclusive.namespaces of class "old"; keep shop in`)
+	for _, namespace := range []string{"etl", "shop"} {
+		expectReport(t, objects, reservedFor("ml"), "impact -f -", 1, "fix: as an admin, keep "+namespace+" in spec.exclusive.namespaces")
+	}
 }
 
 func TestImpact_SecondFixAcceptsTheLoss(t *testing.T) {

@@ -135,15 +135,28 @@ func describeHarmless(before, after *audit.Stand) string {
 	return "new Pods would still be admitted"
 }
 
-// details returns the cause, and then what happens to the running Pods.
+// details returns the cause, the warnings, and then what happens to the running Pods.
 func (e *entry) details() []string {
-	c := e.Worst
-	cause := c.Problem
-	if cause == "" && e.Result == audit.ResultUnknown {
-		cause = cmp.Or(c.After.Message, c.Before.Message)
-	}
+	return compactLines(slices.Concat([]string{e.cause()}, e.warnings(), podLists(e.Changes)))
+}
 
-	lines := []string{cause, c.Effect}
+// compactLines removes empty and repeated lines.
+func compactLines(lines []string) []string {
+	return slices.Compact(slices.DeleteFunc(lines, func(line string) bool { return line == "" }))
+}
+
+func (e *entry) cause() string {
+	c := e.Worst
+	if e.Result == audit.ResultUnknown {
+		return cmp.Or(c.Problem, c.After.Message, c.Before.Message)
+	}
+	return c.Problem
+}
+
+// warnings returns what else the change does to the workload.
+func (e *entry) warnings() []string {
+	c := e.Worst
+	lines := []string{c.Effect}
 	if e.Result == audit.ResultEvicted || e.Result == audit.ResultMismatched || e.Result == audit.ResultTolerated {
 		lines = append(lines, cmp.Or(c.After.Unknown, c.After.Capacity)) // why it is not known whether the Pod's replacement would be scheduled
 	}
@@ -155,15 +168,14 @@ func (e *entry) details() []string {
 	if changesClass && e.isHarmful() { // otherwise the heading says so
 		lines = append(lines, "its class changes from "+c.Before.Class+" to "+c.After.Class)
 	}
-	lines = append(lines, e.podLists()...)
-	return slices.DeleteFunc(slices.Compact(lines), func(line string) bool { return line == "" })
+	return compactLines(slices.DeleteFunc(lines, func(line string) bool { return line == e.cause() }))
 }
 
 // podLists returns one line for each thing that happens to running Pods, with the names of those Pods.
-func (e *entry) podLists() []string {
+func podLists(changes []*audit.ImpactChange) []string {
 	var labels []string // in the order of their first Pod
 	pods := map[string][]string{}
-	for _, each := range e.Changes {
+	for _, each := range changes {
 		label := labelOfPod(each)
 		if label == "" {
 			continue
