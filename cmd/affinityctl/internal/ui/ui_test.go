@@ -368,3 +368,11 @@ func TestForms_KeepInputAfterError(t *testing.T) {
 		}
 	}
 }
+
+func TestImpact_ShowsBrokenReservation(t *testing.T) {
+	const said = `{"findings":[{"severity":"problem","problem":"node a is open","fixes":[{"text":"keep the taint"}]}]}`
+	body := call(newTestHandler(t, &fakeBackend{says: map[string]string{"impact": said}}), "GET", "/impact?manifest=a", "", nil).Body.String()
+	if !strings.Contains(body, `"note stop">After the change: node a is open.`) || !strings.Contains(body, "keep the taint") {
+		t.Error(body)
+	}
+}

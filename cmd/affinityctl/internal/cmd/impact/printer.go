@@ -5,13 +5,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// Text formats the report for a terminal: the answer, the nodes that the change opens, one entry for each cause
-// and class, the worst first, and one line for the unharmed workloads.
+// Text formats the report for a terminal: the answer, the nodes that the change opens, the Findings, one entry for
+// each group of harmed workloads, and one line for the unharmed workloads.
 func (r Report) Text(width int) string {
 	entries := conclusion.OfChange(r.ImpactReport)
 	start := output.Wrap(r.answer(entries), width, 2)
@@ -31,7 +32,14 @@ func (r Report) Text(width int) string {
 		}
 	}
 
+	// If a workload fails, a warning that its class is empty or missing would only repeat the cause.
+	hasFailure := r.fails() && slices.ContainsFunc(harmed, func(e *entry) bool { return conclusion.Fails(e.Conclusion) })
 	sections := []string{start}
+	for _, f := range r.Findings {
+		if !hasFailure || f.Reason == status.ReasonNodesUntainted {
+			sections = append(sections, f.text(width))
+		}
+	}
 	for _, g := range groupBy(harmed, (*entry).groupKey) {
 		sections = append(sections, g.text(width))
 	}
@@ -77,8 +85,13 @@ func (r Report) answer(entries []*conclusion.Affected) string {
 	isIncomplete := len(r.Notes) > 0 // the notes list what could not be read
 	headline := conclusion.ChangeHeadline(selected, accepted, isIncomplete)
 	switch {
+	case slices.ContainsFunc(r.Findings, Finding.breaksReservation):
+		const also = "; also, "
+		return strings.TrimSuffix("The change is not safe: it breaks a reservation"+also+conclusion.Count(slices.Concat(selected, accepted)), also) + "."
 	case len(selected)+len(accepted) > 0 || isIncomplete:
 		return headline + "."
+	case len(r.Findings) > 0:
+		return "The change stops no workload, but affinityctl status would fail after it."
 	case len(entries) > 0:
 		return fmt.Sprintf("%s: it affects %s, and nothing gets worse.", headline, output.Plural(len(entries), "workload"))
 	}
