@@ -53,6 +53,19 @@ func checkHealth(in *source.Inventory, scan *audit.Scan) health {
 			h.problems = append(h.problems, newPendingFinding(w))
 		}
 	}
+
+	// Flux tries a failed release again after a change, but leaves a suspended one as it is.
+	for i := range scan.Problems {
+		p := &scan.Problems[i]
+		if p.Reason != audit.ClassChangeStuck {
+			continue
+		}
+		object := p.Objects[0] // the release comes before its Pods
+		if release, found := in.State().Releases().Release(object.Namespace, object.Name); found && release.Release.Suspended {
+			advice := audit.Advice{Problem: conclusion.Name(object) + ": " + p.Problem, Fixes: p.Fixes}
+			h.problems = append(h.problems, Finding{Object: object, Reason: string(p.Reason), Severity: audit.SeverityWarning, Advice: advice})
+		}
+	}
 	return h
 }
 
