@@ -37,6 +37,22 @@ func TestNodePools_ReportSaysIfForbidden(t *testing.T) {
 	}
 }
 
+func TestNodePools_KarpenterEventsAreListedOnlyIfNeeded(t *testing.T) {
+	t.Parallel()
+	for access, want := range map[string]int{"not installed": 3, "forbidden": 5} {
+		cluster := apiserver.New(t, poolWorld("", pendingInPool("1")))
+		if access == "forbidden" {
+			cluster.Serve(chains.Kind{GroupVersionKind: state.NodePool.WithVersion("v1"), Resource: "nodepools", ClusterScoped: true})
+			cluster.Forbid("nodepools")
+		}
+
+		_, out, errs := clitest.Invoke(t, "", "audit", "-A", "--kubeconfig", cluster.Kubeconfig(t, ""))
+		if got := cluster.Asked("/api/v1/events"); got != want {
+			t.Errorf("%s: got %d lists of Events, want %d:\n%s%s", access, got, want, out, errs)
+		}
+	}
+}
+
 func TestNodePools_ReportSaysIfSnapshotLacksThem(t *testing.T) {
 	t.Parallel()
 	for labels, want := range map[string]bool{"pool: q": false, "karpenter.sh/nodepool: q": true} {
