@@ -3,10 +3,13 @@ package impact
 import (
 	"slices"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -54,19 +57,22 @@ func checkHealth(in *source.Inventory, scan *audit.Scan) health {
 		}
 	}
 
-	// Flux tries a failed release again after a change, but leaves a suspended one as it is.
-	for i := range scan.Problems {
-		p := &scan.Problems[i]
-		if p.Reason != audit.ClassChangeStuck {
-			continue
-		}
-		object := p.Objects[0] // the release comes before its Pods
-		if release, found := in.State().Releases().Release(object.Namespace, object.Name); found && release.Release.Suspended {
-			advice := audit.Advice{Problem: conclusion.Name(object) + ": " + p.Problem, Fixes: p.Fixes}
-			h.problems = append(h.problems, Finding{Object: object, Reason: string(p.Reason), Severity: audit.SeverityWarning, Advice: advice})
+	// The scan of a change does not check releases. Flux retries a failed one after a change, but not a suspended one.
+	for _, release := range in.Releases() {
+		class := policy.DeliveredClass(release)
+		if release.Release.Suspended && class != "" && len(policy.OfRelease(release).Previous) > 0 {
+			h.problems = append(h.problems, newSuspendedFinding(release, class))
 		}
 	}
 	return h
+}
+
+func newSuspendedFinding(release *lineage.Object, class string) Finding {
+	apiVersion := state.Lookup(state.HelmRelease).GroupVersion().String()
+	object := audit.Object{APIVersion: apiVersion, Kind: release.Kind, Namespace: release.Namespace, Name: release.Name}
+	return Finding{Object: object, Reason: string(audit.ClassChangeStuck), Severity: audit.SeverityWarning, Advice: audit.Advice{
+		Problem: conclusion.Name(object) + " is suspended, so its Pods get class " + class + " only after it is resumed",
+	}}
 }
 
 // isPendingByPolicy reports whether status would blame the policy for Pods that are Pending now. They are no worse off
