@@ -58,9 +58,9 @@ func failedReleaseStep() step {
 	return step{"Meanwhile, the release with the incorrect chart has failed", []action{
 		observe("Flux waits for the Deployment until the release's timeout.",
 			"kubectl wait --for=condition=Ready=False helmrelease/proxy -n shop", shows("condition met")),
-		observe("The Ready condition names the Deployment. The Event shown earlier gives the cause.",
+		observe("The Ready condition reports only the timeout. The Event shown earlier gives the cause.",
 			`kubectl get helmrelease proxy -n shop \
   -o jsonpath='{.status.conditions[?(@.type=="Ready")].message}'`,
-			shows("Helm install failed for release shop/proxy with chart forgetful@", "resource Deployment/shop/proxy not ready")),
+			shows("Helm install failed for release shop/proxy with chart forgetful@")),
 	}}
 }

@@ -13,7 +13,8 @@ metadata:
     affinity.cozystack.io/class: dc1
 spec:
   interval: 5m
-  timeout: 20s
+  # Flux polls every five seconds. If the timeout ends during a poll, its message blames a rate limit.
+  timeout: 23s
   chart:
     spec:
       chart: forgetful
