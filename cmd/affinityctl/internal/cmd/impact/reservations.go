@@ -101,7 +101,7 @@ func adviseOnOpened(class string, was, is reservation, names []string) audit.Adv
 
 func adviseOnUntainted(class string, r reservation, names []string) audit.Advice {
 	nodes := nameNodes(names)
-	text := fmt.Sprintf("if the class should reserve %s, add the taint %s there; check that step with affinityctl impact too", nodes, r.describeTaints())
+	text := fmt.Sprintf("if the class should reserve %s, add the taint %s there; check that step first with affinityctl impact -f FILE", nodes, r.describeTaints())
 	return audit.Advice{
 		Problem: fmt.Sprintf("class %s reserves its nodes, but a taint of the reservation is missing on %s", class, nodes),
 		Fixes:   []fix.Fix{{Kind: fix.TaintNodes, Actor: fix.Admin, Text: text}},
