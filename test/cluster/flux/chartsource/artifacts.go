@@ -17,7 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// artifactStore packs charts, and serves the archives from memory.
+// artifactStore packs charts, and serves the cached archives.
 type artifactStore struct {
 	charts   string   // the directory of the charts
 	url      string   // where the store is served

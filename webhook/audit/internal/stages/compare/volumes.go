@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 )
 
-// volumeAccess says whether a Pod that finds no node could mount its bound volumes if all nodes were healthy.
+// volumeAccess reports whether a Pod that finds no node could mount its bound volumes if all nodes were healthy.
 type volumeAccess int
 
 // The values of volumeAccess, from best to worst.
