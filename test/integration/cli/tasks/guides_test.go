@@ -94,15 +94,21 @@ func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 	}
 	addNodes(t, cp, guideNodes(t))
 
+	setUpExample(admin, "neighbours")
 	t.Run("first example", func(t *testing.T) {
 		admin := admin.in(t)
-		admin.succeed("kubectl create deployment web --image=nginx --replicas=0")
+		admin.succeed("kubectl create deployment train -n ml --image=nginx --replicas=0")
 		admin.follow(section(t, "README.md", "## Use a class"))
-		admin.succeed("kubectl scale deployment web --replicas=1")
-		admin.expect("kubectl get pods -l app=web -o 'jsonpath={.items[*].spec.nodeName}'", "dc3-arm")
-	})
+		admin.succeed("kubectl scale deployment train -n ml --replicas=1")
+		admin.expect("kubectl get pods -n ml -l app=train -o 'jsonpath={.items[*].spec.nodeName}' | grep -o gpu", "gpu\n")
 
-	setUpExample(admin, "neighbours")
+		const copied = `{"spec":{"nodeSelector":{"node.kubernetes.io/gpu":"true"},"tolerations":[{"key":"gpu","operator":"Exists"}]}}`
+		admin.expect("kubectl run copy -n other-team --image=nginx --dry-run=server --overrides='"+copied+"' 2>&1 | grep -o 'denied the request'",
+			"denied the request\n")
+
+		admin.succeed("kubectl delete deployment train -n ml --cascade=foreground")
+		admin.succeed("kubectl delete affinityclass gpu")
+	})
 	t.Run("classes", func(t *testing.T) {
 		admin := admin.in(t)
 		setUpExample(admin, "classes")

@@ -1,80 +1,84 @@
-# The cluster after the first example of the README: the Deployment web runs on the tainted node of the class arm64.
+# The cluster after the first example of the README: the Deployment train runs on the tainted node of the class gpu.
 apiVersion: v1
 kind: Namespace
 metadata:
-  name: default
+  name: ml
   labels: {affinity.cozystack.io/enforce: warn, affinity.cozystack.io/inject: "true"}
 ---
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
 metadata:
-  name: arm64
+  name: gpu
   annotations:
     kubectl.kubernetes.io/last-applied-configuration: |
-      {"apiVersion": "cozystack.io/v1alpha1", "kind": "AffinityClass", "metadata": {"name": "arm64"},
-       "spec": {"nodeSelector": {"kubernetes.io/arch": "arm64"},
-                "tolerations": [{"key": "arch", "value": "arm64", "effect": "NoSchedule"}]}}
+      {"apiVersion": "cozystack.io/v1alpha1", "kind": "AffinityClass", "metadata": {"name": "gpu"},
+       "spec": {"nodeSelector": {"node.kubernetes.io/gpu": "true"},
+                "tolerations": [{"key": "gpu", "operator": "Exists", "effect": "NoSchedule"}],
+                "exclusive": {"taints": [{"key": "gpu", "effect": "NoSchedule"}], "namespaces": ["ml"]}}}
 spec:
-  nodeSelector: {kubernetes.io/arch: arm64}
-  tolerations: [{key: arch, value: arm64, effect: NoSchedule}]
+  nodeSelector: {node.kubernetes.io/gpu: "true"}
+  tolerations: [{key: gpu, operator: Exists, effect: NoSchedule}]
+  exclusive:
+    taints: [{key: gpu, effect: NoSchedule}]
+    namespaces: [ml]
 ---
 apiVersion: v1
 kind: Node
-metadata: {name: n1, labels: {kubernetes.io/hostname: n1, kubernetes.io/arch: amd64}}
+metadata: {name: n1, labels: {kubernetes.io/hostname: n1}}
 status: {allocatable: {cpu: "4", memory: 8Gi, pods: "110"}, conditions: [{type: Ready, status: "True"}]}
 ---
 apiVersion: v1
 kind: Node
-metadata: {name: n2, labels: {kubernetes.io/hostname: n2, kubernetes.io/arch: arm64}}
+metadata: {name: n2, labels: {kubernetes.io/hostname: n2, node.kubernetes.io/gpu: "true"}}
 spec:
-  taints: [{key: arch, value: arm64, effect: NoSchedule}]
+  taints: [{key: gpu, effect: NoSchedule}]
 status: {allocatable: {cpu: "4", memory: 8Gi, pods: "110"}, conditions: [{type: Ready, status: "True"}]}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: web
-  namespace: default
-  uid: web
-  annotations: {affinity.cozystack.io/class: arm64}
+  name: train
+  namespace: ml
+  uid: train
+  annotations: {affinity.cozystack.io/class: gpu}
 spec:
   replicas: 1
-  selector: {matchLabels: {app: web}}
+  selector: {matchLabels: {app: train}}
   template:
-    metadata: {labels: {app: web}}
+    metadata: {labels: {app: train}}
     spec: {containers: [{name: main, image: nginx}]}
 status: {replicas: 1}
 ---
 apiVersion: apps/v1
 kind: ReplicaSet
 metadata:
-  name: web-7c
-  namespace: default
-  uid: web-7c
-  ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: web, uid: web, controller: true}]
+  name: train-7c
+  namespace: ml
+  uid: train-7c
+  ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: train, uid: train, controller: true}]
 spec:
   replicas: 1
-  selector: {matchLabels: {app: web}}
+  selector: {matchLabels: {app: train}}
   template:
-    metadata: {labels: {app: web}}
+    metadata: {labels: {app: train}}
     spec: {containers: [{name: main, image: nginx}]}
 status: {replicas: 1}
 ---
 apiVersion: v1
 kind: Pod
 metadata:
-  name: web-7c-1
-  namespace: default
-  uid: web-7c-1
-  labels: {app: web}
-  ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web-7c, uid: web-7c, controller: true}]
+  name: train-7c-1
+  namespace: ml
+  uid: train-7c-1
+  labels: {app: train}
+  ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: train-7c, uid: train-7c, controller: true}]
   annotations:
     affinity.cozystack.io/injected: |
-      {"classes": ["arm64"], "nodeSelector": {"kubernetes.io/arch": "arm64"},
-       "tolerations": [{"key": "arch", "value": "arm64", "effect": "NoSchedule"}]}
+      {"classes": ["gpu"], "nodeSelector": {"node.kubernetes.io/gpu": "true"},
+       "tolerations": [{"key": "gpu", "operator": "Exists", "effect": "NoSchedule"}]}
 spec:
   nodeName: n2
   containers: [{name: main, image: nginx}]
-  nodeSelector: {kubernetes.io/arch: arm64}
-  tolerations: [{key: arch, value: arm64, effect: NoSchedule}]
+  nodeSelector: {node.kubernetes.io/gpu: "true"}
+  tolerations: [{key: gpu, operator: Exists, effect: NoSchedule}]
 status: {phase: Running, conditions: [{type: Ready, status: "True"}]}

@@ -1,0 +1,9 @@
+# The class of the README, without its toleration.
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: gpu}
+spec:
+  nodeSelector: {node.kubernetes.io/gpu: "true"}
+  exclusive:
+    taints: [{key: gpu, effect: NoSchedule}]
+    namespaces: [ml]
