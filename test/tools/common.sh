@@ -1,5 +1,6 @@
 # Helper functions that the scripts in this directory source.
-# Each tool has its own Go module, which keeps its dependencies out of the project's go.mod.
+# The module devtools keeps the dependencies of the small tools out of the project's go.mod. Helm,
+# helm-unittest and golangci-lint have a module each, because they have many dependencies, and some conflict.
 
 tools=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$tools/../.." && pwd)
@@ -12,19 +13,19 @@ build() {
 }
 
 build_controller_gen() {
-	build gen sigs.k8s.io/controller-tools/cmd/controller-gen controller-gen 2
+	build devtools sigs.k8s.io/controller-tools/cmd/controller-gen controller-gen 2
 }
 
 build_actionlint() {
-	build actionlint github.com/rhysd/actionlint/cmd/actionlint actionlint 2
+	build devtools github.com/rhysd/actionlint/cmd/actionlint actionlint 2
 }
 
 build_deadcode() {
-	build deadcode golang.org/x/tools/cmd/deadcode deadcode 2
+	build devtools golang.org/x/tools/cmd/deadcode deadcode 2
 }
 
 build_gotestsum() {
-	build gotestsum gotest.tools/gotestsum gotestsum 2
+	build devtools gotest.tools/gotestsum gotestsum 2
 }
 
 build_golangci_lint() {

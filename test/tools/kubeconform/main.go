@@ -27,7 +27,7 @@ const (
 
 func main() {
 	if len(os.Args) != 3 {
-		log.Fatal("usage: go run . AFFINITYCTL KUBECONFORM")
+		log.Fatal("usage: go run ./test/tools/kubeconform AFFINITYCTL KUBECONFORM")
 	}
 	dir, err := os.MkdirTemp("", "stream")
 	if err != nil {
