@@ -1,7 +1,7 @@
 version: 2
 updates:
   - package-ecosystem: gomod
-    directories: ["/", "/test/**"]
+    directories: ["/", "/cmd/release", "/test/**"]
     schedule: {interval: weekly}
     groups:
       kubernetes:

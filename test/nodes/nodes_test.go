@@ -135,7 +135,7 @@ func (c *cluster) install(t *testing.T) {
 	probes := []podstream.Probe{podstream.Selecting(corev1.NamespaceDefault)}
 	podstream.WaitUntilEnforced(t, c, probes)
 	podstream.Check(t, podstream.During(c, probes, streamInterval, func() {
-		c.run(t, "test/tools/install.sh", *repository, helmProvider)
+		c.run(t, "cmd/release/install.sh", *repository, helmProvider)
 		c.waitForRollout(t)
 	}), nil)
 	c.apply(t, podstream.Manifests)

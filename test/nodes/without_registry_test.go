@@ -22,7 +22,7 @@ func TestInstall_WithoutRegistry(t *testing.T) {
 	t.Cleanup(func() { c.removeEverything(t) })
 
 	path := []string{filepath.Join(c.root, "test", "nodes", "testdata"), filepath.Join(c.root, "bin"), os.Getenv("PATH")}
-	install := c.command("test/tools/install.sh", "", "-f", filepath.Join(c.root, "charts", release, "values-cluster.yaml"))
+	install := c.command("cmd/release/install.sh", "", "-f", filepath.Join(c.root, "charts", release, "values-cluster.yaml"))
 	install.Env = append(install.Environ(),
 		"KUBECONFIG="+renameContext(t, "kind-trial"),
 		"CLUSTER_DIR="+*clusterDir,

@@ -14,7 +14,7 @@ name=${output##*/}
 cd "$module"
 
 # These settings match the Makefile's, so that all builds share their compiled packages.
-export CGO_ENABLED=0 GOWORK=off GOFLAGS="-buildvcs=false $(<"$tools/release/goflags.txt")"
+export CGO_ENABLED=0 GOWORK=off GOFLAGS="-buildvcs=false $(<"$root/cmd/release/goflags.txt")"
 
 describe_inputs() {
 	go env GOVERSION GOOS GOARCH GOAMD64 GOARM64 GOEXPERIMENT GOFLAGS

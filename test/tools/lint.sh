@@ -85,14 +85,14 @@ check_rules() (
 	fi
 )
 
-# lint_modules runs all linters on the main module and our tools. The other modules get only the
+# lint_modules runs all linters on the main module and the release tool. The other modules get only the
 # linters that need no type information, because their dependencies are large: the analysis of all of
 # Kubernetes takes many minutes and 8 GB.
 lint_modules() {
 	local dir flags status=0
 	for dir in $(modules); do
 		case $dir in
-		. | ./test/tools/*) flags= ;;
+		. | ./cmd/release) flags= ;;
 		*) flags=--fast-only ;;
 		esac
 		[ -n "$(go -C "$root/$dir" list ./... 2>/dev/null)" ] || continue

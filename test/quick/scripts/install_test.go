@@ -13,6 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
+const installer = "cmd/release/install.sh"
+
 // standIn replaces every program that install.sh calls. It records the call, and answers from the
 // environment variables that a test sets. test/nodes runs the script with the real programs.
 const standIn = `#!/usr/bin/env bash
@@ -44,18 +46,16 @@ type installRun struct {
 func runInstall(t *testing.T, env []string, args ...string) installRun {
 	t.Helper()
 	root := t.TempDir()
-	for _, name := range []string{"install.sh", "common.sh"} {
-		text, err := os.ReadFile(toolPath(t, name))
-		objects.Must(t, err)
-		writeExecutable(t, filepath.Join(root, "test", "tools", name), string(text))
-	}
+	text, err := os.ReadFile(toolPath(t, "../../"+installer))
+	objects.Must(t, err)
+	writeExecutable(t, filepath.Join(root, installer), string(text))
 	bin := filepath.Join(root, "bin")
 	for _, name := range []string{"go", "helm", "k3d", "kind", "kubectl", "minikube", "release"} {
 		writeExecutable(t, filepath.Join(bin, name), standIn)
 	}
 
 	callsFile := filepath.Join(root, "calls")
-	command := exec.CommandContext(t.Context(), filepath.Join(root, "test", "tools", "install.sh"), args...)
+	command := exec.CommandContext(t.Context(), filepath.Join(root, installer), args...)
 	command.Env = append([]string{"PATH=" + bin + ":" + os.Getenv("PATH"), "CALLS=" + callsFile}, env...)
 	output, runErr := command.CombinedOutput()
 
@@ -152,7 +152,7 @@ func TestInstall_ChoosesPlatformsToPush(t *testing.T) {
 
 func TestMakeInstall_KeepsListsAndQuotesInHelmFlags(t *testing.T) {
 	root := t.TempDir()
-	writeExecutable(t, filepath.Join(root, "test", "tools", "install.sh"), "#!/bin/sh\nprintf '<%s>' \"$@\"\n")
+	writeExecutable(t, filepath.Join(root, installer), "#!/bin/sh\nprintf '<%s>' \"$@\"\n")
 	makefile := toolPath(t, "../../Makefile")
 	command := exec.CommandContext(t.Context(), "make", "--file", makefile, "install", "HELM_FLAGS=--set x={a,b} -f 'my values.yaml'")
 	command.Dir = root

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-const project = "../../.."
+const project = "../.."
 
 // The release under test. Set RELEASE, VERSION and REPOSITORY to test a real one that was built with a
 // SOURCE_URL. By default the tests build one from two stand-in programs and the project's real charts

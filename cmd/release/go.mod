@@ -1,4 +1,4 @@
-module github.com/cozystack/affinityclass/test/tools/release
+module github.com/cozystack/affinityclass/cmd/release
 
 go 1.26.0
 

@@ -11,7 +11,9 @@
 #   INSTALL_NAMESPACE  namespace of the release (default affinity-system)
 #   INSTALL_PLATFORMS  platforms to build, such as "linux/amd64 linux/arm64" (default: see default_platforms)
 set -euo pipefail
-. "$(dirname "${BASH_SOURCE[0]}")/common.sh"
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+
+say() { printf '==> %s\n' "$*" >&2; }
 
 fail() {
 	printf 'install: %s\n' "$*" >&2
@@ -129,7 +131,7 @@ say "checking the chart and its values against context $context"
 
 say "building the images (up to 10 minutes per platform the first time)"
 mkdir -p "$root/bin"
-go -C "$tools/release" build -buildvcs=false -o "$root/bin/release" .
+go -C "$root/cmd/release" build -buildvcs=false -o "$root/bin/release" .
 if [ -n "$repository" ]; then
 	# shellcheck disable=SC2086 # one argument per platform
 	images=$(cd "$root" && bin/release push "$repository" $platforms)
