@@ -238,3 +238,37 @@ type Task[T any] struct{ Do func() T }
 		}
 	})
 }
+
+func TestReplaceBaseline_OnlyWhileCheckPasses(t *testing.T) {
+	original := describeVariant(t, nil)
+	tests := []struct {
+		name, surface string
+		lines         []string
+		want          string // the baseline that is left
+	}{
+		{"an added metric", "metrics", append([]string{"affinity_added_total"}, original["metrics"]...), "v2"},
+		{"a renamed metric", "metrics", []string{"affinity_renamed_total"}, "v1"},
+		{"an unintended name", "go-api", append(slices.Clone(original["go-api"]), "const Lineage_Added = 1"), "v1"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			old := filepath.Join(baselineDir, "v1")
+			if err := writeBaseline(old, original); err != nil {
+				t.Fatal(err)
+			}
+			writeFile(t, intendedFile, "")
+			current := maps.Clone(original)
+			current[tt.surface] = tt.lines
+
+			err := replaceBaseline(old, "v2", current)
+
+			if wantErr := tt.want == "v1"; (err != nil) != wantErr {
+				t.Errorf("got the error %v, want an error: %t", err, wantErr)
+			}
+			if got, err := findBaseline(); err != nil || filepath.Base(got) != tt.want {
+				t.Errorf("got the baseline %q and the error %v, want only %s", got, err, tt.want)
+			}
+		})
+	}
+}

@@ -2,14 +2,17 @@
 // Go API, commands, flags, JSON keys, reasons, labels, metrics, HTTP paths, health checks,
 // chart values, chart helpers and CRD fields. Run it from the repository root:
 //
-//	go run ./test/quick/compat                   # compare the tree with every baseline
-//	go run ./test/quick/compat -record v0.11.0   # record the tree as a new baseline
+//	go run ./test/quick/compat                   # compare the tree with the baseline
+//	go run ./test/quick/compat -record v0.11.0   # if that passes, replace the baseline with the tree
 //
-// A baseline is a directory in test/quick/compat/baseline with one text file per surface. Do not
+// Only the latest release has a baseline. It covers the earlier releases too, because it could be
+// recorded only while the check against its predecessor passed.
+//
+// The baseline is a directory in test/quick/compat/baseline with one text file per surface. Do not
 // edit those files. To accept a break, or to dismiss a false alarm, copy the reported line
 // up to the tab into the baseline's accepted.txt, below a # comment that gives the reason.
 //
-// An exported name or method that no baseline has must be listed in test/quick/compat/intended-api.txt.
+// An exported name or method that the baseline lacks must be listed in test/quick/compat/intended-api.txt.
 //
 // The check does not cover behavior, exit codes, flag defaults or metric labels. The tests
 // in this package also check that data stored by each release still loads.
@@ -55,7 +58,7 @@ var surfaces = []surface{
 }
 
 func main() {
-	release := flag.String("record", "", "record a new baseline with this `name` instead of checking")
+	release := flag.String("record", "", "if the check passes, replace the baseline with a new one of this `name`")
 	source := flag.String("source", ".", "`directory` of the checkout to record or check")
 	flag.Parse()
 	if err := run(*source, *release); err != nil {
@@ -69,47 +72,61 @@ func run(source, release string) error {
 	if err != nil {
 		return err
 	}
-	if release != "" {
-		return writeBaseline(filepath.Join(baselineDir, release), current)
-	}
-
-	baselines, err := os.ReadDir(baselineDir)
+	baseline, err := findBaseline()
 	if err != nil {
 		return err
 	}
-	if len(baselines) == 0 {
-		return fmt.Errorf("%s has no baseline", baselineDir)
+	if release != "" {
+		return replaceBaseline(baseline, release, current)
 	}
-	failures := 0
-	report := func(title string, problems []string) {
-		fmt.Printf("%s: %d problem(s)\n", title, len(problems))
-		for _, problem := range problems {
-			fmt.Println(problem)
-		}
-		failures += len(problems)
+	return check(baseline, current)
+}
+
+// findBaseline returns the directory of the only baseline.
+func findBaseline() (string, error) {
+	baselines, err := os.ReadDir(baselineDir)
+	if err != nil {
+		return "", err
 	}
-	var releasedAPI []string
-	for _, baseline := range baselines {
-		problems, err := checkBaseline(filepath.Join(baselineDir, baseline.Name()), current)
-		if err != nil {
-			return err
-		}
-		report(baseline.Name(), problems)
-		lines, err := readLines(filepath.Join(baselineDir, baseline.Name(), "go-api.txt"))
-		if err != nil {
-			return err
-		}
-		releasedAPI = append(releasedAPI, lines...)
+	if len(baselines) != 1 {
+		return "", fmt.Errorf("%s has %d entries, but must have only the baseline of the latest release", baselineDir, len(baselines))
+	}
+	return filepath.Join(baselineDir, baselines[0].Name()), nil
+}
+
+// check returns an error that lists the breaks and the unintended new names, if there are any.
+func check(baseline string, current map[string][]string) error {
+	problems, err := checkBaseline(baseline, current)
+	if err != nil {
+		return err
+	}
+
+	releasedAPI, err := readLines(filepath.Join(baseline, "go-api.txt"))
+	if err != nil {
+		return err
 	}
 	intended, err := readLines(intendedFile)
 	if err != nil {
 		return err
 	}
-	report("new exported names", findUnintendedNames(releasedAPI, current["go-api"], intended))
-	if failures > 0 {
-		return errors.New("fix what is listed above, or see `go doc ./test/quick/compat` for how to accept a break")
+	problems = append(problems, findUnintendedNames(releasedAPI, current["go-api"], intended)...)
+
+	if len(problems) > 0 {
+		return fmt.Errorf("fix these differences from %s, or see `go doc ./test/quick/compat` for how to accept a break:\n%s",
+			baseline, strings.Join(problems, "\n"))
 	}
 	return nil
+}
+
+// replaceBaseline checks first, because nothing could find a break once the old baseline is gone.
+func replaceBaseline(old, release string, current map[string][]string) error {
+	if err := check(old, current); err != nil {
+		return err
+	}
+	if err := writeBaseline(filepath.Join(baselineDir, release), current); err != nil {
+		return err
+	}
+	return os.RemoveAll(old)
 }
 
 // describeProject returns the sorted lines of each surface, by surface name.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -89,13 +90,30 @@ func decode[T any](t *testing.T, text []byte) *T {
 	return object
 }
 
-func TestStoredData_EveryBaselineHasFixtures(t *testing.T) {
+// The changelog cannot name the commit of a release that is being made, but that release has the baseline.
+func TestStoredData_EveryReleaseHasFixtures(t *testing.T) {
 	baselines, err := os.ReadDir("baseline")
 	if err != nil {
 		t.Fatal(err)
 	}
+	changelog, err := os.ReadFile("../../../CHANGELOG.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var releases []string
+	for _, match := range regexp.MustCompile("(?m)^[0-9-]+, commit `(\\w+)`$").FindAllSubmatch(changelog, -1) {
+		releases = append(releases, string(match[1]))
+	}
+	if len(releases) == 0 {
+		t.Fatal("CHANGELOG.md names the commit of no release")
+	}
 	for _, baseline := range baselines {
-		if _, err := os.Stat(filepath.Join("testdata", baseline.Name(), "classes.json")); err != nil {
+		releases = append(releases, baseline.Name())
+	}
+
+	for _, release := range releases {
+		if _, err := os.Stat(filepath.Join("testdata", release, "classes.json")); err != nil {
 			t.Errorf("%v; see `go doc ./test/quick/compat/capture`", err)
 		}
 	}
