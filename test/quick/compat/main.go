@@ -14,8 +14,9 @@
 //
 // An exported name or method that the baseline lacks must be listed in test/quick/compat/intended-api.txt.
 //
-// The check does not cover behavior, exit codes, flag defaults or metric labels. The tests
-// in this package also check that data stored by each release still loads.
+// The check does not cover behavior, exit codes, flag defaults or metric labels, and it can miss a
+// JSON key that another struct also has. The tests in this package also check that data stored by
+// each release still loads.
 package main
 
 import (

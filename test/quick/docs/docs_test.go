@@ -33,7 +33,7 @@ func read(t *testing.T, name string) string {
 func markdownFiles(t *testing.T) []string {
 	t.Helper()
 	var files []string
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "charts/*/README.md", "config/samples/README.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "charts/*/README.md", "cmd/*/README.md", "config/samples/README.md", "test/README.md"} {
 		matches, err := fs.Glob(os.DirFS(root(t)), pattern)
 		if err != nil || len(matches) == 0 {
 			t.Fatalf("%s: %d files, %v", pattern, len(matches), err)

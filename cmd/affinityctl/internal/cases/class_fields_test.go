@@ -17,7 +17,7 @@ import (
 )
 
 // noticedBy lists, for each field of a class, the code that must notice if the field is removed. That code still
-// compiles if it omits a new field. See "Add a field to a class" in docs/architecture.md.
+// compiles if it omits a new field. See "Add a field to a class" in CONTRIBUTING.md.
 var noticedBy = map[string]string{
 	"NodeSelector":               "Compile classes impact",
 	"NodeSelectorTerms":          "Compile classes impact",
