@@ -8,15 +8,14 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -161,15 +160,14 @@ func describeClass(s *state.State, class *v1alpha1.AffinityClass, nodes []*corev
 	// Several classes can be marked as the default, but only the first, which is the newest, has an effect.
 	c.Default = slices.Index(s.Policy().DefaultClasses(), class.Name) == 0
 
-	// Without the Nodes, fall back to the counts in the status if they are up to date.
-	nodesWereRead := s.Unread("", state.Node) == nil
-	ready := meta.FindStatusCondition(class.Status.Conditions, v1alpha1.ClassReady)
-	isStatusCurrent := ready != nil && ready.ObservedGeneration == class.Generation
-	if nodesWereRead {
-		c.addNodes(compiled, nodes)
+	c.NodeCounts = policycheck.CountNodes(s, class, compiled, nodes)
+	if s.Unread("", state.Node) == nil {
+		for _, node := range nodes {
+			if compiled.Has(node) {
+				c.Nodes = append(c.Nodes, node.Name)
+			}
+		}
 		c.Unusable = unusableNodes(compiled, nodes)
-	} else if isStatusCurrent {
-		c.NodeCounts = &class.Status.Nodes
 	}
 
 	for _, release := range releases {
@@ -189,29 +187,6 @@ func describeClass(s *state.State, class *v1alpha1.AffinityClass, nodes []*corev
 	}
 	slices.Sort(c.Tenants)
 	return c
-}
-
-// addNodes lists and counts the nodes of the class.
-func (c *Class) addNodes(class *affinityclass.Class, nodes []*corev1.Node) {
-	isReady := func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
-	}
-	c.NodeCounts = &v1alpha1.NodeCounts{}
-	for _, node := range nodes {
-		if !class.Has(node) {
-			continue
-		}
-		c.Nodes = append(c.Nodes, node.Name)
-		c.NodeCounts.Matching++
-
-		if !node.Spec.Unschedulable && slices.ContainsFunc(node.Status.Conditions, isReady) {
-			c.NodeCounts.Ready++
-		}
-		isMissing := func(t v1alpha1.ExclusiveTaint) bool { return !slices.ContainsFunc(node.Spec.Taints, t.Matches) }
-		if slices.ContainsFunc(class.ExclusiveTaints(), isMissing) {
-			c.NodeCounts.Untainted++
-		}
-	}
 }
 
 // describeForNamespace sets the NamespaceView of each class, and removes the releases of other namespaces.

@@ -5,9 +5,9 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -45,9 +45,10 @@ type health struct {
 
 func checkHealth(in *source.Inventory, scan *audit.Scan) health {
 	h := health{reservations: readReservations(in.State())}
-	for _, f := range status.PolicyProblems(in, scan) {
-		if f.Reason != status.ReasonNodesUntainted { // reservations are compared node by node
-			h.problems = append(h.problems, Finding{Object: *f.Object, Reason: f.Reason, Severity: audit.SeverityWarning, Advice: f.Advice})
+	checked := policycheck.Run(in, scan, in.Selected())
+	for _, f := range slices.Concat(checked.OfNamespaces, checked.OfClasses) {
+		if f.Severity == audit.SeverityProblem && f.Reason != policycheck.ReasonNodesUntainted { // reservations are compared node by node
+			h.problems = append(h.problems, Finding{Object: f.Object, Reason: f.Reason, Severity: audit.SeverityWarning, Advice: f.Advice})
 		}
 	}
 	for _, w := range scan.Workloads {

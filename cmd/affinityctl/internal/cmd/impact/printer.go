@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -36,7 +36,7 @@ func (r Report) Text(width int) string {
 	hasFailure := r.fails() && slices.ContainsFunc(harmed, func(e *entry) bool { return conclusion.Fails(e.Conclusion) })
 	sections := []string{start}
 	for _, f := range r.Findings {
-		if !hasFailure || f.Reason == status.ReasonNodesUntainted {
+		if !hasFailure || f.Reason == policycheck.ReasonNodesUntainted {
 			sections = append(sections, f.text(width))
 		}
 	}

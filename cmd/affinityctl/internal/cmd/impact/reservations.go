@@ -10,8 +10,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -71,10 +71,10 @@ func compareReservations(before, after map[string]reservation) []Finding {
 
 		object := audit.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class}
 		if opened != nil {
-			problems = append(problems, Finding{object, status.ReasonNodesUntainted, audit.SeverityProblem, adviseOnOpened(class, was, is, opened)})
+			problems = append(problems, Finding{object, policycheck.ReasonNodesUntainted, audit.SeverityProblem, adviseOnOpened(class, was, is, opened)})
 		}
 		if untainted != nil {
-			warnings = append(warnings, Finding{object, status.ReasonNodesUntainted, audit.SeverityWarning, adviseOnUntainted(class, is, untainted)})
+			warnings = append(warnings, Finding{object, policycheck.ReasonNodesUntainted, audit.SeverityWarning, adviseOnUntainted(class, is, untainted)})
 		}
 	}
 	return append(problems, warnings...)

@@ -15,10 +15,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file checks the settings that apply to the whole cluster: reserved nodes and the default class.
@@ -26,10 +26,8 @@ import (
 // checkClasses calls the checks here, and each adds its findings to c.
 
 // addClassFinding adds a finding about a class, with a fix for an admin.
-func (c *Check) addClassFinding(result Result, class, reason, problem, advice string) {
-	f := advisedFinding(result, reason, "class "+class+" ", audit.Advice{Problem: problem, Fixes: []review.Fix{{Kind: fix.Correct, Actor: fix.Admin, Text: advice}}})
-	f.Object = &audit.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class}
-	c.add(f)
+func (c *Check) addClassFinding(severity audit.Severity, class, reason, problem, advice string) {
+	c.addPolicyFindings(policycheck.ClassFinding(class, severity, reason, problem, fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: advice}))
 }
 
 // checkReservation reports the namespaces from which a Pod can reach the nodes of an exclusive class just by
@@ -64,7 +62,7 @@ func (r *Report) checkReservation(c *Check, st *state.State, evaluator *audit.Ev
 	}
 
 	if len(open) > 0 {
-		c.addClassFinding(Warning, class.Name(), "ReservationOpen",
+		c.addClassFinding(audit.SeverityWarning, class.Name(), "ReservationOpen",
 			fmt.Sprintf("reserves its nodes, but a Pod that tolerates its taint can use them from %s not in deny mode: %s", output.Plural(len(open), "namespace"), output.JoinShort(open)),
 			"set the chart value reservedNodes.mode to deny; affinityctl status --reserved-nodes=deny shows beforehand what that would deny")
 	}
@@ -87,7 +85,7 @@ func (r *Report) checkGrants(c *Check, st *state.State) {
 		}
 		missing := slices.DeleteFunc(slices.Clone(class.Exclusive.Namespaces), isPrefixOrExists)
 		if len(missing) > 0 {
-			c.addClassFinding(Warning, class.Name, "NamespaceNotFound",
+			c.addClassFinding(audit.SeverityWarning, class.Name, "NamespaceNotFound",
 				"lists namespaces that do not exist, and anyone who creates one can use its nodes: "+output.JoinShort(missing),
 				"create each namespace, or remove it from spec.exclusive.namespaces")
 		}
@@ -101,12 +99,12 @@ func checkListedTaints(c *Check, server *settings.Settings, class *affinityclass
 		return
 	}
 
-	result := Warning
+	severity := audit.SeverityWarning
 	if len(server.ReservedNodes.Taints) == 0 { // the admin has not asked for a reservation that outlasts the server
 		if server.WaitForServer {
 			return
 		}
-		result = Note
+		severity = audit.SeverityNote
 	}
 
 	for _, taint := range class.ExclusiveTaints() {
@@ -120,7 +118,7 @@ func checkListedTaints(c *Check, server *settings.Settings, class *affinityclass
 		if taint.Value != "" {
 			entry += fmt.Sprintf(", value: %q", taint.Value)
 		}
-		c.addClassFinding(result, class.Name(), "TaintNotListed",
+		c.addClassFinding(severity, class.Name(), "TaintNotListed",
 			fmt.Sprintf("has the taint %s, which reservedNodes.taints lacks, so its nodes are not reserved while the server is down", taint),
 			fmt.Sprintf("add {%s, effect: %s} to the chart value reservedNodes.taints", entry, taint.Effect))
 	}
@@ -134,13 +132,13 @@ func (r *Report) checkDefaultClass(c *Check, st *state.State) {
 	}
 
 	for _, older := range defaults[1:] {
-		c.addClassFinding(Warning, older, "SeveralDefaults", "is marked as the default, but the newer class "+defaults[0]+" is too, and only that one applies",
+		c.addClassFinding(audit.SeverityWarning, older, "SeveralDefaults", "is marked as the default, but the newer class "+defaults[0]+" is too, and only that one applies",
 			"remove the annotation "+policy.IsDefaultClassAnnotation+" from one of them")
 	}
 
 	class, _ := st.Policy().Class(defaults[0]) // only valid classes are defaults
 	if platforms := taints.OtherPlatforms(class, state.Objects[*corev1.Node](st, state.Node)); len(platforms) > 0 {
-		c.addClassFinding(Warning, defaults[0], "OtherPlatformUntainted", "is the default, but Pods that only prefer it can run on nodes with "+output.JoinShort(platforms),
+		c.addClassFinding(audit.SeverityWarning, defaults[0], "OtherPlatformUntainted", "is the default, but Pods that only prefer it can run on nodes with "+output.JoinShort(platforms),
 			"give those nodes a taint that the class does not tolerate")
 	}
 
@@ -151,7 +149,7 @@ func (r *Report) checkDefaultClass(c *Check, st *state.State) {
 		}
 	}
 	if len(uninjected) > 0 {
-		c.addClassFinding(Warning, defaults[0], "DefaultNotInjected", "is the default, but Pods do not get it where injection is off: "+output.JoinShort(uninjected),
+		c.addClassFinding(audit.SeverityWarning, defaults[0], "DefaultNotInjected", "is the default, but Pods do not get it where injection is off: "+output.JoinShort(uninjected),
 			"turn on injection with the chart value platformNamespaces.inject or the label "+policy.InjectLabel+", or opt out with an empty annotation "+policy.DefaultClassAnnotation)
 	}
 }

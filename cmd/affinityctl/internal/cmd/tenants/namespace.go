@@ -11,9 +11,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 )
 
 // This file describes the policy of one namespace, for the commands tenants, classes and status.
@@ -55,7 +54,7 @@ func DescribeNamespace(st *state.State, name string) Namespace {
 		Default:    tenancy.Default,
 	}
 
-	object, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
+	_, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
 	switch {
 	case !found && st.Unread(name, state.Namespace) != nil:
 		n.Mode = ModeUnknown
@@ -63,10 +62,7 @@ func DescribeNamespace(st *state.State, name string) Namespace {
 		n.Mode = NotGoverned
 	}
 
-	// Tenants that were not read matter only if the name or the labels of the namespace suggest that it has one.
-	hasTenantName := tenantv1.Path(name) != nil // such as tenant-root or tenant-web
-	mayHaveTenant := hasTenantName || (found && audit.OfTenant(object))
-	n.TenantsUnread = mayHaveTenant && st.UnreadTenants(name) != nil
+	n.TenantsUnread = policycheck.HasUnreadTenants(st, name)
 
 	for _, exemption := range st.Policy().Exemptions() {
 		spec := exemption.Spec()

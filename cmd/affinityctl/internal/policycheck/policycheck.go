@@ -1,0 +1,59 @@
+// Package policycheck finds the classes and namespaces whose settings block Pods, or do not have their intended
+// effect. "affinityctl status" prints these findings, and package regression compares them across a change.
+package policycheck
+
+import (
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/nodepool"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
+)
+
+// Finding is a fault of a class or a namespace.
+type Finding struct {
+	Object   audit.Object   `json:"object"`
+	Reason   string         `json:"reason"`
+	Severity audit.Severity `json:"severity"`
+	audit.Advice
+
+	Class string `json:"-"` // the class that it is about, if any
+}
+
+// Result has the findings of one scan.
+type Result struct {
+	OfNamespaces, OfClasses []Finding
+	// Classes names the classes that were checked. For one namespace, those are the classes that it refers to.
+	Classes []string
+}
+
+// Run checks the present State of an Inventory, of which scan is a scan. It skips the kinds that were not read.
+// namespace is empty for all namespaces.
+func Run(in *source.Inventory, scan *audit.Scan, namespace string) Result {
+	var r Result
+	st := in.State()
+	namespaces := selectNamespaces(st, namespace)
+	if st.Unread(namespace, state.Namespace) == nil {
+		for _, n := range namespaces {
+			r.OfNamespaces = append(r.OfNamespaces, n.check(st, in.Evaluator.Never(n.name), scan)...)
+		}
+	}
+	if st.Unread("", state.AffinityClass) != nil {
+		return r
+	}
+
+	used, allowed := referencedClasses(namespaces, scan.Standings)
+	nodes := nodepool.Read(st).WithoutStartupTaints(state.Objects[*corev1.Node](st, state.Node))
+	for _, class := range state.Objects[*v1alpha1.AffinityClass](st, state.AffinityClass) {
+		if namespace == "" || used[class.Name] || allowed[class.Name] {
+			r.Classes = append(r.Classes, class.Name)
+			r.OfClasses = append(r.OfClasses, checkClass(st, class, used[class.Name], nodes, scan)...)
+		}
+	}
+	return r
+}
+
+func correct(text string) fix.Fix { return fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: text} }
