@@ -2,26 +2,24 @@ package compare
 
 import (
 	"cmp"
-	"fmt"
 	"reflect"
 	"slices"
-	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/internal/correction"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
-	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // difference finds what a change takes from one workload, and adds the steps that keep it to a correction.
 type difference struct {
-	*correction
+	*correction.Correction
 	*harm
 	workload      inventory.Object
 	was, is       *footprint
@@ -30,9 +28,9 @@ type difference struct {
 }
 
 // keepLosses adds a step for everything that a workload uses and that the change takes away.
-func (c *correction) keepLosses(in *Input, workload inventory.Object, h *harm) {
+func keepLosses(c *correction.Correction, in *Input, workload inventory.Object, h *harm) {
 	d := difference{
-		correction: c, harm: h, workload: workload,
+		Correction: c, harm: h, workload: workload,
 		was: in.Before.footprints[workload], is: in.After.footprints[workload],
 		before: in.Before.Access, after: in.After.Access,
 	}
@@ -54,7 +52,7 @@ func (c *correction) keepLosses(in *Input, workload inventory.Object, h *harm) {
 	d.keepExemptions()
 	d.keepNodes()
 	d.offerToleration()
-	if len(d.steps) == 0 {
+	if d.IsEmpty() {
 		d.keepEditedObject()
 	}
 }
@@ -64,14 +62,14 @@ func (d *difference) keepClass(old *affinityclass.Class) {
 	name, namespace := old.Name(), d.workload.Namespace
 	edited, err := d.after.policies.Class(name)
 	if err != nil {
-		d.add("keep class NAMES", strconv.Quote(name), fix.CreateClass)
+		d.Add(correction.KeepClass, name)
 		return
 	}
 
 	// An allow-list also grants reserved nodes, so it must not get a class that the namespace could not use before.
 	couldUse := d.before.policies.Tenancy(namespace).Allows(name) && !slices.Contains(d.before.rulesOf(namespace).reserved, name)
 	if tenancy := d.after.policies.Tenancy(namespace); couldUse && !tenancy.Allows(name) && !tenancy.Missing {
-		d.add("allow class NAMES in "+classref.AllowListOf(namespace, tenancy), strconv.Quote(name), fix.AllowClass)
+		d.AddFor(correction.KeepAllowed, classref.AllowListOf(namespace, tenancy), name)
 	}
 
 	// A verdict depends on the selector itself, whichever nodes exist.
@@ -79,24 +77,24 @@ func (d *difference) keepClass(old *affinityclass.Class) {
 	isLost := func(node *corev1.Node) bool { return old.Has(node) && !edited.Has(node) && !members.Has(node.Name) }
 	needsSelector := len(members) == 0 || d.violations.HasAny(review.ContractBroken, review.FenceBroken) || slices.ContainsFunc(d.used, isLost)
 	if needsSelector && encodeSelector(old) != encodeSelector(edited) {
-		d.keepField(old, edited, "the selector", old.String())
+		d.keepField(old, edited, correction.KeepSelector, old.String())
 	}
 	if !d.was.limit.Fence {
 		for _, taint := range lostTolerations(old, edited) {
-			d.keepField(old, edited, "the toleration of", taint, fix.TolerateInClass)
+			d.keepField(old, edited, correction.KeepToleration, taint)
 		}
 	}
 }
 
 // keepField keeps one field of a class, or the whole class if several have changed. The fields depend on each other:
 // to restore only the toleration of a renamed taint would leave a reserved pool open.
-func (d *difference) keepField(old, edited *affinityclass.Class, field, value string, replaces ...fix.Kind) {
+func (d *difference) keepField(old, edited *affinityclass.Class, kind correction.Kind, value string) {
 	switch {
 	case d.keepWithNodes(old.Name()):
 	case countChangedFields(old, edited) > 1:
-		d.add(keepClassText, strconv.Quote(old.Name()), replaces...)
+		d.Add(correction.KeepClassSpec, old.Name())
 	default:
-		d.add(fmt.Sprintf("keep %s NAMES in class %q", field, old.Name()), value, replaces...)
+		d.AddFor(kind, old.Name(), value)
 	}
 }
 
@@ -126,9 +124,9 @@ func (d *difference) keepChoiceOfClass() {
 	isRenamed := d.was.named != d.is.named && (d.is.isApplied || d.is.namedBy != d.workload)
 	switch {
 	case isRenamed && d.was.named == "":
-		d.addForUser(fmt.Sprintf("do not name class %q for NAMES", d.is.named), owner)
+		d.AddFor(correction.SkipNamedClass, d.is.named, owner)
 	case isRenamed:
-		d.addForUser(fmt.Sprintf("keep NAMES in class %q", d.was.named), owner)
+		d.AddFor(correction.KeepNamedClass, d.was.named, owner)
 	}
 
 	// A namespace's default is stricter than the cluster's, so one cannot take the place of the other.
@@ -136,11 +134,11 @@ func (d *difference) keepChoiceOfClass() {
 	switch {
 	case d.was.named != "" || old.Default == d.after.policies.Tenancy(namespace).Default:
 	case old.Default != "" && !old.DefaultByCluster:
-		d.add(fmt.Sprintf("keep %q as the default class for namespace NAMES", old.Default), namespace)
+		d.AddFor(correction.KeepDefault, old.Default, namespace)
 	case settings.DefaultClass != oldSettings.DefaultClass:
-		d.add("do not set a default class for namespace NAMES", namespace)
+		d.Add(correction.SkipDefault, namespace)
 	case !slices.Equal(d.before.policies.DefaultClasses(), d.after.policies.DefaultClasses()):
-		d.add("do not change which class has the annotation NAMES", policy.IsDefaultClassAnnotation)
+		d.Add(correction.KeepClusterDefault, policy.IsDefaultClassAnnotation)
 	}
 }
 
@@ -151,9 +149,9 @@ func (d *difference) keepEditedObject() {
 	isLost := func(node *corev1.Node) bool { return d.was.accepts(node) && !d.is.accepts(node) }
 
 	if isGoverned && settings != oldSettings {
-		d.add("do not change the settings of namespace NAMES yet", d.workload.Namespace)
+		d.Add(correction.KeepSettings, d.workload.Namespace)
 	} else if d.is.isApplied && slices.ContainsFunc(d.used, isLost) {
-		d.addForUser("keep the tolerations and node constraints of NAMES", d.workload.Kind+" "+d.workload.Name)
+		d.Add(correction.KeepConstraints, d.workload.Kind+" "+d.workload.Name)
 	}
 }
 
@@ -173,14 +171,14 @@ func (d *difference) keepReservedNodes() {
 
 		switch {
 		case !hasNoOthers && !d.was.runsOn.HasAny(usable...):
-		case d.has(keepClassText, strconv.Quote(class)): // that step keeps its grants too
+		case d.Has(correction.KeepClassSpec, class): // that step keeps its grants too
 		case slices.Contains(closedBefore, class):
 			d.keepOutOfClass(class, sets.New(usable...).Delete(d.before.nodesOf(class)...))
 		case wasListed:
-			d.add(fmt.Sprintf("keep NAMES in %s of class %q", classref.GrantField, class), namespace, fix.GrantClass)
+			d.AddFor(correction.KeepGrant, class, namespace)
 		case wasAllowed && !d.after.policies.Tenancy(namespace).Allows(class): // keepClass restores that grant
 		default:
-			d.add(fmt.Sprintf("add NAMES to %s of class %q", classref.GrantField, class), namespace, fix.GrantClass)
+			d.AddFor(correction.AddGrant, class, namespace)
 		}
 	}
 }
@@ -191,9 +189,9 @@ func (d *difference) keepOutOfClass(class string, nodes sets.Set[string]) {
 	edited, _ := d.after.policies.Class(class)
 	for _, node := range sets.List(nodes) {
 		if old.Has(d.after.nodesByName[node]) {
-			d.add(keepNodeText, node)
+			d.Add(correction.KeepNodeSpec, node)
 		} else {
-			d.keepField(old, edited, "the selector", old.String())
+			d.keepField(old, edited, correction.KeepSelector, old.String())
 		}
 	}
 }
@@ -202,7 +200,7 @@ func (d *difference) keepExemptions() {
 	for _, old := range d.before.policies.Exemptions() {
 		isSame := func(e *affinityclass.Exemption) bool { return reflect.DeepEqual(e.Spec(), old.Spec()) }
 		if d.wasExempt && !slices.ContainsFunc(d.after.policies.Exemptions(), isSame) {
-			d.add("keep AffinityExemption NAMES as it is", old.Name(), fix.Exempt)
+			d.Add(correction.KeepExemption, old.Name())
 		}
 	}
 }

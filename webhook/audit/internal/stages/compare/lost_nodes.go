@@ -3,7 +3,6 @@ package compare
 import (
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -11,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass/taints"
+	"github.com/cozystack/affinityclass/internal/correction"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/fix"
@@ -19,11 +19,6 @@ import (
 
 // This file corrects a change of Nodes. It keeps a node whole, together with each class that the change adapts to it.
 // To undo only a part of a renamed taint or label would open a reserved pool, or empty a class.
-
-const (
-	keepNodeText  = "do not change node NAMES"
-	keepClassText = "do not change class NAMES"
-)
 
 // keepNodes keeps the nodes that the workload loses.
 func (d *difference) keepNodes() {
@@ -35,9 +30,9 @@ func (d *difference) keepNodes() {
 		switch edited := d.after.nodesByName[old.Name]; {
 		case edited == old:
 		case edited == nil && (lacksNodes || d.was.runsOn.Has(old.Name)):
-			d.add("keep node NAMES", old.Name)
+			d.Add(correction.KeepNode, old.Name)
 		case edited != nil && (lacksNodes || losesPods) && d.closesNode(old, edited):
-			d.add(keepNodeText, old.Name, fix.Uncordon)
+			d.Add(correction.KeepNodeSpec, old.Name)
 			lost.Insert(old.Name)
 		}
 	}
@@ -56,7 +51,7 @@ func (d *difference) keepNodes() {
 func (d *difference) closesNode(old, edited *corev1.Node) bool {
 	// A new Pod gets the tolerations of its class once the other steps let it use that class.
 	blocking := sets.New(constraints.Untolerated(edited, d.is.tolerations)...)
-	regainsClass := slices.Contains(d.replaces, fix.GrantClass) || slices.Contains(d.replaces, fix.AllowClass)
+	regainsClass := d.Has(correction.KeepGrant) || d.Has(correction.AddGrant) || d.Has(correction.KeepAllowed)
 	if class, err := d.after.policies.Class(d.was.class); err == nil && regainsClass {
 		blocking = blocking.Intersection(sets.New(taints.Blocking(class, edited)...))
 	}
@@ -78,9 +73,9 @@ func (d *difference) keepWithNodes(class string) bool {
 	if err != nil {
 		return false
 	}
-	text := "do not create class NAMES"
+	kind := correction.SkipClass
 	if old, err := d.before.policies.Class(class); err == nil {
-		text = keepClassText
+		kind = correction.KeepClassSpec
 		if countChangedFields(old, edited) == 0 {
 			return false
 		}
@@ -90,12 +85,12 @@ func (d *difference) keepWithNodes(class string) bool {
 	for _, name := range slices.Concat(d.before.nodesOf(class), d.after.nodesOf(class)) {
 		was, is := d.before.nodesByName[name], d.after.nodesByName[name]
 		if was != is && was != nil && is != nil && (!labels.Equals(was.Labels, is.Labels) || !reflect.DeepEqual(was.Spec.Taints, is.Spec.Taints)) {
-			d.add(keepNodeText, name)
+			d.Add(correction.KeepNodeSpec, name)
 			editsNode = true
 		}
 	}
 	if editsNode {
-		d.add(text, strconv.Quote(class))
+		d.Add(kind, class)
 	}
 	return editsNode
 }
