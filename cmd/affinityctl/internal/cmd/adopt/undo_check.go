@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/regression"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -59,7 +60,7 @@ func (o *Options) refuseHarmfulPlans(ctx context.Context, src *source.Source, pl
 
 // findCapacityWarnings returns the workloads that may lack room because of a change.
 func findCapacityWarnings(report *audit.ImpactReport) (found []conclusion.Workload) {
-	for _, affected := range conclusion.OfChange(report) {
+	for _, affected := range regression.ByWorkload(report) {
 		if warning, exists := affected.CapacityWarning(); exists {
 			found = append(found, conclusion.Workload{Object: affected.Object, Conclusion: warning})
 		}

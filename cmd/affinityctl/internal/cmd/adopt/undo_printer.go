@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/regression"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -176,7 +177,7 @@ func (r *UndoReport) strandedEntries() (entries []entry) {
 		return nil
 	}
 
-	for _, affected := range conclusion.OfChange(r.Stranded) {
+	for _, affected := range regression.ByWorkload(r.Stranded) {
 		c := affected.Conclusion
 		// A workload whose restart is unknown both before and after the change has not become worse, so its
 		// conclusion does not fail. It still stops the undo, so report it as Unknown.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/regression"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -21,7 +22,7 @@ import (
 //   - Changes has one comparison for each affected Pod or template.
 //   - Worst is the comparison that the heading describes.
 //   - Result is the worst thing that the change causes. If nothing gets worse, it is the result after the change.
-type entry struct{ *conclusion.Affected }
+type entry struct{ *regression.Affected }
 
 // isRelease reports whether the entry is about a HelmRelease. The comparison of a release has no Workload.
 func (e *entry) isRelease() bool { return e.Worst.Workload == audit.Object{} }

@@ -8,13 +8,14 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/regression"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // Text formats the report for a terminal: the answer, the nodes that the change opens, the Findings, one entry for
 // each group of harmed workloads, and one line for the unharmed workloads.
 func (r Report) Text(width int) string {
-	entries := conclusion.OfChange(r.ImpactReport)
+	entries := regression.ByWorkload(r.ImpactReport)
 	start := output.Wrap(r.answer(entries), width, 2)
 	for _, why := range r.Rejected {
 		start += output.Wrap("  "+why, width, 4)
@@ -37,7 +38,7 @@ func (r Report) Text(width int) string {
 	sections := []string{start}
 	for _, f := range r.Findings {
 		if !hasFailure || f.Reason == policycheck.ReasonNodesUntainted {
-			sections = append(sections, f.text(width))
+			sections = append(sections, findingText(f, width))
 		}
 	}
 	for _, g := range groupBy(harmed, (*entry).groupKey) {
@@ -58,7 +59,7 @@ func (r Report) Text(width int) string {
 }
 
 // answer says in one sentence whether the change is safe.
-func (r Report) answer(entries []*conclusion.Affected) string {
+func (r Report) answer(entries []*regression.Affected) string {
 	if len(r.Rejected) > 0 {
 		return "The API server would reject this change:"
 	}
@@ -85,7 +86,7 @@ func (r Report) answer(entries []*conclusion.Affected) string {
 	isIncomplete := len(r.Notes) > 0 // the notes list what could not be read
 	headline := conclusion.ChangeHeadline(selected, accepted, isIncomplete)
 	switch {
-	case slices.ContainsFunc(r.Findings, Finding.breaksReservation):
+	case slices.ContainsFunc(r.Findings, breaksReservation):
 		const also = "; also, "
 		return strings.TrimSuffix("The change is not safe: it breaks a reservation"+also+conclusion.Count(slices.Concat(selected, accepted)), also) + "."
 	case len(selected)+len(accepted) > 0 || isIncomplete:
@@ -96,4 +97,14 @@ func (r Report) answer(entries []*conclusion.Affected) string {
 		return fmt.Sprintf("%s: it affects %s, and nothing gets worse.", headline, output.Plural(len(entries), "workload"))
 	}
 	return headline + ": it affects no workload."
+}
+
+func breaksReservation(f regression.Finding) bool { return f.Severity == audit.SeverityProblem }
+
+func findingText(f regression.Finding, width int) string {
+	label := "Warning"
+	if breaksReservation(f) {
+		label = "Problem"
+	}
+	return output.Wrap(label+" after the change: "+f.Problem+" ("+f.Reason+")", width, 4) + output.Fix(f.Fixes, "  ", width)
 }

@@ -1,28 +1,24 @@
-package conclusion
+package regression
 
 import (
 	"cmp"
 	"slices"
-	"strings"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
-
-// This file summarizes the predicted impact of a change, such as an edit of an AffinityClass. The report has an
-// audit.ImpactChange for each Pod, template or release whose result differs. OfChange reduces those to one
-// conclusion for each workload, and ChangeHeadline reduces the conclusions to one sentence.
 
 // Affected is a workload or release that a predicted change affects.
 type Affected struct {
 	// Workload has what the change makes worse. If nothing gets worse, it has the result after the change, which is
 	// then at most a note.
-	Workload
+	conclusion.Workload
 	Changes []*audit.ImpactChange // of its Pods and templates
 	Worst   *audit.ImpactChange   // a template, if no Pod does worse
 }
 
-// OfChange groups the changes of a report by workload, the worst first.
-func OfChange(report *audit.ImpactReport) []*Affected {
+// ByWorkload groups the changes of a report by workload, the worst first.
+func ByWorkload(report *audit.ImpactReport) []*Affected {
 	after := map[audit.Object]audit.Conclusion{}
 	if report.After != nil {
 		for _, record := range report.After.Workloads {
@@ -36,7 +32,7 @@ func OfChange(report *audit.ImpactReport) []*Affected {
 		change := &report.Changes[i]
 		object := cmp.Or(change.Workload, change.Object)
 		if byObject[object] == nil {
-			byObject[object] = &Affected{Workload: Workload{object, asNote(after[object])}, Worst: change}
+			byObject[object] = &Affected{Workload: conclusion.Workload{Object: object, Conclusion: asNote(after[object])}, Worst: change}
 			all = append(all, byObject[object])
 		}
 		byObject[object].add(change)
@@ -89,8 +85,8 @@ func (a *Affected) add(change *audit.ImpactChange) {
 // anyway. A violation outranks that warning, but blocks no Pod, so it must not hide it.
 func (a *Affected) CapacityWarning() (warning audit.Conclusion, exists bool) {
 	all := a.Worst.Conclusions()
-	at := slices.IndexFunc(all, MayLackRoom)
-	if at < 0 || Fails(all...) {
+	at := slices.IndexFunc(all, conclusion.MayLackRoom)
+	if at < 0 || conclusion.Fails(all...) {
 		return audit.Conclusion{}, false
 	}
 	return all[at], true
@@ -103,33 +99,4 @@ func (a *Affected) Regressions() (all []audit.Conclusion) {
 	}
 	slices.SortStableFunc(all, audit.Conclusion.Compare)
 	return all
-}
-
-// ChangeHeadline answers whether a change is safe, given what it makes worse. It has no full stop. The conclusions that
-// --fail-on selects come before those that it accepts. isIncomplete is true if some input was not evaluated.
-func ChangeHeadline(selected, accepted []audit.Conclusion, isIncomplete bool) string {
-	if len(selected) == 0 {
-		selected, accepted = accepted, nil
-	}
-	counts := Count(selected)
-	if len(accepted) > 0 {
-		counts += "; also, " + Count(accepted)
-	}
-
-	isFailure := func(c audit.Conclusion) bool { return rowOf(c).isFailure }
-	switch {
-	case slices.ContainsFunc(selected, isFailure):
-		return "The change is not safe: " + counts
-	case Fails(selected...):
-		return "Could not determine the effect of the change: " + counts
-	case isIncomplete:
-		return strings.TrimSuffix("Could not determine the effect of the change: some input was not evaluated, "+counts, ", ")
-	case len(accepted) > 0:
-		return "The change fails the check: " + counts
-	case slices.ContainsFunc(selected, MayLackRoom):
-		return "The change may need more nodes: " + counts
-	case counts != "":
-		return "The change blocks no Pod, but " + counts
-	}
-	return "The change is safe"
 }
