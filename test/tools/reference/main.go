@@ -39,7 +39,7 @@ func main() {
 	case len(args) == 2 && args[0] == "rbac":
 		printRoles(readRBAC(args[1]))
 	case len(args) == 3 && args[0] == "webhooks":
-		printWebhooks(&chart{helm: args[1], path: args[2], renderings: map[string][]entry{}})
+		printWebhooks(args[1], args[2])
 	case len(args) == 2 && args[0] == "pages":
 		writePages(args[1])
 	default:
