@@ -21,13 +21,18 @@ import (
 func (a *adviser) withExemption(fixes []fix.Fix) []fix.Fix {
 	exempt := func(text string) []fix.Fix { return []fix.Fix{{Kind: fix.Exempt, Actor: fix.Admin, Text: text}} }
 
+	orExclude := ", or add its namespace to the chart value excludedNamespaces"
+	if a.Tenancy.Restricted { // an exclusion would lift the restriction for all its Pods
+		orExclude = ""
+	}
+
 	switch {
 	case a.isPerNode() && a.mayPreferExemption(fixes) && a.Pod.Spec.Host: // a node agent
-		return append(exempt("if it must run on these nodes, create an AffinityExemption for its controller, or add its namespace to the chart value excludedNamespaces"), fixes...)
+		return append(exempt("if it must run on these nodes, create an AffinityExemption for its controller"+orExclude), fixes...)
 	case a.isPerNode():
 		return append(fixes, exempt("create an AffinityExemption for its namespace, if it must run on every node")...)
 	case a.mayPreferExemption(fixes) && a.isPinnedHelper():
-		return append(exempt("if a trusted controller creates it, create an AffinityExemption with its username and a podSelector, or add this namespace to the chart value excludedNamespaces"), fixes...)
+		return append(exempt("if a trusted controller creates it, create an AffinityExemption with its username and a podSelector"+orExclude), fixes...)
 	}
 	return fixes
 }
@@ -37,9 +42,9 @@ func (a *adviser) mayPreferExemption(others []fix.Fix) bool {
 	// No exemption covers an update, and a gated Pod needs an update to remove its gates.
 	isNeverExempt := a.Kind == gather.GateRemoval || a.Kind == gather.TolerationChange || len(a.Pod.Spec.SchedulingGates) > 0
 
-	// An author who names a class wants the Pod only on its nodes.
+	// An author who names a class wants the Pod only on its nodes. An exemption does not inject a forbidden class.
 	userCanFix := len(others) > 0 && others[0].Actor == fix.User
-	canFollowOwnClass := a.namesOwnClass() && len(a.Classes.Names) > 0 && userCanFix
+	canFollowOwnClass := a.namesOwnClass() && len(a.Classes.Names) > 0 && (userCanFix || len(a.Forbidden) > 0)
 
 	mustRestoreTenant := a.Tenancy.Missing
 	return !isNeverExempt && !canFollowOwnClass && !mustRestoreTenant

@@ -80,8 +80,9 @@ func verdictOfDaemonPods(ctx context.Context, e *evaluate.Evaluator, daemonSet *
 	}
 
 	// The reason Gated says nothing about the Pods, because it postpones their verdict until the gates are removed.
+	// NodeAgent means that the server sees only the template.
 	selectsNoNode := worst == nil
-	if selectsNoNode || worst.Reason == review.Gated || evaluate.RankOf(worst) == evaluate.RankOf(ofTemplate) {
+	if selectsNoNode || worst.Reason == review.Gated || worst.Reason == review.NodeAgent && ofTemplate.Wrong() || evaluate.RankOf(worst) == evaluate.RankOf(ofTemplate) {
 		return ofTemplate
 	}
 	worst.Facts.InjectionPatch = ofTemplate.Facts.InjectionPatch // the Pod's patch is only for its node
