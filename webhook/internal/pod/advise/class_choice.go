@@ -35,16 +35,18 @@ func (a *adviser) usableClasses() []*affinityclass.Class {
 	})
 }
 
-// workingClasses returns those of the classes in which a Pod would get a node.
+// workingClasses returns those of the classes in which a Pod would get a node, without wasting its devices.
 func (a *adviser) workingClasses(pod decoded.Pod, classes []*affinityclass.Class) []*affinityclass.Class {
 	asked := affinityclass.Ask(pod.Spec.Constraints)
 	withoutClass := matcherFor(a.WithPod(pod, nil))
+	selects := func(node *corev1.Node) bool { return withoutClass.match(node) != lacksLabels }
 
 	return slices.DeleteFunc(slices.Clone(classes), func(class *affinityclass.Class) bool {
 		matcher := *withoutClass
 		matcher.tolerations = withTolerationsOf(class, matcher.tolerations)
 		suits := func(node *corev1.Node) bool { return matcher.match(node) == noMismatch }
-		return asked.Avoids(class) || !classref.Works(class, a.Tenancy, a.Policy, a.nodes(), suits)
+		wastesDevices := len(a.devices()) == 0 && classref.WastesDevices(class, a.Tenancy, a.Policy, a.nodes(), selects)
+		return wastesDevices || asked.Avoids(class) || !classref.Works(class, a.Tenancy, a.Policy, a.nodes(), suits)
 	})
 }
 

@@ -161,7 +161,7 @@ func (a *adviser) newSearch(f *diagnose.Fact, source *admit.Item) *repair.Search
 		Policy:     c.State.Policy(),
 		Runs:       func(pod *corev1.Pod) bool { return a.tryEdit(source, pod) != restart.Pending },
 		MayOffer: func(class *affinityclass.Class) bool {
-			return a.knowsVolumes(w.Workload) && a.KeepsPlatform(source, class)
+			return a.knowsVolumes(w.Workload) && a.MayOffer(source, class)
 		},
 		ThenReplacePending: w.thenReplacePending,
 		NodeBeforeChange:   c.NodeBeforeChange,
