@@ -57,7 +57,7 @@ func (c *checker) evaluateResource(ctx context.Context, document *manifest.Docum
 		}
 		// Told runs the review. If the namespace's Tenants could not be read, it turns a verdict that admits the
 		// object into Unknown.
-		return new(c.Told(namespace, func(r *review.Reviewer) review.Verdict { return c.evaluateRelease(ctx, r, req) })), nil
+		return new(c.Told(namespace, func(r *review.Reviewer) review.Verdict { return askForValues(c.evaluateRelease(ctx, r, req)) })), nil
 
 	case IsApplication(kind):
 		req := &review.ApplicationRequest{Namespace: namespace, Object: &review.Application{}}

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/json"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -54,6 +56,16 @@ func (s valuesSources) Values(_ context.Context, namespace string, from review.V
 var errNotInInput = errors.New("it is not in the input")
 
 var errEncrypted = errors.New("it is encrypted; pass a decrypted copy with --classes")
+
+// askForValues replaces the server's fix for a source that the input lacks. Naming a class would not help, because the
+// chart cannot be rendered without its values.
+func askForValues(v review.Verdict) review.Verdict {
+	if errors.Is(v.Facts.Err, errNotInInput) || errors.Is(v.Facts.Err, errEncrypted) {
+		v.Fixes = []review.Fix{{Kind: fix.Correct, Actor: fix.User, Text: "pass a readable copy of that object with --classes"}}
+		v.Message = fmt.Sprintf("HelmRelease %s/%s: %s; %s", v.Facts.Subject.Namespace, v.Facts.Subject.Name, v.Problem, v.Fixes[0].Text)
+	}
+	return v
+}
 
 // readDataKey returns one entry of a ConfigMap or a Secret, or review.ErrNoValues if there is none. After a
 // decoding error it also returns what it could decode, so that the caller can still recognize encrypted data.
