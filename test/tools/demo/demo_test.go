@@ -41,6 +41,14 @@ func demoCommand(t *testing.T, dir string, args ...string) *exec.Cmd {
 	return demo
 }
 
+func TestDown_WorksOutsideTheCheckout(t *testing.T) {
+	t.Chdir(t.TempDir())
+	var out strings.Builder
+	if err := run(t.Context(), []string{"-dir", t.TempDir() + "/demo", "down"}, &out); err != nil || !strings.Contains(out.String(), "No demo is running") {
+		t.Errorf("down: %v\n%s", err, &out)
+	}
+}
+
 func runToEnd(demo *exec.Cmd) (string, error) {
 	out, err := demo.CombinedOutput()
 	return string(out), err

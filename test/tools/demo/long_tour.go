@@ -11,6 +11,9 @@ func longTour() tour {
 }
 
 const longSuggestions = `
+Without -values, this tour lacks the recommended chart values, so it governs
+only labelled namespaces. The short tour has those values.
+
 Three things to try in test/tools/demo/manifests:
 
   # Switch the denied application to a correct chart. Its Pods start in dc1.

@@ -51,6 +51,10 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if err := flags.Parse(args); err != nil {
 		return fmt.Errorf("%w\n%s", err, usage)
 	}
+	if flags.Arg(0) == "down" && filepath.IsAbs(*dir) { // this needs no checkout, so it works in any directory
+		return (&demo{dir: *dir, screen: newScreen(out)}).down()
+	}
+
 	d, err := newDemo(*dir, out)
 	if err != nil {
 		return err
