@@ -23,13 +23,14 @@ const (
 type overviewView struct {
 	status.Report
 	links
-	Evaluated                 bool // Pods and Blocked are meaningful
-	Workloads                 int
-	Counts                    []verdictCount
-	Findings                  []status.Finding // except those about blocked workloads
-	MoreBlocked, MoreFindings int
-	Map                       []classCard
-	Notes                     []string // why the map has no nodes
+	Evaluated                              bool // Pods and Blocked are meaningful
+	Workloads                              int
+	Counts                                 []verdictCount
+	Stopped                                []status.Finding // about Pending or denied Pods, except the entries of Blocked
+	Findings                               []status.Finding // all others
+	MoreBlocked, MoreStopped, MoreFindings int
+	Map                                    []classCard
+	Notes                                  []string // why the map has no nodes
 }
 
 type verdictCount struct {
@@ -85,15 +86,17 @@ func fillOverview(req *viewRequest, q query) (any, error) {
 	// setFindings needs the whole list of blocked workloads, so the lists are shortened only afterwards.
 	v.setFindings()
 	v.Blocked, v.MoreBlocked = firstRows(v.Blocked, maxOverviewRows)
+	v.Stopped, v.MoreStopped = firstRows(v.Stopped, maxOverviewRows)
 	v.Findings, v.MoreFindings = firstRows(v.Findings, maxOverviewRows)
 
 	shown := shownFixes{}
 	for i := range v.Blocked {
 		shown.omitRepeated(v.Blocked[i].Object, v.Blocked[i].Fixes)
 	}
-	for i := range v.Findings {
-		f := &v.Findings[i]
-		f.Fixes = shown.omitRepeated(f.Workload, f.Fixes)
+	for _, list := range [][]status.Finding{v.Stopped, v.Findings} {
+		for i, f := range list {
+			list[i].Fixes = shown.omitRepeated(f.Workload, f.Fixes)
+		}
 	}
 
 	if v.Evaluated {
@@ -136,6 +139,7 @@ func (v *overviewView) setFindings() {
 		blocked[key{v.Blocked[i].Object, string(v.Blocked[i].Reason)}] = true
 	}
 
+	isStopped := v.StoppedFilter()
 	byResult := map[status.Result][]status.Finding{}
 	for _, c := range v.Checks {
 		for _, f := range c.Findings {
@@ -144,7 +148,11 @@ func (v *overviewView) setFindings() {
 			if f.Message == c.Summary {
 				f.Problem = c.Name + ": " + f.Problem
 			}
-			if f.Object == nil || !blocked[key{*f.Object, f.Reason}] {
+			switch {
+			case f.Object != nil && blocked[key{*f.Object, f.Reason}]:
+			case isStopped(f):
+				v.Stopped = append(v.Stopped, f)
+			default:
 				byResult[f.Result] = append(byResult[f.Result], f)
 			}
 		}

@@ -15,14 +15,21 @@ import (
 const (
 	maxNamespaceRows    = 10
 	maxFindingsPerCheck = 5
+	maxStoppedWorkloads = 20
 )
 
 // Text formats the answer, what needs attention, the checks and the namespaces.
 func (r *Report) Text(width int) string {
 	var findings strings.Builder
-	worstFirst := slices.SortedStableFunc(slices.Values(r.Checks), func(a, b Check) int { return rank(b.Result) - rank(a.Result) })
-	for _, c := range worstFirst {
-		r.writeFindings(&findings, &c, width)
+	isStopped := r.StoppedFilter()
+	urgency := func(c Check) int { // only a problem, such as that of the server, comes before Pending or denied Pods
+		if c.Result != Problem && slices.ContainsFunc(c.Findings, isStopped) {
+			return 2*rank(Problem) - 1
+		}
+		return 2 * rank(c.Result)
+	}
+	for _, c := range slices.SortedStableFunc(slices.Values(r.Checks), func(a, b Check) int { return urgency(b) - urgency(a) }) {
+		r.writeFindings(&findings, &c, isStopped, width)
 	}
 
 	sections := []string{output.Wrap(r.answer(), width, 2)}
@@ -82,9 +89,24 @@ func (c *Check) findingsByWorkload() (groups [][]Finding) {
 }
 
 // writeFindings prints one entry for each workload: the scan's conclusion if it has one, or else its worst
-// finding. Of the workload's other findings, it prints only the reasons.
-func (r *Report) writeFindings(b *strings.Builder, c *Check, width int) {
-	groups := c.findingsByWorkload()
+// finding. Of the workload's other findings, it prints only the reasons. Stopped workloads come first.
+func (r *Report) writeFindings(b *strings.Builder, c *Check, isStopped func(Finding) bool, width int) {
+	var stopped, others [][]Finding
+	for _, group := range c.findingsByWorkload() {
+		if slices.ContainsFunc(group, isStopped) {
+			stopped = append(stopped, group)
+		} else {
+			others = append(others, group)
+		}
+	}
+
+	// Each list has its own limit, so that neither hides the other. A user who tries out a setting, as with
+	// --reserved-nodes=deny, needs to see all that it would affect.
+	total := len(stopped) + len(others)
+	if !r.assumesSettings {
+		stopped, others = stopped[:min(len(stopped), maxStoppedWorkloads)], others[:min(len(others), maxFindingsPerCheck)]
+	}
+	groups := slices.Concat(stopped, others)
 
 	// Only the workloads check prints conclusions, and not those that say that a workload runs.
 	records := map[audit.Object]*audit.WorkloadRecord{}
@@ -94,13 +116,7 @@ func (r *Report) writeFindings(b *strings.Builder, c *Check, width int) {
 		}
 	}
 
-	for i, group := range groups {
-		// A user who tries out a setting, as with --reserved-nodes=deny, needs to see all that it would affect.
-		if i == maxFindingsPerCheck && !r.assumesSettings {
-			fmt.Fprintf(b, "and %d more about %s; -o yaml lists all\n", len(groups)-i, c.Name)
-			break
-		}
-
+	for _, group := range groups {
 		f := group[0] // Run has sorted the findings, worst first
 		if record := records[f.Workload]; record != nil {
 			points := conclusion.Points(record) // the conclusion, followed by the other findings
@@ -116,6 +132,9 @@ func (r *Report) writeFindings(b *strings.Builder, c *Check, width int) {
 		}
 		b.WriteString(output.Wrap(fmt.Sprintf("%s: %s", f.Result, f.Problem), width, 2) + output.Fix(f.Fixes, "  ", width))
 		writeOtherReasons(b, f.Workload, output.MapSlice(group[1:], func(f Finding) string { return f.Reason }), width)
+	}
+	if total > len(groups) {
+		fmt.Fprintf(b, "and %d more about %s; -o yaml lists all\n", total-len(groups), c.Name)
 	}
 }
 
@@ -166,6 +185,9 @@ func (r *Report) Headline() string {
 		text = strings.Join(append([]string{"Some checks failed"}, parts...), ", and ")
 	default:
 		text = conclusion.Headline(workloads)
+		if counts == "" && r.hasRecentDenials {
+			text = "Pods were denied recently"
+		}
 	}
 	if others[Warning] > 0 {
 		text += ", " + output.Plural(others[Warning], adjective+"warning")

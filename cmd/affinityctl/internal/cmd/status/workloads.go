@@ -45,6 +45,7 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool) Check {
 	addProblems(&workloads, slices.Concat(scan.Problems, scan.Notes))
 	addOtherConclusions(&workloads, scan)
 	r.addUnread(&workloads, scan)
+	r.hasRecentDenials = slices.ContainsFunc(workloads.Findings, isRecentDenial)
 
 	workloads.Summary = r.Pods.text()
 	if podsUnread && r.Pods.Total == 0 {
@@ -54,6 +55,19 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool) Check {
 		workloads.Summary = fmt.Sprintf("%d blocked; %s", len(r.Blocked), workloads.Summary)
 	}
 	return workloads
+}
+
+func isRecentDenial(f Finding) bool { return f.Reason == string(audit.PodsDenied) }
+
+// StoppedFilter returns a function that reports whether a finding is about a workload whose Pods are Pending or denied
+// now. Such a finding may be only a note, because its Result says whether the policy is the cause.
+func (r *Report) StoppedFilter() func(Finding) bool {
+	stopped := map[audit.Object]bool{}
+	for _, w := range r.Records {
+		isDenied := w.Conclusion.Result == audit.ResultDenied && conclusion.Fails(w.Conclusion)
+		stopped[w.Object] = isDenied || w.Observed.Pending > 0
+	}
+	return func(f Finding) bool { return stopped[f.Workload] || isRecentDenial(f) }
 }
 
 // countVerdicts fills r.Pods and r.WorkloadsByVerdict.
