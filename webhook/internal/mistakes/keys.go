@@ -195,12 +195,14 @@ func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
 		known = ownKeys[at]
 	}
 
-	// A valid key on the wrong kind of object normally gets the fix to set it on the right kind. Two sorts of key go on
+	// A valid key on the wrong kind of object normally gets the fix to set it on the right kind. Three sorts of key go on
 	// to nearestKey instead:
 	//   - A hidden key, because no fix suggests setting one.
 	//   - The class annotation, which is read on every kind except Namespace and AffinityClass. On those two, its
 	//     author probably meant a key with another name, such as the annotation for the default class.
-	canSuggestOtherKind := isKnown && !known.hidden && name != policy.ClassAnnotation
+	//   - The annotation for the default class on a workload, whose author probably meant the class annotation.
+	meansOwnClass := name == policy.DefaultClassAnnotation && m.holder&(onWorkload|onPod|onRelease) != 0
+	canSuggestOtherKind := isKnown && !known.hidden && name != policy.ClassAnnotation && !meansOwnClass
 	switch {
 	case strings.HasPrefix(name, binaryaffinity.TagPrefix): // a tag as an annotation
 		found.Problem += " has no effect"
@@ -214,7 +216,7 @@ func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
 		return found
 	}
 
-	// The key is a typo, or one of the two exceptions above.
+	// The key is a typo, or one of the exceptions above.
 	if !isKnown {
 		found.Reason = verdict.KeyUnknown
 		found.Problem += " is unknown and"

@@ -28,9 +28,6 @@ type Status struct {
 	ManagedElsewhere bool
 	// Halted is true if a deleted Pod may be recreated from an older template, as when a rollout is paused or stuck.
 	Halted bool
-	// AtSurgeLimit is true for a Deployment that has as many Pods as its rollout allows. It does not try to
-	// create the Missing ones until new Pods are ready.
-	AtSurgeLimit bool
 	// CreateFailure is the controller's own message about a Pod that it could not create.
 	CreateFailure string
 
@@ -121,7 +118,7 @@ func (s *Status) readProgress(fields *controllerfields.Fields) {
 	}
 }
 
-// countPods sets Wanted, Missing and AtSurgeLimit for a workload that is not idle.
+// countPods sets Wanted and Missing for a workload that is not idle.
 func (s *Status) countPods(kind string, fields *controllerfields.Fields, controlled bool) {
 	spec, status := &fields.Spec, &fields.Status
 	replicas := fields.Replicas()
@@ -131,10 +128,12 @@ func (s *Status) countPods(kind string, fields *controllerfields.Fields, control
 
 	case "Deployment":
 		s.Wanted = replicas
-		// Only Pods of the current template count, so a rollout that cannot create its new Pods shows as Missing.
-		s.Missing = replicas - min(status.Replicas, status.UpdatedReplicas)
+		// Only Pods of the current template count, so a rollout that cannot create its new Pods shows as Missing. At its
+		// maxSurge limit, a rollout wants no more Pods until the new ones are ready.
 		maxSurge := scale(spec.Strategy.RollingUpdate.MaxSurge, "25%", replicas, roundUp)
-		s.AtSurgeLimit = status.Replicas >= replicas+maxSurge
+		if status.Replicas < replicas+maxSurge || s.CreateFailure != "" {
+			s.Missing = replicas - min(status.Replicas, status.UpdatedReplicas)
+		}
 
 	case "DaemonSet":
 		s.Missing = status.DesiredNumberScheduled - status.CurrentNumberScheduled

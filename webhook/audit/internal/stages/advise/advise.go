@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
@@ -162,17 +164,35 @@ func (r *Result) indexByWorkload(admitted *admit.Result) {
 	}
 }
 
-// find returns the advice of the workload's first finding that has one of the reasons, or nil. It skips the
-// findings about Pending Pods that only have to be replaced, because those are no obstacle to a restart.
+// find returns the advice of the first finding that has one of the reasons and concerns the controller of a Pod or
+// template, or nil. It skips the findings about Pending Pods that only have to be replaced, because those are no
+// obstacle to a restart.
 // It returns the direct advice, because the callers pass their result through forScenario themselves.
-func (r *Result) find(w *admit.Workload, reasons ...review.Reason) *Advice {
-	for _, f := range r.ByWorkload[w] {
+func (r *Result) find(it *admit.Item, reasons ...review.Reason) *Advice {
+	concernsIt := func(f *diagnose.Fact) bool { return sharesController(it, f.Item) }
+	for _, f := range r.ByWorkload[it.Workload] {
 		replacementFits := f.Kind == diagnose.PendingUntilRecreated
-		if slices.Contains(reasons, f.Reason) && !replacementFits {
+		if slices.Contains(reasons, f.Reason) && !replacementFits && (concernsIt(f.Fact) || slices.ContainsFunc(f.Facts, concernsIt)) {
 			return &f.direct
 		}
 	}
 	return nil
+}
+
+// sharesController reports whether a finding about one Item of a workload says something about another. The Pods of an
+// operator's resource can have unrelated controllers. A template may stand for any of them.
+func sharesController(a, b *admit.Item) bool {
+	controllerOf := func(it *admit.Item) string {
+		ref := owners.Controller(it.Request.Pod.Metadata.OwnerReferences)
+		if ref == nil {
+			return ""
+		}
+		if hash := strings.LastIndex(ref.Name, "-"); hash > 0 && ref.Kind == "ReplicaSet" { // revisions of one Deployment
+			return ref.Name[:hash]
+		}
+		return ref.Kind + "/" + ref.Name
+	}
+	return !a.IsPod() || !b.IsPod() || a.Workload.Template() != nil || controllerOf(a) == controllerOf(b)
 }
 
 // OnFact returns the advice of the finding that has the kind and the workload of a fact, or nil.

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
 // This file describes the results that depend on other admission plugins. No fix has a command, because the rule
@@ -76,4 +78,13 @@ func withPlugins(advice Advice, plugins admit.Plugins) Advice {
 		advice.Problem += fmt.Sprintf("; another admission plugin added %s to the running Pods, but a dry run shows that it no longer does", plugins.Retired)
 	}
 	return advice
+}
+
+// describeRemoval says what another webhook has removed from the injection of an existing Pod, or returns "".
+func describeRemoval(it *admit.Item) string {
+	if !it.Request.Stored {
+		return ""
+	}
+	pod := it.ExistingPod()
+	return fixbuilder.DescribeRemoval(affinityclass.RecordedInjection(pod.Annotations), &pod.Spec)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -57,9 +58,16 @@ func (r *Result) explainOutside(it *admit.Item) Advice {
 		return newAdvice("it satisfies a previous class of its release, which is accepted until the release is Ready")
 	}
 
+	if removal := describeRemoval(it); removal != "" && it.Outdated {
+		return newAdvice(removal, fixbuilder.KeepInjection)
+	}
+
 	problem := "its constraints satisfy the class, but its node is outside the class"
 	if it.Outdated {
 		problem = "it was admitted without the current constraints of its class"
+	}
+	if it.Node != "" && r.cluster.UnreadNodes() != nil {
+		problem += ", and stays on a node that may be outside that class until a restart"
 	}
 
 	// Advise a restart only if nothing stands in its way.
@@ -70,17 +78,17 @@ func (r *Result) explainOutside(it *admit.Item) Advice {
 	if templateNeedsFix {
 		return Advice{problem + "; do not delete it yet, because its template must be fixed first", r.explain(t).Fixes}
 	}
-	pending := r.find(w, diagnose.ReasonVolumeOutsideClass, diagnose.ReasonPendingInClass, diagnose.ReasonNoNodeInClass, diagnose.ReasonMayStayPending)
+	pending := r.find(it, diagnose.ReasonVolumeOutsideClass, diagnose.ReasonPendingInClass, diagnose.ReasonNoNodeInClass, diagnose.ReasonMayStayPending)
 	if pending != nil {
 		return Advice{problem + "; do not delete it yet, because a replacement would stay Pending", pending.Fixes}
 	}
-	if preempts := r.find(w, diagnose.ReasonWouldPreempt); preempts != nil {
+	if preempts := r.find(it, diagnose.ReasonWouldPreempt); preempts != nil {
 		return Advice{problem + "; do not delete it yet, because a replacement would evict other Pods", preempts.Fixes}
 	}
 
 	// A Pending Pod that is not outdated already has the class, so the other replacements would be Pending too.
 	for _, other := range w.Items {
-		if other.IsUnschedulable() && !other.Outdated {
+		if other.IsUnschedulable() && !other.Outdated && sharesController(it, other) {
 			problem += fmt.Sprintf("; a restart would not help, because the new Pod %s is Pending", other.Object.Name)
 			return newAdvice(problem, previewFix(r.cluster, other))
 		}

@@ -4,6 +4,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
 // DescribeStale describes a fact of the kind Stale or StaleOutside.
@@ -17,6 +18,10 @@ func DescribeStale(f *diagnose.Fact) string {
 
 // adviseOnStale offers no fix if the policy leaves a replacement no node. Another finding then has the fix for that.
 func (a *adviser) adviseOnStale(f *diagnose.Finding) Advice {
+	if removal := describeRemoval(f.Item); removal != "" {
+		return newAdvice(DescribeStale(f.Fact)+"; "+removal, fixbuilder.KeepInjection)
+	}
+
 	var pods []*admit.Item
 	for _, fact := range f.Facts {
 		failure := a.Restarts.Of(fact.Item).Failure

@@ -15,6 +15,13 @@ import (
 // recentDenial is longer than the longest delay between two attempts of a controller with the default rate limit.
 const recentDenial = 17 * time.Minute
 
+// unusableRequests are the reasons for denying a Pod that asks for a class or a neighbour which it cannot get. Unlike
+// a failed read, they do not pass by themselves.
+var unusableRequests = []review.Reason{
+	review.ClassNotFound, review.ClassNotAllowed, review.ClassMalformed, review.ClassInvalid, review.ClassesConflict,
+	review.BinaryMalformed, review.RequireUnsatisfied,
+}
+
 // checkDenialEvents reports the recent denials that leave no other trace than the server's Events: those under
 // owners whose Pod template we cannot read, and those of Pods without an owner, such as the helpers of a volume
 // provisioner.
@@ -30,8 +37,9 @@ func checkDenialEvents(d *Diagnosis) {
 	for _, key := range slices.SortedFunc(maps.Keys(d.Inventory.Denials), compareObjects) {
 		event := d.Inventory.Denials[key]
 		isRecent := d.Cluster.Now.Sub(event.LastTimestamp.Time) < recentDenial
-		isAboutClass := admit.ViolatesClass(review.Denied, review.Reason(event.Reason))
-		if !isRecent || !isAboutClass || !d.Cluster.Includes(key.Namespace) {
+		violatesClass := admit.ViolatesClass(review.Denied, review.Reason(event.Reason))
+		isLasting := violatesClass || slices.Contains(unusableRequests, review.Reason(event.Reason))
+		if !isRecent || !isLasting || !d.Cluster.Includes(key.Namespace) {
 			continue
 		}
 
@@ -44,9 +52,13 @@ func checkDenialEvents(d *Diagnosis) {
 		// The Event is on the Pod itself, so it had no owner, and no Pod of that name has been created since.
 		case kind == state.Pod && !podExists[pod]:
 			ownerless[pod.Namespace] = append(ownerless[pod.Namespace], pod)
-		// The Event is on a custom resource whose Pod template the scan cannot read.
-		case kind.Group != "" && kind != state.HelmRelease && !d.Inventory.Kinds.Has(kind):
-			finding := d.addFinding(Fact{Kind: DeniedUnknownOwner, Event: event}, Group{Namespace: object.Namespace}, object)
+			// The Event is on an owner without a known Pod template: a custom resource, or the Service of a virtual cluster.
+		case kind != state.Pod && kind != state.HelmRelease && !d.Inventory.Kinds.Has(kind):
+			fact := Fact{Kind: DeniedRecently, Event: event}
+			if kind.Group != "" && violatesClass {
+				fact.Kind = DeniedUnknownOwner
+			}
+			finding := d.addFinding(fact, Group{Namespace: object.Namespace}, object)
 			finding.Workload = object
 		}
 	}

@@ -15,7 +15,7 @@ type Severity int
 
 // The severities, in ascending order.
 const (
-	Note    Severity = iota // the policy is not the cause
+	Note    Severity = iota // the policy is not known to be the cause
 	Warning                 // it works, but may not do what was intended
 	Problem                 // the policy keeps Pods from running
 )
@@ -32,6 +32,7 @@ const (
 	DeniedIfRecreated                 // it is a finished Job, which creates no more Pods
 	Tolerated                         // it is admitted despite a violation
 	Outside                           // an admitted Pod runs outside its class
+	MayBeOutside                      // a running Pod lacks the constraints of its class, and its node was not read
 
 	// What the earlier stages show, if no other finding explains it. These appear only in a Conclusion.
 	Unschedulable  // it has a Pending Pod, or its new Pod finds no node
@@ -80,7 +81,8 @@ const (
 
 	// Events show that Pods were not created.
 	DeniedDespiteTemplate
-	DeniedUnknownOwner
+	DeniedUnknownOwner // an operator's Pods violate their class
+	DeniedRecently     // any other denial under an owner without a known template, such as a Service
 	DeniedWithoutOwner
 	CreateFailed
 	CreateFailedEarlier // our webhook was the cause, but the template passes now
@@ -134,6 +136,7 @@ var rules = map[Kind]struct {
 	DeniedIfRecreated: {ResultAttention, "WouldBeDenied", Warning, Warning},
 	Tolerated:         {ResultTolerated, "Tolerated", Warning, Warning},
 	Outside:           {ResultOutside, "OutsideClass", Warning, Warning},
+	MayBeOutside:      {ResultAttention, "OutsideClass", Warning, Warning},
 
 	Unschedulable:  {ResultPending, corev1.PodReasonUnschedulable, Note, Note},
 	VerdictUnknown: {ResultUnknown, inventory.ReasonUnread, Warning, Problem},
@@ -172,7 +175,8 @@ var rules = map[Kind]struct {
 
 	DeniedDespiteTemplate: {ResultDenied, ReasonPodsDenied, Problem, Problem},
 	DeniedUnknownOwner:    {ResultUnknown, ReasonPodsDenied, Warning, Warning}, // it may have been fixed since
-	DeniedWithoutOwner:    {ResultAttention, ReasonPodsDenied, Note, Note},     // nothing shows whether the Pod is still wanted
+	DeniedRecently:        {ResultAttention, ReasonPodsDenied, Note, Note},
+	DeniedWithoutOwner:    {ResultAttention, ReasonPodsDenied, Note, Note}, // nothing shows whether the Pod is still wanted
 	CreateFailed:          {ResultUnknown, "PodsMissing", Warning, Warning},
 	CreateFailedEarlier:   {ResultUnknown, "PodsMissing", Warning, Warning},
 

@@ -35,7 +35,7 @@ func summarize(d *Diagnosis, w *admit.Workload) *Summary {
 	// the scan evaluates it exactly as the server will, so an earlier denial adds nothing.
 	isBarePod := w.Kind == state.Pod
 	isGoverned := s.Worst != nil && s.Worst.Governed
-	lacksPods := w.Gated > 0 || triesToCreatePods(w)
+	lacksPods := w.Gated > 0 || w.Missing > 0
 	if isGoverned && lacksPods && !isBarePod {
 		s.Denial = d.Inventory.Denials.Of(w.Object)
 		checkMissingPods(d, w, s)
@@ -74,24 +74,6 @@ func namesOurAdmission(failure string) bool {
 	return strings.Contains(failure, ".affinity.cozystack.io") || strings.Contains(failure, "-wait-for-server'") || strings.Contains(failure, "-fail-static")
 }
 
-// triesToCreatePods reports whether the workload lacks Pods, and is not just waiting for a rollout.
-// Only then can an earlier denial be the cause.
-func triesToCreatePods(w *admit.Workload) bool {
-	waits := false
-	for _, t := range w.Controllers {
-		// A controller at its maxSurge limit creates no Pod until the rollout proceeds. It only waits, unless it reports
-		// that a creation has failed.
-		switch {
-		case t.Status.Missing == 0: // this controller has all its Pods
-		case t.Status.AtSurgeLimit && t.Status.CreateFailure == "":
-			waits = true
-		default:
-			return true
-		}
-	}
-	return w.Missing > 0 && !waits
-}
-
 // createFailure returns a controller's message about a Pod that it could not create, or "". A message in a
 // controller's status takes precedence over one in an Event.
 func createFailure(in *inventory.Inventory, w *admit.Workload) string {
@@ -121,13 +103,17 @@ func summarizeVerdicts(d *Diagnosis, w *admit.Workload) *Summary {
 		return finding
 	}
 	isDeniedLater := func(it *admit.Item) bool { return it.IsDenied() && !it.IsFinished() }
+	isOutside := func(it *admit.Item) bool { return it.Outside && needsOnlyRestart(it) }
+	mayBeOutside := func(it *admit.Item) bool {
+		return it.Outdated && it.Node != "" && d.Cluster.UnreadNodes() != nil && needsOnlyRestart(it)
+	}
 
 	// Take the most urgent denial: one that blocks the workload now, then one that affects an unfinished workload
 	// later, and last one that matters only if a finished workload is created again.
 	s := &Summary{Denied: first(Blocked, blocksWorkload), Tolerated: first(Tolerated, isTolerated)}
 	if s.Denied == nil {
 		s.Denied = cmp.Or(first(DeniedLater, isDeniedLater), first(DeniedIfRecreated, (*admit.Item).IsDenied))
-		s.Outside = first(Outside, isAdmittedOutside)
+		s.Outside = cmp.Or(first(Outside, isOutside), first(MayBeOutside, mayBeOutside))
 	}
 	return s
 }
@@ -150,9 +136,9 @@ func isTolerated(it *admit.Item) bool {
 	return isAdmitted && it.Message != "" && it.Reason != review.Gated && it.ForbiddenOwner() == ""
 }
 
-// isAdmittedOutside reports whether a Pod runs outside its class although its verdict shows no violation.
-func isAdmittedOutside(it *admit.Item) bool {
+// needsOnlyRestart reports whether the class of a Pod is enforced, and its verdict shows no violation.
+func needsOnlyRestart(it *admit.Item) bool {
 	// A violation is reported already, and its fix also moves the Pod into its class.
 	hasViolation := it.Message != "" && it.Kind != review.Unknown
-	return it.Outside && it.Governed && it.Reason != review.Exempt && !hasViolation
+	return it.Governed && it.Reason != review.Exempt && !hasViolation
 }
