@@ -28,7 +28,11 @@ func Title(record *audit.WorkloadRecord) string {
 	if record.Observed.Missing == 0 {
 		return Name(record.Object)
 	}
-	return Name(record.Object) + " is missing " + output.Plural(record.Observed.Missing, "Pod")
+	noun := "Pod"
+	if record.Object.Kind == "Deployment" && record.Observed.Pods > 0 { // its old Pods may all be running
+		noun = "new Pod"
+	}
+	return Name(record.Object) + " is missing " + output.Plural(record.Observed.Missing, noun)
 }
 
 // IsUnverified reports whether new Pods would be admitted and nothing is known against them, but the scan could not
