@@ -26,8 +26,12 @@ const (
 	KeepSelector
 	KeepToleration
 	KeepGrant
-	AddGrant
 	KeepAllowed
+	KeepUnrestricted
+	KeepTaint
+	KeepClassAndNodes
+	SkipReservation
+	skipChange
 	KeepDefault
 	SkipDefault
 	KeepClusterDefault
@@ -52,8 +56,12 @@ var kinds = map[Kind]struct {
 	KeepSelector:       {format: "keep the selector %[1]s in class %[2]q"},
 	KeepToleration:     {format: "keep the toleration of %[1]s in class %[2]q", repeats: fix.TolerateInClass},
 	KeepGrant:          {format: "keep %[1]s in spec.exclusive.namespaces of class %[2]q", repeats: fix.GrantClass},
-	AddGrant:           {format: "add %[1]s to spec.exclusive.namespaces of class %[2]q", repeats: fix.GrantClass},
-	KeepAllowed:        {format: "allow class %[1]s in %[2]s", namesClasses: true, repeats: fix.AllowClass},
+	KeepAllowed:        {format: "keep %[2]q among the allowed classes of namespace %[1]s", repeats: fix.AllowClass},
+	KeepUnrestricted:   {format: "do not restrict namespace %[1]s yet"},
+	KeepTaint:          {format: "keep the taint %[2]s on node %[1]s"},
+	KeepClassAndNodes:  {format: "do not change class %[1]s or its nodes", namesClasses: true},
+	SkipReservation:    {format: "do not reserve node %[1]s for class %[2]q yet"},
+	skipChange:         {format: "do not apply %[1]s as it is", editsWorkload: true},
 	KeepDefault:        {format: "keep %[2]q as the default class for namespace %[1]s"},
 	SkipDefault:        {format: "do not set a default class for namespace %[1]s"},
 	KeepClusterDefault: {format: "do not change which class has the annotation %[1]s"},
@@ -88,6 +96,21 @@ func (c *Correction) AddFor(kind Kind, subject string, names ...string) {
 		return
 	}
 	c.steps = append(c.steps, step{kind, subject, sets.New(names...)})
+}
+
+// Merge adds the steps of another Correction.
+func (c *Correction) Merge(other Correction) {
+	for _, s := range other.steps {
+		c.AddFor(s.kind, s.subject, s.names.UnsortedList()...)
+	}
+}
+
+// Key is the same for corrections that differ only in their names.
+func (c *Correction) Key() (key string) {
+	for _, s := range c.steps {
+		key += fmt.Sprintf("%d%q", s.kind, s.subject)
+	}
+	return key
 }
 
 // IsEmpty reports whether the Correction has no step.

@@ -72,9 +72,9 @@ func TestAdvice_FirstFix(t *testing.T) {
 	const (
 		gpu    = "containers: [{resources: {limits: {nvidia.com/gpu: 1}}}]"
 		inject = "affinityctl adopt shop --inject"
-		optOut = "kubectl annotate --overwrite namespace shop affinity.cozystack.io/default-class= --dry-run=client -o yaml | affinityctl impact -f -"
-		flux   = "helm.toolkit.fluxcd.io/name: web"
-		kueue  = "labels: {kueue.x-k8s.io/podset: main}"
+
+		flux  = "helm.toolkit.fluxcd.io/name: web"
+		kueue = "labels: {kueue.x-k8s.io/podset: main}"
 	)
 	for name, tt := range map[string]struct {
 		injects, noPodDelivery, daemonSet bool
@@ -138,7 +138,7 @@ func TestAdvice_FirstFix(t *testing.T) {
 		// What the author wrote outranks a default.
 		"default, one class satisfied":   {injects: true, defaultClass: "dc1", allowed: "dc1,dc2", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.NameClass, says: "class=dc2"},
 		"default, two classes satisfied": {injects: true, defaultClass: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.ChooseClass, says: "(dc2, europe)"},
-		"default, no class satisfied":    {injects: true, defaultClass: "dc1", pod: "nodeSelector: {zone: us}", reason: review.ContractBroken, kind: fix.Correct, command: optOut},
+		"default, no class satisfied":    {injects: true, defaultClass: "dc1", pod: "nodeSelector: {zone: us}", reason: review.ContractBroken, kind: fix.CreateClass},
 		"default, and the fence agrees":  {injects: true, defaultClass: "dc1", allowed: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.RemoveConstraint},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -70,7 +70,7 @@ func disagreements(describe func(audit.Conclusion) string, responses ...*respons
 
 var (
 	allClear   = regexp.MustCompile(`^(No problems found|Every workload would run|The listed workloads would run)`)
-	goAhead    = regexp.MustCompile(`^(Nothing blocks|The change is safe)`)
+	goAhead    = regexp.MustCompile(`^(Nothing blocks|The change is safe|The change passes)`)
 	deleteNow  = regexp.MustCompile(`(?m)^ *(fix: .*delete the Pending Pods$|run: kubectl delete .* pod )`)
 	problemRow = regexp.MustCompile(`(?m)^Problem: `)
 )
@@ -113,7 +113,7 @@ func (r *response) contradictions() (found []string) {
 		check(hasFailure && strings.Contains(headline, ": Fits"), "the headline says that it fits")
 	case "adopt", "impact":
 		check(goAhead.MatchString(headline) && r.code != 0, "the headline says to go ahead, but the command fails")
-		check(hasProblem && (goAhead.MatchString(headline) || strings.Contains(headline, "blocks no Pod")), "the headline denies a problem")
+		check(hasProblem && goAhead.MatchString(headline), "the headline denies a problem")
 		check(hasProblem && !strings.Contains(headline, " workload"), "the headline omits a problem")
 	}
 

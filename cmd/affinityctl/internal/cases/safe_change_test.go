@@ -29,15 +29,7 @@ import (
 // TestImpact_SafeChangeAddsNoProblem applies the change of each case of impact, and generated changes, to their
 // snapshots. If status then has a new problem, impact must not have called the change safe.
 func TestImpact_SafeChangeAddsNoProblem(t *testing.T) {
-	t.Setenv("KUBECONFIG", os.DevNull)
-	t.Setenv("KUBECACHEDIR", t.TempDir())
-
-	changes := storedChanges(t)
-	rng := rand.New(rand.NewPCG(draws.Seed(t), 0))
-	for n := range draws.Size(150, 2000) {
-		changes[fmt.Sprint("generated-", n)] = generateChange(t, rng)
-	}
-
+	changes := allChanges(t)
 	var ran, safe int
 	for i, name := range slices.Sorted(maps.Keys(changes)) {
 		if i%draws.Sample(10, 1) != 0 {
@@ -85,6 +77,19 @@ type proposedChange struct {
 	generated      string   // the text of both files, if they are temporary
 }
 
+// allChanges returns the changes of the cases, and generated ones.
+func allChanges(t *testing.T) map[string]*proposedChange {
+	t.Setenv("KUBECONFIG", os.DevNull)
+	t.Setenv("KUBECACHEDIR", t.TempDir())
+
+	changes := storedChanges(t)
+	rng := rand.New(rand.NewPCG(draws.Seed(t), 0))
+	for n := range draws.Size(150, 2000) {
+		changes[fmt.Sprint("generated-", n)] = generateChange(t, rng)
+	}
+	return changes
+}
+
 // storedChanges returns the changes of the cases of impact, except those that test invalid input.
 func storedChanges(t *testing.T) map[string]*proposedChange {
 	all := map[string]*proposedChange{}
@@ -116,14 +121,20 @@ func storedChanges(t *testing.T) map[string]*proposedChange {
 	return all
 }
 
-// predict returns the report of impact. A change counts as safe if it passes the gate of the guides, and the report
-// warns of nothing but restarts.
-func (c *proposedChange) predict(t *testing.T) (report string, isSafe bool) {
-	args := []string{"impact", "-f", c.file, "--snapshot", c.snapshot, "--fail-on", "-outside,-foreign,+capacity", fmt.Sprint("--delete=", c.isDelete)}
-	code, out, errs := clitest.Invoke(t, "", append(args, c.settings...)...)
+// run returns the exit status and the report of impact.
+func (c *proposedChange) run(t *testing.T, flags ...string) (int, string) {
+	args := []string{"impact", "-f", c.file, "--snapshot", c.snapshot, fmt.Sprint("--delete=", c.isDelete)}
+	code, out, errs := clitest.Invoke(t, "", slices.Concat(args, flags, c.settings)...)
 	if out == "" {
 		t.Fatalf("impact: exit status %d without a report: %s%s", code, errs, c.generated)
 	}
+	return code, out
+}
+
+// predict returns the report of impact. A change counts as safe if it passes the gate of the guides, and the report
+// warns of nothing but restarts.
+func (c *proposedChange) predict(t *testing.T) (report string, isSafe bool) {
+	code, out := c.run(t, "--fail-on", "-outside,-foreign,+capacity")
 	passes := code == 0 && !strings.Contains(out, "Warning after the change")
 	return out, passes || strings.HasPrefix(out, "The change is safe")
 }

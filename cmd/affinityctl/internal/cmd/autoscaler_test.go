@@ -41,7 +41,7 @@ func TestAutoscaler_Impact(t *testing.T) {
 	const (
 		grows   = "scalesFromZero: true, "
 		newKind = "needs a kind of node"
-		fails   = "The change is not safe"
+		fails   = "The change fails the check"
 		apart   = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: " + zoneLabel + ", labelSelector: {matchLabels: {app: db}}}]}}"
 	)
 	terms := func(key, values string) string {

@@ -17,6 +17,7 @@ func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
 		tolerates = "tolerations: [" + taint + "], "
 		inZoneA   = "nodeSelector: {" + zoneLabel + ": a}, "
 		onlyZoneA = "nodeSelectorTerms: [{matchExpressions: [{key: " + zoneLabel + ", operator: In, values: [a]}]}]"
+		overRacks = "topologySpread: [{topologyKey: rack, maxSkew: 1, whenUnsatisfiable: DoNotSchedule}]"
 		apart     = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: db}}}]}}"
 	)
 	join := func(documents ...string) string { return "---\n" + strings.Join(documents, "\n---\n") }
@@ -50,6 +51,8 @@ func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
 			fix: `keep the selector \S+=old in class "old"`, from: onlyZoneA},
 		{name: "several fields", objects: []string{open, plain, class, db}, change: classOfPool("old", "typo", tolerates),
 			fix: `do not change class "old"`, from: classOfPool("old", "typo", tolerates), to: class},
+		{name: "spread", objects: []string{open, plain, class, db}, change: classOfPool("old", "old", overRacks),
+			fix: `do not change class "old"`, from: overRacks},
 		{name: "selector", objects: []string{open, plain, class, db}, change: classOfPool("old", "typo", ""),
 			fix: `keep the selector \S+=(\w+) in class "old"`, from: "typo", to: "$1"},
 		{name: "toleration", objects: []string{open, tainted, classOfPool("old", "old", tolerates), db},
@@ -83,15 +86,15 @@ func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
 			change: shop("affinity.cozystack.io/default-class: new"),
 			fix:    `keep "(\w+)" as the default class for namespace shop`, from: "class: new", to: "class: $1"},
 		{name: "allowed class", objects: []string{open, plain, class, db}, change: shop("affinity.cozystack.io/allowed-classes: 'new'"),
-			fix: `allow class "(\w+)" in annotation affinity.cozystack.io/allowed-classes of namespace shop`, from: "'new'", to: "'new,$1'"},
+			fix: `do not restrict namespace shop yet`, from: "affinity.cozystack.io/allowed-classes: 'new'"},
 
 		{name: "grant", objects: []string{open, tainted, reservedFor("shop"), db}, change: reservedFor("ml"),
 			fix: `keep (\w+) in spec.exclusive.namespaces of class "old"`, from: "[ml]", to: "[ml, $1]"},
 		{name: "grant by the allowed classes", objects: []string{shop("affinity.cozystack.io/allowed-classes: old"), tainted, reservedFor("ml"), db},
 			change: shop("affinity.cozystack.io/allowed-classes: 'new'"),
-			fix:    `allow class "(\w+)" in annotation \S+ of namespace shop`, from: "'new'", to: "'new,$1'"},
+			fix:    `keep "(\w+)" among the allowed classes of namespace shop`, from: "'new'", to: "'new,$1'"},
 		{name: "new reservation", objects: []string{open, plain, class, db}, change: join(reservedFor("ml"), tainted),
-			fix: `add (\w+) to spec.exclusive.namespaces of class "old"`, from: "[ml]", to: "[ml, $1]"},
+			fix: `do not change node old-a, old-b, and do not change class "old"`, from: join(reservedFor("ml"), tainted), to: join(class, plain)},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			snapshot := clitest.WriteFile(t, join(slices.Concat(otherPool, tt.objects)...))
@@ -113,7 +116,7 @@ func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
 	}
 }
 
-func TestImpact_WorkloadsWithOtherFixesGetOwnEntries(t *testing.T) {
+func TestImpact_CorrectionCoversEveryWorkloadOfAnEntry(t *testing.T) {
 	t.Parallel()
 	reservedFor := func(namespaces string) string {
 		return classOfPool("old", "old", "tolerations: [{key: t, effect: NoSchedule}], exclusive: {taints: [{key: t, effect: NoSchedule}], namespaces: ["+namespaces+"]}")
@@ -123,9 +126,7 @@ func TestImpact_WorkloadsWithOtherFixesGetOwnEntries(t *testing.T) {
 		zonalNode("old", "a", "taints: [{key: t, effect: NoSchedule}]"), reservedFor("etl, shop"),
 		settledSet("db", "1", "", "old-a"), strings.ReplaceAll(settledSet("queue", "1", "", "old-a"), "shop", "etl"),
 	}
-	for _, namespace := range []string{"etl", "shop"} {
-		expectReport(t, objects, reservedFor("ml"), "impact -f -", 1, "fix: as an admin, keep "+namespace+" in spec.exclusive.namespaces")
-	}
+	expectReport(t, objects, reservedFor("ml"), "impact -f -", 1, "fix: as an admin, keep etl, shop in spec.exclusive.namespaces")
 }
 
 func TestImpact_ToleratesOnlyChosenTaints(t *testing.T) {

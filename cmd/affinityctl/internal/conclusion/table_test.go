@@ -40,9 +40,6 @@ func TestTable(t *testing.T) {
 			if headline := Headline(all); strings.HasPrefix(headline, "No problems") != runs {
 				t.Errorf("the headline is %q", headline)
 			}
-			if headline := ChangeHeadline(all, nil, false); (headline == "The change is safe") != runs {
-				t.Errorf("the headline of a change is %q", headline)
-			}
 		})
 	}
 }

@@ -116,31 +116,5 @@ func Verdict(kind review.Kind) string {
 	return string(kind)
 }
 
-// ChangeHeadline answers whether a change is safe, given what it makes worse. It has no full stop. The conclusions that
-// --fail-on selects come before those that it accepts. isIncomplete is true if some input was not evaluated.
-func ChangeHeadline(selected, accepted []audit.Conclusion, isIncomplete bool) string {
-	if len(selected) == 0 {
-		selected, accepted = accepted, nil
-	}
-	counts := Count(selected)
-	if len(accepted) > 0 {
-		counts += "; also, " + Count(accepted)
-	}
-
-	isFailure := func(c audit.Conclusion) bool { return rowOf(c).isFailure }
-	switch {
-	case slices.ContainsFunc(selected, isFailure):
-		return "The change is not safe: " + counts
-	case Fails(selected...):
-		return "Could not determine the effect of the change: " + counts
-	case isIncomplete:
-		return strings.TrimSuffix("Could not determine the effect of the change: some input was not evaluated, "+counts, ", ")
-	case len(accepted) > 0:
-		return "The change fails the check: " + counts
-	case slices.ContainsFunc(selected, MayLackRoom):
-		return "The change may need more nodes: " + counts
-	case counts != "":
-		return "The change blocks no Pod, but " + counts
-	}
-	return "The change is safe"
-}
+// CountPhrase returns the words that follow a number of workloads with a conclusion, such as "would be denied".
+func CountPhrase(c audit.Conclusion) string { return rowOf(c).count }

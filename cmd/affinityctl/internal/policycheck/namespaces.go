@@ -109,8 +109,8 @@ func (n *namespace) check(st *state.State, excluded bool, scan *audit.Scan) (fou
 	// could cause that too, so leave those cases to the switch above.
 	defaultIgnored := n.declared.DefaultClass != "" && !n.DefaultByNamespace
 	if defaultIgnored && !n.Missing && !n.tenantsUnread {
-		found = append(found, n.finding(audit.SeverityProblem, "DefaultNotAllowed", "", "has the default class "+n.declared.DefaultClass+", which it may not use",
-			correct("allow the class, or change the annotation "+policy.DefaultClassAnnotation)))
+		found = append(found, n.finding(audit.SeverityProblem, "DefaultNotAllowed", n.declared.DefaultClass, "has the default class "+n.declared.DefaultClass+", which it may not use",
+			fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: "allow the class, or change the annotation " + policy.DefaultClassAnnotation}))
 	}
 
 	return append(found, classReferenceFindings(st, n)...)
@@ -165,7 +165,7 @@ func classReferenceFindings(st *state.State, n *namespace) []Finding {
 			found = append(found, n.finding(audit.SeverityWarning, "ClassNotFound", name, "allows class "+name+", which does not exist", correct(missingClassFix(st, name))))
 		case isDefault && isExclusive && !n.tenantsUnread && !n.Entitles(name):
 			found = append(found, n.finding(audit.SeverityProblem, "ClassReserved", name, "has the default class "+name+", which is reserved for other namespaces",
-				correct("add "+n.name+" to spec.exclusive.namespaces of "+name+" if it should use the pool, or else change its default class")))
+				fix.Fix{Kind: fix.GrantClass, Actor: fix.Admin, Text: "add " + n.name + " to spec.exclusive.namespaces of " + name + " if it should use the pool, or else change its default class"}))
 		}
 	}
 	return found

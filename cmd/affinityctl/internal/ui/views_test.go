@@ -83,7 +83,7 @@ func TestViews_ShowWhatCommandsReport(t *testing.T) {
 		{"a denied placeholder blocks no plan", "/drain?node=a,b", "maintain", `{"works":true,"steps":[{"placeholders":[{"denied":"m1"}]}]}`, []string{"The plan works", "m1"}, []string{"Reserve"}},
 		{"a placeholder without requests", "/drain?node=a", "drain", `{"candidate":"a","placeholder":{}}`, []string{"requests no resources, like the Pods"}, nil},
 		{"an impact that no verdict shows", "/impact?manifest=a", "impact", `{"rejected":["m1"],"caveats":["m2"],"changes":[{"after":{"pending":"m3"}},{"after":{"reserved":"gpu"},"effect":"m4"}]}`,
-			[]string{"would reject this change: m1", "m2", "Pending if recreated m3", "reserved for gpu m4"}, nil},
+			[]string{"The change fails the check: the API server would reject it", "would reject this change: m1", "m2", "Pending if recreated m3", "reserved for gpu m4"}, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			reports := map[string]string{"nodes": twoNodes, "denials": "{}", "access": `{"Namespaces":["sandbox","shop"]}`}

@@ -165,6 +165,13 @@ func (e *entry) warnings() []string {
 	if e.Result == audit.ResultDenied && losesNode >= 0 { // a restart of a DaemonSet ends the denials, but not the loss
 		lines = append(lines, e.Changes[losesNode].After.Mismatch)
 	}
+	// podLists shows the other results.
+	aboutNewPods := []audit.Result{audit.ResultPending, audit.ResultMayStayPending, audit.ResultPreempts, audit.ResultUnknown, audit.ResultTolerated, audit.ResultCapacity, audit.ResultAttention}
+	for _, other := range e.Regressions() {
+		if other.Result != e.Result && slices.Contains(aboutNewPods, other.Result) {
+			lines = append(lines, "in addition, "+conclusion.Phrase(other))
+		}
+	}
 	changesClass := c.Before.Class != "" && c.After.Class != "" && c.Before.Class != c.After.Class
 	if changesClass && e.isHarmful() { // otherwise the heading says so
 		lines = append(lines, "its class changes from "+c.Before.Class+" to "+c.After.Class)

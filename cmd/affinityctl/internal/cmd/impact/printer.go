@@ -1,22 +1,22 @@
 package impact
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/regression"
+	"github.com/cozystack/affinityclass/internal/correction"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
-// Text formats the report for a terminal: the answer, the nodes that the change opens, the Findings, one entry for
-// each group of harmed workloads, and one line for the unharmed workloads.
+// Text formats the report for a terminal: the headline, the nodes that the change opens, one entry for each cause
+// of harm, and one line for the unharmed workloads.
 func (r Report) Text(width int) string {
-	entries := regression.ByWorkload(r.ImpactReport)
-	start := output.Wrap(r.answer(entries), width, 2)
+	start := output.Wrap(r.Headline(), width, 2)
 	for _, why := range r.Rejected {
 		start += output.Wrap("  "+why, width, 4)
 	}
@@ -25,7 +25,7 @@ func (r Report) Text(width int) string {
 	}
 
 	var harmed, unharmed []*entry
-	for _, affected := range entries {
+	for _, affected := range regression.ByWorkload(r.ImpactReport) {
 		if e := (&entry{affected}); e.getsWorse() {
 			harmed = append(harmed, e)
 		} else {
@@ -33,17 +33,11 @@ func (r Report) Text(width int) string {
 		}
 	}
 
-	// If a workload fails, a warning that its class is empty or missing would only repeat the cause.
-	hasFailure := r.fails() && slices.ContainsFunc(harmed, func(e *entry) bool { return conclusion.Fails(e.Conclusion) })
-	sections := []string{start}
-	for _, f := range r.Findings {
-		if !hasFailure || f.Reason == policycheck.ReasonNodesUntainted {
-			sections = append(sections, findingText(f, width))
-		}
+	sections := append([]string{start}, r.findingSections(audit.SeverityProblem, "Problem", width)...)
+	for _, same := range groupBy(harmed, (*entry).groupKey) {
+		sections = append(sections, group(same).text(width))
 	}
-	for _, g := range groupBy(harmed, (*entry).groupKey) {
-		sections = append(sections, g.text(width))
-	}
+	sections = append(sections, r.findingSections(audit.SeverityWarning, "Warning", width)...)
 	if unharmed != nil {
 		sections = append(sections, output.Wrap(describeUnharmed(unharmed), width, 2))
 	}
@@ -58,53 +52,38 @@ func (r Report) Text(width int) string {
 	return strings.Join(sections, "\n")
 }
 
-// answer says in one sentence whether the change is safe.
-func (r Report) answer(entries []*regression.Affected) string {
-	if len(r.Rejected) > 0 {
-		return "The API server would reject this change:"
+// Headline gives the Verdict in one sentence.
+func (r Report) Headline() string {
+	verdict := r.Verdict()
+	summary := cmp.Or(verdict.Summary, "it affects no workload")
+	if verdict.Outcome == regression.Passes && len(r.Conclusions) > 0 {
+		summary = "it affects " + output.Plural(len(r.Conclusions), "workload") + ", and nothing gets worse"
+	}
+	return string(verdict.Outcome) + ": " + summary + "."
+}
+
+// findingSections returns one section for each cause of the Findings that have a severity.
+func (r Report) findingSections(severity audit.Severity, label string, width int) (sections []string) {
+	type key struct {
+		severity                        audit.Severity
+		kind, reason, class, correction string
+	}
+	keyOf := func(f regression.Finding) key {
+		return key{f.Severity, f.Object.Kind, f.Reason, cmp.Or(f.Class, conclusion.Name(f.Object)), f.Correction.Key()}
 	}
 
-	var selected, accepted []audit.Conclusion
-	for _, e := range entries {
-		if !e.ByPolicy { // nothing gets worse
+	for _, same := range groupBy(r.Findings, keyOf) {
+		first := same[0]
+		if first.Severity != severity {
 			continue
 		}
 
-		all := e.Regressions()
-		at := slices.IndexFunc(all, func(c audit.Conclusion) bool { return r.failOn.Selects(c) })
-		if at >= 0 {
-			selected = append(selected, all[at])
+		text := output.Wrap(label+" after the change: "+first.Problem+" ("+first.Reason+")", width, 4)
+		if others := output.MapSlice(same[1:], func(f regression.Finding) string { return conclusion.Name(f.Object) }); len(others) > 0 {
+			text += output.Wrap("  The same holds for "+output.Some(others, maxNamed)+".", width, 4)
 		}
-		if at != 0 {
-			accepted = append(accepted, e.Conclusion)
-		}
-		if warning, exists := e.CapacityWarning(); exists && warning.Result != e.Result && (at < 0 || all[at].Result != warning.Result) {
-			accepted = append(accepted, warning)
-		}
+		fixes := mergeFixes(same, func(f regression.Finding) (correction.Correction, []fix.Fix) { return f.Correction, f.Fixes })
+		sections = append(sections, text+output.Fix(fixes, "  ", width))
 	}
-
-	isIncomplete := len(r.Notes) > 0 // the notes list what could not be read
-	headline := conclusion.ChangeHeadline(selected, accepted, isIncomplete)
-	switch {
-	case slices.ContainsFunc(r.Findings, breaksReservation):
-		const also = "; also, "
-		return strings.TrimSuffix("The change is not safe: it breaks a reservation"+also+conclusion.Count(slices.Concat(selected, accepted)), also) + "."
-	case len(selected)+len(accepted) > 0 || isIncomplete:
-		return headline + "."
-	case len(r.Findings) > 0:
-		return "The change stops no workload, but affinityctl status would fail after it."
-	case len(entries) > 0:
-		return fmt.Sprintf("%s: it affects %s, and nothing gets worse.", headline, output.Plural(len(entries), "workload"))
-	}
-	return headline + ": it affects no workload."
-}
-
-func breaksReservation(f regression.Finding) bool { return f.Severity == audit.SeverityProblem }
-
-func findingText(f regression.Finding, width int) string {
-	label := "Warning"
-	if breaksReservation(f) {
-		label = "Problem"
-	}
-	return output.Wrap(label+" after the change: "+f.Problem+" ("+f.Reason+")", width, 4) + output.Fix(f.Fixes, "  ", width)
+	return sections
 }

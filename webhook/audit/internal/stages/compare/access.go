@@ -21,7 +21,8 @@ type Access struct {
 	namespaces  map[string]*corev1.Namespace
 	nodes       []*corev1.Node
 	nodesByName map[string]*corev1.Node
-	members     map[string][]string // a cache of the node names of each class
+	specs       map[string]v1alpha1.AffinityClassSpec // by class, without the description
+	members     map[string][]string                   // a cache of the node names of each class
 }
 
 // NewAccess returns the Access of a State. Later changes of the State do not affect it.
@@ -32,6 +33,7 @@ func NewAccess(s *state.State) *Access {
 		namespaces:  map[string]*corev1.Namespace{},
 		nodes:       state.Objects[*corev1.Node](s, state.Node),
 		nodesByName: map[string]*corev1.Node{},
+		specs:       map[string]v1alpha1.AffinityClassSpec{},
 		members:     map[string][]string{},
 	}
 	for _, namespace := range state.Objects[*corev1.Namespace](s, state.Namespace) {
@@ -39,6 +41,11 @@ func NewAccess(s *state.State) *Access {
 	}
 	for _, node := range a.nodes {
 		a.nodesByName[node.Name] = node
+	}
+	for _, class := range state.Objects[*v1alpha1.AffinityClass](s, state.AffinityClass) {
+		spec := class.Spec
+		spec.Description = ""
+		a.specs[class.Name] = spec
 	}
 	return a
 }

@@ -1,6 +1,9 @@
 package compare
 
 import (
+	"cmp"
+
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/internal/correction"
@@ -54,7 +57,7 @@ func (r *Result) findHarms() map[inventory.Object]*harm {
 }
 
 // addCorrections corrects the change for each workload that it harms. If the change takes nothing from a workload,
-// the correction keeps its rivals where they are.
+// the correction keeps its rivals where they are, or else the classes that the change edits.
 func (r *Result) addCorrections(in *Input) {
 	for workload, h := range r.findHarms() {
 		found := &correction.Correction{}
@@ -65,13 +68,28 @@ func (r *Result) addCorrections(in *Input) {
 			}
 		}
 		if found.IsEmpty() {
+			keepEditedClasses(found, in, append([]inventory.Object{workload}, h.rivals...))
+		}
+		if found.IsEmpty() {
 			continue
 		}
 
 		for _, c := range h.changes {
+			c.Correction = *found
 			c.Advice.Fixes = found.Order(c.Advice.Fixes)
 			if c.Causes(diagnose.ResultPending) {
 				c.After.Pending = c.Advice.Sentence()
+			}
+		}
+	}
+}
+
+// keepEditedClasses keeps the classes of the workloads, whichever of their fields the change edits.
+func keepEditedClasses(c *correction.Correction, in *Input, workloads []inventory.Object) {
+	for _, workload := range workloads {
+		for _, class := range cmp.Or(in.After.footprints[workload], &footprint{}).limit.Classes {
+			if old, existed := in.Before.Access.specs[class.Name()]; existed && !equality.Semantic.DeepEqual(old, in.After.Access.specs[class.Name()]) {
+				c.Add(correction.KeepClassSpec, class.Name())
 			}
 		}
 	}

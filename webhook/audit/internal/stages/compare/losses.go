@@ -13,7 +13,6 @@ import (
 	"github.com/cozystack/affinityclass/internal/correction"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
-	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -69,7 +68,11 @@ func (d *difference) keepClass(old *affinityclass.Class) {
 	// An allow-list also grants reserved nodes, so it must not get a class that the namespace could not use before.
 	couldUse := d.before.policies.Tenancy(namespace).Allows(name) && !slices.Contains(d.before.rulesOf(namespace).reserved, name)
 	if tenancy := d.after.policies.Tenancy(namespace); couldUse && !tenancy.Allows(name) && !tenancy.Missing {
-		d.AddFor(correction.KeepAllowed, classref.AllowListOf(namespace, tenancy), name)
+		if d.before.policies.Tenancy(namespace).Restricted {
+			d.AddFor(correction.KeepAllowed, name, namespace)
+		} else {
+			d.Add(correction.KeepUnrestricted, namespace)
+		}
 	}
 
 	// A verdict depends on the selector itself, whichever nodes exist.
@@ -155,8 +158,8 @@ func (d *difference) keepEditedObject() {
 	}
 }
 
-// keepReservedNodes keeps the access to nodes that become reserved for others. A grant opens the whole pool, so it
-// is only for a workload that has no other nodes, or that runs there and could return.
+// keepReservedNodes keeps the access to nodes that become reserved for others. That is only for a workload that has
+// no other nodes, or that runs there and could return. It adds no grant, which would open a pool to the whole namespace.
 func (d *difference) keepReservedNodes() {
 	namespace := d.workload.Namespace
 	closedBefore := d.before.rulesOf(namespace).reserved
@@ -166,6 +169,7 @@ func (d *difference) keepReservedNodes() {
 			return old == nil || !d.was.uses(old) || len(constraints.Untolerated(d.after.nodesByName[name], d.was.tolerations)) > 0
 		})
 		hasNoOthers := class == cmp.Or(d.was.class, d.is.class) || len(usable) > 0 && len(usable) == len(d.used)
+		old, existed := d.before.specs[class]
 		wasListed := slices.Contains(d.before.policies.Tenancy(namespace).ListedBy, class)
 		wasAllowed := slices.Contains(d.before.policies.Tenancy(namespace).Allowed, class)
 
@@ -177,8 +181,11 @@ func (d *difference) keepReservedNodes() {
 		case wasListed:
 			d.AddFor(correction.KeepGrant, class, namespace)
 		case wasAllowed && !d.after.policies.Tenancy(namespace).Allows(class): // keepClass restores that grant
-		default:
-			d.AddFor(correction.AddGrant, class, namespace)
+		case d.keepWithNodes(class):
+		case !existed:
+			d.Add(correction.SkipClass, class)
+		case old.Exclusive == nil:
+			d.Add(correction.KeepClassSpec, class)
 		}
 	}
 }

@@ -51,7 +51,7 @@ func (d *difference) keepNodes() {
 func (d *difference) closesNode(old, edited *corev1.Node) bool {
 	// A new Pod gets the tolerations of its class once the other steps let it use that class.
 	blocking := sets.New(constraints.Untolerated(edited, d.is.tolerations)...)
-	regainsClass := d.Has(correction.KeepGrant) || d.Has(correction.AddGrant) || d.Has(correction.KeepAllowed)
+	regainsClass := d.Has(correction.KeepGrant) || d.Has(correction.KeepUnrestricted) || d.Has(correction.KeepAllowed)
 	if class, err := d.after.policies.Class(d.was.class); err == nil && regainsClass {
 		blocking = blocking.Intersection(sets.New(taints.Blocking(class, edited)...))
 	}

@@ -1,0 +1,87 @@
+package cases_test
+
+import (
+	"encoding/json"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
+)
+
+// exitStatuses has the exit status that the first words of a headline promise.
+var exitStatuses = map[string]int{
+	"The change is safe":                           0,
+	"The change passes with warnings":              0,
+	"The change fails the check":                   1,
+	"Could not determine the effect of the change": 1,
+}
+
+// widening matches the text of a fix that widens access, so that a fix with the wrong kind is found too.
+var widening = regexp.MustCompile(`add .* to spec.exclusive.namespaces|allow (the )?class|whether to add|create an AffinityExemption|to the chart value excludedNamespaces|opt the namespace out`)
+
+func TestImpact_HeadlineGivesExitStatusAndFirstFixOpensNothing(t *testing.T) {
+	changes := allChanges(t)
+	ran, seen := 0, sets.New[string]()
+	for i, name := range slices.Sorted(maps.Keys(changes)) {
+		if i%draws.Sample(10, 1) != 0 {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			c := changes[name]
+			ran++
+			defaultCode, report := c.run(t, "-o", "json")
+			checkFirstFixes(t, report, c.generated)
+
+			isSafe := false
+			for n, failOn := range []string{"+capacity,+stuck", "-outside,-foreign", "denied,unknown", "none"} {
+				code, text := c.run(t, "--fail-on", failOn)
+				headline, _, _ := strings.Cut(text, "\n")
+				verdict, _, _ := strings.Cut(headline, ":")
+				seen.Insert(verdict)
+				if n == 0 { // this list selects everything
+					isSafe = code == 0
+				}
+
+				check := func(isWrong bool, what string) {
+					if isWrong {
+						t.Errorf("--fail-on %s: exit status %d, and %s:\n%s%s", failOn, code, what, text, c.generated)
+					}
+				}
+				want, isKnown := exitStatuses[verdict]
+				check(!isKnown || code != want, "the headline says otherwise")
+				check(isSafe != (verdict == "The change is safe"), "the flag decides whether the change is safe")
+				check(code < defaultCode && !strings.Contains(headline, "accepted by --fail-on"), "the headline omits what was accepted")
+				for line := range strings.Lines(text) {
+					check(strings.HasPrefix(line, "  fix: ") && widening.MatchString(line), "a first fix widens access")
+				}
+			}
+		})
+	}
+
+	if ran == len(changes) && len(seen) < len(exitStatuses) {
+		t.Errorf("the changes have only the verdicts %q", sets.List(seen))
+	}
+}
+
+func checkFirstFixes(t *testing.T, text, input string) {
+	var report struct{ Changes, Conclusions, Findings []audit.Advice }
+	if err := json.Unmarshal([]byte(text), &report); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, advice := range slices.Concat(report.Changes, report.Conclusions, report.Findings) {
+		for i, f := range advice.Fixes {
+			widens := slices.Contains([]fix.Kind{fix.GrantClass, fix.AllowClass, fix.Exempt}, f.Kind) || widening.MatchString(f.Text)
+			if widens && (i == 0 || !strings.HasPrefix(f.Text, "if you mean it")) {
+				t.Errorf("fix %d for %q widens access: %+v\n%s", i+1, advice.Problem, f, input)
+			}
+		}
+	}
+}
