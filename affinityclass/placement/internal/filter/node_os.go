@@ -20,7 +20,7 @@ type nodeOS struct {
 func (f *nodeOS) PreFilter(c *cluster.Cycle, nodes []*cluster.NodeInfo) bool {
 	f.name = string(c.Pod.Pod.Spec.OS.Name)
 	f.reason = &Reason{Term: "spec.os.name", Rule: "its kubelet rejects Pods with spec.os.name " + f.name}
-	if rejectsOnlySome(f.Filter, nodes) {
+	if rejectsOnlySome(c, f.Filter, nodes) {
 		c.Unsure(UnmodelledOSChoice)
 	}
 	return true

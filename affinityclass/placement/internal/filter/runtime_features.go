@@ -37,7 +37,7 @@ func runtimeFeaturesOf(pod *v1.Pod) (f runtimeFeatures) {
 }
 
 func (f runtimeFeatures) PreFilter(c *cluster.Cycle, nodes []*cluster.NodeInfo) bool {
-	if rejectsOnlySome(f.Filter, nodes) {
+	if rejectsOnlySome(c, f.Filter, nodes) {
 		// Record that the prediction does not model this choice.
 		c.Unsure("whether the scheduler picks a node whose runtime lacks a feature")
 	}
@@ -67,8 +67,11 @@ func (f runtimeFeatures) Filter(n *cluster.NodeInfo) *Reason {
 }
 
 // rejectsOnlySome reports whether a filter rejects some of the nodes and accepts others. For a check that
-// only the kubelet makes, the outcome then depends on the scheduler's choice.
-func rejectsOnlySome(filter func(*cluster.NodeInfo) *Reason, nodes []*cluster.NodeInfo) bool {
+// only the kubelet makes, the outcome then depends on the scheduler's choice. Only the nodes that the Pod selects and
+// tolerates count.
+func rejectsOnlySome(c *cluster.Cycle, filter func(*cluster.NodeInfo) *Reason, nodes []*cluster.NodeInfo) bool {
+	rows := RunPreFilters(c, nodePropertyPlugins(), nodes)
+	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n *cluster.NodeInfo) bool { return FirstFailure(rows, n) != nil })
 	return slices.ContainsFunc(nodes, func(n *cluster.NodeInfo) bool { return filter(n) != nil }) &&
 		slices.ContainsFunc(nodes, func(n *cluster.NodeInfo) bool { return filter(n) == nil })
 }

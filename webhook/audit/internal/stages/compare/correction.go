@@ -33,7 +33,7 @@ func (r *Result) findHarms() map[inventory.Object]*harm {
 	all := map[inventory.Object]*harm{}
 	for _, c := range r.Changes {
 		results := c.causedResults()
-		if !harmful.HasAny(results...) {
+		if !harmful.HasAny(results...) && !c.leavesPlatform {
 			continue
 		}
 		if all[c.Owner()] == nil {

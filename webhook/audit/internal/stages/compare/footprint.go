@@ -17,6 +17,10 @@ type footprint struct {
 	limit  nodelimit.Limit
 	runsOn sets.Set[string]
 
+	source     classSource
+	isInjected bool
+	mayGet     func(*corev1.Node) bool // see nodeFilterOf; set only for a workload after the change
+
 	named     string           // its class, unless that is a default
 	namedBy   inventory.Object // its release, or else the workload
 	isApplied bool             // the change may write it
@@ -31,9 +35,20 @@ func footprintOf(scan Scan, w *admit.Workload) *footprint {
 	f := &footprint{limit: scan.LimitOf(first), runsOn: sets.New[string](), namedBy: w.Object, isApplied: scan.Cluster.IsUnsaved(w.Object)}
 	if facts := &first.Current().Review.Verdict.Facts; first.Governed {
 		f.class = facts.Class()
-		if !facts.DefaultClass {
-			f.named = f.class
+		f.isInjected = first.Injected
+		switch {
+		case f.class == "":
+			f.source = noClass
+		case !facts.DefaultClass:
+			f.source, f.named = namedClass, f.class
+		case scan.Cluster.State.Policy().Tenancy(w.Object.Namespace).DefaultByCluster:
+			f.source = clusterDefault
+		default:
+			f.source = namespaceDefault
 		}
+	}
+	if scan.Cluster.Change.Applied {
+		f.mayGet = nodeFilterOf(scan, w, f)
 	}
 	if w.Release != nil && !f.isApplied {
 		f.namedBy = inventory.ReleaseObject(w.Release)

@@ -1,0 +1,108 @@
+package compare
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// classSource says where a workload gets its class, from the least specific source to the most.
+type classSource int
+
+const (
+	noClass classSource = iota
+	clusterDefault
+	namespaceDefault
+	namedClass
+)
+
+// comparePlatforms marks the workloads that may run on another operating system or architecture after the change. The
+// scheduler does not know what an image needs, so the result is unknown for a workload that loses its class. To choose
+// a class of another platform is deliberate, and gets only a note.
+func (r *Result) comparePlatforms(in *Input) {
+	harms := r.findHarms()
+	gained := map[inventory.Object]string{} // a cache
+	for _, c := range r.Changes {
+		was, is := in.Before.footprints[c.Workload], in.After.footprints[c.Workload]
+		if was == nil || is == nil || harms[c.Workload] != nil || c.After.Verdict == review.Denied {
+			continue
+		}
+		losesInjection := was.isInjected && !is.isInjected
+		if was.class == is.class && !losesInjection {
+			continue
+		}
+
+		if _, known := gained[c.Workload]; !known {
+			gained[c.Workload] = findNewPlatform(in, was, is)
+		}
+		platform := gained[c.Workload]
+		switch losesClass := was.class != "" && (is.source < was.source || was.class == is.class); {
+		case platform == "":
+		case losesClass:
+			c.setDoubt(fmt.Sprintf("without class %q, its Pods can be scheduled on nodes with %s, where its images may not run", was.class, platform))
+			c.Advice.Fixes = []fix.Fix{{Kind: fix.Correct, Actor: fix.User,
+				Text: "first have the workload select its platform; if its images run there, add --fail-on -unknown, which accepts every such finding"}}
+			c.leavesPlatform = true
+		default:
+			c.Effect = cmp.Or(c.Effect, "check that the images run on nodes with "+platform)
+		}
+	}
+}
+
+// findNewPlatform returns the label of an operating system or architecture that a workload can use only after the
+// change, or "".
+func findNewPlatform(in *Input, was, is *footprint) string {
+	for _, key := range []string{corev1.LabelOSStable, corev1.LabelArchStable} {
+		known := sets.New[string]()
+		for _, class := range was.limit.Classes { // it may have no node today
+			known.Insert(class.Scheduling().NodeSelector[key])
+		}
+		for _, node := range in.Before.Access.nodes {
+			if was.uses(node) {
+				known.Insert(node.Labels[key])
+			}
+		}
+		if len(known.Delete("")) == 0 {
+			continue
+		}
+
+		for _, node := range in.After.Access.nodes {
+			if value := node.Labels[key]; value != "" && !known.Has(value) && is.mayGet(node) {
+				return key + "=" + value
+			}
+		}
+	}
+	return ""
+}
+
+// nodeFilterOf returns a function that reports whether a workload's Pods can get a node after its next rollout.
+func nodeFilterOf(scan Scan, w *admit.Workload, f *footprint) func(*corev1.Node) bool {
+	at := slices.IndexFunc(w.Items, func(it *admit.Item) bool { return it.Replacement != nil })
+	if at < 0 {
+		return f.uses
+	}
+
+	with := admit.WithPolicy
+	isStoredInTemplate := w.Kind == inventory.DaemonSet // it keeps its old class until it is written
+	if isStoredInTemplate {
+		with = admit.WithoutPolicy
+	}
+	next := scan.NextPod(admit.Replica{Of: w.Items[at]}, with)
+	pinnedTo, tolerations, required := next.Spec.NodeName, next.Spec.Tolerations, nodeaffinity.GetRequiredNodeAffinity(next)
+	return func(node *corev1.Node) bool {
+		if pinnedTo != "" {
+			return pinnedTo == node.Name
+		}
+		return constraints.NodeAccepts(node, tolerations, required) && (!isStoredInTemplate || f.limit.Has(node))
+	}
+}
