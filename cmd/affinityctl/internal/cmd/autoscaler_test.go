@@ -91,7 +91,7 @@ func TestAutoscaler_Impact(t *testing.T) {
 		{"an edit keeps the nodes of a Pod that is too large", []string{target, growing, pendingInPool("9")}, classOfPool("new", "new", grows+terms(zoneLabel, "a")), 0, "The change is safe"},
 		{"a misspelled topology key", []string{db}, classOfPool("old", "old", grows+"topologySpread: [{topologyKey: zoen}]"), 1, fails},
 
-		{"only the victim's class grows", []string{target, growing, urgent, batch}, classOfPool("old", "new", ""), 0, "may need more nodes"},
+		{"only the victim's class grows", []string{target, growing, urgent, batch}, classOfPool("old", "new", ""), 0, "passes with warnings: 1 workload may lack room"},
 		{"only the preemptor's class grows", []string{target, fixed, urgent, batch}, classOfPool("old", "new", grows), 1, "would preempt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

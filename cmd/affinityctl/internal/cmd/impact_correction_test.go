@@ -51,7 +51,7 @@ func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
 			fix: `keep the selector \S+=old in class "old"`, from: onlyZoneA},
 		{name: "several fields", objects: []string{open, plain, class, db}, change: classOfPool("old", "typo", tolerates),
 			fix: `do not change class "old"`, from: classOfPool("old", "typo", tolerates), to: class},
-		{name: "spread", objects: []string{open, plain, class, db}, change: classOfPool("old", "old", overRacks),
+		{name: "spread", objects: []string{open, plain, class, settledSet("db", "1", "", "old-a")}, change: classOfPool("old", "old", overRacks),
 			fix: `do not change class "old"`, from: overRacks},
 		{name: "selector", objects: []string{open, plain, class, db}, change: classOfPool("old", "typo", ""),
 			fix: `keep the selector \S+=(\w+) in class "old"`, from: "typo", to: "$1"},

@@ -37,7 +37,7 @@ func TestImpact_NodesAndRoom(t *testing.T) {
 		taint  = "taints: [{key: t, effect: NoSchedule}]"
 		urgent = "priorityClassName: urgent, priority: 9"
 		apart  = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: db}}}]}}"
-		warns  = "The change passes with warnings: 1 workload may lack room."
+		warns  = "The change passes with warnings: 1 workload may lack room"
 		fails  = "The change fails the check"
 	)
 	class := func(name, pool, spec string) string {

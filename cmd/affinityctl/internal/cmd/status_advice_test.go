@@ -73,7 +73,7 @@ func TestStatus_ChoosesFix(t *testing.T) {
 		"the taint of an unhealthy node": {tainted("node.kubernetes.io/disk-pressure", web("a", "", "")), []string{"PendingInClass AddNodes"}},
 		"the taint of another team's nodes": {tainted("team", web("a", "", ""), clitest.Class("team", "nodeSelector: {zone: dc1}, exclusive: {taints: [{key: team, effect: NoSchedule}]}")),
 			[]string{"PendingInClass AddNodes"}},
-		"a selector against the default": {inject(ssdNode, web("a", "", onSSD)), []string{"PendingInClass Correct by dry run"}},
+		"a selector against the default": {inject(ssdNode, web("a", "", onSSD)), []string{"PendingInClass CreateClass"}},
 		"an edit that was tried":         {besideTeam(otherPod, web("a", "", toleratesTeam)), []string{"ClassReserved RemoveToleration by command"}},
 		"the Pods were not read":         {besideTeam(web("a", "", toleratesTeam)), []string{"ClassReserved RemoveToleration"}},
 		"an edit that leaves no room":    {besideTeam(otherPod, web("a", "", toleratesTeam+", containers: [{resources: {requests: {cpu: 9000}}}]")), []string{"ClassReserved RemoveToleration"}},

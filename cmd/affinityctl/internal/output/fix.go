@@ -1,29 +1,33 @@
 package output
 
 import (
+	"github.com/cozystack/affinityclass/internal/correction"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Fix formats the best of the fixes. If that corrects a change, the best fix that accepts the change follows. A command
-// or patch has its own line, which is never wrapped, so that it can be copied.
-func Fix(fixes []review.Fix, indent string, width int) string {
-	if len(fixes) == 0 {
-		return ""
+// Fix formats the best fix, with its command or patch on a line that is never wrapped. After the correction of a
+// change, it adds the best fix that widens access and the best that does not, because only the reader can choose.
+func Fix(fixes []review.Fix, indent string, width int) (text string) {
+	add := func(label, instruction string, f review.Fix) {
+		text += Wrap(indent+label+instruction, width, len(indent+label))
+		switch {
+		case f.Command != "":
+			text += indent + "run: " + escapeLine(f.Command) + "\n"
+		case f.Patch != "":
+			text += indent + "patch: " + escapeLine(f.Patch) + "\n"
+		}
 	}
 
-	f := fixes[0]
-	text := Wrap(indent+"fix: "+f.Instruction(), width, len(indent+"fix: "))
-	if f.Kind == fix.CorrectChange && len(fixes) > 1 {
-		f = fixes[1]
-		text += Wrap(indent+"or: "+f.Text, width, len(indent+"or: "))
-	}
-
-	switch {
-	case f.Command != "":
-		text += indent + "run: " + escapeLine(f.Command) + "\n"
-	case f.Patch != "":
-		text += indent + "patch: " + escapeLine(f.Patch) + "\n"
+	isShown := map[bool]bool{} // by whether the fix widens access
+	for i, f := range fixes {
+		switch widens := correction.Widens(f); {
+		case i == 0:
+			add("fix: ", f.Instruction(), f)
+		case fixes[0].Kind == fix.CorrectChange && !isShown[widens]:
+			add("or: ", f.Text, f)
+			isShown[widens] = true
+		}
 	}
 	return text
 }

@@ -1,6 +1,9 @@
 package output
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // This file holds helpers that format lists and counts for output.
 
@@ -14,6 +17,9 @@ func JoinShort(all []string) string { return Some(all, MaxListed) }
 func Plural(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
+	}
+	if strings.HasSuffix(noun, "ss") {
+		noun += "e"
 	}
 	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -23,6 +23,9 @@ const ReasonNodesUntainted = "NodesUntainted"
 // ReasonNodesNotTolerated is the reason for a class that does not tolerate the taints of its own nodes.
 const ReasonNodesNotTolerated = "NodesNotTolerated"
 
+// ReasonNoNodes is the reason for a class that has no node, and expects none.
+const ReasonNoNodes = "NoNodes"
+
 // ClassFinding returns a finding whose message is the name of the class, followed by the problem.
 func ClassFinding(class string, severity audit.Severity, reason, problem string, fixes ...fix.Fix) Finding {
 	return Finding{
@@ -85,7 +88,7 @@ func checkClass(st *state.State, class *v1alpha1.AffinityClass, used bool, start
 		case expected:
 			add(audit.SeverityNote, string(audit.AwaitingNodePool), advice.Problem)
 		case counts.Matching == 0:
-			add(severity, "NoNodes", advice.Problem, correct(advice.Fixes[0].Text))
+			add(severity, ReasonNoNodes, advice.Problem, correct(advice.Fixes[0].Text))
 		default:
 			add(severity, "NoReadyNodes", "has no node that is ready and not cordoned", correct("repair or uncordon one; list them with affinityctl nodes --class "+class.Name))
 		}

@@ -13,6 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/internal/correction"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -72,6 +74,7 @@ func (d *difference) keepClass(old *affinityclass.Class) {
 			d.AddFor(correction.KeepAllowed, name, namespace)
 		} else {
 			d.Add(correction.KeepUnrestricted, namespace)
+			d.offer(classref.Allow(namespace, name, tenancy))
 		}
 	}
 
@@ -159,7 +162,7 @@ func (d *difference) keepEditedObject() {
 }
 
 // keepReservedNodes keeps the access to nodes that become reserved for others. That is only for a workload that has
-// no other nodes, or that runs there and could return. It adds no grant, which would open a pool to the whole namespace.
+// no other nodes, or that runs there and could return. A new grant is no correction, because it opens the whole pool.
 func (d *difference) keepReservedNodes() {
 	namespace := d.workload.Namespace
 	closedBefore := d.before.rulesOf(namespace).reserved
@@ -169,7 +172,6 @@ func (d *difference) keepReservedNodes() {
 			return old == nil || !d.was.uses(old) || len(constraints.Untolerated(d.after.nodesByName[name], d.was.tolerations)) > 0
 		})
 		hasNoOthers := class == cmp.Or(d.was.class, d.is.class) || len(usable) > 0 && len(usable) == len(d.used)
-		old, existed := d.before.specs[class]
 		wasListed := slices.Contains(d.before.policies.Tenancy(namespace).ListedBy, class)
 		wasAllowed := slices.Contains(d.before.policies.Tenancy(namespace).Allowed, class)
 
@@ -181,11 +183,29 @@ func (d *difference) keepReservedNodes() {
 		case wasListed:
 			d.AddFor(correction.KeepGrant, class, namespace)
 		case wasAllowed && !d.after.policies.Tenancy(namespace).Allows(class): // keepClass restores that grant
-		case d.keepWithNodes(class):
-		case !existed:
-			d.Add(correction.SkipClass, class)
-		case old.Exclusive == nil:
-			d.Add(correction.KeepClassSpec, class)
+		default:
+			d.undoReservation(class)
+			d.offer(classref.Grant(namespace, class))
+		}
+	}
+}
+
+// undoReservation keeps a class from starting to reserve its nodes.
+func (d *difference) undoReservation(class string) {
+	switch old, existed := d.before.specs[class]; {
+	case d.keepWithNodes(class):
+	case !existed:
+		d.Add(correction.SkipClass, class)
+	case old.Exclusive == nil:
+		d.Add(correction.KeepClassSpec, class)
+	}
+}
+
+// offer adds a fix that accepts the change, unless the workload has one of that kind.
+func (d *difference) offer(f fix.Fix) {
+	for _, c := range d.changes {
+		if !slices.ContainsFunc(c.Advice.Fixes, func(own fix.Fix) bool { return own.Kind == f.Kind }) {
+			c.Advice.Fixes = slices.Insert(c.Advice.Fixes, 0, f)
 		}
 	}
 }
