@@ -120,7 +120,9 @@ func TestShortTour_StartsWithDatabaseGuide(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !strings.Contains(string(guide), "```yaml\n"+string(manifest)+"```") {
+		// The tour puts a default class before the class of the guide.
+		documents := strings.Split(string(manifest), "---\n")
+		if !strings.Contains(string(guide), "\n"+documents[len(documents)-1]+"```") {
 			t.Errorf("manifests/%s differs from the file in the guide", name)
 		}
 	}

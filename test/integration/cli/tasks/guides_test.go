@@ -75,7 +75,7 @@ func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 	cp := controlplane.ForTest(t, controlplane.Options{})
 	admin := newShell(t, "").adminOf(installFromPage(t, cp, "README.md"))
 
-	// This guide asks for two nodes and CloudNativePG, for which pgop stands in.
+	// This guide asks for a node and CloudNativePG, for which pgop stands in.
 	const databaseGuide = "docs/guides/database.md"
 	requireRecommendedInstallation(t, databaseGuide)
 	addNodes(t, cp, []controlplane.NodeSpec{{Name: "node-1"}, {Name: "node-2"}})
@@ -87,7 +87,7 @@ func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 	admin.await("affinityctl status")
 	// The namespace goes first, because a Pod on a deleted node takes a minute to disappear.
 	admin.succeed("kubectl delete --ignore-not-found namespace/orders")
-	admin.succeed("kubectl delete --ignore-not-found node/node-1 node/node-2 affinityclass/standard affinityclass/fast")
+	admin.succeed("kubectl delete --ignore-not-found node/node-1 node/node-2 affinityclass/fast")
 
 	if installCommand.FindString(readPage(t, "README.md")) != installCommand.FindString(readPage(t, quickstartPage)) {
 		t.Fatal("the README and the quickstart have different install commands")
@@ -144,7 +144,7 @@ func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 // followClassesGuide first checks that the guide does not taint a node that another team's workload needs.
 func followClassesGuide(admin clusterShell) {
 	const page = "docs/guides/classes.md"
-	const taints = "kubectl get nodes -l pool=batch -o 'jsonpath={.items[*].spec.taints[*].key}'"
+	const taints = "kubectl get nodes dc3-batch-1 dc3-batch-2 -o 'jsonpath={.items[*].spec.taints[*].key}'"
 	t := admin.t
 	requireRecommendedInstallation(t, page)
 
