@@ -15,8 +15,9 @@ import (
 
 // Finding is a fault of a class or a namespace.
 type Finding struct {
-	Object   audit.Object   `json:"object"`
-	Reason   string         `json:"reason"`
+	Object audit.Object `json:"object"`
+	Reason string       `json:"reason"`
+	// Severity is, after a change, "problem" for a broken reservation and "warning" for any other finding.
 	Severity audit.Severity `json:"severity"`
 	audit.Advice
 

@@ -134,7 +134,7 @@ var cases = []problemCase{
 	{name: "default-meets-other-class", settings: "inject=true default-class=dc1", apply: deployment("", inDC2),
 		denied: true, reason: "ContractBroken", kind: "NameClass", nodes: "dc2 dc2"},
 	{name: "default-meets-no-class", settings: "inject=true default-class=dc1", apply: deployment("", requires("pool", "dc2, dc3")),
-		denied: true, reason: "ContractBroken", kind: "Correct", nodes: "dc2 dc2"},
+		denied: true, reason: "ContractBroken", kind: "CreateClass"},
 	{name: "misspelled-class", settings: "inject=true", apply: deployment(names("gpus")),
 		denied: true, reason: "ClassNotFound", kind: "NameClass", nodes: "gpu gpu"},
 	{name: "class-not-allowed", settings: "inject=true allowed-classes=dc1", apply: statefulSet(names("dc2")),

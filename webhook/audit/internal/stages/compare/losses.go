@@ -201,12 +201,15 @@ func (d *difference) undoReservation(class string) {
 	}
 }
 
-// offer adds a fix that accepts the change, unless the workload has one of that kind.
+// offer makes a fix the first of those that accept the change. It prefers the workload's own fix of that kind.
 func (d *difference) offer(f fix.Fix) {
 	for _, c := range d.changes {
-		if !slices.ContainsFunc(c.Advice.Fixes, func(own fix.Fix) bool { return own.Kind == f.Kind }) {
-			c.Advice.Fixes = slices.Insert(c.Advice.Fixes, 0, f)
+		best, others := f, c.Advice.Fixes
+		if at := slices.IndexFunc(others, func(own fix.Fix) bool { return own.Kind == f.Kind }); at >= 0 {
+			best = others[at]
+			others = slices.Delete(others, at, at+1)
 		}
+		c.Advice.Fixes = slices.Insert(others, 0, best)
 	}
 }
 
