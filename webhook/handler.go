@@ -80,6 +80,9 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if failed != nil {
 		resp = h.respondToFailure(failed, in.Body())
 	}
+	if resp.Status != nil {
+		resp.Status.Message = breakImmutablePhrases(resp.Status.Message)
+	}
 
 	// An AdmissionReview needs the request's UID. It is empty if it could not be read, or if respondToFailure
 	// leaves the decision to the API server.

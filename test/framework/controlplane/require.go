@@ -23,7 +23,7 @@ const builtEnv = "AFFINITYCLASS_PROGRAMS_BUILT"
 var (
 	ownPrograms = []string{"affinity-webhook", "affinityctl"}
 	// otherPrograms is what `make control-plane` builds besides the KubernetesPrograms.
-	otherPrograms = []string{Kwok, "kwok-stages", "helm", "helm-controller", "chartsource", "pgop"}
+	otherPrograms = []string{Kwok, "kwok-stages", "helm", "helm-controller", "chartsource", "forceapply", "pgop"}
 )
 
 func isPlainGoTest() bool { return testing.Testing() && os.Getenv(builtEnv) == "" }

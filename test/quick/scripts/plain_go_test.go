@@ -61,7 +61,7 @@ func TestPlainGoTest_SkipsOrRunsCurrentCode(t *testing.T) {
 				false, "not built")
 
 			for program := range strings.FieldsSeq("etcd kube-apiserver kube-controller-manager kube-scheduler kubectl kwok kwok-stages " +
-				"helm helm-controller chartsource pgop") {
+				"helm helm-controller chartsource forceapply pgop") {
 				write("bin/"+program, "")
 			}
 			expect(goTest+" -short", true, "run it without -short")

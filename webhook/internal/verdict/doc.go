@@ -18,7 +18,8 @@
 // whether waiting can help. With 403 alone, users could not distinguish an error that they must fix
 // from one that clears when a missing class is created. A denied HelmRelease gets 403 instead of
 // 409, because for 409 "kubectl apply --server-side" would report a field conflict and suggest
-// --force-conflicts.
+// --force-conflicts. The handlers also send 403 instead of 409 for the update of a Pod, because a forced
+// apply would delete the Pod.
 //
 // A denial never has any of these:
 //

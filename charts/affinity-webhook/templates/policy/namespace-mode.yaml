@@ -11,6 +11,10 @@ tenant leave its allowed classes. An unknown value can be set only while the cha
 absent, so an unauthorized user may have set it. Pod Security treats an unknown level as restricted for the same
 reason. The mode of platformNamespaces is no fallback either: it applies only to some namespaces, so the same
 typo would mean different things in different namespaces.
+
+A forced apply deletes the namespace after status 422, and Flux also does so if the message calls something immutable.
+The reason is therefore Forbidden, and a value with that word gets the fixed message instead of being quoted. A failed
+expression gives 422 too, so the list of classes is read only up to one name past its limit, which bounds the cost.
 */}}
 {{- $name := printf "%s-namespace-mode" (include "affinity-webhook.fullname" .) -}}
 {{- $modes := include "affinity-webhook.modes" . | fromYamlArray | toJson -}}
@@ -51,10 +55,11 @@ spec:
       expression: "object.metadata.?annotations[?'affinity.cozystack.io/default-class'].orValue('')"
     - name: restricted
       expression: "object.metadata.?annotations[?'affinity.cozystack.io/allowed-classes'].hasValue()"
+    {{- /* A name starts at a character that is neither a comma nor removed by trim. */}}
     - name: allowed
       expression: >-
         object.metadata.?annotations[?'affinity.cozystack.io/allowed-classes'].orValue('')
-        .split(',').map(name, name.trim()).filter(name, name != '')
+        .findAll(r'[^,\s\v\x85\pZ][^,]*', 257).map(name, name.trim())
     {{- range $variable, $key := dict "sameDefault" "default-class" "sameAllowed" "allowed-classes" }}
     - name: {{ $variable }}
       expression: >-
@@ -63,40 +68,43 @@ spec:
     {{- end }}
   validations:
     - expression: variables.mode in {{ $modes }} || variables.mode == variables.before
-      reason: Invalid
+      reason: Forbidden
       message: the value of label affinity.cozystack.io/enforce must be audit, deny or warn
       messageExpression: >-
         'label affinity.cozystack.io/enforce=' + variables.mode + ' is invalid: it must be audit, deny or warn'
     - expression: >-
         variables.inject in ['true', 'false']
         || (oldObject != null && oldObject.metadata.?labels[?'affinity.cozystack.io/inject'].orValue('false') == variables.inject)
-      reason: Invalid
+      reason: Forbidden
       message: the value of label affinity.cozystack.io/inject must be true or false
       messageExpression: >-
         'label affinity.cozystack.io/inject=' + variables.inject + ' is invalid: it must be true or false'
     - expression: variables.sameDefault || variables.defaultClass == '' || variables.defaultClass.matches({{ $className }})
-      reason: Invalid
+      reason: Forbidden
       message: annotation affinity.cozystack.io/default-class must be the name of one AffinityClass, such as dc1
       messageExpression: >-
-        'annotation affinity.cozystack.io/default-class="' + variables.defaultClass
+        variables.defaultClass.contains('immutable') ? ''
+        : 'annotation affinity.cozystack.io/default-class="' + variables.defaultClass
         + '" is invalid: it must be the name of one AffinityClass, such as dc1'
     - expression: variables.sameAllowed || variables.allowed.size() <= 256
-      reason: Invalid
+      reason: Forbidden
       message: annotation affinity.cozystack.io/allowed-classes may list at most 256 classes
     - expression: variables.sameAllowed || variables.allowed.all(name, name.matches({{ $className }}))
-      reason: Invalid
+      reason: Forbidden
       message: annotation affinity.cozystack.io/allowed-classes must be names of AffinityClasses separated by commas, such as dc1,dc2
       messageExpression: >-
-        'annotation affinity.cozystack.io/allowed-classes is invalid: "'
+        variables.allowed.exists(name, name.contains('immutable')) ? ''
+        : 'annotation affinity.cozystack.io/allowed-classes is invalid: "'
         + variables.allowed.filter(name, !name.matches({{ $className }}))[0]
         + '" is not a class name; list names separated by commas, such as dc1,dc2'
     - expression: >-
         (variables.sameDefault && variables.sameAllowed)
         || variables.defaultClass == '' || !variables.restricted || variables.defaultClass in variables.allowed
-      reason: Invalid
+      reason: Forbidden
       message: annotation affinity.cozystack.io/default-class must name a class in affinity.cozystack.io/allowed-classes
       messageExpression: >-
-        'annotation affinity.cozystack.io/default-class=' + variables.defaultClass
+        variables.defaultClass.contains('immutable') ? ''
+        : 'annotation affinity.cozystack.io/default-class=' + variables.defaultClass
         + ' is not in affinity.cozystack.io/allowed-classes; add it there, or change the default in the same request'
 ---
 apiVersion: admissionregistration.k8s.io/v1

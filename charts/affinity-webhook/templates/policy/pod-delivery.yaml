@@ -41,7 +41,7 @@ spec:
         'affinity.cozystack.io/inject' in namespaceObject.metadata.labels
         ? namespaceObject.metadata.labels['affinity.cozystack.io/inject'] == 'true'
         : {{ if .Values.platformNamespaces.inject }}{{ include "affinity-webhook.hasPlatformLabel" . }}{{ else }}false{{ end }}
-      reason: Invalid
+      reason: Forbidden
       message: >-
         annotation affinity.cozystack.io/delivery=pod has no effect, because the affinity webhook is installed with podLabels=false;
         ask a cluster administrator to label the namespace affinity.cozystack.io/inject=true, or use another delivery

@@ -73,7 +73,7 @@ func TestNamespaceClasses_InvalidValuesAreRejected(t *testing.T) {
 	installPolicies(t)
 	harness.Holds(t, "an invalid inject label is rejected", func() bool {
 		err := root.Create(t.Context(), namespace("classes-new", map[string]string{inject: "True"}), client.DryRunAll)
-		return apierrors.IsInvalid(err) && strings.Contains(err.Error(), inject+"=True")
+		return apierrors.IsForbidden(err) && strings.Contains(err.Error(), inject+"=True")
 	})
 	var many []string
 	for i := range 257 {
@@ -88,6 +88,12 @@ func TestNamespaceClasses_InvalidValuesAreRejected(t *testing.T) {
 		{map[string]string{defaultClass: "dc2", allowedClasses: "dc1, dc2,\n"}, ""},
 		{map[string]string{allowedClasses: strings.Join(many[1:], ",")}, ""},
 		{map[string]string{allowedClasses: strings.Join(many, ",")}, "at most 256"},
+		// Values near the size limit of annotations must not exhaust the budget of an expression.
+		{map[string]string{allowedClasses: strings.Repeat("a,", 130_000)}, "at most 256"},
+		{map[string]string{allowedClasses: strings.Repeat(" ,", 130_000)}, ""},
+		{map[string]string{allowedClasses: strings.Repeat("a", 260_000)}, "must be names of AffinityClasses"},
+		{map[string]string{defaultClass: strings.Repeat("a", 260_000)}, "must be the name of one AffinityClass"},
+		{map[string]string{defaultClass: "dc1", allowedClasses: "\v,\u0085,\u00a0,\u2028, dc1 "}, ""},
 		{map[string]string{defaultClass: "dc1,dc2"}, defaultClass + `="dc1,dc2"`},
 		{map[string]string{defaultClass: "dc1\n"}, defaultClass},
 		{map[string]string{allowedClasses: "dc1,dc2 gpu"}, `"dc2 gpu" is not a class name`},
@@ -95,7 +101,7 @@ func TestNamespaceClasses_InvalidValuesAreRejected(t *testing.T) {
 		{map[string]string{defaultClass: "dc1", allowedClasses: ""}, "is not in " + allowedClasses},
 	} {
 		err := root.Create(t.Context(), annotatedNamespace("classes-new", tt.annotations), client.DryRunAll)
-		if tt.wantErr == "" && err != nil || tt.wantErr != "" && (!apierrors.IsInvalid(err) || !strings.Contains(err.Error(), tt.wantErr)) {
+		if tt.wantErr == "" && err != nil || tt.wantErr != "" && (!apierrors.IsForbidden(err) || !strings.Contains(err.Error(), tt.wantErr)) {
 			t.Errorf("%.100v: got %v, want %q", tt.annotations, err, tt.wantErr)
 		}
 	}

@@ -53,7 +53,7 @@ func TestNamespaceMode_InvalidValueIsRejected(t *testing.T) {
 		wantErr bool
 	}{{"Deny", true}, {"deni", true}, {"", true}, {"off", true}, {"deny", false}, {"warn", false}, {"audit", false}} {
 		err := root.Create(t.Context(), namespace("mode-new", map[string]string{enforce: tt.mode}), client.DryRunAll)
-		if refused := apierrors.IsInvalid(err) && strings.Contains(err.Error(), "is invalid: it must be audit, deny or warn"); refused != tt.wantErr || !refused && err != nil {
+		if refused := apierrors.IsForbidden(err) && strings.Contains(err.Error(), "is invalid: it must be audit, deny or warn"); refused != tt.wantErr || !refused && err != nil {
 			t.Errorf("%q: got %v", tt.mode, err)
 		}
 	}
@@ -62,7 +62,7 @@ func TestNamespaceMode_InvalidValueIsRejected(t *testing.T) {
 		t.Errorf("changing another label while the mode is invalid: %v", err)
 	}
 	standing.Labels[enforce] = "deni"
-	if err := root.Update(t.Context(), standing); !apierrors.IsInvalid(err) {
+	if err := root.Update(t.Context(), standing); !apierrors.IsForbidden(err) {
 		t.Errorf("changing one invalid mode to another: %v", err)
 	}
 }

@@ -75,7 +75,7 @@ func TestPodLabelsOff_RejectsPodDeliveryWithoutInjection(t *testing.T) {
 		ensureNamespace(t, root, name, tt.labels)
 		harness.Eventually(t, func() error {
 			err := create(name, "pod")
-			rejected := apierrors.IsInvalid(err) && strings.Contains(err.Error(), "podLabels=false")
+			rejected := apierrors.IsForbidden(err) && strings.Contains(err.Error(), "podLabels=false")
 			if tt.injected && err != nil || !tt.injected && !rejected {
 				return fmt.Errorf("%v: got %v", tt.labels, err)
 			}

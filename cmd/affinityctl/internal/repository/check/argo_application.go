@@ -99,7 +99,7 @@ func (c *checker) addArgoItem(report *Report, item *Item) {
 	if invalid := validateNamespaceMetadata(argo.namespacePath, argo.namespace); len(invalid) > 0 {
 		object := item.document.Object
 		subject := review.Subject{Kind: object.Kind, Namespace: object.Namespace, Name: object.Name}
-		verdict := review.Malformed(subject, NamespaceMalformed, invalid)
+		verdict := denyNamespace(subject, argo.namespace, invalid)
 		report.Add(item.result(nil, &verdict))
 	}
 }

@@ -3,10 +3,12 @@ package check
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	metavalidation "k8s.io/apimachinery/pkg/apis/meta/v1/validation"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
@@ -28,7 +30,7 @@ import (
 //
 // Only a file can have such a Namespace. Of the labels and annotations, only this project's are checked.
 //
-// Code: 422. Fix: Correct the value in the message.
+// Code: 403, 422. Fix: Correct the value in the message.
 //
 //reference:table affinityctl
 const NamespaceMalformed review.Reason = "NamespaceMalformed"
@@ -46,7 +48,20 @@ func validateNamespace(object *lineage.Object) *review.Verdict {
 	if len(broken) == 0 {
 		return nil
 	}
-	return new(review.Malformed(review.Subject{Kind: object.Kind, Name: object.Name}, NamespaceMalformed, broken))
+	return new(denyNamespace(review.Subject{Kind: object.Kind, Name: object.Name}, object, broken))
+}
+
+// denyNamespace returns the denial of an invalid Namespace, which subject defines. The API server first checks the
+// syntax of the name and the labels, with code 422. The admission policy rejects everything else with code 403.
+func denyNamespace(subject review.Subject, namespace *lineage.Object, broken field.ErrorList) review.Verdict {
+	verdict := review.Malformed(subject, NamespaceMalformed, broken)
+
+	hasValidName := !slices.ContainsFunc(broken, func(err *field.Error) bool { return err.Field == "metadata.name" })
+	hasValidLabels := len(metavalidation.ValidateLabels(namespace.Labels, nil)) == 0
+	if hasValidName && hasValidLabels {
+		verdict.Code = http.StatusForbidden
+	}
+	return verdict
 }
 
 // validateNamespaceMetadata validates this project's labels and annotations, which are below path.

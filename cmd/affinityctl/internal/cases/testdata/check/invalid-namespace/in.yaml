@@ -27,5 +27,16 @@ metadata:
 apiVersion: v1
 kind: Namespace
 metadata:
+  name: e
+  labels: {affinity.cozystack.io/enforce: deny all}
+---
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: f_
+---
+apiVersion: v1
+kind: Namespace
+metadata:
   name: valid
   labels: {affinity.cozystack.io/enforce: warn}

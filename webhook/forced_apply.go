@@ -1,0 +1,30 @@
+package webhook
+
+import (
+	"net/http"
+	"regexp"
+)
+
+// This file keeps a forced apply from deleting an object whose update we deny. "kubectl apply --force" and Flux's
+// force take code 409 or 422 to mean that the object can only be changed by creating it again. Flux concludes the same
+// from the phrases "is immutable" and "immutable field"; see IsImmutableError in github.com/fluxcd/pkg/ssa/errors.
+
+// codeForUpdate returns the status code with which to deny an update, given the code of its verdict.
+func codeForUpdate(code int32) int32 {
+	if code == http.StatusConflict || code == http.StatusUnprocessableEntity {
+		return http.StatusForbidden
+	}
+	return code
+}
+
+var (
+	isImmutable    = regexp.MustCompile(`is\simmutable`)
+	immutableField = regexp.MustCompile(`immutable\sfield`)
+)
+
+// breakImmutablePhrases doubles the space in the phrases that Flux looks for. Our own text has neither, but a message
+// quotes names and values, as in "Redis immutable-cache". A second space leaves a command in the message valid.
+func breakImmutablePhrases(message string) string {
+	message = isImmutable.ReplaceAllLiteralString(message, "is  immutable")
+	return immutableField.ReplaceAllLiteralString(message, "immutable  field")
+}
