@@ -8,6 +8,12 @@
 
 MutatingWebhookConfiguration:
   - suffix: -no-pod-labels
+    # Argo CD prunes first, and then applies by name. These annotations give it Helm's order. A webhook configuration
+    # has no health check, so the early wave does not hold up a first installation. Other configurations must not be
+    # pruned last: that waits for the rollout, so they would call replicas that no longer have their flags.
+    annotations:
+      argocd.argoproj.io/sync-wave: "-1"
+      argocd.argoproj.io/sync-options: PruneLast=true
     entries:
       - mutate-pod-inject
       - mutate-pod-binary
