@@ -87,7 +87,7 @@ spec:
         'the affinity webhook did not answer, or one of its reads failed, and the Pod '
         + (variables.mayNeedClass ? 'may need its class' : has(object.spec.nodeName) ? 'sets nodeName while nodes are reserved' : 'tolerates the taint of reserved nodes')
         + '; try again. Such Pods are rejected until ' + string(params.status.outage.waitUntil) + ', and are then admitted unchecked, without their class. '
-        + 'To admit them now, an admin can suspend any GitOps tool that applies DaemonSets in the namespace, and then give the namespace the label affinity.cozystack.io/enforce=warn'
+        + 'To admit them now in all namespaces, an admin can run: kubectl delete validatingadmissionpolicybinding {{ $server }}-wait-for-server'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	waits      = `did not answer.* rejected until 20\S+Z, .*affinity.cozystack.io/enforce=warn`
+	waits      = `did not answer.* rejected until 20\S+Z, .*kubectl delete validatingadmissionpolicybinding affinity-webhook-wait-for-server`
 	selectsGPU = toleratesGPU + "nodeSelector: {pool: gpu}"
 	oneOff     = "restartPolicy: Never, "
 	// blockedPort is a loopback address on which nothing listens.
@@ -137,11 +137,9 @@ func TestWait_ShortOutageMisplacesNoPod(t *testing.T) {
 	})
 	t.Run("the runbook ends the wait", func(t *testing.T) {
 		c.expect(t, 1, waits, pod("storage", "p", ""), dryRun)
-		for command := range strings.SplitSeq(harness.OutageCommands(t, "## Disable enforcement")[1], " && ") {
-			c.expect(t, 0, "deleted", "", command)
-		}
+		c.expect(t, 0, "deleted", "", harness.OutageCommands(t, "## Disable enforcement")[0])
 		c.await(t, 0, "created", pod("storage", "p", ""), dryRun)
-		c.expect(t, 1, "wait-for-server is missing", "", "affinityctl status -n storage")
+		c.expect(t, 1, "wait-for-server is missing.*once the server is ready", "", "affinityctl status -n storage")
 	})
 }
 

@@ -51,7 +51,8 @@ func TestOutage_ClusterStartsAndBreakGlassWorks(t *testing.T) {
 		})
 	}
 
-	for _, command := range harness.OutageCommands(t, "## Disable enforcement") {
+	removeLabel := harness.OutageCommands(t, "## Disable enforcement")[1]
+	for _, command := range append([]string{removeLabel}, harness.OutageCommands(t, "## Last resort")[1:]...) {
 		for part := range strings.SplitSeq(command, " && ") {
 			runKubectl(t, part)
 		}

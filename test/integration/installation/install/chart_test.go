@@ -53,7 +53,7 @@ func TestOwnerKinds_RejectSecretsWithoutSchemaValidation(t *testing.T) {
 
 // A configuration that the runbook misses keeps calling the server.
 func TestOutageRunbook_DeletesEveryWebhookConfiguration(t *testing.T) {
-	deleted := strings.Fields(harness.OutageCommands(t, "## Disable enforcement")[1])
+	deleted := strings.Fields(harness.OutageCommands(t, "## Last resort")[2])
 	for _, configurations := range readOptionalEntries(t) {
 		for _, configuration := range configurations {
 			if name := platform.Server + configuration.Suffix; !slices.Contains(deleted, name) {

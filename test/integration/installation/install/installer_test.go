@@ -60,7 +60,7 @@ func (u *installer) kubectl(args ...string) {
 func (u *installer) shell(script string) string {
 	u.t.Helper()
 	path := os.Getenv("PATH")
-	for _, program := range []string{"helm", "kubectl"} {
+	for _, program := range []string{"affinityctl", "helm", "kubectl"} {
 		binary, err := controlplane.Binary(program)
 		objects.Must(u.t, err)
 		path = filepath.Dir(binary) + string(os.PathListSeparator) + path

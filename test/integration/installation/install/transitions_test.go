@@ -152,7 +152,7 @@ func TestFailStatic_Transitions(t *testing.T) {
 
 	t.Run("the documented commands disable and restore enforcement", func(t *testing.T) {
 		u := newInstaller(t)
-		deleteWebhooks := harness.OutageCommands(t, "## Disable enforcement")[1]
+		deleteWebhooks := harness.OutageCommands(t, "## Last resort")[2]
 		deleteBindings := harness.DocumentedCommands(t, "docs/operations/fail-static.md", "## Disable it during an outage")
 		if !supportsReplay(t) { // the page says to skip the second command
 			deleteBindings = deleteBindings[:1]

@@ -91,7 +91,7 @@ var waitCauses = map[decisions.Reason]struct{ cause, fix string }{
 	nextPodDiffers: {cause: "the next Pod may not match the decision for the running ones, because their template has changed or they were changed after injection"},
 	reservedNodes: {
 		"the Pods set spec.nodeName or tolerate a taint in reservedNodes.taints",
-		"if you trust the namespace, give it the label " + policy.EnforceLabel + "=warn, so that its Pods are admitted unchecked during an outage",
+		"if you trust the namespace and it has no injected DaemonSet, give it the label " + policy.EnforceLabel + "=warn, so that its Pods are admitted unchecked during an outage",
 	},
 	noPods:    {cause: "no running Pod shows which decision to replay"},
 	newJobs:   {cause: "each run of a CronJob is a new Job"},
@@ -111,7 +111,7 @@ func (f *fallback) isReplayOff() bool { return f.replays == nil }
 // It also fills r.Outage with the result for each of those workloads.
 func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, server *settings.Settings, st *state.State, scan *audit.Scan) Check {
 	if missing := findMissingPolicy(ctx, cluster.Reader, server); missing != "" {
-		return failedCheck(outageCheck, Problem, "PolicyMissing", missing+" is missing or disabled, so Pods are not admitted safely while the server is down", reinstallAdvice)
+		return failedCheck(outageCheck, Problem, "PolicyMissing", missing+" is missing or disabled, so Pods are not admitted safely while the server is down", restoreAdvice)
 	}
 
 	// Read what the leader has published. The replay decisions are useful even without the selectors.

@@ -37,7 +37,8 @@ func (r *Report) probeWebhook(ctx context.Context, cluster *source.Cluster, in *
 	if err != nil {
 		return failedCheck("webhook", Unknown, "ProbeFailed", err.Error(), "try again")
 	}
-	fix := fmt.Sprintf("check the server's Pods in namespace %s, its certificate, and that the API server can reach its Service", in.namespace)
+	fix := fmt.Sprintf("check the server's Pods in namespace %s, its certificate, and that the API server can reach its Service; "+
+		"if Pods cannot wait for the repair, follow docs/operations/outages.md", in.namespace)
 
 	// 1. Send the Pod to one governed namespace after another, until a result is conclusive.
 	// The initial result stays if there is no governed namespace.

@@ -1,0 +1,126 @@
+package install
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
+	"github.com/cozystack/affinityclass/test/framework/platform"
+)
+
+const runbookPolicy = `
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: edge}
+spec:
+  nodeSelector: {pool: edge}
+  tolerations: [{key: edge, operator: Exists}]
+---
+apiVersion: v1
+kind: Namespace
+metadata: {name: plain}
+---
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: shop
+  labels: {affinity.cozystack.io/enforce: deny}
+`
+
+// Each apply of this DaemonSet replaces its tolerations, and so drops the injected one.
+const edgeDaemonSet = `
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: gate
+  annotations: {affinity.cozystack.io/class: edge}
+spec:
+  selector:
+    matchLabels: {app: gate}
+  template:
+    metadata:
+      labels: {app: gate}
+    spec:
+      tolerations: [{key: own, operator: Exists}]
+      containers: [{name: app, image: app}]
+`
+
+func TestOutageRunbook_OnlyTheLastResortLiftsTheGuard(t *testing.T) {
+	const (
+		admitted      = "created"
+		waits         = "an admin can run: kubectl delete validatingadmissionpolicybinding affinity-webhook-wait-for-server"
+		failsClosed   = `failed calling webhook "mutate-pod.`
+		guarded       = `failed calling webhook "mutate-injected-daemonset`
+		injected      = "<own edge>"
+		lostInjection = "<own>"
+	)
+	steps := harness.OutageCommands(t, "## Disable enforcement")
+	lastResort := harness.OutageCommands(t, "## Last resort")
+	restore := harness.OutageCommands(t, "## Restore enforcement")
+
+	u := newInstaller(t)
+	// expect waits for the responses to a new Pod and to a sync of the DaemonSet.
+	expect := func(namespace, wantPod, wantSync string) {
+		t.Helper()
+		harness.Eventually(t, func() error {
+			pod, _ := u.try("", "kubectl", "run", "probe", "-n", namespace, "--dry-run=server", "--image=app", "--annotations=affinity.cozystack.io/class=edge")
+			sync, _ := u.try(edgeDaemonSet, "kubectl", "apply", "-n", namespace, "--dry-run=server", "-f", "-", "-o", "jsonpath=<{.spec.template.spec.tolerations[*].key}>")
+			if !strings.Contains(pod, wantPod) || !strings.Contains(sync, wantSync) {
+				return fmt.Errorf("in %s, want %q and %q, got:\n%s\n%s", namespace, wantPod, wantSync, pod, sync)
+			}
+			return nil
+		})
+	}
+	startOutage := func() {
+		t.Helper()
+		podstream.WaitUntilPodsWouldWait(t, cluster.Client, "plain")
+		objects.Must(t, cp.Terminate(platform.Server))
+		expect("plain", waits, guarded)
+		expect("shop", failsClosed, guarded)
+	}
+
+	u.install(currentChart, helmProvider, currentProfile)
+	finishRollout(t)
+	startServer(t)
+	u.createEventually(runbookPolicy)
+	for _, namespace := range []string{"plain", "shop"} {
+		expect(namespace, admitted, injected)
+		u.createEventually(edgeDaemonSet, "-n", namespace)
+		t.Cleanup(func() { u.kubectl("delete", "daemonset/gate", "-n", namespace) })
+	}
+	startOutage()
+
+	u.shell(steps[0])
+	expect("plain", admitted, guarded)
+	expect("shop", failsClosed, guarded)
+	u.shell(steps[1])
+	expect("shop", admitted, guarded)
+
+	if got, want := u.shell(lastResort[0]), "plain/gate\nshop/gate\n"; got != want {
+		t.Errorf("the runbook lists the DaemonSets %q, want %q", got, want)
+	}
+	u.shell(lastResort[1])
+	expect("shop", admitted, lostInjection)
+	expect("plain", admitted, guarded)
+	u.shell(lastResort[2])
+	expect("plain", admitted, lostInjection)
+
+	startServer(t)
+	u.shell(restore[0])
+	u.shell(restore[1])
+	expect("plain", admitted, injected)
+	expect("shop", admitted, injected)
+	// The cluster has no nodes, so status may fail for the classes.
+	if out := u.shell(restore[2] + " || true"); !strings.Contains(out, "it answered a dry run") || strings.Contains(out, "is missing") {
+		t.Errorf("status does not show a restored installation:\n%s", out)
+	}
+
+	// A second outage shows that the binding, the label and the guard are back.
+	startOutage()
+
+	// A stored time limit would make the next test start as an outage.
+	u.kubectl("delete", "namespaceaffinities", "--all", "--all-namespaces")
+}
