@@ -1,6 +1,6 @@
 apiVersion: v2
 name: affinity-webhook
-description: An admission webhook that checks that every Pod of an application can run only on the nodes of its AffinityClass
+description: The AffinityClass server and its CRDs, which place Pods on named sets of nodes
 type: application
 version: 0.11.0
 appVersion: 0.11.0
