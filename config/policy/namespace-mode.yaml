@@ -40,7 +40,7 @@ spec:
     - name: allowed
       expression: >-
         object.metadata.?annotations[?'affinity.cozystack.io/allowed-classes'].orValue('')
-        .split(',').map(name, name.trim()).filter(name, name != '')
+        .findAll(r'[^,\s\v\x85\pZ][^,]*', 257).map(name, name.trim())
     - name: sameAllowed
       expression: >-
         oldObject != null && object.metadata.?annotations[?'affinity.cozystack.io/allowed-classes']
@@ -51,40 +51,43 @@ spec:
         == oldObject.metadata.?annotations[?'affinity.cozystack.io/default-class']
   validations:
     - expression: variables.mode in ["audit","deny","warn"] || variables.mode == variables.before
-      reason: Invalid
+      reason: Forbidden
       message: the value of label affinity.cozystack.io/enforce must be audit, deny or warn
       messageExpression: >-
         'label affinity.cozystack.io/enforce=' + variables.mode + ' is invalid: it must be audit, deny or warn'
     - expression: >-
         variables.inject in ['true', 'false']
         || (oldObject != null && oldObject.metadata.?labels[?'affinity.cozystack.io/inject'].orValue('false') == variables.inject)
-      reason: Invalid
+      reason: Forbidden
       message: the value of label affinity.cozystack.io/inject must be true or false
       messageExpression: >-
         'label affinity.cozystack.io/inject=' + variables.inject + ' is invalid: it must be true or false'
     - expression: variables.sameDefault || variables.defaultClass == '' || variables.defaultClass.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$')
-      reason: Invalid
+      reason: Forbidden
       message: annotation affinity.cozystack.io/default-class must be the name of one AffinityClass, such as dc1
       messageExpression: >-
-        'annotation affinity.cozystack.io/default-class="' + variables.defaultClass
+        variables.defaultClass.contains('immutable') ? ''
+        : 'annotation affinity.cozystack.io/default-class="' + variables.defaultClass
         + '" is invalid: it must be the name of one AffinityClass, such as dc1'
     - expression: variables.sameAllowed || variables.allowed.size() <= 256
-      reason: Invalid
+      reason: Forbidden
       message: annotation affinity.cozystack.io/allowed-classes may list at most 256 classes
     - expression: variables.sameAllowed || variables.allowed.all(name, name.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$'))
-      reason: Invalid
+      reason: Forbidden
       message: annotation affinity.cozystack.io/allowed-classes must be names of AffinityClasses separated by commas, such as dc1,dc2
       messageExpression: >-
-        'annotation affinity.cozystack.io/allowed-classes is invalid: "'
+        variables.allowed.exists(name, name.contains('immutable')) ? ''
+        : 'annotation affinity.cozystack.io/allowed-classes is invalid: "'
         + variables.allowed.filter(name, !name.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$'))[0]
         + '" is not a class name; list names separated by commas, such as dc1,dc2'
     - expression: >-
         (variables.sameDefault && variables.sameAllowed)
         || variables.defaultClass == '' || !variables.restricted || variables.defaultClass in variables.allowed
-      reason: Invalid
+      reason: Forbidden
       message: annotation affinity.cozystack.io/default-class must name a class in affinity.cozystack.io/allowed-classes
       messageExpression: >-
-        'annotation affinity.cozystack.io/default-class=' + variables.defaultClass
+        variables.defaultClass.contains('immutable') ? ''
+        : 'annotation affinity.cozystack.io/default-class=' + variables.defaultClass
         + ' is not in affinity.cozystack.io/allowed-classes; add it there, or change the default in the same request'
 
 ---
