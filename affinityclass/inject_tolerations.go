@@ -151,7 +151,7 @@ func (i *Injection) applyTolerations(own []corev1.Toleration) []corev1.Toleratio
 }
 
 // revertTolerations returns a copy of a Pod's tolerations without the injected ones. It restores only
-// tolerationSeconds, so a forged record cannot add a toleration.
+// the tolerationSeconds of a default toleration, so a forged record can neither add a toleration nor lift its time limit.
 func (i *Injection) revertTolerations(all []corev1.Toleration) []corev1.Toleration {
 	var own []corev1.Toleration
 	for _, t := range all {
@@ -165,7 +165,10 @@ func (i *Injection) revertTolerations(all []corev1.Toleration) []corev1.Tolerati
 
 		// An injected toleration is dropped, unless it replaced a default.
 		if replaced := indexOfToleration(i.ReplacedTolerations, t); replaced >= 0 {
-			t.TolerationSeconds = i.ReplacedTolerations[replaced].TolerationSeconds
+			old := i.ReplacedTolerations[replaced]
+			if hasDefaultForm(old, corev1.TaintNodeNotReady) || hasDefaultForm(old, corev1.TaintNodeUnreachable) {
+				t.TolerationSeconds = old.TolerationSeconds
+			}
 			own = append(own, t)
 		}
 	}

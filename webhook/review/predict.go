@@ -95,6 +95,7 @@ func predictDraft(g gather.Gatherer, draft *Draft, template *Template, pod *core
 			req.Mode = namespace.Mode
 		}
 		req.DryRun = true
+		req.UntrustedRecord = true
 		req.Now = draft.Now
 		return reviewer.withReservedNodes(ctx, *req, reviewer.Template(ctx, req))
 	})
