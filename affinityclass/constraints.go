@@ -67,10 +67,15 @@ func (c Constraints) Nevers() []string {
 
 	texts := fatal
 	for _, never := range nodeset.Nevers(c.NodeSelector, c.required()) {
+		if hasUnknownRequirement(c.required().NodeSelectorTerms[never.Term]) {
+			never = nodeset.Never{Term: never.Term, Why: unknownTermText}
+		}
 		texts = append(texts, fmt.Sprintf("%s.nodeSelectorTerms[%d]: %s", NodeAffinityField, never.Term, never))
 	}
 	return append(texts, harmless...)
 }
+
+const unknownTermText = "it has an unknown operator or field, so it matches no node unless a newer Kubernetes supports it"
 
 // preferredNevers describes the preferred terms that match no node. A term is fatal if
 // kube-scheduler cannot parse it: scheduling then fails whenever there is more than one node to
@@ -89,9 +94,12 @@ func (c Constraints) preferredNevers() (fatal, harmless []string) {
 	// Only required terms are combined with the nodeSelector, so none is passed here.
 	for _, never := range nodeset.Nevers(nil, all) {
 		at := fmt.Sprintf("%s[%d].preference: ", preferredField, never.Term)
-		if isUnparsable(terms[never.Term]) {
+		switch {
+		case hasUnknownRequirement(terms[never.Term].Preference):
+			harmless = append(harmless, at+unknownTermText)
+		case isUnparsable(terms[never.Term]):
 			fatal = append(fatal, at+"kube-scheduler cannot parse this term and leaves the Pod pending unless only one node is feasible: "+never.String())
-		} else {
+		default:
 			harmless = append(harmless, at+never.String())
 		}
 	}
@@ -114,8 +122,10 @@ func isUnparsable(term corev1.PreferredSchedulingTerm) bool {
 	return fails(corev1.NodeSelectorTerm{MatchFields: term.Preference.MatchFields})
 }
 
-// allowedNodes returns the set of nodes that the constraints allow.
-func (c Constraints) allowedNodes() nodeset.Set { return nodeset.Of(c.NodeSelector, c.required()) }
+// allowedNodes returns the set of nodes that the constraints may allow.
+func (c Constraints) allowedNodes() nodeset.Set {
+	return nodeset.Of(c.NodeSelector, withoutUnknown(c.required()))
+}
 
 // mentionsKey reports whether the required node affinity has a requirement on the label key.
 func (c Constraints) mentionsKey(key string) bool {

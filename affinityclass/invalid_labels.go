@@ -31,13 +31,13 @@ func (c Constraints) InvalidLabel() *Violation {
 	}
 	for _, term := range required.NodeSelectorTerms {
 		for _, r := range term.MatchExpressions {
-			if invalid := invalidRequirement(NodeAffinityField, r.Key, r.Values...); invalid != nil {
+			if invalid := invalidRequirement(NodeAffinityField, r.Key, r.Values...); invalid != nil && !isUnknownExpression(r) {
 				return invalid
 			}
 		}
 		for _, r := range term.MatchFields {
 			for _, name := range r.Values {
-				if len(validation.IsDNS1123Subdomain(name)) > 0 {
+				if len(validation.IsDNS1123Subdomain(name)) > 0 && !isUnknownField(r) {
 					return invalidText(NodeAffinityField, r.Key, name, "node name")
 				}
 			}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -90,7 +91,7 @@ var errNotReview = errors.New("the body is not an " + reviewAPIVersion + " " + r
 // request has the UID if it could be read, so that the response can be an AdmissionReview.
 func decodeRequest[T any](body []byte) (*request[T], error) {
 	var in requestEnvelope[T]
-	if err := bounded.Unmarshal(body, &in, objectDepth); err != nil {
+	if err := decoded.Unmarshal(body, &in, objectDepth); err != nil {
 		return &request[T]{UID: readUID(body)}, decodeError(err)
 	}
 	if in.APIVersion != reviewAPIVersion || in.Kind != reviewKind || in.Request == nil || in.Request.UID == "" {

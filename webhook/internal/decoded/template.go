@@ -81,7 +81,7 @@ func ReadWorkload(namespace, group string, object []byte) (*Workload, error) {
 		Labels: meta.Labels, Annotations: meta.Annotations, Owners: meta.OwnerReferences,
 	}
 	w := &Workload{Template: &Template{Owner: owner, Path: template.Path, Generation: meta.Generation}}
-	if err := bounded.Unmarshal(template.JSON, &w.Pod, bounded.WholeText); err != nil {
+	if err := Unmarshal(template.JSON, &w.Pod, bounded.WholeText); err != nil {
 		return nil, templateError(template.Path, err)
 	}
 

@@ -15,7 +15,7 @@ import (
 // ForPod returns the request for a Pod in JSON, with its binary affinity terms added.
 func ForPod(namespace string, object []byte) (*review.Request, error) {
 	request := &review.Request{Namespace: namespace}
-	if err := bounded.Unmarshal(object, &request.Pod, bounded.WholeText); err != nil {
+	if err := decoded.Unmarshal(object, &request.Pod, bounded.WholeText); err != nil {
 		return nil, fmt.Errorf("read Pod: %w", err)
 	}
 

@@ -35,6 +35,13 @@ func describeFinding(d *gather.Description, finding *decide.Finding) *verdict.De
 	case verdict.ClassMalformed, verdict.ClassNotFound, verdict.ClassInvalid:
 		return describeUnusableClass(d, finding.Reason)
 	}
+
+	if field := decide.UnknownSyntax(d, finding.Violations); field != "" {
+		field = inTemplate(d, field)
+		return &verdict.Denial{Code: http.StatusForbidden, Cause: verdict.CauseViolation, Field: field,
+			Problem: "its nodes cannot be verified, because " + field + " has an operator or field that affinityclass does not know",
+			Fixes:   append(verdict.ByUser("correct it, or add a nodeSelector that selects only nodes which the Pod may use"), verdict.ByAdmin("upgrade affinityclass")...)}
+	}
 	return describeViolated(d, finding)
 }
 

@@ -73,7 +73,7 @@ func noNodeWarnings(d *gather.Description) []string {
 	// Nobody reads the warnings that a controller gets, and its Pods are most of the requests.
 	isFromController := d.Kind == gather.MutatedPod && d.Controller() != nil && !d.DryRun
 	isPinned := d.PinnedNode != "" // it names its node, which the rules have checked
-	if d.Caches.Nodes == nil || isPinned || isFromController {
+	if d.Caches.Nodes == nil || isPinned || isFromController || d.Pod.Spec.HasUnknownAffinity() {
 		return nil
 	}
 

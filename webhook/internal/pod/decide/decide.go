@@ -18,7 +18,13 @@ import (
 )
 
 // Pod decides on a new Pod, a template, or a Pod that loses its last scheduling gate.
-func Pod(d *gather.Description) Decision { return enforce(d, check(d)) }
+func Pod(d *gather.Description) Decision {
+	decision := enforce(d, check(d))
+	if decision.Kind == verdict.Denied && UnknownSyntax(d, decision.Finding.Violations) != "" {
+		decision.Kind = verdict.Unknown
+	}
+	return decision
+}
 
 // check applies the placement rules. It knows nothing of exemptions and modes.
 func check(d *gather.Description) Finding {

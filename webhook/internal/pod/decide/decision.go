@@ -91,7 +91,8 @@ func (d *Decision) NeedsLiveRead() bool {
 	// A proven violation gets the waiver of its action. So a Denied finding with this waiver is about a missing
 	// owner or an unusable class.
 	excusedByMode := d.Finding.Kind == verdict.Denied && d.Waiver == ModeNotEnforced
-	return d.Kind == verdict.Denied || excusedByMode
+	rejectedForSyntax := d.Kind == verdict.Unknown && d.Finding.hasProvenViolation()
+	return d.Kind == verdict.Denied || excusedByMode || rejectedForSyntax
 }
 
 // asDecision returns the decision for a finding to which no waiver applies.

@@ -24,6 +24,7 @@ type Description struct {
 	//   - add a class
 	//   - waive an annotated or default class, through Classes.Former
 	//   - mark a stored Pod as pinned
+	//   - remove what it lists, within the limits of inject/trust.go
 	Record *affinityclass.Injection
 	// Binary is the parsed binary-affinity annotation, and BinaryErrors are its errors. Both are empty
 	// for a GateRemoval, because the value was validated when it was written.

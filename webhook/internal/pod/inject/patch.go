@@ -26,6 +26,13 @@ func schedulingPatch(from, to *decoded.Pod) []patch.Op {
 	ops = patchNodeAffinity(ops, before.Affinity, after.Affinity)
 	ops = patch.List(ops, "/spec/tolerations", before.Tolerations, after.Tolerations)
 	ops = patch.List(ops, "/spec/topologySpreadConstraints", before.TopologySpreadConstraints, after.TopologySpreadConstraints)
+	if decoded.HasPlaceholders(to) {
+		for i := range ops {
+			if ops[i].Value != nil {
+				ops[i].Value = decoded.WithUnknownFields(ops[i].Value)
+			}
+		}
+	}
 
 	// An injection writes one label and one annotation. patch.Map compares only the keys that it is given.
 	ops = append(ops, patch.Map("labels", from.Metadata.Labels, to.Metadata.Labels, decoded.LabelSet{affinityclass.WorkloadLabel})...)

@@ -12,10 +12,11 @@ import (
 
 func TestRestore_PutsBackOnlyTheInjection(t *testing.T) {
 	const (
-		own   = "{key: own, operator: Exists}"
-		gpu   = "{key: gpu, operator: Exists}"
-		added = "{key: new, operator: Exists}"
-		gated = "schedulingGates: [{name: example.org/queue}], "
+		own      = "{key: own, operator: Exists}"
+		gpu      = "{key: gpu, operator: Exists}"
+		added    = "{key: new, operator: Exists}"
+		notReady = "{key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: "
+		gated    = "schedulingGates: [{name: example.org/queue}], "
 	)
 	ssd := in("disk", "ssd")
 	hdd := in("disk", "hdd")
@@ -35,6 +36,12 @@ func TestRestore_PutsBackOnlyTheInjection(t *testing.T) {
 			created: "{nodeSelector: {disk: ssd}, tolerations: [" + own + "]}",
 			update:  "{nodeSelector: {disk: ssd}, tolerations: [" + own + "]}",
 			want:    "{nodeSelector: {disk: ssd, pool: gpu}, tolerations: [" + own + "," + gpu + "]}",
+		},
+		{
+			name: "a syncer puts the default toleration in front of ours", class: "patient",
+			created: "{tolerations: [" + notReady + "300}]}",
+			update:  "{nodeSelector: {zone: dc1}, tolerations: [" + notReady + "300}," + notReady + "3600}]}",
+			want:    "{nodeSelector: {zone: dc1}, tolerations: [" + notReady + "3600}]}",
 		},
 		{
 			name: "an added toleration follows the stored ones", class: "gpu",

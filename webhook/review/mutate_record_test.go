@@ -1,0 +1,172 @@
+package review_test
+
+import (
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// forgeRecord returns a record that claims some of the manifest's constraints.
+func forgeRecord(random *rand.Rand, manifest nodeConstraints, class string) string {
+	record := affinityclass.Injection{Classes: []string{class}[:random.IntN(2)]}
+	record.Sources = []map[string]string{nil, {}, {class: "annotation"}, {class: "default"}, {class: "release"}}[random.IntN(5)]
+	if random.IntN(3) > 0 {
+		record.NodeSelector = manifest.Selector
+	}
+
+	switch random.IntN(4) {
+	case 0:
+		record.NodeAffinity = &affinityclass.AffinityChange{}
+	case 1:
+		record.NodeAffinity = &affinityclass.AffinityChange{Before: &corev1.NodeSelector{NodeSelectorTerms: drawManifest(random).Terms}}
+	case 2:
+		record.NodeAffinity = &affinityclass.AffinityChange{Digest: "edited"}
+		for i, own := range manifest.Terms {
+			claimed := own.MatchExpressions[random.IntN(len(own.MatchExpressions)+1):]
+			record.Requirements = append(record.Requirements, affinityclass.AddedRequirements{Term: i, MatchExpressions: claimed})
+		}
+	}
+	return record.Record(1 << 16)
+}
+
+func TestMutate_ForgedRecordsOpenNoNode(t *testing.T) {
+	random, names := rand.New(rand.NewPCG(draws.Seed(t), 0)), slices.Sorted(maps.Keys(zoneClasses()))
+	anyClass := func() string { return names[random.IntN(len(names))] }
+	c := newInjectionCase(t)
+	for name, constraints := range zoneClasses() {
+		c.classes = c.classes.With(classFromJSON(t, name, toJSON(t, constraints)))
+	}
+
+	rounds, effective := draws.Size(1000, 20_000), 0
+	for range rounds {
+		manifest, claimed := drawManifest(random), anyClass()
+		pod := corev1.Pod{Spec: manifest.podSpec()}
+		pod.Annotations = map[string]string{affinityclass.InjectedAnnotation: forgeRecord(random, manifest, claimed)}
+		if random.IntN(2) == 0 {
+			pod.Annotations[policy.ClassAnnotation] = anyClass()
+		}
+		if random.IntN(2) == 0 {
+			pod.OwnerReferences = c.req.Pod.Metadata.OwnerReferences
+		}
+		c.namespace.DefaultClass = []string{"", anyClass()}[random.IntN(2)]
+
+		// The API server may call the webhook twice.
+		mutate := func(untrusted bool) corev1.PodSpec {
+			text := toJSON(t, pod)
+			for range 2 {
+				req := &review.Request{Namespace: c.req.Namespace, Pod: fromYAML[review.Pod](t, text), UntrustedRecord: untrusted}
+				text = apply(t, text, c.reviewer().Mutate(t.Context(), req, nil).Patch)
+			}
+			return fromYAML[corev1.Pod](t, text).Spec
+		}
+		submitted := sets.New(allowedNodes(pod.Spec)...)
+		if !submitted.HasAll(allowedNodes(mutate(false))...) {
+			effective++
+		}
+
+		result := mutate(true)
+		if submitted.HasAll(allowedNodes(result)...) {
+			continue
+		}
+
+		// The documented gap: a Pod without an owner swaps the constraints of a real class for its namespace's default.
+		maySwap := pod.OwnerReferences == nil && c.namespace.DefaultClass != ""
+		isInDefault := slices.Equal(allowedNodes(result), allowedNodes(result, zoneClasses()[c.namespace.DefaultClass].podSpec()))
+		lostOnlyClass := submitted.HasAll(allowedNodes(result, zoneClasses()[claimed].podSpec())...)
+		if !maySwap || !isInDefault || !lostOnlyClass {
+			t.Fatalf("with the default %q, the Pod %s became %s", c.namespace.DefaultClass, toJSON(t, pod), toJSON(t, result))
+		}
+	}
+	if effective < rounds/5 {
+		t.Errorf("only %d of %d records would open a node if they were trusted", effective, rounds)
+	}
+}
+
+// recordOfMovedClass is honest if class dc2 once selected the zone "old".
+const recordOfMovedClass = `{"classes":["dc2"],"sources":{"dc2":"annotation"},"nodeSelector":{"zone":"old"}}`
+
+func TestMutate_TrustsRecordOnlyFromControllerOfQueuedJob(t *testing.T) {
+	kind := schema.GroupKind{Group: "batch", Kind: "Job"}
+	controller := review.Creators(kind)[0]
+	for _, tt := range []struct{ creator, queue, zone string }{{controller, "q", "dc2"}, {controller, "", "old"}, {"tenant", "q", "old"}} {
+		c, job := newInjectionCase(t), object(kind, "train")
+		job.Labels = map[string]string{"kueue.x-k8s.io/queue-name": tt.queue}
+		c.cached["Job/train"] = job
+		c.req = podOwnedBy(job)
+		c.req.Creator.Username, c.req.UntrustedRecord = tt.creator, true
+		c.req.Pod.Spec.NodeSelector = map[string]string{"zone": "old"}
+		c.req.Pod.Metadata.Annotations = map[string]string{policy.ClassAnnotation: "dc2", affinityclass.InjectedAnnotation: recordOfMovedClass}
+
+		if pod, _ := c.admit(t); pod.Spec.NodeSelector["zone"] != tt.zone {
+			t.Errorf("%+v: got the selector %v", tt, pod.Spec.NodeSelector)
+		}
+	}
+}
+
+func TestMutateTemplate_ChecksNewRecord(t *testing.T) {
+	const current = `{"classes":["dc2"],"sources":{"dc2":"annotation"},"nodeSelector":{"zone":"dc2"}}`
+	type version struct{ zone, record string }
+	outdated := version{"old", recordOfMovedClass}
+
+	for name, tt := range map[string]struct {
+		kind, queue       string
+		owned             bool
+		stored, submitted version
+		zone              string
+		dropsRecord       bool
+	}{
+		"a queued Job":                       {kind: "Job", queue: "q", submitted: outdated, zone: "old", dropsRecord: true},
+		"a Job that may get a queue later":   {kind: "Job", submitted: outdated, zone: "old", dropsRecord: true},
+		"the same Job, applied again":        {kind: "Job", stored: version{zone: "old"}, submitted: outdated, zone: "old", dropsRecord: true},
+		"a restored Job":                     {kind: "Job", queue: "q", submitted: version{"dc2", current}, zone: "dc2"},
+		"a stored Job after a class edit":    {kind: "Job", queue: "q", stored: outdated, submitted: outdated, zone: "old"},
+		"an owned DaemonSet":                 {kind: "DaemonSet", owned: true, submitted: outdated, zone: "old", dropsRecord: true},
+		"the rollback of an owned DaemonSet": {kind: "DaemonSet", owned: true, stored: version{"dc2", current}, submitted: outdated, zone: "dc2"},
+		"an update that claims its selector": {kind: "DaemonSet", owned: true, stored: version{"old", `{"sources":{}}`}, submitted: outdated, zone: "old", dropsRecord: true},
+		"a restored DaemonSet":               {kind: "DaemonSet", submitted: outdated, zone: "dc2"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newInjectionCase(t)
+			workload := func(v version) []byte {
+				if v == (version{}) {
+					return nil
+				}
+				w := batchv1.Job{TypeMeta: metav1.TypeMeta{Kind: tt.kind}} // both kinds have spec.template
+				w.Name, w.Labels = "work", map[string]string{"kueue.x-k8s.io/queue-name": tt.queue}
+				if tt.owned {
+					w.OwnerReferences = c.replicaSet.Owners
+				}
+				w.Spec.Template.Annotations = map[string]string{policy.ClassAnnotation: "dc2", affinityclass.InjectedAnnotation: v.record}
+				w.Spec.Template.Spec.NodeSelector = map[string]string{"zone": v.zone}
+				return []byte(toJSON(t, w))
+			}
+
+			group := map[string]string{"Job": "batch", "DaemonSet": "apps"}[tt.kind]
+			m, err := c.reviewer().MutateTemplate(t.Context(), c.req.Namespace, group, workload(tt.submitted), workload(tt.stored), time.Time{})
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			got := fromYAML[batchv1.Job](t, apply(t, string(workload(tt.submitted)), m.Patch)).Spec.Template
+			listsSelector := strings.Contains(got.Annotations[affinityclass.InjectedAnnotation], "nodeSelector")
+			warns := strings.Contains(strings.Join(m.Warnings, "\n"), "so they are kept")
+			if got.Spec.NodeSelector["zone"] != tt.zone || listsSelector == tt.dropsRecord || warns != tt.dropsRecord {
+				t.Errorf("got the template %s and the warnings %q", toJSON(t, got), m.Warnings)
+			}
+		})
+	}
+}
