@@ -543,8 +543,10 @@ webhooks:
         has(v.hostPath))) || (request.operation == ''UPDATE'' && oldObject.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected''].hasValue())
         || [''affinity.cozystack.io/class'', ''affinity.cozystack.io/injected''].exists(k,
         object.spec.template.?metadata.?annotations[?k].hasValue())) : (request.operation
-        == ''CREATE'' || (object.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue()
-        && (object.spec.template != oldObject.spec.template || object.metadata.?annotations[?''affinity.cozystack.io/class'']
+        == ''CREATE'' || object.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected'']
+        != oldObject.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected'']
+        || (object.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue() && (object.spec.template
+        != oldObject.spec.template || object.metadata.?annotations[?''affinity.cozystack.io/class'']
         != oldObject.metadata.?annotations[?''affinity.cozystack.io/class''] || !oldObject.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue())))'
       name: may-need-a-class
     matchPolicy: Equivalent
@@ -701,8 +703,10 @@ webhooks:
         has(v.hostPath))) || (request.operation == ''UPDATE'' && oldObject.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected''].hasValue())
         || [''affinity.cozystack.io/class'', ''affinity.cozystack.io/injected''].exists(k,
         object.spec.template.?metadata.?annotations[?k].hasValue())) : (request.operation
-        == ''CREATE'' || (object.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue()
-        && (object.spec.template != oldObject.spec.template || object.metadata.?annotations[?''affinity.cozystack.io/class'']
+        == ''CREATE'' || object.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected'']
+        != oldObject.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected'']
+        || (object.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue() && (object.spec.template
+        != oldObject.spec.template || object.metadata.?annotations[?''affinity.cozystack.io/class'']
         != oldObject.metadata.?annotations[?''affinity.cozystack.io/class''] || !oldObject.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue())))'
       name: may-need-a-class
     matchPolicy: Equivalent
@@ -810,8 +814,10 @@ webhooks:
         has(v.hostPath))) || (request.operation == ''UPDATE'' && oldObject.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected''].hasValue())
         || [''affinity.cozystack.io/class'', ''affinity.cozystack.io/injected''].exists(k,
         object.spec.template.?metadata.?annotations[?k].hasValue())) : (request.operation
-        == ''CREATE'' || (object.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue()
-        && (object.spec.template != oldObject.spec.template || object.metadata.?annotations[?''affinity.cozystack.io/class'']
+        == ''CREATE'' || object.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected'']
+        != oldObject.spec.template.?metadata.?annotations[?''affinity.cozystack.io/injected'']
+        || (object.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue() && (object.spec.template
+        != oldObject.spec.template || object.metadata.?annotations[?''affinity.cozystack.io/class'']
         != oldObject.metadata.?annotations[?''affinity.cozystack.io/class''] || !oldObject.metadata.?labels[?''kueue.x-k8s.io/queue-name''].hasValue())))'
       name: may-need-a-class
     matchPolicy: Equivalent
