@@ -1,7 +1,6 @@
 package output
 
 import (
-	"github.com/cozystack/affinityclass/internal/correction"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -21,7 +20,7 @@ func Fix(fixes []review.Fix, indent string, width int) (text string) {
 
 	isShown := map[bool]bool{} // by whether the fix widens access
 	for i, f := range fixes {
-		switch widens := correction.Widens(f); {
+		switch widens := fix.Widens(f); {
 		case i == 0:
 			add("fix: ", f.Instruction(), f)
 		case fixes[0].Kind == fix.CorrectChange && !isShown[widens]:

@@ -8,7 +8,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/regression"
-	"github.com/cozystack/affinityclass/internal/correction"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -82,7 +81,7 @@ func (r Report) findingSections(severity audit.Severity, label string, width int
 		if others := output.MapSlice(same[1:], func(f regression.Finding) string { return conclusion.Name(f.Object) }); len(others) > 0 {
 			text += output.Wrap("  The same holds for "+output.Some(others, maxNamed)+".", width, 4)
 		}
-		fixes := mergeFixes(same, func(f regression.Finding) (correction.Correction, []fix.Fix) { return f.Correction, f.Fixes })
+		fixes := mergeFixes(same, func(f regression.Finding) (audit.Correction, []fix.Fix) { return f.Correction, f.Fixes })
 		sections = append(sections, text+output.Fix(fixes, "  ", width))
 	}
 	return sections

@@ -6,9 +6,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"github.com/cozystack/affinityclass/internal/correction"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/internal/correction"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 

@@ -10,11 +10,11 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/internal/correction"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
+	"github.com/cozystack/affinityclass/webhook/internal/correction"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
