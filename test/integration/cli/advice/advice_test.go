@@ -132,6 +132,9 @@ func (c *problemCase) run(t *testing.T) {
 	allowed := n.allowList()
 
 	// 3. Follow it, and check the workload, its neighbour and the fence.
+	if c.followsNext {
+		fix = found[0].Fixes[1]
+	}
 	c.follow(n, fix)
 	if c.restart {
 		if c.kind == "CorrectKey" { // a changed class reaches the Pods of an existing ReplicaSet only after five seconds

@@ -20,6 +20,7 @@ type problemCase struct {
 
 	reason, kind string // of the finding and of its first fix
 	denied       bool   // the server's Event must name the same fix
+	followsNext  bool   // the first fix needs a person, so follow the second
 	restart      bool   // the fix is for future Pods, so delete the present ones afterwards
 	nodes        string // of the workload's Pods afterwards, sorted
 	opens        string // the node that the fix is meant to open to the whole namespace
@@ -134,7 +135,7 @@ var cases = []problemCase{
 	{name: "default-meets-other-class", settings: "inject=true default-class=dc1", apply: deployment("", inDC2),
 		denied: true, reason: "ContractBroken", kind: "NameClass", nodes: "dc2 dc2"},
 	{name: "default-meets-no-class", settings: "inject=true default-class=dc1", apply: deployment("", requires("pool", "dc2, dc3")),
-		denied: true, reason: "ContractBroken", kind: "CreateClass"},
+		denied: true, reason: "ContractBroken", kind: "CreateClass", followsNext: true, nodes: "dc2 dc2"},
 	{name: "misspelled-class", settings: "inject=true", apply: deployment(names("gpus")),
 		denied: true, reason: "ClassNotFound", kind: "NameClass", nodes: "gpu gpu"},
 	{name: "class-not-allowed", settings: "inject=true allowed-classes=dc1", apply: statefulSet(names("dc2")),
