@@ -1,0 +1,5 @@
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: a}
+spec:
+  nodeSelector: {pool: b}
