@@ -129,15 +129,17 @@ func TestMutateTemplate_ChecksNewRecord(t *testing.T) {
 		zone              string
 		dropsRecord       bool
 	}{
-		"a queued Job":                       {kind: "Job", queue: "q", submitted: outdated, zone: "old", dropsRecord: true},
-		"a Job that may get a queue later":   {kind: "Job", submitted: outdated, zone: "old", dropsRecord: true},
-		"the same Job, applied again":        {kind: "Job", stored: version{zone: "old"}, submitted: outdated, zone: "old", dropsRecord: true},
-		"a restored Job":                     {kind: "Job", queue: "q", submitted: version{"dc2", current}, zone: "dc2"},
-		"a stored Job after a class edit":    {kind: "Job", queue: "q", stored: outdated, submitted: outdated, zone: "old"},
-		"an owned DaemonSet":                 {kind: "DaemonSet", owned: true, submitted: outdated, zone: "old", dropsRecord: true},
-		"the rollback of an owned DaemonSet": {kind: "DaemonSet", owned: true, stored: version{"dc2", current}, submitted: outdated, zone: "dc2"},
-		"an update that claims its selector": {kind: "DaemonSet", owned: true, stored: version{"old", `{"sources":{}}`}, submitted: outdated, zone: "old", dropsRecord: true},
-		"a restored DaemonSet":               {kind: "DaemonSet", submitted: outdated, zone: "dc2"},
+		"a queued Job":                          {kind: "Job", queue: "q", submitted: outdated, zone: "old", dropsRecord: true},
+		"a Job that may get a queue later":      {kind: "Job", submitted: outdated, zone: "old", dropsRecord: true},
+		"the same Job, applied again":           {kind: "Job", stored: version{zone: "old"}, submitted: outdated, zone: "old", dropsRecord: true},
+		"a Job whose record has become true":    {kind: "Job", queue: "q", stored: version{zone: "dc2"}, submitted: version{"dc2", current}, zone: "dc2", dropsRecord: true},
+		"a rollback that drops an own selector": {kind: "DaemonSet", owned: true, stored: version{zone: "dc2"}, submitted: outdated, zone: "dc2"},
+		"a restored Job":                        {kind: "Job", queue: "q", submitted: version{"dc2", current}, zone: "dc2"},
+		"a stored Job after a class edit":       {kind: "Job", queue: "q", stored: outdated, submitted: outdated, zone: "old"},
+		"an owned DaemonSet":                    {kind: "DaemonSet", owned: true, submitted: outdated, zone: "old", dropsRecord: true},
+		"the rollback of an owned DaemonSet":    {kind: "DaemonSet", owned: true, stored: version{"dc2", current}, submitted: outdated, zone: "dc2"},
+		"an update that claims its selector":    {kind: "DaemonSet", owned: true, stored: version{"old", `{"sources":{}}`}, submitted: outdated, zone: "old", dropsRecord: true},
+		"a restored DaemonSet":                  {kind: "DaemonSet", submitted: outdated, zone: "dc2"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newInjectionCase(t)
@@ -164,7 +166,8 @@ func TestMutateTemplate_ChecksNewRecord(t *testing.T) {
 			got := fromYAML[batchv1.Job](t, apply(t, string(workload(tt.submitted)), m.Patch)).Spec.Template
 			listsSelector := strings.Contains(got.Annotations[affinityclass.InjectedAnnotation], "nodeSelector")
 			warns := strings.Contains(strings.Join(m.Warnings, "\n"), "so they are kept")
-			if got.Spec.NodeSelector["zone"] != tt.zone || listsSelector == tt.dropsRecord || warns != tt.dropsRecord {
+			wasWarned := tt.kind == "Job" && tt.stored != version{} // when it was created
+			if got.Spec.NodeSelector["zone"] != tt.zone || listsSelector == tt.dropsRecord || warns != (tt.dropsRecord && !wasWarned) {
 				t.Errorf("got the template %s and the warnings %q", toJSON(t, got), m.Warnings)
 			}
 		})
