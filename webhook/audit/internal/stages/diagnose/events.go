@@ -52,7 +52,7 @@ func checkDenialEvents(d *Diagnosis) {
 		// The Event is on the Pod itself, so it had no owner, and no Pod of that name has been created since.
 		case kind == state.Pod && !podExists[pod]:
 			ownerless[pod.Namespace] = append(ownerless[pod.Namespace], pod)
-			// The Event is on an owner without a known Pod template: a custom resource, or the Service of a virtual cluster.
+		// The Event is on an owner without a known Pod template: a custom resource, or the Service of a virtual cluster.
 		case kind != state.Pod && kind != state.HelmRelease && !d.Inventory.Kinds.Has(kind):
 			fact := Fact{Kind: DeniedRecently, Event: event}
 			if kind.Group != "" && violatesClass {
