@@ -45,7 +45,9 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool) Check {
 	addProblems(&workloads, slices.Concat(scan.Problems, scan.Notes))
 	addOtherConclusions(&workloads, scan)
 	r.addUnread(&workloads, scan)
-	r.hasRecentDenials = slices.ContainsFunc(workloads.Findings, isRecentDenial)
+
+	// The creator of a Pod without an owner has seen its denial, and nothing shows that the Pod is still wanted.
+	r.hasRecentDenials = slices.ContainsFunc(workloads.Findings, func(f Finding) bool { return isRecentDenial(f) && f.Object.Kind != "Pod" })
 
 	workloads.Summary = r.Pods.text()
 	if podsUnread && r.Pods.Total == 0 {
