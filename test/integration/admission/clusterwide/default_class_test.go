@@ -114,7 +114,7 @@ func TestDefaultClass_InEveryNamespace(t *testing.T) {
 	t.Run("a node agent with a misspelt class gets a warning", func(t *testing.T) {
 		agent := workload("DaemonSet", "system, annotations: {affinity.cozystack.io/class: nosuch}", "typo", hostPath)
 		c.expect(t, 0, "Warning: .*nosuch", agent, dryRun)
-		c.expect(t, 0, "warning: .*nosuch", agent, "affinityctl why -f -")
+		c.expect(t, 0, "does not get the class that it names: .*nosuch", agent, "affinityctl why -f -")
 	})
 	t.Run("a ServiceAccount keeps its exemption", func(t *testing.T) {
 		c.createNamespace(t, "storage", "")

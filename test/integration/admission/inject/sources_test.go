@@ -70,8 +70,8 @@ func TestInjection_ClassChangeNeedsNoOutage(t *testing.T) {
 	apply(t, namespace, deployment("web", "dc1", 2, "10m"))
 	awaitPlacement(t, namespace, nil, zone, map[string]int{"dc1": 2})
 
-	if out := apply(t, namespace, deployment("web", "dc2", 2, "10m")); strings.Contains(out, "Warning") {
-		t.Errorf("the change warns: %s", out)
+	if out := apply(t, namespace, deployment("web", "dc2", 2, "10m")); strings.Count(out, "Warning") != 1 || !strings.Contains(out, "until you restart it") {
+		t.Errorf("want only the warning about the restart, got: %s", out)
 	}
 	mustRun(t, "", "kubectl", "rollout", "restart", "deployment/web", "-n", namespace)
 	awaitPlacement(t, namespace, nil, zone, map[string]int{"dc2": 2})
