@@ -1,21 +1,17 @@
 package webhook
 
 import (
-	"net/http"
 	"regexp"
+
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
 // This file keeps a forced apply from deleting an object whose update we deny. "kubectl apply --force" and Flux's
 // force take code 409 or 422 to mean that the object can only be changed by creating it again. Flux concludes the same
 // from the phrases "is immutable" and "immutable field"; see IsImmutableError in github.com/fluxcd/pkg/ssa/errors.
 
-// codeForUpdate returns the status code with which to deny an update, given the code of its verdict.
-func codeForUpdate(code int32) int32 {
-	if code == http.StatusConflict || code == http.StatusUnprocessableEntity {
-		return http.StatusForbidden
-	}
-	return code
-}
+// setCodeForUpdate replaces the status code of a verdict if it would make such a tool delete the object.
+func setCodeForUpdate(v *verdict.Verdict) { v.Code = verdict.CodeForUpdate(v.Code) }
 
 var (
 	isImmutable    = regexp.MustCompile(`is\simmutable`)

@@ -174,3 +174,12 @@ func OwnerKind(outcome lineage.Unknown) string {
 func FixObject(o *lineage.Object) fix.Object {
 	return fix.Object{Group: o.Group, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
 }
+
+// CodeForUpdate returns the status code with which to deny an update, given the code of its verdict. A forced
+// apply would delete the object after code 409 or 422.
+func CodeForUpdate(code int32) int32 {
+	if code == http.StatusConflict || code == http.StatusUnprocessableEntity {
+		return http.StatusForbidden
+	}
+	return code
+}
