@@ -62,7 +62,7 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool) Check {
 func isRecentDenial(f Finding) bool { return f.Reason == string(audit.PodsDenied) }
 
 // StoppedFilter returns a function that reports whether a finding is about a workload whose Pods are Pending or denied
-// now. Such a finding may be only a note, because its Result says whether the policy is the cause.
+// now. Such a finding may be only a note, because its Result reports whether the policy is the cause.
 func (r *Report) StoppedFilter() func(Finding) bool {
 	stopped := map[audit.Object]bool{}
 	for _, w := range r.Records {
