@@ -128,12 +128,8 @@ func (sc *Scanner) applyChanges(ctx context.Context, evaluator *Evaluator, chang
 	}
 
 	// The new Evaluator reads this map, so each applied object is visible to the review of the next.
-	applied := map[owners.Key]*lineage.Object{}
-	readsFor := func(namespace string) review.Reads {
-		reads := evaluator.begin(namespace) // the owner reads for one review
-		return changedReads{reads: reads, get: reads, owners: applied}
-	}
-	changed := NewEvaluator(sc.state, readsFor, evaluator.Kinds, evaluator.options)
+	applied := appliedOwners{}
+	changed := NewEvaluator(sc.state, owners.Intercept(evaluator.begin, applied.get), evaluator.Kinds, evaluator.options)
 	changed.volumes = evaluator.volumes
 
 	for _, a := range objects {
@@ -252,29 +248,21 @@ func (a *appliedObject) releaseRequest(text []byte, mode policy.Mode) (*review.R
 	return request, json.Unmarshal(text, request.Object)
 }
 
-// changedReads returns the applied version of an owner, and passes other reads through.
-type changedReads struct {
-	reads  review.Reads
-	get    lineage.Getter                 // gets a stored object; either the field reads, or reads.Live()
-	owners map[owners.Key]*lineage.Object // the applied objects
-}
+type appliedOwners map[owners.Key]*lineage.Object
 
-func (c changedReads) Live() lineage.Getter {
-	return changedReads{reads: c.reads, get: c.reads.Live(), owners: c.owners}
-}
-
-func (c changedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
+// get returns the applied version of an owner, and passes other reads through.
+func (a appliedOwners) get(ctx context.Context, ref lineage.Ref, next lineage.Getter) (*lineage.Object, error) {
 	// A ref identifies its object either by name, or by the labels of a Cozystack application.
 	isByName := ref.Application == lineage.Application{}
 	key := owners.Key{GroupKind: ref.GroupKind, Namespace: ref.Namespace, Name: ref.Name}
-	if applied := c.owners[key]; applied != nil && isByName {
+	if applied := a[key]; applied != nil && isByName {
 		return applied, nil
 	}
 
 	// Application labels do not give the release's name, so only the stored release shows which one is meant.
-	stored, err := c.get.Get(ctx, ref)
+	stored, err := next.Get(ctx, ref)
 	if err != nil {
 		return stored, err
 	}
-	return cmp.Or(c.owners[owners.KeyOf(stored)], stored), nil
+	return cmp.Or(a[owners.KeyOf(stored)], stored), nil
 }

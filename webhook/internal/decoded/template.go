@@ -129,8 +129,7 @@ type templateOwner struct {
 
 // templateError adds the template's path to a decoding error.
 func templateError(path string, err error) error {
-	var many *bounded.TooMany
-	if errors.As(err, &many) {
+	if many, ok := errors.AsType[*bounded.TooMany](err); ok {
 		return &bounded.TooMany{Place: path + "." + many.Place, Names: many.Names}
 	}
 	return fmt.Errorf("read %s: %w", path, err)

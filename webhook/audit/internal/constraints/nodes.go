@@ -8,21 +8,33 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
+	"github.com/cozystack/affinityclass/affinityclass/taints"
 )
 
 // enableComparisonOperators is true because the API server accepts the toleration operators Gt and Lt only in a
 // cluster where they work. Ignoring them would hide the Pods that a DaemonSet has on tainted nodes.
 const enableComparisonOperators = true
 
+// NewMatcher returns a function that reports whether a node matches the nodeSelector and the required node affinity of
+// a Pod. Invalid terms match no node.
+func NewMatcher(pod *corev1.Pod) func(*corev1.Node) bool {
+	required := nodeaffinity.GetRequiredNodeAffinity(pod)
+	return func(node *corev1.Node) bool {
+		matches, _ := required.Match(node)
+		return matches
+	}
+}
+
 // NodeAccepts reports whether the labels and taints of a node suit a new Pod.
 func NodeAccepts(node *corev1.Node, tolerations []corev1.Toleration, required nodeaffinity.RequiredNodeAffinity) bool {
-	taints := node.Spec.Taints
+	all := node.Spec.Taints
 	if node.Spec.Unschedulable {
-		taints = append(slices.Clip(taints), corev1.Taint{Key: corev1.TaintNodeUnschedulable, Effect: corev1.TaintEffectNoSchedule})
+		all = append(slices.Clip(all), corev1.Taint{Key: corev1.TaintNodeUnschedulable, Effect: corev1.TaintEffectNoSchedule})
 	}
 
 	matches, _ := required.Match(node) // invalid terms match no node
-	return matches && toleratesAll(taints, tolerations)
+	return matches && toleratesAll(all, tolerations)
 }
 
 // Untolerated returns the taints that keep a new Pod with the given tolerations off a node.
@@ -32,25 +44,29 @@ func Untolerated(node *corev1.Node, tolerations []corev1.Toleration) []corev1.Ta
 	})
 }
 
+// ToleratesLastingTaints reports whether only transient taints, such as that of a cordon, can keep a new Pod off a node.
+func ToleratesLastingTaints(pod *corev1.Pod, node *corev1.Node) bool {
+	return !slices.ContainsFunc(Untolerated(node, pod.Spec.Tolerations), func(t corev1.Taint) bool { return !taints.IsTransient(t.Key) })
+}
+
 // toleratesAll reports whether the tolerations match every taint that keeps new Pods off a node.
-func toleratesAll(taints []corev1.Taint, tolerations []corev1.Toleration) bool {
+func toleratesAll(all []corev1.Taint, tolerations []corev1.Toleration) bool {
 	blocks := func(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }
-	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), taints, tolerations, blocks, enableComparisonOperators)
+	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), all, tolerations, blocks, enableComparisonOperators)
 	return !untolerated
 }
 
 // DaemonNodes returns those of the nodes for which the DaemonSet controller creates a Pod. It imitates
 // NodeShouldRunDaemonPod in Kubernetes v1.37 (pkg/controller/daemon). The result is incomplete if ctx is cancelled.
 func DaemonNodes(ctx context.Context, template *corev1.Pod, nodes []*corev1.Node) (chosen []*corev1.Node) {
-	required := nodeaffinity.GetRequiredNodeAffinity(template)
+	matches := NewMatcher(template)
 	for _, node := range nodes {
 		if ctx.Err() != nil {
 			break
 		}
 
 		nameAllows := template.Spec.NodeName == "" || template.Spec.NodeName == node.Name
-		matches, _ := required.Match(node) // invalid terms match no node
-		if nameAllows && matches && toleratesAll(node.Spec.Taints, template.Spec.Tolerations) {
+		if nameAllows && matches(node) && toleratesAll(node.Spec.Taints, template.Spec.Tolerations) {
 			chosen = append(chosen, node)
 		}
 	}

@@ -16,28 +16,37 @@ func WithServerPermissions(begin review.Begin, refusal func(schema.GroupKind) er
 	if refusal == nil {
 		return begin
 	}
+	return Intercept(begin, func(ctx context.Context, ref lineage.Ref, next lineage.Getter) (*lineage.Object, error) {
+		if err := refusal(ref.GroupKind); err != nil {
+			return nil, RefusalError{err, ref.GroupKind}
+		}
+		return next.Get(ctx, ref)
+	})
+}
+
+// Interceptor answers the read of an owner, or passes it to next.
+type Interceptor func(ctx context.Context, ref lineage.Ref, next lineage.Getter) (*lineage.Object, error)
+
+// Intercept wraps begin so that get serves both its cached and its live reads.
+func Intercept(begin review.Begin, get Interceptor) review.Begin {
 	return func(namespace string) review.Reads {
 		reads := begin(namespace)
-		return restrictedReads{reads: reads, get: reads, refusal: refusal}
+		return interceptedReads{reads: reads, next: reads, get: get}
 	}
 }
 
-// restrictedReads fails the reads of refused kinds and passes the others through.
-type restrictedReads struct {
-	reads   review.Reads   // kept for its Live method
-	get     lineage.Getter // serves Get: either reads or reads.Live()
-	refusal func(schema.GroupKind) error
+type interceptedReads struct {
+	reads review.Reads   // kept for its Live method
+	next  lineage.Getter // either reads or reads.Live()
+	get   Interceptor
 }
 
-func (p restrictedReads) Live() lineage.Getter {
-	return restrictedReads{reads: p.reads, get: p.reads.Live(), refusal: p.refusal}
+func (r interceptedReads) Live() lineage.Getter {
+	return interceptedReads{reads: r.reads, next: r.reads.Live(), get: r.get}
 }
 
-func (p restrictedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	if err := p.refusal(ref.GroupKind); err != nil {
-		return nil, RefusalError{err, ref.GroupKind}
-	}
-	return p.get.Get(ctx, ref)
+func (r interceptedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
+	return r.get(ctx, ref, r.next)
 }
 
 // RefusalError is an error that the server would get too.

@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -127,10 +126,9 @@ func requiresPlatform(term corev1.NodeSelectorTerm) bool {
 // selectedNodes returns the nodes that the node constraints of the Pending Pod select, without those that are
 // reserved for another class.
 func (f *Search) selectedNodes() []*corev1.Node {
-	required := nodeaffinity.GetRequiredNodeAffinity(f.Pending)
+	matches := constraints.NewMatcher(f.Pending)
 	return slices.DeleteFunc(slices.Clone(f.Nodes), func(node *corev1.Node) bool {
-		matches, _ := required.Match(node) // invalid terms match no node
-		return !matches || !f.Limit.Has(node) || f.isReserved(node, f.ownClasses()...)
+		return !matches(node) || !f.Limit.Has(node) || f.isReserved(node, f.ownClasses()...)
 	})
 }
 

@@ -196,8 +196,7 @@ func (a *adviser) reserverOfAllNodes() *affinityclass.Class {
 
 	var reserver *affinityclass.Class
 	for _, node := range a.nodes() {
-		isOutsidePodClasses := slices.ContainsFunc(a.Compiled, func(class *affinityclass.Class) bool { return !class.Has(node) })
-		if isOutsidePodClasses {
+		if !isInEveryClass(a.Compiled, node) {
 			continue
 		}
 		at := slices.IndexFunc(a.Reserved, func(class *affinityclass.Class) bool { return class.Has(node) })

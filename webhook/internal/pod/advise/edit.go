@@ -56,7 +56,8 @@ type editTarget struct {
 
 // isRuledOutBy reports whether constraints contradict a class, or match none of the nodes.
 func (t editTarget) isRuledOutBy(constraints affinityclass.Constraints) bool {
-	return avoidsAny(constraints, t.classes) || t.lacksNodeFor(constraints)
+	asked := affinityclass.Ask(constraints)
+	return slices.ContainsFunc(t.classes, asked.Avoids) || t.lacksNodeFor(constraints)
 }
 
 // lacksNodeFor reports whether there are nodes, and the constraints match none of them.
@@ -110,12 +111,6 @@ func planEdit(pod decoded.Pod, target editTarget, reserved []*affinityclass.Clas
 func isContradiction(err error) bool {
 	failure, ok := errors.AsType[*affinityclass.InjectionError](err)
 	return ok && failure.Contradiction
-}
-
-// avoidsAny reports whether the constraints rule out every node of one of the classes.
-func avoidsAny(constraints affinityclass.Constraints, classes []*affinityclass.Class) bool {
-	asked := affinityclass.Ask(constraints)
-	return slices.ContainsFunc(classes, asked.Avoids)
 }
 
 // removePairs removes each nodeSelector entry that rules out the target.
@@ -294,7 +289,5 @@ func (a *adviser) targetFor(classes []*affinityclass.Class, assumeInjection bool
 
 // nodesOf returns the nodes that are in all of the classes.
 func nodesOf(classes []*affinityclass.Class, nodes []*corev1.Node) []*corev1.Node {
-	return slices.DeleteFunc(slices.Clone(nodes), func(node *corev1.Node) bool {
-		return slices.ContainsFunc(classes, func(class *affinityclass.Class) bool { return !class.Has(node) })
-	})
+	return slices.DeleteFunc(slices.Clone(nodes), func(node *corev1.Node) bool { return !isInEveryClass(classes, node) })
 }

@@ -72,16 +72,14 @@ func describeOwner(d *gather.Description) *verdict.Denial {
 
 	// A retry does not help, so replace the code, the problem and the fixes of a temporary failure.
 	denied.Code = http.StatusForbidden
-	forbidden := fmt.Sprintf("its owner's kind %s may not be read by the affinity webhook", verdict.OwnerKind(unknown))
+	denied.Problem = fmt.Sprintf("its owner's kind %s may not be read by the affinity webhook", verdict.OwnerKind(unknown))
 	switch {
 	case unknown.Hop.Ref.GroupKind == schema.GroupKind{Kind: "Secret"}:
-		denied.Problem = forbidden
 		denied.Fixes = verdict.ByUser("remove the owner reference: Secrets are never read")
 	case errors.Is(unknown.Err, lineage.ErrNoKind):
 		denied.Problem = fmt.Sprintf("its owner's kind %s is not served by this cluster", verdict.OwnerKind(unknown))
 		denied.Fixes = append(verdict.ByUser("remove the owner reference"), verdict.ByAdmin("install its CRD")...)
 	default: // the webhook lacks RBAC permissions for the kind
-		denied.Problem = forbidden
 		denied.Fixes = verdict.ByAdmin(fmt.Sprintf("add it to the chart value extraOwnerKinds (ClusterRole %s)", d.Settings.OwnerKindsRole))
 	}
 	return denied

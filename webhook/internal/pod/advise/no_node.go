@@ -88,7 +88,7 @@ func noNodeWarnings(d *gather.Description) []string {
 	matcher := matcherFor(d)
 	closest := outsideClass
 	for _, node := range d.Caches.Nodes() {
-		if isInEveryClass(d, node) {
+		if isInEveryClass(d.Compiled, node) {
 			closest = max(closest, matcher.match(node))
 		}
 		if closest == noMismatch {
@@ -111,15 +111,15 @@ func noNodeWarnings(d *gather.Description) []string {
 	return []string{message.Clip(message.Printable(title(d) + ": it cannot be scheduled, because " + problem))}
 }
 
-func isInEveryClass(d *gather.Description, node *corev1.Node) bool {
-	return !slices.ContainsFunc(d.Compiled, func(class *affinityclass.Class) bool { return !class.Has(node) })
+func isInEveryClass(classes []*affinityclass.Class, node *corev1.Node) bool {
+	return !slices.ContainsFunc(classes, func(class *affinityclass.Class) bool { return !class.Has(node) })
 }
 
 // describeTaints lists the taints that keep a Pod off the nodes of its class. It advises a toleration only for taints
 // that all those nodes have.
 func describeTaints(d *gather.Description, matcher *nodeMatcher, class string) string {
 	nodes := d.Caches.Nodes()
-	isInClass := func(node *corev1.Node) bool { return isInEveryClass(d, node) }
+	isInClass := func(node *corev1.Node) bool { return isInEveryClass(d.Compiled, node) }
 	shared := slices.DeleteFunc(fixbuilder.SharedTaints(nodes, isInClass), fixbuilder.MustNotTolerate)
 	ifTolerated := *matcher
 	ifTolerated.tolerations = slices.Concat(matcher.tolerations, fixbuilder.Tolerations(shared))

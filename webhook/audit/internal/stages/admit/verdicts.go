@@ -2,6 +2,7 @@ package admit
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/cozystack/affinityclass/webhook/audit/internal/evaluate"
@@ -45,12 +46,10 @@ func PredatesInjection(c *inventory.Cluster, pod *review.Pod, v *review.Verdict)
 	if v.Facts.Injection == nil {
 		return false
 	}
-	for _, name := range v.Facts.Classes {
-		if class, err := c.State.Policy().Class(name); err == nil && len(class.Check(pod.Spec.Constraints)) > 0 {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.Facts.Classes, func(name string) bool {
+		class, err := c.State.Policy().Class(name)
+		return err == nil && len(class.Check(pod.Spec.Constraints)) > 0
+	})
 }
 
 // OutsideChecker returns a function that reports whether a node is outside the verdict's class. For

@@ -4,10 +4,8 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"k8s.io/component-helpers/storage/volume"
 
-	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
@@ -33,13 +31,11 @@ func volumeAccessOf(scan Scan, obstacle *diagnose.Fact) volumeAccess {
 	}
 
 	pod := failure.Pod
-	required := nodeaffinity.GetRequiredNodeAffinity(pod)
-	isLasting := func(taint corev1.Taint) bool { return !taints.IsTransient(taint.Key) }
+	selects := constraints.NewMatcher(pod)
 	for _, claim := range controller.ClaimsOf(&pod.Spec) {
 		bound, _ := scan.Lookups.BoundVolume(pod.Namespace, claim) // the earlier stages report the error
 		canMount := func(node *corev1.Node) bool {
-			selects, _ := required.Match(node) // invalid terms match no node
-			return selects && volume.CheckNodeAffinity(bound, node.Labels) == nil && !slices.ContainsFunc(constraints.Untolerated(node, pod.Spec.Tolerations), isLasting)
+			return selects(node) && volume.CheckNodeAffinity(bound, node.Labels) == nil && constraints.ToleratesLastingTaints(pod, node)
 		}
 		if bound != nil && !slices.ContainsFunc(scan.Cluster.Nodes(), canMount) {
 			return volumeLacksNode

@@ -10,7 +10,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
-	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
@@ -54,8 +53,7 @@ func newNodeHelps(d *Diagnosis, limit nodelimit.Limit, need *neededNode) bool {
 // toleratesSimilarNode reports whether the Pod tolerates the lasting taints of a node in the limit that it selects. If
 // it selects none, all nodes of the limit count.
 func toleratesSimilarNode(d *Diagnosis, limit nodelimit.Limit, need *neededNode) bool {
-	required := nodeaffinity.GetRequiredNodeAffinity(need.podAtVolumes())
-	isLasting := func(taint corev1.Taint) bool { return !taints.IsTransient(taint.Key) }
+	matches := constraints.NewMatcher(need.podAtVolumes())
 
 	var selectsSome, toleratesSome bool
 	for _, node := range d.StartedNodes() {
@@ -63,8 +61,8 @@ func toleratesSimilarNode(d *Diagnosis, limit nodelimit.Limit, need *neededNode)
 			continue
 		}
 
-		selects, _ := required.Match(node) // invalid terms match no node
-		tolerates := !slices.ContainsFunc(constraints.Untolerated(node, need.pod.Spec.Tolerations), isLasting)
+		selects := matches(node)
+		tolerates := constraints.ToleratesLastingTaints(need.pod, node)
 		if selects && tolerates {
 			return true
 		}

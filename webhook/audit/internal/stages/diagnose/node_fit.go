@@ -5,11 +5,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	resourcehelpers "k8s.io/component-helpers/resource"
-	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"k8s.io/component-helpers/storage/volume"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
@@ -22,17 +20,10 @@ import (
 // suitsPod returns a function that reports whether a node has the labels, the size and the volumes that a Pod needs,
 // and no lasting taint against it. A cordon or a node condition does not count, because it passes.
 func suitsPod(d *Diagnosis, pod *corev1.Pod) func(*corev1.Node) bool {
-	required := nodeaffinity.GetRequiredNodeAffinity(pod)
+	matches := constraints.NewMatcher(pod)
 	requests := resourcehelpers.PodRequests(pod, resourcehelpers.PodResourcesOptions{})
-	isLasting := func(taint corev1.Taint) bool { return !taints.IsTransient(taint.Key) }
-
 	return func(node *corev1.Node) bool {
-		matches, _ := required.Match(node) // invalid terms match no node
-		if !matches || !isLargeEnough(node, requests) {
-			return false
-		}
-		isTainted := slices.ContainsFunc(constraints.Untolerated(node, pod.Spec.Tolerations), isLasting)
-		return !isTainted && reachesVolumes(d, pod, node)
+		return matches(node) && isLargeEnough(node, requests) && constraints.ToleratesLastingTaints(pod, node) && reachesVolumes(d, pod, node)
 	}
 }
 

@@ -96,10 +96,7 @@ func (c *Cluster) IsExcluded(namespace string) bool {
 // IsGoverned reports whether a namespace is governed now, or is being adopted.
 func (c *Cluster) IsGoverned(namespace string) bool {
 	hasMode := c.Settings(namespace).Mode != ""
-	if hasMode {
-		return true
-	}
-	return c.Adoption && !c.IsExcluded(namespace)
+	return hasMode || c.Adoption && !c.IsExcluded(namespace)
 }
 
 // ModeOf returns the mode in which a namespace is evaluated, and whether its verdicts count. An ungoverned
