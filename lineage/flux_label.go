@@ -1,6 +1,7 @@
 package lineage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -76,9 +77,7 @@ func FluxRelease(object *Object) (types.NamespacedName, bool) {
 		return types.NamespacedName{}, false
 	}
 	name := types.NamespacedName{Namespace: object.Labels[LabelFluxNamespace], Name: object.Labels[LabelFluxName]}
-	if name.Namespace == "" {
-		name.Namespace = object.Namespace
-	}
+	name.Namespace = cmp.Or(name.Namespace, object.Namespace)
 	return name, name.Name != ""
 }
 

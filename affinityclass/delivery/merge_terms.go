@@ -145,12 +145,7 @@ func hasRequirement(list []corev1.NodeSelectorRequirement, one corev1.NodeSelect
 }
 
 func hasAllRequirements(list, wanted []corev1.NodeSelectorRequirement) bool {
-	for _, requirement := range wanted {
-		if !hasRequirement(list, requirement) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(wanted, func(r corev1.NodeSelectorRequirement) bool { return !hasRequirement(list, r) })
 }
 
 func sameRequirement(a, b corev1.NodeSelectorRequirement) bool {

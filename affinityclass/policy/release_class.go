@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -180,7 +181,7 @@ func previousClasses(c Choice, class string) []string {
 
 	// If the class changes, add the one that the release is leaving. A class that was not known yet is not
 	// added. Its entry would be NoneBefore, which would wrongly admit Pods that have no class.
-	leaving := c.Before.previousEntry()
+	leaving := cmp.Or(c.Before.Class, NoneBefore)
 	changed := c.Before.Class != class && !c.Before.Awaited()
 	if changed && !slices.Contains(list, leaving) {
 		list = append(list, leaving)
@@ -197,14 +198,6 @@ func previousClasses(c Choice, class string) []string {
 		list = slices.Delete(list, 1, 1+extra)
 	}
 	return list
-}
-
-// previousEntry returns the entry for d in PreviousAnnotation.
-func (d *Derived) previousEntry() string {
-	if d.Class == "" {
-		return NoneBefore
-	}
-	return d.Class
 }
 
 // ReadDerived reads the derived class from the labels and annotations of a release.

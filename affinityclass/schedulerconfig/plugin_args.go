@@ -1,6 +1,7 @@
 package schedulerconfig
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -173,9 +174,7 @@ func applyBalancedAllocationArgs(p *placement.SchedulerProfile, args *configv1.N
 func convertResources(raw []configv1.ResourceSpec, maxWeight int64, path *field.Path) ([]placement.WeightedResource, error) {
 	var found []placement.WeightedResource
 	for i, r := range raw {
-		if r.Weight == 0 {
-			r.Weight = 1
-		}
+		r.Weight = cmp.Or(r.Weight, 1)
 		if r.Weight < 1 || r.Weight > maxWeight {
 			return nil, field.Invalid(path.Index(i).Child("weight"), r.Weight, fmt.Sprintf("must be between 1 and %d", maxWeight))
 		}

@@ -26,12 +26,8 @@ func (o *Options) AddRules(f *pflag.FlagSet) {
 
 // AddFlags registers the flags that select the governed namespaces and the source of Tenants.
 func (o *Options) AddFlags(f *pflag.FlagSet) {
-	if o.Tenants == "" {
-		o.Tenants = FromTenants
-	}
-	if o.Scope.PlatformMode == "" {
-		o.Scope.PlatformMode = policy.Deny
-	}
+	o.Tenants = cmp.Or(o.Tenants, FromTenants)
+	o.Scope.PlatformMode = cmp.Or(o.Scope.PlatformMode, policy.Deny)
 
 	f.Var(&o.Tenants, "tenant-source", "where to read Tenants from: tenants, or helmreleases if the platform's Tenants lack allowedAffinityClasses and defaultAffinityClass")
 	f.Var((*platformLabelFlag)(&o.Scope), "platform-label", "also govern namespaces that have this label: key, or key=value1,value2")

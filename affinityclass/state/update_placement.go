@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
@@ -122,10 +123,7 @@ func (s *State) setMachineQuota(object *unstructured.Unstructured) error {
 		}
 	}
 
-	namespace := object.GetNamespace()
-	if namespace == "" {
-		namespace = corev1.NamespaceDefault
-	}
+	namespace := cmp.Or(object.GetNamespace(), corev1.NamespaceDefault)
 	s.placement.SetMachineQuota(placement.MachineQuota{Namespace: namespace, Name: object.GetName(), Hard: hard})
 	return nil
 }

@@ -63,10 +63,7 @@ func (p *planner) groupNodes(order []int) [][]int {
 
 		for len(group) < p.Parallel && len(remaining) > 0 {
 			// Take the first node that does not slow the group down, or else the first of all.
-			next := slices.IndexFunc(remaining, func(node int) bool { return p.addsNoRounds(group, node) })
-			if next < 0 {
-				next = 0
-			}
+			next := max(0, slices.IndexFunc(remaining, func(node int) bool { return p.addsNoRounds(group, node) }))
 			group = append(group, remaining[next])
 			remaining = slices.Delete(remaining, next, next+1)
 		}

@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"cmp"
 	"slices"
 
 	v1 "k8s.io/api/core/v1"
@@ -111,10 +112,7 @@ func (f *volumeBinding) findCapacity(claim *v1.PersistentVolumeClaim, class *sto
 	}
 
 	for _, c := range f.Storage.Capacities(class.Name) {
-		maxSize := c.Capacity
-		if c.MaximumVolumeSize != nil {
-			maxSize = c.MaximumVolumeSize
-		}
+		maxSize := cmp.Or(c.MaximumVolumeSize, c.Capacity)
 		isLargeEnough := maxSize != nil && maxSize.Value() >= size.Value()
 		if !isLargeEnough || c.NodeTopology == nil { // without a topology, no node can reach the storage
 			continue

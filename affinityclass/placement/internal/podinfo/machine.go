@@ -75,17 +75,12 @@ func ReadMachine(object []byte) (*MachineObject, error) {
 	if m.Kind != "Machine" || !strings.HasPrefix(m.APIVersion, "kairon.zyvor.dev/") {
 		return nil, fmt.Errorf("read Machine: %s %s is not a Kairon Machine", m.APIVersion, m.Kind)
 	}
-	if m.Metadata.Namespace == "" {
-		m.Metadata.Namespace = metav1.NamespaceDefault
-	}
+	m.Metadata.Namespace = cmp.Or(m.Metadata.Namespace, metav1.NamespaceDefault)
 	return &m, nil
 }
 
 func (m *MachineObject) cpus() *resource.Quantity {
-	if m.Spec.Resources.VCPUs != nil {
-		return m.Spec.Resources.VCPUs
-	}
-	return m.Spec.Resources.CPU
+	return cmp.Or(m.Spec.Resources.VCPUs, m.Spec.Resources.CPU)
 }
 
 // Requests returns the Machine's cpu and memory requests.

@@ -43,11 +43,8 @@ func parseAnnotation(key, value string) (*corev1.PodSpec, error) {
 // workload that has a class.
 func findAnnotations(r *Result, w *Workload) (keys []string) {
 	namespace := r.Cluster.Namespace(w.Object.Namespace)
-	if namespace == nil {
-		return nil
-	}
 	isSet := func(key string) bool { return namespace.Annotations[key] != "" }
-	if !slices.ContainsFunc(pluginAnnotations, isSet) {
+	if namespace == nil || !slices.ContainsFunc(pluginAnnotations, isSet) {
 		return nil
 	}
 	if w.Plugins().Violates {
