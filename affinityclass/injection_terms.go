@@ -197,7 +197,7 @@ func (c recordedTerms) locate(terms []corev1.NodeSelectorTerm) []int {
 				continue
 			}
 
-			wanted := added.requirements()
+			wanted := requirementsOf(corev1.NodeSelectorTerm{MatchExpressions: added.MatchExpressions, MatchFields: added.MatchFields})
 			if pass.ownRequirements {
 				maps.Copy(wanted, requirementsOf(c.ownTerm(added.Term)))
 			}
@@ -274,10 +274,6 @@ func requirementsOf(term corev1.NodeSelectorTerm) requirementSet {
 		set["field "+requirementKey(r)] = true
 	}
 	return set
-}
-
-func (a *AddedRequirements) requirements() requirementSet {
-	return requirementsOf(corev1.NodeSelectorTerm{MatchExpressions: a.MatchExpressions, MatchFields: a.MatchFields})
 }
 
 func (s requirementSet) containsAll(other requirementSet) bool {

@@ -132,7 +132,7 @@ func (h *handler) respondToFailure(f *failure, body []byte) response {
 
 // admitUnevaluated admits a request with a warning, logs it and records an Event.
 func (h *handler) admitUnevaluated(f *failure, request *requestSummary) response {
-	subject := request.subject()
+	subject := review.Subject{Kind: shortName(request.Object.Kind), Namespace: shortName(request.Namespace), Name: shortName(request.Object.Metadata.Name)}
 	// The object's name is left out so that the Events for a controller's Pods are aggregated.
 	warning := fmt.Sprintf("the affinity webhook did not evaluate the %s: %s", cmp.Or(subject.Kind, "object"), failureCauses[f.why])
 	verdict := &review.Verdict{

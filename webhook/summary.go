@@ -58,10 +58,6 @@ func (s *requestSummary) binaryAffinity() (found, known bool) {
 	return found, found || s.complete || s.Object.Metadata.complete
 }
 
-func (s *requestSummary) subject() review.Subject {
-	return review.Subject{Kind: shortName(s.Object.Kind), Namespace: shortName(s.Namespace), Name: shortName(s.Object.Metadata.Name)}
-}
-
 // eventTarget returns the object on which to record an Event about the request, or nil if there
 // is none. For a Pod with an owner reference it is that owner, so that the Events of all replicas
 // are aggregated. The owner need not exist or be readable: the Event stays in the Pod's namespace.

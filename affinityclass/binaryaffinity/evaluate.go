@@ -178,8 +178,6 @@ func (p *Placed) Bears(tag string) bool {
 	return found
 }
 
-func (p *Placed) isInactive() bool { return p.Node == "" || p.Finished }
-
 // Asker identifies the Pod whose value is being evaluated. UID is empty if the Pod is not stored
 // yet. Name is also empty if such a Pod uses generateName.
 type Asker struct {
@@ -189,7 +187,8 @@ type Asker struct {
 // Neighbour reports whether p counts for filtering and scoring. A neighbour is a scheduled,
 // unfinished Pod in the same namespace that has at least one tag and is not the asking Pod itself.
 func (a Asker) Neighbour(p *Placed) bool {
-	return !p.isInactive() && !a.isSamePod(p) && len(p.Tags) > 0 && p.Namespace == a.Namespace
+	isActive := p.Node != "" && !p.Finished
+	return isActive && !a.isSamePod(p) && len(p.Tags) > 0 && p.Namespace == a.Namespace
 }
 
 // isSamePod compares UIDs if both are known, because a name can be reused.

@@ -141,7 +141,11 @@ func readObject(text string, at *field.Path) ([]member, *field.Error) {
 
 	decoder := jsontext.NewDecoder(bytes.NewBufferString(text), jsontext.AllowDuplicateNames(true))
 	if kind := decoder.PeekKind(); kind != '{' {
-		return nil, notObjectError(decoder, at)
+		raw, err := decoder.ReadValue()
+		if err != nil {
+			return nil, invalidJSONError(at)
+		}
+		return nil, field.Invalid(at, truncate(string(raw)), "must be a JSON object, not "+describeKind(raw))
 	}
 	members, err := readMembers(decoder, at)
 	if err != nil {
@@ -152,14 +156,6 @@ func readObject(text string, at *field.Path) ([]member, *field.Error) {
 		return nil, field.Invalid(at, truncate(rest), "nothing may follow the JSON object")
 	}
 	return members, nil
-}
-
-func notObjectError(decoder *jsontext.Decoder, at *field.Path) *field.Error {
-	raw, err := decoder.ReadValue()
-	if err != nil {
-		return invalidJSONError(at)
-	}
-	return field.Invalid(at, truncate(string(raw)), "must be a JSON object, not "+describeKind(raw))
 }
 
 func readMembers(decoder *jsontext.Decoder, at *field.Path) (members []member, bad *field.Error) {
@@ -214,7 +210,8 @@ func parseBinary(members []member, at *field.Path) (value Value, errs field.Erro
 	// Count the tags afterwards, so that a repeated tag counts once.
 	errs = findContradictions(value, at)
 	value = value.normalize()
-	if count := value.countTags(); count > MaxTags {
+	count := len(value.RequireWith) + len(value.RequireWithout) + len(value.PreferWith) + len(value.PreferWithout)
+	if count > MaxTags {
 		errs = append(errs, tooManyTagsError(at, count))
 	}
 	return value, errs

@@ -84,11 +84,6 @@ func (v Value) String() string {
 	return "{" + strings.Join(members, ",") + "}"
 }
 
-// countTags returns the total length of the four lists.
-func (v Value) countTags() int {
-	return len(v.RequireWith) + len(v.RequireWithout) + len(v.PreferWith) + len(v.PreferWithout)
-}
-
 // normalize returns v with sorted lists that have no duplicates, and nil for an empty list. It reuses the lists of
 // v, so the caller must use only the result.
 func (v Value) normalize() Value {

@@ -55,19 +55,15 @@ func Decode(text []byte, into any) ([]Finding, error) {
 
 	var findings []Finding
 	for _, each := range unknownFields {
-		findings = append(findings, newFinding(each, into))
+		finding := Finding{Problem: UnknownField}
+		var field kjson.FieldError
+		if errors.As(each, &field) {
+			finding.Path = field.FieldPath()
+		}
+		finding.Near = suggestField(into, finding.Path)
+		findings = append(findings, finding)
 	}
 	return findings, nil
-}
-
-func newFinding(err error, into any) Finding {
-	finding := Finding{Problem: UnknownField}
-	var field kjson.FieldError
-	if errors.As(err, &field) {
-		finding.Path = field.FieldPath()
-	}
-	finding.Near = suggestField(into, finding.Path)
-	return finding
 }
 
 // Inspect returns the findings for a JSON object of a registered or built-in kind. It returns none

@@ -32,7 +32,17 @@ func (r *Report) PolicyReports(name, source string, now time.Time) []*policyrepo
 	r.redact()
 	common := policyreport.Result{Source: source, Policy: "affinity", Scored: true, Timestamp: policyreport.Timestamp{Seconds: now.Unix()}}
 
-	namespaces := r.coveredNamespaces()
+	// Cover the namespaces that were read or have findings.
+	namespaces := slices.Clone(r.Namespaces)
+	if r.Namespace != "" {
+		namespaces = []string{r.Namespace}
+	}
+	for i := range r.Releases {
+		namespaces = append(namespaces, r.Releases[i].Namespace)
+	}
+	slices.Sort(namespaces)
+	namespaces = slices.Compact(namespaces)
+
 	reports := []*policyreport.Report{}
 	for _, namespace := range namespaces {
 		report := &policyreport.Report{
@@ -60,19 +70,6 @@ func (r *Report) PolicyReports(name, source string, now time.Time) []*policyrepo
 		addReleaseResults(reports[at], &r.Releases[i], common)
 	}
 	return reports
-}
-
-// coveredNamespaces returns the sorted namespaces that were read or have findings.
-func (r *Report) coveredNamespaces() []string {
-	names := slices.Clone(r.Namespaces)
-	if r.Namespace != "" {
-		names = []string{r.Namespace}
-	}
-	for i := range r.Releases {
-		names = append(names, r.Releases[i].Namespace)
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
 }
 
 // warningReasons are the reasons of the Problems that a PolicyReport lists as "warn". All others are "fail".

@@ -73,13 +73,22 @@ func newScan(found *stages) *Scan {
 // newRecord returns the record of a workload, without its Standings, Problems and Findings.
 func newRecord(found *stages, w *admit.Workload) *WorkloadRecord {
 	summary := found.diagnosis.Summaries[w]
+
+	// The conclusion comes from the one finding that the diagnose stage has chosen as decisive. A workload without such a
+	// finding runs.
+	conclusion := Conclusion{Result: ResultRuns}
+	if decided := summary.Conclusion; decided.Finding != nil {
+		conclusion = newConclusion(decided.Finding, found.advice.OnConclusion(found.diagnosis, w))
+		conclusion.Severity = severities[decided.Severity]
+	}
+
 	return &WorkloadRecord{
 		Object:     w.Object,
 		Owner:      w.Owner,
 		Release:    w.Release,
 		Classes:    w.Classes,
 		Observed:   Observed{Pods: w.Pods, Missing: w.Missing, Pending: w.Pending, Gated: w.Gated, Idle: w.Idle, Denial: summary.Denial},
-		Conclusion: conclusionOf(found, w),
+		Conclusion: conclusion,
 		Outcome:    outcomes[summary.Conclusion.Outcome],
 		workload:   w,
 		advice:     found.advice,
@@ -167,19 +176,6 @@ func newProblem(f *advise.Finding) Problem {
 		p.PreviousClasses = f.Release.Previous
 	}
 	return p
-}
-
-// conclusionOf returns the conclusion about a workload. It comes from the one finding that the diagnose stage has
-// chosen as decisive. A workload without such a finding runs.
-func conclusionOf(found *stages, w *admit.Workload) Conclusion {
-	decided := found.diagnosis.Summaries[w].Conclusion
-	if decided.Finding == nil {
-		return Conclusion{Result: ResultRuns}
-	}
-
-	c := newConclusion(decided.Finding, found.advice.OnConclusion(found.diagnosis, w))
-	c.Severity = severities[decided.Severity]
-	return c
 }
 
 func newConclusion(f *diagnose.Finding, advice advise.Advice) Conclusion {

@@ -221,8 +221,8 @@ func (a *auditor) newDrainedOverlay() *placement.Overlay {
 // namespace and name, because anyone can set a label.
 func (a *auditor) excludeExistingPlaceholder() {
 	key := a.Placeholder.Key(a.candidate.Node.Name)
-	node := a.Survey.ownerlessPodNode(key)
-	if node == "" {
+	node := a.Survey.pods[key].node
+	if node == "" || !a.Survey.pods[key].ownerless {
 		return // no earlier run has left a placeholder
 	}
 

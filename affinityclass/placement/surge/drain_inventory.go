@@ -115,14 +115,6 @@ func (s *Survey) Candidate() (*Candidate, error) {
 	return c, nil
 }
 
-// ownerlessPodNode returns the node of the named Pod if the Pod has no owner, and "" otherwise.
-func (s *Survey) ownerlessPodNode(key types.NamespacedName) string {
-	if r := s.pods[key]; r.ownerless {
-		return r.node
-	}
-	return ""
-}
-
 func keyOf(pod *v1.Pod) types.NamespacedName {
 	return types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}
 }

@@ -56,15 +56,11 @@ func countRequirements(t *v1.NodeSelectorTerm) int {
 func mergeRequirements(a, b []v1.NodeSelectorRequirement) []v1.NodeSelectorRequirement {
 	all := slices.Clone(a)
 	for _, r := range b {
-		if !containsRequirement(all, r) {
+		if !slices.ContainsFunc(all, func(one v1.NodeSelectorRequirement) bool { return equality.Semantic.DeepEqual(one, r) }) {
 			all = append(all, r)
 		}
 	}
 	return all
-}
-
-func containsRequirement(all []v1.NodeSelectorRequirement, r v1.NodeSelectorRequirement) bool {
-	return slices.ContainsFunc(all, func(one v1.NodeSelectorRequirement) bool { return equality.Semantic.DeepEqual(one, r) })
 }
 
 // hasAllRequirements reports whether t has every requirement of other, in which case merging other into t

@@ -55,18 +55,11 @@ func (v *Volumes) Bound(ctx context.Context, namespace, claim string) (*corev1.P
 	return volume, nil
 }
 
-// isCached reports whether the State has all objects of a kind.
-func (v *Volumes) isCached(kind schema.GroupKind) bool {
-	if !slices.Contains(v.state.Options().Whole, kind) {
-		return false
-	}
-	return v.watch == nil || v.watch.HasSynced(kind)
-}
-
 // getStorage returns a claim or a volume, or nil if it does not exist. A live read is charged to the
 // namespace, and is decoded into the given object.
 func getStorage[T client.Object](ctx context.Context, v *Volumes, namespace string, kind schema.GroupKind, key client.ObjectKey, into T) (T, error) {
-	if v.isCached(kind) {
+	isCached := slices.Contains(v.state.Options().Whole, kind) && (v.watch == nil || v.watch.HasSynced(kind))
+	if isCached {
 		cached, _ := state.Object[T](v.state, kind, key)
 		return cached, nil
 	}

@@ -2,7 +2,6 @@ package feed
 
 import (
 	"context"
-	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/internalversion"
@@ -23,15 +22,6 @@ type packedPod struct {
 
 func (p *packedPod) GetObjectKind() schema.ObjectKind { return schema.EmptyObjectKind }
 func (p *packedPod) DeepCopyObject() runtime.Object   { return p }
-
-// unpack decodes the Pod.
-func (p *packedPod) unpack() (*corev1.Pod, error) {
-	pod := &corev1.Pod{}
-	if err := pod.Unmarshal(p.encoded); err != nil {
-		return nil, fmt.Errorf("decode Pod %s: %w", p.key, err)
-	}
-	return pod, nil
-}
 
 // packPod strips a Pod in place and encodes it.
 func (s *watchStore) packPod(pod *corev1.Pod) (*packedPod, error) {

@@ -48,9 +48,6 @@ type fingerprint struct {
 	digest uint64
 }
 
-// hasDigest reports whether the content was hashed. Without a hash, every update counts as a change.
-func (f fingerprint) hasDigest() bool { return f.digest != 0 }
-
 func newWatchStore(owner *Watch, watcher client.WithWatch, kind *state.Kind) *watchStore {
 	return &watchStore{
 		owner:   owner,
@@ -90,7 +87,7 @@ func (s *watchStore) Add(object any) error {
 	if err != nil {
 		return err
 	}
-	unchanged := current.hasDigest() && s.known[key] == current
+	unchanged := current.digest != 0 && s.known[key] == current // without a hash, every update counts as a change
 	if unchanged {
 		return nil
 	}
@@ -170,9 +167,9 @@ func (s *watchStore) Replace(objects []any, version string) error {
 	}
 	for _, object := range objects {
 		if packed, ok := object.(*packedPod); ok {
-			pod, err := packed.unpack()
-			if err != nil {
-				return err
+			pod := &corev1.Pod{}
+			if err := pod.Unmarshal(packed.encoded); err != nil {
+				return fmt.Errorf("decode Pod %s: %w", packed.key, err)
 			}
 			object = pod
 		}

@@ -93,7 +93,8 @@ func (l *Loader) load(d *manifest.Document) (client.Object, error) {
 	// HelmReleases, and the kinds that are read in a cluster's preferred version, are decoded as
 	// unstructured, so any version will do.
 	acceptsAnyVersion := entry.Preferred || kind == state.HelmRelease
-	if entry.Version != versionOf(d) && !acceptsAnyVersion {
+	written, _ := schema.ParseGroupVersion(d.APIVersion)
+	if entry.Version != written.Version && !acceptsAnyVersion {
 		return nil, fmt.Errorf("%s in %s is not supported; use %s", kind.Kind, d.APIVersion, entry.GroupVersion())
 	}
 	if l.Existing && d.Object.Name == "" {
@@ -130,11 +131,6 @@ func (l *Loader) checkIgnoredKind(d *manifest.Document) error {
 		return l.recordFindings(d, []state.Finding{{Path: "kind: " + kind.Kind, Problem: state.UnknownValue}})
 	}
 	return nil
-}
-
-func versionOf(d *manifest.Document) string {
-	version, _ := schema.ParseGroupVersion(d.APIVersion)
-	return version.Version
 }
 
 // checkDuplicate returns ErrDuplicate for a second policy object with the same name, unless the two

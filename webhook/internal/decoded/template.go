@@ -82,7 +82,10 @@ func ReadWorkload(namespace, group string, object []byte) (*Workload, error) {
 	}
 	w := &Workload{Template: &Template{Owner: owner, Path: template.Path, Generation: meta.Generation}}
 	if err := Unmarshal(template.JSON, &w.Pod, bounded.WholeText); err != nil {
-		return nil, templateError(template.Path, err)
+		if many, ok := errors.AsType[*bounded.TooMany](err); ok {
+			return nil, &bounded.TooMany{Place: template.Path + "." + many.Place, Names: many.Names}
+		}
+		return nil, fmt.Errorf("read %s: %w", template.Path, err)
 	}
 
 	w.addClaimTemplates(object)
@@ -125,12 +128,4 @@ type templateOwner struct {
 		Metadata
 		Generation int64 `json:"generation"`
 	} `json:"metadata"`
-}
-
-// templateError adds the template's path to a decoding error.
-func templateError(path string, err error) error {
-	if many, ok := errors.AsType[*bounded.TooMany](err); ok {
-		return &bounded.TooMany{Place: path + "." + many.Place, Names: many.Names}
-	}
-	return fmt.Errorf("read %s: %w", path, err)
 }

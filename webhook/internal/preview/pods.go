@@ -86,9 +86,3 @@ func (draft *Draft) update(kind schema.GroupKind) *placement.Update {
 	after, _, _ := workload.Find(kind, draft.Workload)
 	return &placement.Update{Unchanged: podmodel.SameTemplate(after.JSON, before.JSON)}
 }
-
-// limitToNodes drops requests until evaluating each on every node stays within the limit.
-func (d *previewPods) limitToNodes(nodes int) {
-	most := max(1, maxNodeEvaluations/max(1, nodes))
-	d.requests = d.requests[:min(len(d.requests), most)]
-}

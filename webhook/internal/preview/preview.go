@@ -153,7 +153,10 @@ const staleStateAge = 15 * time.Minute
 // preview places the Pods in the snapshot, and returns the lines that the user may see. It shortens d.requests to
 // the Pods that it has evaluated within the limits.
 func (d *previewPods) preview(s *placement.Snapshot, draft *Draft, scheduler *placement.Scheduler) []string {
-	d.limitToNodes(s.Nodes())
+	// Drop requests until evaluating each on every node stays within the limit.
+	most := max(1, maxNodeEvaluations/max(1, s.Nodes()))
+	d.requests = d.requests[:min(len(d.requests), most)]
+
 	options := placement.Options{Limit: maxSteps, Done: draft.Done, Scheduler: scheduler}
 	if !draft.All {
 		// Apply only the anti-affinity of this namespace's Pods, so as not to reveal that of others.
@@ -162,7 +165,7 @@ func (d *previewPods) preview(s *placement.Snapshot, draft *Draft, scheduler *pl
 	previews := placement.Rank(s, d.requests, options)
 
 	// Rank stops at the request that exceeds the work limit, and marks its incomplete preview as Cut. Drop that one.
-	// previews is not empty, because limitToNodes keeps at least one request.
+	// previews is not empty, because at least one request is kept.
 	last := len(previews) - 1
 	if previews[last].Cut {
 		previews = previews[:last]

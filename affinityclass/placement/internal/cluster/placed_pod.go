@@ -210,7 +210,9 @@ func (s *Snapshot) removeFromIndexes(p *Placed) {
 	group.members = group.members[:last]
 
 	if len(group.members) == 0 {
-		s.dropGroup(group)
+		delete(group.In.groups, group.Labels)
+		delete(group.In.tagged, group)
+		s.deleteNamespaceIfUnused(group.In)
 	}
 }
 

@@ -108,12 +108,6 @@ func (s *Snapshot) ensureGroup(inNamespace string, labels map[string]string) *la
 	return group
 }
 
-func (s *Snapshot) dropGroup(group *labelGroup) {
-	delete(group.In.groups, group.Labels)
-	delete(group.In.tagged, group)
-	s.deleteNamespaceIfUnused(group.In)
-}
-
 // internTerm returns the indexed term that is equivalent to term, adding it if necessary.
 func (s *Snapshot) internTerm(term *podinfo.Term) *sharedTerm {
 	id := term.Identity()

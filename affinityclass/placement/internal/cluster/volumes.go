@@ -73,24 +73,20 @@ func (c *Cycle) Claim(v *podinfo.Volume) *v1.PersistentVolumeClaim {
 	if !v.Ephemeral && !c.Storage.Read(PersistentVolumeClaims) {
 		return nil // the claims were not loaded, so the StatefulSet's claim may exist already
 	}
-	return c.claimFromTemplate(key, v)
-}
 
-// ownedByPreviousPod reports whether the claim belongs to an earlier Pod with the same name.
-func (c *Cycle) ownedByPreviousPod(claim *v1.PersistentVolumeClaim) bool {
-	owner := metav1.GetControllerOfNoCopy(claim)
-	return owner != nil && owner.Kind == "Pod" && owner.Name == c.Pod.Object.Name && owner.UID != c.Pod.UID
-}
-
-// claimFromTemplate builds the claim for a volume's template.
-func (c *Cycle) claimFromTemplate(key types.NamespacedName, v *podinfo.Volume) *v1.PersistentVolumeClaim {
-	claim := v.Template.DeepCopy()
+	claim = v.Template.DeepCopy()
 	claim.Namespace, claim.Name = key.Namespace, key.Name
 	if v.Ephemeral {
 		claim.OwnerReferences = []metav1.OwnerReference{{Kind: "Pod", Name: c.Pod.Object.Name, UID: c.Pod.UID, Controller: new(true)}}
 	}
 	c.Storage.Complete(claim) // sets the default StorageClass
 	return claim
+}
+
+// ownedByPreviousPod reports whether the claim belongs to an earlier Pod with the same name.
+func (c *Cycle) ownedByPreviousPod(claim *v1.PersistentVolumeClaim) bool {
+	owner := metav1.GetControllerOfNoCopy(claim)
+	return owner != nil && owner.Kind == "Pod" && owner.Name == c.Pod.Object.Name && owner.UID != c.Pod.UID
 }
 
 // Driver returns the named CSIDriver, or nil. If CSIDrivers were not loaded and some node has the

@@ -22,13 +22,6 @@ const (
 	defaultMemory = 200 * 1024 * 1024
 )
 
-func defaultRequests() v1.ResourceList {
-	return v1.ResourceList{
-		v1.ResourceCPU:    *resource.NewMilliQuantity(defaultCPU, resource.DecimalSI),
-		v1.ResourceMemory: *resource.NewQuantity(defaultMemory, resource.DecimalSI),
-	}
-}
-
 // NonZeroRequests returns a scheduled Pod's requests for scoring. If the Pod has Pod-level
 // requests, defaults apply only to resources that nothing in the Pod requests.
 // Source: CalculateResource of kube-scheduler's framework, v1.37.2.
@@ -39,7 +32,10 @@ func NonZeroRequests(pod *v1.Pod, options helper.PodResourcesOptions) NonZero {
 		return ContainerRequests(pod)
 	}
 
-	defaults := defaultRequests()
+	defaults := v1.ResourceList{
+		v1.ResourceCPU:    *resource.NewMilliQuantity(defaultCPU, resource.DecimalSI),
+		v1.ResourceMemory: *resource.NewQuantity(defaultMemory, resource.DecimalSI),
+	}
 	if hasPodLevelRequests {
 		// This first pass, without defaults, finds the resources that the Pod or a container requests.
 		for name := range helper.PodRequests(pod, options) {

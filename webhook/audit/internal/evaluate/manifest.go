@@ -2,15 +2,14 @@ package evaluate
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file reports where a manifest may differ from the Pod that the webhook will receive. Neither check applies to
-// an existing Pod (request.Stored), because that has passed through the API server already.
+// This file reports where a manifest may differ from the Pod that the webhook will receive. The check does not apply
+// to an existing Pod (request.Stored), because that has passed through the API server already.
 
 // findInvalidLabel returns an Unknown verdict if an admitted Pod has an invalid label whose final value
 // could change the verdict. Such a label is usually an unsubstituted variable, as in the nodeSelector zone=${ZONE}.
@@ -43,15 +42,4 @@ func findInvalidLabel(s *state.State, request *review.Request, v *review.Verdict
 	subject := v.Facts.Subject
 	message := fmt.Sprintf("%s %s/%s: %s", subject.Kind, subject.Namespace, subject.Name, problem)
 	return review.Verdict{Kind: review.Unknown, Reason: InvalidLabel, Message: message, Problem: problem, Facts: v.Facts}, true
-}
-
-// warnOfNamespaceSelector adds a warning for each annotation of the namespace with which an optional
-// admission plugin may change the Pod.
-func warnOfNamespaceSelector(s *state.State, request *review.Request, v *review.Verdict) {
-	if request.Stored || v.Kind == review.NotGoverned {
-		return
-	}
-	if notes := s.AdmissionNotes(request.Namespace); len(notes) > 0 {
-		v.Warnings = slices.Concat(notes, v.Warnings)
-	}
 }

@@ -20,31 +20,25 @@ import (
 // ForRole returns the request for the Pod that an operator would build for one role. A role is one group of Pods in
 // a custom resource that has its own scheduling fields, such as the replicas of a database.
 func ForRole(object *lineage.Object, role *workload.Fragments) (*review.Request, error) {
+	// Map the Pod's nodeSelector and node affinity to their paths in the custom resource. If the resource has only one of
+	// the two, both map to it, so that a denial names a field that the user can set. The other path is then empty.
+	selector, affinity := role.NodeSelector, role.NodeAffinity
+	hasOwnAffinityPath := affinity != "" && affinity != selector
+	if hasOwnAffinityPath {
+		affinity += ".requiredDuringSchedulingIgnoredDuringExecution"
+	}
+	fields := map[string]string{
+		affinityclass.NodeSelectorField: cmp.Or(selector, affinity),
+		affinityclass.NodeAffinityField: cmp.Or(affinity, selector),
+	}
+
 	request := &review.Request{Namespace: object.Namespace, Template: &review.Template{
-		Owner: object, Path: role.Path, Fields: roleFieldPaths(role),
+		Owner: object, Path: role.Path, Fields: fields,
 	}}
 	if err := bounded.Unmarshal(role.JSON, &request.Pod, bounded.WholeText); err != nil {
 		return nil, fmt.Errorf("%s: read the constraints of %s: %w", object, role.Path, err)
 	}
 	return request, nil
-}
-
-// requiredAffinityPath is the path of the required terms within a node affinity.
-const requiredAffinityPath = ".requiredDuringSchedulingIgnoredDuringExecution"
-
-// roleFieldPaths maps the Pod's nodeSelector and node affinity to their paths in the custom
-// resource. If the resource has only one of the two, both map to it, so that a denial names a field
-// that the user can set. A path in role is empty if the resource lacks that field.
-func roleFieldPaths(role *workload.Fragments) map[string]string {
-	selector, affinity := role.NodeSelector, role.NodeAffinity
-	hasOwnAffinityPath := affinity != "" && affinity != selector
-	if hasOwnAffinityPath {
-		affinity += requiredAffinityPath
-	}
-	return map[string]string{
-		affinityclass.NodeSelectorField: cmp.Or(selector, affinity),
-		affinityclass.NodeAffinityField: cmp.Or(affinity, selector),
-	}
 }
 
 // ControllerKind returns the kind of the direct controller of the request's Pods, or nil if they

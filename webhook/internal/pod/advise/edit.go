@@ -273,7 +273,9 @@ func (a *adviser) planEdit(classes []*affinityclass.Class, assumeInjection bool)
 func (a *adviser) planEditForNodes(classes []*affinityclass.Class, assumeInjection bool) *podEdit {
 	target := a.targetFor(classes, assumeInjection)
 	if !slices.ContainsFunc(classes, (*affinityclass.Class).ScalesFromZero) {
-		target.nodes = sync.OnceValue(func() []*corev1.Node { return nodesOf(classes, a.nodes()) })
+		target.nodes = sync.OnceValue(func() []*corev1.Node {
+			return slices.DeleteFunc(slices.Clone(a.nodes()), func(node *corev1.Node) bool { return !isInEveryClass(classes, node) })
+		})
 	}
 
 	e := planEdit(a.unpinned, target, a.Reserved, assumeInjection)
@@ -285,9 +287,4 @@ func (a *adviser) planEditForNodes(classes []*affinityclass.Class, assumeInjecti
 // no exclusions.
 func (a *adviser) targetFor(classes []*affinityclass.Class, assumeInjection bool) editTarget {
 	return editTarget{classes: classes, injected: a.injected, getsExclusions: assumeInjection && a.EnforcesReservations() && !a.isPerNode()}
-}
-
-// nodesOf returns the nodes that are in all of the classes.
-func nodesOf(classes []*affinityclass.Class, nodes []*corev1.Node) []*corev1.Node {
-	return slices.DeleteFunc(slices.Clone(nodes), func(node *corev1.Node) bool { return !isInEveryClass(classes, node) })
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/fix"
-	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
 // OfReservations explains the Pod or template of a DaemonSet whose Pods would be denied on reserved nodes that are yet
@@ -48,6 +47,3 @@ func OfNewDelivery(class string, outside int) Advice {
 }
 
 func losesAllNodes(it *admit.Item) bool { return it.DaemonNodes != nil && it.DaemonNodes.LosesAll }
-
-// postponeRestart replaces the advice to restart a DaemonSet that would then have no node.
-func postponeRestart() fix.Fix { return correct(fixbuilder.PostponeRestart) }

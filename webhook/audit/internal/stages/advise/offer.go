@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
 // This file builds every command that edits a cluster, and decides which patches a scan prints. Each function
@@ -55,7 +56,7 @@ func (a *adviser) offer(it *admit.Item, proposed []fix.Fix) []fix.Fix {
 		return proposed
 	}
 	if proposed[0].Kind == fix.Recreate && losesAllNodes(it) {
-		return []fix.Fix{postponeRestart()}
+		return []fix.Fix{correct(fixbuilder.PostponeRestart)}
 	}
 
 	// A scan cannot try the patch of another object. For a release, it would have to render the chart.
@@ -138,7 +139,11 @@ func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 		f.Command = f.Object.Kubectl("annotate --overwrite", policy.ClassAnnotation+"="+patch.class)
 	}
 	if deletesPending {
-		f.Command = sequence(f.Command, deleteCommand(w, unschedulablePods(w.Workload)))
+		if deletion := deleteCommand(w, unschedulablePods(w.Workload)); deletion != "" && f.Command != "" {
+			f.Command += " && " + deletion
+		} else {
+			f.Command = "" // a part of a fix may do harm
+		}
 	}
 	return f
 }
@@ -154,7 +159,7 @@ func (a *adviser) overridesChoice(w target, kind fix.Kind) bool {
 // fixFor returns the fix that replaces the running Pods of a workload. Only restartForExclusion also advises that.
 func (all restarts) fixFor(w target) fix.Fix {
 	if slices.ContainsFunc(w.Items, losesAllNodes) {
-		return postponeRestart()
+		return correct(fixbuilder.PostponeRestart)
 	}
 
 	f := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Object: fixObject(w.Object), Text: "restart it"}
@@ -253,12 +258,4 @@ func deleteCommand(w target, pods []*admit.Item) string {
 	}
 	first := fix.Object{Kind: state.Pod.Kind, Namespace: w.Object.Namespace, Name: names[0]}
 	return first.Kubectl("delete --ignore-not-found", names[1:]...)
-}
-
-// sequence joins two commands. It returns "" if one is empty, because a part of a fix may do harm.
-func sequence(first, second string) string {
-	if first == "" || second == "" {
-		return ""
-	}
-	return first + " && " + second
 }

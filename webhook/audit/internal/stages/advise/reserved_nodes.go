@@ -43,28 +43,18 @@ func reservedNodeFixes(c *inventory.Cluster, restarts restarts, f *diagnose.Fact
 	//  3. Otherwise nothing else has to change first: restart the workload.
 	onlyTaintHelps := len(fixes) == 0 || fixes[0].Kind == fix.TaintNodes
 	if !onlyTaintHelps && fixes[0].Kind != fix.Recreate {
-		return w.intruderFixes(fixes)
+		// If the fix changes the workload, a Pod without a controller must also be recreated by hand.
+		staysOnNodes := slices.Contains([]fix.Kind{fix.Exempt, fix.GrantClass, fix.AllowClass}, fixes[0].Kind)
+		fixes = slices.Clone(fixes)
+		if !staysOnNodes && w.isPod() {
+			fixes[0].Text += ", and create the Pod again"
+		}
+		return fixes
 	}
 	if node := c.Node(f.Item.Node); onlyTaintHelps && lacksTaint(node, f.Class) {
 		return []fix.Fix{TaintFix(f.Class, []*corev1.Node{node})} // the next scan can then predict the restart
 	}
 	return []fix.Fix{restarts.fixFor(w)}
-}
-
-// intruderFixes returns the fixes for a workload that runs on nodes which are reserved for others, and whose
-// new Pods could too. fixes are those of its verdict, and must not be empty. They are not modified.
-func (w target) intruderFixes(fixes []fix.Fix) []fix.Fix {
-	staysOnNodes := slices.Contains([]fix.Kind{fix.Exempt, fix.GrantClass, fix.AllowClass}, fixes[0].Kind)
-	if staysOnNodes {
-		return fixes
-	}
-
-	// The fix changes the workload. A Pod without a controller must also be recreated by hand.
-	first := fixes[0]
-	if w.isPod() {
-		first.Text += ", and create the Pod again"
-	}
-	return append([]fix.Fix{first}, fixes[1:]...)
 }
 
 // TaintFix returns the fix that adds the taints of an exclusive class to those of its nodes that lack them. A taint

@@ -19,17 +19,6 @@ import (
 
 // This file chooses the changes that package repair tries for Pending Pods.
 
-// searchFixes is like findFixes, and returns the fixes as a report may print them. They have no command that
-// edits the workload, because nothing tries them together with the other fixes of the report.
-func searchFixes(d *diagnose.Diagnosis, trials Trials, f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
-	a := newAdviser(d, trials)
-	fixes := a.offer(f.Item, a.findFixes(f, fallback))
-	if len(a.edits) > 0 {
-		fixes[0].Command = ""
-	}
-	return forScenario(d.Cluster, f.Item.Object.Namespace, Advice{Fixes: fixes}).Fixes
-}
-
 // fixesForCause proposes the changes that remove the Cause of a fact, the best one first. They come from
 // three lists:
 //

@@ -2,7 +2,6 @@ package compare
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -76,8 +75,6 @@ type nodeRules struct {
 	reserved       []string // the classes that reserve their nodes for other namespaces
 	onReserved     strictness
 }
-
-func (r nodeRules) key() string { return fmt.Sprint(r) }
 
 // rulesOf returns the rules of a namespace. One that does not exist counts as having no labels.
 func (a *Access) rulesOf(namespace string) nodeRules {

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 )
@@ -28,7 +29,7 @@ func FindOpenings(before, after *Access, namespaces []string) (found []Opening) 
 			was.onReserved = max(was.onReserved, is.onReserved)
 		}
 
-		key := was.key() + is.key()
+		key := fmt.Sprint(was, is)
 		positions, known := positionsByRules[key]
 		if !known {
 			for _, opening := range compareRules(before, after, was, is) {

@@ -67,26 +67,14 @@ func (d *Diagnosis) CapacityWarning(it *admit.Item) Fact {
 
 // KindOfPreemption returns Preempts if the victims of a new Pod would not run again, and otherwise PreemptsForNow.
 func (d *Diagnosis) KindOfPreemption(it *admit.Item) Kind {
-	harm := d.Restarts.Of(it).Harm
-	if harm == restart.VictimsAreLost || harm == restart.VictimsLackRoom && !growsForVictims(d, it) {
+	// An autoscaler may add a node for each victim that finds no other. The new Pod stands in for a victim that the scan
+	// does not have.
+	result := d.Restarts.Of(it)
+	staysPending := func(victim *admit.Item) bool { return !d.growsForVictim[cmp.Or(victim, it)] }
+	growsForVictims := len(result.Stranded) > 0 && !slices.ContainsFunc(result.Stranded, staysPending)
+
+	if result.Harm == restart.VictimsAreLost || result.Harm == restart.VictimsLackRoom && !growsForVictims {
 		return Preempts
 	}
 	return PreemptsForNow
-}
-
-// growsForVictims reports whether an autoscaler may add a node for each victim of a new Pod that finds no other. The
-// new Pod stands in for a victim that the scan does not have.
-func growsForVictims(d *Diagnosis, it *admit.Item) bool {
-	stranded := d.Restarts.Of(it).Stranded
-	staysPending := func(victim *admit.Item) bool { return !d.growsForVictim[cmp.Or(victim, it)] }
-	return len(stranded) > 0 && !slices.ContainsFunc(stranded, staysPending)
-}
-
-// kindOfDisplacement returns Displaces if a workload outside the adoption would stop, and otherwise MayDisplace.
-func kindOfDisplacement(d *Diagnosis, it *admit.Item) Kind {
-	result := d.Restarts.Of(it)
-	if result.DisplacedFails && !growsForRoom(d, result.Displaces.Items[0]) {
-		return Displaces
-	}
-	return MayDisplace
 }

@@ -46,15 +46,6 @@ type strayPods struct {
 	unknown   bool            // the owners of some Pod could not be read
 }
 
-func newReleaseUsage() releaseUsage {
-	return releaseUsage{
-		reached:  map[string]bool{},
-		changing: map[string]*admit.Item{},
-		outside:  map[string][]inventory.Object{},
-		strays:   map[string]*strayPods{},
-	}
-}
-
 // add records the release that a Pod or template leads to.
 func (u releaseUsage) add(c *inventory.Cluster, it *admit.Item) {
 	v := it.Review.Verdict

@@ -83,8 +83,8 @@ func (in *Inventory) WithApplied(applied Templates, owns func(*Subject) bool) *I
 	}
 
 	// A new workload has no Pods to replace. With several templates, it is not known which Pods are replaced.
-	t.replacesPods = changesStoredTemplate && len(t.Requests) == 1
-	if !t.replacesPods {
+	t.ReplacesPods = changesStoredTemplate && len(t.Requests) == 1
+	if !t.ReplacesPods {
 		// The existing Pods stay. Keep the stored digest, so that IsBuiltFrom still matches them with this template.
 		if stored := in.Workloads[t.Key()]; stored != nil {
 			t.Status.Digest = stored.Status.Digest

@@ -39,9 +39,9 @@ func (t *Templates) OriginOf(podLabels map[string]string) nextpod.Origin {
 }
 
 // HasCurrentDaemonPod reports whether a Pod of a DaemonSet is known to come from its current template. No Pod
-// does if replacesPods is set, which means that a predicted change applies a new template.
+// does if ReplacesPods is set, which means that a predicted change applies a new template.
 func (t *Templates) HasCurrentDaemonPod(pod *Subject) bool {
-	return t.Owner.GroupKind == DaemonSet && !t.replacesPods && t.OriginOf(pod.Request.Pod.Metadata.Labels) == nextpod.Current
+	return t.Owner.GroupKind == DaemonSet && !t.ReplacesPods && t.OriginOf(pod.Request.Pod.Metadata.Labels) == nextpod.Current
 }
 
 // IsOlder reports whether a Pod comes from an older revision than the current one of the workload t.
@@ -82,9 +82,9 @@ func IsBuiltFrom(pod *Subject, controllers []*Templates) bool {
 
 	direct, top := controllers[0], controllers[len(controllers)-1]
 	kind := direct.Owner.GroupKind
-	// A DaemonSet's Pod shows the constraints for one node only. replacesPods means that a predicted change applies a
+	// A DaemonSet's Pod shows the constraints for one node only. ReplacesPods means that a predicted change applies a
 	// new template, from which no Pod exists yet.
-	if kind == DaemonSet || top.replacesPods {
+	if kind == DaemonSet || top.ReplacesPods {
 		return false
 	}
 

@@ -177,7 +177,11 @@ func (s Simulator) newRequest(r replica, with admit.Variant) (*placement.Request
 		constraints.CopyNodeConstraints(&pod.Spec, &r.old.ExistingPod().Spec)
 	}
 	if r.isInterim { // a later Pod of the same name must not reuse its claims
-		renameEphemeralVolumes(&pod.Spec)
+		for i := range pod.Spec.Volumes {
+			if pod.Spec.Volumes[i].Ephemeral != nil {
+				pod.Spec.Volumes[i].Name += ".interim" // a real volume name has no dot
+			}
+		}
 	}
 
 	request, err := placement.FromAdmittedPod(pod, func(*corev1.Pod) podmodel.Result { return admission })

@@ -27,7 +27,14 @@ func (s Simulator) InjectionTrial(source *admit.Item) func(*affinityclass.Inject
 			return false
 		}
 
-		reinjected := withInjection(source, injection)
+		verdict := *source.Review.Next
+		verdict.Facts.Injection = injection
+
+		reinjected := new(*source)
+		reinjected.Effect = admit.Governed(&verdict)
+		reinjected.Review = new(*source.Review)
+		reinjected.Review.Next = &verdict
+
 		changed := *rollout
 		changed.replicas = slices.Clone(rollout.replicas)
 		for i := range changed.replicas {
@@ -40,16 +47,4 @@ func (s Simulator) InjectionTrial(source *admit.Item) func(*affinityclass.Inject
 		result, err := s.simulateAlone(&changed, admit.WithPolicy)
 		return err == nil && doesBetter(result, actual)
 	}
-}
-
-// withInjection returns a copy of a Pod or template whose new Pods get the injection.
-func withInjection(source *admit.Item, injection *affinityclass.Injection) *admit.Item {
-	verdict := *source.Review.Next
-	verdict.Facts.Injection = injection
-
-	copied := *source
-	copied.Effect = admit.Governed(&verdict)
-	copied.Review = new(*source.Review)
-	copied.Review.Next = &verdict
-	return &copied
 }
