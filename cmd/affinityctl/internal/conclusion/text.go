@@ -43,21 +43,13 @@ func phraseFor(c audit.Conclusion, pods string) string {
 // Count says how many workloads have each result, the worst first, such as "1 workload would be denied, 2 workloads
 // could not restart". It leaves out the workloads that run.
 func Count(all []audit.Conclusion) string {
-	var phrases []string
-	counts := map[string]int{}
-	for _, c := range slices.SortedStableFunc(slices.Values(all), audit.Conclusion.Compare) {
-		if c.Result == audit.ResultRuns {
-			continue
-		}
+	notable := slices.DeleteFunc(slices.Clone(all), func(c audit.Conclusion) bool { return c.Result == audit.ResultRuns })
+	slices.SortStableFunc(notable, audit.Conclusion.Compare)
 
-		phrase := rowOf(c).count
-		if counts[phrase] == 0 {
-			phrases = append(phrases, phrase)
-		}
-		counts[phrase]++
+	var parts []string
+	for _, same := range output.GroupBy(notable, CountPhrase) {
+		parts = append(parts, output.Plural(len(same), "workload")+" "+CountPhrase(same[0]))
 	}
-
-	parts := output.MapSlice(phrases, func(phrase string) string { return output.Plural(counts[phrase], "workload") + " " + phrase })
 	return strings.Join(parts, ", ")
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -105,4 +106,17 @@ func Comments(text string) string {
 		}
 	}
 	return b.String()
+}
+
+var plainWord = regexp.MustCompile(`^[\w./:@=+,%-]+$`)
+
+// ShellWords joins words to a shell command. The words come from the input, so they are quoted.
+func ShellWords(words ...string) string {
+	quoted := slices.Clone(words)
+	for i, word := range words {
+		if !plainWord.MatchString(word) {
+			quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		}
+	}
+	return strings.Join(quoted, " ")
 }

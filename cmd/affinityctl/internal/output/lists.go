@@ -36,3 +36,25 @@ func MapSlice[A, B any](all []A, convert func(A) B) []B {
 
 // NonNil returns a copy of all that is never nil, so it is encoded as a JSON array.
 func NonNil(all []string) []string { return append([]string{}, all...) }
+
+// GroupBy groups the entries that have the same key. It returns the groups in the order of their first entries.
+func GroupBy[E any, K comparable](entries []E, keyOf func(E) K) (groups [][]E) {
+	positions := map[K]int{}
+	for _, e := range entries {
+		key := keyOf(e)
+		if _, exists := positions[key]; !exists {
+			positions[key] = len(groups)
+			groups = append(groups, nil)
+		}
+		groups[positions[key]] = append(groups[positions[key]], e)
+	}
+	return groups
+}
+
+// Title formats an object as "Kind namespace/name", or as "Kind name" if it has no namespace.
+func Title(kind, namespace, name string) string {
+	if namespace == "" {
+		return kind + " " + name
+	}
+	return kind + " " + namespace + "/" + name
+}

@@ -71,10 +71,15 @@ func formatNote(note string, width int) string {
 	if note == "" {
 		return ""
 	}
+	return WrapLines("  "+note+"\n", width)
+}
+
+// WrapLines wraps each line to width, and indents its continuation further than the line itself.
+func WrapLines(text string, width int) string {
 	var b strings.Builder
-	for line := range strings.SplitSeq("  "+note, "\n") {
+	for line := range strings.Lines(text) {
 		indent := len(line) - len(strings.TrimLeft(line, " "))
-		b.WriteString(Wrap(line, width, indent+2))
+		b.WriteString(Wrap(strings.TrimSuffix(line, "\n"), width, indent+2))
 	}
 	return b.String()
 }

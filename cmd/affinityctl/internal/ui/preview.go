@@ -35,22 +35,13 @@ func previewChip(i *preview.Item) chip {
 // previewFixes lists the single changes that would make the Pod fit, each with the nodes that it
 // would open.
 func previewFixes(i *preview.Item) []string {
-	nodes := map[string][]string{} // by fix
-	var order []string
-	for _, row := range i.Matrix {
-		if row.Fix == "" {
-			continue
-		}
-		if nodes[row.Fix] == nil {
-			order = append(order, row.Fix)
-		}
-		nodes[row.Fix] = append(nodes[row.Fix], row.Node)
-	}
-
 	const maxNodesPerFix = 3
 	var lines []string
-	for _, fix := range order[:min(len(order), maxFixes)] {
-		lines = append(lines, fix+": "+output.Some(nodes[fix], maxNodesPerFix))
+	for _, same := range output.GroupBy(i.Matrix, func(row preview.Row) string { return row.Fix }) {
+		if fix := same[0].Fix; fix != "" && len(lines) < maxFixes {
+			nodes := output.MapSlice(same, func(row preview.Row) string { return row.Node })
+			lines = append(lines, fix+": "+output.Some(nodes, maxNodesPerFix))
+		}
 	}
 	return lines
 }

@@ -80,10 +80,7 @@ func (r *FindReport) Listing() output.Listing {
 
 // displayName formats a reference as "Kind namespace/name".
 func displayName(ref placement.Ref) string {
-	if ref.Namespace == "" {
-		return ref.Kind + " " + ref.Name
-	}
-	return ref.Kind + " " + ref.Namespace + "/" + ref.Name
+	return output.Title(ref.Kind, ref.Namespace, ref.Name)
 }
 
 // shortValue truncates a value for the table. JSON output has the full value.

@@ -7,6 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 )
 
 // unusableNodes returns the nodes of a class that are cordoned, or have a taint that the class does not tolerate.
@@ -50,9 +51,5 @@ func freeCapacity(read *state.State, class *Class, reserved map[string]bool) map
 		}
 	}
 
-	text := map[string]string{}
-	for name, quantity := range left.List() {
-		text[string(name)] = quantity.String()
-	}
-	return text
+	return drain.Quantities(left)
 }

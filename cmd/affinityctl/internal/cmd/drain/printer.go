@@ -45,17 +45,7 @@ func (r *Report) Text(width int) string {
 		tail.WriteString("\n")
 	}
 
-	return wrapLines(head.String(), width) + table + wrapLines(tail.String(), width) + output.Notes(r.Notes, width)
-}
-
-// wrapLines wraps each line to width, and indents its continuation further than the line itself.
-func wrapLines(text string, width int) string {
-	var b strings.Builder
-	for line := range strings.Lines(text) {
-		indent := len(line) - len(strings.TrimLeft(line, " "))
-		b.WriteString(output.Wrap(strings.TrimSuffix(line, "\n"), width, indent+2))
-	}
-	return b.String()
+	return output.WrapLines(head.String(), width) + table + output.WrapLines(tail.String(), width) + output.Notes(r.Notes, width)
 }
 
 func (r *Report) summary() string {

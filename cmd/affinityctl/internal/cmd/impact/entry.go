@@ -181,22 +181,14 @@ func (e *entry) warnings() []string {
 
 // podLists returns one line for each thing that happens to running Pods, with the names of those Pods.
 func podLists(changes []*audit.ImpactChange) []string {
-	var labels []string // in the order of their first Pod
-	pods := map[string][]string{}
-	for _, each := range changes {
-		label := labelOfPod(each)
-		if label == "" {
-			continue
+	var lines []string
+	for _, same := range output.GroupBy(changes, labelOfPod) {
+		if label := labelOfPod(same[0]); label != "" {
+			pods := output.MapSlice(same, func(c *audit.ImpactChange) string { return c.Object.Name })
+			lines = append(lines, label+": "+output.Some(slices.Compact(pods), audit.Shown))
 		}
-		if pods[label] == nil {
-			labels = append(labels, label)
-		}
-		pods[label] = append(pods[label], each.Object.Name)
 	}
-
-	return output.MapSlice(labels, func(label string) string {
-		return label + ": " + output.Some(slices.Compact(pods[label]), audit.Shown)
-	})
+	return lines
 }
 
 // labelOfPod returns the label of the list in which an entry names a running Pod, or "".

@@ -33,7 +33,7 @@ func (r Report) Text(width int) string {
 	}
 
 	sections := append([]string{start}, r.findingSections(audit.SeverityProblem, "Problem", width)...)
-	for _, same := range groupBy(harmed, (*entry).groupKey) {
+	for _, same := range output.GroupBy(harmed, (*entry).groupKey) {
 		sections = append(sections, group(same).text(width))
 	}
 	sections = append(sections, r.findingSections(audit.SeverityWarning, "Warning", width)...)
@@ -71,7 +71,7 @@ func (r Report) findingSections(severity audit.Severity, label string, width int
 		return key{f.Severity, f.Object.Kind, f.Reason, cmp.Or(f.Class, conclusion.Name(f.Object)), f.Correction.Key()}
 	}
 
-	for _, same := range groupBy(r.Findings, keyOf) {
+	for _, same := range output.GroupBy(r.Findings, keyOf) {
 		first := same[0]
 		if first.Severity != severity {
 			continue

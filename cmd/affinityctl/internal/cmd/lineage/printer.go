@@ -61,7 +61,8 @@ type treePrinter struct {
 // printLevel prints the hops at depth and, recursively, their owners. Branches share the lines of
 // their common prefix.
 func (t *treePrinter) printLevel(branches [][]Hop, depth int, prefix string) {
-	groups := groupByHop(branches, depth)
+	remaining := slices.DeleteFunc(slices.Clone(branches), func(branch []Hop) bool { return len(branch) <= depth })
+	groups := output.GroupBy(remaining, func(branch []Hop) Hop { return branch[depth] })
 	for i, group := range groups {
 		connector, childPrefix := "├─ ", "│  "
 		if i == len(groups)-1 {
@@ -73,23 +74,6 @@ func (t *treePrinter) printLevel(branches [][]Hop, depth int, prefix string) {
 		t.printHop(group[0], depth, prefix+connector)
 		t.printLevel(group, depth+1, prefix+childPrefix)
 	}
-}
-
-// groupByHop groups branches by their hop at depth, and drops those that end earlier.
-func groupByHop(branches [][]Hop, depth int) [][][]Hop {
-	var groups [][][]Hop
-	for _, branch := range branches {
-		if len(branch) <= depth {
-			continue
-		}
-		at := slices.IndexFunc(groups, func(group [][]Hop) bool { return group[0][depth] == branch[depth] })
-		if at < 0 {
-			at = len(groups)
-			groups = append(groups, nil)
-		}
-		groups[at] = append(groups[at], branch)
-	}
-	return groups
 }
 
 func (t *treePrinter) printHop(branch []Hop, depth int, prefix string) {

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -33,10 +32,7 @@ case $- in *i*) ;; *) set -e ;; esac
 // WriteScript writes the plan as a shell script. Every kubectl command gets kubectlFlags, which
 // select the cluster.
 func (r *Report) WriteScript(w io.Writer, kubectlFlags []string) error {
-	s := &script{kubectl: "kubectl"}
-	for _, flag := range kubectlFlags {
-		s.kubectl += " " + quote(flag)
-	}
+	s := &script{kubectl: output.ShellWords(append([]string{"kubectl"}, kubectlFlags...)...)}
 
 	fmt.Fprintf(&s.text, scriptHeader, output.Line(r.headline()))
 	for i := range r.Stops {
@@ -67,11 +63,7 @@ func (s *script) note(format string, values ...any) {
 
 // run appends a kubectl command.
 func (s *script) run(words ...string) {
-	s.text.WriteString(s.kubectl)
-	for _, word := range words {
-		s.text.WriteString(" " + quote(word))
-	}
-	s.text.WriteString("\n")
+	fmt.Fprintln(&s.text, s.kubectl, output.ShellWords(words...))
 }
 
 // step appends the commands of one step. A placeholder that the evicted Pods cannot preempt is
@@ -115,7 +107,7 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 
 	// Maintain the nodes, and return them to service.
 	for _, node := range plan.Nodes {
-		s.text.WriteString("$MAINTAIN " + quote(node) + "\n")
+		s.text.WriteString("$MAINTAIN " + output.ShellWords(node) + "\n")
 	}
 	s.run(slices.Concat([]string{"wait"}, nodeArgs(plan.Nodes), []string{"--for=condition=Ready", "--timeout=30m"})...)
 	s.run(append([]string{"uncordon"}, nodeArgs(plan.Nodes)...)...)
@@ -138,7 +130,7 @@ func (s *script) reserve(p *maintenance.Placeholder, hosts string) error {
 	if p.Stands != "" { // the node of the placeholder from an earlier run
 		s.delete(p)
 	}
-	s.text.WriteString("printf %s " + quote(string(manifest)) + " | ")
+	s.text.WriteString("printf %s " + output.ShellWords(string(manifest)) + " | ")
 	s.run("apply", "-f", "-")
 	s.run("wait", "--namespace="+p.Pod.Namespace, "pod/"+p.Pod.Name, "--for=condition=PodScheduled", "--timeout=30m")
 	return nil
@@ -152,9 +144,9 @@ func (s *script) checkNotCordoned(p *maintenance.Placeholder, cordoned []string)
 		return
 	}
 	selector := "--field-selector=metadata.name=" + p.Pod.Name + ",spec.nodeName!=" + strings.Join(cordoned, ",spec.nodeName!=")
-	message := quote("STOP: " + p.Pod.Name + " may be on a cordoned node; plan again with --resume")
+	message := output.ShellWords("STOP: " + p.Pod.Name + " may be on a cordoned node; plan again with --resume")
 	fmt.Fprintf(&s.text, "test -n \"$(%s get pods %s %s --output=name)\" || { echo %s >&2; false; }\n",
-		s.kubectl, quote("--namespace="+p.Pod.Namespace), quote(selector), message)
+		s.kubectl, output.ShellWords("--namespace="+p.Pod.Namespace), output.ShellWords(selector), message)
 }
 
 // preemptible reports whether the evicted Pods can preempt a placeholder.
@@ -188,14 +180,4 @@ func drainFlags(step *Step) []string {
 // nodeArgs adds the node/ prefix, so that no name can be parsed as a flag.
 func nodeArgs(names []string) []string {
 	return output.MapSlice(names, func(name string) string { return "node/" + name })
-}
-
-var shellSafe = regexp.MustCompile(`^[A-Za-z0-9_./=:,@%+-]+$`)
-
-// quote quotes text as one shell word.
-func quote(text string) string {
-	if shellSafe.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

@@ -46,7 +46,7 @@ func (r *Report) Text(width int) string {
 }
 
 func (i *Item) text(width int) string {
-	title := fmt.Sprintf("%s %s: ", i.Object.Kind, i.name())
+	title := output.Title(i.Object.Kind, i.Object.Namespace, i.Object.Name) + ": "
 	switch {
 	case i.Running:
 		return output.Wrap(title+"Fits, keeps running on "+i.Winner, width, 4)
@@ -79,13 +79,6 @@ func (i *Item) text(width int) string {
 		b.WriteString(output.Wrap("  "+line, width, 4))
 	}
 	return b.String() + i.candidateTable(width) + i.explainTable(width)
-}
-
-func (i *Item) name() string {
-	if i.Object.Namespace == "" {
-		return i.Object.Name
-	}
-	return i.Object.Namespace + "/" + i.Object.Name
 }
 
 func (i *Item) headline() string {

@@ -12,21 +12,14 @@ import (
 
 // Text prints a line for each changed review. Identical lines are printed once, with a count.
 func (r *Report) Text(width int) string {
-	times := map[string]int{}
-	var lines []string
-	for i := range r.Changed {
-		c := &r.Changed[i]
-		line := fmt.Sprintf("Pod %s/%s: %s, now %s: %s", c.Namespace, c.Pod, formatVerdict(&c.Then), formatVerdict(&c.Now),
+	describe := func(c ChangedReview) string {
+		return fmt.Sprintf("Pod %s/%s: %s, now %s: %s", c.Namespace, c.Pod, formatVerdict(&c.Then), formatVerdict(&c.Now),
 			cmp.Or(c.Now.Message, strings.Join(c.Now.Warnings, "; "), "no violations"))
-		times[line]++
-		if times[line] == 1 {
-			lines = append(lines, line)
-		}
 	}
 
 	var b strings.Builder
-	for _, line := range lines {
-		b.WriteString(output.Wrap(fmt.Sprintf("%d× %s", times[line], line), width, 2))
+	for _, same := range output.GroupBy(r.Changed, describe) {
+		b.WriteString(output.Wrap(fmt.Sprintf("%d× %s", len(same), describe(same[0])), width, 2))
 	}
 	fmt.Fprintf(&b, "%d reviews replayed, %d changed\n", r.Reviews, len(r.Changed))
 	if r.Lost > 0 {

@@ -17,9 +17,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
-	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/decisions"
@@ -201,14 +201,11 @@ func activeInDenyMode(workloads []*audit.WorkloadRecord, policies *policy.Snapsh
 }
 
 func waitingFinding(reason decisions.Reason, objects []audit.Object) Finding {
-	names := make([]string, len(objects))
-	for i, object := range objects {
-		names[i] = object.Kind + " " + object.Namespace + "/" + object.Name
-	}
+	names := output.MapSlice(objects, conclusion.Name)
 
 	f := Finding{
 		Result: Note, Reason: string(reason), Object: &objects[0], Fix: waitCauses[reason].fix,
-		Message: bounded.JoinTruncated(names, audit.Shown, len(names)) + " would get no new Pods during an outage: " + waitCauses[reason].cause,
+		Message: output.Some(names, audit.Shown) + " would get no new Pods during an outage: " + waitCauses[reason].cause,
 	}
 	if len(objects) > 1 {
 		f.Objects = objects

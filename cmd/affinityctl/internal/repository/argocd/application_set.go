@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
 )
@@ -33,10 +34,10 @@ func (r *Renderer) NotGenerated(set *manifest.Document) error {
 	prepare := ""
 	if !isWholeFile(set) {
 		input = saved + ".input"
-		prepare = check.Command("printf", "%s", string(set.JSON)) + " > " + check.Command(input) + " && "
+		prepare = output.ShellWords("printf", "%s", string(set.JSON)) + " > " + output.ShellWords(input) + " && "
 	}
 
-	generate := check.Command("argocd", "appset", "generate", "-o", "yaml", "--", input) + " > " + check.Command(saved)
+	generate := output.ShellWords("argocd", "appset", "generate", "-o", "yaml", "--", input) + " > " + output.ShellWords(saved)
 	return r.NeedsDownload(check.ToolNotRun, "generators are not run, and argocd needs a login to run them", prepare+generate)
 }
 

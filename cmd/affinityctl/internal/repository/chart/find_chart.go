@@ -233,7 +233,7 @@ func missingChart(c *checkout.Checkout, wanted Reference, detail string) error {
 		return check.Omit(check.MissingChart, "%s, and Helm cannot pull a tag that is not a version; name a version or a digest, or save the chart in %s", detail, dir)
 	}
 
-	return c.NeedsDownload(check.MissingChart, detail, check.Command("mkdir", "-p", dir)+" && "+wanted.pullCommand(dir))
+	return c.NeedsDownload(check.MissingChart, detail, output.ShellWords("mkdir", "-p", dir)+" && "+wanted.pullCommand(dir))
 }
 
 func (r Reference) isOCI() bool { return strings.HasPrefix(r.address(), "oci://") }
@@ -260,7 +260,7 @@ func (r Reference) pullCommand(dir string) string {
 		flags = append(flags, "--plain-http")
 	}
 
-	return check.Command(slices.Concat([]string{"helm", "pull", chart}, flags, []string{"-d", dir})...)
+	return output.ShellWords(slices.Concat([]string{"helm", "pull", chart}, flags, []string{"-d", dir})...)
 }
 
 // DependenciesIn returns an Options.FindDependency that looks in a checkout.

@@ -3,6 +3,7 @@ package check
 import (
 	"strings"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -45,11 +46,7 @@ func (f *finding) level() string {
 
 // objectTitle returns the kind and name of a result's object, such as "Deployment shop/web".
 func objectTitle(r *Result) string {
-	name := r.Object.Name
-	if r.Object.Namespace != "" {
-		name = r.Object.Namespace + "/" + name
-	}
-	return r.Object.Kind + " " + name
+	return output.Title(r.Object.Kind, r.Object.Namespace, r.Object.Name)
 }
 
 // ruleID identifies the type of a finding. It is the reason, followed by "/nodeSelector" or "/nodeAffinity" if the

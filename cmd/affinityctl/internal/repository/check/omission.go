@@ -3,7 +3,6 @@ package check
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -146,17 +145,4 @@ func (o *Omission) Result(object audit.Object, source Source) Result {
 		result.Fixes = []review.Fix{{Kind: fix.Correct, Actor: fix.User, Text: o.Fix, Command: strings.Join(o.Commands, " && ")}}
 	}
 	return result
-}
-
-var plainWord = regexp.MustCompile(`^[\w./:@=+,%-]+$`)
-
-// Command joins words to a shell command. The words come from the input, so they are quoted.
-func Command(words ...string) string {
-	quoted := slices.Clone(words)
-	for i, word := range words {
-		if !plainWord.MatchString(word) {
-			quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(quoted, " ")
 }

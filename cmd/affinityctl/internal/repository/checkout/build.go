@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/kustomize"
 )
@@ -103,7 +104,7 @@ func (c *Checkout) explainRemote(b *build, err error, allow func(string) error) 
 	if c.hasSavedBuild(remote.Dir) {
 		detail += "; its saved build is stale, because it was not made from the current files"
 	}
-	return c.NeedsDownload(check.ToolNotRun, detail, check.Command(words...))
+	return c.NeedsDownload(check.ToolNotRun, detail, output.ShellWords(words...))
 }
 
 // findSavedBuild returns the output that kustomize made from the current files of a directory, or "". It

@@ -56,7 +56,7 @@ func (c *Checkout) needsClone(r Repository, detail string) error {
 
 	var commands []string
 	for _, words := range r.cloneCommands(dir) {
-		commands = append(commands, check.Command(words...))
+		commands = append(commands, output.ShellWords(words...))
 	}
 	return c.NeedsDownload(check.RemoteSource, detail, strings.Join(commands, " && "))
 }

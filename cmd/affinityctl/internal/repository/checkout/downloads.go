@@ -12,6 +12,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/kustomize"
 )
@@ -37,7 +38,7 @@ func (c *Checkout) NeedsDownload(cause check.Cause, detail, command string) *che
 	}
 	return &check.Omission{
 		Cause: cause, Detail: detail, Fix: "run these commands, and check with --charts " + c.Downloads(),
-		Commands: []string{check.Command("mkdir", "-p", c.Downloads()), command},
+		Commands: []string{output.ShellWords("mkdir", "-p", c.Downloads()), command},
 	}
 }
 
