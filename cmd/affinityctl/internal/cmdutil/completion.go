@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // This file completes object names in the shell by listing them from the cluster.
@@ -181,8 +182,5 @@ func (f *Flags) listKindNames(ctx context.Context, kind string) []string {
 		return nil
 	}
 	names := f.listNames(ctx, kinds[0]) // the first is the kind that kubectl would choose
-	for i := range names {
-		names[i] = kind + "/" + names[i]
-	}
-	return names
+	return output.MapSlice(names, func(name string) string { return kind + "/" + name })
 }

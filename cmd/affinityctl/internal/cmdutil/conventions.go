@@ -165,11 +165,7 @@ func enumValues(flag *pflag.Flag) []string {
 }
 
 func toStrings[T ~string](values ...T) []string {
-	var names []string
-	for _, value := range values {
-		names = append(names, string(value))
-	}
-	return names
+	return output.MapSlice(values, func(value T) string { return string(value) })
 }
 
 // caseInsensitive corrects the case of each comma-separated word before it sets the flag. Other

@@ -44,11 +44,8 @@ func Formats(more ...Format) Choice { return Choice{Format: Text, More: more} }
 
 // Values returns the supported formats.
 func (c *Choice) Values() []string {
-	var names []string
-	for _, format := range append([]Format{Text, JSON, YAML}, c.More...) {
-		names = append(names, string(format))
-	}
-	return names
+	formats := append([]Format{Text, JSON, YAML}, c.More...)
+	return MapSlice(formats, func(format Format) string { return string(format) })
 }
 
 // Usage returns the help text of the flag.

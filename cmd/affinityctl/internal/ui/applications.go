@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
@@ -166,16 +168,14 @@ func fillApplications(req *viewRequest, q query) (any, error) {
 	v := applicationsView{Notes: whole.Notes, Verdicts: verdicts}
 
 	// The filter offers every class that is in use, and the selected one.
-	classes := map[string]bool{}
+	classes := sets.New[string]()
 	for _, row := range workloadRows(&whole, releases.Filter{}) {
-		for _, name := range row.Classes() {
-			classes[name] = true
-		}
+		classes.Insert(row.Classes()...)
 	}
 	if selected := req.FormValue("class"); selected != "" {
-		classes[selected] = true
+		classes.Insert(selected)
 	}
-	v.Classes = sortedKeys(classes)
+	v.Classes = sets.List(classes)
 
 	matches := req.search()
 	v.Rows = slices.DeleteFunc(workloadRows(&whole, releaseFilter(req.Request)), func(row workloadRow) bool { return !row.hasName(matches) })

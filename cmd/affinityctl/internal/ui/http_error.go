@@ -17,8 +17,7 @@ func (f *httpError) Error() string { return f.why }
 
 // statusOf returns the HTTP status for an error.
 func statusOf(err error) int {
-	var f *httpError
-	if errors.As(err, &f) {
+	if f, ok := errors.AsType[*httpError](err); ok {
 		return f.status
 	}
 	return http.StatusServiceUnavailable

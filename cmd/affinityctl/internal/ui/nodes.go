@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
@@ -135,18 +136,14 @@ func fillNodes(req *viewRequest, q query) (any, error) {
 	v.Nodes, v.pages = paginate(req, searchRows(req, found.Nodes, func(n *nodes.Node) string { return n.Name }))
 
 	// The form offers the classes and taints of all nodes, whatever the filter.
-	classes := map[string]bool{}
-	taints := map[string]bool{}
+	classes := sets.New[string]()
+	taints := sets.New[string]()
 	for _, n := range whole.Nodes {
-		for _, name := range n.Classes {
-			classes[name] = true
-		}
-		for _, taint := range n.Taints {
-			taints[taint] = true
-		}
+		classes.Insert(n.Classes...)
+		taints.Insert(n.Taints...)
 	}
-	v.Classes = sortedKeys(classes)
-	v.Taints = sortedKeys(taints)
+	v.Classes = sets.List(classes)
+	v.Taints = sets.List(taints)
 	return &v, nil
 }
 

@@ -1,8 +1,8 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"sigs.k8s.io/yaml"
@@ -57,7 +57,7 @@ func readDeliveryFile(file string) (map[string]string, error) {
 	}
 
 	annotations := release.Metadata.Annotations
-	if !hasDeliveryAnnotation(annotations) {
+	if cmp.Or(annotations[delivery.FormAnnotation], annotations[delivery.ValuesAnnotation], annotations[delivery.InjectAnnotation]) == "" {
 		return nil, fmt.Errorf("--delivery %s: the file has none of the annotations that affinityctl deliver writes; to pass a values file, use --values", file)
 	}
 
@@ -67,11 +67,4 @@ func readDeliveryFile(file string) (map[string]string, error) {
 		return nil, fmt.Errorf("--delivery %s: %w", file, err)
 	}
 	return annotations, nil
-}
-
-// hasDeliveryAnnotation reports whether one of the annotations configures delivery.
-func hasDeliveryAnnotation(annotations map[string]string) bool {
-	return slices.ContainsFunc([]string{delivery.FormAnnotation, delivery.ValuesAnnotation, delivery.InjectAnnotation}, func(name string) bool {
-		return annotations[name] != ""
-	})
 }

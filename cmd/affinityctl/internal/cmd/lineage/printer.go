@@ -46,10 +46,7 @@ func (r *Report) headline() string {
 
 // Tree prints the chain of owners, with each owner indented below the object that it owns.
 func (r *Report) Tree(b *strings.Builder, indent string, width int) {
-	var all [][]Hop
-	for _, branch := range r.Branches {
-		all = append(all, branch.Hops)
-	}
+	all := output.MapSlice(r.Branches, func(branch Branch) []Hop { return branch.Hops })
 	(&treePrinter{b, width}).printLevel(all, 0, indent)
 }
 

@@ -200,13 +200,8 @@ func (s *previewState) apply(d *manifest.Document) error {
 // dropSkippedDaemonPods removes and counts the Pods that the DaemonSet controller would not create.
 // If that would remove every Pod it keeps them all, so that the report shows why.
 func (s *previewState) dropSkippedDaemonPods(all []*placement.Request) []*placement.Request {
-	var kept []*placement.Request
-	for _, r := range all {
-		wouldBeCreated := s.Placement().Expected(r)
-		if wouldBeCreated {
-			kept = append(kept, r)
-		}
-	}
+	isSkipped := func(r *placement.Request) bool { return !s.Placement().Expected(r) }
+	kept := slices.DeleteFunc(slices.Clone(all), isSkipped)
 	if len(kept) == 0 {
 		return all
 	}

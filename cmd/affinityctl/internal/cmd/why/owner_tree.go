@@ -2,6 +2,7 @@ package why
 
 import (
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
@@ -69,10 +70,7 @@ func (t *ownerTree) mayPassThrough(ancestor *lineage.Object) (found []*audit.Sta
 
 // belowTemplates returns the objects that are owned by one of the items, or by a workload that descends from ancestor.
 func (t *ownerTree) belowTemplates(items []Item, ancestor *lineage.Object) map[*audit.Standing]bool {
-	var workloads []lineagecmd.ObjectName
-	for i := range items {
-		workloads = append(workloads, items[i].Object)
-	}
+	workloads := output.MapSlice(items, func(i Item) lineagecmd.ObjectName { return i.Object })
 	for s, chain := range t.chains {
 		if isTemplate(s) && lineagecmd.PassesThrough(chain, ancestor) {
 			workloads = append(workloads, chain.Object)

@@ -7,9 +7,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
+
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -100,16 +101,12 @@ func isNeverApplied(d manifest.Document) bool {
 // MergeNamespace returns the existing Namespace, which may be nil, with the managed labels and annotations added.
 // The result has the position of the Application.
 func MergeNamespace(existing, managed *lineage.Object, application *manifest.Document) (*manifest.Document, error) {
-	labels, annotations := map[string]string{}, map[string]string{}
-	if existing != nil {
-		maps.Copy(labels, existing.Labels)
-		maps.Copy(annotations, existing.Annotations)
-	}
-	maps.Copy(labels, managed.Labels)
-	maps.Copy(annotations, managed.Annotations)
+	existing = cmp.Or(existing, &lineage.Object{})
+	allLabels := labels.Merge(existing.Labels, managed.Labels)
+	annotations := labels.Merge(existing.Annotations, managed.Annotations)
 
 	text, _ := json.Marshal(map[string]any{ // strings and maps always encode
-		"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": managed.Name, "labels": labels, "annotations": annotations},
+		"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": managed.Name, "labels": allLabels, "annotations": annotations},
 	})
 	d, err := manifest.Served(application.File, state.Namespace.WithVersion("v1"), text)
 	if err == nil {

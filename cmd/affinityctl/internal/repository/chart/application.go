@@ -4,7 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"maps"
+
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
@@ -75,16 +76,13 @@ func (p *Platform) releaseForApplication(application *manifest.Document, parent 
 		return nil, fmt.Errorf("%s: %w", object, err)
 	}
 
-	labels := map[string]string{}
-	maps.Copy(labels, template.Labels)
-	labels[lineage.LabelApplicationGroup] = object.Group
-	labels[lineage.LabelApplicationKind] = object.Kind
-	labels[lineage.LabelApplicationName] = object.Name
+	identity := lineage.Application{Group: object.Group, Kind: object.Kind, Name: object.Name}
+	releaseLabels := labels.Merge(template.Labels, identity.Labels())
 
 	text, err := json.Marshal(map[string]any{
 		"apiVersion": lineage.HelmRelease.Group + "/v2",
 		"kind":       lineage.HelmRelease.Kind,
-		"metadata":   map[string]any{"name": template.Prefix + object.Name, "namespace": object.Namespace, "labels": labels},
+		"metadata":   map[string]any{"name": template.Prefix + object.Name, "namespace": object.Namespace, "labels": releaseLabels},
 		"spec":       map[string]any{"chartRef": map[string]any{"name": chart}, "values": content.Spec},
 	})
 	if err != nil {

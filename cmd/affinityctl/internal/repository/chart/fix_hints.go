@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	helmchart "helm.sh/helm/v4/pkg/chart/v2"
+
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -264,10 +266,5 @@ func podSpecHint(where string, indent int, found region) string {
 
 // dependsOnLibrary reports whether cozy-lib is a dependency of the chart.
 func (c *Chart) dependsOnLibrary() bool {
-	for _, d := range c.chart.Dependencies() {
-		if d.Name() == "cozy-lib" {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.chart.Dependencies(), func(d *helmchart.Chart) bool { return d.Name() == "cozy-lib" })
 }

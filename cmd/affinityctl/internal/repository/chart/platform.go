@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/flux"
@@ -105,10 +106,7 @@ func (p *Platform) CheckReleases(ctx context.Context, releases []check.Item, cla
 
 // RenderedCharts returns the directories and archives of the charts that were rendered.
 func (p *Platform) RenderedCharts() (dirs []string) {
-	for i := range p.rendered {
-		dirs = append(dirs, p.rendered[i].chart.options.Dir)
-	}
-	return dirs
+	return output.MapSlice(p.rendered, func(r rendered) string { return r.chart.options.Dir })
 }
 
 // evaluate checks the installed objects. The results for unanswered lookups point at inputPath.

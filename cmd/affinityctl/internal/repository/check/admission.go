@@ -3,9 +3,9 @@ package check
 import (
 	"context"
 	"fmt"
-	"maps"
 
 	"github.com/go-json-experiment/json"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -185,7 +185,7 @@ func (c *checker) mutateRelease(ctx context.Context, document *manifest.Document
 // that is not in the input, or nil. The server does the same for a release created before its source, so
 // that its Pods are not treated as having no class.
 func (c *checker) awaitValuesPatch(ctx context.Context, req *review.ReleaseRequest) []review.PatchOp {
-	annotations := maps.Clone(req.Object.Metadata.Annotations)
+	annotations := req.Object.Metadata.Annotations
 	derived := policy.ReadDerived(req.Object.Metadata.Labels, annotations)
 	if derived.Class != "" || derived.Awaited() { // the release has its class, or is marked already
 		return nil
@@ -195,11 +195,8 @@ func (c *checker) awaitValuesPatch(ctx context.Context, req *review.ReleaseReque
 		return nil // every source could be read
 	}
 
-	if annotations == nil {
-		annotations = map[string]string{}
-	}
 	// The annotation says where the class of a release comes from, and policy.Taken is the value "valuesFrom". On a
 	// release without a class, it means that the class is not known yet; see policy.Derived.Awaited.
-	annotations[policy.SourceAnnotation] = string(policy.Taken)
+	annotations = labels.Merge(annotations, labels.Set{policy.SourceAnnotation: string(policy.Taken)})
 	return []review.PatchOp{{Op: "add", Path: "/metadata/annotations", Value: annotations}}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/suggest"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // This file identifies the kinds that belong to Kubernetes or to this project.
@@ -74,10 +75,7 @@ func unknownKindMessage(document *manifest.Document) string {
 
 	text := fmt.Sprintf("Kubernetes has no kind %s in %s", kind.Kind, document.APIVersion)
 	known := builtInKinds(kind.Group)
-	var names []string
-	for _, k := range known {
-		names = append(names, k.Kind)
-	}
+	names := output.MapSlice(known, func(k schema.GroupVersionKind) string { return k.Kind })
 
 	maxEdits := len(kind.Kind) / 2
 	closest := suggest.Closest(kind.Kind, names, maxEdits)

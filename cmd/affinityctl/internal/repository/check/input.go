@@ -3,9 +3,10 @@ package check
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
+
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -73,9 +74,7 @@ func (in *Input) TakeReleases(take func(*Item) bool) ([]Item, error) {
 
 // setClassAnnotation sets the annotation in both the JSON and the metadata of a document.
 func setClassAnnotation(document *manifest.Document, class string) error {
-	annotations := map[string]string{}
-	maps.Copy(annotations, document.Object.Annotations)
-	annotations[policy.ClassAnnotation] = class
+	annotations := labels.Merge(document.Object.Annotations, labels.Set{policy.ClassAnnotation: class})
 
 	patched, err := audit.Patched(document.JSON, []review.PatchOp{{Op: "add", Path: "/metadata/annotations", Value: annotations}})
 	if err != nil {

@@ -93,12 +93,12 @@ func (b *Builder) BuildWith(dir, namespace string, o Options) ([]manifest.Docume
 	}
 	built, err := run(disk)
 	if disk.refused != nil { // kustomize drops or rewords the errors of its file system
-		return nil, errors.Join(disk.refused, disk.remoteErrors())
+		return nil, errors.Join(disk.refused, disk.remote)
 	}
 	if err != nil {
 		// Prefer the remote errors. Removing a remote resource may be why the build failed, for example if a patch
 		// targets it.
-		return nil, cmp.Or(disk.remoteErrors(), fmt.Errorf("build %s: %w", dir, err))
+		return nil, cmp.Or(disk.remote, fmt.Errorf("build %s: %w", dir, err))
 	}
 
 	var documents []manifest.Document
@@ -109,7 +109,7 @@ func (b *Builder) BuildWith(dir, namespace string, o Options) ([]manifest.Docume
 		}
 		documents = append(documents, made...)
 	}
-	return documents, disk.remoteErrors()
+	return documents, disk.remote
 }
 
 // run builds the kustomization at the root of disk.

@@ -38,7 +38,7 @@ type localFiles struct {
 	root      string           // the same, resolved
 	rootName  string           // the name of its kustomization file
 	resources sets.Set[string] // the paths that the kustomizations list as resources
-	remote    []*RemoteError   // the references that were removed
+	remote    error            // joins a RemoteError for each reference that was removed
 	refused   error            // why the last withheld file was withheld
 	warnings  warningFilter
 }
@@ -193,7 +193,7 @@ func (f *localFiles) rewrite(path string, text []byte) ([]byte, error) {
 
 	// The build goes on without remote resources. Any other remote reference, such as a patch, ends it.
 	for _, reference := range removeRemote(settings) {
-		f.remote = append(f.remote, &RemoteError{File: displayPath, Reference: reference, Dir: dirToSave})
+		f.remote = errors.Join(f.remote, &RemoteError{File: displayPath, Reference: reference, Dir: dirToSave})
 	}
 	if reference := firstRemote(pathsIn(settings, "")); reference != "" {
 		return nil, &RemoteError{File: displayPath, Reference: reference, Dir: dirToSave}
@@ -287,13 +287,6 @@ func removeRemote(settings map[string]any) (removed []string) {
 		}
 	}
 	return removed
-}
-
-func (f *localFiles) remoteErrors() (joined error) {
-	for _, remote := range f.remote {
-		joined = errors.Join(joined, remote)
-	}
-	return joined
 }
 
 func decodeSettings(text []byte) (map[string]any, error) {
