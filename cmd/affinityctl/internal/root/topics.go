@@ -42,10 +42,7 @@ func (t topic) text(root *cobra.Command, width int) (string, error) {
 		return string(text), err
 	}
 
-	flags, err := sharedFlags(root)
-	if err != nil {
-		return "", err
-	}
+	flags := sharedFlags(root)
 	return string(text) + "\n" + formatFlags(flags.overrides, width), nil
 }
 

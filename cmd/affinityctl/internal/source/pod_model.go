@@ -34,8 +34,7 @@ import (
 // server's admission plugins and the injection of classes, and with the webhook's verdict. The field Admission of
 // each request names the input that could not be read. It is not safe for concurrent use.
 type PodModel struct {
-	// Owners are the owners in a snapshot. Set it to the result of CollectOwners, so that the files
-	// are not read twice.
+	// Owners are the owners in a snapshot, from CollectOwners.
 	Owners *SnapshotOwners
 
 	ctx          context.Context
@@ -51,9 +50,9 @@ type PodModel struct {
 
 // NewPodModel returns a PodModel for a State that s has loaded with its Namespaces. It adds the
 // state.Admission kinds to the State now, and the policy when a governed namespace first needs it.
-func (s *Source) NewPodModel(ctx context.Context, st *state.State) *PodModel {
+func (s *Source) NewPodModel(ctx context.Context, st *state.State, owners *SnapshotOwners) *PodModel {
 	m := &PodModel{
-		Owners:       &SnapshotOwners{source: s},
+		Owners:       owners,
 		ctx:          ctx,
 		source:       s,
 		state:        st,

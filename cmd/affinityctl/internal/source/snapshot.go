@@ -3,7 +3,6 @@ package source
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -124,8 +123,8 @@ func (s *Snapshot) GetObject(ref ObjectRef, namespace string) (*manifest.Documen
 }
 
 // NewState loads the snapshot into another State, such as one that keeps placement data. Each of the
-// needed kinds and storage kinds that the files lack is marked as unread.
-func (s *Snapshot) NewState(options state.Options, needed ...schema.GroupKind) (*state.State, error) {
+// storage kinds that the files lack is marked as unread.
+func (s *Snapshot) NewState(options state.Options) (*state.State, error) {
 	st := state.New(options)
 	loader := files.NewLoader(st)
 	for _, kind := range state.Kinds(st.Options()) {
@@ -135,6 +134,6 @@ func (s *Snapshot) NewState(options state.Options, needed ...schema.GroupKind) (
 			}
 		}
 	}
-	loader.Lacking(slices.Concat(needed, state.Storage(st.Options()))...)
+	loader.Lacking(state.Storage(st.Options())...)
 	return st, nil
 }

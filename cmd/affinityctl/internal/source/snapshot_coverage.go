@@ -36,7 +36,7 @@ func CoverageKinds() []schema.GroupKind {
 }
 
 // Observe records an object of the snapshot.
-func (c *Coverage) Observe(_ schema.GroupKind, object client.Object) {
+func (c *Coverage) Observe(object client.Object) {
 	pod, ok := object.(*corev1.Pod)
 	if !ok || c == nil {
 		return

@@ -16,7 +16,6 @@ import (
 // An object keeps its JSON only if KeepsJSON is true for its kind. It is a lineage.Getter.
 type SnapshotOwners struct {
 	source    *Source
-	collected bool // documents is filled, so the files need not be read again
 	documents []manifest.Document
 	index     *manifest.Index
 }
@@ -29,8 +28,6 @@ func (s *Source) CollectOwners() (*Source, *SnapshotOwners) {
 
 // add keeps a document if it can own Pods. Of the kinds in a State, only HelmReleases and Tenants can.
 func (o *SnapshotOwners) add(d *manifest.Document) {
-	o.collected = true
-
 	kind := d.Object.GroupKind
 	isStateKind := state.Lookup(kind) != nil
 	if isStateKind && kind != state.HelmRelease && kind != state.Tenant {
@@ -45,26 +42,20 @@ func (o *SnapshotOwners) add(d *manifest.Document) {
 }
 
 // Find returns the owners that match.
-func (o *SnapshotOwners) Find(match func(*lineage.Object) bool) (found []*manifest.Document, err error) {
-	documents, err := o.Documents()
+func (o *SnapshotOwners) Find(match func(*lineage.Object) bool) (found []*manifest.Document) {
+	documents := o.Documents()
 	for i := range documents {
 		if match(documents[i].Object) {
 			found = append(found, &documents[i])
 		}
 	}
-	return found, err
+	return found
 }
 
-// Documents returns the owners. If they were neither collected while the snapshot was loaded nor
-// cached by the web UI, it reads the files again.
-func (o *SnapshotOwners) Documents() ([]manifest.Document, error) {
-	if o.collected {
-		return o.documents, nil
-	}
-
+// Documents returns the owners that were collected while the snapshot was loaded, or else those that the web UI has cached.
+func (o *SnapshotOwners) Documents() []manifest.Document {
 	// The web UI caches a workload in reduced form: its Pod templates, with the workload itself as their Owner.
-	if cache := o.source.Cache.Mirror; cache != nil {
-		o.collected = true
+	if cache := o.source.Cache.Mirror; cache != nil && o.documents == nil {
 		for _, cached := range cache.Files() {
 			if templates, ok := cached.Reduced.(*audit.Templates); ok {
 				o.documents = append(o.documents, templates.Owner)
@@ -72,14 +63,8 @@ func (o *SnapshotOwners) Documents() ([]manifest.Document, error) {
 				o.documents = append(o.documents, manifest.Document{Object: lineage.FromMeta(cached.Kind, cached.Object)})
 			}
 		}
-		return o.documents, nil
 	}
-
-	err := o.source.EachDocument(func(d *manifest.Document) error {
-		o.add(d)
-		return nil
-	})
-	return o.documents, err
+	return o.documents
 }
 
 // Get implements lineage.Getter.
@@ -89,11 +74,7 @@ func (o *SnapshotOwners) Get(ctx context.Context, ref lineage.Ref) (*lineage.Obj
 	}
 
 	if o.index == nil {
-		documents, err := o.Documents()
-		if err != nil {
-			return nil, err
-		}
-		o.index = manifest.NewIndex(documents...)
+		o.index = manifest.NewIndex(o.Documents()...)
 	}
 	return o.index.Get(ctx, ref)
 }

@@ -59,11 +59,10 @@ func readAutoscalers(ctx context.Context, src *source.Source, snapshot *source.S
 	}
 
 	if len(src.Files) > 0 {
-		documents, err := snapshot.Find(func(o *lineage.Object) bool { return o.GroupKind == source.VerticalAutoscaler })
+		documents := snapshot.Find(func(o *lineage.Object) bool { return o.GroupKind == source.VerticalAutoscaler })
 		for _, d := range documents {
 			add(d)
 		}
-		set.err = cmp.Or(err, set.err)
 		return set
 	}
 

@@ -32,16 +32,9 @@ func readOwners(ctx context.Context, src *source.Source, snapshot *source.Snapsh
 		return o, readClusterOwners(ctx, src, o, pods)
 	}
 
-	documents, err := snapshot.Documents()
+	documents := snapshot.Documents()
 	for i := range documents {
 		o.Objects[documentKey(&documents[i])] = &documents[i]
-	}
-	if err != nil { // the documents may be incomplete, so record the error for every controller
-		for _, pod := range pods {
-			if key, ok := disruption.ControllerKey(pod); ok {
-				o.Failed[key] = err
-			}
-		}
 	}
 	return o, nil
 }

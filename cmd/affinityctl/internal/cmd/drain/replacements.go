@@ -58,14 +58,13 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 		Replacements: surge.Replacements{},
 		state:        read,
 		kinds:        audit.KnownKinds(),
-		model:        src.NewPodModel(ctx, read),
+		model:        src.NewPodModel(ctx, read, snapshot),
 		owners:       owners,
 		evicted:      evicted,
 		absent:       sets.New[string](),
 		scopeUnread:  src.Settings == nil || read.Held(state.Namespace) == 0,
 		errors:       sets.New[string](),
 	}
-	p.model.Owners = snapshot
 
 	autoscalers := readAutoscalers(ctx, src, snapshot)
 	outcomes := owners.Predict(evicted, replicas)

@@ -42,7 +42,7 @@ func (s *drainState) isSnapshot() bool { return s.coverage != nil }
 
 // observe records the details of an object that a state.State does not keep.
 func (s *drainState) observe(kind schema.GroupKind, object client.Object) {
-	s.coverage.Observe(kind, object)
+	s.coverage.Observe(object)
 	s.replicas.Observe(object)
 
 	switch o := object.(type) {

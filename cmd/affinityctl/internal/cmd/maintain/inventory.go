@@ -61,7 +61,7 @@ func newInventory(includes func(string) bool, progress func(int), coverage *sour
 func (s *inventory) observe(kind schema.GroupKind, object client.Object) {
 	s.objectsRead++
 	s.progress(s.objectsRead)
-	s.coverage.Observe(kind, object)
+	s.coverage.Observe(object)
 	s.replicas.Observe(object)
 
 	key := client.ObjectKeyFromObject(object)

@@ -76,11 +76,8 @@ func (s *previewState) getObject(ctx context.Context, ref source.ObjectRef) (*ma
 		return d, err
 	}
 
-	found, err := s.model.Owners.Find(func(o *lineage.Object) bool { return o.Namespace == s.namespace && ref.Matches(o) })
-	switch {
-	case err != nil:
-		return nil, err
-	case len(found) > 0:
+	found := s.model.Owners.Find(func(o *lineage.Object) bool { return o.Namespace == s.namespace && ref.Matches(o) })
+	if len(found) > 0 {
 		return found[0], nil
 	}
 	return nil, fmt.Errorf("%s not found in namespace %s of the snapshot", ref, s.namespace)
@@ -91,9 +88,9 @@ func (s *previewState) getObject(ctx context.Context, ref source.ObjectRef) (*ma
 func (s *previewState) listRunning(ctx context.Context, ancestor *lineage.Object) (all []*manifest.Document, owners func(namespace string) lineage.Getter, err error) {
 	fromSnapshot := s.cluster == nil
 	if fromSnapshot {
-		all, err = s.model.Owners.Find(func(o *lineage.Object) bool { return isBuiltInWorkload(o.GroupKind) })
+		all = s.model.Owners.Find(func(o *lineage.Object) bool { return isBuiltInWorkload(o.GroupKind) })
 		ownersInSnapshot := func(string) lineage.Getter { return s.model.Owners } // the same for every namespace
-		return append(all, s.pods...), ownersInSnapshot, err
+		return append(all, s.pods...), ownersInSnapshot, nil
 	}
 
 	reader, err := s.cluster.NewLineageReader(s.Releases())

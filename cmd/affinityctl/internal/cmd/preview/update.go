@@ -152,7 +152,7 @@ func (s *previewState) findStoredVersion(ctx context.Context, object *lineage.Ob
 func (s *previewState) findStored(ctx context.Context, list workloadList, match func(*lineage.Object) bool) ([]*manifest.Document, error) {
 	fromSnapshot := s.cluster == nil
 	if fromSnapshot {
-		return s.model.Owners.Find(match)
+		return s.model.Owners.Find(match), nil
 	}
 
 	all, listed := s.workloads[list]

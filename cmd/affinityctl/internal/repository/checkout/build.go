@@ -62,7 +62,7 @@ func (c *Checkout) runBuild(dir, namespace string, o kustomize.Options) *build {
 	c.builder.OnRead = func(file string) { b.read = append(b.read, kustomize.Resolve(file)) }
 	c.builder.Saved = func(dir string) string { return c.findSavedBuild(b, dir, o.Allow) }
 
-	documents, err := c.builder.BuildWith(dir, namespace, o)
+	documents, err := c.builder.Build(dir, namespace, o)
 	b.documents = documents
 	b.err = c.explainRemote(b, err, o.Allow)
 	return b

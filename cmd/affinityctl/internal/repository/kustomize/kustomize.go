@@ -52,14 +52,6 @@ type Builder struct {
 	annotated map[string][]byte              // each resource file, with an originAnnotation that names it on its objects
 }
 
-// Build returns the objects of the kustomization in dir. Each has the position of the resource that it
-// was made from, or else that of the kustomization. Objects without a namespace get the given one.
-//
-// If some resources are remote, Build returns the other objects, and a RemoteError for each reference.
-func (b *Builder) Build(dir, namespace string) ([]manifest.Document, error) {
-	return b.BuildWith(dir, namespace, Options{})
-}
-
 // Options adjust one build. All are optional.
 type Options struct {
 	Allow func(file string) error       // an error keeps the file from being read, and fails the build
@@ -68,8 +60,11 @@ type Options struct {
 	Generated []byte
 }
 
-// BuildWith is like Build, with options.
-func (b *Builder) BuildWith(dir, namespace string, o Options) ([]manifest.Document, error) {
+// Build returns the objects of the kustomization in dir. Each has the position of the resource that it
+// was made from, or else that of the kustomization. Objects without a namespace get the given one.
+//
+// If some resources are remote, Build returns the other objects, and a RemoteError for each reference.
+func (b *Builder) Build(dir, namespace string, o Options) ([]manifest.Document, error) {
 	if b.sources == nil {
 		b.sources = map[string][]manifest.Document{}
 		b.annotated = map[string][]byte{}

@@ -26,7 +26,7 @@ func TestBuild_FetchesNothing(t *testing.T) {
 		"a plugin given inline": {"kustomization.yaml": `transformers: ["` + plugin + `"]`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := new(kustomize.Builder).Build(writeFiles(t, files, server.URL), "shop")
+			_, err := new(kustomize.Builder).Build(writeFiles(t, files, server.URL), "shop", kustomize.Options{})
 			if remote, ok := errors.AsType[*kustomize.RemoteError](err); !ok || !strings.Contains(remote.Reference, server.URL) {
 				t.Errorf("got %v", err)
 			}
@@ -34,7 +34,7 @@ func TestBuild_FetchesNothing(t *testing.T) {
 	}
 	t.Run("a URL that is only data", func(t *testing.T) {
 		dir := writeFiles(t, map[string]string{"kustomization.yaml": "configMapGenerator: [{name: a, literals: ['url=URL']}]\ncommonAnnotations: {docs: 'URL'}"}, server.URL)
-		documents, err := new(kustomize.Builder).Build(dir, "shop")
+		documents, err := new(kustomize.Builder).Build(dir, "shop", kustomize.Options{})
 		if err != nil || len(documents) != 1 || documents[0].Object.Namespace != "shop" {
 			t.Errorf("got %v, %v", documents, err)
 		}
@@ -71,7 +71,7 @@ func TestBuild_RejectsFileThatKustomizeReadsInPart(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := writeFiles(t, map[string]string{"kustomization.yaml": "resources: [pods.yaml]", "pods.yaml": test.text}, "")
-			documents, err := new(kustomize.Builder).Build(dir, "shop")
+			documents, err := new(kustomize.Builder).Build(dir, "shop", kustomize.Options{})
 			if test.rejected && (err == nil || !strings.Contains(err.Error(), "would ignore")) || !test.rejected && len(documents) != 2 {
 				t.Errorf("got %d objects and error %v; want rejected = %t", len(documents), err, test.rejected)
 			}
