@@ -53,14 +53,6 @@ func ObjectArg(args []string) (string, error) {
 	}
 }
 
-// NameArg returns the first argument without its optional "KIND/" prefix, or "" if there is none.
-func NameArg(args []string, kinds ...string) string {
-	if len(args) == 0 {
-		return ""
-	}
-	return source.TrimKind(args[0], kinds...)
-}
-
 // RunWithObject returns a cobra RunE function that parses one object argument and passes it to run.
 func RunWithObject(run func(*cobra.Command, source.ObjectRef) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {

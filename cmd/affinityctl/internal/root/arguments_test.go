@@ -105,7 +105,7 @@ func TestKubeconfig_MissingOrUnknownEntry(t *testing.T) {
 	}
 }
 
-func TestNameArg_AcceptsKindPrefix(t *testing.T) {
+func TestNameArgument_AcceptsKindPrefix(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{{"nodes", "node-a", "node/node-a", "--snapshot", clitest.PreviewSnapshot}, {"classes", "dc12", "affinityclass/dc12", "-f", "testdata/cluster.yaml"}} {
 		_, want, _ := clitest.Invoke(t, "", args[0], args[1], args[3], args[4])

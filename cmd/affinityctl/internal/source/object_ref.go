@@ -2,6 +2,7 @@ package source
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cozystack/affinityclass/lineage"
@@ -54,15 +55,10 @@ func (n ObjectRef) String() string { return n.Kind + "/" + n.Name }
 // TrimKind removes a leading "KIND/" from name if KIND is one of kinds. The comparison ignores case and the API
 // group, so "HelmRelease.helm.toolkit.fluxcd.io/web" becomes "web" for the kind "helmrelease".
 func TrimKind(name string, kinds ...string) string {
-	for _, kind := range kinds {
-		if prefix, trimmed, ok := strings.Cut(name, "/"); ok && isKind(prefix, kind) {
-			return trimmed
-		}
+	prefix, trimmed, hasPrefix := strings.Cut(name, "/")
+	given, _, _ := strings.Cut(prefix, ".") // without the API group
+	if hasPrefix && slices.ContainsFunc(kinds, func(kind string) bool { return strings.EqualFold(given, kind) }) {
+		return trimmed
 	}
 	return name
-}
-
-func isKind(text, kind string) bool {
-	text, _, _ = strings.Cut(text, ".")
-	return strings.EqualFold(text, kind)
 }

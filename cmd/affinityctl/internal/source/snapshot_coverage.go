@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -164,7 +163,6 @@ func affinityTerms(a *corev1.Affinity) []corev1.PodAffinityTerm {
 // selectsNamespaces reports whether a term depends on namespace labels. An empty selector matches
 // every namespace, so it does not.
 func selectsNamespaces(term corev1.PodAffinityTerm) bool {
-	return term.NamespaceSelector != nil && !isEmpty(term.NamespaceSelector)
+	selector := term.NamespaceSelector
+	return selector != nil && len(selector.MatchLabels)+len(selector.MatchExpressions) > 0
 }
-
-func isEmpty(c *metav1.LabelSelector) bool { return len(c.MatchLabels)+len(c.MatchExpressions) == 0 }

@@ -126,7 +126,9 @@ func fillDrain(req *viewRequest, q query) (any, error) {
 	}
 
 	if v.Plan != nil {
-		v.addPlanProblems()
+		for _, stop := range v.Plan.Stops {
+			v.addProblem(stop)
+		}
 		v.addNotes(v.Plan.Notes, v.Plan.Suggests)
 	} else {
 		v.addDrainProblems()
@@ -166,12 +168,6 @@ func (v *drainView) explainStop(stop maintain.Stop) audit.Advice {
 	// A denial names its Pod, so that name is removed to make the denials of one workload equal.
 	object := stop.Kind + " " + stop.Name
 	return audit.Advice{Problem: strings.NewReplacer(object+": ", "", object+" (", "the Pod (").Replace(stop.Message)}
-}
-
-func (v *drainView) addPlanProblems() {
-	for _, stop := range v.Plan.Stops {
-		v.addProblem(stop)
-	}
 }
 
 // addDrainProblems lists what blocks the drain of one node, with the reasons that a plan uses.
@@ -246,15 +242,11 @@ func (v *drainView) setNodes(all []nodes.Node) {
 
 	drainsOneNode := v.Candidate != ""
 	if drainsOneNode {
-		v.Before = resourceBars(all, func(n *nodes.Node) bool { return n.Name != v.Candidate })
-		v.After = barsAfterDrain(all, v.Candidate, v.Compare.DrainSized.Requests)
-	}
-}
+		remains := func(n *nodes.Node) bool { return n.Name != v.Candidate }
+		v.Before = resourceBars(all, remains)
 
-// barsAfterDrain returns the resource bars of the remaining nodes, including the requests of the
-// evicted Pods.
-func barsAfterDrain(all []nodes.Node, drained string, evictedRequests map[string]string) []bar {
-	// An extra node without capacity carries the requests of the evicted Pods.
-	arrived := nodes.Node{Schedulable: true, Usage: &nodes.Usage{Requested: evictedRequests}}
-	return resourceBars(append(slices.Clone(all), arrived), func(n *nodes.Node) bool { return n.Name != drained })
+		// An extra node without capacity carries the requests of the evicted Pods.
+		arrived := nodes.Node{Schedulable: true, Usage: &nodes.Usage{Requested: v.Compare.DrainSized.Requests}}
+		v.After = resourceBars(append(slices.Clone(all), arrived), remains)
+	}
 }

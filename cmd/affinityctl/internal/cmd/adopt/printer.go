@@ -30,25 +30,28 @@ func (l List[R]) Text(width int) string {
 
 // answer returns the first line, which names the namespaces that cannot go on.
 func (l List[R]) answer() string {
-	total := output.Plural(len(l.Items), "namespace")
-	if failed := l.failedNamespaces(); len(failed) > 0 {
-		return fmt.Sprintf("%d of %s cannot go on: %s", len(failed), total, output.Some(failed, 5))
-	}
-
+	var failed []string
 	var entries []entry
-	for _, report := range l.Items {
-		entries = append(entries, report.entries()...)
-	}
-	if problems := countProblems(entries); problems != "" {
-		return "The " + total + " below can go on, but in deny mode " + problems + "."
-	}
-
 	losses := 0
 	for _, report := range l.Items {
+		if report.failed() {
+			failed = append(failed, report.namespace())
+		}
+		entries = append(entries, report.entries()...)
 		if undo, isUndo := any(report).(*UndoReport); isUndo {
 			losses += len(undo.LosesClass)
 		}
 	}
+
+	total := output.Plural(len(l.Items), "namespace")
+	if len(failed) > 0 {
+		return fmt.Sprintf("%d of %s cannot go on: %s", len(failed), total, output.Some(failed, 5))
+	}
+
+	if problems := countProblems(entries); problems != "" {
+		return "The " + total + " below can go on, but in deny mode " + problems + "."
+	}
+
 	if warnings := warningClause(losses, entries); warnings != "" {
 		return "The " + total + " below can go on" + warnings + "."
 	}

@@ -101,16 +101,6 @@ type List[R namespaceReport] struct {
 	Items []R `json:"items"` // sorted by namespace
 }
 
-// failedNamespaces returns the namespaces in which something must be fixed first.
-func (l List[R]) failedNamespaces() (names []string) {
-	for _, report := range l.Items {
-		if report.failed() {
-			names = append(names, report.namespace())
-		}
-	}
-	return names
-}
-
 // UndoReport lists what --undo removes from a namespace.
 type UndoReport struct {
 	Namespace string `json:"namespace"`

@@ -79,14 +79,10 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	return o.printAndExit(cmd, report)
-}
 
-// printAndExit prints the report and applies --require-absorb. If that check fails it prints no
-// manifest, because kubectl at the end of a pipe would apply it regardless of the exit status.
-func (o *command) printAndExit(cmd *cobra.Command, report *Report) error {
 	failed := o.requireAbsorb && !report.Certain // Certain means that every evicted Pod is known to fit
 	if failed && o.Format.Format == manifestFormat && report.HasManifest() {
+		// kubectl at the end of a pipe would apply the manifest regardless of the exit status.
 		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s is printed: some Pods might not fit, and --require-absorb is set; use -o text for details", report.Candidate)}
 	}
 	if err := o.print(cmd, report); err != nil {

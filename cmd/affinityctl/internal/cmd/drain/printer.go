@@ -176,10 +176,12 @@ func (r *Report) printElsewhere(b *strings.Builder) {
 	}
 
 	output.Fprintf(b, "Scheduled one at a time, %s on the existing nodes;\n", r.podsFit(placed))
-	printFirst(b, unplaced, func(e Elsewhere) string {
-		return fmt.Sprintf("%s fits on no node%s: %s", e.Pod, DescribeAlternatives(e.Possible), strings.Join(e.Reasons, "; "))
-	})
+	printFirst(b, unplaced, describeUnplaced)
 	r.printNewNode(b)
+}
+
+func describeUnplaced(e Elsewhere) string {
+	return fmt.Sprintf("%s fits on no node%s: %s", e.Pod, DescribeAlternatives(e.Possible), strings.Join(e.Reasons, "; "))
 }
 
 // printNewNode reports which evicted Pods would fit on a new node.
@@ -278,7 +280,11 @@ func (r *Report) printMachines(b *strings.Builder) {
 		if e.isPlaced() {
 			return e.Pod + " could go to " + e.Node
 		}
-		return fmt.Sprintf("%s fits on no node%s: %s%s", e.Pod, DescribeAlternatives(e.Possible), strings.Join(e.Reasons, "; "), r.newNodeHint(&e))
+		line := describeUnplaced(e)
+		if !slices.Contains(r.NewNode.refusedMachines, e.Pod) {
+			line += "; a new node like " + r.Candidate + " would fit it"
+		}
+		return line
 	})
 }
 
@@ -289,14 +295,6 @@ func (r *Report) printUnreplaced(b *strings.Builder) {
 		fmt.Fprintln(b, "\nThese Pods need no other node:")
 	}
 	printFirst(b, harmless, func(p Unreplaced) string { return p.Pod + ": " + p.Why })
-}
-
-// newNodeHint returns a hint if the Machine would fit on a new node, and "" otherwise.
-func (r *Report) newNodeHint(e *Elsewhere) string {
-	if slices.Contains(r.NewNode.refusedMachines, e.Pod) {
-		return ""
-	}
-	return "; a new node like " + r.Candidate + " would fit it"
 }
 
 // CountMovers returns a phrase such as "2 Pods and 1 Machine need to move".

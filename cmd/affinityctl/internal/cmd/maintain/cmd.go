@@ -85,25 +85,20 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	return o.printAndExit(cmd, report)
-}
 
-// printAndExit prints the plan and applies --require-absorb. If that check fails it prints no
-// script, because a shell at the end of a pipe would run it regardless of the exit status.
-func (o *command) printAndExit(cmd *cobra.Command, plan *Report) error {
-	failed := o.requireAbsorb && !plan.Works
+	failed := o.requireAbsorb && !report.Works
 
-	if o.Format.Format == scriptFormat {
-		if failed {
+	if printsScript {
+		if failed { // a shell at the end of a pipe would run the script regardless of the exit status
 			return exit.Error{Code: exit.CodeNegative, Err: errors.New("no script is printed: --require-absorb is set and the plan is blocked or uncertain; use -o text for details")}
 		}
-		if !plan.Works {
+		if !report.Works {
 			cmd.PrintErrln("warning: the plan is blocked or uncertain, so the script may take Pods down; use -o text for details")
 		}
-		return plan.WriteScript(cmd.OutOrStdout(), kubectlFlags(o.Source))
+		return report.WriteScript(cmd.OutOrStdout(), kubectlFlags(o.Source))
 	}
 
-	return o.Print(cmd, plan, failed)
+	return o.Print(cmd, report, failed)
 }
 
 // kubectlFlags returns the flags that point kubectl at the cluster that was read.

@@ -149,18 +149,15 @@ func (p *Move) destination() string {
 
 // String formats the cost as one line.
 func (c *Cost) String() string {
-	parts := []string{output.Plural(c.Moves, "move") + ", " + describeRepeats(c.Twice), output.Plural(c.Rounds, "round") + " of evictions"}
+	repeats := "nothing moved twice"
+	if c.Twice > 0 {
+		repeats = output.Plural(c.Twice, "object") + " moved more than once"
+	}
+	parts := []string{output.Plural(c.Moves, "move") + ", " + repeats, output.Plural(c.Rounds, "round") + " of evictions"}
 	if c.Unplaced > 0 {
 		parts = append(parts, fmt.Sprintf("%d without a node", c.Unplaced))
 	}
 	return strings.Join(append(parts, "peak reservation: "+drain.FormatQuantities(c.Reserved, "none")), "; ")
-}
-
-func describeRepeats(n int) string {
-	if n == 0 {
-		return "nothing moved twice"
-	}
-	return output.Plural(n, "object") + " moved more than once"
 }
 
 // String formats the blocker as one line.

@@ -286,9 +286,14 @@ func findStops(plan *maintenance.Plan) []Stop {
 
 // placeStops returns the reasons why one evicted Pod or Machine blocks the plan.
 func placeStops(p *maintenance.Place) []Stop {
+	kind := "Pod"
+	if p.Machine {
+		kind = "Machine"
+	}
+
 	var found []Stop
 	add := func(reason, message string) {
-		found = append(found, Stop{Kind: kindOf(p), Name: p.Object.String(), Node: p.From, Reason: reason, Message: message})
+		found = append(found, Stop{Kind: kind, Name: p.Object.String(), Node: p.From, Reason: reason, Message: message})
 	}
 
 	// A denial or a spec.nodeName on a drained node already explains why no node fits.
@@ -306,11 +311,4 @@ func placeStops(p *maintenance.Place) []Stop {
 		add(blocker.Reason, blocker.Message)
 	}
 	return found
-}
-
-func kindOf(p *maintenance.Place) string {
-	if p.Machine {
-		return "Machine"
-	}
-	return "Pod"
 }

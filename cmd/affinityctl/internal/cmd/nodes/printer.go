@@ -22,14 +22,16 @@ func (r *Report) Listing() output.Listing {
 	// Wide hides the last column, LABELS, unless the output is -o wide.
 	list := output.Listing{Header: []string{"NAME", "READY", "SCHEDULABLE", "TAINTS", "ADDRESSES", "CLASSES"}, Wide: 1, Empty: "No nodes found.", Notes: r.Notes}
 	if len(r.Nodes) > 0 && r.Nodes[0].Usage != nil {
-		list.Header = append(list.Header, usageHeader()...)
+		list.Header = append(list.Header, "PODS", "CPU", "MEMORY")
 	}
 	list.Header = append(list.Header, "LABELS")
 
 	for _, n := range r.Nodes {
 		cells := []string{n.Name, n.Ready, strconv.FormatBool(n.Schedulable), output.JoinOrDash(n.Taints), output.JoinOrDash(n.Addresses), output.JoinOrDash(n.Classes)}
 		if n.Usage != nil {
-			cells = append(cells, n.Usage.cells()...)
+			for _, name := range []string{"pods", "cpu", "memory"} {
+				cells = append(cells, n.Usage.Requested[name]+"/"+n.Usage.Allocatable[name])
+			}
 		}
 		list.Rows = append(list.Rows, output.Row{Cells: append(cells, cmp.Or(apilabels.Set(n.Labels).String(), "-")), Names: output.Names("", "Node", n.Name)})
 	}
@@ -70,15 +72,4 @@ func formatResources(all corev1.ResourceList) string {
 		parts = append(parts, string(name)+"="+quantity.String())
 	}
 	return strings.Join(parts, ",")
-}
-
-func usageHeader() []string { return []string{"PODS", "CPU", "MEMORY"} }
-
-// cells returns the table cells for the columns of usageHeader.
-func (u *Usage) cells() []string {
-	var cells []string
-	for _, name := range []corev1.ResourceName{corev1.ResourcePods, corev1.ResourceCPU, corev1.ResourceMemory} {
-		cells = append(cells, fmt.Sprintf("%s/%s", u.Requested[string(name)], u.Allocatable[string(name)]))
-	}
-	return cells
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
 // command holds the parsed flags.
@@ -46,9 +47,7 @@ invalid; 4 if the records could not be read.`,
   # Show the records of one release
   affinityctl placements -n shop --release web`,
 		Args: cobra.MaximumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.run(cmd, cmdutil.NameArg(args, "pod", "pods", "po"))
-		},
+		RunE: o.run,
 	}
 	f := cmd.Flags()
 	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "show the Pods of all namespaces")
@@ -59,8 +58,10 @@ invalid; 4 if the records could not be read.`,
 	return cmd
 }
 
-func (o *command) run(cmd *cobra.Command, pod string) error {
-	o.Pod = pod
+func (o *command) run(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		o.Pod = source.TrimKind(args[0], "pod", "pods", "po")
+	}
 	serverPublishesNamespace := o.Settings != nil && o.Settings.PlacementRecordsNamespace != ""
 	if serverPublishesNamespace && !cmd.Flags().Changed("server-namespace") {
 		o.ServerNamespace = o.Settings.PlacementRecordsNamespace

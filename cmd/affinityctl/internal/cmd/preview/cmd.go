@@ -57,11 +57,7 @@ turns 0 into 1.`,
 		ValidArgsFunction: o.CompleteObjects("cronjob/", "daemonset/", "deployment/", "helmrelease/", "job/", "machine/", "pod/", "statefulset/"),
 		RunE:              o.run,
 	}
-	o.addFlags(cmd)
-	return cmd
-}
 
-func (o *command) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringArrayVarP(&o.Manifests, "filename", "f", nil, "file or directory of the objects to preview, - for standard input; may be repeated")
 	o.AddSnapshotFlags(cmd)
@@ -78,6 +74,7 @@ func (o *command) addFlags(cmd *cobra.Command) {
 	f.BoolVar(&o.Elsewhere, "elsewhere", false, "exclude the current node of the named Pod or Machine")
 	o.Rules.AddRules(f)
 	o.AddFlags(cmd, "namespace for objects that do not set one")
+	return cmd
 }
 
 func (o *command) run(cmd *cobra.Command, args []string) error {

@@ -71,7 +71,10 @@ func (i *Item) text(width int) string {
 		lines = append(lines, fmt.Sprintf("scoring plugins that are not modelled can change a score by up to %d points", i.UnmodelledPoints))
 	}
 	lines = append(lines, i.noEffectLines()...)
-	lines = append(lines, i.firstOfGroupLines()...)
+	if len(i.FirstOfGroup) > 0 {
+		lines = append(lines, fmt.Sprintf("the Pod requires its own tag %s, which no scheduled Pod in its namespace has yet; start the group with a Pod that has the tag but does not require it, or use prefer_with_tag",
+			strings.Join(i.FirstOfGroup, ", ")))
+	}
 
 	var b strings.Builder
 	b.WriteString(output.Wrap(title+i.headline(), width, 4))
@@ -118,15 +121,6 @@ func (i *Item) noEffectLines() []string {
 		return []string{fmt.Sprintf("binary affinity has no effect: %s (%s)", i.InformativeReason, i.AffineNode)}
 	}
 	return []string{"binary affinity has no effect: " + i.InformativeReason}
-}
-
-// firstOfGroupLines explains how to schedule a Pod that requires a tag that only it has.
-func (i *Item) firstOfGroupLines() []string {
-	if len(i.FirstOfGroup) == 0 {
-		return nil
-	}
-	return []string{fmt.Sprintf("the Pod requires its own tag %s, which no scheduled Pod in its namespace has yet; start the group with a Pod that has the tag but does not require it, or use prefer_with_tag",
-		strings.Join(i.FirstOfGroup, ", "))}
 }
 
 // candidateTable lists the best candidates. If the Pod has binary affinity preferences, it also

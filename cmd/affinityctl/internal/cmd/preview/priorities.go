@@ -24,18 +24,12 @@ func parsePriorities(flags []string) (*priorityOverrides, error) {
 		if !ok || object == "" || err != nil {
 			return nil, fmt.Errorf("--priority %q is not OBJECT=NUMBER", flag)
 		}
-		p.priorities[lowercaseKind(object)] = value
+		if kind, name, hasKind := strings.Cut(object, "/"); hasKind {
+			object = strings.ToLower(kind) + "/" + name // kinds are case-insensitive, as in kubectl
+		}
+		p.priorities[object] = value
 	}
 	return p, nil
-}
-
-// lowercaseKind lowercases the KIND of KIND/NAME, because kinds are case-insensitive as in kubectl.
-func lowercaseKind(object string) string {
-	kind, name, ok := strings.Cut(object, "/")
-	if !ok {
-		return object
-	}
-	return strings.ToLower(kind) + "/" + name
 }
 
 // apply replaces the requests of an object with copies that have its override, if there is one. It changes

@@ -51,7 +51,9 @@ func placementRequests(model *source.PodModel, d *manifest.Document, sample next
 		}
 		names = make([]string, *copies.Replicas)
 		for i := range names { // each copy needs its own name, because affinity rules ignore a Pod with the same name
-			names[i] = replicaName(d.Object.Name, i)
+			if d.Object.Name != "" { // unnamed objects are already distinct
+				names[i] = d.Object.Name + "-" + strconv.Itoa(i)
+			}
 		}
 	}
 
@@ -71,15 +73,6 @@ func placementRequests(model *source.PodModel, d *manifest.Document, sample next
 		all = append(all, found...)
 	}
 	return all, true, nil
-}
-
-// replicaName returns the name of copy i. Unnamed objects stay unnamed, since they are already
-// distinct.
-func replicaName(name string, i int) string {
-	if name == "" {
-		return ""
-	}
-	return name + "-" + strconv.Itoa(i)
 }
 
 // withIdentity returns the document with its namespace written into its JSON, because a manifest may omit

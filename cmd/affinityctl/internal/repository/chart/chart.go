@@ -3,6 +3,7 @@ package chart
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -149,7 +150,10 @@ func (c *Chart) Render() ([]Template, error) {
 		file := c.filePath(path.Join(c.chart.Name(), crd.Name))
 		templates = append(templates, Template{File: file, Text: string(crd.File.Data), name: crd.Filename, isCRD: true})
 	}
-	for _, name := range sortedNames(rendered) {
+	for _, name := range slices.Sorted(maps.Keys(rendered)) {
+		if strings.HasSuffix(name, "NOTES.txt") || strings.TrimSpace(rendered[name]) == "" {
+			continue
+		}
 		inSubchart := strings.Contains(strings.TrimPrefix(name, c.chart.Name()+"/"), "charts/")
 		templates = append(templates, Template{File: c.filePath(name), Text: normalizeSeparators(rendered[name]), Sub: inSubchart, name: name})
 	}
@@ -196,18 +200,6 @@ func (c *Chart) templateTexts() [][]byte {
 
 	// A text without a template action cannot use anything that it mentions.
 	return slices.DeleteFunc(texts, func(text []byte) bool { return !bytes.Contains(text, []byte("{{")) })
-}
-
-// sortedNames returns the names of the non-empty rendered files, except NOTES.txt.
-func sortedNames(rendered map[string]string) []string {
-	var names []string
-	for name, text := range rendered {
-		if !strings.HasSuffix(name, "NOTES.txt") && strings.TrimSpace(text) != "" {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names
 }
 
 // filePath converts Helm's template name to a path on disk.

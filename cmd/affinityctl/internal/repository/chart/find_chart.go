@@ -164,8 +164,9 @@ func findCandidates(c *checkout.Checkout, wanted Reference, fallbacks []string) 
 	}
 
 	// For the name stable/redis, try both stable/redis and redis. The leading slash keeps ".." from leaving the folder.
-	base := chartBaseName(wanted.Name)
-	names := slices.Compact([]string{path.Clean("/" + wanted.Name), "/" + base})
+	full := path.Clean("/" + wanted.Name)
+	base := path.Base(full)
+	names := slices.Compact([]string{full, "/" + base})
 
 	for _, folder := range slices.Concat(c.ChartDirs, fallbacks) {
 		folder = filepath.Join(folder, wanted.pinnedDir())

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path"
 
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -139,6 +138,3 @@ func shortenReleaseName(name string) string {
 func (s *releaseSpec) namespace(release *manifest.Document) string {
 	return cmp.Or(s.TargetNamespace, release.Object.Namespace)
 }
-
-// chartBaseName returns the last element of a chart name, which may be a path.
-func chartBaseName(chart string) string { return path.Base(path.Clean("/" + chart)) }

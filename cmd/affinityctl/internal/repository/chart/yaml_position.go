@@ -42,11 +42,6 @@ func (t *Template) locate(from, to int, path string) region {
 	}
 
 	node, missing := manifest.Find(root.Content[0], path)
-	return nodeRegion(node, from, missing)
-}
-
-// nodeRegion returns the region of a node in a document that starts at the line from.
-func nodeRegion(node *yaml.Node, from, missing int) region {
 	linesBefore := from - 1
 	r := region{from: linesBefore + node.Line, to: linesBefore + lastLine(node), indent: node.Column - 1, missing: missing}
 	if node.Kind == yaml.MappingNode {

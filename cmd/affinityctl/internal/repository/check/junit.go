@@ -91,40 +91,26 @@ func (s *testSuite) add(r *Result) {
 	}
 
 	found, hasFinding := findingOf(r)
-	if hasFinding && !r.isAdmitted() {
-		s.fail(name, &found)
-		return
-	}
-	// JUnit has no warnings, so the test passes, and the finding goes to the suite's output.
-	if hasFinding {
-		s.Out = fmt.Appendf(s.Out, "warning: %s\n", found.text)
-	}
-	s.pass(name, r)
-}
-
-// pass adds a test that passes or, if no class governs the object, is skipped.
-func (s *testSuite) pass(name string, r *Result) {
-	s.Tests++
 	test := testCase{Name: name + ": " + string(r.Reason), Classname: s.Name, Time: noTime}
-	if r.Verdict == review.NotGoverned {
+	switch {
+	case !r.isAdmitted():
+		test.Name = name + ": " + found.ruleID()
+		detail := &problem{Message: found.text, Type: found.ruleID(), Text: fmt.Sprintf("%s:%d: %s", s.Name, r.Source.Line, found.text)}
+		if r.Verdict == review.Unknown {
+			s.Errors++
+			test.Error = detail
+		} else {
+			s.Failures++
+			test.Failure = detail
+		}
+	case hasFinding:
+		// JUnit has no warnings, so the test passes, and the finding goes to the suite's output.
+		s.Out = fmt.Appendf(s.Out, "warning: %s\n", found.text)
+	case r.Verdict == review.NotGoverned:
 		s.Skipped++
 		test.Skipped = &problem{Message: "no AffinityClass governs it"}
 	}
-	s.Cases = append(s.Cases, test)
-}
 
-// fail adds a test that fails or, if the verdict is Unknown, has an error.
-func (s *testSuite) fail(name string, f *finding) {
 	s.Tests++
-	test := testCase{Name: fmt.Sprintf("%s: %s", name, f.ruleID()), Classname: s.Name, Time: noTime}
-	where := fmt.Sprintf("%s:%d", s.Name, f.result.Source.Line)
-	detail := &problem{Message: f.text, Type: f.ruleID(), Text: where + ": " + f.text}
-	if f.result.Verdict == review.Unknown {
-		s.Errors++
-		test.Error = detail
-	} else {
-		s.Failures++
-		test.Failure = detail
-	}
 	s.Cases = append(s.Cases, test)
 }

@@ -2,7 +2,6 @@ package check
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"slices"
 
@@ -160,18 +159,6 @@ func grantExclusiveClass(into *state.State, class string, documents []manifest.D
 		}
 	}
 	return granted, nil
-}
-
-// ungovernedWarning describes a namespace in which class annotations have no effect.
-func ungovernedWarning(namespace string) string {
-	return fmt.Sprintf("annotation %s has no effect in namespace %s, which is not governed; label the Namespace %s=deny, warn or audit",
-		policy.ClassAnnotation, namespace, policy.EnforceLabel)
-}
-
-// uninjectedWarning describes a namespace whose Pods rely on injection, which does not reach them.
-func uninjectedWarning(namespace string) string {
-	return fmt.Sprintf("no class will be injected in namespace %s, which is not governed; label the Namespace %s=deny, warn or audit",
-		namespace, policy.EnforceLabel)
 }
 
 // checkNamespaces warns about the settings of Namespaces that will not work as written. An invalid
