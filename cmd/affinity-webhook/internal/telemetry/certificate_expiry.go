@@ -13,27 +13,16 @@ import (
 
 var errNoCertificate = errors.New("the file holds no PEM certificate")
 
-// certificateExpiry exports the seconds until the serving certificate expires, which are negative
+// newCertificateExpiry exports the seconds until the serving certificate expires, which are negative
 // once it has. It reads the file at each scrape, and exports nothing if the file cannot be read.
-type certificateExpiry struct {
-	dir  string
-	desc *prometheus.Desc
-}
-
-func newCertificateExpiry(dir string) certificateExpiry {
-	return certificateExpiry{
-		dir: dir,
-		desc: prometheus.NewDesc("affinity_certificate_expiry_seconds",
-			"Seconds until the serving certificate expires; negative if it has expired.", nil, nil),
-	}
-}
-
-func (c certificateExpiry) Describe(out chan<- *prometheus.Desc) { out <- c.desc }
-
-func (c certificateExpiry) Collect(out chan<- prometheus.Metric) {
-	if end, err := CertificateExpiry(c.dir); err == nil {
-		out <- prometheus.MustNewConstMetric(c.desc, prometheus.GaugeValue, time.Until(end).Seconds())
-	}
+func newCertificateExpiry(dir string) prometheus.Collector {
+	desc := prometheus.NewDesc("affinity_certificate_expiry_seconds",
+		"Seconds until the serving certificate expires; negative if it has expired.", nil, nil)
+	return gaugeCollector{desc, func(emit emitFunc) {
+		if end, err := CertificateExpiry(dir); err == nil {
+			emit(time.Until(end).Seconds())
+		}
+	}}
 }
 
 // CertificateExpiry returns when the serving certificate in dir expires.

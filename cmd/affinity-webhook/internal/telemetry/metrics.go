@@ -63,23 +63,31 @@ func (m LineageMetrics) Memo(hit bool) {
 	}
 }
 
-// unknownModeCollector exports the namespaces whose enforce label has an unrecognized value.
-type unknownModeCollector struct {
-	list func() []string
-	desc *prometheus.Desc
+// gaugeCollector exports a gauge whose series are computed at each scrape.
+type gaugeCollector struct {
+	desc    *prometheus.Desc
+	collect func(emit emitFunc)
 }
 
-func newUnknownModeCollector(list func() []string) unknownModeCollector {
-	return unknownModeCollector{list, prometheus.NewDesc("affinity_unknown_mode",
-		"1 for each namespace whose affinity.cozystack.io/enforce label has an unrecognized value, which is treated as deny.", []string{"namespace"}, nil)}
+type emitFunc func(value float64, labelValues ...string)
+
+func (g gaugeCollector) Describe(out chan<- *prometheus.Desc) { out <- g.desc }
+
+func (g gaugeCollector) Collect(out chan<- prometheus.Metric) {
+	g.collect(func(value float64, labelValues ...string) {
+		out <- prometheus.MustNewConstMetric(g.desc, prometheus.GaugeValue, value, labelValues...)
+	})
 }
 
-func (u unknownModeCollector) Describe(out chan<- *prometheus.Desc) { out <- u.desc }
-
-func (u unknownModeCollector) Collect(out chan<- prometheus.Metric) {
-	for _, namespace := range u.list() {
-		out <- prometheus.MustNewConstMetric(u.desc, prometheus.GaugeValue, 1, namespace)
-	}
+// newUnknownModeCollector exports the namespaces whose enforce label has an unrecognized value.
+func newUnknownModeCollector(list func() []string) prometheus.Collector {
+	desc := prometheus.NewDesc("affinity_unknown_mode",
+		"1 for each namespace whose affinity.cozystack.io/enforce label has an unrecognized value, which is treated as deny.", []string{"namespace"}, nil)
+	return gaugeCollector{desc, func(emit emitFunc) {
+		for _, namespace := range list() {
+			emit(1, namespace)
+		}
+	}}
 }
 
 // newInventoryAge exports how stale the cache of nodes, Pods and namespaces may be.
@@ -91,25 +99,17 @@ func newInventoryAge(age func() time.Duration) prometheus.Collector {
 	}, func() float64 { return age().Seconds() })
 }
 
-// watchAgeCollector exports the time since each policy watch last received an event from the API server.
-type watchAgeCollector struct {
-	ages func() map[string]time.Duration
-	desc *prometheus.Desc
-}
-
-func newWatchAgeCollector(ages func() map[string]time.Duration) watchAgeCollector {
-	return watchAgeCollector{ages, prometheus.NewDesc("affinity_watch_age_seconds",
+// newWatchAgeCollector exports the time since each policy watch last received an event from the API server.
+func newWatchAgeCollector(ages func() map[string]time.Duration) prometheus.Collector {
+	desc := prometheus.NewDesc("affinity_watch_age_seconds",
 		// There is one series for each of these kinds, and a list or a bookmark counts as an event. The value is
 		// normally under ten minutes, and reconnecting alone does not reset it.
-		"Seconds since the watch of classes, exemptions, Tenants, namespaces or releases last received an event from the API server; absent until that watch has synced.", []string{"resource"}, nil)}
-}
-
-func (w watchAgeCollector) Describe(out chan<- *prometheus.Desc) { out <- w.desc }
-
-func (w watchAgeCollector) Collect(out chan<- prometheus.Metric) {
-	for resource, age := range w.ages() {
-		out <- prometheus.MustNewConstMetric(w.desc, prometheus.GaugeValue, age.Seconds(), resource)
-	}
+		"Seconds since the watch of classes, exemptions, Tenants, namespaces or releases last received an event from the API server; absent until that watch has synced.", []string{"resource"}, nil)
+	return gaugeCollector{desc, func(emit emitFunc) {
+		for resource, age := range ages() {
+			emit(age.Seconds(), resource)
+		}
+	}}
 }
 
 // newSnapshotAge exports the time since the policy snapshot last changed.
