@@ -143,9 +143,7 @@ type applicationsView struct {
 
 // releasesQuery lists the releases and workloads of a namespace, or with "" of all.
 func releasesQuery(namespace string) query {
-	q := query{Request: newRequest("workloads", releases.Run, releases.Options{})}
-	q.Namespace = namespace
-	return q
+	return queryIn(namespace, newRequest("workloads", releases.Run, releases.Options{}))
 }
 
 func releaseFilter(r *http.Request) releases.Filter {
@@ -205,9 +203,7 @@ type applicationView struct {
 }
 
 func queryApplication(r *http.Request) (query, error) {
-	q := query{Request: newRequest("workloads", releases.Run, releases.Options{Name: "helmrelease/" + r.PathValue("name")})}
-	q.Namespace = r.PathValue("namespace")
-	return q, nil
+	return queryIn(r.PathValue("namespace"), newRequest("workloads", releases.Run, releases.Options{Name: "helmrelease/" + r.PathValue("name")})), nil
 }
 
 func fillApplication(req *viewRequest, q query) (any, error) {

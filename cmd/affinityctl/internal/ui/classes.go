@@ -151,9 +151,7 @@ type classesView struct {
 
 func queryClasses(r *http.Request) (query, error) {
 	namespace := selectedNamespace(r)
-	q := query{Request: newRequest("classes", classes.Run, classes.Options{ForNamespace: namespace != ""})}
-	q.Namespace = namespace
-	return q, nil
+	return queryIn(namespace, newRequest("classes", classes.Run, classes.Options{ForNamespace: namespace != ""})), nil
 }
 
 func fillClasses(req *viewRequest, q query) (any, error) {
@@ -184,9 +182,7 @@ type classView struct {
 func queryClass(r *http.Request) (query, error) {
 	namespace := selectedNamespace(r)
 	options := classes.DescribeOptions{Options: classes.Options{ForNamespace: namespace != ""}, Name: r.PathValue("name")}
-	q := query{Request: newRequest("classes", classes.Describe, options)}
-	q.Namespace = namespace
-	return q, nil
+	return queryIn(namespace, newRequest("classes", classes.Describe, options)), nil
 }
 
 func fillClass(req *viewRequest, q query) (any, error) {

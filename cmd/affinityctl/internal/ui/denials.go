@@ -60,9 +60,7 @@ func denialChip(d *denials.Denial) chip {
 
 // denialsQuery returns the query for the denials of a namespace. If namespace is "", it covers all namespaces.
 func denialsQuery(namespace string) query {
-	q := query{Request: newRequest("denials", denials.Run, denials.Options{Evaluate: true})}
-	q.Namespace = namespace
-	return q
+	return queryIn(namespace, newRequest("denials", denials.Run, denials.Options{Evaluate: true}))
 }
 
 func queryDenials(r *http.Request) (query, error) { return denialsQuery(selectedNamespace(r)), nil }

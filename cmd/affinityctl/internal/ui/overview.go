@@ -55,9 +55,7 @@ type nodeTile struct {
 // statusQuery checks a namespace, or with "" all. It sends no dry run, because the server would log a
 // denial on every refresh.
 func statusQuery(namespace string) query {
-	q := query{Request: newRequest(statusCommand, status.Run, status.Options{NoDryRun: true})}
-	q.Namespace = namespace
-	return q
+	return queryIn(namespace, newRequest(statusCommand, status.Run, status.Options{NoDryRun: true}))
 }
 
 const statusCommand = "status"

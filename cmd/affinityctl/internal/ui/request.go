@@ -63,3 +63,9 @@ func reportAs[R any](report output.Report) (R, error) {
 	}
 	return typed, nil
 }
+
+// queryIn returns the query for a request in a namespace, or in all if it is "".
+func queryIn(namespace string, request Request) query {
+	request.Namespace = namespace
+	return query{Request: request}
+}
