@@ -11,8 +11,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-var errNoCertificate = errors.New("the file holds no PEM certificate")
-
 // newCertificateExpiry exports the seconds until the serving certificate expires, which are negative
 // once it has. It reads the file at each scrape, and exports nothing if the file cannot be read.
 func newCertificateExpiry(dir string) prometheus.Collector {
@@ -31,17 +29,13 @@ func CertificateExpiry(dir string) (time.Time, error) {
 	if err != nil {
 		return time.Time{}, err
 	}
-	leaf, err := firstCertificate(text)
+	block, _ := pem.Decode(text)
+	if block == nil {
+		return time.Time{}, errors.New("the file holds no PEM certificate")
+	}
+	leaf, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
 		return time.Time{}, err
 	}
 	return leaf.NotAfter, nil
-}
-
-func firstCertificate(text []byte) (*x509.Certificate, error) {
-	block, _ := pem.Decode(text)
-	if block == nil {
-		return nil, errNoCertificate
-	}
-	return x509.ParseCertificate(block.Bytes)
 }

@@ -20,7 +20,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
-	"github.com/cozystack/affinityclass/lineage"
 )
 
 // Source is where a command reads cluster state: the files that the user named, or else the cluster.
@@ -251,35 +250,25 @@ func (s *Source) VisitFiles(visitDocument func(*manifest.Document) error, visitC
 		return visitCached(cache.Files())
 	}
 
-	var dump dumpDetector
+	// Recognize the output of kubectl cluster-info dump without --all-namespaces.
+	hasSystemPods := false
+	hasMore := false // there is a Namespace, or a Pod outside kube-system and default
 	err := s.EachDocument(func(d *manifest.Document) error {
-		dump.observe(d.Object)
+		switch object := d.Object; {
+		case object.GroupKind == state.Pod && object.Namespace == metav1.NamespaceSystem:
+			hasSystemPods = true
+		case object.GroupKind == state.Namespace, object.GroupKind == state.Pod && object.Namespace != metav1.NamespaceDefault:
+			hasMore = true
+		}
 		return visitDocument(d)
 	})
-	if err == nil && dump.isPartial() {
+	if err == nil && hasSystemPods && !hasMore {
 		const warning = "warning: the snapshot has Pods only in kube-system and default, and no Namespaces, so its nodes may look emptier than they are. " +
 			"If it comes from kubectl cluster-info dump, add --all-namespaces, or use affinityctl export"
 		output.Message(s.Stderr, warning)
 	}
 	return err
 }
-
-// dumpDetector recognizes the output of kubectl cluster-info dump without --all-namespaces.
-type dumpDetector struct {
-	hasSystemPods bool
-	hasMore       bool // there is a Namespace, or a Pod outside kube-system and default
-}
-
-func (d *dumpDetector) observe(object *lineage.Object) {
-	switch {
-	case object.GroupKind == state.Pod && object.Namespace == metav1.NamespaceSystem:
-		d.hasSystemPods = true
-	case object.GroupKind == state.Namespace, object.GroupKind == state.Pod && object.Namespace != metav1.NamespaceDefault:
-		d.hasMore = true
-	}
-}
-
-func (d *dumpDetector) isPartial() bool { return d.hasSystemPods && !d.hasMore }
 
 // VisitAll calls visit for each cached object, and stops at the first error.
 func VisitAll(all []*feed.CachedObject, visit func(*feed.CachedObject) error) error {
@@ -300,9 +289,23 @@ func UnreadError(s *state.State, kind schema.GroupKind) error {
 	return nil
 }
 
-// FileReader returns a file reader that puts objects without a namespace into namespace.
+// FileReader returns a file reader that puts objects without a namespace into namespace. It leaves out the
+// excluded entries of a directory, and prints a note about the other entries that it skips.
 func (s *Source) FileReader(namespace string) files.Source {
-	return files.Source{Stdin: s.Stdin, Namespace: namespace, Recursive: s.Recursive, Directories: DirectoryOptions(s.Exclude, s.Stderr)}
+	directories := &files.DirectoryOptions{Exclude: s.Exclude, OnSkip: func(skipped []files.Skipped) {
+		for _, note := range files.DescribeSkipped(skipped) {
+			output.Message(s.Stderr, "note: %s", note)
+		}
+	}}
+	return files.Source{Stdin: s.Stdin, Namespace: namespace, Recursive: s.Recursive, Directories: directories}
+}
+
+// ManifestReader is like FileReader for objects that are about to be applied. It rejects a directory
+// with a kustomization or a chart, because building it may give other objects than its files hold.
+func (s *Source) ManifestReader(namespace string) files.Source {
+	reader := s.FileReader(namespace)
+	reader.Directories.RejectUnbuilt = true
+	return reader
 }
 
 // PrintWarnings prints a warning for each unknown or duplicate field that was found in the files.
