@@ -68,11 +68,17 @@ func (e *Exemption) Covers(c Creation, now time.Time) bool {
 	}
 
 	matchesNamespace := len(e.spec.Namespaces) == 0 || slices.Contains(e.spec.Namespaces, c.Namespace)
-	matchesController := e.controller == nil || c.Controller != nil && *c.Controller == *e.controller
 	return matchesNamespace &&
-		matchesController &&
+		e.matchesController(c.Controller) &&
 		e.matchesUser(c.Username) &&
 		e.selector.Matches(labels.Set(c.Labels))
+}
+
+func (e *Exemption) matchesController(kind *schema.GroupKind) bool {
+	if e.controller == nil {
+		return true
+	}
+	return kind != nil && *kind == *e.controller
 }
 
 const allAccountsSuffix = ":*"

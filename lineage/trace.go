@@ -245,12 +245,18 @@ func (w *walk) readOnce(ctx context.Context, ref *Ref) (read *readResult, overLi
 	}
 
 	object, err := w.get.Get(ctx, *ref)
-	isIncomplete := object == nil || object.GroupKind == HelmRelease && object.Release == nil
-	if err == nil && isIncomplete {
+	if err == nil && isIncomplete(object) {
 		err = errIncompleteObject
 	}
 	w.reads = append(w.reads, readResult{ref: *ref, object: object, err: err})
 	return &w.reads[len(w.reads)-1], false
+}
+
+func isIncomplete(object *Object) bool {
+	if object == nil {
+		return true
+	}
+	return object.GroupKind == HelmRelease && object.Release == nil
 }
 
 // chain returns a copy of the current path, because an outcome outlives the pooled walk.

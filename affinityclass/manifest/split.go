@@ -114,7 +114,7 @@ func (s *splitter) next() (chunk, error) {
 			}
 			return chunk{line: s.line}, err
 		}
-		if doc.hasContent && (isDocumentMarker(row) || s.concatenated && startsNextObject(doc.text, row)) {
+		if doc.hasContent && s.endsDocument(doc.text, row) {
 			s.unreadLine(row)
 			return s.finish(&doc), nil
 		}
@@ -153,6 +153,14 @@ type partialDocument struct {
 // finish returns the document as a chunk.
 func (s *splitter) finish(doc *partialDocument) chunk {
 	return chunk{text: doc.text, line: doc.line, afterJSONList: s.afterJSONList}
+}
+
+// endsDocument reports whether a line no longer belongs to the document in text.
+func (s *splitter) endsDocument(text, row []byte) bool {
+	if isDocumentMarker(row) {
+		return true
+	}
+	return s.concatenated && startsNextObject(text, row)
 }
 
 // appendLine adds a line to the document. A marker gets here only while the document has no content, because

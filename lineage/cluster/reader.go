@@ -108,7 +108,7 @@ func New(options Options) (*Reader, error) {
 		return nil, fmt.Errorf("make an HTTP client: %w", err)
 	}
 
-	r := &Reader{releases: options.Releases, observer: options.Observer, ready: NewGroup[struct{}, struct{}](Sharing{Pace: readyInterval})}
+	r := &Reader{releases: options.Releases, observer: options.Observer, ready: newReadiness()}
 	if r.releases == nil {
 		r.releases = noop{}
 	}

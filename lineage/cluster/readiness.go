@@ -18,6 +18,10 @@ import (
 // readyInterval is the minimum interval between two readiness checks.
 const readyInterval = 100 * time.Millisecond
 
+func newReadiness() *Group[struct{}, struct{}] {
+	return NewGroup[struct{}, struct{}](Sharing{Pace: readyInterval})
+}
+
 // Ready returns nil if a /readyz request that started after this call succeeds. The default RBAC
 // roles allow that request for every user.
 func (r *Reader) Ready(ctx context.Context) error {

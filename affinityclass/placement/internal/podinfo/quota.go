@@ -109,7 +109,7 @@ func (r *PodInfo) inScope(scope *v1.ScopedResourceSelectorRequirement) bool {
 	case v1.ResourceQuotaScopeNotBestEffort:
 		return !bestEffort
 	case v1.ResourceQuotaScopeCrossNamespacePodAffinity:
-		return slices.ContainsFunc(rawTerms(r.Pod.Spec.Affinity), func(t rawTerm) bool { return len(t.Namespaces) > 0 || t.NamespaceSelector != nil })
+		return crossesNamespaces(r.Pod)
 	case v1.ResourceQuotaScopePriorityClass:
 		return matchesPriorityClass(scope, r.Pod.Spec.PriorityClassName)
 	default:
@@ -121,6 +121,11 @@ func (r *PodInfo) inScope(scope *v1.ScopedResourceSelectorRequirement) bool {
 // and memory do.
 // Source: ComputePodQOS of k8s.io/kubernetes/pkg/apis/core/v1/helper/qos, v1.37.2.
 func affectsQOS(n ResourceAmount) bool { return n.isCPUOrMemory() && n.Amount > 0 }
+
+// crossesNamespaces reports whether any Pod affinity term sets namespaces or namespaceSelector.
+func crossesNamespaces(pod *v1.Pod) bool {
+	return slices.ContainsFunc(rawTerms(pod.Spec.Affinity), func(t rawTerm) bool { return len(t.Namespaces) > 0 || t.NamespaceSelector != nil })
+}
 
 func matchesPriorityClass(scope *v1.ScopedResourceSelectorRequirement, class string) bool {
 	switch scope.Operator {

@@ -218,9 +218,12 @@ func splitFlags(cmd *cobra.Command) flagGroups {
 }
 
 // sharedFlags returns the flags of the command why, which has all shared flags.
-func sharedFlags(root *cobra.Command) flagGroups {
-	why, _, _ := root.Find([]string{"why"}) // New always adds it
-	return splitFlags(why)
+func sharedFlags(root *cobra.Command) (flagGroups, error) {
+	why, _, err := root.Find([]string{"why"})
+	if err != nil {
+		return flagGroups{}, err
+	}
+	return splitFlags(why), nil
 }
 
 // newOptions returns the command that lists the connection flags. It takes them from example, which may be any

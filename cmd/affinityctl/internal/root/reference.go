@@ -62,8 +62,12 @@ func writeReference(w io.Writer, root *cobra.Command) error {
 		fmt.Fprintf(&b, "\n## %s help %s\n\n%s.\n\n```text\n%s```\n", root.Name(), t.name, t.summary, text)
 	}
 
-	fmt.Fprintf(&b, referenceFoot, flagUsages(sharedFlags(root).directory))
-	_, err := io.WriteString(w, b.String())
+	shared, err := sharedFlags(root)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(&b, referenceFoot, flagUsages(shared.directory))
+	_, err = io.WriteString(w, b.String())
 	return err
 }
 

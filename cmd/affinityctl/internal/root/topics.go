@@ -42,7 +42,10 @@ func (t topic) text(root *cobra.Command, width int) (string, error) {
 		return string(text), err
 	}
 
-	flags := sharedFlags(root)
+	flags, err := sharedFlags(root)
+	if err != nil {
+		return "", err
+	}
 	return string(text) + "\n" + formatFlags(flags.overrides, width), nil
 }
 

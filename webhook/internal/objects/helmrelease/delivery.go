@@ -160,6 +160,15 @@ func malformedDelivery(err error) *verdict.Denial {
 		Problem: field + ": " + message.Clip(err.Error()), Fixes: verdict.ByUser("fix or remove the annotation")}
 }
 
+// deliveryWarnings returns the delivery notes as warnings.
+func (d *derivation) deliveryWarnings(title string) []string {
+	var warnings []string
+	for _, note := range d.notes {
+		warnings = append(warnings, message.Clip(fmt.Sprintf("%s: %s", title, note)))
+	}
+	return warnings
+}
+
 // valuesNotObject is the denial for values to which no key can be added.
 func valuesNotObject(h *HelmRelease) *verdict.Denial {
 	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassMalformed, Code: http.StatusBadRequest, Cause: verdict.CauseClass, Field: "spec.values",

@@ -129,13 +129,19 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 func (r *Result) indexByWorkload(admitted *admit.Result) {
 	// Index the findings by the objects that they name. The two passes put the findings of severity Note last.
 	named := map[inventory.Object][]*Finding{}
-	for _, notes := range []bool{false, true} {
-		for _, f := range r.Findings {
-			if isNote := f.Severity == diagnose.Note; isNote == notes {
-				for _, object := range f.Objects {
-					named[object] = append(named[object], f)
-				}
-			}
+	index := func(f *Finding) {
+		for _, object := range f.Objects {
+			named[object] = append(named[object], f)
+		}
+	}
+	for _, f := range r.Findings {
+		if f.Severity != diagnose.Note {
+			index(f)
+		}
+	}
+	for _, f := range r.Findings {
+		if f.Severity == diagnose.Note {
+			index(f)
 		}
 	}
 

@@ -37,12 +37,22 @@ func CheckPod(d *Diagnosis, it *admit.Item) {
 	}
 
 	checkHook(d, it)
-	if class := ReservedFor(d.Cluster, it); class != nil && (d.Cluster.IsGoverned(namespace) || !it.IsDaemonPod()) {
-		d.add(Fact{Kind: OnReservedNode, Item: it, Class: class})
-	}
+	checkReservedNode(d, it)
 	checkAgainstClass(d, it)
 	checkUnexplainedPending(d, it)
 	checkUnboundClaims(d, it)
+}
+
+// checkReservedNode finds a Pod on a node of an exclusive class that it may not use. It skips the Pods of
+// DaemonSets in namespaces that are not governed.
+func checkReservedNode(d *Diagnosis, it *admit.Item) {
+	class := ReservedFor(d.Cluster, it)
+	if class == nil {
+		return
+	}
+	if d.Cluster.IsGoverned(it.Object.Namespace) || !it.IsDaemonPod() {
+		d.add(Fact{Kind: OnReservedNode, Item: it, Class: class})
+	}
 }
 
 // checkAgainstClass finds what keeps an existing Pod out of its class: the class has no nodes, or the Pod's volumes

@@ -96,7 +96,10 @@ func (c *Cluster) IsExcluded(namespace string) bool {
 // IsGoverned reports whether a namespace is governed now, or is being adopted.
 func (c *Cluster) IsGoverned(namespace string) bool {
 	hasMode := c.Settings(namespace).Mode != ""
-	return hasMode || c.Adoption && !c.IsExcluded(namespace)
+	if hasMode {
+		return true
+	}
+	return c.Adoption && !c.IsExcluded(namespace)
 }
 
 // ModeOf returns the mode in which a namespace is evaluated, and whether its verdicts count. An ungoverned
