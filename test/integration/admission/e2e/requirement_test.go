@@ -149,7 +149,7 @@ func TestRequirement_UngatingUsesOriginalTerms(t *testing.T) {
 	s, _ := newGovernedTestbed(t, "bin-gate")
 	tests := []struct {
 		name, created, then string
-		conflict            bool
+		denied              bool
 	}{
 		{"asks-later", `{}`, `{"require_with_tag":["nobody"]}`, false},
 		{"asks-no-more", `{"require_with_tag":["nobody"]}`, `{}`, true},
@@ -164,10 +164,10 @@ func TestRequirement_UngatingUsesOriginalTerms(t *testing.T) {
 			t.Fatalf("%s: another annotation: %v", tt.name, err)
 		}
 		pod.Spec.SchedulingGates = nil
-		if err := env.Client.Update(t.Context(), pod); apierrors.IsConflict(err) != tt.conflict || !tt.conflict && err != nil {
-			t.Errorf("%s: remove the gate: %v, want a conflict: %t", tt.name, err, tt.conflict)
-		} else if tt.conflict && !strings.Contains(err.Error(), "affinity_constraints") {
-			t.Errorf("%s: another conflict than wanted: %v", tt.name, err)
+		if err := env.Client.Update(t.Context(), pod); apierrors.IsForbidden(err) != tt.denied || !tt.denied && err != nil {
+			t.Errorf("%s: remove the gate: %v, want status 403: %t", tt.name, err, tt.denied)
+		} else if tt.denied && !strings.Contains(err.Error(), "affinity_constraints") {
+			t.Errorf("%s: denied for another reason: %v", tt.name, err)
 		}
 	}
 }
