@@ -12,7 +12,7 @@ import (
 
 // TenantLabel marks a tenant namespace if the value is `"true"`, even if its Tenant is missing. If the
 // Tenant is deleted, the namespace then allows no class instead of becoming unrestricted. See
-// docs/install/cozystack.md#tenants.
+// docs/guides/tenant-objects.md.
 //
 // Type: label. On: Namespace. Set by: admin.
 //
