@@ -264,7 +264,7 @@ func (s *Source) VisitFiles(visitDocument func(*manifest.Document) error, visitC
 	})
 	if err == nil && hasSystemPods && !hasMore {
 		const warning = "warning: the snapshot has Pods only in kube-system and default, and no Namespaces, so its nodes may look emptier than they are. " +
-			"If it comes from kubectl cluster-info dump, add --all-namespaces, or use affinityctl export"
+			"If it comes from kubectl cluster-info dump, add --all-namespaces"
 		output.Message(s.Stderr, warning)
 	}
 	return err

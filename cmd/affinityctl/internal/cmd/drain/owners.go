@@ -24,7 +24,7 @@ func documentKey(d *manifest.Document) disruption.Key {
 }
 
 // readOwners reads the controllers of the Pods from the snapshot or the cluster. A controller that
-// cannot be read is not an error here; Owners.Get reports it.
+// cannot be read is not an error here; Owners.ControllerOf reports it.
 func readOwners(ctx context.Context, src *source.Source, snapshot *source.SnapshotOwners, pods []*corev1.Pod) (*disruption.Owners, error) {
 	o := &disruption.Owners{Objects: map[disruption.Key]*manifest.Document{}, Failed: map[disruption.Key]error{}}
 	fromSnapshot := len(src.Files) > 0
