@@ -21,7 +21,8 @@ import (
 // a custom resource that has its own scheduling fields, such as the replicas of a database.
 func ForRole(object *lineage.Object, role *workload.Fragments) (*review.Request, error) {
 	// Map the Pod's nodeSelector and node affinity to their paths in the custom resource. If the resource has only one of
-	// the two, both map to it, so that a denial names a field that the user can set. The other path is then empty.
+	// the two, both map to it, so that a denial names a field that the user can set. A path in role is empty if the
+	// resource lacks that field.
 	selector, affinity := role.NodeSelector, role.NodeAffinity
 	hasOwnAffinityPath := affinity != "" && affinity != selector
 	if hasOwnAffinityPath {
