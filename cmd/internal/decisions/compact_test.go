@@ -66,7 +66,7 @@ func deploymentDecision(t *testing.T) *Decision {
 }
 
 func TestBuilder_KeepsReleasedDecisionsInBothFormats(t *testing.T) {
-	for release, storedCompact := range map[string]bool{"f84eb808": false, "6d6df521": true, "f5771330": true, "64fbcfea": true, "a0653c13": true, "bf4d786c": true, "ee1bbfba": true, "6293e6f5": true} {
+	for release, storedCompact := range map[string]bool{"f84eb808": false, "6d6df521": true, "f5771330": true, "64fbcfea": true, "a0653c13": true, "bf4d786c": true, "ee1bbfba": true, "6293e6f5": true, "959c24bc": true} {
 		t.Run(release, func(t *testing.T) {
 			released := releasedSpec(t, release)
 			if len(released.Owners) == 0 || (released.Compact != nil) != storedCompact {
