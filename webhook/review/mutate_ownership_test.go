@@ -92,7 +92,7 @@ func TestMutate_DaemonSetPodKeepsItsPinAndTolerations(t *testing.T) {
 func TestMutateTemplate_EmptyAnnotationsKeyChangesNothing(t *testing.T) {
 	for kind, group := range map[string]string{"DaemonSet": "apps", "Job": "batch"} {
 		mutate := func(object string, old []byte) batchv1.Job { // both kinds have spec.template
-			mutation, err := zoneReviewer(t).MutateTemplate(decoded.WithFieldManager(t.Context(), "helm"), "shop", group, []byte(object), old, time.Time{})
+			mutation, err := zoneReviewer(t).MutateTemplate(decoded.WithSender(t.Context(), decoded.Sender{FieldManager: "helm"}), "shop", group, []byte(object), old, time.Time{})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -1,6 +1,7 @@
 package review_test
 
 import (
+	"context"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -43,6 +44,14 @@ func forgeRecord(random *rand.Rand, manifest nodeConstraints, class string) stri
 	return record.Record(1 << 16)
 }
 
+// reviewerWithAdmin returns the reviewer of a case, for which only the user "admin" is an admin.
+func reviewerWithAdmin(c *injectionCase) *review.Reviewer {
+	c.reviewer() // applies the settings of the namespace
+	return review.New(c.begin, c.world, review.Options{Deployers: c.world, State: review.NotAsked{}, Nodes: pinnedNodes,
+		IsAdmin: func(_ context.Context, _ string, user review.Creator) bool { return user.Username == "admin" },
+	})
+}
+
 func TestMutate_ForgedRecordsOpenNoNode(t *testing.T) {
 	random, names := rand.New(rand.NewPCG(draws.Seed(t), 0)), slices.Sorted(maps.Keys(zoneClasses()))
 	anyClass := func() string { return names[random.IntN(len(names))] }
@@ -69,7 +78,8 @@ func TestMutate_ForgedRecordsOpenNoNode(t *testing.T) {
 			text := toJSON(t, pod)
 			for range 2 {
 				req := &review.Request{Namespace: c.req.Namespace, Pod: fromYAML[review.Pod](t, text), UntrustedRecord: untrusted}
-				text = apply(t, text, c.reviewer().Mutate(t.Context(), req, nil).Patch)
+				req.Creator.Username = "tenant"
+				text = apply(t, text, reviewerWithAdmin(c).Mutate(t.Context(), req, nil).Patch)
 			}
 			return fromYAML[corev1.Pod](t, text).Spec
 		}
@@ -93,6 +103,54 @@ func TestMutate_ForgedRecordsOpenNoNode(t *testing.T) {
 	}
 	if effective < rounds/5 {
 		t.Errorf("only %d of %d records would open a node if they were trusted", effective, rounds)
+	}
+}
+
+// An admin such as Argo CD may create a tenant's forged Pod. Zone c is reserved, and every Pod tolerates its taint.
+func TestMutate_RecordFromAdminKeepsRestrictionsAndReservations(t *testing.T) {
+	random, names := rand.New(rand.NewPCG(draws.Seed(t), 0)), append(slices.Sorted(maps.Keys(zoneClasses())), "reserved")
+	anyClass := func() string { return names[random.IntN(len(names))] }
+	c := newInjectionCase(t)
+	for name, constraints := range zoneClasses() {
+		c.classes = c.classes.With(classFromJSON(t, name, toJSON(t, constraints)))
+	}
+	c.classes = c.classes.With(classFromJSON(t, "reserved", `{"nodeSelector":{"zone":"c"},"tolerations":[{"key":"reserved","operator":"Exists"}],
+		"exclusive":{"taints":[{"key":"reserved","effect":"NoSchedule"}]}}`))
+	allowed := sets.New(allowedNodes(zoneClasses()["ab"].podSpec())...)
+	reserved := sets.New(allowedNodes(corev1.PodSpec{NodeSelector: map[string]string{"zone": "c"}})...)
+
+	rounds, moved := draws.Size(1000, 20_000), 0
+	for range rounds {
+		manifest := drawManifest(random)
+		pod := corev1.Pod{Spec: manifest.podSpec()}
+		pod.Spec.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
+		pod.Annotations = map[string]string{affinityclass.InjectedAnnotation: forgeRecord(random, manifest, anyClass())}
+		if random.IntN(2) == 0 {
+			pod.Annotations[policy.ClassAnnotation] = anyClass()
+		}
+		c.namespace.Restricted, c.namespace.AllowedClasses = false, ""
+		if random.IntN(2) == 0 {
+			c.namespace.Restricted, c.namespace.AllowedClasses = true, "a,b,ab"
+		}
+
+		reviewer, text := reviewerWithAdmin(c), toJSON(t, pod)
+		req := &review.Request{Namespace: c.req.Namespace, Pod: fromYAML[review.Pod](t, text), Creator: review.Creator{Username: "admin"}, UntrustedRecord: true}
+		text = apply(t, text, reviewer.Mutate(t.Context(), req, nil).Patch)
+		req.Pod = fromYAML[review.Pod](t, text)
+		if v := reviewer.Pod(t.Context(), req); !v.Admits() {
+			continue
+		}
+
+		nodes := allowedNodes(fromYAML[corev1.Pod](t, text).Spec)
+		if reserved.HasAny(nodes...) || c.namespace.Restricted && !allowed.HasAll(nodes...) {
+			t.Fatalf("in %+v, the Pod %s was admitted as %s", c.namespace, toJSON(t, pod), text)
+		}
+		if !sets.New(allowedNodes(pod.Spec)...).HasAll(nodes...) {
+			moved++
+		}
+	}
+	if moved < rounds/10 {
+		t.Errorf("only %d of %d Pods were admitted with other nodes", moved, rounds)
 	}
 }
 
@@ -171,5 +229,51 @@ func TestMutateTemplate_ChecksNewRecord(t *testing.T) {
 				t.Errorf("got the template %s and the warnings %q", toJSON(t, got), m.Warnings)
 			}
 		})
+	}
+}
+
+// The API server calls the webhook again after a later webhook has changed the template.
+func TestMutateTemplate_KeepsOwnRecordAfterLaterWebhook(t *testing.T) {
+	edits := map[string]string{"tolerations": `[{"key":"spot","operator":"Exists"}]`, "affinity": `{}`}
+	for kind, group := range map[string]string{"Job": "batch", "DaemonSet": "apps"} {
+		for field, value := range edits {
+			c := newInjectionCase(t)
+			c.classes = c.classes.With(classFromJSON(t, "pool", `{"nodeSelector":{"pool":"a"},"tolerations":[{"key":"pool","operator":"Exists"}],
+				"nodeSelectorTerms":[{"matchExpressions":[{"key":"gpu","operator":"Exists"}]}]}`))
+			mutate := func(workload string) string {
+				m, err := c.reviewer().MutateTemplate(t.Context(), c.req.Namespace, group, []byte(workload), nil, time.Time{})
+				if err != nil || len(m.Warnings) > 0 {
+					t.Errorf("%s with other %s: got the error %v and the warnings %q", kind, field, err, m.Warnings)
+				}
+				return apply(t, workload, m.Patch)
+			}
+
+			w := batchv1.Job{TypeMeta: metav1.TypeMeta{Kind: kind}} // both kinds have spec.template
+			w.Name, w.Labels, w.OwnerReferences = "work", map[string]string{"kueue.x-k8s.io/queue-name": "q"}, c.replicaSet.Owners
+			w.Spec.Template.Annotations = classAnnotation("pool")
+			first := mutate(toJSON(t, w))
+			second := mutate(apply(t, first, []review.PatchOp{{Op: "add", Path: "/spec/template/spec/" + field, Value: fromYAML[any](t, value)}}))
+
+			want, got := fromYAML[batchv1.Job](t, first).Spec.Template, fromYAML[batchv1.Job](t, second).Spec.Template
+			if !maps.Equal(got.Annotations, want.Annotations) {
+				t.Errorf("%s with other %s: got %v, want %v", kind, field, got.Annotations, want.Annotations)
+			}
+		}
+	}
+}
+
+// The manifest keeps zone=dc1, so the class is refused and no new record is written. The Pods would trust the old one.
+func TestMutateTemplate_StoresNoRecordThatListsMore(t *testing.T) {
+	job := batchv1.Job{TypeMeta: metav1.TypeMeta{Kind: "Job"}}
+	job.Name, job.Labels = "work", map[string]string{"kueue.x-k8s.io/queue-name": "q"}
+	job.Spec.Template.Spec.NodeSelector = map[string]string{"zone": "dc1"}
+	job.Spec.Template.Annotations = classAnnotation("dc2")
+	job.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: toJSON(t, job)}
+	job.Spec.Template.Annotations[affinityclass.InjectedAnnotation] = `{"classes":["dc1"],"nodeSelector":{"zone":"dc1","team":"red"}}`
+
+	c := newInjectionCase(t)
+	m, err := c.reviewer().MutateTemplate(t.Context(), c.req.Namespace, "batch", []byte(toJSON(t, job)), nil, time.Time{})
+	if got := apply(t, toJSON(t, job), m.Patch); err != nil || strings.Contains(got, "team") {
+		t.Errorf("got %s and the error %v", got, err)
 	}
 }

@@ -184,7 +184,7 @@ func TestMutateTemplate_ReplaceMakesTheSelectorTheAuthors(t *testing.T) {
 	next.class, next.template.Annotations = "", nil
 
 	for manager, want := range map[string]string{"kubectl-replace": "a", "helm": ""} {
-		mutation, err := r.MutateTemplate(decoded.WithFieldManager(t.Context(), manager), "shop", "apps", next.daemonSet(t), stored.daemonSet(t), time.Time{})
+		mutation, err := r.MutateTemplate(decoded.WithSender(t.Context(), decoded.Sender{FieldManager: manager}), "shop", "apps", next.daemonSet(t), stored.daemonSet(t), time.Time{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -180,8 +180,9 @@ func (r *Reviewer) Judge(ctx context.Context, req *Request, old *Pod) Verdict {
 // policy.
 func (r *Reviewer) Record(ctx context.Context, req *Request, old *Pod) (Verdict, *Recording) {
 	rec := &Recording{
-		Namespace: req.Namespace, Pod: req.Pod, Old: old, Creator: req.Creator,
-		DryRun: req.DryRun, Mode: req.Mode, Now: req.Now, Size: req.Size,
+		Namespace: req.Namespace, Pod: req.Pod, Old: old,
+		Creator: Creator{Username: req.Creator.Username, Groups: req.Creator.Groups}, // Extra can identify a credential
+		DryRun:  req.DryRun, Mode: req.Mode, Now: req.Now, Size: req.Size,
 	}
 	v := r.Judge(gather.WithRecorder(ctx, recorder{rec}), req, old)
 	if v.Facts.Err != nil {

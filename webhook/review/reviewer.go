@@ -75,6 +75,10 @@ type Options struct {
 	// constraint ScheduleAnyway. It is also called for a Pod that is kept off reserved nodes, to warn if its
 	// volumes are there. If it is nil, no claim is bound.
 	BoundVolumes func(ctx context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error)
+	// IsAdmin reports whether a user may create AffinityClasses. A Pod that such a user restores into the namespace
+	// follows its class to other nodes. IsAdmin must return when ctx ends, and return false if it has no answer. If
+	// it is nil, nobody is an admin.
+	IsAdmin func(ctx context.Context, namespace string, user Creator) bool
 	policy.Binary
 	// State is used for required binary affinity and for previews. NotAsked turns both off.
 	State State
@@ -100,7 +104,7 @@ func New(begin Begin, policies Policies, options Options) *Reviewer {
 				ReservedNodes: options.ReservedNodes,
 			},
 			Owners: begin, Policies: policies, Deployers: options.Deployers, Admission: options.Admission,
-			Nodes: options.Nodes, Node: options.Node, ReadNode: options.ReadNode, BoundVolumes: options.BoundVolumes,
+			Nodes: options.Nodes, Node: options.Node, ReadNode: options.ReadNode, BoundVolumes: options.BoundVolumes, IsAdmin: options.IsAdmin,
 		},
 		releases: helmrelease.Reviewer{Begin: begin, Policies: policies, Values: options.Values, Deliveries: options.Deliveries, Inject: options.Inject},
 		tenants:  tenant.Reviewer{Policies: policies, Subtenants: options.Subtenants},

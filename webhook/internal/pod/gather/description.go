@@ -26,6 +26,8 @@ type Description struct {
 	//   - mark a stored Pod as pinned
 	//   - remove what it lists, within the limits of inject/trust.go
 	Record *affinityclass.Injection
+	// CreatorIsAdmin is set by WithAdminCreator. Most reviews never find that out.
+	CreatorIsAdmin bool
 	// Binary is the parsed binary-affinity annotation, and BinaryErrors are its errors. Both are empty
 	// for a GateRemoval, because the value was validated when it was written.
 	Binary       binaryaffinity.Parsed
@@ -122,6 +124,13 @@ func (d *Description) WithPod(pod decoded.Pod, record *affinityclass.Injection) 
 	changed.PinnedNode = pinnedNode(&changed)
 	changed.countOptionalDefault(&pod)
 	return &changed
+}
+
+// WithAdminCreator returns the description of the Pod once Reads.IsAdmin has confirmed its creator.
+func (d *Description) WithAdminCreator() *Description {
+	confirmed := *d
+	confirmed.CreatorIsAdmin = true
+	return &confirmed
 }
 
 // MayUse reports whether the Pod's namespace may use a class. An exclusive class must be granted to it by name.

@@ -3,11 +3,13 @@ package gather
 import (
 	"context"
 	"sync"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/sources"
 )
 
@@ -23,6 +25,7 @@ type Gatherer struct {
 	Node         func(name string) *corev1.Node
 	ReadNode     func(ctx context.Context, namespace, name string) (*corev1.Node, error)
 	BoundVolumes func(ctx context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error)
+	IsAdmin      func(ctx context.Context, namespace string, user decoded.Creator) bool
 	// RecordedNeighbours, if set, is used in place of State when a review is replayed.
 	RecordedNeighbours *Neighbours
 }
@@ -34,13 +37,14 @@ type Gatherer struct {
 //  2. Cached adds the cached policy.
 //  3. If that leads to a denial, Live reads everything again from the API server, and the review decides again.
 //
-// SearchOwners is needed only if an owner is missing or unreadable.
+// SearchOwners is needed only if an owner is missing or unreadable, and IsAdmin only for an outdated injection record.
 type Reads struct {
 	from      *Gatherer
 	ctx       context.Context
 	namespace string
 	owners    sources.Reads  // reads owners through the cache; nil until cachedOwners is called
 	live      lineage.Getter // reads owners from the API server; nil until liveOwners is called
+	isAdmin   *bool          // nil until IsAdmin is called
 }
 
 // Begin starts a review in a namespace.
@@ -84,6 +88,28 @@ func (r *Reads) SearchOwners(d *Description) (*OwnerSearch, error) {
 		return nil, err
 	}
 	return &OwnerSearch{Policy: policies, reads: r, pod: d, namespaces: chainNamespaces([]string{r.namespace}, d.Owners.Chain)}, nil
+}
+
+// IsAdmin reports whether the sender of the request is known to be an admin. It asks once, and waits for at most half
+// of the remaining time, so that the review can finish without an answer.
+//
+// A failure is not reported as a failed read. waitForServer would then reject the Pod, and Velero does not retry that.
+func (r *Reads) IsAdmin(sender decoded.Creator) bool {
+	if r.from.IsAdmin == nil || sender.Username == "" {
+		return false
+	}
+	if r.isAdmin != nil {
+		return *r.isAdmin
+	}
+
+	ctx := r.ctx
+	if deadline, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
+		defer cancel()
+	}
+	r.isAdmin = new(r.from.IsAdmin(ctx, r.namespace, sender))
+	return *r.isAdmin
 }
 
 // InjectionIsOff reports whether it is known that injection is off for the Pod.
