@@ -70,7 +70,8 @@ type clusterShell struct {
 	t          *testing.T
 	kubeconfig string
 	dir        string
-	server     *installation // nil without a cluster
+	server     *installation  // nil without a cluster
+	velero     *veleroStandIn // nil unless the page uses Velero
 }
 
 // newShell returns a shell in a new directory, which has links to the repository's charts and config.
@@ -123,6 +124,8 @@ func (s clusterShell) follow(text string) {
 			// The stand-in for source-controller reads charts from a directory.
 		case strings.HasPrefix(body, "helm upgrade affinity-webhook "):
 			s.server.upgrade(s.t, body, s.dir)
+		case strings.HasPrefix(body, "velero "):
+			s.velero.run(s, body)
 		case strings.HasPrefix(body, "# config/samples/"):
 			// The reader has this file already. test/quick/docs compares the block with it.
 		case fileComment.MatchString(body):
