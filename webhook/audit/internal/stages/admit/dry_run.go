@@ -62,40 +62,43 @@ func dryRunAll(ctx context.Context, e *evaluate.Evaluator, r *Result, families [
 }
 
 // markSuperseded marks each running Pod whose node constraints differ from those of the dry run. Such a Pod no longer
-// shows what its replacement would be. If either the Pod or its replacement violates the class, but not both, the Pod
-// also gets the verdict of its replacement, unless it belongs to a DaemonSet.
+// shows what its replacement would be.
 func (f *family) markSuperseded(c *inventory.Cluster) {
 	observed := f.template.Plugins().observed
 	if observed == nil {
 		return // no dry run has revised the template's verdict
 	}
 
+	for _, it := range f.pods {
+		if f.differs(specWithoutInjection(it), observed) {
+			f.supersede(c, it)
+		}
+	}
+}
+
+// supersede makes the template stand for the replacement of a running Pod. If either the Pod or its replacement violates
+// the class, but not both, the Pod also gets the verdict of its replacement, unless it belongs to a DaemonSet.
+func (f *family) supersede(c *inventory.Cluster, it *Item) {
 	// A Pod can be in the families of both its ReplicaSet and its Deployment. Only the topmost template counts,
 	// because linkReplacements replaces a superseded Pod with that template.
-	if len(f.pods) == 0 || f.template.Templates.Controlled {
+	if f.template.Templates.Controlled {
 		return
 	}
 
+	it.superseded = true
+	if f.isDaemonSet() {
+		return // the verdict on the replacement depends on its node, so planDaemonPods evaluates it
+	}
+
 	next := f.template.Review.Verdict
-	for _, it := range f.pods {
-		if !f.differs(specWithoutInjection(it), observed) {
-			continue
-		}
-
-		it.superseded = true
-		if f.isDaemonSet() {
-			continue // the verdict on the replacement depends on its node, so planDaemonPods evaluates it
-		}
-
-		onlyPodViolates := it.Review.Verdict.Wrong() && !next.Wrong()
-		onlyReplacementViolates := next.Wrong() && !it.Review.Verdict.Wrong()
-		if onlyPodViolates || onlyReplacementViolates {
-			revised := *it.Review
-			revised.Verdict = next
-			revised.Next = next
-			it.setReview(c, &revised)
-			it.Outdated = onlyPodViolates
-		}
+	onlyPodViolates := it.Review.Verdict.Wrong() && !next.Wrong()
+	onlyReplacementViolates := next.Wrong() && !it.Review.Verdict.Wrong()
+	if onlyPodViolates || onlyReplacementViolates {
+		revised := *it.Review
+		revised.Verdict = next
+		revised.Next = next
+		it.setReview(c, &revised)
+		it.Outdated = onlyPodViolates
 	}
 }
 

@@ -62,6 +62,31 @@ func reviewWithPlugins(ctx context.Context, e *evaluate.Evaluator, r *Result) {
 	if e.DryRuns != nil {
 		dryRunAll(ctx, e, r, families)
 	}
+	for _, f := range families {
+		f.discountRestoredPods(r.Cluster)
+	}
+}
+
+// restoreLabel is on every object that Velero has restored.
+const restoreLabel = "velero.io/restore-name"
+
+// discountRestoredPods withdraws the guess that another plugin makes the Pods violate their class, if only restored Pods
+// suggest it. Their constraints come from the backup, and a replacement does not get them.
+func (f *family) discountRestoredPods(c *inventory.Cluster) {
+	if guess := f.template.Plugins(); !guess.Violates || guess.Confirmed {
+		return
+	}
+
+	violating := slices.DeleteFunc(slices.Clone(f.pods), func(it *Item) bool { return !it.Review.Verdict.Wrong() })
+	isFromController := func(it *Item) bool { return it.Request.Pod.Metadata.Labels[restoreLabel] == "" }
+	if slices.ContainsFunc(violating, isFromController) {
+		return
+	}
+
+	f.template.plugins = nil
+	for _, it := range violating {
+		f.supersede(c, it)
+	}
 }
 
 // findFamilies returns a family for each template of a built-in workload, and for each Pod from a file.

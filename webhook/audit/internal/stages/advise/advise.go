@@ -63,6 +63,7 @@ type Result struct {
 
 	cluster       *inventory.Cluster
 	restarts      restarts
+	awaitingData  awaitingData
 	verdicts      map[*admit.Item]Advice        // of each Pod or template that violates the policy
 	unschedulable map[*admit.Workload][]fix.Fix // see findFixesForUnschedulable
 }
@@ -77,6 +78,7 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 		Owners:        map[inventory.Object]*admit.Workload{},
 		cluster:       d.Cluster,
 		restarts:      a.restarts,
+		awaitingData:  findAwaitingData(d.Items),
 		verdicts:      a.adviseOnVerdicts(),
 		unschedulable: a.findFixesForUnschedulable(),
 	}
@@ -101,6 +103,7 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 		if f.IsObserved() {
 			advice = a.withNextStep(f.Item, advice)
 		}
+		advice = r.awaitingData.protect(f.Item, advice)
 
 		advised := &Finding{
 			Finding:  f,

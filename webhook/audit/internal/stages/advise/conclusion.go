@@ -22,7 +22,7 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 	case diagnose.Unschedulable:
 		advice := describeUnschedulable(d, deciding.Item)
 		advice.Fixes = r.unschedulable[w]
-		return newAdviser(d, noTrials).withNextStep(deciding.Item, advice)
+		return r.awaitingData.protect(deciding.Item, newAdviser(d, noTrials).withNextStep(deciding.Item, advice))
 	case diagnose.AwaitsAutoscaler:
 		return describeUnschedulable(d, deciding.Item)
 	case diagnose.RoomInDoubt:

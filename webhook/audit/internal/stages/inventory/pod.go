@@ -46,6 +46,7 @@ type PodDetails struct {
 	Generation int64
 	Hook       bool // it is a Helm hook
 	Unready    bool // its Ready condition is not true
+	AwaitsData bool // Velero has restored it, and has yet to fill its volumes
 	autoscaled bool // the Vertical Pod Autoscaler sets its requests
 }
 
@@ -84,10 +85,17 @@ func (p *Pod) readIdentity(whole *corev1.Pod) {
 		}
 	}
 
+	p.AwaitsData = awaitsRestoredData(whole)
 	p.resizing = nil
 	if podIsResizing(whole) {
 		p.resizing = &whole.Status
 	}
+}
+
+// awaitsRestoredData reports whether a Pod may be waiting in the init container of Velero's file-system restore.
+func awaitsRestoredData(pod *corev1.Pod) bool {
+	isRestoreHelper := func(c corev1.Container) bool { return c.Name == "restore-wait" }
+	return pod.Status.Phase == corev1.PodPending && slices.ContainsFunc(pod.Spec.InitContainers, isRestoreHelper)
 }
 
 func podIsResizing(pod *corev1.Pod) bool {
@@ -123,6 +131,7 @@ func (i *podItem[Spec]) object(spec *corev1.PodSpec) *corev1.Pod {
 		Namespace: meta.Namespace, Name: meta.Name, GenerateName: meta.GenerateName, UID: meta.UID, Generation: meta.Generation,
 		Labels: meta.Labels, Annotations: meta.Annotations, OwnerReferences: meta.OwnerReferences, DeletionTimestamp: meta.DeletionTimestamp,
 	}}
+	pod.Status.Phase = i.Status.Phase
 	for _, c := range i.Status.Conditions {
 		pod.Status.Conditions = append(pod.Status.Conditions, corev1.PodCondition{Type: c.Type, Status: c.Status, Reason: c.Reason, Message: c.Message})
 	}
