@@ -50,13 +50,21 @@ func (r *Result) comparePlatforms(in *Input) {
 		case platform == "":
 		case losesClass:
 			c.setDoubt(fmt.Sprintf("without class %q, its Pods can be scheduled on nodes with %s, where its images may not run", was.class, platform))
-			c.Advice.Fixes = []fix.Fix{{Kind: fix.Correct, Actor: fix.User,
-				Text: "first have the workload select its platform; if its images run there, add --fail-on -unknown, which accepts every such finding"}}
+			c.Advice.Fixes = []fix.Fix{selectPlatform(c.Workload)}
 			c.leavesPlatform = true
 		default:
 			c.Effect = cmp.Or(c.Effect, "check that the images run on nodes with "+platform)
 		}
 	}
+}
+
+// selectPlatform returns the fix for a workload that leaves its platform. Several commands print it, so it names no flag.
+func selectPlatform(workload inventory.Object) fix.Fix {
+	text := "first have the workload select its platform"
+	if workload.Kind == "DaemonSet" { // a copy of the nodeSelector in its template could still count as injected
+		text += " with node affinity"
+	}
+	return fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: text + ", unless its images run there"}
 }
 
 // findNewPlatform returns the label of an operating system or architecture that a workload can use only after the
