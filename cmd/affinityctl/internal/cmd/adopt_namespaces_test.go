@@ -290,3 +290,15 @@ func TestAdopt_UndoNamesWorkloadsThatLoseTheirClass(t *testing.T) {
 		})
 	}
 }
+
+func TestAdopt_UndoExplainsApplyOnce(t *testing.T) {
+	t.Parallel()
+	kubeconfig := serveForUndo(t, clitest.TwoZones("", "", "{apiVersion: v1, kind: Namespace, metadata: {name: other}}"))
+
+	for _, namespaces := range [][]string{{"shop"}, {"shop", "other"}} {
+		code, out, errs := clitest.Invoke(t, "", append([]string{"adopt", "--undo", "--platform-all=warn", "--kubeconfig", kubeconfig}, namespaces...)...)
+		if code != 0 || strings.Count(out, "--apply") != 1 || !strings.Contains(out, "excludedNamespaces") {
+			t.Errorf("%v: exit status %d:\n%s%s", namespaces, code, out, errs)
+		}
+	}
+}

@@ -40,6 +40,7 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	shell.await(`test -n "$(kubectl get affinityclass dc1 -o 'jsonpath={.metadata.finalizers}')"`)
 
 	check, _ := splitAt(t, section(t, uninstallPage, "### 1. Find"), "The server never changes")
+	shell.fixArmWorkloads(fencedBlock.FindStringSubmatch(check)[2])
 	shell.follow(check)
 
 	// This stands in for helm uninstall. The other steps must work without the server.
@@ -55,4 +56,6 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	shell.expect("kubectl get deployment podinfo -n shop -o 'jsonpath={.spec.template.spec.nodeSelector}'", "")
 	shell.follow(cleanUp)
 	shell.expect("kubectl get crd -o name | grep cozystack.io", "")
+	shell.succeed("kubectl rollout restart -n arm -f arm/")
+	shell.syncArmWorkloads()
 }

@@ -24,7 +24,7 @@ type answer struct {
 	failed                             bool // the exit status is 1
 	// isBlocked is true if status says that the policy keeps a workload from running.
 	isBlocked bool
-	// hasOtherFinding is true if impact reports a result for which it fails although new Pods would run.
+	// hasOtherFinding is true if impact or adopt --undo reports a result for which it fails although new Pods would run.
 	hasOtherFinding bool
 }
 
@@ -138,8 +138,9 @@ func (c *cluster) predictScenario(s *scenario) {
 		return
 	}
 	var report struct {
-		Stranded changesReport
-		Audit    struct {
+		Stranded  changesReport
+		LosesPods []struct{}
+		Audit     struct {
 			Releases []struct {
 				Namespace string
 				Workloads []struct{ Name, Verdict, Message string }
@@ -157,6 +158,7 @@ func (c *cluster) predictScenario(s *scenario) {
 	a = s.answerOf(args[0] + " " + args[2])
 	a.failed = c.ask(s, admin, &report, args...)
 	a.addChanges(&report.Stranded)
+	a.hasOtherFinding = len(report.LosesPods) > 0
 	for _, release := range report.Audit.Releases {
 		for _, w := range release.Workloads {
 			a.addVerdict(objectName{release.Namespace, w.Name}, w.Verdict, w.Message)

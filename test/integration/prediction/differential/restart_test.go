@@ -347,7 +347,7 @@ func (a *answer) hasRightExitStatus(command string) bool {
 	case "impact":
 		return a.failed == (mustFail || hasDenial) || a.failed && a.hasOtherFinding
 	}
-	return a.failed == (mustFail || hasDenial)
+	return a.failed == (mustFail || hasDenial || a.hasOtherFinding)
 }
 
 var (

@@ -25,5 +25,5 @@ func (r *UndoReport) matches(f *cmdutil.FailOn) bool {
 	if r.Blocking != nil && f.Matches(&r.Blocking.Summary) {
 		return true
 	}
-	return slices.ContainsFunc(r.strandedEntries(), func(e entry) bool { return f.Selects(e.points...) })
+	return slices.ContainsFunc(r.harmedEntries(), func(e entry) bool { return f.Selects(e.points...) })
 }

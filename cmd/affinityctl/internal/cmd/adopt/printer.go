@@ -22,8 +22,18 @@ const maxExemptions = 3
 // Text formats the reports for a terminal, after a line that names the namespaces which need attention.
 func (l List[R]) Text(width int) string {
 	parts := []string{output.Wrap(l.answer(), width, 2)}
+	governedByChart := false
 	for _, report := range l.Items {
-		parts = append(parts, report.Text(width))
+		if undo, isUndo := any(report).(*UndoReport); isUndo {
+			parts = append(parts, undo.itemText(width))
+			governedByChart = governedByChart || undo.GovernedByChart
+		} else {
+			parts = append(parts, report.Text(width))
+		}
+	}
+
+	if governedByChart && !slices.ContainsFunc(l.Items, R.failed) {
+		parts = append(parts, output.Wrap(listChartAdvice, width, 2))
 	}
 	return strings.Join(parts, "\n")
 }

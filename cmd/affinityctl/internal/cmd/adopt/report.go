@@ -123,6 +123,9 @@ type UndoReport struct {
 	// Stranded is set if nothing is undone, because recreated Pods would then be denied, stay Pending or preempt
 	// others, or because that could not be determined.
 	Stranded *audit.ImpactReport `json:"stranded,omitempty"`
+	// LosesPods is set if nothing is undone, because these DaemonSets would lose an injected toleration at their next
+	// apply, and with it their running Pods.
+	LosesPods []conclusion.Workload `json:"losesPods,omitempty"`
 	// LosesClass lists the workloads that get their class by injection, so that their new Pods would no longer get it.
 	// They do not stop the undo.
 	LosesClass []ClassLoss `json:"losesClass,omitempty"`
@@ -132,7 +135,9 @@ type UndoReport struct {
 	injectionOnly bool
 }
 
-func (r *UndoReport) failed() bool { return r.Blocking != nil || r.Stranded != nil }
+func (r *UndoReport) failed() bool {
+	return r.Blocking != nil || r.Stranded != nil || len(r.LosesPods) > 0
+}
 
 func (r *UndoReport) namespace() string { return r.Namespace }
 

@@ -71,6 +71,14 @@ func Undo(ctx context.Context, src *source.Source, o Options, namespaces []*core
 			errs = append(errs, err)
 			continue
 		}
+
+		if plan.report.StopsInjection || plan.report.GovernedByChart {
+			plan.report.LosesPods, err = findPodLosses(ctx, c, namespace.Name)
+			if err != nil {
+				errs = append(errs, exit.Unavailable(err))
+				continue
+			}
+		}
 		plans = append(plans, plan)
 	}
 
@@ -167,6 +175,7 @@ func (o *Options) carryOut(ctx context.Context, src *source.Source, c client.Cli
 			GovernedByChart: report.GovernedByChart,
 			Blocking:        report.Blocking,
 			Stranded:        report.Stranded,
+			LosesPods:       report.LosesPods,
 			LosesClass:      report.LosesClass,
 			injectionOnly:   o.Inject,
 		}

@@ -14,12 +14,25 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// This file prints the result of "affinityctl adopt --undo". Two fields of an UndoReport can refuse the change.
-// Stranded is the predicted harm: the Pods that would be denied or stay Pending afterwards. Blocking is set
-// only with --inject, and is the audit that shows what deny mode would reject without injection.
+// This file prints the result of "affinityctl adopt --undo". Three fields of an UndoReport can refuse the change.
+// Stranded has the Pods that would be denied or stay Pending afterwards, and LosesPods the DaemonSets that would lose
+// running Pods. Blocking is set only with --inject, and is the audit that shows what deny mode would reject without injection.
 
 // Text formats the report for a terminal.
 func (r *UndoReport) Text(width int) string {
+	text := r.itemText(width)
+	if r.GovernedByChart && !r.failed() {
+		text += "\n" + output.Wrap("Nothing was changed. --apply cannot work yet, because "+r.chartAdvice()+".", width, 4)
+	}
+	return text
+}
+
+// listChartAdvice ends a List in which nothing fails and the chart governs a namespace.
+const listChartAdvice = "Nothing was changed. --apply works only after you have uninstalled the chart, " +
+	"or added the namespaces that platformNamespaces governs to the chart value excludedNamespaces."
+
+// itemText is Text without the advice about the chart, which a List prints only once.
+func (r *UndoReport) itemText(width int) string {
 	changesLabels := r.RemovesLabel || r.StopsInjection
 	switch {
 	case r.failed():
@@ -70,16 +83,14 @@ func (r *UndoReport) changesText(width int) string {
 		b.WriteString(output.Fix(r.Remaining[i:], "  ", width)) // Fix prints only the first of a list
 	}
 
-	if r.StopsInjection || !r.Applied {
+	offersApply := !r.Applied && !r.GovernedByChart
+	if r.StopsInjection || offersApply {
 		b.WriteString("\n")
 	}
 	if r.StopsInjection {
 		line("Running Pods keep their injected constraints until they are recreated.")
 	}
-	switch {
-	case r.GovernedByChart:
-		line("Nothing was changed. --apply cannot work yet, because %s.", r.chartAdvice())
-	case !r.Applied:
+	if offersApply {
 		line("Nothing was changed. Add --apply to make these changes.")
 	}
 	return b.String()
@@ -155,7 +166,7 @@ func (r *UndoReport) entries() []entry {
 		})
 	}
 
-	entries := r.strandedEntries()
+	entries := r.harmedEntries()
 	if r.Blocking == nil {
 		return entries
 	}
@@ -168,6 +179,20 @@ func (r *UndoReport) entries() []entry {
 		if blocks && !isListed {
 			entries = append(entries, entry{object: record.Object, points: []audit.Conclusion{c}})
 		}
+	}
+	return entries
+}
+
+// harmedEntries returns one entry for each workload in Stranded or LosesPods.
+func (r *UndoReport) harmedEntries() []entry {
+	entries := r.strandedEntries()
+	for _, loss := range r.LosesPods {
+		at := slices.IndexFunc(entries, func(e entry) bool { return e.object == loss.Object })
+		if at < 0 {
+			at = len(entries)
+			entries = append(entries, entry{object: loss.Object})
+		}
+		entries[at].points = slices.Insert(entries[at].points, 0, loss.Conclusion)
 	}
 	return entries
 }
@@ -192,7 +217,7 @@ func (r *UndoReport) strandedEntries() (entries []entry) {
 // refusalText explains why nothing is undone.
 func (r *UndoReport) refusalText(width int) string {
 	entries := r.entries()
-	conclusions := output.MapSlice(entries, func(e entry) audit.Conclusion { return e.points[0] }) // each entry has one
+	conclusions := output.MapSlice(entries, func(e entry) audit.Conclusion { return e.points[0] })
 	counts := conclusion.Count(conclusions)
 	answer := fmt.Sprintf("%s stays on in namespace %s: without it, %s.", r.subject(), r.Namespace, cmp.Or(counts, "a restart is not known to be safe"))
 
@@ -209,7 +234,7 @@ func (r *UndoReport) nextStep() string {
 	switch {
 	case r.Blocking != nil:
 		return "First add the constraints of their class to their templates. Warn mode would admit their Pods without them."
-	case r.Stranded.Stranded(includeRisks) == nil: // no Pod is certain to fail; only preemption or doubt remains
+	case len(r.LosesPods) == 0 && r.Stranded.Stranded(includeRisks) == nil: // no Pod is certain to fail; only preemption or doubt remains
 		return "Fix that first, or go on anyway with --force."
 	}
 	return "First make the workloads listed above independent of the namespace's classes, for example by adding a toleration to their templates."
