@@ -49,3 +49,12 @@ func TestChangelog_HasUnreleasedSection(t *testing.T) {
 		t.Error("CHANGELOG.md needs the heading Unreleased, even if that section is empty")
 	}
 }
+
+// Argo CD calls an Application Healthy while its Deployment is still missing. A DaemonSet that is created then gets no class.
+func TestArgoGuide_WaitsUntilTheServerIsSynced(t *testing.T) {
+	_, rest, _ := strings.Cut(read(t, "docs/guides/integrations.md"), "On a new cluster")
+	sentence, _, _ := strings.Cut(rest, ". ")
+	if !strings.Contains(sentence, "Synced and Healthy") {
+		t.Errorf("the guide must wait for both conditions, but says: %q", sentence)
+	}
+}

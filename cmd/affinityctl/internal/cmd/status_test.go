@@ -77,6 +77,8 @@ func (s scenario) serve(t *testing.T) string {
 		gvk := schema.GroupVersionKind{Group: "admissionregistration.k8s.io", Version: "v1", Kind: kind}
 		cluster.Serve(chains.Kind{GroupVersionKind: gvk, Resource: strings.ToLower(kind) + "s", ClusterScoped: true})
 	}
+	crd := schema.FromAPIVersionAndKind("apiextensions.k8s.io/v1", "CustomResourceDefinition")
+	cluster.Serve(chains.Kind{GroupVersionKind: crd, Resource: "customresourcedefinitions", ClusterScoped: true})
 	published := clitest.DefaultSettings()
 	if s.settings != nil {
 		s.settings(published)
@@ -141,6 +143,7 @@ func TestStatus_Findings(t *testing.T) {
 		return []string{webhook, fmt.Sprintf("%s, failurePolicy: Fail, matchConditions: [{name: %s, expression: %s}]", webhook, name, expression)}
 	}
 	const enforce, allowed = "labels: {affinity.cozystack.io/enforce: deny}", "affinity.cozystack.io/allowed-classes: dc1"
+	const crd = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: affinityclasses.cozystack.io, %s}}"
 	const operatorPod = `{apiVersion: v1, kind: Pod, metadata: {name: db, namespace: shop, uid: d, ownerReferences: [{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: db, uid: c, controller: true}]},
  spec: {nodeName: n1, nodeSelector: {zone: dc1}, containers: [{name: a}]}}`
 	for name, tt := range map[string]struct {
@@ -151,6 +154,10 @@ func TestStatus_Findings(t *testing.T) {
 		"one replica is down": {scenario{replace: []string{"availableReplicas: 2", "availableReplicas: 1"}}, []string{"server Warning ServerDegraded"}},
 		"the server is down": {scenario{replace: []string{"availableReplicas: 2", "availableReplicas: 0"}, dryRun: `failed calling webhook "mutate-pod.affinity.cozystack.io": refused`},
 			[]string{"server Problem ServerDown", "webhook Problem WebhookUnreachable"}},
+		"the CRD exists":                {scenario{add: fmt.Sprintf(crd, "")}, nil},
+		"the CRD was deleted":           {scenario{add: fmt.Sprintf(crd, "deletionTimestamp: '2026-01-01T00:00:00Z'")}, []string{"server Problem CRDTerminating"}},
+		"CRDs are forbidden":            {scenario{forbid: []string{"customresourcedefinitions"}}, nil},
+		"its namespace was deleted":     {scenario{replace: []string{"affinity-system", "other"}}, []string{"server Problem NoDeployment"}},
 		"another webhook is down":       {scenario{dryRun: `failed calling webhook "other.example.com": refused`}, []string{"webhook Unknown ProbeFailed"}},
 		"another policy denies":         {scenario{dryRun: `admission webhook "other.example.com" denied the request: no`}, []string{"webhook NotChecked"}},
 		"no validating webhook":         {scenario{replace: []string{"validate-pod.", "other."}}, []string{"webhook Problem WebhookNotConfigured"}},

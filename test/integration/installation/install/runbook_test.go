@@ -92,12 +92,21 @@ func TestOutageRunbook_OnlyTheLastResortLiftsTheGuard(t *testing.T) {
 		t.Cleanup(func() { u.kubectl("delete", "daemonset/gate", "-n", namespace) })
 	}
 	startOutage()
+	u.kubectl("create", "deployment", "web", "-n", "shop", "--image=app")
+	t.Cleanup(func() { u.kubectl("delete", "deployment/web", "-n", "shop") })
+	u.kubectl("wait", "--for=condition=ReplicaFailure", "deployment/web", "-n", "shop", "--timeout=2m")
 
 	u.shell(steps[0])
 	expect("plain", admitted, guarded)
 	expect("shop", failsClosed, guarded)
 	u.shell(steps[1])
 	expect("shop", admitted, guarded)
+
+	// The backoff is still short here, so also check that the retry reaches the ReplicaSet, which ends any backoff.
+	u.shell(steps[2])
+	for _, condition := range []string{"{.metadata.annotations.retried-at}", "{.status.replicas}=1"} {
+		u.kubectl("wait", "--for=jsonpath="+condition, "replicasets", "-l", "app=web", "-n", "shop", "--timeout=2m")
+	}
 
 	if got, want := u.shell(lastResort[0]), "plain/gate\nshop/gate\n"; got != want {
 		t.Errorf("the runbook lists the DaemonSets %q, want %q", got, want)
@@ -122,5 +131,60 @@ func TestOutageRunbook_OnlyTheLastResortLiftsTheGuard(t *testing.T) {
 	startOutage()
 
 	// A stored time limit would make the next test start as an outage.
+	u.kubectl("delete", "namespaceaffinities", "--all", "--all-namespaces")
+}
+
+func TestOutageRunbook_RecoversFromDeletions(t *testing.T) {
+	const namespace = "recovered"
+	u := newInstaller(t)
+	expectOutput := func(command, want string) {
+		t.Helper()
+		harness.Eventually(t, func() error {
+			if out := u.shell(command + " || true"); !strings.Contains(out, want) {
+				return fmt.Errorf("%s does not print %q:\n%s", command, want, out)
+			}
+			return nil
+		})
+	}
+	expectInjection := func() {
+		t.Helper()
+		expectOutput("kubectl run probe --image=app --dry-run=server -o 'jsonpath={.spec.nodeSelector}' -n "+namespace, `{"pool":"edge"}`)
+	}
+	follow := func(heading string) {
+		t.Helper()
+		setUp := fmt.Sprintf(`CHART=$PWD/$CHART; cd %q; { cat "$CHART/values-cluster.yaml"; echo 'certificates: {provider: helm}'; } > my-values.yaml`, t.TempDir())
+		u.shell(setUp + "\n" + strings.Join(harness.OutageCommands(t, heading), "\n"))
+	}
+
+	u.install(currentChart, helmProvider, currentProfile)
+	finishRollout(t)
+	startServer(t)
+	u.createEventually(runbookPolicy)
+	u.kubectl("create", "namespace", namespace)
+	t.Cleanup(func() { u.kubectl("delete", "namespace", namespace, "--wait=false") })
+	u.kubectl("annotate", "namespace", namespace, "affinity.cozystack.io/default-class=edge")
+	expectOutput("kubectl get affinityclass edge -o 'jsonpath={.metadata.finalizers}'", "in-use")
+
+	u.kubectl("delete", "crd/affinityclasses.cozystack.io", "--wait=false")
+	expectOutput("kubectl get affinityclass edge -o yaml", "deletionTimestamp")
+	expectOutput("affinityctl status", "outages.md#the-crd-was-deleted")
+	follow("### The CRD was deleted")
+	expectOutput("kubectl get affinityclass edge -o 'jsonpath={.status.conditions[*].type}'", "Ready") // the server watches the new CRD
+	expectInjection()
+	if out := u.shell("kubectl get affinityclass/edge crd/affinityclasses.cozystack.io -o 'jsonpath={..metadata.deletionTimestamp}'"); out != "" {
+		t.Errorf("the class or the CRD is still being deleted: %s", out)
+	}
+
+	podstream.WaitUntilPodsWouldWait(t, cluster.Client, namespace)
+	u.kubectl("delete", "namespace", platform.Namespace, "--wait=false")
+	objects.Must(t, cp.Terminate(platform.Server))
+	expectOutput("affinityctl status", "outages.md#the-servers-namespace-was-deleted")
+	follow("### The server's namespace was deleted")
+	finishRollout(t)
+	startServer(t)
+	expectInjection()
+
+	// A stored time limit would make the next test start as an outage.
+	objects.Must(t, cp.Terminate(platform.Server))
 	u.kubectl("delete", "namespaceaffinities", "--all", "--all-namespaces")
 }
