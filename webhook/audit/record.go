@@ -43,6 +43,7 @@ type Scan struct {
 
 	admitted  *admit.Result
 	diagnosis *diagnose.Diagnosis
+	lookups   *lookups
 }
 
 // Outcome says what would happen to the Pods of a workload if they were created again now.

@@ -19,6 +19,7 @@ type stages struct {
 	diagnosis *diagnose.Diagnosis
 	advice    *advise.Result
 	trials    trials
+	lookups   *lookups
 }
 
 // run is the whole scan. Each stage reads the results of those before it, and changes none of them. It fails only
@@ -54,7 +55,7 @@ func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.
 	// 5. Advise: text and fixes. An edit is tried on stages 2 and 3 before it is offered.
 	tried := trials{Simulator: simulator, ctx: ctx, evaluator: inScenario, budgetCache: newBudgetCache(ctx, evaluator.Objects())}
 	advice := advise.Run(diagnosis, tried)
-	return &stages{admitted: admitted, diagnosis: diagnosis, advice: advice, trials: tried}, ctx.Err()
+	return &stages{admitted: admitted, diagnosis: diagnosis, advice: advice, trials: tried, lookups: reads}, ctx.Err()
 }
 
 // scenario returns what the settings of the Scanner and the Evaluator assume.

@@ -26,7 +26,7 @@ var outcomes = map[diagnose.Outcome]Outcome{
 // newScan builds the public result of a scan. It creates the Problems first, then a record for each workload, and
 // then the Standings. setFindings comes last, because it reads all of those.
 func newScan(found *stages) *Scan {
-	s := &Scan{admitted: found.admitted, diagnosis: found.diagnosis}
+	s := &Scan{admitted: found.admitted, diagnosis: found.diagnosis, lookups: found.lookups}
 	for _, u := range found.unread() {
 		s.Unread = append(s.Unread, u.Err)
 	}

@@ -111,3 +111,26 @@ func TestImpact_NodesAndRoom(t *testing.T) {
 		})
 	}
 }
+
+func TestImpact_RolloutAfterScaleUp(t *testing.T) {
+	t.Parallel()
+	const (
+		spec  = "nodeSelector: {karpenter.sh/nodepool: old}, containers: [{name: a, ports: [{containerPort: 80, hostPort: 80}]}]"
+		warns = "it can scale up, but its next rollout needs room for one more Pod"
+		safe  = "The change is safe"
+	)
+	web := strings.Replace(runningDeployment("web", spec), "nodeName: n1", "nodeName: old-a", 1)
+	scaled := func(fields string) string {
+		return clitest.Object("apps/v1", "Deployment", "web", "", "spec: {"+fields+", template: {metadata: {labels: {app: web}}, spec: {"+spec+"}}}")
+	}
+	second := zonalNode("old", "b", "")
+
+	runPoolCases(t, []poolCase{
+		{"it takes the last node", []string{web, second}, scaled("replicas: 2"), 0, warns},
+		{"it starts from zero", []string{scaled("replicas: 0"), second}, scaled("replicas: 2"), 0, warns},
+		{"a node remains", []string{web, second, zonalNode("old", "c", "")}, scaled("replicas: 2"), 0, safe},
+		{"an old Pod may stop first", []string{web, second}, scaled("replicas: 2, strategy: {rollingUpdate: {maxUnavailable: 1}}"), 0, safe},
+		{"the replicas stay", []string{web}, scaled("replicas: 1"), 0, safe},
+		{"the new Pods do not fit", []string{web, second}, scaled("replicas: 3"), 1, "The change fails the check"},
+	})
+}

@@ -2,9 +2,11 @@
 package volumes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +16,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -27,7 +30,7 @@ type Lister func(ctx context.Context, kind schema.GroupKind, namespace string, v
 // when the first of them is needed, and all volumes when the first bound one is needed.
 type Cache struct {
 	mu         sync.Mutex
-	claims     map[string]*listedClaims            // by namespace
+	claims     map[string]*listedClaims            // by namespace; "" has the error of listing all
 	volumes    map[string]*corev1.PersistentVolume // by name; nil until they are listed
 	volumesErr error
 }
@@ -36,6 +39,7 @@ type listedClaims struct {
 	volumeNames map[string]string       // by claim; empty if the claim is not bound
 	byPrefix    map[string][]string     // names of bound claims, by the name without its trailing digits
 	byOwner     map[claimOwner][]string // names of bound claims
+	reusable    []string                // see BoundClaims
 	err         error
 }
 
@@ -52,43 +56,89 @@ func (c *Cache) claimsIn(ctx context.Context, list Lister, namespace string) *li
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if c.claims == nil {
-		c.claims = map[string]*listedClaims{}
-	}
-	if c.claims[namespace] == nil {
-		c.claims[namespace] = listClaims(ctx, list, namespace)
-	}
+	c.loadClaims(ctx, list, namespace)
 	return c.claims[namespace]
 }
 
-func listClaims(ctx context.Context, list Lister, namespace string) *listedClaims {
-	listed := &listedClaims{volumeNames: map[string]string{}, byPrefix: map[string][]string{}, byOwner: map[claimOwner][]string{}}
-	listed.err = list(ctx, state.PersistentVolumeClaim, namespace, func(d *manifest.Document) error {
-		var claim struct {
-			Spec struct {
-				VolumeName string `json:"volumeName"`
-			} `json:"spec"`
-		}
-		// Whatever was decoded is recorded before an error is returned.
-		err := json.Unmarshal(d.JSON, &claim, jsontext.AllowDuplicateNames(true))
-		name := d.Object.Name
-		listed.volumeNames[name] = claim.Spec.VolumeName
-		if claim.Spec.VolumeName == "" {
-			return err
-		}
-
-		prefix := strings.TrimRight(name, "0123456789")
-		listed.byPrefix[prefix] = append(listed.byPrefix[prefix], name)
-		for _, ref := range d.Object.Owners[:min(len(d.Object.Owners), maxClaimOwners)] {
-			owner := claimOwner{schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).GroupKind(), ref.Name}
-			listed.byOwner[owner] = append(listed.byOwner[owner], name)
-		}
-		return err
-	})
-	if apierrors.IsNotFound(listed.err) { // a kind that is not served has no objects
-		listed.err = nil
+// loadClaims lists the claims of a namespace, or of all, unless they are cached. The caller must hold c.mu.
+func (c *Cache) loadClaims(ctx context.Context, list Lister, namespace string) {
+	if c.claims == nil {
+		c.claims = map[string]*listedClaims{}
 	}
-	return listed
+	if c.claims[namespace] != nil {
+		return
+	}
+
+	found := map[string]*listedClaims{namespace: newListedClaims()}
+	err := list(ctx, state.PersistentVolumeClaim, namespace, func(d *manifest.Document) error {
+		own := cmp.Or(namespace, d.Object.Namespace)
+		if found[own] == nil {
+			found[own] = newListedClaims()
+		}
+		return found[own].add(d)
+	})
+	if err != nil && !apierrors.IsNotFound(err) { // a kind that is not served has no objects
+		found[namespace].err = err
+		c.claims[namespace] = found[namespace]
+		return
+	}
+
+	for name, listed := range found {
+		c.claims[name] = cmp.Or(c.claims[name], listed) // both scans of a change must see the same claims
+	}
+}
+
+func newListedClaims() *listedClaims {
+	return &listedClaims{volumeNames: map[string]string{}, byPrefix: map[string][]string{}, byOwner: map[claimOwner][]string{}}
+}
+
+func (l *listedClaims) add(d *manifest.Document) error {
+	var claim struct {
+		Metadata struct {
+			DeletionTimestamp string `json:"deletionTimestamp"`
+		} `json:"metadata"`
+		Spec struct {
+			VolumeName string `json:"volumeName"`
+		} `json:"spec"`
+	}
+	// Whatever was decoded is recorded before an error is returned.
+	err := json.Unmarshal(d.JSON, &claim, jsontext.AllowDuplicateNames(true))
+	name := d.Object.Name
+	l.volumeNames[name] = claim.Spec.VolumeName
+	if claim.Spec.VolumeName == "" {
+		return err
+	}
+
+	prefix := strings.TrimRight(name, "0123456789")
+	l.byPrefix[prefix] = append(l.byPrefix[prefix], name)
+	isEphemeral := false
+	for _, ref := range d.Object.Owners[:min(len(d.Object.Owners), maxClaimOwners)] {
+		owner := claimOwner{schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).GroupKind(), ref.Name}
+		l.byOwner[owner] = append(l.byOwner[owner], name)
+		isEphemeral = isEphemeral || owner.kind == state.Pod
+	}
+	if !isEphemeral && claim.Metadata.DeletionTimestamp == "" {
+		l.reusable = append(l.reusable, name)
+	}
+	return err
+}
+
+// BoundClaims returns the bound claims of a namespace, or of all, that a new Pod could mount. It leaves out those that
+// are being deleted, or that a Pod owns.
+func (c *Cache) BoundClaims(ctx context.Context, list Lister, namespace string) (claims []types.NamespacedName, _ error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	c.loadClaims(ctx, list, namespace)
+	for _, own := range slices.Sorted(maps.Keys(c.claims)) {
+		if namespace != "" && own != namespace {
+			continue
+		}
+		for _, name := range c.claims[own].reusable {
+			claims = append(claims, types.NamespacedName{Namespace: own, Name: name})
+		}
+	}
+	return claims, c.claims[namespace].err
 }
 
 // BoundVolume returns the volume that a claim is bound to, or nil if there is none.

@@ -68,6 +68,9 @@ func (r Report) findingSections(severity audit.Severity, label string, width int
 		kind, reason, class, correction string
 	}
 	keyOf := func(f regression.Finding) key {
+		if f.Reason == string(audit.VolumeOutsideClass) { // one section lists all unmounted claims
+			return key{severity: f.Severity, reason: f.Reason}
+		}
 		return key{f.Severity, f.Object.Kind, f.Reason, cmp.Or(f.Class, conclusion.Name(f.Object)), f.Correction.Key()}
 	}
 

@@ -26,6 +26,9 @@ import (
 //   - leave has the fixes that take a default class away from the workload. It is often empty; see leaveDefault.
 //   - fallback has the caller's general advice for the cause, such as adding a node. Nothing has tried it.
 func (a *adviser) fixesForCause(f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
+	if f.Cause.LacksDriver { // the nodes are at fault, and not the workload
+		return fallback
+	}
 	leave := a.leaveDefault(f)
 
 	// Only the volumes of an Item without a Workload are checked (see admit.Storage), so there is nothing to edit.

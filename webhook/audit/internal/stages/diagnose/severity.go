@@ -44,6 +44,7 @@ const (
 	VolumeOutside          // no finding has this Kind; it names the milder rule that ruleKind may choose for VolumeUnreachable
 	NoFit                  // the policy is the cause, and waiting does not help
 	ClassFull              // it would fit if other Pods freed their resources
+	Queued                 // it runs to completion, and waits for other such Pods to finish
 	OwnConstraints         // its author wrote constraints to select the class's nodes, and those cause the failure
 	CannotMove             // it must restart to enter its class, but that restart would fail even without the class
 	CannotStart            // it is idle, and could not start even without its class
@@ -146,6 +147,7 @@ var rules = map[Kind]struct {
 	VolumeOutside:          {ResultAttention, ReasonVolumeOutsideClass, Warning, Warning},
 	NoFit:                  {ResultPending, ReasonPendingInClass, Problem, Problem},
 	ClassFull:              {ResultMayStayPending, ReasonMayStayPending, Warning, Problem},
+	Queued:                 {ResultMayStayPending, ReasonMayStayPending, Warning, Warning},
 	OwnConstraints:         {ResultMayStayPending, ReasonMayStayPending, Warning, Warning},
 	CannotMove:             {ResultMayStayPending, ReasonMayStayPending, Warning, Problem},
 	CannotStart:            {ResultMayStayPending, ReasonMayStayPending, Warning, Problem},

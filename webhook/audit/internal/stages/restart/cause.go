@@ -25,6 +25,8 @@ type Cause struct {
 	Fence       bool // the Pod may use the nodes that are in any of the Classes, instead of in all
 	Rivals      []inventory.Object
 	VolumeInUse bool // another Pod holds one of its volumes, so more nodes would not help
+	// LacksDriver is true for a CauseVolume if the Pod gets a node, but that lacks the CSI driver in Term.
+	LacksDriver bool
 	// Taints keep the Pod off all nodes that have enough of the resource in Term. Only CauseResource can have them.
 	Taints []string
 }
@@ -72,6 +74,7 @@ var causeByStage = map[string]CauseKind{
 	placement.StageUnschedulable: CauseCordon,
 	placement.StageVolumeBinding: CauseVolume,
 	placement.StageVolumeZone:    CauseVolume,
+	stageCSIDriver:               CauseVolume,
 	placement.StageSpread:        CauseSpread,
 	placement.StageAntiAffinity:  CauseAntiAffinity,
 	placement.StageAffinity:      CauseAffinity,
@@ -124,6 +127,10 @@ func causeOf(admitted *admit.Result, next admit.Replica, limit nodelimit.Limit, 
 		}
 	case CauseSelector:
 		c.Term = constraints.Describe(admitted.NextPod(next, admit.WithoutPolicy))
+	case CauseVolume:
+		if reason.Stage == stageCSIDriver {
+			c.LacksDriver, c.Term = true, reason.Term
+		}
 	case CauseTaint:
 		c.Term = reason.Term
 	case CauseSpread:

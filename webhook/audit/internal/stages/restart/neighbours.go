@@ -49,7 +49,7 @@ func (p planner) isNewcomer(candidate *plan) bool {
 }
 
 // planNeighbours returns a plan for the surge Pod of each workload that shares nodes with a newcomer.
-// It skips the workloads of the given plans, except the newcomers that leave their nodes.
+// It skips the workloads of the given plans, except the newcomers that leave their nodes or scale up.
 func (r *run) planNeighbours(plans []*plan) (neighbours []*plan) {
 	if !slices.ContainsFunc(plans, r.planner.isNewcomer) || r.cluster.InServer { // the server does not check free capacity
 		return nil
@@ -64,7 +64,9 @@ func (r *run) planNeighbours(plans []*plan) (neighbours []*plan) {
 		move := planOf[w]
 		needsSurge := w.RollsOut() && w.Template().Templates.Status.Strategy.MaxUnavailable == 0
 		needsVolumes := move == nil && w.RollsOut() && slices.ContainsFunc(w.Template().Needs.Volumes, isEphemeral)
-		if w.Pods == 0 || !needsSurge && !needsVolumes || move != nil && !r.leavesNodes(move) {
+		staysAsItIs := move == nil && w.Pods > 0
+		takesRoom := move != nil && (r.leavesNodes(move) || r.scalesUp(move))
+		if !needsSurge && !needsVolumes || !staysAsItIs && !takesRoom {
 			continue
 		}
 
@@ -103,6 +105,9 @@ func (r *run) checkNextRollouts(results []placement.RestartResult) {
 		}
 
 		doubt := "it can move, but its next rollout needs room for one more Pod"
+		if !r.leavesNodes(p.after) {
+			doubt = "it can scale up, but its next rollout needs room for one more Pod"
+		}
 		if reason := cmp.Or(next.Reasons...); reason != nil {
 			doubt += ": " + reason.Summary()
 		}

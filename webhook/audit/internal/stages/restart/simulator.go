@@ -94,7 +94,9 @@ func (s Simulator) simulateAlone(p *plan, with admit.Variant) (*placement.Restar
 	if err != nil {
 		return nil, err
 	}
-	return &s.simulate(input)[0], nil
+	result := &s.simulate(input)[0]
+	s.checkDrivers(p, with, result)
+	return result, nil
 }
 
 func (s Simulator) simulate(inputs ...placement.Restart) []placement.RestartResult {

@@ -1,0 +1,152 @@
+package restart
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+	"k8s.io/component-helpers/storage/volume"
+	"k8s.io/utils/ptr"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/volumes"
+)
+
+// This file finds new Pods that would get a node without the CSI driver of one of their volumes, and never start.
+// kube-scheduler allows that, so the placement engine does too, and its results are corrected here.
+
+// stageCSIDriver is the Stage of a Reason whose Term is a missing driver. The scheduler has no such filter.
+const stageCSIDriver = "csi_driver"
+
+// checkDrivers edits the result of a plan. The restart fails if all nodes of a new Pod lack a driver, and is unknown if
+// a move exposes a running Pod to some that do.
+func (s Simulator) checkDrivers(p *plan, with admit.Variant, result *placement.RestartResult) {
+	reasons := make([]*placement.Reason, len(p.replicas))
+	failures := 0
+	var doubt string
+	for i, r := range p.replicas {
+		if !r.createsPod() || r.keepsNodes || p.trigger == Neighbour {
+			continue
+		}
+
+		switch gap := s.findDriverGap(p, r, with); {
+		case gap.driver == "":
+		case gap.isOnAllNodes:
+			reasons[i] = &placement.Reason{Stage: stageCSIDriver, Term: gap.driver, Rule: gap.String()}
+			failures++
+		case doubt == "":
+			doubt = "it may get a node on which its volume cannot be mounted: " + gap.String()
+		}
+	}
+
+	if failures > 0 { // this replaces any other failure, which an autoscaler could seem to resolve
+		*result = placement.RestartResult{Reasons: reasons, Pending: failures, Conflicts: failures}
+	} else if doubt != "" {
+		result.Unknown = append(result.Unknown, doubt)
+		result.DependsOnRoom = false
+	}
+}
+
+// driverGap is a node that a new Pod can get, and a driver that it would lack there.
+type driverGap struct {
+	node, driver string
+	isOnAllNodes bool // each of the Pod's nodes lacks some driver
+}
+
+func (g driverGap) String() string {
+	return fmt.Sprintf("node %s lacks the CSI driver %s", g.node, g.driver)
+}
+
+// findDriverGap compares the drivers of a new Pod with its possible nodes. The result is zero if there is nothing to report.
+func (s Simulator) findDriverGap(p *plan, r replica, with admit.Variant) driverGap {
+	pod, drivers := s.neededDrivers(r, with)
+	if len(drivers) == 0 {
+		return driverGap{}
+	}
+
+	cluster, planner := s.Admitted.Cluster, planner{s.Admitted}
+	storage := cluster.State.Placement().NewOverlay(0).Storage
+	canUse := s.newNodeFilter(pod)
+
+	// A Pod that may stay on its node is no worse off for a node that it could get before too.
+	isNewRisk := func(*corev1.Node) bool { return false }
+	if r.oldPodRuns() {
+		old := r.old.ExistingPod()
+		old.Spec.NodeName = ""
+		couldUse := s.newNodeFilter(old)
+		mustLeave := !canUse(cluster.Node(r.old.Node)) && planner.isNewcomer(p)
+		isNewRisk = func(node *corev1.Node) bool { return mustLeave || !couldUse(planner.beforeChange(node)) }
+	}
+
+	var first, risk driverGap
+	someNodeWorks := false
+	for _, node := range cluster.Nodes() {
+		driver := volumes.MissingDriver(storage.Node(node.Name), drivers)
+		if driver == "" || planner.losesTaint(node) { // the storage plugin may start once a taint is gone
+			someNodeWorks = someNodeWorks || canUse(node)
+		} else if canUse(node) {
+			first = cmp.Or(first, driverGap{node: node.Name, driver: driver, isOnAllNodes: true})
+			if isNewRisk(node) {
+				risk = cmp.Or(risk, driverGap{node: node.Name, driver: driver})
+			}
+		}
+	}
+
+	if someNodeWorks {
+		return risk
+	}
+	return first
+}
+
+// neededDrivers returns the new Pod of a replica, and those of its CSI drivers that the scheduler does not check.
+func (s Simulator) neededDrivers(r replica, with admit.Variant) (*corev1.Pod, []string) {
+	from := cmp.Or(r.Of.Replacement, r.Of)
+	template := r.Of.Workload.Template()
+	hasClaimTemplates := template != nil && len(template.Templates.Status.ClaimTemplates) > 0
+	if from.Needs == nil || len(from.Needs.Volumes) == 0 && !hasClaimTemplates { // building a Pod is expensive
+		return nil, nil
+	}
+
+	request, err := s.newRequest(r, with)
+	if err != nil {
+		return nil, nil // inputOf has reported the error
+	}
+	var presentNode string
+	if r.old != nil {
+		presentNode = r.old.Node
+	} else if r.Sample != nil {
+		presentNode = r.Sample.Node
+	}
+
+	pod := s.Admitted.NextPod(r.Replica, with)
+	snapshot := s.Admitted.Cluster.State.Placement()
+	return pod, slices.DeleteFunc(volumes.NeededDrivers(snapshot, pod, request, presentNode), func(name string) bool {
+		driver := snapshot.NewOverlay(0).Storage.Driver(name)
+		return driver != nil && ptr.Deref(driver.Spec.PreventPodSchedulingIfMissing, false)
+	})
+}
+
+// newNodeFilter returns a function that reports whether a node, which may be nil, suits the constraints and the bound
+// volumes of a Pod.
+func (s Simulator) newNodeFilter(pod *corev1.Pod) func(*corev1.Node) bool {
+	required := nodeaffinity.GetRequiredNodeAffinity(pod)
+	bound := s.Admitted.Cluster.State.Placement().BoundVolumes(pod.Namespace, controller.ClaimsOf(&pod.Spec))
+	return func(node *corev1.Node) bool {
+		if node == nil || cmp.Or(pod.Spec.NodeName, node.Name) != node.Name {
+			return false
+		}
+		isOutOfReach := func(pv *corev1.PersistentVolume) bool { return volume.CheckNodeAffinity(pv, node.Labels) != nil }
+		return constraints.NodeAccepts(node, pod.Spec.Tolerations, required) && !slices.ContainsFunc(bound, isOutOfReach)
+	}
+}
+
+// losesTaint reports whether the predicted change leaves a node with fewer taints.
+func (p planner) losesTaint(node *corev1.Node) bool {
+	before := p.beforeChange(node)
+	return before != nil && len(node.Spec.Taints) < len(before.Spec.Taints)
+}

@@ -1,0 +1,102 @@
+package restart
+
+import (
+	"slices"
+
+	"k8s.io/utils/ptr"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+)
+
+// This file handles Pods that run to completion, such as builds. They may wait for each other, so each needs room only
+// next to the Pods that do not finish. Comparing them with empty nodes would not be enough: a build that does not fit
+// beside the DaemonSets of its pool waits forever.
+
+// runsToCompletion reports whether all new Pods of a plan finish by themselves.
+func (p *plan) runsToCompletion() bool {
+	return !slices.ContainsFunc(p.replicas, func(r replica) bool { return !r.createsPod() || !r.Of.RunsToCompletion() })
+}
+
+// isRunningTask reports whether a plan is that of a running Pod which finishes and has no workload above it. Nothing
+// restarts such a Pod, so its new Pod stands for the next task of its kind.
+func (p *plan) isRunningTask() bool {
+	return p.workload.Kind == state.Pod && p.runsToCompletion() && slices.ContainsFunc(p.replicas, replica.oldPodRuns)
+}
+
+// mayQueue reports whether the new Pods of a plan can wait without interrupting a running Pod.
+func (p *plan) mayQueue() bool {
+	return p.isRunningTask() || p.runsToCompletion() && !slices.ContainsFunc(p.replicas, replica.oldPodRuns)
+}
+
+// keepRunningTasks turns the plans of running tasks into probes, which neither free nor take capacity. A task is still
+// placed if another Pod has to follow it, or if it has a priority, with which it would preempt instead of waiting.
+func keepRunningTasks(plans []*plan) {
+	hasPriority := func(r replica) bool { return ptr.Deref(r.Of.Needs.Priority, 0) > 0 }
+	for _, p := range plans {
+		p.keepsRunning = p.isRunningTask() && !slices.ContainsFunc(p.replicas, hasPriority)
+	}
+	for _, p := range plans {
+		for _, leader := range p.leaders {
+			leader.keepsRunning = false
+		}
+	}
+}
+
+// checkQueues tries the Pods that may queue again, after all Pods that run to completion have finished. If a Pod fits
+// then, a running task gets that result, and any other plan is marked as queued. results has one entry for each of
+// r.plans, and is edited in place.
+func (r *run) checkQueues(results []placement.RestartResult) {
+	var waiting []int
+	inputs := slices.Clone(r.inputs)
+	for i, p := range r.plans {
+		mayWait := p.mayQueue() && !isSafe(&results[i]) && (p.isProbe() || results[i].Victims == nil)
+		switch {
+		case mayWait:
+			waiting = append(waiting, i)
+			inputs[i] = probeOf(inputs[i])
+		case p.runsToCompletion(), p.isProbe(), r.planner.isOptional(p), r.isOutsideAdoption(p):
+			inputs[i].Replicas = nil // keep the entry, so that the indexes still match those of results
+		}
+	}
+	if len(waiting) == 0 {
+		return
+	}
+
+	later := r.simulate(append(inputs, r.finishPods())...)
+	for _, i := range waiting {
+		switch p := r.plans[i]; {
+		case later[i].Reasons != nil:
+		case p.isRunningTask():
+			results[i] = later[i]
+		default:
+			p.isQueued = true
+		}
+	}
+}
+
+// probeOf returns a restart that only tests whether each new Pod of another one would fit.
+func probeOf(input placement.Restart) placement.Restart {
+	input.Idle = true
+	input.Replicas = slices.Clone(input.Replicas)
+	for i := range input.Replicas {
+		input.Replicas[i].Old = nil // finishPods deletes it
+	}
+	return input
+}
+
+// finishPods returns a restart that deletes every Pod which runs to completion.
+func (r *run) finishPods() placement.Restart {
+	finish := placement.Restart{Name: "finished Pods", Paired: true}
+	for _, w := range r.Admitted.Workloads {
+		for _, it := range w.Items {
+			if !it.IsPod() || !it.RunsToCompletion() {
+				continue
+			}
+			if old, err := placement.FromPod(it.ExistingPod()); err == nil { // an unreadable Pod keeps its capacity
+				finish.Replicas = append(finish.Replicas, placement.Replica{Old: old})
+			}
+		}
+	}
+	return finish
+}

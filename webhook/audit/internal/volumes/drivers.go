@@ -1,0 +1,56 @@
+package volumes
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+)
+
+// NeededDrivers returns the CSI drivers that the volumes of a Pod need on its node. request describes the same Pod.
+//
+// A driver counts only if the CSINode of presentNode lists it. If presentNode is empty, any CSINode is enough. Otherwise
+// the CSINodes were not read, or the name is that of a provisioner which is no CSI driver.
+func NeededDrivers(snapshot *placement.Snapshot, pod *corev1.Pod, request *placement.Request, presentNode string) (drivers []string) {
+	cycle := snapshot.NewOverlay(0).NewCycle(request, metav1.NamespaceAll)
+	storage := cycle.Storage
+
+	for i := range request.Volumes {
+		volume := &request.Volumes[i]
+		// An empty CSINode, unlike nil, translates an in-tree volume to the driver that has replaced its plugin.
+		if attached, isCSI := storage.Attached(volume, cycle.Claim(volume), pod.Namespace, &storagev1.CSINode{}); isCSI {
+			drivers = append(drivers, attached.Driver)
+		}
+	}
+	for i := range pod.Spec.Volumes {
+		if inline := pod.Spec.Volumes[i].CSI; inline != nil {
+			drivers = append(drivers, inline.Driver)
+		}
+	}
+
+	slices.Sort(drivers)
+	return slices.DeleteFunc(slices.Compact(drivers), func(driver string) bool {
+		if presentNode == "" {
+			return !storage.Serves(driver)
+		}
+		return !hasDriver(storage.Node(presentNode), driver)
+	})
+}
+
+// MissingDriver returns the first of the drivers that a CSINode lacks, or "". Nothing is known to be missing on a node
+// whose CSINode is nil.
+func MissingDriver(node *storagev1.CSINode, drivers []string) string {
+	for _, driver := range drivers {
+		if node != nil && !hasDriver(node, driver) {
+			return driver
+		}
+	}
+	return ""
+}
+
+func hasDriver(node *storagev1.CSINode, driver string) bool {
+	return node != nil && slices.ContainsFunc(node.Spec.Drivers, func(d storagev1.CSINodeDriver) bool { return d.Name == driver })
+}
