@@ -76,8 +76,8 @@ type Options struct {
 	// volumes are there. If it is nil, no claim is bound.
 	BoundVolumes func(ctx context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error)
 	// IsAdmin reports whether a user may create AffinityClasses. A Pod that such a user restores into the namespace
-	// follows its class to other nodes. IsAdmin must return when ctx ends, and return false if it has no answer. If
-	// it is nil, nobody is an admin.
+	// follows its class to other nodes. Without an answer, IsAdmin must return false well before the deadline of
+	// ctx. If it is nil, nobody is an admin.
 	IsAdmin func(ctx context.Context, namespace string, user Creator) bool
 	policy.Binary
 	// State is used for required binary affinity and for previews. NotAsked turns both off.

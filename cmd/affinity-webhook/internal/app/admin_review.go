@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"encoding/json"
+	"time"
 
 	"github.com/go-logr/logr"
 	"github.com/hashicorp/golang-lru/v2/expirable"
@@ -43,6 +44,13 @@ func (a *adminChecker) isAdmin(ctx context.Context, namespace string, creator re
 	key := string(text)
 	if _, cached := a.admins.Get(key); cached {
 		return true
+	}
+
+	// Leave half of the remaining time to finish the admission without an answer.
+	if deadline, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
+		defer cancel()
 	}
 
 	// The shared call outlives a request that gives up. It fills the cache itself, so a late answer serves the next Pod.

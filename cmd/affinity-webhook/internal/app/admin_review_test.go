@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/go-logr/logr"
 	"github.com/google/go-cmp/cmp"
 	authorizationv1 "k8s.io/api/authorization/v1"
 
-	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -53,19 +54,24 @@ func TestAdminChecker_CachesOnlyAdmins(t *testing.T) {
 
 func TestAdminChecker_LateAnswerServesTheNextRequest(t *testing.T) {
 	authorizer := &fakeAuthorizer{allows: map[string][]string{"velero": {"affinityclasses"}}}
-	checker := newAdminChecker(authorizer, acquireAtOnce, logr.Discard())
+	acquireSlowly := func(ctx context.Context, namespace string) (func(), error) {
+		time.Sleep(2500 * time.Millisecond)
+		return acquireAtOnce(ctx, namespace)
+	}
+	checker := newAdminChecker(authorizer, acquireSlowly, logr.Discard())
 	velero := review.Creator{Username: "velero"}
-	expired, cancel := context.WithCancel(t.Context())
-	cancel()
 
-	authorizer.mu.Lock() // delays the answer
-	if checker.isAdmin(expired, "shop", velero) {
-		t.Error("the user is an admin without an answer")
-	}
-	authorizer.mu.Unlock()
+	synctest.Test(t, func(t *testing.T) { // time is simulated
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+		began := time.Now()
+		if got := checker.isAdmin(ctx, "shop", velero); got || time.Since(began) != 1500*time.Millisecond {
+			t.Errorf("got %t after %s, want false after half of the deadline", got, time.Since(began))
+		}
 
-	harness.Holds(t, "the answer is cached", func() bool { return checker.admins.Len() == 1 })
-	if !checker.isAdmin(expired, "shop", velero) || len(authorizer.requests) != 1 {
-		t.Errorf("the next request did not use the answer, after %d reviews", len(authorizer.requests))
-	}
+		<-ctx.Done()
+		if !checker.isAdmin(t.Context(), "shop", velero) || len(authorizer.requests) != 1 {
+			t.Errorf("the next request did not use the answer, after %d reviews", len(authorizer.requests))
+		}
+	})
 }

@@ -3,7 +3,6 @@ package gather
 import (
 	"context"
 	"sync"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -90,25 +89,16 @@ func (r *Reads) SearchOwners(d *Description) (*OwnerSearch, error) {
 	return &OwnerSearch{Policy: policies, reads: r, pod: d, namespaces: chainNamespaces([]string{r.namespace}, d.Owners.Chain)}, nil
 }
 
-// IsAdmin reports whether the sender of the request is known to be an admin. It asks once, and waits for at most half
-// of the remaining time, so that the review can finish without an answer.
+// IsAdmin reports whether the sender of the request is known to be an admin. It asks only once.
 //
 // A failure is not reported as a failed read. waitForServer would then reject the Pod, and Velero does not retry that.
 func (r *Reads) IsAdmin(sender decoded.Creator) bool {
 	if r.from.IsAdmin == nil || sender.Username == "" {
 		return false
 	}
-	if r.isAdmin != nil {
-		return *r.isAdmin
+	if r.isAdmin == nil {
+		r.isAdmin = new(r.from.IsAdmin(r.ctx, r.namespace, sender))
 	}
-
-	ctx := r.ctx
-	if deadline, ok := ctx.Deadline(); ok {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
-		defer cancel()
-	}
-	r.isAdmin = new(r.from.IsAdmin(ctx, r.namespace, sender))
 	return *r.isAdmin
 }
 
