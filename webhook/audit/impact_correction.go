@@ -10,8 +10,14 @@ const (
 	KeepClass         = correction.KeepClass
 	KeepClassSpec     = correction.KeepClassSpec
 	KeepClassAndNodes = correction.KeepClassAndNodes
+	KeepDefault       = correction.KeepDefault
 	KeepGrant         = correction.KeepGrant
+	KeepLabel         = correction.KeepLabel
+	KeepNode          = correction.KeepNode
+	KeepSelector      = correction.KeepSelector
 	KeepSettings      = correction.KeepSettings
 	KeepTaint         = correction.KeepTaint
+	KeepToleration    = correction.KeepToleration
 	SkipReservation   = correction.SkipReservation
+	SkipTaint         = correction.SkipTaint
 )

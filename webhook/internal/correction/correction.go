@@ -42,6 +42,8 @@ const (
 	KeepNamedClass
 	SkipNamedClass
 	KeepConstraints
+	KeepLabel
+	SkipTaint
 )
 
 var kinds = map[Kind]struct {
@@ -59,6 +61,8 @@ var kinds = map[Kind]struct {
 	KeepAllowed:        {format: "keep %[2]q among the allowed classes of namespace %[1]s", repeats: fix.AllowClass},
 	KeepUnrestricted:   {format: "do not restrict namespace %[1]s yet"},
 	KeepTaint:          {format: "keep the taint %[2]s on node %[1]s"},
+	SkipTaint:          {format: "do not add the taint %[2]s to node %[1]s"},
+	KeepLabel:          {format: "keep the label %[2]s on node %[1]s"},
 	KeepClassAndNodes:  {format: "do not change class %[1]s or its nodes", namesClasses: true},
 	SkipReservation:    {format: "do not reserve node %[1]s for class %[2]q yet"},
 	skipChange:         {format: "do not apply %[1]s as it is", editsWorkload: true},

@@ -198,7 +198,7 @@ func TestAgreementRules_CanFail(t *testing.T) {
 		{"why", 0, "PendingInClass\n  do not delete it yet\n  fix: delete the Pending Pods", pending},
 		{"preview", 0, "Pod shop/web-0: Fits", pending},
 		{"adopt", 1, "Nothing blocks the 2 namespaces below.", pending},
-		{"impact", 1, "The change is safe: it affects no workload.", pending},
+		{"impact", 1, "The change is safe: it affects no existing workload.", pending},
 	} {
 		if r.contradictions() == nil {
 			t.Errorf("no contradiction was found in %+v", r)

@@ -26,6 +26,9 @@ const ReasonNodesNotTolerated = "NodesNotTolerated"
 // ReasonNoNodes is the reason for a class that has no node, and expects none.
 const ReasonNoNodes = "NoNodes"
 
+// ReasonNoReadyNodes is the reason for a class whose nodes are all cordoned or not ready.
+const ReasonNoReadyNodes = "NoReadyNodes"
+
 // ClassFinding returns a finding whose message is the name of the class, followed by the problem.
 func ClassFinding(class string, severity audit.Severity, reason, problem string, fixes ...fix.Fix) Finding {
 	return Finding{
@@ -90,7 +93,7 @@ func checkClass(st *state.State, class *v1alpha1.AffinityClass, used bool, start
 		case counts.Matching == 0:
 			add(severity, ReasonNoNodes, advice.Problem, correct(advice.Fixes[0].Text))
 		default:
-			add(severity, "NoReadyNodes", "has no node that is ready and not cordoned", correct("repair or uncordon one; list them with affinityctl nodes --class "+class.Name))
+			add(severity, ReasonNoReadyNodes, "has no node that is ready and not cordoned", correct("repair or uncordon one; list them with affinityctl nodes --class "+class.Name))
 		}
 	}
 

@@ -23,6 +23,9 @@ import (
 // reasonUnknownMode is the reason for a namespace whose enforce label has an invalid value.
 const reasonUnknownMode = "UnknownMode"
 
+// ReasonDefaultNotAllowed is the reason for a namespace whose default is not among its allowed classes.
+const ReasonDefaultNotAllowed = "DefaultNotAllowed"
+
 // namespace has the settings of a namespace.
 type namespace struct {
 	name string
@@ -109,7 +112,7 @@ func (n *namespace) check(st *state.State, excluded bool, scan *audit.Scan) (fou
 	// could cause that too, so leave those cases to the switch above.
 	defaultIgnored := n.declared.DefaultClass != "" && !n.DefaultByNamespace
 	if defaultIgnored && !n.Missing && !n.tenantsUnread {
-		found = append(found, n.finding(audit.SeverityProblem, "DefaultNotAllowed", n.declared.DefaultClass, "has the default class "+n.declared.DefaultClass+", which it may not use",
+		found = append(found, n.finding(audit.SeverityProblem, ReasonDefaultNotAllowed, n.declared.DefaultClass, "has the default class "+n.declared.DefaultClass+", which it may not use",
 			fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: "allow the class, or change the annotation " + policy.DefaultClassAnnotation}))
 	}
 

@@ -17,7 +17,8 @@ import (
 type Finding struct {
 	Object audit.Object `json:"object"`
 	Reason string       `json:"reason"`
-	// Severity is, after a change, "problem" for a broken reservation and "warning" for any other finding.
+	// Severity is, after a change, "problem" for a broken reservation or for new Pods that the policy sends where
+	// they can no longer run, and "warning" for any other finding.
 	Severity audit.Severity `json:"severity"`
 	audit.Advice
 

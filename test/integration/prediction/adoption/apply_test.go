@@ -47,8 +47,8 @@ func TestImpact_MergeMatchesKubectlApply(t *testing.T) {
 			n.kubectl("", "rollout", "status", "deployment/web")
 			n.awaitPods("web", "dc2", "dc2")
 
-			compare("an unchanged workload keeps its defaults", deployment("", "", inDC2), "affects no workload")
-			compare("an unchanged class keeps its defaults", class(spread), "affects no workload")
+			compare("an unchanged workload keeps its defaults", deployment("", "", inDC2), "affects no existing workload")
+			compare("an unchanged class keeps its defaults", class(spread), "affects no existing workload")
 			compare("a list of a custom resource is removed", class(""), "The class changes its")
 			compare("an applied annotation is removed", settings(allowed), "no longer applies")
 			compare("an applied selector is removed", deployment(toDC1, "", ""), "to dc1 at its next restart")

@@ -89,7 +89,21 @@ func (all conclusions) hasOtherFinding() bool {
 	return false
 }
 
+// findings are about classes and namespaces.
+type findings []struct{ Severity string }
+
+// hasProblem reports whether impact fails whatever happens to the workloads, as for a class that can start no Pod.
+func (all findings) hasProblem() bool {
+	for _, f := range all {
+		if f.Severity == "problem" {
+			return true
+		}
+	}
+	return false
+}
+
 type impactReport struct {
+	Findings    findings
 	Conclusions conclusions
 	Changes     []struct {
 		Object        objectName
@@ -126,7 +140,7 @@ func (c *cluster) predict(n *namespace, change change) prediction {
 	var report impactReport
 	p.failed = c.affinityctl(c.manifest(change), &report, "impact", "-f", "-", "-n", n.object.Name)
 	p.addImpact(&report)
-	p.hasOtherFinding = report.Conclusions.hasOtherFinding()
+	p.hasOtherFinding = report.Conclusions.hasOtherFinding() || report.Findings.hasProblem()
 	return p
 }
 

@@ -89,6 +89,7 @@ func (a *answer) addProblem(workload objectName, reason, severity, message strin
 }
 
 type changesReport struct {
+	Findings    findings
 	Conclusions conclusions
 	Changes     []struct {
 		Workload      objectName
@@ -97,7 +98,7 @@ type changesReport struct {
 }
 
 func (a *answer) addChanges(report *changesReport) {
-	a.hasOtherFinding = report.Conclusions.hasOtherFinding()
+	a.hasOtherFinding = report.Conclusions.hasOtherFinding() || report.Findings.hasProblem()
 	for _, change := range report.Changes {
 		note(a.evicted, change.Workload, change.After.Evicted)
 		a.addVerdict(change.Workload, change.After.Verdict, change.After.Message)

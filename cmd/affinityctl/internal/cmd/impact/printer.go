@@ -54,38 +54,42 @@ func (r Report) Text(width int) string {
 // Headline gives the Verdict in one sentence.
 func (r Report) Headline() string {
 	verdict := r.Verdict()
-	summary := cmp.Or(verdict.Summary, "it affects no workload")
+	summary := cmp.Or(verdict.Summary, "it affects no existing workload")
 	if verdict.Outcome == regression.Passes && len(r.Conclusions) > 0 {
 		summary = "it affects " + output.Plural(len(r.Conclusions), "workload") + ", and nothing gets worse"
 	}
 	return string(verdict.Outcome) + ": " + summary + "."
 }
 
-// findingSections returns one section for each cause of the Findings that have a severity.
-func (r Report) findingSections(severity audit.Severity, label string, width int) (sections []string) {
-	type key struct {
-		severity                        audit.Severity
-		kind, reason, class, correction string
-	}
-	keyOf := func(f regression.Finding) key {
-		if f.Reason == string(audit.VolumeOutsideClass) { // one section lists all unmounted claims
-			return key{severity: f.Severity, reason: f.Reason}
-		}
-		return key{f.Severity, f.Object.Kind, f.Reason, cmp.Or(f.Class, conclusion.Name(f.Object)), f.Correction.Key()}
-	}
+// FindingGroup stands for the Findings that have the same cause.
+type FindingGroup struct {
+	regression.Finding        // the first, with fixes that cover all
+	Others             string // names the other objects, if any
+}
 
-	for _, same := range output.GroupBy(r.Findings, keyOf) {
-		first := same[0]
-		if first.Severity != severity {
+// FindingGroups returns one entry for each cause of the Findings.
+func (r Report) FindingGroups() (groups []FindingGroup) {
+	for _, same := range output.GroupBy(r.Findings, regression.Finding.GroupKey) {
+		others := output.MapSlice(same[1:], func(f regression.Finding) string { return conclusion.Name(f.Object) })
+		g := FindingGroup{same[0], output.Some(others, maxNamed)}
+		g.Fixes = mergeFixes(same, func(f regression.Finding) (audit.Correction, []fix.Fix) { return f.Correction, f.Fixes })
+		groups = append(groups, g)
+	}
+	return groups
+}
+
+// findingSections returns one section for each of the FindingGroups that have a severity.
+func (r Report) findingSections(severity audit.Severity, label string, width int) (sections []string) {
+	for _, g := range r.FindingGroups() {
+		if g.Severity != severity {
 			continue
 		}
 
-		text := output.Wrap(label+" after the change: "+first.Problem+" ("+first.Reason+")", width, 4)
-		if others := output.MapSlice(same[1:], func(f regression.Finding) string { return conclusion.Name(f.Object) }); len(others) > 0 {
-			text += output.Wrap("  The same holds for "+output.Some(others, maxNamed)+".", width, 4)
+		text := output.Wrap(label+" after the change: "+g.Problem+" ("+g.Reason+")", width, 4)
+		if g.Others != "" {
+			text += output.Wrap("  The same holds for "+g.Others+".", width, 4)
 		}
-		fixes := mergeFixes(same, func(f regression.Finding) (audit.Correction, []fix.Fix) { return f.Correction, f.Fixes })
-		sections = append(sections, text+output.Fix(fixes, "  ", width))
+		sections = append(sections, text+output.Fix(g.Fixes, "  ", width))
 	}
 	return sections
 }
