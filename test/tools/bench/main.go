@@ -1,5 +1,5 @@
-// Command bench measures the admission server and affinityctl on a real API server. It has two parts,
-// and runs both unless a flag selects one. docs/performance.md describes the method.
+// Command bench measures the admission server and affinityctl on a real API server. Unless a flag selects a part, it
+// runs all except -impact, which needs a second program. docs/performance.md describes the method.
 package main
 
 import (
@@ -16,6 +16,7 @@ import (
 type options struct {
 	create, profile, scale bool
 	pods, nodes            int
+	impactBaseline         string
 	serve, certs           string
 }
 
@@ -26,6 +27,7 @@ func main() {
 	flag.IntVar(&o.pods, "pods", 300, "with -create or -profile: number of Pods for each setup and cluster size")
 	flag.BoolVar(&o.scale, "scale", false, "measure the server's startup, status, audit and adopt in a small and a large cluster")
 	flag.IntVar(&o.nodes, "nodes", 1000, "with -scale: number of nodes in the large cluster; 100 or less skips it")
+	flag.StringVar(&o.impactBaseline, "impact", "", "compare impact of bin/affinityctl with that of this `program`, on a snapshot of a large idle cluster")
 	flag.StringVar(&o.serve, "serve", "", "run the empty webhooks on this address; -create does so in a child process")
 	flag.StringVar(&o.certs, "certs", "", "with -serve: directory that contains tls.crt and tls.key")
 	flag.Parse()
@@ -41,6 +43,9 @@ func run(o options) error {
 	defer stop()
 	if o.serve != "" {
 		return serveEmptyWebhooks(ctx, o)
+	}
+	if o.impactBaseline != "" {
+		return measureImpact(ctx, o.impactBaseline)
 	}
 
 	runsAll := !o.create && !o.profile && !o.scale
