@@ -89,7 +89,7 @@ func TestMutate_BelievesWhatAnAdminRestores(t *testing.T) {
 			if moves := strings.Contains(string(response.Patch), "/spec/nodeSelector"); moves != (tt.isRestore && isAdmin) {
 				t.Errorf("%s, admin=%t: got the patch %s", name, isAdmin, response.Patch)
 			}
-			if namesAdmin := strings.Contains(fmt.Sprint(response.Warnings), "be an admin"); namesAdmin != (tt.isRestore && !isAdmin) {
+			if namesAdmin := strings.Contains(fmt.Sprint(response.Warnings), "unless an admin"); namesAdmin != (tt.isRestore && !isAdmin) {
 				t.Errorf("%s, admin=%t: got the warnings %q", name, isAdmin, response.Warnings)
 			}
 			if tt.isRestore {

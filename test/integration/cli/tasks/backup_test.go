@@ -59,6 +59,12 @@ kubectl patch affinityclass cache --type=merge -p '{"spec":{"nodeSelector":{"poo
 	complete("### 3.")
 	complete("### 4.")
 	complete("## Delivered classes")
+	admin.succeed("kubectl get storageclass archive")
+
+	// The command of step 5 differs only in that it lacks the modifiers.
+	if command := strings.TrimSpace(fencedBlock.FindStringSubmatch(step("### 5."))[2]); !strings.Contains(step("## Delivered classes"), command+" --resource-modifier") {
+		t.Errorf("the command for delivered classes does not extend %s", command)
+	}
 
 	// A replacement would not get the data of a file-system restore, so only the restored Pods count.
 	want := expectedNodes("shared", "nvme", "memory")

@@ -23,7 +23,7 @@ const veleroAccount = "system:serviceaccount:velero:velero"
 
 // restoreOrder has the resources that the test uses, in Velero's default order. That is alphabetical after services.
 var restoreOrder = []string{
-	"namespaces", "persistentvolumeclaims", "serviceaccounts", "secrets", "configmaps", "pods", "replicasets.apps", "services",
+	"namespaces", "storageclasses", "persistentvolumeclaims", "serviceaccounts", "secrets", "configmaps", "pods", "replicasets.apps", "services",
 	"affinityclasses.cozystack.io", "affinityexemptions.cozystack.io", "clusters.postgresql.cnpg.io", "controllerrevisions.apps",
 	"deployments.apps", "helmreleases.helm.toolkit.fluxcd.io", "jobs.batch", "statefulsets.apps", "tenants.apps.cozystack.io",
 }
@@ -42,21 +42,29 @@ func (v *veleroStandIn) run(s clusterShell, command string) {
 	resources := flags.StringSlice("include-resources", restoreOrder, "")
 	excluded := flags.StringSlice("exclude-namespaces", nil, "")
 	modifiers := flags.String("resource-modifier-configmap", "", "")
+	withClusterResources := flags.Bool("include-cluster-resources", false, "")
+	flags.Bool("default-volumes-to-fs-backup", false, "")
 	flags.String("from-backup", "", "")
 	flags.Bool("wait", false, "")
 	objects.Must(s.t, flags.Parse(strings.Fields(strings.ReplaceAll(command, "\\\n", " "))))
 
 	switch flags.Arg(1) + " " + flags.Arg(2) {
 	case "backup create":
-		v.backUp(s)
+		v.backUp(s, *withClusterResources)
 	case "restore create":
-		v.restore(s, *resources, *excluded, readModifiers(s, *modifiers))
+		isIncluded := func(resource string, object unstructured.Unstructured) bool {
+			if isClusterResource(object) && len(*excluded) > 0 && !*withClusterResources {
+				return false // any filter on namespaces has this effect
+			}
+			return slices.Contains(*resources, resource) && !slices.Contains(*excluded, cmp.Or(object.GetNamespace(), object.GetName()))
+		}
+		v.restore(s, isIncluded, readModifiers(s, *modifiers))
 	default:
 		s.t.Fatalf("the stand-in for Velero cannot run %s", command)
 	}
 }
 
-func (v *veleroStandIn) backUp(s clusterShell) {
+func (v *veleroStandIn) backUp(s clusterShell, withClusterResources bool) {
 	v.backup = map[string][]unstructured.Unstructured{}
 	for _, resource := range restoreOrder {
 		s.succeed("kubectl get -A -o json --show-managed-fields " + resource + " >backup.json")
@@ -65,8 +73,14 @@ func (v *veleroStandIn) backUp(s clusterShell) {
 
 		var list unstructured.UnstructuredList
 		objects.Must(s.t, list.UnmarshalJSON(text))
-		v.backup[resource] = slices.DeleteFunc(list.Items, hasFinished)
+		v.backup[resource] = slices.DeleteFunc(list.Items, func(object unstructured.Unstructured) bool {
+			return hasFinished(object) || isClusterResource(object) && !withClusterResources
+		})
 	}
+}
+
+func isClusterResource(object unstructured.Unstructured) bool {
+	return object.GetNamespace() == "" && object.GetKind() != "Namespace"
 }
 
 // hasFinished reports whether an object is a completed Pod or Job, which Velero does not restore.
@@ -75,7 +89,7 @@ func hasFinished(object unstructured.Unstructured) bool {
 	return status["phase"] == string(corev1.PodSucceeded) || status["completionTime"] != nil
 }
 
-func (v *veleroStandIn) restore(s clusterShell, resources, excludedNamespaces []string, modifiers []modifier) {
+func (v *veleroStandIn) restore(s clusterShell, isIncluded func(string, unstructured.Unstructured) bool, modifiers []modifier) {
 	config, err := s.server.ControlPlane.ConfigFor(veleroAccount)
 	objects.Must(s.t, err)
 	velero, err := client.New(config, client.Options{})
@@ -84,7 +98,7 @@ func (v *veleroStandIn) restore(s clusterShell, resources, excludedNamespaces []
 	v.rejected = nil
 	for _, resource := range restoreOrder {
 		for _, saved := range v.backup[resource] {
-			if !slices.Contains(resources, resource) || slices.Contains(excludedNamespaces, cmp.Or(saved.GetNamespace(), saved.GetName())) {
+			if !isIncluded(resource, saved) {
 				continue
 			}
 

@@ -26,7 +26,7 @@ type Description struct {
 	//   - mark a stored Pod as pinned
 	//   - remove what it lists, within the limits of inject/trust.go
 	Record *affinityclass.Injection
-	// CreatorIsAdmin is set by WithAdminCreator. Most reviews never find that out.
+	// CreatorIsAdmin is set by WithAdminCreator. It is also false if no access review was needed.
 	CreatorIsAdmin bool
 	// Binary is the parsed binary-affinity annotation, and BinaryErrors are its errors. Both are empty
 	// for a GateRemoval, because the value was validated when it was written.

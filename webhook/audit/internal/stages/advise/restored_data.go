@@ -33,7 +33,7 @@ func (all awaitingData) protect(it *admit.Item, advice Advice) Advice {
 	pod := all[it.Workload]
 	step := "let the restore finish, and check again"
 	if pod.Node == "" {
-		step = "remove the cause and restore the workload again, as in docs/operations/backup.md"
+		step = "follow docs/operations/backup.md to restore the workload again"
 	}
 	keepPod := correct(step + "; Pod " + pod.Object.Name + " waits for its restored data, and a replacement would start on an empty volume")
 

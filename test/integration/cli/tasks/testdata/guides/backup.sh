@@ -49,3 +49,9 @@ for name in shop bank; do
 END
 done
 for name in shop bank tenant-acme tenant-acme-lab; do kubectl create deployment plain -n $name --image=app; done
+
+# A cluster-scoped object that is not part of the policy.
+kubectl apply -f - <<END
+---
+{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: archive}, provisioner: example.com/archive}
+END
