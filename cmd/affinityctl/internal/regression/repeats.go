@@ -126,7 +126,7 @@ func helpsOnlyWorkload(f fix.Fix) bool {
 	switch f.Kind {
 	case fix.CorrectChange, fix.Recreate: // the report adds the flag to a restart anyway
 		return false
-	case fix.Exempt, fix.MoveData, fix.SeparateNamespace:
+	case fix.Exempt, fix.MoveData:
 		return true
 	}
 	return f.Actor == fix.User
