@@ -199,6 +199,10 @@ func TestImpact_IdleClusterReportsEachCauseOnce(t *testing.T) {
 
 		{"Tenant withdraws a class", tenants, "Tenant/a: {spec: {allowedAffinityClasses: [eu]}}", "", warns, "The same holds for Namespace tenant-a-b"},
 		{"Tenant gets an empty default", tenants, "Tenant/a: {spec: {defaultAffinityClass: fast}}", "", fails, `keep "eu" as the default class for namespace tenant-a, tenant-a-b`},
+		{"Tenant misspells its default", tenants, "Tenant/a: {spec: {defaultAffinityClass: ue}}", "", fails, `keep "eu" as the default class for namespace tenant-a, tenant-a-b`},
+		{"Tenant omits its default", tenants, "Tenant/a: {spec: {allowedAffinityClasses: [old, fast]}}", "", fails, "Tenant tenant-root/a has the default class eu, which it may not use"},
+		{"Tenant falls back to its parent's default", tenants, "Tenant/b: {spec: {defaultAffinityClass: odl}}", "", warns, "Tenant tenant-a/b has the default class odl"},
+		{"Tenant omits its parent's default", tenants, "Tenant/b: {spec: {allowedAffinityClasses: [old, fast]}}", "", warns, "no default class applies"},
 		{"Tenant gets another default", tenants, "Tenant/a: {spec: {defaultAffinityClass: old}}", "", safe, ""},
 
 		{"a workload shows the cause", deployment("gpu", ""), dropsToleration, "", fails, "the check then needs --fail-on -pending"},

@@ -8,8 +8,10 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/plainpod"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -53,7 +55,9 @@ func (n *namespaceComparison) findLosses(classes []string) (found []Finding) {
 	}
 
 	// 3. Compare the Pod that names no class.
-	if was, is := n.was.Unnamed, n.is.Unnamed; is.IsWorseThan(was) && !n.isLossOfClass(is.Class, is) {
+	if f, isSkipped := n.findSkippedDefault(); isSkipped {
+		found = append(found, f)
+	} else if was, is := n.was.Unnamed, n.is.Unnamed; is.IsWorseThan(was) && !n.isLossOfClass(is.Class, is) {
 		f := n.newStop("", is)
 		hasDefault := cmp.Or(n.tenancy.Default, n.settings.DefaultClass) != "" && (is.Class != "" || is.Stage <= plainpod.Violates)
 		if hasDefault && was.CanRun() && !is.CanRun() {
@@ -159,6 +163,43 @@ func (n *namespaceComparison) findMisspelledClass(classes []string) (f Finding, 
 	f.fail(result)
 	f.Correction = n.correctNamespace(n.name, missing)
 	return f, true
+}
+
+// findSkippedDefault returns a loss if a Tenant newly has a default class that it may not use. The loss fails unless
+// the Pods can run with another default.
+func (n *namespaceComparison) findSkippedDefault() (f Finding, isSkipped bool) {
+	tenant, class := skippedDefault(n.after.policies, n.name)
+	_, oldClass := skippedDefault(n.before.policies, n.name)
+	dependsOnTenant := n.settings.Mode != "" && n.settings.DefaultClass == "" && !n.tenancy.Missing
+	if class == "" || class == oldClass || !dependsOnTenant {
+		return Finding{}, false
+	}
+
+	f = n.newLoss(cmp.Or(n.was.Unnamed.Class, class))
+	f.Reason, f.phrase = policycheck.ReasonDefaultNotAllowed, "would not get the default class"
+	f.cause = "Tenant " + tenant + " has the default class " + class + ", which it may not use"
+	f.Problem = "new Pods of namespace " + n.name + " would not get their default: " + f.cause
+	if is := n.is.Unnamed; n.was.Unnamed.CanRun() && !is.CanRun() {
+		f.fail(is)
+		f.Correction = n.correctNamespace(n.name, class)
+	}
+	return f, true
+}
+
+// skippedDefault returns the nearest Tenant that has a default class, and that class, if the Tenant may not use it.
+// A Tenancy has only the default that is in effect.
+func skippedDefault(policies *policy.Snapshot, namespace string) (name, class string) {
+	for _, above := range slices.Backward(tenantv1.Path(namespace)) {
+		tenant, _ := policies.TenantOf(above)
+		if tenant.Default == "" {
+			continue
+		}
+		if policies.Tenancy(above).Allows(tenant.Default) {
+			break
+		}
+		return tenant.Namespace + "/" + tenant.Name, tenant.Default
+	}
+	return "", ""
 }
 
 // describeWithdrawal says what the Pods of the namespace no longer get, or returns "".
