@@ -167,6 +167,8 @@ func TestImpact_IdleClusterReportsEachCauseOnce(t *testing.T) {
 		{"selector", "", "AffinityClass/old: {spec: {nodeSelector: {pool: typo}}}", "", fails, `keep the selector pool=old in class "old"`},
 		{"label", "", "Node/eu-1: {metadata: {labels: {residency: null, pool: other}}}", "", fails, "keep the label residency=eu on node eu-1\n"},
 		{"new taint", "", "Node/old-1: " + tainted, "", fails, "do not add the taint t:NoSchedule to node old-1"},
+		{"intended taint", "", "Node/old-1: " + tainted, "", fails, "or: if you mean it, have class old tolerate each new taint"},
+		{"tolerated taint", "", "Node/old-1: " + tainted + ", AffinityClass/old: {spec: {tolerations: [{key: t, effect: NoSchedule}]}}", "-n builds", safe, ""},
 		{"renamed taint", "", "Node/arm-1: " + tainted, "", fails, "keep the taint arch=arm64:NoSchedule on node arm-1, and do not add"},
 		{"class and node", "", "Node/arm-1: " + tainted + ", AffinityClass/arm64: {spec: {tolerations: null}}", "", fails, `do not change class "arm64" or its nodes`},
 		{"deleted node", "", "Node/eu-1: {}", "--delete", fails, "keep node eu-1"},
@@ -218,5 +220,15 @@ func TestImpact_IdleClusterReportsEachCauseOnce(t *testing.T) {
 				t.Errorf("want %q, and one entry with %q:\n%s", tt.outcome, tt.want, report)
 			}
 		})
+	}
+}
+
+func TestImpact_ReplacedTaintOfReservationGetsWholeCorrection(t *testing.T) {
+	t.Parallel()
+	got, report := impactOfPatches(t, readIdleCluster(t), parsePatch(t, "Node/gpu-1: {spec: {taints: [{key: t, effect: NoSchedule}]}}"))
+
+	const want = "(NodesUntainted)\n  fix: as an admin, keep the taint gpu:NoSchedule on node gpu-1, and do not add the taint t:NoSchedule to node gpu-1\n"
+	if got != regression.Fails || !strings.Contains(report, want) {
+		t.Errorf("want a failure with %q:\n%s", want, report)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/plainpod"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // findClassLosses returns the losses that do not depend on the namespace.
@@ -56,6 +57,9 @@ func (c comparison) compareClass(name string) (f Finding, isLoss bool) {
 		}
 
 		f.Correction = c.correctClass(name)
+		if is.Reason == policycheck.ReasonNodesNotTolerated && f.Correction.Has(audit.SkipTaint) {
+			f.Fixes = []fix.Fix{{Kind: fix.TolerateInClass, Actor: fix.Admin, Text: "have class " + name + " tolerate each new taint in the same change"}}
+		}
 		if was.CanRun() {
 			f.fail(is)
 		}

@@ -23,6 +23,15 @@ func (c comparison) mergeFindings(reservations, losses, problems []Finding) []Fi
 		losses = slices.DeleteFunc(losses, func(f Finding) bool { return f.Object == r.Object && (f.isDoubt || f.failOn != "" && explainsFailure) })
 	}
 
+	// If a reserved node's taint is replaced, restoring it is not enough: the new taint would still stop the class.
+	for i, r := range reservations {
+		for _, f := range losses {
+			if f.Object == r.Object && r.Correction.Has(audit.KeepTaint) && f.Correction.Has(audit.SkipTaint) {
+				reservations[i].Correction.Merge(f.Correction)
+			}
+		}
+	}
+
 	// A namespace that fails for a deleted class says more than the warning about that class.
 	fails := map[string]bool{}
 	for _, f := range losses {
