@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
@@ -99,7 +100,30 @@ func (n *namespaceComparison) findLosses(classes []string) (found []Finding) {
 		found[0].Problem += "; its Pods also " + what
 		found[0].cause += what
 	}
-	return found
+	if len(found) > 0 {
+		return found
+	}
+
+	// 6. The Pods run with another default, but their images may not.
+	return n.findPlatformOfNewDefault()
+}
+
+// findPlatformOfNewDefault returns a warning if a new default has an operating system or architecture that the Pods
+// of the namespace could not use before.
+func (n *namespaceComparison) findPlatformOfNewDefault() []Finding {
+	was, is := n.was.Unnamed, n.is.Unnamed
+	if is.Class == "" || is.Class == was.Class {
+		return nil
+	}
+	platform := findNewPlatform(cmp.Or(n.before.pools[was.Class].class, &affinityclass.Class{}), was.Nodes, is.Nodes)
+	if platform == "" {
+		return nil
+	}
+
+	f := n.newLoss(is.Class)
+	f.Reason, f.phrase, f.cause = reasonNewPlatform, "would gain a platform", is.Class+platform
+	f.Problem = "new Pods of namespace " + n.name + " get the default class " + is.Class + ", and their images may not run on its nodes with " + platform
+	return []Finding{f}
 }
 
 // isLossOfClass reports whether findClassLosses explains why a Pod of the namespace has a result.
