@@ -174,6 +174,7 @@ func TestOutageRunbook_RecoversFromDeletions(t *testing.T) {
 	if out := u.shell("kubectl get affinityclass/edge crd/affinityclasses.cozystack.io -o 'jsonpath={..metadata.deletionTimestamp}'"); out != "" {
 		t.Errorf("the class or the CRD is still being deleted: %s", out)
 	}
+	u.createEventually(runbookPolicy) // the original manifest must still apply to the recreated class
 
 	podstream.WaitUntilPodsWouldWait(t, cluster.Client, namespace)
 	u.kubectl("delete", "namespace", platform.Namespace, "--wait=false")
