@@ -70,23 +70,38 @@ func reviewWithPlugins(ctx context.Context, e *evaluate.Evaluator, r *Result) {
 // restoreLabel is on every object that Velero has restored.
 const restoreLabel = "velero.io/restore-name"
 
-// discountRestoredPods withdraws the guess that another plugin makes the Pods violate their class, if only restored Pods
-// suggest it. Their constraints come from the backup, and a replacement does not get them.
+// discountRestoredPods withdraws the guess that another plugin adds constraints, if only restored Pods have them, and
+// those Pods violate their class or match no node. The constraints then come from the backup, and a replacement lacks them.
 func (f *family) discountRestoredPods(c *inventory.Cluster) {
-	if guess := f.template.Plugins(); !guess.Violates || guess.Confirmed {
+	if guess := f.template.Plugins(); guess.Added.IsEmpty() || guess.Confirmed || guess.Needed || guess.Annotation != "" {
 		return
 	}
 
-	violating := slices.DeleteFunc(slices.Clone(f.pods), func(it *Item) bool { return !it.Review.Verdict.Wrong() })
-	isFromController := func(it *Item) bool { return it.Request.Pod.Metadata.Labels[restoreLabel] == "" }
-	if slices.ContainsFunc(violating, isFromController) {
-		return
+	var outdated []*Item
+	for _, it := range f.pods {
+		if f.addedTo(c, specWithoutInjection(it)).IsEmpty() {
+			continue
+		}
+		isRestored := it.Request.Pod.Metadata.Labels[restoreLabel] != ""
+		if !isRestored || !it.Review.Verdict.Wrong() && !matchesNoNode(c, it) {
+			return
+		}
+		outdated = append(outdated, it)
 	}
 
 	f.template.plugins = nil
-	for _, it := range violating {
+	for _, it := range outdated {
 		f.supersede(c, it)
 	}
+}
+
+// matchesNoNode reports whether a Pod is Pending, and its node selector or affinity rules out every node.
+func matchesNoNode(c *inventory.Cluster, it *Item) bool {
+	required := nodeaffinity.GetRequiredNodeAffinity(it.ExistingPod())
+	return it.IsUnschedulable() && c.UnreadNodes() == nil && !slices.ContainsFunc(c.Nodes(), func(node *corev1.Node) bool {
+		matches, _ := required.Match(node) // an invalid term matches no node
+		return matches
+	})
 }
 
 // findFamilies returns a family for each template of a built-in workload, and for each Pod from a file.
