@@ -50,7 +50,7 @@ func startWaiting(t *testing.T) cluster {
 	c.awaitNodes(t, "shop", "web", "spare")
 
 	podstream.WaitUntilPodsWouldWait(t, c.Client, "guest")
-	c.await(t, 0, "would be rejected for up to 15 minutes in orders, shop(,| and) storage", "", "affinityctl status")
+	c.await(t, 0, "would be rejected for 9 to 14 minutes in orders, shop(,| and) storage", "", "affinityctl status")
 	return c
 }
 
