@@ -112,6 +112,8 @@ func TestAdvice_FirstFix(t *testing.T) {
 		"misspelled, exclusive":           {injects: true, allowed: "dc1,gpu", class: "gpus", reason: review.FenceBroken, kind: fix.NameClass},
 		"not allowed":                     {injects: true, allowed: "dc1", class: "europe", reason: review.FenceBroken, kind: fix.NameClass},
 		"near a reserved class":           {injects: true, class: "gpus", reason: review.ClassNotFound, kind: fix.ChooseClass},
+		"unknown, default first":          {injects: true, defaultClass: "dc2", class: "x86", reason: review.ClassNotFound, kind: fix.ChooseClass, says: "choose a class (dc2, arm, "},
+		"cpu is not gpu":                  {injects: true, allowed: "dc1,gpu", class: "cpu", reason: review.FenceBroken, kind: fix.ChooseClass, says: "(dc1)"},
 		"allowed, but missing":            {injects: true, allowed: "dc1,dc3", class: "dc3", reason: review.ClassNotFound, kind: fix.CreateClass},
 		"against its release":             {injects: true, labels: flux, class: "dc2", reason: review.ClassesConflict, kind: fix.ChooseClass},
 		"reserved, without a list":        {injects: true, class: "gpu", reason: review.ClassReserved, kind: fix.GrantClass},

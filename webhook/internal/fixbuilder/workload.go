@@ -138,7 +138,8 @@ func ListClasses(names []string) string {
 }
 
 // ChooseClass turns a fix that names a class into one that leaves the choice among the classes to a person.
-// A class stands for more than its nodes show, such as a jurisdiction, a customer or a price.
+// A class stands for more than its nodes show, such as a jurisdiction, a customer or a price. Nor does the text claim
+// that a class suits the workload, because nothing shows on which architectures its images run.
 //
 // If the fix is about the Pod's nodeSelector, the result lists the selectors to copy. Without classes, it points to the
 // command that lists them.
@@ -153,7 +154,7 @@ func (w Workload) ChooseClass(naming fix.Fix, classes []*affinityclass.Class) fi
 	selectorField := w.Path(affinityclass.NodeSelectorField)
 	hasUnknownTemplate := naming.Field == "" && naming.Object == w.Object && naming.Kind == fix.ChooseClass // see Edit
 	if naming.Field == selectorField || hasUnknownTemplate {
-		text := "select the nodes of a class that suits it in " + selectorField + ": " + cmp.Or(ListClasses(selectors), seeAll)
+		text := "select the nodes of a class in " + selectorField + ": " + cmp.Or(ListClasses(selectors), seeAll)
 		return w.Edit(fix.Fix{Kind: fix.ChooseClass, Actor: fix.User, Field: selectorField, Text: text}, nil) // no patch
 	}
 
@@ -168,7 +169,7 @@ func (w Workload) ChooseClass(naming fix.Fix, classes []*affinityclass.Class) fi
 		}
 	}
 
-	text := "choose a class that suits it (" + cmp.Or(ListClasses(names), seeAll) + ")"
+	text := "choose a class (" + cmp.Or(ListClasses(names), seeAll) + ")"
 	if place != "" {
 		text += fmt.Sprintf(", and name it in %s of %s %s", place, object.Kind, object.Name)
 	}

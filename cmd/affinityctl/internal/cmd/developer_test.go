@@ -36,7 +36,7 @@ func TestWhy_WithoutNodes(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ class, workload, want, absent string }{
 		"class named later":                {"", setWithPod(namesBatch, "", "", "nodeName: plain-a"), "fix: decide whether to restart it", "rollout restart"},
-		"selects a pool":                   {"", setWithPod("", selectsBatch, "", selectsBatch), "fix: choose a class that suits it (batch)", "satisfies all"},
+		"selects a pool":                   {"", setWithPod("", selectsBatch, "", selectsBatch), "fix: choose a class (batch)", "satisfies all"},
 		"selects the pool of another team": {"exclusive: {taints: " + batchTaints + ", namespaces: [ml]}", setWithPod("", selectsBatch, "", selectsBatch), "send this command", "(batch)"},
 		"selects no pool":                  {"", setWithPod("", "", "", ""), "fix: send this command", "(batch)"},
 		"misspelled class":                 {"", setWithPod("affinity.cozystack.io/class: bacth", selectsBatch, "", selectsBatch), "class=batch on StatefulSet app, and delete the Pending Pods", "  fix: send"},

@@ -4,12 +4,21 @@ import (
 	"fmt"
 
 	"github.com/cozystack/affinityclass/affinityclass/suggest"
+	"github.com/cozystack/affinityclass/internal/typo"
 )
 
 // DidYouMean returns a "; did you mean ...?" suffix for an error message, or "" if none of the names
 // is close to the misspelled one.
 func DidYouMean(name string, names []string) string {
-	closest := suggest.Closest(name, names, len(name)/2)
+	return suggestion(suggest.Closest(name, names, len(name)/2))
+}
+
+// DidYouMeanClass is like DidYouMean, with the stricter rule for the names of classes.
+func DidYouMeanClass(name string, classes []string) string {
+	return suggestion(typo.NearestClass(name, classes))
+}
+
+func suggestion(closest string) string {
 	if closest == "" {
 		return ""
 	}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/suggest"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/internal/typo"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -77,8 +77,7 @@ func governFix(namespace string, scan *audit.Scan) []fix.Fix {
 
 // missingClassFix says what to do about the name of a class that does not exist.
 func missingClassFix(st *state.State, name string) string {
-	// Allow at most two edits, and fewer than the name has characters, so that a short name does not match anything.
-	if nearest := suggest.Closest(name, st.Policy().Names(), min(len(name)-1, 2)); nearest != "" {
+	if nearest := typo.NearestClass(name, st.Policy().Names()); nearest != "" {
 		return "correct the name to " + nearest + ", if that class was meant"
 	}
 	return "create the AffinityClass"

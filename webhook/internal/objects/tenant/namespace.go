@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/internal/typo"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
@@ -126,7 +127,7 @@ func (r *Reviewer) missingClassWarnings(ctx context.Context, namespace string, m
 
 	var warnings, unknown []string
 	for _, class := range missing {
-		if nearest := classref.NearestName(class, candidates); nearest != "" {
+		if nearest := typo.NearestClass(class, candidates); nearest != "" {
 			warnings = append(warnings, fmt.Sprintf("AffinityClass %s does not exist; did you mean %s?", class, nearest))
 		} else {
 			unknown = append(unknown, class)

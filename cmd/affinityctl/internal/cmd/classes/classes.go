@@ -80,7 +80,7 @@ func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Deta
 	name := source.TrimKind(o.Name, "class", "affinityclass", "affinityclasses")
 	at := slices.IndexFunc(all.Classes, func(c Class) bool { return c.Name == name })
 	if at < 0 {
-		return nil, fmt.Errorf("AffinityClass %q not found%s", name, output.DidYouMean(name, output.MapSlice(all.Classes, func(c Class) string { return c.Name })))
+		return nil, fmt.Errorf("AffinityClass %q not found%s", name, output.DidYouMeanClass(name, output.MapSlice(all.Classes, func(c Class) string { return c.Name })))
 	}
 	return &Detail{
 		Class: all.Classes[at], Occupancy: occupancyOf(read, &all.Classes[at]),

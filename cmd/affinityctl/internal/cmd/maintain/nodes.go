@@ -81,7 +81,7 @@ func (o *Options) nodesInClass(src *source.Source, read *state.State, nodes []*c
 
 	class, err := read.Policy().Class(o.Class)
 	if err != nil {
-		return nil, fmt.Errorf("--class %q: %w%s", o.Class, err, output.DidYouMean(o.Class, read.Policy().Names()))
+		return nil, fmt.Errorf("--class %q: %w%s", o.Class, err, output.DidYouMeanClass(o.Class, read.Policy().Names()))
 	}
 	found := slices.DeleteFunc(nodes, func(n *corev1.Node) bool { return !class.Has(n) })
 	if len(found) == 0 {
