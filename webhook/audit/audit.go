@@ -85,7 +85,7 @@ func (a *Audit) Report(ctx context.Context, scanner *Scanner, namespace string) 
 		return nil, err
 	}
 
-	report := a.collectReport(found, found.advice.Findings, scanner.Releases(), namespace)
+	report := a.collectReport(found, found.advice.Entries, scanner.Releases(), namespace)
 
 	// The server only turns the report into PolicyReports, which do not use the record of each workload.
 	if !found.admitted.Cluster.InServer {
@@ -96,7 +96,7 @@ func (a *Audit) Report(ctx context.Context, scanner *Scanner, namespace string) 
 
 // configureAndScan gives the scanner the settings of the Audit, limits it to the namespaces, and runs the scan.
 // A single "" selects all namespaces. The limits from earlier calls of ListedIn and Only are discarded.
-func (a *Audit) configureAndScan(ctx context.Context, scanner *Scanner, namespaces ...string) (*stages, error) {
+func (a *Audit) configureAndScan(ctx context.Context, scanner *Scanner, namespaces ...string) (*stageResults, error) {
 	scanner.Adopting = a.Adopting
 	scanner.RequireClassNodes = a.RequireClassNodes
 	scanner.podNamespaces = nil
@@ -116,7 +116,7 @@ func (a *Audit) configureAndScan(ctx context.Context, scanner *Scanner, namespac
 
 // collectReport turns the scan of a namespace, or of all namespaces, into a Report. It accumulates the counts and
 // groups in the Audit, so each report needs a new Audit.
-func (a *Audit) collectReport(found *stages, findings []*advise.Finding, releases []*lineage.Object, namespace string) *Report {
+func (a *Audit) collectReport(found *stageResults, findings []*advise.Entry, releases []*lineage.Object, namespace string) *Report {
 	reportsAllNamespaces := namespace == ""
 	isReported := func(name string) bool { return reportsAllNamespaces || name == namespace }
 
@@ -163,7 +163,7 @@ func (a *Audit) collectReport(found *stages, findings []*advise.Finding, release
 }
 
 // addPod counts a Pod in the summary, adds a Finding if it has a problem, and returns the verdict that it reports.
-func (a *Audit) addPod(found *stages, it *admit.Item) *review.Verdict {
+func (a *Audit) addPod(found *stageResults, it *admit.Item) *review.Verdict {
 	// An Item has two results:
 	//
 	//   - it.Review.Verdict is what the webhook would answer for this Pod, even in a namespace that is not governed.
@@ -175,13 +175,13 @@ func (a *Audit) addPod(found *stages, it *admit.Item) *review.Verdict {
 	v := it.Review.Verdict
 	outside := it.Outside
 	isExcludedNamespace := a.evaluator.Never(it.Object.Namespace)
-	replacementIsAdmitted := it.Outdated && it.Kind == review.Allowed
+	replacementIsAdmitted := it.Outdated && it.Verdict == review.Allowed
 	switch {
 	case isExcludedNamespace: // no label can make it governed
 		v = &review.Verdict{Kind: review.NotGoverned, Reason: review.NoRelease}
 		outside = false
 	case v.Kind == review.Denied && replacementIsAdmitted: // for example, its template was fixed after it was created
-		v = &review.Verdict{Kind: it.Kind, Reason: it.Reason, Facts: v.Facts}
+		v = &review.Verdict{Kind: it.Verdict, Reason: it.Reason, Facts: v.Facts}
 	}
 
 	a.summary.Pods++
@@ -211,7 +211,7 @@ func (a *Audit) addPod(found *stages, it *admit.Item) *review.Verdict {
 		Outdated:   it.Outdated,
 		Stranded:   found.diagnosis.IsStranded(it),
 		Workload:   it.Workload.Object,
-		Advice:     Advice(found.advice.OnAuditEntry(it, v)),
+		Advice:     found.advice.OnAuditEntry(it, v),
 	}
 	if kind := podrequest.ControllerKind(it.Request); kind != nil {
 		finding.Controller = kind.String()
@@ -223,14 +223,14 @@ func (a *Audit) addPod(found *stages, it *admit.Item) *review.Verdict {
 // shouldListTemplate reports whether a template is not admitted, and nothing else in the report shows that. The API
 // server never stores a Pod that was denied, so the template is often the only sign of the problem.
 // hasDeniedPod is true if the report lists an existing Pod of the same workload as not admitted.
-func (a *Audit) shouldListTemplate(found *stages, it *admit.Item, hasDeniedPod bool) bool {
+func (a *Audit) shouldListTemplate(found *stageResults, it *admit.Item, hasDeniedPod bool) bool {
 	v := it.Review.Verdict
 	isExcludedNamespace := a.evaluator.Never(it.Object.Namespace)
 	if v.Admits() || isExcludedNamespace {
 		return false
 	}
 
-	t := it.Templates
+	t := it.TemplateOf
 	kind := t.Owner.GroupKind
 
 	// A Deployment and its ReplicaSet lack the same Pods, so leave the ReplicaSet out if the Deployment is listed for
@@ -268,7 +268,7 @@ func (a *Audit) shouldListTemplate(found *stages, it *admit.Item, hasDeniedPod b
 }
 
 // addTemplate lists a template that is not admitted, and counts the Pods that its workload lacks.
-func (a *Audit) addTemplate(found *stages, it *admit.Item) {
+func (a *Audit) addTemplate(found *stageResults, it *admit.Item) {
 	// A workload that lacks no Pod now counts as lacking one, which is its next Pod. A suspended or scaled-down
 	// workload counts only if the audit assumes a mode, as it does to predict what enforcing that mode would deny.
 	assumesMode := a.evaluator.options.Mode != ""
@@ -289,7 +289,7 @@ func (a *Audit) addTemplate(found *stages, it *admit.Item) {
 		Code:       v.Code,
 		Message:    v.Message,
 		Violations: ViolationsOf(nil, v),
-		Advice:     Advice(found.advice.OnAuditEntry(it, v)),
+		Advice:     found.advice.OnAuditEntry(it, v),
 	})
 }
 

@@ -48,7 +48,7 @@ func (r *Report) setWorkloads(all []*WorkloadRecord) {
 
 // findingsIn returns the findings that concern one namespace. They include the class change of a release that is
 // stored in another namespace, if that release deploys Pods into this one.
-func findingsIn(found *stages, namespace string) []*advise.Finding {
+func findingsIn(found *stageResults, namespace string) []*advise.Entry {
 	deploysHere := map[string]bool{} // by release, wherever the release is stored
 	for _, it := range found.admitted.Items {
 		if it.Object.Namespace == namespace {
@@ -56,7 +56,7 @@ func findingsIn(found *stages, namespace string) []*advise.Finding {
 		}
 	}
 
-	return slices.DeleteFunc(slices.Clone(found.advice.Findings), func(f *advise.Finding) bool {
+	return slices.DeleteFunc(slices.Clone(found.advice.Entries), func(f *advise.Entry) bool {
 		changesClass := f.Kind == diagnose.ClassChanging || f.Kind == diagnose.ClassChangeStuck
 		movesPodsHere := changesClass && deploysHere[f.Group.Release]
 		return f.Group.Namespace != namespace && !movesPodsHere

@@ -110,9 +110,8 @@ type Finding struct {
 }
 
 // addProblems converts the findings of a scan to Problems, and adds each to the entry of its release. One with the
-// severity Note becomes a note instead. An advise.Finding is a fault that verdicts do not show, unlike the Finding
-// of this package.
-func (a *Audit) addProblems(findings []*advise.Finding) {
+// severity Note becomes a note instead. These are the faults that verdicts do not show.
+func (a *Audit) addProblems(findings []*advise.Entry) {
 	for _, f := range findings {
 		problem := newProblem(f)
 		if f.Severity == diagnose.Note {

@@ -42,7 +42,7 @@ func (sc *Scanner) ClassUsage(ctx context.Context, evaluator *Evaluator) (users 
 	for _, w := range admitted.Workloads {
 		// Skip a workload only if its namespace is known to be ungoverned. One whose Namespace was not read counts.
 		effect := admit.Ungoverned(admitted.Cluster, w.Object.Namespace)
-		if effect != nil && effect.Kind == review.NotGoverned {
+		if effect != nil && effect.Verdict == review.NotGoverned {
 			continue
 		}
 
@@ -66,11 +66,8 @@ func (sc *Scanner) ClassUsage(ctx context.Context, evaluator *Evaluator) (users 
 
 func countPodsByClass(w *admit.Workload) map[string]int {
 	pods := map[string]int{}
-	for _, it := range w.Items {
-		if !it.IsPod() {
-			continue
-		}
-		for _, class := range it.Review.Verdict.Facts.Classes {
+	for _, it := range w.Pods() {
+		for _, class := range it.Facts().Classes {
 			pods[class]++
 		}
 	}

@@ -119,7 +119,7 @@ func (e *Evaluator) Supersede(ctx context.Context, pod *Pod, v *review.Verdict) 
 	if len(t.Requests) == 0 || t.KeepsRevision(pod.Metadata.Name) {
 		return false
 	}
-	var noControllers []*inventory.Templates // IsOlder then compares constraints instead of revisions
+	var noControllers []*inventory.Controller // IsOlder then compares constraints instead of revisions
 	if !inventory.IsOlder(&review.Request{Pod: pod.Pod}, noControllers, t) {
 		return false
 	}

@@ -32,8 +32,8 @@ type Diagnosis struct {
 // Deprecated: Use Scanner.Scan.
 func (e *Evaluator) NewDiagnosis() *Diagnosis {
 	everyClassApplies := e.core.WithScenario(inventory.Scenario{Mode: policy.Deny})
-	empty := &admit.Result{Cluster: everyClassApplies.Cluster, Inventory: &inventory.Inventory{}}
-	return &Diagnosis{evaluator: e, found: diagnose.New(diagnose.Input{Result: empty})}
+	empty := &admit.Admission{Cluster: everyClassApplies.Cluster, Inventory: &inventory.Inventory{}}
+	return &Diagnosis{evaluator: e, found: diagnose.New(diagnose.Evidence{Admission: empty})}
 }
 
 // prepare copies the exported fields, which the caller may have changed, into the underlying diagnosis, and returns
@@ -96,7 +96,7 @@ func (d *Diagnosis) Problems() []Problem {
 
 	problems := []Problem{}
 	// Run needs no Trials, because it tries out no fix for an Item without a Workload, and these Items have none.
-	for _, f := range advise.Run(d.found, nil).Findings {
+	for _, f := range advise.Run(d.found, nil).Entries {
 		p := newProblem(f)
 		k := key{f.Group, p.Message}
 		if at, listed := positions[k]; listed {

@@ -28,9 +28,9 @@ import (
 
 // appliedObject is a HelmRelease or workload that a change writes.
 type appliedObject struct {
-	stored    *manifest.Document   // the current object; nil if the change creates it
-	applied   *manifest.Document   // the object as the change writes it
-	templates *inventory.Templates // of the applied object; nil for a release
+	stored    *manifest.Document    // the current object; nil if the change creates it
+	applied   *manifest.Document    // the object as the change writes it
+	templates *inventory.Controller // of the applied object; nil for a release
 }
 
 func (a *appliedObject) isRelease() bool { return a.templates == nil }
@@ -49,7 +49,7 @@ func newAppliedObject(kinds inventory.Kinds, stored, applied *manifest.Document)
 	if applied.Object.GroupKind == state.HelmRelease {
 		return appliedObject{stored: stored, applied: applied}, nil
 	}
-	templates := kinds.Templates(applied)
+	templates := kinds.Reduce(applied)
 	return appliedObject{stored: stored, applied: applied, templates: templates}, templates.Err
 }
 
@@ -78,7 +78,7 @@ func (sc *Scanner) applyWorkloads(ctx context.Context, evaluator *Evaluator, in 
 
 // admittedTemplates returns the templates of an applied workload after the mutating webhook, which
 // injects the class of some DaemonSets and Jobs.
-func (sc *Scanner) admittedTemplates(ctx context.Context, evaluator *Evaluator, a appliedObject) (*inventory.Templates, error) {
+func (sc *Scanner) admittedTemplates(ctx context.Context, evaluator *Evaluator, a appliedObject) (*inventory.Controller, error) {
 	object := a.applied.Object
 	_, governed := evaluator.Mode(object.Namespace)
 	isBuiltIn := workload.Path(object.GroupKind) != ""
@@ -101,7 +101,7 @@ func (sc *Scanner) admittedTemplates(ctx context.Context, evaluator *Evaluator, 
 	if err != nil {
 		return nil, err
 	}
-	t := sc.inventory.Kinds.Templates(&mutated)
+	t := sc.inventory.Kinds.Reduce(&mutated)
 	return t, t.Err
 }
 

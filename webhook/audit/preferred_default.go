@@ -54,7 +54,7 @@ func (p *PreferredDefault) plus(other *PreferredDefault) *PreferredDefault {
 
 // countPreferredDefault returns the counts for one Pod or template, or nil if it prefers no default.
 func countPreferredDefault(c *inventory.Cluster, it *admit.Item) *PreferredDefault {
-	injection := it.Review.Next.Facts.Injection
+	injection := it.NextInjection()
 	if !it.Governed || injection == nil || injection.PreferredClass == "" {
 		return nil
 	}
@@ -64,7 +64,7 @@ func countPreferredDefault(c *inventory.Cluster, it *admit.Item) *PreferredDefau
 		return counts
 	}
 	counts.Pods = 1
-	if it.Node == "" {
+	if !it.IsScheduled() {
 		return counts
 	}
 

@@ -41,21 +41,10 @@ type Scan struct {
 	// Unread lists what could not be read, so that a finding may have been missed.
 	Unread []error
 
-	admitted  *admit.Result
+	admitted  *admit.Admission
 	diagnosis *diagnose.Diagnosis
 	lookups   *lookups
 }
-
-// Outcome says what would happen to the Pods of a workload if they were created again now.
-type Outcome string
-
-// The outcomes, from best to worst.
-const (
-	OutcomeRuns    Outcome = "runs"
-	OutcomeUnknown Outcome = "unknown"
-	OutcomePending Outcome = "pending"
-	OutcomeDenied  Outcome = "denied"
-)
 
 // WorkloadRecord is the result for one workload: a top-level owner below its release, or a Pod that
 // has no owner. A Pod that another Pod or a Service owns is a workload of its own too.
@@ -85,7 +74,7 @@ type WorkloadRecord struct {
 	Findings []*Problem
 
 	workload *admit.Workload
-	advice   *advise.Result
+	advice   *advise.Explanations
 }
 
 // Includes reports whether an object that one of the Problems names is the workload, one of its
@@ -99,7 +88,7 @@ func (r *WorkloadRecord) Advice() Advice {
 	// Search both lists: only Findings covers the verdicts, and only Problems covers the release.
 	var worst *Problem
 	for _, p := range slices.Concat(r.Findings, r.Problems) {
-		if worst == nil || p.Severity.rank() > worst.Severity.rank() {
+		if worst == nil || diagnose.CompareSeverities(p.Severity, worst.Severity) < 0 {
 			worst = p
 		}
 	}
@@ -166,12 +155,12 @@ type Standing struct {
 // Review returns the request that was evaluated, and the verdict that it gets if its namespace is
 // governed. Similar Pods share both, so the request may have the name of another Pod.
 func (s *Standing) Review() (*review.Request, *review.Verdict) {
-	return s.item.Review.Request, s.item.Review.Verdict
+	return s.item.Review.Evaluated, s.item.Review.Verdict
 }
 
 // Advice explains the verdict on a Pod or template, or else why a Pod is outside its class. A Pod gets
 // the advice of its template if both have the same reason, so the Pods of a workload agree.
-func (s *Standing) Advice() Advice { return Advice(s.Workload.advice.OnItem(s.item)) }
+func (s *Standing) Advice() Advice { return s.Workload.advice.OnItem(s.item) }
 
 // RefusedOwner returns the kind of an owner that the server may not read, if that is the cause of the verdict.
 // It returns "" if there is another cause, such as the caller's own RBAC permissions.

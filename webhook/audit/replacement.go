@@ -26,7 +26,7 @@ func (k *Kinds) Replacement(running *corev1.Pod, controller *manifest.Document, 
 		return inventory.Replace(running, nil, nextpod.Unknown, admission)
 	}
 
-	t := inventory.Kinds(*k).Templates(controller)
+	t := inventory.Kinds(*k).Reduce(controller)
 	requests, err := k.Requests(controller) // t lacks them if another workload controls it
 	if err != nil || t.Err != nil {
 		return inventory.AsCreated(running), false
@@ -45,7 +45,7 @@ func (s *Scan) Replacement(of *Standing) (pod *corev1.Pod, certain bool) {
 	}
 
 	t := controllers[0]
-	origin := t.OriginOf(it.Request.Pod.Metadata.Labels)
+	origin := t.OriginOf(it.PodLabels())
 	if inventory.IsBuiltFrom(it.Subject, controllers) { // a scan keeps only the top-level copy of a template
 		t = controllers[len(controllers)-1]
 	}
@@ -65,13 +65,13 @@ func hidesInjection(it *admit.Item) bool {
 
 	// Without a record, an injection is likely if a template of the workload gets one. An Outdated Pod
 	// is the exception: it violates its class, so it cannot have that injection.
-	return !it.Outdated && slices.ContainsFunc(it.Workload.Items, func(other *admit.Item) bool { return !other.IsPod() && other.Injected })
+	return !it.Outdated && slices.ContainsFunc(it.Workload.Templates(), func(template *admit.Item) bool { return template.Injected })
 }
 
 // followsOperator reports whether a Pod has the node constraints of some role in its operator's resource. It returns
 // true for any other controller.
-func followsOperator(it *admit.Item, controller *inventory.Templates) bool {
-	if controller.Needs != nil || len(controller.Requests) == 0 {
+func followsOperator(it *admit.Item, controller *inventory.Controller) bool {
+	if controller.FullSpec != nil || len(controller.Requests) == 0 {
 		return true
 	}
 

@@ -14,17 +14,17 @@ import (
 )
 
 // stages holds the result of each stage of one scan.
-type stages struct {
-	admitted  *admit.Result
+type stageResults struct {
+	admitted  *admit.Admission
 	diagnosis *diagnose.Diagnosis
-	advice    *advise.Result
+	advice    *advise.Explanations
 	trials    trials
 	lookups   *lookups
 }
 
 // run is the whole scan. Each stage reads the results of those before it, and changes none of them. It fails only
 // if ctx ends.
-func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.Inventory, scenario inventory.Scenario) (*stages, error) {
+func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.Inventory, scenario inventory.Scenario) (*stageResults, error) {
 	// 1. Inventory: the caller has loaded the Pods, workloads and Events. The rest is read on first use.
 	inScenario := evaluator.core.WithScenario(scenario)
 	reads := &lookups{ctx: ctx, scanner: sc, evaluator: evaluator, scenario: scenario}
@@ -43,8 +43,8 @@ func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.
 	restarts := restart.Run(simulator)
 
 	// 4. Diagnose: typed findings with their severities.
-	diagnosis := diagnose.Run(diagnose.Input{
-		Result:        admitted,
+	diagnosis := diagnose.Run(diagnose.Evidence{
+		Admission:     admitted,
 		Restarts:      restarts,
 		Lookups:       reads,
 		Trials:        simulator,
@@ -55,7 +55,7 @@ func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.
 	// 5. Advise: text and fixes. An edit is tried on stages 2 and 3 before it is offered.
 	tried := trials{Simulator: simulator, ctx: ctx, evaluator: inScenario, budgetCache: newBudgetCache(ctx, evaluator.Objects())}
 	advice := advise.Run(diagnosis, tried)
-	return &stages{admitted: admitted, diagnosis: diagnosis, advice: advice, trials: tried, lookups: reads}, ctx.Err()
+	return &stageResults{admitted: admitted, diagnosis: diagnosis, advice: advice, trials: tried, lookups: reads}, ctx.Err()
 }
 
 // scenario returns what the settings of the Scanner and the Evaluator assume.
@@ -112,7 +112,7 @@ func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *mani
 }
 
 // unread returns what could not be read in the scanned namespaces.
-func (s *stages) unread() (all []inventory.Unread) {
+func (s *stageResults) unread() (all []inventory.Unread) {
 	for _, u := range s.admitted.Inventory.Unread {
 		affectsAllNamespaces := u.Namespace == ""
 		if affectsAllNamespaces || s.admitted.Cluster.Includes(u.Namespace) {

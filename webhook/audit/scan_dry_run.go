@@ -26,7 +26,7 @@ func (d dryRuns) Template(ctx context.Context, object Object) (*corev1.PodTempla
 	if d.scenario.Manifest != nil {
 		return templateOf(d.scenario.Manifest.Document)
 	}
-	if change := d.scenario.Change; change != nil && change.Applied {
+	if change := d.scenario.Change; change != nil && change.IsAfter {
 		for _, written := range d.scanner.applied {
 			if ObjectOf(written.applied) == object {
 				return templateOf(written.applied)

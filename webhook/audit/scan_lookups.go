@@ -67,9 +67,9 @@ func (l *lookups) LoadVolumes(namespace string, claims []string) {
 
 // OtherNamespaces runs the admit stage on the namespaces outside the scan, because their Pods may need
 // the same nodes. It evaluates them as they are now, without the assumptions of the Scenario.
-func (l *lookups) OtherNamespaces() *admit.Result {
+func (l *lookups) OtherNamespaces() *admit.Admission {
 	if len(l.scenario.Namespaces) == 0 { // all are scanned
-		return &admit.Result{}
+		return &admit.Admission{}
 	}
 
 	// An Evaluator that assumes a mode cannot evaluate an ungoverned namespace as it is.
@@ -82,7 +82,7 @@ func (l *lookups) OtherNamespaces() *admit.Result {
 
 	admitted, err := admit.Run(l.ctx, inOwnModes, others)
 	if err != nil {
-		return &admit.Result{} // the context has ended, which fails the scan
+		return &admit.Admission{} // the context has ended, which fails the scan
 	}
 	return admitted
 }
@@ -92,7 +92,7 @@ func (l *lookups) BoundVolume(namespace, claim string) (*corev1.PersistentVolume
 }
 
 // RetainedClaims returns the claims that an operator's resource owns, and those of a StatefulSet at any ordinal.
-func (l *lookups) RetainedClaims(t *inventory.Templates) ([]string, error) {
+func (l *lookups) RetainedClaims(t *inventory.Controller) ([]string, error) {
 	// A built-in workload retains claims only through claim templates.
 	isBuiltIn := workload.Path(t.Owner.GroupKind) != ""
 	if isBuiltIn && len(t.Status.ClaimTemplates) == 0 {
@@ -149,7 +149,7 @@ type trials struct {
 	*budgetCache
 }
 
-func (t trials) TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Outcome, nodelimit.Limit) {
+func (t trials) TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Phase, nodelimit.Limit) {
 	w, edited := admit.Edited(t.ctx, t.evaluator, t.Admitted, source, pod)
 	violatesPolicy := w == nil
 	if violatesPolicy {
@@ -172,6 +172,7 @@ func (t trials) FitTogether(edits []advise.Edit) bool {
 	t.Admitted = &after
 	results := restart.Run(t.Simulator)
 	return !slices.ContainsFunc(after.Workloads, func(w *admit.Workload) bool {
-		return w.IsEdited && (results.Of(w.Items[0]).Threatens != nil || results.Of(w.Items[0]).Displaced)
+		restarted := results.OfWorkload(w)
+		return w.IsEdited && (restarted.Threatens != nil || restarted.Displaced)
 	})
 }

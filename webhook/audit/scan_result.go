@@ -14,25 +14,18 @@ import (
 //
 //	admit.Workload  WorkloadRecord  one workload
 //	admit.Item      Standing        one of its Pods or Pod templates
-//	advise.Finding  Problem         one fault, with its cause and fixes
-
-var outcomes = map[diagnose.Outcome]Outcome{
-	diagnose.OutcomeRuns:    OutcomeRuns,
-	diagnose.OutcomeUnknown: OutcomeUnknown,
-	diagnose.OutcomePending: OutcomePending,
-	diagnose.OutcomeDenied:  OutcomeDenied,
-}
+//	advise.Entry    Problem         one fault, with its cause and fixes
 
 // newScan builds the public result of a scan. It creates the Problems first, then a record for each workload, and
 // then the Standings. setFindings comes last, because it reads all of those.
-func newScan(found *stages) *Scan {
+func newScan(found *stageResults) *Scan {
 	s := &Scan{admitted: found.admitted, diagnosis: found.diagnosis, lookups: found.lookups}
 	for _, u := range found.unread() {
 		s.Unread = append(s.Unread, u.Err)
 	}
 
-	problems := map[*advise.Finding]*Problem{}
-	for _, f := range found.advice.Findings {
+	problems := map[*advise.Entry]*Problem{}
+	for _, f := range found.advice.Entries {
 		p := newProblem(f)
 		problems[f] = &p
 		if f.Severity == diagnose.Note {
@@ -71,7 +64,7 @@ func newScan(found *stages) *Scan {
 }
 
 // newRecord returns the record of a workload, without its Standings, Problems and Findings.
-func newRecord(found *stages, w *admit.Workload) *WorkloadRecord {
+func newRecord(found *stageResults, w *admit.Workload) *WorkloadRecord {
 	summary := found.diagnosis.Summaries[w]
 
 	// The conclusion comes from the one finding that the diagnose stage has chosen as decisive. A workload without such a
@@ -79,7 +72,7 @@ func newRecord(found *stages, w *admit.Workload) *WorkloadRecord {
 	conclusion := Conclusion{Result: ResultRuns}
 	if decided := summary.Conclusion; decided.Finding != nil {
 		conclusion = newConclusion(decided.Finding, found.advice.OnConclusion(found.diagnosis, w))
-		conclusion.Severity = severities[decided.Severity]
+		conclusion.Severity = decided.Severity
 	}
 
 	return &WorkloadRecord{
@@ -87,23 +80,23 @@ func newRecord(found *stages, w *admit.Workload) *WorkloadRecord {
 		Owner:      w.Owner,
 		Release:    w.Release,
 		Classes:    w.Classes,
-		Observed:   Observed{Pods: w.Pods, Missing: w.Missing, Pending: w.Pending, Gated: w.Gated, Idle: w.Idle, Denial: summary.Denial},
+		Observed:   Observed{Pods: len(w.Pods()), Missing: w.Missing, Pending: w.Pending, Gated: w.Gated, Idle: w.Idle, Denial: summary.Denial},
 		Conclusion: conclusion,
-		Outcome:    outcomes[summary.Conclusion.Outcome],
+		Outcome:    summary.Conclusion.Outcome,
 		workload:   w,
 		advice:     found.advice,
 	}
 }
 
 // newStanding returns the result for one Pod or template.
-func newStanding(found *stages, it *admit.Item, record *WorkloadRecord) *Standing {
+func newStanding(found *stageResults, it *admit.Item, record *WorkloadRecord) *Standing {
 	v := it.Review.Verdict
 	st := &Standing{
 		Object: it.Object,
 		Path:   it.Path(),
 		Node:   it.Node,
 		Stand: Stand{
-			Verdict:  it.Kind,
+			Verdict:  it.Verdict,
 			Reason:   it.Reason,
 			Code:     it.Code,
 			Class:    v.Facts.Class(),
@@ -132,15 +125,16 @@ func newStanding(found *stages, it *admit.Item, record *WorkloadRecord) *Standin
 //
 // Findings has the record's Problems that are about the workload itself, and up to three more that its verdicts show.
 func (r *WorkloadRecord) setFindings(summary *diagnose.Summary) {
-	// The workload's Items omit the redundant ones too, so r.Standings[i] belongs to r.workload.Items[i].
-	standingOf := func(it *admit.Item) *Standing { return r.Standings[slices.Index(r.workload.Items, it)] }
+	standingOf := func(it *admit.Item) *Standing {
+		return r.Standings[slices.IndexFunc(r.Standings, func(s *Standing) bool { return s.item == it })]
+	}
 	if summary.Worst != nil {
 		r.Worst = standingOf(summary.Worst)
 	}
 
 	addVerdict := func(f *diagnose.Finding) {
 		if f != nil {
-			p := newProblem(&advise.Finding{Finding: f, Advice: r.advice.OnItem(f.Item)})
+			p := newProblem(&advise.Entry{Finding: f, Advice: r.advice.OnItem(f.Item)})
 			p.Standing = standingOf(f.Item)
 			r.Findings = append(r.Findings, &p)
 		}
@@ -155,18 +149,18 @@ func (r *WorkloadRecord) setFindings(summary *diagnose.Summary) {
 	}
 	addVerdict(summary.Tolerated)
 	addVerdict(summary.Outside)
-	slices.SortStableFunc(r.Findings, func(a, b *Problem) int { return b.Severity.rank() - a.Severity.rank() })
+	slices.SortStableFunc(r.Findings, func(a, b *Problem) int { return diagnose.CompareSeverities(a.Severity, b.Severity) })
 }
 
-func newProblem(f *advise.Finding) Problem {
+func newProblem(f *advise.Entry) Problem {
 	p := Problem{
 		Reason:     f.Reason,
-		Message:    f.Advice.Sentence(),
+		Message:    advise.Sentence(f.Advice),
 		Objects:    f.Objects,
-		Advice:     Advice(f.Advice),
+		Advice:     f.Advice,
 		Details:    f.Details,
 		Workload:   f.Workload,
-		Severity:   severities[f.Severity],
+		Severity:   f.Severity,
 		release:    f.Group.Release,
 		Cause:      newCause(f.Cause),
 		private:    f.Private,
@@ -180,14 +174,14 @@ func newProblem(f *advise.Finding) Problem {
 
 func newConclusion(f *diagnose.Finding, advice advise.Advice) Conclusion {
 	return Conclusion{
-		Result:   Result(f.Result()),
+		Result:   f.Result(),
 		Reason:   f.SpecificReason(),
-		Severity: severities[f.Severity],
+		Severity: f.Severity,
 		ByPolicy: f.ByPolicy(),
 		Observed: f.IsObserved(),
 		Pods:     f.PendingPods(),
 		Err:      f.Err,
-		Advice:   Advice(advice),
+		Advice:   advice,
 	}
 }
 
@@ -195,5 +189,5 @@ func newCause(c *restart.Cause) *Cause {
 	if c == nil {
 		return nil
 	}
-	return &Cause{Kind: CauseKind(c.Kind), Term: c.Term, Detail: c.Detail, Classes: c.Classes, Fence: c.Fence, Rivals: c.Rivals}
+	return &Cause{Kind: c.Kind, Term: c.Term, Detail: c.Detail, Classes: c.Classes, Fence: c.Fence, Rivals: c.Rivals}
 }

@@ -42,7 +42,7 @@ func TestAdd_CapsHugeQuantities(t *testing.T) {
 		if err := scanner.Add(&documents[i]); err != nil {
 			t.Fatal(err)
 		}
-		if s := scanner.inventory.Subjects[i]; podrequest.Pod(s.Request, s.Needs).Spec.Containers[0].Resources.Requests.Cpu().AsApproximateFloat64() > 2e30 {
+		if s := scanner.inventory.Subjects[i]; podrequest.Pod(s.Request, s.FullSpec).Spec.Containers[0].Resources.Requests.Cpu().AsApproximateFloat64() > 2e30 {
 			t.Errorf("the request of the %s is not capped", s.Object.Kind)
 		}
 	}

@@ -30,13 +30,13 @@ func (k *Kinds) Requests(document *manifest.Document) ([]*review.Request, error)
 // the fields that the owner walk needs. A cache can store it to serve many evaluations.
 type Templates struct {
 	Owner   manifest.Document // without its JSON
-	compact *inventory.Templates
+	compact *inventory.Controller
 }
 
 // Templates reduces a document to its compact form. An object that another known workload controls
 // is evaluated through that workload, so its templates are omitted unless it is missing Pods.
 func (k *Kinds) Templates(d *manifest.Document) *Templates {
-	compact := inventory.Kinds(*k).Templates(d)
+	compact := inventory.Kinds(*k).Reduce(d)
 	// Clearing JSON would not be enough: a Document also refers to the text that it was parsed from.
 	return &Templates{compact: compact, Owner: manifest.Document{
 		File: d.File, Index: d.Index, Line: d.Line, End: d.End, Twice: d.Twice,

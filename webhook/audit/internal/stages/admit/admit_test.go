@@ -45,7 +45,7 @@ const (
 const inClass = "nodeSelector: {pool: a}"
 
 // run runs the first two stages on the cluster with the objects, which are YAML.
-func run(t *testing.T, namespaceLabels string, objects []string) *admit.Result {
+func run(t *testing.T, namespaceLabels string, objects []string) *admit.Admission {
 	t.Helper()
 	text := fmt.Sprintf(cluster, namespaceLabels) + "---\n" + strings.Join(objects, "\n---\n")
 	documents, err := files.Source{Stdin: strings.NewReader(text)}.Read([]string{"-"})
@@ -188,7 +188,7 @@ func TestRun_VerdictsAndReplacements(t *testing.T) {
 
 			var got []item
 			for _, it := range w.Items {
-				found := item{Name: it.Object.Name, Verdict: it.Kind, Injected: it.Injected, Outdated: it.Outdated, Outside: it.Outside, Deleted: it.Deleted}
+				found := item{Name: it.Object.Name, Verdict: it.Verdict, Injected: it.Injected, Outdated: it.Outdated, Outside: it.Outside, Deleted: it.Deleted}
 				if it.Replacement != nil {
 					found.Replacement = it.Replacement.Object.Name
 				}

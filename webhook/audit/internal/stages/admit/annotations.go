@@ -41,7 +41,7 @@ func parseAnnotation(key, value string) (*corev1.PodSpec, error) {
 
 // findAnnotations returns the keys of the annotations with which a plugin would change or reject the next Pod of a
 // workload that has a class.
-func findAnnotations(r *Result, w *Workload) (keys []string) {
+func findAnnotations(r *Admission, w *Workload) (keys []string) {
 	namespace := r.Cluster.Namespace(w.Object.Namespace)
 	isSet := func(key string) bool { return namespace.Annotations[key] != "" }
 	if namespace == nil || !slices.ContainsFunc(pluginAnnotations, isSet) {
@@ -56,7 +56,7 @@ func findAnnotations(r *Result, w *Workload) (keys []string) {
 	var pod *corev1.Pod
 	for _, it := range slices.Backward(w.Items) {
 		if !it.IsFinished() && r.ReachesScheduler(it) && !r.LimitOf(it).IsEmpty() {
-			pod = r.NextPod(Replica{Of: it}, WithPolicy)
+			pod = r.NextPodOf(it)
 			break
 		}
 	}

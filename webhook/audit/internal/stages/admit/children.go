@@ -13,8 +13,8 @@ import (
 
 // annotatedChildren maps an operator's resource to one of the workloads that it controls, if all of them have the same
 // childChoice. Otherwise it is not known which template belongs to which class.
-func annotatedChildren(in *inventory.Inventory) map[owners.Key]*inventory.Templates {
-	children := map[owners.Key]*inventory.Templates{}
+func annotatedChildren(in *inventory.Inventory) map[owners.Key]*inventory.Controller {
+	children := map[owners.Key]*inventory.Controller{}
 	for _, t := range in.Workloads {
 		if !t.Controlled || !namedclass.CountsWhenOwned(t.Owner) {
 			continue
@@ -44,7 +44,7 @@ type childChoice struct {
 	ignoresParent bool // it is a node agent, and the class of the operator's resource does not apply to it
 }
 
-func ownChoice(child *inventory.Templates, parent *lineage.Object) childChoice {
+func ownChoice(child *inventory.Controller, parent *lineage.Object) childChoice {
 	choice := childChoice{annotation: namedclass.Find(child.Owner.Annotations, namedclass.Chain{})}
 	if child.Daemon != nil && child.Daemon.Pod.Spec.Host {
 		chain := namedclass.ChainOf(child.Owner, parent)
@@ -55,7 +55,7 @@ func ownChoice(child *inventory.Templates, parent *lineage.Object) childChoice {
 }
 
 // withChild returns a copy of a template that has its entry of annotatedChildren. It returns any other subject unchanged.
-func withChild(s *inventory.Subject, children map[owners.Key]*inventory.Templates) *inventory.Subject {
+func withChild(s *inventory.Subject, children map[owners.Key]*inventory.Controller) *inventory.Subject {
 	if s.Request.Template == nil {
 		return s
 	}

@@ -32,7 +32,7 @@ type Delivery struct {
 }
 
 // examineDelivery returns the Delivery of a DaemonSet. top is its topmost release, or nil.
-func examineDelivery(ctx context.Context, e *evaluate.Evaluator, t *inventory.Templates, top *lineage.Object) Delivery {
+func examineDelivery(ctx context.Context, e *evaluate.Evaluator, t *inventory.Controller, top *lineage.Object) Delivery {
 	class := e.ClassOfRelease(top)
 	if e.Change == nil || class == nil {
 		return Delivery{}

@@ -26,7 +26,7 @@ type Reservations struct {
 }
 
 // examineReservations takes the template of a DaemonSet before and after a restart.
-func examineReservations(ctx context.Context, e *evaluate.Evaluator, t *inventory.Templates, stored, restarted *corev1.Pod) Reservations {
+func examineReservations(ctx context.Context, e *evaluate.Evaluator, t *inventory.Controller, stored, restarted *corev1.Pod) Reservations {
 	namespace := t.Owner.Namespace
 	policies := e.State.Policy()
 	tenancy := policies.Tenancy(namespace)
@@ -42,7 +42,7 @@ func examineReservations(ctx context.Context, e *evaluate.Evaluator, t *inventor
 	// The verdict accounts for the mode, the exemptions, and the node agents that the API server does not send.
 	request := new(*t.Daemon)
 	v := e.Verdict(ctx, request)
-	if effectOf(e.Cluster, namespace, &Review{Request: request, Verdict: &v}).Kind != review.Denied {
+	if effectOf(e.Cluster, namespace, &Review{Evaluated: request, Verdict: &v}).Verdict != review.Denied {
 		return Reservations{}
 	}
 

@@ -24,7 +24,7 @@ const maxDaemonPodBytes = 48 << 20
 
 // daemonTemplate returns a copy of a template as the controller matches it against nodes.
 func daemonTemplate(template *inventory.Subject) *corev1.Pod {
-	pod := podrequest.Pod(template.Request, template.Needs).DeepCopy()
+	pod := podrequest.Pod(template.Request, template.FullSpec).DeepCopy()
 	const noNode = "" // add the controller's tolerations, but do not pin the Pod
 	podmodel.MakeDaemonPod(&pod.Spec, noNode)
 	return pod
@@ -45,7 +45,7 @@ func reviewDaemonPod(ctx context.Context, e *evaluate.Evaluator, daemonSet *inve
 
 	// admittedTolerations reads the template's tolerations from the request, and adds those of built-in admission.
 	pod.Spec.Tolerations = template.Spec.Tolerations
-	pod.Spec.Tolerations = admittedTolerations(e.State, request, daemonSet.Needs)
+	pod.Spec.Tolerations = admittedTolerations(e.State, request, daemonSet.FullSpec)
 
 	// No Pod can refer to a DaemonSet that is not stored. Its Pods count as allowed, and only its template is evaluated.
 	v := review.Verdict{Kind: review.Allowed}
@@ -55,7 +55,7 @@ func reviewDaemonPod(ctx context.Context, e *evaluate.Evaluator, daemonSet *inve
 		*pod, _ = podrequest.Completed(*pod)
 		v = e.Verdict(ctx, request)
 	}
-	return &Review{Request: request, Verdict: &v, Next: &v}
+	return &Review{Evaluated: request, Verdict: &v, NextVerdict: &v}
 }
 
 // verdictOfDaemonPods returns the worst verdict on the Pods of a DaemonSet. It returns ofTemplate, the verdict on
@@ -99,7 +99,7 @@ func verdictOfDaemonPods(ctx context.Context, e *evaluate.Evaluator, daemonSet *
 //   - the Pod itself, if a new Pod can be modelled as a copy of it;
 //   - another Item, which step 3 builds from the template for the Pod's node;
 //   - nil, if the Pod would be deleted or no new Pod could be built.
-func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Workload) {
+func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Admission, w *Workload) {
 	// 1. Index the existing Pods by node. Clear the Replacement of each Pod that may differ from the template from
 	// which new Pods would be built. Step 3 builds a new Pod for it.
 	existing := map[string]*Item{}
@@ -110,33 +110,30 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Wo
 
 		awaitsClass := r.chartAwaitsClass(it)
 		isStale := it.Replacement != it // as set by linkReplacements
-		mayDifferFromTemplate := isStale || it.isReplacedByChange() || awaitsClass
+		mayDifferFromTemplate := isStale || it.IsReplacedByChange() || awaitsClass
 		if mayDifferFromTemplate {
 			it.Replacement = nil
 		}
 
-		if it.Node != "" {
+		if it.IsScheduled() {
 			existing[it.Node] = it
 			continue
 		}
 
 		// A Pod that is not scheduled yet names its node in its node affinity.
-		pinned := affinityclass.PinnedNodes(new(it.Request.Pod.Spec.PodSpec()))
+		pinned := affinityclass.PinnedNodes(new(it.PlacementSpec().PodSpec()))
 		if len(pinned) == 1 {
 			existing[pinned[0]] = it
 		}
 	}
 
 	// 2. Choose the nodes from the template.
-	if len(w.Items) == 0 {
-		return
-	}
-	template := w.Items[0] // the templates come before the Pods
-	isDaemonSet := !template.IsPod() && podrequest.IsDaemonTemplate(template.Request) && !template.Templates.Controlled
+	template := w.Representative()
+	isDaemonSet := template != nil && !template.IsPod() && podrequest.IsDaemonTemplate(template.Request) && !template.TemplateOf.Controlled
 	if !isDaemonSet || !r.ReachesScheduler(template) || len(e.Nodes()) == 0 {
 		return
 	}
-	pod := r.NextPod(Replica{Of: template}, WithPolicy)
+	pod := r.NextPodOf(template)
 	chosen := constraints.DaemonNodes(ctx, pod, e.Nodes())
 	if len(chosen) == 0 {
 		// Let the restart stage try to schedule the template itself, so that it reports why no node suits it.

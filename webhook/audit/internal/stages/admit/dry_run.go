@@ -33,7 +33,7 @@ const dryRunGate = "affinity.cozystack.io/dry-run"
 
 // dryRunAll sends dry runs in the namespaces that show signs of another plugin: an annotation, or a Pod with
 // constraints that its template lacks.
-func dryRunAll(ctx context.Context, e *evaluate.Evaluator, r *Result, families []*family) {
+func dryRunAll(ctx context.Context, e *evaluate.Evaluator, r *Admission, families []*family) {
 	hasPlugin := map[string]bool{}
 	for _, f := range families {
 		namespace := f.template.Object.Namespace
@@ -81,7 +81,7 @@ func (f *family) markSuperseded(c *inventory.Cluster) {
 func (f *family) supersede(c *inventory.Cluster, it *Item) {
 	// A Pod can be in the families of both its ReplicaSet and its Deployment. Only the topmost template counts,
 	// because linkReplacements replaces a superseded Pod with that template.
-	if f.template.Templates.Controlled {
+	if f.template.TemplateOf.Controlled {
 		return
 	}
 
@@ -96,7 +96,7 @@ func (f *family) supersede(c *inventory.Cluster, it *Item) {
 	if onlyPodViolates || onlyReplacementViolates {
 		revised := *it.Review
 		revised.Verdict = next
-		revised.Next = next
+		revised.NextVerdict = next
 		it.setReview(c, &revised)
 		it.Outdated = onlyPodViolates
 	}
@@ -108,7 +108,7 @@ func (f *family) differs(a, b *corev1.PodSpec) bool {
 
 // reviseByDryRun replaces what the running Pods suggest with what the API server does now. It updates the plugins of
 // the template, and may replace its Review.
-func (f *family) reviseByDryRun(ctx context.Context, e *evaluate.Evaluator, r *Result) error {
+func (f *family) reviseByDryRun(ctx context.Context, e *evaluate.Evaluator, r *Admission) error {
 	// 1. Send the Pod as its controller would.
 	template := f.template
 	written, err := e.DryRuns.Template(ctx, template.Object)
@@ -165,7 +165,7 @@ func (f *family) newPod(written *corev1.PodTemplateSpec) *corev1.Pod {
 	pod := &corev1.Pod{Spec: written.Spec, ObjectMeta: metav1.ObjectMeta{Namespace: object.Namespace, Labels: written.Labels, Annotations: written.Annotations}}
 
 	var owners []metav1.OwnerReference
-	if t := f.template.Templates; t != nil {
+	if t := f.template.TemplateOf; t != nil {
 		controller := podmodel.Controller{Kind: object.Kind, Name: object.Name, ClaimTemplates: t.Status.ClaimTemplates}
 		controller.SetFields(pod, object.Name+"-0")
 		if t.Owner.UID != "" {

@@ -16,9 +16,9 @@ import (
 // Edited returns a copy of the workload and the edited copy of source, which is the Replacement of the workload's
 // Pods. Both are nil if the new Pods would violate the policy. A violation is ignored if source is not Governed,
 // because the API server then does not call the webhook.
-func Edited(ctx context.Context, e *evaluate.Evaluator, r *Result, source *Item, pod *corev1.Pod) (*Workload, *Item) {
+func Edited(ctx context.Context, e *evaluate.Evaluator, r *Admission, source *Item, pod *corev1.Pod) (*Workload, *Item) {
 	// 1. Evaluate the source with the new constraints.
-	request := *source.Review.Request
+	request := *source.Review.Evaluated
 	request.Pod.Metadata.Annotations = pod.Annotations
 	spec := &request.Pod.Spec
 	spec.SchedulingGates = nil // a gated Pod gets its final verdict only once the gates are removed
@@ -46,8 +46,8 @@ func Edited(ctx context.Context, e *evaluate.Evaluator, r *Result, source *Item,
 	edited := *source
 	edited.Subject = new(*source.Subject) // copied, because the next line sets a field of the embedded Subject
 	edited.Request = &request
-	// Next, the verdict on a new Pod, differs from Verdict only for a gated Pod, and step 1 removed the gates.
-	edited.Review = &Review{Request: &request, Verdict: &v, Next: &v}
+	// NextVerdict differs from Verdict only for a gated Pod, and step 1 removed the gates.
+	edited.Review = &Review{Evaluated: &request, Verdict: &v, NextVerdict: &v}
 	edited.Replacement = &edited
 	// On the source of new Pods, older has a second meaning: no running Pod was built from this version of it.
 	// Without the flag, completePod could mistake a running Pod's old constraints for additions of other webhooks.
@@ -62,11 +62,14 @@ func Edited(ctx context.Context, e *evaluate.Evaluator, r *Result, source *Item,
 		copied := *it
 		copied.Replacement = &edited
 		copied.older = true
-		w.Items = append(w.Items, &copied)
+		if isDaemonSet && it == source.Workload.Representative() {
+			w.Items = append(w.Items, &edited)
+		} else {
+			w.Items = append(w.Items, &copied)
+		}
 	}
 
 	if isDaemonSet { // its controller chooses the nodes again
-		w.Items[0] = &edited // the template comes first
 		planDaemonPods(ctx, e, r, &w)
 	}
 	return &w, &edited

@@ -54,7 +54,7 @@ type family struct {
 }
 
 // reviewWithPlugins revises the verdict of each template whose Pods other admission plugins change.
-func reviewWithPlugins(ctx context.Context, e *evaluate.Evaluator, r *Result) {
+func reviewWithPlugins(ctx context.Context, e *evaluate.Evaluator, r *Admission) {
 	families := findFamilies(r)
 	for _, f := range families {
 		f.assumeAdditions(ctx, e, r)
@@ -82,7 +82,7 @@ func (f *family) discountRestoredPods(c *inventory.Cluster) {
 		if f.addedTo(c, specWithoutInjection(it)).IsEmpty() {
 			continue
 		}
-		isRestored := it.Request.Pod.Metadata.Labels[restoreLabel] != ""
+		isRestored := it.PodLabels()[restoreLabel] != ""
 		if !isRestored || !it.Review.Verdict.Wrong() && !matchesNoNode(c, it) {
 			return
 		}
@@ -105,12 +105,12 @@ func matchesNoNode(c *inventory.Cluster, it *Item) bool {
 }
 
 // findFamilies returns a family for each template of a built-in workload, and for each Pod from a file.
-func findFamilies(r *Result) []*family {
+func findFamilies(r *Admission) []*family {
 	var all []*family
-	byTemplate := map[*inventory.Templates]*family{}
+	byTemplate := map[*inventory.Controller]*family{}
 	for _, it := range r.Items { // the templates come first
-		isIncomplete := !it.hasFullSpec() || it.isUndecodable()
-		isReplacedPod := it.IsPod() && it.isReplacedByChange()
+		isIncomplete := !it.HasFullSpec() || it.IsUndecodable()
+		isReplacedPod := it.IsPod() && it.IsReplacedByChange()
 		if isIncomplete || isReplacedPod {
 			continue
 		}
@@ -120,7 +120,7 @@ func findFamilies(r *Result) []*family {
 			f := &family{template: it, asWritten: it.Review}
 			all = append(all, f)
 			if !it.IsPod() {
-				byTemplate[it.Templates] = f
+				byTemplate[it.TemplateOf] = f
 			}
 			continue
 		}
@@ -155,7 +155,7 @@ func (f *family) difference(base, pod *corev1.PodSpec) constraints.Additions {
 // addedTo returns the constraints of a Pod that come neither from the template nor from built-in admission.
 // The caller must have removed the injected classes from pod.
 func (f *family) addedTo(c *inventory.Cluster, pod *corev1.PodSpec) constraints.Additions {
-	expected := podrequest.Pod(f.template.Request, f.template.Needs)
+	expected := podrequest.Pod(f.template.Request, f.template.FullSpec)
 	if f.difference(&expected.Spec, pod).IsEmpty() {
 		return constraints.Additions{}
 	}
@@ -183,7 +183,7 @@ func specWithoutInjection(it *Item) *corev1.PodSpec {
 //
 // It replaces the Review of the template only if that makes the template pass. It never makes the verdict worse,
 // because a running Pod that violates its class has its own verdict, which reports the violation.
-func (f *family) assumeAdditions(ctx context.Context, e *evaluate.Evaluator, r *Result) {
+func (f *family) assumeAdditions(ctx context.Context, e *evaluate.Evaluator, r *Admission) {
 	template := f.template
 	for i, it := range f.pods {
 		repeatsPrevious := i > 0 && it.Request == f.pods[i-1].Request
@@ -200,7 +200,7 @@ func (f *family) assumeAdditions(ctx context.Context, e *evaluate.Evaluator, r *
 			if !revised.Verdict.Wrong() {
 				// Keep the new verdict, but restore the spec that reviewAs has changed. NextPod starts from that spec,
 				// and copies the additions from a running Pod itself.
-				revised.Request.Pod.Spec = f.asWritten.Request.Pod.Spec
+				revised.Evaluated.Pod.Spec = f.asWritten.Evaluated.Pod.Spec
 				template.setReview(r.Cluster, revised)
 			}
 		}
@@ -216,7 +216,7 @@ func (f *family) assumeAdditions(ctx context.Context, e *evaluate.Evaluator, r *
 }
 
 // reviewAs evaluates the template with the node constraints of a Pod.
-func (f *family) reviewAs(ctx context.Context, e *evaluate.Evaluator, r *Result, pod *corev1.PodSpec) *Review {
+func (f *family) reviewAs(ctx context.Context, e *evaluate.Evaluator, r *Admission, pod *corev1.PodSpec) *Review {
 	mutated := *f.template.Subject
 	mutated.Request = new(*mutated.Request)
 
@@ -227,7 +227,7 @@ func (f *family) reviewAs(ctx context.Context, e *evaluate.Evaluator, r *Result,
 	// The template keeps its own tolerations. The Pod can lack one only because its injection record, which a tenant
 	// can forge, claims it. Dropping that toleration would hide a denial for reserved nodes.
 	tolerations := slices.Clone(spec.Tolerations)
-	for _, own := range f.template.Request.Pod.Spec.Tolerations {
+	for _, own := range f.template.PlacementSpec().Tolerations {
 		isKept := slices.ContainsFunc(tolerations, func(t corev1.Toleration) bool { return t.MatchToleration(&own) })
 		if !isKept {
 			tolerations = append(tolerations, own)
@@ -244,7 +244,7 @@ func (f *family) reviewAs(ctx context.Context, e *evaluate.Evaluator, r *Result,
 //   - f.asWritten has the verdict on the template without them.
 //   - f.template.Review starts as f.asWritten. If the constraints make the template pass, the caller must have
 //     replaced it with the passing Review before this call.
-func (f *family) describe(r *Result, added constraints.Additions, v *review.Verdict) *Plugins {
+func (f *family) describe(r *Admission, added constraints.Additions, v *review.Verdict) *Plugins {
 	if added.IsEmpty() {
 		return &Plugins{}
 	}
@@ -260,14 +260,14 @@ func (f *family) describe(r *Result, added constraints.Additions, v *review.Verd
 }
 
 // gainsNodes reports whether added tolerations let the template use more nodes of its class.
-func (f *family) gainsNodes(r *Result, added []corev1.Toleration) bool {
+func (f *family) gainsNodes(r *Admission, added []corev1.Toleration) bool {
 	limit := r.LimitOf(f.template)
 	if len(added) == 0 || limit.IsEmpty() {
 		return false
 	}
 
-	own := f.asWritten.Request.Pod.Spec.Tolerations
-	if injection := f.asWritten.Next.Facts.Injection; injection != nil {
+	own := f.asWritten.Evaluated.Pod.Spec.Tolerations
+	if injection := f.asWritten.NextVerdict.Facts.Injection; injection != nil {
 		own = slices.Concat(own, injection.Tolerations)
 	}
 	all := slices.Concat(own, added)

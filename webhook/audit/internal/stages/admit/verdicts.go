@@ -72,17 +72,17 @@ func Ungoverned(c *inventory.Cluster, namespace string) *Effect {
 	// A scan that assumes a mode does not need the labels of the Namespace.
 	assumesMode := c.Mode != ""
 	if !assumesMode && c.Namespace(namespace) == nil {
-		return &Effect{Kind: review.Unknown, Message: "cannot determine whether its namespace is governed: Namespace " + namespace + " was not read"}
+		return &Effect{Verdict: review.Unknown, Message: "cannot determine whether its namespace is governed: Namespace " + namespace + " was not read"}
 	}
 	if _, governed := c.ModeOf(namespace); !governed {
-		return &Effect{Kind: review.NotGoverned}
+		return &Effect{Verdict: review.NotGoverned}
 	}
 	return nil
 }
 
 // Governed returns the Effect of a verdict in a namespace for which the API server calls the webhook.
 func Governed(v *review.Verdict) *Effect {
-	return &Effect{Governed: true, Kind: v.Kind, Reason: v.Reason, Code: v.Code, Message: v.Message, Injected: v.Facts.Injection != nil}
+	return &Effect{Governed: true, Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Message: v.Message, Injected: v.Facts.Injection != nil}
 }
 
 // effectOf returns what a Review means in a namespace, which may not be governed.
@@ -94,19 +94,19 @@ func effectOf(c *inventory.Cluster, namespace string, r *Review) *Effect {
 	reachesReservedNodes := v.Facts.ReservedNodesOnly && hasProblem // reserved nodes are protected in every namespace
 	switch {
 	case v.Reason == review.NodeAgent: // the API server does not send this DaemonSet's Pod to the webhook
-		effect = cmp.Or(effect, &Effect{Kind: review.NotGoverned})
+		effect = cmp.Or(effect, &Effect{Verdict: review.NotGoverned})
 	case isGoverned || reachesReservedNodes:
 		effect = Governed(v)
 	}
 
-	if r.Request.Stored {
-		effect.Outdated = PredatesInjection(c, &r.Request.Pod, v)
-		effect.Gated = podrequest.IsGated(r.Request)
+	if r.Evaluated.Stored {
+		effect.Outdated = PredatesInjection(c, &r.Evaluated.Pod, v)
+		effect.Gated = podrequest.IsGated(r.Evaluated)
 	}
 	return effect
 }
 
 // NewItem returns the Item of a subject whose verdict is known. It belongs to no Workload.
 func NewItem(s *inventory.Subject, v *review.Verdict) *Item {
-	return &Item{Subject: s, Effect: Governed(v), Review: &Review{Request: s.Request, Verdict: v, Next: v}}
+	return &Item{Subject: s, Effect: Governed(v), Review: &Review{Evaluated: s.Request, Verdict: v, NextVerdict: v}}
 }

@@ -19,8 +19,8 @@ const MaxNames = 8
 
 // Advice is the cause of a problem, and the changes that resolve it. It is zero if there is no problem.
 type Advice struct {
-	Problem string
-	Fixes   []fix.Fix // the best one first
+	Problem string    `json:"problem,omitempty"`
+	Fixes   []fix.Fix `json:"fixes,omitempty"` // the best one first
 }
 
 func newAdvice(problem string, fixes ...fix.Fix) Advice { return Advice{problem, fixes} }
@@ -35,15 +35,15 @@ func OfVerdict(v *review.Verdict) Advice {
 }
 
 // Sentence returns the cause and the best fix on one line.
-func (a Advice) Sentence() string {
+func Sentence(a Advice) string {
 	if len(a.Fixes) == 0 {
 		return a.Problem
 	}
 	return a.Problem + "; " + a.Fixes[0].String()
 }
 
-// Finding is a finding with its advice.
-type Finding struct {
+// Entry is a finding with its advice, as a report lists it.
+type Entry struct {
 	*diagnose.Finding
 	Advice  Advice
 	Details []string // further causes of the same kind, such as the volumes of other replicas
@@ -52,13 +52,13 @@ type Finding struct {
 	sentence string // direct on one line, by which the findings are sorted
 }
 
-// Result holds the advice of a scan. It is safe for concurrent use.
-type Result struct {
-	// Findings is sorted by reason and text. Those about Kueue explain others, so they come last.
-	Findings []*Finding
-	// ByWorkload has the Findings that name each workload, one of its Pods or a workload that it controls.
-	ByWorkload map[*admit.Workload][]*Finding
-	// Owners has the workload of each object that a Finding names.
+// Explanations is the output of the advise stage: the text and the fixes of every finding. It is safe for concurrent use.
+type Explanations struct {
+	// Entries is sorted by reason and text. Those about Kueue explain others, so they come last.
+	Entries []*Entry
+	// ByWorkload has the Entries that name each workload, one of its Pods or a workload that it controls.
+	ByWorkload map[*admit.Workload][]*Entry
+	// Owners has the workload of each object that an Entry names.
 	Owners map[inventory.Object]*admit.Workload
 
 	cluster       *inventory.Cluster
@@ -69,12 +69,12 @@ type Result struct {
 }
 
 // Run advises on all findings of a Diagnosis.
-func Run(d *diagnose.Diagnosis, trials Trials) *Result {
+func Run(d *diagnose.Diagnosis, trials Trials) *Explanations {
 	a := newAdviser(d, trials)
 	// This must come first: it fills a.restarts, which the fixes that advise a restart read.
 	a.examineRestarts()
-	r := &Result{
-		ByWorkload:    map[*admit.Workload][]*Finding{},
+	r := &Explanations{
+		ByWorkload:    map[*admit.Workload][]*Entry{},
 		Owners:        map[inventory.Object]*admit.Workload{},
 		cluster:       d.Cluster,
 		restarts:      a.restarts,
@@ -97,7 +97,7 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 	}
 	a.withdrawConflicts()
 
-	var aboutKueue []*Finding
+	var aboutKueue []*Entry
 	for i, f := range d.Findings {
 		advice := all[i]
 		if f.IsObserved() {
@@ -105,44 +105,44 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 		}
 		advice = r.awaitingData.protect(f.Item, advice)
 
-		advised := &Finding{
+		advised := &Entry{
 			Finding:  f,
 			Advice:   forScenario(r.cluster, f.Group.Namespace, advice),
 			Details:  detailsOf(f),
 			direct:   advice,
-			sentence: advice.Sentence(),
+			sentence: Sentence(advice),
 		}
 		if f.Kind == diagnose.QueuedByKueue {
 			aboutKueue = append(aboutKueue, advised)
 		} else {
-			r.Findings = append(r.Findings, advised)
+			r.Entries = append(r.Entries, advised)
 		}
 	}
 
-	slices.SortStableFunc(r.Findings, func(a, b *Finding) int {
+	slices.SortStableFunc(r.Entries, func(a, b *Entry) int {
 		return cmp.Or(cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.sentence, b.sentence))
 	})
-	r.Findings = append(r.Findings, aboutKueue...)
+	r.Entries = append(r.Entries, aboutKueue...)
 
-	r.indexByWorkload(d.Result)
+	r.indexByWorkload(d.Admission)
 	return r
 }
 
 // indexByWorkload fills ByWorkload and Owners.
-func (r *Result) indexByWorkload(admitted *admit.Result) {
+func (r *Explanations) indexByWorkload(admitted *admit.Admission) {
 	// Index the findings by the objects that they name. The two passes put the findings of severity Note last.
-	named := map[inventory.Object][]*Finding{}
-	index := func(f *Finding) {
+	named := map[inventory.Object][]*Entry{}
+	index := func(f *Entry) {
 		for _, object := range f.Objects {
 			named[object] = append(named[object], f)
 		}
 	}
-	for _, f := range r.Findings {
+	for _, f := range r.Entries {
 		if f.Severity != diagnose.Note {
 			index(f)
 		}
 	}
-	for _, f := range r.Findings {
+	for _, f := range r.Entries {
 		if f.Severity == diagnose.Note {
 			index(f)
 		}
@@ -171,7 +171,7 @@ func (r *Result) indexByWorkload(admitted *admit.Result) {
 // template, or nil. It skips the findings about Pending Pods that only have to be replaced, because those are no
 // obstacle to a restart.
 // It returns the direct advice, because the callers pass their result through forScenario themselves.
-func (r *Result) find(it *admit.Item, reasons ...review.Reason) *Advice {
+func (r *Explanations) find(it *admit.Item, reasons ...review.Reason) *Advice {
 	concernsIt := func(f *diagnose.Fact) bool { return sharesController(it, f.Item) }
 	for _, f := range r.ByWorkload[it.Workload] {
 		replacementFits := f.Kind == diagnose.PendingUntilRecreated
@@ -186,7 +186,7 @@ func (r *Result) find(it *admit.Item, reasons ...review.Reason) *Advice {
 // operator's resource can have unrelated controllers. A template may stand for any of them.
 func sharesController(a, b *admit.Item) bool {
 	controllerOf := func(it *admit.Item) string {
-		ref := owners.Controller(it.Request.Pod.Metadata.OwnerReferences)
+		ref := owners.Controller(it.PodOwners())
 		if ref == nil {
 			return ""
 		}
@@ -199,7 +199,7 @@ func sharesController(a, b *admit.Item) bool {
 }
 
 // OnFact returns the advice of the finding that has the kind and the workload of a fact, or nil.
-func (r *Result) OnFact(fact *diagnose.Fact) *Advice {
+func (r *Explanations) OnFact(fact *diagnose.Fact) *Advice {
 	for _, f := range r.ByWorkload[fact.Item.Workload] {
 		if f.Kind == fact.Kind {
 			return &f.Advice

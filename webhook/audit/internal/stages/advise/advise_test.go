@@ -3,6 +3,7 @@ package advise
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -25,9 +26,9 @@ import (
 // fixedTrials gives the same result for every change.
 type fixedTrials bool
 
-func (f fixedTrials) TryEdited(*admit.Item, *corev1.Pod) (restart.Outcome, nodelimit.Limit) {
+func (f fixedTrials) TryEdited(*admit.Item, *corev1.Pod) (restart.Phase, nodelimit.Limit) {
 	if f {
-		return restart.Runs, nodelimit.Limit{}
+		return restart.Running, nodelimit.Limit{}
 	}
 	return restart.Pending, nodelimit.Limit{}
 }
@@ -50,9 +51,9 @@ func (fixedTrials) Budgets(namespace string) (map[types.NamespacedName]*policyv1
 
 // outsideDeployment returns a Diagnosis without findings. Its Items are a template and a Pod outside its class.
 func outsideDeployment() *diagnose.Diagnosis {
-	w := &admit.Workload{Object: inventory.Object{APIVersion: "apps/v1", Kind: "Deployment", Namespace: "shop", Name: "web"}, Kind: inventory.Deployment, Pods: 1}
-	templates := &inventory.Templates{Object: w.Object}
-	templates.Needs, templates.Status.RollsOut = &corev1.PodSpec{}, true
+	w := &admit.Workload{Object: inventory.Object{APIVersion: "apps/v1", Kind: "Deployment", Namespace: "shop", Name: "web"}, Kind: inventory.Deployment}
+	templates := &inventory.Controller{Object: w.Object}
+	templates.FullSpec, templates.Status.RollsOut = &corev1.PodSpec{}, true
 	allowed := &review.Verdict{Kind: review.Allowed, Reason: review.ContractKept}
 	owner := &lineage.Object{GroupKind: inventory.Deployment, Namespace: "shop", Name: "web"}
 	template := admit.NewItem(inventory.TemplateSubject(templates, &review.Request{Template: &review.Template{Owner: owner, Path: "spec.template"}}), allowed)
@@ -62,21 +63,25 @@ func outsideDeployment() *diagnose.Diagnosis {
 	pod.Outside, pod.Outdated = true, true
 	w.Items, template.Workload, pod.Workload = []*admit.Item{template, pod}, w, w
 	c := inventory.NewCluster(state.New(state.Options{}), inventory.Scenario{}, time.Time{})
-	restarts := restart.Results{template: {Outcome: restart.Runs}, pod: {Outcome: restart.Runs}}
-	return diagnose.New(diagnose.Input{Restarts: restarts, Result: &admit.Result{Cluster: c, Items: w.Items, Workloads: []*admit.Workload{w}}})
+	restarts := restart.Predictions{template: {Phase: restart.Running}, pod: {Phase: restart.Running}}
+	return diagnose.New(diagnose.Evidence{Restarts: restarts, Admission: &admit.Admission{Cluster: c, Items: w.Items, Workloads: []*admit.Workload{w}}})
 }
 
 func TestOnItem_PodOutsideItsClass(t *testing.T) {
 	type change func(*diagnose.Diagnosis)
 	finding := func(kind diagnose.Kind, reason review.Reason, cause *restart.Cause) change {
 		return func(d *diagnose.Diagnosis) {
-			fact := &diagnose.Fact{Kind: kind, Item: d.Items[1], Cause: cause, Restart: restart.Result{Failure: &restart.Failure{}}}
-			d.Findings = append(d.Findings, &diagnose.Finding{Fact: fact, Reason: reason, Objects: []inventory.Object{fact.Item.Object}})
+			fact := &diagnose.Fact{Kind: kind, Item: d.Items[1], Cause: cause, Restart: restart.Prediction{Failure: &restart.Failure{}}}
+			d.Findings = append(d.Findings, &diagnose.Finding{Fact: fact, Reason: reason, Severity: diagnose.Warning, Objects: []inventory.Object{fact.Item.Object}})
 		}
 	}
 	stalls := finding(diagnose.NoFit, diagnose.ReasonPendingInClass, &restart.Cause{Kind: restart.CauseRollout})
 	withoutRollout := func(pods int) change {
-		return func(d *diagnose.Diagnosis) { d.Items[0].Templates.Status.RollsOut, d.Workloads[0].Pods = false, pods }
+		return func(d *diagnose.Diagnosis) {
+			w := d.Workloads[0]
+			w.Status().RollsOut = false
+			w.Items = slices.Concat(w.Templates(), slices.Repeat(w.Pods(), pods))
+		}
 	}
 	const byHand = "decide whether to delete its Pods one at a time; each Pod is down until its replacement is ready"
 	const postponed = "adopt the namespace first, and only then restart it"
@@ -124,9 +129,9 @@ func TestOnItem_OffersRestartCommandOnlyIfHarmless(t *testing.T) {
 		"fits only if others move": {change: func(diagnosis) {}, stalls: true, cost: "may stay Pending"},
 		"not simulated":            {change: func(d diagnosis) { d.Restarts = nil }, cost: "may stay Pending"},
 		"unread volume":            {change: func(d diagnosis) { d.UnreadVolumes[d.Items[1].Object] = errors.New("forbidden") }, cost: "may stay Pending"},
-		"both stop":                {change: func(d diagnosis) { d.Items[0].Templates.Status.Strategy.MaxUnavailable = 2 }, cost: "all 2 Pods at once"},
+		"both stop":                {change: func(d diagnosis) { d.Items[0].TemplateOf.Status.Strategy.MaxUnavailable = 2 }, cost: "all 2 Pods at once"},
 		"only one runs":            {change: func(d diagnosis) { d.Workloads[0].Items = d.Items }, cost: "its only Pod"},
-		"partition":                {change: func(d diagnosis) { d.Items[0].Templates.Status.Partitioned = true }, cost: "partition"},
+		"partition":                {change: func(d diagnosis) { d.Items[0].TemplateOf.Status.Partitioned = true }, cost: "partition"},
 		"not ready":                {change: func(d diagnosis) { d.Items[1].Unready = true }, cost: "not ready"},
 		"budget":                   {change: func(d diagnosis) { d.Items[1].Request.Pod.Metadata.Labels = map[string]string{"quorum": ""} }, cost: "PodDisruptionBudget quorum"},
 		"unread budgets":           {change: func(d diagnosis) { d.Items[1].Object.Namespace = "other" }, cost: "could not be read"},
@@ -139,7 +144,7 @@ func TestOnItem_OffersRestartCommandOnlyIfHarmless(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := outsideDeployment()
-			w, status := d.Workloads[0], &d.Items[0].Templates.Status
+			w, status := d.Workloads[0], &d.Items[0].TemplateOf.Status
 			w.Items, status.Wanted, status.Strategy.MaxUnavailable = append(w.Items, d.Items[1]), 2, 1
 			tt.change(d)
 			best := Run(d, fixedTrials(!tt.stalls)).OnItem(d.Items[1]).Fixes[0]

@@ -30,7 +30,7 @@ func OfCapacity(f *diagnose.Fact) Advice {
 // to the class for 2 more Pods, each with 4 cpu". It does not subtract the free capacity of the class, because that is
 // scattered over nodes on which the Pods do not fit. failure is the result of a simulated restart, or nil.
 func addCapacity(it *admit.Item, failure *restart.Failure) fix.Fix {
-	pod := podrequest.Pod(it.Request, it.Needs)
+	pod := podrequest.Pod(it.Request, it.FullSpec)
 	count := countArriving(it.Workload)
 	if failure != nil && failure.Unplaced > 0 { // the simulation has counted the Pods that find no node
 		pod = failure.Pod
@@ -66,7 +66,7 @@ func countArriving(w *admit.Workload) int {
 
 	count := w.Missing
 	for _, it := range w.Items {
-		if it.IsPod() && (it.Node == "" || it.Outside) {
+		if it.IsPod() && (!it.IsScheduled() || it.Outside) {
 			count++
 		}
 	}

@@ -102,13 +102,13 @@ func exemptionFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
 		workload.Kind, workload.Name, workload.Namespace)
 
 	template := it.Workload.Template()
-	controller := podrequest.ControllerKind(it.Review.Request)
+	controller := podrequest.ControllerKind(it.Review.Evaluated)
 	if template == nil || controller == nil {
 		return f
 	}
 
 	// Select by the template's labels, without those that change with a revision or that the webhook manages.
-	selector := maps.Clone(template.Review.Request.Pod.Metadata.Labels)
+	selector := maps.Clone(template.PodLabels())
 	for _, key := range slices.Concat(changingLabels, review.ClassLabels(), review.ApplicationLabels()) {
 		delete(selector, key)
 	}
@@ -147,7 +147,7 @@ func reachesReservedNodes(c *inventory.Cluster, it *admit.Item) bool {
 
 	policies := c.State.Policy()
 	templateConstraints := it.Workload.Template().Request.Pod.Spec.Constraints
-	reached := exclusion.Reached(policies.Exclusive(), templateConstraints, it.Request.Pod.Spec.Tolerations)
+	reached := exclusion.Reached(policies.Exclusive(), templateConstraints, it.PlacementSpec().Tolerations)
 	return slices.ContainsFunc(reached, func(class *affinityclass.Class) bool {
 		mayUseClass := policies.Tenancy(it.Object.Namespace).Entitles(class.Name())
 		return !mayUseClass

@@ -8,7 +8,7 @@ import (
 )
 
 // OnConclusion explains the finding that decides the conclusion about a workload. The workload must have one.
-func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
+func (r *Explanations) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 	deciding := d.Summaries[w].Conclusion.Finding
 	for _, f := range r.ByWorkload[w] {
 		if f.Finding == deciding {
@@ -51,7 +51,7 @@ func (a *adviser) findFixesForUnschedulable() map[*admit.Workload][]fix.Fix {
 		if obstacle.Kind == diagnose.NoFit {
 			obstacle.Kind = diagnose.Unschedulable
 			fixes[w] = a.offer(deciding.Item, a.findFixes(&obstacle, nil))
-		} else if obstacle.Kind == 0 && w.Kind == inventory.StatefulSet && deciding.Item.IsOlder() {
+		} else if obstacle.Kind == diagnose.None && w.Kind == inventory.StatefulSet && deciding.Item.IsOlder() {
 			// A StatefulSet does not replace a Pending Pod when its template is corrected.
 			replace := a.replacePending(targetOf(a.Cluster, deciding.Item), unschedulablePods(w))
 			replace.Text += ", which have an older template"
@@ -64,9 +64,8 @@ func (a *adviser) findFixesForUnschedulable() map[*admit.Workload][]fix.Fix {
 // describeUnschedulable explains a Pod that finds no node, if the policy is not known to be the cause.
 func describeUnschedulable(d *diagnose.Diagnosis, it *admit.Item) Advice {
 	obstacle := d.Obstacle(it)
-	const noObstacle = 0
 	switch obstacle.Kind {
-	case noObstacle: // only the Pod's status explains why it is Pending
+	case diagnose.None: // only the Pod's status explains why it is Pending
 		return newAdvice("the scheduler reports: " + it.Unschedulable)
 	case diagnose.AwaitsAutoscaler:
 		return newAdvice(describeScaling(&obstacle))

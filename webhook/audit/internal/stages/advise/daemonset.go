@@ -25,7 +25,7 @@ func OfReservations(d *diagnose.Diagnosis, trials Trials, it *admit.Item) Advice
 		return newAdvice(problem, newAdviser(d, trials).restartForExclusion(it))
 	}
 	// An exemption opens the pool, so it comes first only for a node agent.
-	if it.Request.Pod.Spec.Host {
+	if it.PlacementSpec().Host {
 		return newAdvice(problem, fix.Fix{Kind: fix.Exempt, Actor: fix.Admin,
 			Text: "before the nodes join, create an AffinityExemption for this node agent if it must run there, or else exclude them in its node affinity"})
 	}

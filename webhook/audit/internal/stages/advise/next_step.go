@@ -60,7 +60,7 @@ func (a *adviser) correctKnownMistakes(it *admit.Item) (fixes []fix.Fix) {
 	source := cmp.Or(w.Template(), it)
 	v := source.Review.Verdict
 
-	if hasComplaint(source) && v.Admits() && len(v.Fixes) > 0 {
+	if source.HasComplaint() && v.Admits() && len(v.Fixes) > 0 {
 		fixes = append(fixes, w.thenReplacePending(OfVerdict(v).Fixes[0]))
 	}
 	for _, m := range v.Facts.Mistakes {
@@ -98,7 +98,7 @@ func isKeptOffByTaint(it *admit.Item) bool {
 
 // chooseUntried returns the fix that names one of the classes. No trial is possible, so it ends with a remark on the evidence.
 func (a *adviser) chooseUntried(it *admit.Item, classes []*affinityclass.Class, remark string) []fix.Fix {
-	fixes := a.newSearch(&diagnose.Fact{Item: it, Limit: a.LimitOf(it)}, cmp.Or(it.Workload.Template(), it)).Choose(classes)
+	fixes := a.newSearch(&diagnose.Fact{Item: it, Limit: a.LimitOf(it)}, it.TemplateOrSelf()).Choose(classes)
 	for i := range fixes {
 		fixes[i].Text += "; " + remark
 	}

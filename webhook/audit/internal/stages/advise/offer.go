@@ -22,8 +22,8 @@ type adviser struct {
 	*diagnose.Diagnosis
 	trials   Trials
 	restarts restarts
-	patches  map[triedPatch]restart.Outcome // the Pods of a workload share their fixes
-	edits    []Edit                         // of the commands that offer has built
+	patches  map[triedPatch]restart.Phase // the Pods of a workload share their fixes
+	edits    []Edit                       // of the commands that offer has built
 }
 
 type triedPatch struct {
@@ -32,7 +32,7 @@ type triedPatch struct {
 }
 
 func newAdviser(d *diagnose.Diagnosis, trials Trials) *adviser {
-	return &adviser{Diagnosis: d, trials: trials, restarts: restarts{}, patches: map[triedPatch]restart.Outcome{}}
+	return &adviser{Diagnosis: d, trials: trials, restarts: restarts{}, patches: map[triedPatch]restart.Phase{}}
 }
 
 // withoutPatches returns the fixes with their text, and without the patches, which nothing has tried.
@@ -100,7 +100,7 @@ func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 		outcome = a.patches[key]
 	}
 
-	allPodsRun := outcome == restart.Runs
+	allPodsRun := outcome == restart.Running
 	if !allPodsRun {
 		f.Patch = ""
 	}
@@ -207,7 +207,7 @@ func (a *adviser) restartForExclusion(it *admit.Item) fix.Fix {
 		cost = "this takes it off some nodes"
 	case slices.ContainsFunc(w.Items, a.mayNotRunAgain), !a.trials.FinishesRollout(w.Workload):
 		cost = mayStayPending
-	case w.RollsOut() && running > 1 && w.Template().Templates.Status.Strategy.MaxUnavailable >= running:
+	case w.RollsOut() && running > 1 && w.Status().Strategy.MaxUnavailable >= running:
 		cost = "its update strategy stops all its Pods at once"
 	default:
 		f.Command = f.Object.Kubectl("rollout restart")

@@ -45,12 +45,12 @@ func (a *adviser) examineRestarts() {
 // isAdmittedElsewhere reports whether a Pod passes admission although it is outside its class, or may be.
 func isAdmittedElsewhere(it *admit.Item) bool {
 	mayBeOutside := it.Outside || it.Outdated || it.Reason == review.Exempt
-	return !hasComplaint(it) && it.Governed && mayBeOutside
+	return !it.HasComplaint() && it.Governed && mayBeOutside
 }
 
 // explainOutside explains why an admitted Pod is on a node outside its class, or may be. If another finding
 // stands in the way of a restart, it offers the fixes of that finding.
-func (r *Result) explainOutside(it *admit.Item) Advice {
+func (r *Explanations) explainOutside(it *admit.Item) Advice {
 	switch it.Reason {
 	case review.Exempt:
 		return newAdvice("an AffinityExemption allows it outside its class or the allowed classes")
@@ -66,7 +66,7 @@ func (r *Result) explainOutside(it *admit.Item) Advice {
 	if it.Outdated {
 		problem = "it was admitted without the current constraints of its class"
 	}
-	if it.Node != "" && r.cluster.UnreadNodes() != nil {
+	if it.IsScheduled() && r.cluster.UnreadNodes() != nil {
 		problem += ", and stays on a node that may be outside that class until a restart"
 	}
 
@@ -74,7 +74,7 @@ func (r *Result) explainOutside(it *admit.Item) Advice {
 	w := it.Workload
 	t := w.Template()
 	hasSeparateTemplate := t != nil && t != it
-	templateNeedsFix := hasSeparateTemplate && hasComplaint(t) && t.Reason != review.Gated // Gated only postpones the verdict
+	templateNeedsFix := hasSeparateTemplate && t.HasComplaint() && t.Reason != review.Gated // Gated only postpones the verdict
 	if templateNeedsFix {
 		return Advice{problem + "; do not delete it yet, because its template must be fixed first", r.explain(t).Fixes}
 	}

@@ -15,7 +15,7 @@ type awaitingData map[*admit.Workload]*admit.Item
 func findAwaitingData(items []*admit.Item) awaitingData {
 	found := awaitingData{}
 	for _, it := range items {
-		if it.AwaitsData && (found[it.Workload] == nil || it.Node == "") {
+		if it.AwaitsData && (found[it.Workload] == nil || !it.IsScheduled()) {
 			found[it.Workload] = it
 		}
 	}
@@ -32,7 +32,7 @@ func (all awaitingData) protect(it *admit.Item, advice Advice) Advice {
 
 	pod := all[it.Workload]
 	step := "let the restore finish, and check again"
-	if pod.Node == "" {
+	if !pod.IsScheduled() {
 		step = "follow docs/operations/backup.md to restore the workload again"
 	}
 	keepPod := correct(step + "; Pod " + pod.Object.Name + " waits for its restored data, and a replacement would start on an empty volume")

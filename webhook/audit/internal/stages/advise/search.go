@@ -1,7 +1,6 @@
 package advise
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -44,8 +43,8 @@ func (a *adviser) fixesForCause(f *diagnose.Fact, fallback []fix.Fix) []fix.Fix 
 
 	// Search only if the simulation can reproduce the failure, and an edit of the constraints could end it.
 	cause := f.Cause
-	source := cmp.Or(f.Item.Workload.Template(), f.Item)
-	canSimulate := source.Needs != nil && a.Cluster.UnreadNodes() == nil
+	source := f.Item.TemplateOrSelf()
+	canSimulate := source.HasFullSpec() && a.Cluster.UnreadNodes() == nil
 	// A volume outside the class is found without a simulation, so it has no Failure.
 	modelShowsFault := f.Restart.Failure != nil || cause.Kind == restart.CauseVolume
 	// If an old Pod holds the volume that a new Pod needs, only the update strategy Recreate helps. fallback already
@@ -100,7 +99,7 @@ func (a *adviser) searchByCause(f *diagnose.Fact, source *admit.Item) []fix.Fix 
 
 // hasDefaultClass reports whether a Pod or template has a class that nobody named for it.
 func hasDefaultClass(it *admit.Item) bool {
-	facts := &it.Current().Review.Verdict.Facts
+	facts := it.Current().Facts()
 	if facts.DefaultClass {
 		return true
 	}
@@ -122,7 +121,7 @@ func (a *adviser) leaveDefault(f *diagnose.Fact) []fix.Fix {
 	// allowed class can help. searchByCause tries those classes for any other default, but package repair never
 	// changes the class of a release.
 	namespace := f.Item.Object.Namespace
-	comesFromRelease := !f.Item.Current().Review.Verdict.Facts.DefaultClass // the other case of hasDefaultClass
+	comesFromRelease := !f.Item.Current().Facts().DefaultClass // the other case of hasDefaultClass
 	tenancy := a.Cluster.State.Policy().Tenancy(namespace)
 	hasUntriedClasses := comesFromRelease && len(tenancy.Allowed) > 1
 	if !tenancy.Restricted || hasUntriedClasses {
@@ -142,11 +141,11 @@ func (a *adviser) newSearch(f *diagnose.Fact, source *admit.Item) *repair.Search
 		Target:     w.editable(),
 		Owner:      w.Owner,
 		Release:    w.Release,
-		Classes:    source.Review.Verdict.Facts.Classes,
+		Classes:    source.Facts().Classes,
 		Limit:      f.Limit,
-		ClassOwner: source.Review.Verdict.Facts.ClassOwner,
+		ClassOwner: source.Facts().ClassOwner,
 		Own:        ownPod(source),
-		Injection:  f.Item.Current().Review.Next.Facts.Injection,
+		Injection:  f.Item.Current().NextInjection(),
 		Injects:    namespaceInjects || source.Injected,
 		HasClaims:  len(f.Item.Claims) > 0,
 		Nodes:      a.StartedNodes(), // so that no fix tolerates a startup taint
@@ -159,7 +158,7 @@ func (a *adviser) newSearch(f *diagnose.Fact, source *admit.Item) *repair.Search
 		NodeBeforeChange:   c.NodeBeforeChange,
 	}
 	for _, it := range w.Items {
-		search.Tolerated = append(search.Tolerated, cmp.Or(it.Before, it.Subject).Request.Pod.Spec.Tolerations...)
+		search.Tolerated = append(search.Tolerated, it.AsStored().PlacementSpec().Tolerations...)
 	}
 	if f.Restart.Failure != nil {
 		search.Pending = f.Restart.Failure.Pod
@@ -180,7 +179,7 @@ func allowUnavailable(trials Trials, w target) []fix.Fix {
 	f.Field = field
 
 	cost := "each rollout then runs with one Pod fewer"
-	if w.Template().Templates.Status.Wanted == 1 {
+	if w.Status().Wanted == 1 {
 		cost = "it is then down during each rollout"
 	}
 	return []fix.Fix{withCost(f, cost)}

@@ -1,7 +1,6 @@
 package advise
 
 import (
-	"cmp"
 	stdjson "encoding/json"
 	"slices"
 	"strings"
@@ -28,7 +27,7 @@ import (
 type Trials interface {
 	// TryEdited predicts what happens to all replicas if source, which is a template or a Pod, gets the
 	// constraints of pod. A denial counts as Pending. It also returns the nodes that the policy then allows.
-	TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Outcome, nodelimit.Limit)
+	TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Phase, nodelimit.Limit)
 	// FitTogether reports whether several edits leave room for each other, and for the rollouts of their neighbours.
 	FitTogether([]Edit) bool
 	// FitsWithOneUnavailable reports whether raising maxUnavailable to 1 lets a rollout finish.
@@ -41,14 +40,15 @@ type Trials interface {
 
 // ownPod returns the Pod of a template as its author wrote it.
 func ownPod(source *admit.Item) *corev1.Pod {
-	return nextpod.WithoutInjection(podrequest.Pod(source.Review.Request, nil))
+	return nextpod.WithoutInjection(podrequest.Pod(source.Review.Evaluated, nil))
 }
 
 // tryEdit is like Trials.TryEdited. If the edit changes the class, that class must also reach the volumes which
 // the workload keeps for replicas that do not run now.
-func (a *adviser) tryEdit(source *admit.Item, pod *corev1.Pod) restart.Outcome {
+func (a *adviser) tryEdit(source *admit.Item, pod *corev1.Pod) restart.Phase {
 	outcome, limit := a.trials.TryEdited(source, pod)
-	keepsClass := pod.Annotations[policy.ClassAnnotation] == source.Review.Request.Pod.Metadata.Annotations[policy.ClassAnnotation]
+	evaluated := &source.Review.Evaluated.Pod
+	keepsClass := pod.Annotations[policy.ClassAnnotation] == evaluated.Metadata.Annotations[policy.ClassAnnotation]
 	if outcome == restart.Pending || keepsClass || limit.IsEmpty() {
 		return outcome
 	}
@@ -82,7 +82,7 @@ func (a *adviser) claimsOf(w *admit.Workload) []string {
 	for _, it := range w.Items {
 		claims = append(claims, it.Claims...)
 		if !it.IsPod() {
-			retained, _ := a.Lookups.RetainedClaims(it.Templates) // the diagnosis reports unread claims
+			retained, _ := a.Lookups.RetainedClaims(it.TemplateOf) // the diagnosis reports unread claims
 			claims = append(claims, retained...)
 		}
 	}
@@ -91,15 +91,15 @@ func (a *adviser) claimsOf(w *admit.Workload) []string {
 }
 
 // tryPatch predicts what a JSON merge patch of a workload does to its Pods.
-func (a *adviser) tryPatch(w target, patch workloadPatch) restart.Outcome {
+func (a *adviser) tryPatch(w target, patch workloadPatch) restart.Phase {
 	source := w.Template()
 	if w.isPod() {
-		source = cmp.Or(w.Items...) // the first Item, which is the Pod itself, or nil
+		source = w.Representative()
 	}
 
-	// A trial needs the whole spec (Needs) and the nodes. The server's own reports do not cover free capacity, so they
+	// A trial needs the whole spec and the nodes. The server's own reports do not cover free capacity, so they
 	// cannot show that the Pods would run.
-	canBuildPod := source != nil && source.Needs != nil
+	canBuildPod := source != nil && source.HasFullSpec()
 	if !canBuildPod || a.Cluster.UnreadNodes() != nil || a.Cluster.InServer {
 		return restart.Unknown
 	}

@@ -17,7 +17,7 @@ import (
 type Regressed map[inventory.Object]sets.Set[diagnose.Result]
 
 // Regressed returns what the change makes worse.
-func (r *Result) Regressed() Regressed {
+func (r *Differences) Regressed() Regressed {
 	all := Regressed{}
 	for _, c := range r.Changes {
 		if caused := c.causedResults(); caused != nil {
@@ -48,7 +48,7 @@ func (all Regressed) Includes(other Regressed) bool {
 
 // AddDoubts marks an object of r as unknown if it does worse in the alternative. It leaves out the workloads that
 // fail either way. why explains why the alternative is possible.
-func (r *Result) AddDoubts(alternative *Result, why string) {
+func (r *Differences) AddDoubts(alternative *Differences, why string) {
 	type key struct {
 		object        inventory.Object
 		path, creator string

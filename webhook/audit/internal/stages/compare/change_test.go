@@ -73,7 +73,7 @@ func TestChange_Regressions(t *testing.T) {
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			changes := changesByCreator(&Input{Accounts: []string{"anyone"}}, []Assessment{tt.before}, []Assessment{tt.after})
+			changes := changesByCreator(&Sides{Accounts: []string{"anyone"}}, []Assessment{tt.before}, []Assessment{tt.after})
 
 			var got results
 			for _, c := range changes {
@@ -91,7 +91,7 @@ func TestChange_Regressions(t *testing.T) {
 func TestChangesByCreator_NamesExemptAccounts(t *testing.T) {
 	accounts := []string{"anyone", "exempt", "other"}
 
-	changes := changesByCreator(&Input{Accounts: accounts}, []Assessment{allowed}, []Assessment{denied, allowed, denied})
+	changes := changesByCreator(&Sides{Accounts: accounts}, []Assessment{allowed}, []Assessment{denied, allowed, denied})
 
 	if len(changes) != 1 || changes[0].Creator != "" || !slices.Equal(changes[0].Unless, []string{"exempt"}) {
 		t.Errorf("got %+v, want one change that applies unless \"exempt\" creates the Pod", changes)
@@ -99,16 +99,16 @@ func TestChangesByCreator_NamesExemptAccounts(t *testing.T) {
 }
 
 func TestResult_AddDoubts(t *testing.T) {
-	resultOf := func(after Assessment) *Result {
-		return &Result{Changes: []*Change{{Object: inventory.PodObject("shop", "web"), Before: allowed, After: after}}}
+	resultOf := func(after Assessment) *Differences {
+		return &Differences{Changes: []*Change{{Object: inventory.PodObject("shop", "web"), Before: allowed, After: after}}}
 	}
 
 	for _, tt := range []struct {
 		name          string
-		likely, other *Result
+		likely, other *Differences
 		unknown       bool
 	}{
-		{"only the alternative affects it", &Result{}, resultOf(denied), true},
+		{"only the alternative affects it", &Differences{}, resultOf(denied), true},
 		{"the alternative is worse", resultOf(warned), resultOf(denied), true},
 		{"it fails either way", resultOf(pending), resultOf(denied), false},
 		{"the alternative is the same", resultOf(warned), resultOf(warned), false},

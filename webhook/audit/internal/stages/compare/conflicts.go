@@ -23,12 +23,12 @@ import (
 // findHiddenViolation describes how a Pod contradicts its class, if its verdict says only that the server could not
 // follow its owners. Otherwise it returns "".
 func findHiddenViolation(scan Scan, it *admit.Item) string {
-	isUnchecked := it.Kind == review.Warned && (it.Reason == review.OwnerForbidden || it.Reason == review.OwnerBroken)
-	if !isUnchecked || it.Replacement == nil {
+	isUnchecked := it.Verdict == review.Warned && (it.Reason == review.OwnerForbidden || it.Reason == review.OwnerBroken)
+	if !isUnchecked || !it.HasNextPod() {
 		return ""
 	}
 
-	limit, next := scan.LimitOf(it), scan.NextPod(admit.Replica{Of: it}, admit.WithPolicy)
+	limit, next := scan.LimitOf(it), scan.NextPodOf(it)
 	required := nodeaffinity.GetRequiredNodeAffinity(next)
 	for _, node := range scan.Cluster.Nodes() {
 		mayRunThere := next.Spec.NodeName == node.Name || next.Spec.NodeName == "" && constraints.NodeAccepts(node, next.Spec.Tolerations, required)
@@ -46,8 +46,8 @@ func (c *Change) addsHiddenViolation() bool {
 // findRuntimeConflict describes how the injection into a template conflicts with a RuntimeClass that only its running
 // Pods have, or returns "". If the webhook that sets the RuntimeClass runs after ours, Kubernetes rejects the Pod.
 func findRuntimeConflict(scan Scan, it *admit.Item) string {
-	injection := it.Review.Next.Facts.Injection
-	if it.IsPod() || injection == nil || cmp.Or(it.Request.Pod.Spec.RuntimeClassName, cmp.Or(it.Before, it.Subject).Request.Pod.Spec.RuntimeClassName) != "" {
+	injection := it.NextInjection()
+	if it.IsPod() || injection == nil || cmp.Or(it.Request.Pod.Spec.RuntimeClassName, it.AsStored().PlacementSpec().RuntimeClassName) != "" {
 		return ""
 	}
 

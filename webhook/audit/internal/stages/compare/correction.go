@@ -6,6 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 	"github.com/cozystack/affinityclass/webhook/internal/correction"
@@ -29,7 +30,7 @@ var harmful = sets.New(diagnose.ResultDenied, diagnose.ResultPending, diagnose.R
 	diagnose.ResultMismatched, diagnose.ResultStale, diagnose.ResultTolerated)
 
 // findHarms returns the harm to each workload and release.
-func (r *Result) findHarms() map[inventory.Object]*harm {
+func (r *Differences) findHarms() map[inventory.Object]*harm {
 	all := map[inventory.Object]*harm{}
 	for _, c := range r.Changes {
 		results := c.causedResults()
@@ -58,7 +59,7 @@ func (r *Result) findHarms() map[inventory.Object]*harm {
 
 // addCorrections corrects the change for each workload that it harms. If the change takes nothing from a workload,
 // the correction keeps its rivals where they are, or else the classes that the change edits.
-func (r *Result) addCorrections(in *Input) {
+func (r *Differences) addCorrections(in *Sides) {
 	for workload, h := range r.findHarms() {
 		found := &correction.Correction{}
 		keepLosses(found, in, workload, h)
@@ -78,14 +79,14 @@ func (r *Result) addCorrections(in *Input) {
 			c.Correction = *found
 			c.Advice.Fixes = found.Order(c.Advice.Fixes)
 			if c.Causes(diagnose.ResultPending) {
-				c.After.Pending = c.Advice.Sentence()
+				c.After.Pending = advise.Sentence(c.Advice)
 			}
 		}
 	}
 }
 
 // keepEditedClasses keeps the classes of the workloads, whichever of their fields the change edits.
-func keepEditedClasses(c *correction.Correction, in *Input, workloads []inventory.Object) {
+func keepEditedClasses(c *correction.Correction, in *Sides, workloads []inventory.Object) {
 	for _, workload := range workloads {
 		for _, class := range cmp.Or(in.After.footprints[workload], &footprint{}).limit.Classes {
 			if old, existed := in.Before.Access.specs[class.Name()]; existed && !equality.Semantic.DeepEqual(old, in.After.Access.specs[class.Name()]) {

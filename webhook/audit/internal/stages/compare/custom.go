@@ -25,7 +25,7 @@ type customPolicy struct {
 func (s *Side) AddCustom(c *inventory.Cluster, workload inventory.Object, evaluate func() review.Verdict) {
 	// There is nothing to evaluate if the namespace is not governed, or was not read.
 	if effect := admit.Ungoverned(c, workload.Namespace); effect != nil {
-		s.custom[workload] = customPolicy{assessment: Assessment{Verdict: effect.Kind}}
+		s.custom[workload] = customPolicy{assessment: Assessment{Verdict: effect.Verdict}}
 		return
 	}
 

@@ -31,9 +31,9 @@ type footprint struct {
 }
 
 func footprintOf(scan Scan, w *admit.Workload) *footprint {
-	first := w.Items[0] // its template, if it has one
+	first := w.Representative()
 	f := &footprint{limit: scan.LimitOf(first), runsOn: sets.New[string](), namedBy: w.Object, isApplied: scan.Cluster.IsUnsaved(w.Object)}
-	if facts := &first.Current().Review.Verdict.Facts; first.Governed {
+	if facts := first.Current().Facts(); first.Governed {
 		f.class = facts.Class()
 		f.isInjected = first.Injected
 		switch {
@@ -47,7 +47,7 @@ func footprintOf(scan Scan, w *admit.Workload) *footprint {
 			f.source = namespaceDefault
 		}
 	}
-	if scan.Cluster.Change.Applied {
+	if scan.Cluster.Change.IsAfter {
 		f.mayGet = nodeFilterOf(scan, w, f)
 	}
 	if w.Release != nil && !f.isApplied {
@@ -57,8 +57,8 @@ func footprintOf(scan Scan, w *admit.Workload) *footprint {
 		f.runsOn.Insert(it.Node)
 	}
 
-	if first.Replacement != nil {
-		next := scan.NextPod(admit.Replica{Of: first}, admit.WithPolicy)
+	if first.HasNextPod() {
+		next := scan.NextPodOf(first)
 		f.required = nodeaffinity.GetRequiredNodeAffinity(next)
 		f.tolerations = next.Spec.Tolerations
 	}

@@ -29,7 +29,7 @@ type difference struct {
 }
 
 // keepLosses adds a step for everything that a workload uses and that the change takes away.
-func keepLosses(c *correction.Correction, in *Input, workload inventory.Object, h *harm) {
+func keepLosses(c *correction.Correction, in *Sides, workload inventory.Object, h *harm) {
 	d := difference{
 		Correction: c, harm: h, workload: workload,
 		was: in.Before.footprints[workload], is: in.After.footprints[workload],

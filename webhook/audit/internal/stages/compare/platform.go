@@ -29,7 +29,7 @@ const (
 // comparePlatforms marks the workloads that may run on another operating system or architecture after the change. The
 // scheduler does not know what an image needs, so the result is unknown for a workload that loses its class. To choose
 // a class of another platform is deliberate, and gets only a note.
-func (r *Result) comparePlatforms(in *Input) {
+func (r *Differences) comparePlatforms(in *Sides) {
 	harms := r.findHarms()
 	gained := map[inventory.Object]string{} // a cache
 	for _, c := range r.Changes {
@@ -69,7 +69,7 @@ func selectPlatform(workload inventory.Object) fix.Fix {
 
 // findNewPlatform returns the label of an operating system or architecture that a workload can use only after the
 // change, or "".
-func findNewPlatform(in *Input, was, is *footprint) string {
+func findNewPlatform(in *Sides, was, is *footprint) string {
 	for _, key := range []string{corev1.LabelOSStable, corev1.LabelArchStable} {
 		known := sets.New[string]()
 		for _, class := range was.limit.Classes { // it may have no node today
@@ -95,7 +95,7 @@ func findNewPlatform(in *Input, was, is *footprint) string {
 
 // nodeFilterOf returns a function that reports whether a workload's Pods can get a node after its next rollout.
 func nodeFilterOf(scan Scan, w *admit.Workload, f *footprint) func(*corev1.Node) bool {
-	at := slices.IndexFunc(w.Items, func(it *admit.Item) bool { return it.Replacement != nil })
+	at := slices.IndexFunc(w.Items, func(it *admit.Item) bool { return it.HasNextPod() })
 	if at < 0 {
 		return f.uses
 	}
@@ -105,7 +105,7 @@ func nodeFilterOf(scan Scan, w *admit.Workload, f *footprint) func(*corev1.Node)
 	if isStoredInTemplate {
 		with = admit.WithoutPolicy
 	}
-	next := scan.NextPod(admit.Replica{Of: w.Items[at]}, with)
+	next := scan.NextPod(admit.Replica{Source: w.Items[at]}, with)
 	pinnedTo, tolerations, required := next.Spec.NodeName, next.Spec.Tolerations, nodeaffinity.GetRequiredNodeAffinity(next)
 	return func(node *corev1.Node) bool {
 		if pinnedTo != "" {

@@ -21,7 +21,7 @@ type roomWarning struct {
 // roomWarningOf returns the warning about the new Pod of a Pod or template, or nil.
 func roomWarningOf(scan Scan, it *admit.Item) *roomWarning {
 	fact := scan.CapacityWarning(it)
-	if fact.Kind == 0 {
+	if fact.Kind == diagnose.None {
 		return nil
 	}
 

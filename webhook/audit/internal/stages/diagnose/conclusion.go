@@ -14,14 +14,17 @@ import (
 //
 // It has two parts. predictWorkload runs first, and says what would happen to the workload's new Pods, whether or not
 // the policy is the cause. concludeAll runs last, and picks the most important of that prediction and the findings
-// of all checks. An admit.Item is an existing Pod or a Pod template.
+// of all checks.
+//
+// A finding has a Kind, which names its situation. The table in severity.go maps that to two values that rank it: its
+// Result says what happens to the Pods, and its Severity says how far the policy is at fault.
 
 // Conclusion is the answer for one workload.
 type Conclusion struct {
 	// Finding decides the conclusion. It is nil if the workload is shown to run, and nothing needs attention.
 	Finding  *Finding
 	Severity Severity // the highest of the workload's findings
-	Outcome  Outcome  // the worst of the workload's findings
+	Outcome  Outcome
 }
 
 // concludeAll sets the Conclusion of every workload. Call it after all checks.
@@ -52,19 +55,20 @@ func concludeAll(d *Diagnosis) {
 
 // conclude picks the finding that decides the conclusion. It skips nil findings, and prefers the earlier of two
 // equal ones.
-func conclude(findings []*Finding) Conclusion {
-	c := Conclusion{Outcome: OutcomeRuns}
+func conclude(findings []*Finding) (c Conclusion) {
+	var results []Result
 	for _, f := range findings {
 		if f == nil {
 			continue
 		}
-
-		c.Severity = max(c.Severity, f.Severity)
-		c.Outcome = max(c.Outcome, f.Result().outcome())
+		results = append(results, f.Result())
+		c.Severity = worseSeverity(c.Severity, f.Severity)
 		if c.Finding == nil || outranks(f, c.Finding) {
 			c.Finding = f
 		}
 	}
+
+	c.Outcome = outcomeOf(results)
 	return c
 }
 
@@ -72,21 +76,26 @@ func conclude(findings []*Finding) Conclusion {
 // Otherwise the severity decides, so that a doubt which is only a note does not hide a warning. In a tie, a Pod
 // that is Pending now outranks a prediction.
 func outranks(a, b *Finding) bool {
-	// Raise the milder outcomes to OutcomeUnknown, so that they tie and only a real failure wins on its outcome.
-	failureOf := func(f *Finding) Outcome {
-		if f.Kind == Stale { // its Pod is Pending too, and a note on why must not hide where it can start
-			return OutcomePending
-		}
-		return max(f.Result().outcome(), OutcomeUnknown)
-	}
-
-	// A negative order puts a first. The first two comparisons are reversed, because a higher value is more important.
 	order := cmp.Or(
-		cmp.Compare(failureOf(b), failureOf(a)),
-		cmp.Compare(b.Severity, a.Severity),
-		a.Result().Compare(b.Result()),
+		CompareResults(failureOf(a), failureOf(b)),
+		CompareSeverities(a.Severity, b.Severity),
+		CompareResults(a.Result(), b.Result()),
 	)
-	return order < 0 || order == 0 && a.IsObserved() && !b.IsObserved()
+	if order == 0 {
+		return a.IsObserved() && !b.IsObserved()
+	}
+	return order < 0
+}
+
+// failureOf returns ResultDenied or ResultPending if the Pods of a finding cannot run, and otherwise ResultRuns.
+func failureOf(f *Finding) Result {
+	switch result := f.Result(); {
+	case result == ResultDenied:
+		return ResultDenied
+	case result.isPending(), result == ResultStale: // a stale Pod is Pending too, and a note on why must not hide where it can start
+		return ResultPending
+	}
+	return ResultRuns
 }
 
 // predictWorkload returns the worst prediction for the Pods and templates of a workload, and the Item that has it.
@@ -96,10 +105,10 @@ func predictWorkload(d *Diagnosis, w *admit.Workload) (worst *Finding, item *adm
 		return d.newFinding(&Fact{Kind: Unverified}, Group{}, w.Object), nil
 	}
 
-	item = w.Items[0]
+	item = w.Representative()
 	for _, it := range w.Items {
 		kind := predict(d, it)
-		if kind == nothingInTheWay {
+		if kind == None {
 			continue
 		}
 
@@ -115,43 +124,40 @@ func predictWorkload(d *Diagnosis, w *admit.Workload) (worst *Finding, item *adm
 	return worst, item
 }
 
-// nothingInTheWay is the prediction that needs no finding: the new Pod would run, or there is none.
-// The real Kinds start at 1.
-const nothingInTheWay = 0
-
 // predict says what the earlier stages show about the new Pod of a Pod or template, whether or not the policy is
 // the cause. The first case that matches wins, and a Pod that is not shown to run is Unverified.
+// None means that the new Pod would run, or that there is none.
 func predict(d *Diagnosis, it *admit.Item) Kind {
 	result := d.RestartOf(it)
 	obstacle := d.Obstacle(it).Kind
 
 	// A DaemonSet that would select no node even without its class has no Pod that could fail.
 	wantsNoPods := result.Failure != nil && result.Failure.NoDaemonNodes && result.Failure.Blame == restart.BlameOther
-	fits := result.Outcome == restart.Runs && d.UnreadVolumes[it.Object] == nil
+	fits := result.Phase == restart.Running && d.UnreadVolumes[it.Object] == nil
 
 	// No Pod is built from the incomplete template of an operator's resource. Its Pods are predicted instead.
-	isIncomplete := !it.IsPod() && it.Needs == nil
-	leavesItToPods := isIncomplete && it.Workload.Pods > 0 && result.Doubt == ""
+	isIncomplete := !it.IsPod() && !it.HasFullSpec()
+	leavesItToPods := isIncomplete && it.Workload.HasPods() && result.Doubt == ""
 
 	switch {
 	case it.IsManagedElsewhere():
 		return Unverified
 	case it.IsFinished():
-		return nothingInTheWay
+		return None
 	case it.IsDenied():
 		return DeniedLater
 	case wantsNoPods:
-		return nothingInTheWay
+		return None
 	case obstacle == AwaitsAutoscaler:
 		return AwaitsAutoscaler
 	case obstacle == NoFit || obstacle == VolumeUnreachable || it.IsUnschedulable():
 		return Unschedulable
-	case it.Kind == review.Unknown:
+	case it.Verdict == review.Unknown:
 		return VerdictUnknown
 	case result.RoomDoubt != "" && result.Doubt == "":
 		return RoomInDoubt
 	case fits, leavesItToPods, it.Deleted: // a Pod that its DaemonSet deletes has no new Pod
-		return nothingInTheWay
+		return None
 	}
 	return Unverified
 }
@@ -160,7 +166,7 @@ func predict(d *Diagnosis, it *admit.Item) Kind {
 func failedRead(d *Diagnosis, it *admit.Item, prediction Kind) error {
 	switch {
 	case prediction == VerdictUnknown:
-		return it.Review.Verdict.Facts.Err
+		return it.Facts().Err
 	case prediction != Unverified:
 		return nil
 	case d.Cluster.UnreadNodes() != nil:

@@ -28,42 +28,42 @@ func answerOf(c Conclusion) answer {
 }
 
 func TestRun_Conclusion(t *testing.T) {
-	withVerdict := func(kind review.Kind, reason review.Reason) func(*Input) {
-		return func(in *Input) {
-			in.Items[0].Effect = &admit.Effect{Governed: true, Kind: kind, Reason: reason, Message: "the cause"}
+	withVerdict := func(kind review.Kind, reason review.Reason) func(*Evidence) {
+		return func(in *Evidence) {
+			in.Items[0].Effect = &admit.Effect{Governed: true, Verdict: kind, Reason: reason, Message: "the cause"}
 		}
 	}
-	asJob := func(status controller.Status) func(*Input) {
-		return func(in *Input) {
+	asJob := func(status controller.Status) func(*Evidence) {
+		return func(in *Evidence) {
 			if !status.ManagedElsewhere { // stage admit gives that no verdict
 				withVerdict(review.Denied, review.ContractBroken)(in)
 			}
-			in.Items[0].Templates = &inventory.Templates{Owner: in.Items[0].Request.Subject(), Status: status}
+			in.Items[0].TemplateOf = &inventory.Controller{Owner: in.Items[0].Request.Subject(), Status: status}
 			in.Items = nil // only the workload is concluded; the checks of a template need its lookups
 		}
 	}
-	pendingNow := func(in *Input) {
+	pendingNow := func(in *Evidence) {
 		in.Items[0].Node = ""
 		in.Items[0].Unschedulable = "no node fits"
 		in.Workloads[0].Pending = 1
 	}
-	withoutClass := func(in *Input) { in.Items[0].Review.Verdict.Facts.Classes = nil }
-	inChange := func(in *Input) { in.Cluster.Change = &inventory.Change{} }
+	withoutClass := func(in *Evidence) { in.Items[0].Review.Verdict.Facts.Classes = nil }
+	inChange := func(in *Evidence) { in.Cluster.Change = &inventory.Change{} }
 
-	runs := restart.Result{Outcome: restart.Runs}
+	runs := restart.Prediction{Phase: restart.Running}
 	full := pending(restart.CauseCapacity, restart.BlamePolicy)
 	tainted := pending(restart.CauseTaint, restart.BlamePolicy)
 	otherCause := pending(restart.CauseTaint, restart.BlameOther)
 
 	for _, tt := range []struct {
 		name    string
-		restart restart.Result
-		change  func(*Input)
+		restart restart.Prediction
+		change  func(*Evidence)
 		want    answer
 	}{
 		{"shown to run", runs, nil, answer{outcome: OutcomeRuns}},
-		{"not examined", restart.Result{}, nil, answer{ResultUnknown, ReasonSchedulingUnknown, Note, OutcomeUnknown, false}},
-		{"in doubt", restart.Result{Doubt: "unread"}, nil, answer{ResultUnknown, ReasonSchedulingUnknown, Warning, OutcomeUnknown, true}},
+		{"not examined", restart.Prediction{}, nil, answer{ResultUnknown, ReasonSchedulingUnknown, Note, OutcomeUnknown, false}},
+		{"in doubt", restart.Prediction{Doubt: "unread"}, nil, answer{ResultUnknown, ReasonSchedulingUnknown, Warning, OutcomeUnknown, true}},
 		{"tainted class", tainted, nil, answer{ResultPending, ReasonPendingInClass, Problem, OutcomePending, true}},
 		{"full class", full, nil, answer{ResultMayStayPending, ReasonMayStayPending, Warning, OutcomePending, true}},
 		{"full class after a change", full, inChange, answer{ResultMayStayPending, ReasonMayStayPending, Problem, OutcomePending, true}},
@@ -72,10 +72,10 @@ func TestRun_Conclusion(t *testing.T) {
 		{"denied", runs, withVerdict(review.Denied, review.ContractBroken), answer{ResultDenied, review.ContractBroken, Warning, OutcomeDenied, true}},
 		{"a denial outranks a worse severity", tainted, withVerdict(review.Denied, review.FenceBroken), answer{ResultDenied, review.FenceBroken, Problem, OutcomeDenied, true}},
 		{"unknown verdict", runs, withVerdict(review.Unknown, review.BinaryLost), answer{ResultUnknown, review.BinaryLost, Warning, OutcomeUnknown, true}},
-		{"unknown verdict, and in doubt", restart.Result{Doubt: "unread"}, withVerdict(review.Unknown, review.BinaryLost), answer{ResultUnknown, review.BinaryLost, Warning, OutcomeUnknown, true}},
-		{"a mere doubt hides no warning", restart.Result{}, withVerdict(review.Warned, review.ContractBroken), answer{ResultTolerated, review.ContractBroken, Warning, OutcomeUnknown, true}},
-		{"finished Job", restart.Result{}, asJob(controller.Status{Idle: true, Finished: true}), answer{ResultAttention, "WouldBeDenied", Warning, OutcomeRuns, true}},
-		{"Job of another controller", restart.Result{}, asJob(controller.Status{Idle: true, Finished: true, ManagedElsewhere: true}), answer{ResultUnknown, ReasonSchedulingUnknown, Note, OutcomeUnknown, false}},
+		{"unknown verdict, and in doubt", restart.Prediction{Doubt: "unread"}, withVerdict(review.Unknown, review.BinaryLost), answer{ResultUnknown, review.BinaryLost, Warning, OutcomeUnknown, true}},
+		{"a mere doubt hides no warning", restart.Prediction{}, withVerdict(review.Warned, review.ContractBroken), answer{ResultTolerated, review.ContractBroken, Warning, OutcomeUnknown, true}},
+		{"finished Job", restart.Prediction{}, asJob(controller.Status{Idle: true, Finished: true}), answer{ResultAttention, "WouldBeDenied", Warning, OutcomeRuns, true}},
+		{"Job of another controller", restart.Prediction{}, asJob(controller.Status{Idle: true, Finished: true, ManagedElsewhere: true}), answer{ResultUnknown, ReasonSchedulingUnknown, Note, OutcomeUnknown, false}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			in := newInput(t, tt.restart, "n1")
@@ -92,7 +92,7 @@ func TestRun_Conclusion(t *testing.T) {
 }
 
 func TestPredict_UnreadVolumeIsUnknown(t *testing.T) {
-	in := newInput(t, restart.Result{Outcome: restart.Runs}, "n1")
+	in := newInput(t, restart.Prediction{Phase: restart.Running}, "n1")
 	d := New(in)
 	forbidden := errors.New("forbidden")
 	d.UnreadVolumes[in.Items[0].Object] = forbidden

@@ -26,7 +26,7 @@ type nodePools struct {
 func (n nodePools) NodePools(*corev1.Pod) []string { return n.names }
 
 // newInput returns the Input for one Pod of class a on each of the nodes. Each Pod is a workload.
-func newInput(t *testing.T, result restart.Result, nodes ...string) Input {
+func newInput(t *testing.T, result restart.Prediction, nodes ...string) Evidence {
 	t.Helper()
 	st, class := state.New(state.Options{}), &v1alpha1.AffinityClass{}
 	class.Name, class.Spec.NodeSelector = "a", map[string]v1alpha1.LabelValue{"pool": "a"}
@@ -34,37 +34,37 @@ func newInput(t *testing.T, result restart.Result, nodes ...string) Input {
 		t.Fatal(err)
 	}
 	c := inventory.NewCluster(st, inventory.Scenario{Mode: policy.Deny}, time.Time{})
-	in := Input{Result: &admit.Result{Cluster: c, Inventory: &inventory.Inventory{}}, Restarts: restart.Results{}, Lookups: nodePools{}}
+	in := Evidence{Admission: &admit.Admission{Cluster: c, Inventory: &inventory.Inventory{}}, Restarts: restart.Predictions{}, Lookups: nodePools{}}
 	for i, node := range nodes {
 		pod := &inventory.Subject{Object: inventory.PodObject("shop", fmt.Sprint("web-", i)), Node: node, Request: &review.Request{}}
 		it := admit.NewItem(pod, &review.Verdict{Kind: review.Allowed, Reason: review.ContractKept, Facts: review.Facts{Classes: []string{"a"}}})
-		it.Workload = &admit.Workload{Object: it.Object, Items: []*admit.Item{it}, Pods: 1}
+		it.Workload = &admit.Workload{Object: it.Object, Items: []*admit.Item{it}}
 		in.Items, in.Workloads, in.Restarts[it] = append(in.Items, it), append(in.Workloads, it.Workload), &result
 	}
 	return in
 }
 
-func pending(cause restart.CauseKind, blame restart.Blame) restart.Result {
-	return restart.Result{Outcome: restart.Pending, Failure: &restart.Failure{Pod: &corev1.Pod{},
+func pending(cause restart.CauseKind, blame restart.Blame) restart.Prediction {
+	return restart.Prediction{Phase: restart.Pending, Failure: &restart.Failure{Pod: &corev1.Pod{},
 		Cause: &restart.Cause{Kind: cause}, Blame: blame, Trigger: restart.Moves, FullForNow: cause == restart.CauseCapacity,
 	}}
 }
 
 func TestRun_Findings(t *testing.T) {
-	adopting := func(in *Input) { in.Cluster.Adoption = true }
-	pendingNow := func(in *Input) {
+	adopting := func(in *Evidence) { in.Cluster.Adoption = true }
+	pendingNow := func(in *Evidence) {
 		in.Items[0].Node, in.Items[0].Unschedulable, in.Workloads[0].Pending = "", "no node fits", 1
 	}
-	withPool := func(in *Input) { in.Lookups = nodePools{names: []string{"default"}} }
-	deniedRecently := func(in *Input) {
+	withPool := func(in *Evidence) { in.Lookups = nodePools{names: []string{"default"}} }
+	deniedRecently := func(in *Evidence) {
 		in.Workloads[0].Missing, in.Inventory.Denials = 1, inventory.Events{{Kind: "Pod", Namespace: "shop", Name: "web-0"}: {}}
 	}
-	runs, full := restart.Result{Outcome: restart.Runs}, pending(restart.CauseCapacity, restart.BlamePolicy)
+	runs, full := restart.Prediction{Phase: restart.Running}, pending(restart.CauseCapacity, restart.BlamePolicy)
 	type found map[Kind]Severity
 	for _, tt := range []struct {
 		name    string
-		restart restart.Result
-		change  func(*Input)
+		restart restart.Prediction
+		change  func(*Evidence)
 		outcome Outcome
 		want    found
 	}{
@@ -77,11 +77,11 @@ func TestRun_Findings(t *testing.T) {
 		{"own constraints in an adoption", pending(restart.CauseTaint, restart.BlameConstraint), adopting, OutcomePending, found{OwnConstraints: Warning}},
 		{"fails without its class too", pending(restart.CauseTaint, restart.BlameOther), nil, OutcomePending, found{CannotMove: Warning}},
 		{"Pending without its class too", pending(restart.CauseTaint, restart.BlameOther), pendingNow, OutcomePending, found{PendingWithoutClass: Note}},
-		{"preempts in an adoption", restart.Result{Outcome: restart.Runs, Victims: []inventory.Object{{}}}, adopting, OutcomeUnknown, found{PreemptsForNow: Warning}},
-		{"its victims find no node", restart.Result{Outcome: restart.Runs, Victims: []inventory.Object{{}}, Harm: restart.VictimsLackRoom}, adopting, OutcomeRuns, found{Preempts: Problem}},
-		{"a pool does not bring back lost victims", restart.Result{Outcome: restart.Runs, Victims: []inventory.Object{{}}, Harm: restart.VictimsAreLost}, withPool, OutcomeRuns, found{Preempts: Warning}},
-		{"the order decides in an adoption", restart.Result{RoomDoubt: "order"}, adopting, OutcomeUnknown, found{RoomInDoubt: Warning}},
-		{"unknown", restart.Result{Doubt: "unread"}, nil, OutcomeUnknown, found{InDoubt: Warning}},
+		{"preempts in an adoption", restart.Prediction{Phase: restart.Running, Victims: []inventory.Object{{}}}, adopting, OutcomeUnknown, found{PreemptsForNow: Warning}},
+		{"its victims find no node", restart.Prediction{Phase: restart.Running, Victims: []inventory.Object{{}}, Harm: restart.VictimsLackRoom}, adopting, OutcomeRuns, found{Preempts: Problem}},
+		{"a pool does not bring back lost victims", restart.Prediction{Phase: restart.Running, Victims: []inventory.Object{{}}, Harm: restart.VictimsAreLost}, withPool, OutcomeRuns, found{Preempts: Warning}},
+		{"the order decides in an adoption", restart.Prediction{RoomDoubt: "order"}, adopting, OutcomeUnknown, found{RoomInDoubt: Warning}},
+		{"unknown", restart.Prediction{Doubt: "unread"}, nil, OutcomeUnknown, found{InDoubt: Warning}},
 		{"a denial outranks the prediction", runs, deniedRecently, OutcomeDenied, found{DeniedDespiteTemplate: Problem}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

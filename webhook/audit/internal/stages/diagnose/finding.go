@@ -32,9 +32,9 @@ type Finding struct {
 // Fact is a fault of one object. Most fields are set only for some values of Kind, which their comments name.
 type Fact struct {
 	Kind    Kind
-	Item    *admit.Item     // the Pod or template, if it is about one
-	Limit   nodelimit.Limit // the classes or the fence of Item, if the fault concerns their nodes
-	Restart restart.Result  // set if the simulation shows the fault
+	Item    *admit.Item        // the Pod or template, if it is about one
+	Limit   nodelimit.Limit    // the classes or the fence of Item, if the fault concerns their nodes
+	Restart restart.Prediction // set if the simulation shows the fault
 
 	// These are for the kinds in which a Pod finds no node, such as NoFit.
 	Cause    *restart.Cause   // why it finds none; may be nil
@@ -131,7 +131,7 @@ func (d *Diagnosis) add(f Fact) {
 	}
 
 	finding.Facts = append(finding.Facts, &f)
-	finding.Severity = max(finding.Severity, severity)
+	finding.Severity = worseSeverity(finding.Severity, severity)
 	if d.exampleRank(it, key.workload) > d.exampleRank(finding.Item, key.workload) {
 		finding.Fact = &f
 	}
@@ -160,7 +160,7 @@ func ignoredFieldOf(f *Fact) string {
 // highest, because it shows what happens. The template is next, because it shows what to change.
 func (d *Diagnosis) exampleRank(it *admit.Item, workload inventory.Object) int {
 	switch {
-	case d.Restarts.Of(it).Outcome == restart.Pending && it.IsUnschedulable():
+	case d.Restarts.Of(it).Phase == restart.Pending && it.IsUnschedulable():
 		return 2
 	case it.Object == workload:
 		return 1

@@ -31,7 +31,7 @@ func (d *Diagnosis) ReachOf(w *admit.Workload) Reach {
 	for _, it := range w.Items {
 		obstacle := d.Obstacle(it)
 		switch {
-		case obstacle.Kind == nothingInTheWay, obstacle.IsShortage():
+		case obstacle.Kind == None, obstacle.IsShortage():
 		case obstacle.Kind != AwaitsAutoscaler:
 			return NoNodes
 		case obstacle.Growth.NewKind, len(obstacle.Growth.Pools) == 0 && d.Cluster.LacksNodes(obstacle.Limit):
@@ -49,7 +49,7 @@ func (f *Fact) IsShortage() bool {
 }
 
 // CapacityWarning answers the second question for a Pod or template that has no certain shortage. The Kind of the
-// result is AwaitsAutoscaler, PreemptsForNow or RoomInDoubt, and zero if there is nothing to warn about.
+// result is AwaitsAutoscaler, PreemptsForNow or RoomInDoubt, and None if there is nothing to warn about.
 func (d *Diagnosis) CapacityWarning(it *admit.Item) Fact {
 	obstacle := d.Obstacle(it)
 	result := d.RestartOf(it)

@@ -27,7 +27,7 @@ func checkKueue(d *Diagnosis) {
 		}
 	}
 
-	isDenied := func(it *admit.Item) bool { return admit.ViolatesClass(it.Kind, it.Reason) && !it.IsIdle() }
+	isDenied := func(it *admit.Item) bool { return admit.ViolatesClass(it.Verdict, it.Reason) && !it.IsIdle() }
 	for _, w := range d.Workloads {
 		cannotRun := fails[w.Object] || slices.ContainsFunc(w.Items, isDenied)
 		if !cannotRun || QueueOf(w) == "" {
@@ -60,7 +60,7 @@ func QueueOf(w *admit.Workload) (queue string) {
 		queue = w.Owner.Labels[decoded.KueueQueueLabel]
 	}
 	for _, it := range w.Items {
-		queue = cmp.Or(queue, it.Request.Pod.Metadata.Labels["kueue.x-k8s.io/local-queue-name"])
+		queue = cmp.Or(queue, it.PodLabels()["kueue.x-k8s.io/local-queue-name"])
 	}
 	return queue
 }

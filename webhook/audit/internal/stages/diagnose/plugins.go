@@ -16,11 +16,11 @@ import (
 func checkPlugins(d *Diagnosis) {
 	inactiveFindings := map[string]*Finding{} // the AnnotationInactive finding of each namespace
 	for _, w := range d.Workloads {
-		if len(w.Items) == 0 || !w.Items[0].Governed {
+		if it := w.Representative(); it == nil || !it.Governed {
 			continue
 		}
 
-		if kind := kindOfPlugins(d, w); kind != 0 {
+		if kind := kindOfPlugins(d, w); kind != None {
 			for _, it := range w.Items {
 				d.add(Fact{Kind: kind, Item: it})
 			}
@@ -37,14 +37,14 @@ func checkPlugins(d *Diagnosis) {
 		finding := inactiveFindings[name]
 		if finding == nil {
 			namespace := inventory.Object{APIVersion: "v1", Kind: state.Namespace.Kind, Name: name}
-			finding = d.addFinding(Fact{Kind: AnnotationInactive, Item: w.Items[0]}, Group{Namespace: name}, namespace)
+			finding = d.addFinding(Fact{Kind: AnnotationInactive, Item: w.Representative()}, Group{Namespace: name}, namespace)
 			inactiveFindings[name] = finding
 		}
 		finding.Objects = append(finding.Objects, w.Object)
 	}
 }
 
-// kindOfPlugins returns the Kind of finding for what other admission plugins do to a workload, or zero. The first
+// kindOfPlugins returns the Kind of finding for what other admission plugins do to a workload, or None. The first
 // case that matches wins.
 func kindOfPlugins(d *Diagnosis, w *admit.Workload) Kind {
 	plugins := w.Plugins()
@@ -65,7 +65,7 @@ func kindOfPlugins(d *Diagnosis, w *admit.Workload) Kind {
 	case plugins.Added.LimitsNodes() && slices.ContainsFunc(w.Items, findsNoNode):
 		return LimitedByAddedConstraint
 	}
-	return 0
+	return None
 }
 
 // mayNarrowClass reports whether added constraints may exclude a node that the policy allows. A selector that only

@@ -60,7 +60,7 @@ func (u releaseUsage) add(c *inventory.Cluster, it *admit.Item) {
 	// The release counts as reached through a Pod, a built-in workload, or any object that is not admitted. An
 	// admitted resource of an operator does not count, because the operator may not link its Pods to it.
 	name := inventory.ReleaseName(release)
-	isOperatorResource := !it.IsPod() && workload.Path(it.Templates.Owner.GroupKind) == ""
+	isOperatorResource := !it.IsPod() && workload.Path(it.TemplateOf.Owner.GroupKind) == ""
 	if !isOperatorResource || !v.Admits() {
 		u.reached[name] = true
 	}
@@ -96,13 +96,13 @@ func (u releaseUsage) straysOf(namespace string) *strayPods {
 
 // addOutside records a Pod that runs outside its class, if its release is changing its class.
 func (u releaseUsage) addOutside(pod *admit.Item) {
-	if release := pod.Review.Verdict.Facts.Release; release != nil && inventory.IsChangingClass(release) {
+	if release := pod.Facts().Release; release != nil && inventory.IsChangingClass(release) {
 		name := inventory.ReleaseName(release)
 		u.outside[name] = append(u.outside[name], pod.Object)
 	}
 }
 
-// checkReleases checks the releases of the Input. It also reports the class changes of other releases that Pods or
+// checkReleases checks the releases of the Evidence. It also reports the class changes of other releases that Pods or
 // templates lead to, which are usually stored in another namespace.
 func checkReleases(d *Diagnosis) {
 	others := maps.Clone(d.releases.changing)
@@ -113,7 +113,7 @@ func checkReleases(d *Diagnosis) {
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(others)) {
-		release := others[name].Review.Verdict.Facts.Release
+		release := others[name].Facts().Release
 		namespace := others[name].Object.Namespace
 		targetScanned := namespace == inventory.TargetNamespace(release)
 		addClassChange(d, release, namespace, targetScanned)

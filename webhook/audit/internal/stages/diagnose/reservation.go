@@ -22,9 +22,9 @@ func neededReservation(d *Diagnosis, it *admit.Item) *affinityclass.Class {
 	result := d.RestartOf(it)
 
 	// Agree with the server's warning. An old Pod may lack the toleration because of which its replacement is kept off.
-	facts := &it.Review.Next.Facts
+	facts := it.NextFacts()
 	policies := d.Cluster.State.Policy()
-	if keptOff := cmp.Or(facts.KeptOff, cmp.Or(it.Replacement, it).Review.Next.Facts.KeptOff); keptOff != nil {
+	if keptOff := cmp.Or(facts.KeptOff, it.NextPodSource().NextFacts().KeptOff); keptOff != nil {
 		class, _ := policies.Class(keptOff.Class) // only valid classes are excluded
 		return class
 	}
@@ -41,7 +41,7 @@ func neededReservation(d *Diagnosis, it *admit.Item) *affinityclass.Class {
 		return current
 	}
 	excluded := lookup.ExistingClasses(policies, facts.Injection.ExcludedClasses)
-	suits := suitsPod(d, d.NextPod(admit.Replica{Of: it}, admit.WithoutPolicy))
+	suits := suitsPod(d, d.NextPod(admit.Replica{Source: it}, admit.WithoutPolicy))
 	for _, class := range excluded {
 		if slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool { return class.Has(node) && suits(node) }) {
 			return class

@@ -105,7 +105,7 @@ func summarizeVerdicts(d *Diagnosis, w *admit.Workload) *Summary {
 	isDeniedLater := func(it *admit.Item) bool { return it.IsDenied() && !it.IsFinished() }
 	isOutside := func(it *admit.Item) bool { return it.Outside && needsOnlyRestart(it) }
 	mayBeOutside := func(it *admit.Item) bool {
-		return it.Outdated && it.Node != "" && d.Cluster.UnreadNodes() != nil && needsOnlyRestart(it)
+		return it.Outdated && it.IsScheduled() && d.Cluster.UnreadNodes() != nil && needsOnlyRestart(it)
 	}
 
 	// Take the most urgent denial: one that blocks the workload now, then one that affects an unfinished workload
@@ -123,22 +123,22 @@ func summarizeVerdicts(d *Diagnosis, w *admit.Workload) *Summary {
 func blocksWorkload(it *admit.Item) bool {
 	if it.IsPod() && !it.Gated {
 		// Nothing replaces a bare Pod. If the kind of its owner may not be read, that owner is not a known controller.
-		isBare := it.Workload.Object == it.Object && !fixbuilder.StandsAlone(it.Request.Pod.Metadata.OwnerReferences)
+		isBare := it.Workload.Object == it.Object && !fixbuilder.StandsAlone(it.PodOwners())
 		return it.IsDenied() && it.ForbiddenOwner() == "" && !isBare
 	}
 	return it.IsDenied() && !it.IsIdle()
 }
 
-// isTolerated reports whether a Pod or template is admitted despite a violation. An admitted Pod has a Message only
-// if something is wrong with it. A gated Pod does not count, because it is evaluated again before it is scheduled.
+// isTolerated reports whether a Pod or template is admitted despite a violation.
+// A gated Pod does not count, because it is evaluated again before it is scheduled.
 func isTolerated(it *admit.Item) bool {
-	isAdmitted := it.Kind != review.Denied && it.Kind != review.Unknown
-	return isAdmitted && it.Message != "" && it.Reason != review.Gated && it.ForbiddenOwner() == ""
+	isAdmitted := it.Verdict != review.Denied && it.Verdict != review.Unknown
+	return isAdmitted && it.HasComplaint() && it.Reason != review.Gated && it.ForbiddenOwner() == ""
 }
 
 // needsOnlyRestart reports whether the class of a Pod is enforced, and its verdict shows no violation.
 func needsOnlyRestart(it *admit.Item) bool {
 	// A violation is reported already, and its fix also moves the Pod into its class.
-	hasViolation := it.Message != "" && it.Kind != review.Unknown
+	hasViolation := it.HasComplaint() && it.Verdict != review.Unknown
 	return it.Governed && it.Reason != review.Exempt && !hasViolation
 }

@@ -30,7 +30,7 @@ func (d *Diagnosis) ClaimsOfWorkloads(namespaces sets.Set[string]) sets.Set[type
 		}
 		var retained []string
 		if !it.IsPod() {
-			retained, _ = d.Lookups.RetainedClaims(it.Templates) // CheckUnmountedClaims reports the error
+			retained, _ = d.Lookups.RetainedClaims(it.TemplateOf) // CheckUnmountedClaims reports the error
 		}
 		for _, claim := range slices.Concat(it.Claims, retained) {
 			used.Insert(types.NamespacedName{Namespace: it.Object.Namespace, Name: claim})

@@ -19,20 +19,20 @@ import (
 // checkStale reports a Pod that can be scheduled where its replacement cannot. If the replacement would violate the
 // policy too, the verdict is the finding.
 func checkStale(d *Diagnosis, it *admit.Item) {
-	if review.RankOf(it.Kind, it.Message) != review.Clean {
+	if review.RankOf(it.Verdict, it.Message) != review.Clean {
 		return
 	}
-	if f := d.ForbiddenReach(it); f.Kind != 0 {
+	if f := d.ForbiddenReach(it); f.Kind != None {
 		d.add(f)
 	}
 }
 
 // ForbiddenReach returns where the scheduler could place an existing Pod against the policy. Its Kind is Stale or
-// StaleOutside, and zero if there is no such node.
+// StaleOutside, and None if there is no such node.
 func (d *Diagnosis) ForbiddenReach(it *admit.Item) Fact {
 	// A gated Pod is reviewed when it loses its gates, and a DaemonSet has already chosen the node of its Pod.
-	awaitsScheduler := it.IsPod() && it.Node == "" && it.Ends.IsZero() && !it.Gated && !it.IsDaemonPod()
-	if !awaitsScheduler || !it.Governed || it.Reason == review.Exempt || it.Kind == review.Unknown {
+	awaitsScheduler := it.IsPod() && !it.IsScheduled() && it.Ends.IsZero() && !it.Gated && !it.IsDaemonPod()
+	if !awaitsScheduler || !it.Governed || it.Reason == review.Exempt || it.Verdict == review.Unknown {
 		return Fact{}
 	}
 
@@ -51,7 +51,7 @@ func (d *Diagnosis) ForbiddenReach(it *admit.Item) Fact {
 	}
 
 	// The class of a new template does not apply to this Pod, and a release may still use its previous class.
-	keepsOldClass := it.Before != nil || it.Reason == review.ClassChanging
+	keepsOldClass := it.IsReplacedByChange() || it.Reason == review.ClassChanging
 	limit := d.Cluster.LimitOf(pod.Namespace, it.Review.Verdict)
 	if !keepsOldClass && !limit.Fence && reachesOutside(d, pod, limit) {
 		return Fact{Kind: StaleOutside, Item: it, Limit: limit}

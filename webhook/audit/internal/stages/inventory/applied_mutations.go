@@ -22,14 +22,14 @@ import (
 //
 // For example, the stored template has no nodeSelector, and its running Pod has pool=batch. The applied template
 // then gets pool=batch too, unless it sets pool itself.
-func keepMutations(in *Inventory, applied *Templates) {
+func keepMutations(in *Inventory, applied *Controller) {
 	// Only a built-in workload qualifies. It has exactly one template. It also has Needs, which holds the fields of the
 	// Pod spec that an admission request lacks, such as resource requests.
 	stored := in.Workloads[applied.Key()]
 	if stored == nil || len(stored.Requests) != 1 {
 		return
 	}
-	if applied.Needs == nil || stored.Needs == nil {
+	if applied.FullSpec == nil || stored.FullSpec == nil {
 		return
 	}
 	if applied.Owner.GroupKind == DaemonSet { // its template chooses its nodes
@@ -40,7 +40,7 @@ func keepMutations(in *Inventory, applied *Templates) {
 	// raises a Pod's generation above 1 when its spec changes.
 	pods := in.PodsOf(stored.Object)
 	at := slices.IndexFunc(pods, func(pod *Subject) bool {
-		return pod.Needs != nil && pod.Generation <= 1 && !IsOlder(pod.Request, in.ControllersOf(pod), stored)
+		return pod.FullSpec != nil && pod.Generation <= 1 && !IsOlder(pod.Request, in.ControllersOf(pod), stored)
 	})
 	old := stored.Requests[0]
 	request := new(*applied.Requests[0]) // a copy, which is edited below
@@ -51,7 +51,7 @@ func keepMutations(in *Inventory, applied *Templates) {
 
 	// template is the stored spec, running is that of its Pod without our injection, and next is the applied spec.
 	// next is built without Needs, which addNeeds edits separately.
-	template := &podrequest.Pod(old, stored.Needs).Spec
+	template := &podrequest.Pod(old, stored.FullSpec).Spec
 	running := &nextpod.WithoutInjection(pods[at].ExistingPod()).Spec
 	next := podrequest.Pod(request, nil).Spec.DeepCopy()
 	addConstraints(next, template, running)
@@ -66,8 +66,8 @@ func keepMutations(in *Inventory, applied *Templates) {
 	spec.TopologySpreadConstraints = next.TopologySpreadConstraints
 	applied.Requests = []*review.Request{request}
 
-	applied.Needs = applied.Needs.DeepCopy()
-	addNeeds(applied.Needs, template, running)
+	applied.FullSpec = applied.FullSpec.DeepCopy()
+	addNeeds(applied.FullSpec, template, running)
 }
 
 // addNeeds does the same as addConstraints for the scheduler, the priority and the requests. Package nextpod adds

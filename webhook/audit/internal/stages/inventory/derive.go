@@ -35,25 +35,25 @@ func (in *Inventory) WithOnly(d *manifest.Document, requests []*review.Request) 
 		}
 		subject := &Subject{Object: object, UID: d.Object.UID, Request: requests[0]}
 		subject.Claims = pod.Claims
-		subject.Needs = pod.Needs
+		subject.FullSpec = pod.FullSpec
 		subject.Generation = pod.Generation
 		alone.Subjects = []*Subject{subject}
 		return &alone, nil
 	}
 
 	// Evaluate the workload on its own, even if it has a controller, and do not count its Pods as missing.
-	t := in.Kinds.Templates(d)
+	t := in.Kinds.Reduce(d)
 	t.Controlled = false
 	t.Status.Missing = 0
 
-	stored := in.Filter(func(s *Subject) bool { return !s.IsPod() && s.Templates.Key() == t.Key() })
+	stored := in.Filter(func(s *Subject) bool { return !s.IsPod() && s.TemplateOf.Key() == t.Key() })
 	alone.Subjects = append(stored.Subjects, in.PodsOf(object)...)
 	return alone.WithApplied(*t, func(*Subject) bool { return true }), nil
 }
 
 // WithApplied returns the Inventory after a workload is applied. If its template changes, that also replaces
 // the Pods for which owns returns true. Each replaced subject keeps its stored version in Before.
-func (in *Inventory) WithApplied(applied Templates, owns func(*Subject) bool) *Inventory {
+func (in *Inventory) WithApplied(applied Controller, owns func(*Subject) bool) *Inventory {
 	t := &applied
 	after := *in
 	after.Subjects = slices.Clone(in.Subjects)
@@ -65,7 +65,7 @@ func (in *Inventory) WithApplied(applied Templates, owns func(*Subject) bool) *I
 	for _, request := range t.Requests {
 		next := TemplateSubject(t, request)
 		at := slices.IndexFunc(after.Subjects, func(s *Subject) bool {
-			return !s.IsPod() && s.Templates.Key() == t.Key() && s.Path() == next.Path()
+			return !s.IsPod() && s.TemplateOf.Key() == t.Key() && s.Path() == next.Path()
 		})
 		if at < 0 {
 			after.Subjects = append(after.Subjects, next)
@@ -76,7 +76,7 @@ func (in *Inventory) WithApplied(applied Templates, owns func(*Subject) bool) *I
 		next.Before = cmp.Or(current.Before, current)
 		after.Subjects[at] = next
 
-		isUnchanged := reflect.DeepEqual(current.Request.Pod, request.Pod) && reflect.DeepEqual(current.Needs, t.Needs)
+		isUnchanged := reflect.DeepEqual(current.Request.Pod, request.Pod) && reflect.DeepEqual(current.FullSpec, t.FullSpec)
 		if !isUnchanged {
 			changesStoredTemplate = true
 		}
@@ -96,9 +96,9 @@ func (in *Inventory) WithApplied(applied Templates, owns func(*Subject) bool) *I
 	// update the subject that step 1 created for t. The original Inventory does not share that subject.
 	keepMutations(in, t)
 	for _, s := range after.Subjects {
-		if s.Templates == t {
+		if s.TemplateOf == t {
 			s.Request = t.Requests[0]
-			s.Needs = t.Needs
+			s.FullSpec = t.FullSpec
 		}
 	}
 
@@ -108,7 +108,7 @@ func (in *Inventory) WithApplied(applied Templates, owns func(*Subject) bool) *I
 			pod := *s
 			pod.Before = cmp.Or(s.Before, s)
 			pod.Request = t.Requests[0]
-			pod.Needs = cmp.Or(t.Needs, s.Needs)
+			pod.FullSpec = cmp.Or(t.FullSpec, s.FullSpec)
 			pod.Unschedulable = ""
 			after.Subjects[i] = &pod
 		}

@@ -206,7 +206,7 @@ func TestWithApplied_ReplacesPodsOnlyIfTheTemplateChanges(t *testing.T) {
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			in := load(t, stored...)
-			applied := in.Kinds.Templates(&parse(t, tt.applied)[0])
+			applied := in.Kinds.Reduce(&parse(t, tt.applied)[0])
 
 			after := in.WithApplied(*applied, func(*inventory.Subject) bool { return true })
 

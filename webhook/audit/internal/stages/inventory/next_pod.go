@@ -19,7 +19,7 @@ import (
 // replaced from the template of its direct controller, which may be older: see Replace. Both call Build.
 
 // Build turns pod, a copy of the template, into the Pod of one replica. An empty revision keeps that of the sample.
-func (t *Templates) Build(pod *corev1.Pod, name, revision string, sample nextpod.Sample, admission podmodel.Source) {
+func (t *Controller) Build(pod *corev1.Pod, name, revision string, sample nextpod.Sample, admission podmodel.Source) {
 	controller := &podmodel.Controller{
 		APIVersion:     t.Object.APIVersion,
 		Kind:           t.Owner.Kind,
@@ -45,14 +45,14 @@ func AsCreated(existing *corev1.Pod) *corev1.Pod {
 // Replace returns the Pod that a controller would create if a running Pod were deleted, and whether that is certain.
 // t has the controller's template, and origin reports whether the running Pod comes from it. If t is nil or has no
 // template for that Pod, the result is a copy of the Pod.
-func Replace(running *corev1.Pod, t *Templates, origin nextpod.Origin, admission podmodel.Source) (pod *corev1.Pod, certain bool) {
+func Replace(running *corev1.Pod, t *Controller, origin nextpod.Origin, admission podmodel.Source) (pod *corev1.Pod, certain bool) {
 	original := AsCreated(running)
 	keepsRevision := t == nil || nextpod.Template{Partition: t.Status.Partition}.KeepsRevision(running.Name)
 	if keepsRevision || t.template() == nil {
 		return original, !wasModified(running) && (keepsRevision || origin != nextpod.Older)
 	}
 
-	pod = podrequest.Pod(t.template(), t.Needs).DeepCopy()
+	pod = podrequest.Pod(t.template(), t.FullSpec).DeepCopy()
 	pod.Spec.SchedulingGates = t.template().Pod.Spec.SchedulingGates
 	if pinned := affinityclass.PinnedNodes(&original.Spec); t.Owner.GroupKind == DaemonSet && len(pinned) > 0 {
 		nextpod.PinToNode(&pod.Spec, pinned[0])
@@ -71,8 +71,8 @@ func Replace(running *corev1.Pod, t *Templates, origin nextpod.Origin, admission
 }
 
 // template returns the Pod template of a built-in workload, or nil if it was not kept.
-func (t *Templates) template() *review.Request {
-	if t.Needs == nil {
+func (t *Controller) template() *review.Request {
+	if t.FullSpec == nil {
 		return nil
 	}
 	return cmp.Or(cmp.Or(t.Requests...), t.Daemon, t.Storage)

@@ -40,9 +40,9 @@ type PodDetails struct {
 	Claims        []string  // names of its PersistentVolumeClaims
 	Unschedulable string    // the scheduler's message, if it found no node
 	Ends          time.Time // the deletionTimestamp
-	// Needs is the result of controller.NeedsOf. It is nil for the template of an operator's resource,
+	// FullSpec has every field of the spec that affects scheduling. It is nil for the template of an operator's resource,
 	// which is incomplete, and for a Pod that is too large to decode.
-	Needs      *corev1.PodSpec
+	FullSpec   *corev1.PodSpec
 	Generation int64
 	Hook       bool // it is a Helm hook
 	Unready    bool // its Ready condition is not true
@@ -163,7 +163,7 @@ func ReadPod(text []byte) (Pod, bool, error) {
 	if decodeErr == nil {
 		// podFromObject gets a spec with only the node, so replace what it derives from that spec.
 		pod := podFromObject(reviewed.object(&corev1.PodSpec{NodeName: reviewed.Spec.NodeName}))
-		pod.Needs = nil
+		pod.FullSpec = nil
 		pod.Spec = reviewed.Spec
 		pod.Spec.NodeName = "" // pod.Node has it; see podFromObject
 		return pod, finished(reviewed.Status.Phase), nil
@@ -187,7 +187,7 @@ func EstimateSize(pod *review.Pod, details *PodDetails) int {
 	const bytesPerPod = 1 << 10
 	const bytesPerValue = 96
 
-	text, _ := json.Marshal([]any{pod, details.Needs}, json.OmitZeroStructFields(true)) // cannot fail: the Pod was decoded from JSON
+	text, _ := json.Marshal([]any{pod, details.FullSpec}, json.OmitZeroStructFields(true)) // cannot fail: the Pod was decoded from JSON
 	size := bytesPerPod + len(text) + bytesPerValue*bounded.Values(text)
 	for _, claim := range details.Claims {
 		size += bytesPerValue + len(claim)
@@ -210,7 +210,7 @@ func podFromObject(whole *corev1.Pod) Pod {
 	}
 	pod.readIdentity(whole)
 
-	pod.Needs = controller.NeedsOf(&whole.Spec)
+	pod.FullSpec = controller.NeedsOf(&whole.Spec)
 	pod.Claims = controller.ClaimsOf(&whole.Spec)
 	_, pod.Hook = whole.Annotations[helmHookAnnotation]
 	_, pod.autoscaled = whole.Annotations[autoscalerAnnotation]
@@ -258,7 +258,7 @@ func (p *Pod) creator() review.Creator {
 // isSiblingOf reports whether the Pod differs from another only in identity, node and status.
 // A Pod with a required binary affinity has no siblings, because its verdict depends on which Pod it is.
 func (p *Pod) isSiblingOf(other *Subject) bool {
-	if !other.IsPod() || other.Failure != nil || p.unread != nil {
+	if !other.IsPod() || other.DecodeFailure != nil || p.unread != nil {
 		return false
 	}
 
@@ -270,5 +270,5 @@ func (p *Pod) isSiblingOf(other *Subject) bool {
 		!p.requiresNeighbours() &&
 		reflect.DeepEqual(&own.OwnerReferences, &theirs.OwnerReferences) &&
 		reflect.DeepEqual(&p.Spec, &other.Request.Pod.Spec) &&
-		reflect.DeepEqual(p.Needs, other.Needs)
+		reflect.DeepEqual(p.FullSpec, other.FullSpec)
 }

@@ -20,13 +20,13 @@ import (
 
 // KeepsRevision reports whether the controller may create the named Pod again from an older template:
 // the rollout is paused or stuck, or the Pod is below the partition of a StatefulSet.
-func (t *Templates) KeepsRevision(pod string) bool {
+func (t *Controller) KeepsRevision(pod string) bool {
 	return t.Status.Halted || nextpod.Template{Partition: t.Status.Partition}.KeepsRevision(pod)
 }
 
 // OriginOf returns whether a Pod comes from the current template of t, its direct controller, or from an older
 // one. The result is Unknown if t is a custom resource, or records no revision.
-func (t *Templates) OriginOf(podLabels map[string]string) nextpod.Origin {
+func (t *Controller) OriginOf(podLabels map[string]string) nextpod.Origin {
 	isBuiltIn := workload.Path(t.Owner.GroupKind) != ""
 	if !isBuiltIn {
 		return nextpod.Unknown
@@ -40,7 +40,7 @@ func (t *Templates) OriginOf(podLabels map[string]string) nextpod.Origin {
 
 // HasCurrentDaemonPod reports whether a Pod of a DaemonSet is known to come from its current template. No Pod
 // does if ReplacesPods is set, which means that a predicted change applies a new template.
-func (t *Templates) HasCurrentDaemonPod(pod *Subject) bool {
+func (t *Controller) HasCurrentDaemonPod(pod *Subject) bool {
 	return t.Owner.GroupKind == DaemonSet && !t.ReplacesPods && t.OriginOf(pod.Request.Pod.Metadata.Labels) == nextpod.Current
 }
 
@@ -50,7 +50,7 @@ func (t *Templates) HasCurrentDaemonPod(pod *Subject) bool {
 // Deployment, they are the ReplicaSet and the Deployment, and t is the Deployment. IsOlder compares the revisions
 // that controllers record. It uses t only if they record none, or if the list is empty. The Pod is then older only if
 // it lacks a constraint of t's template: a webhook may have added one, but rarely removes one.
-func IsOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
+func IsOlder(pod *review.Request, controllers []*Controller, t *Controller) bool {
 	origin := nextpod.Unknown
 	if len(controllers) > 1 && controllers[0].Owner.GroupKind == ReplicaSet {
 		replicaSet, deployment := controllers[0], controllers[1]
@@ -75,7 +75,7 @@ func IsOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
 
 // IsBuiltFrom reports whether a Pod is known to show the current template of the last of its
 // controllers. Unlike IsOlder, it never guesses from the Pod's constraints.
-func IsBuiltFrom(pod *Subject, controllers []*Templates) bool {
+func IsBuiltFrom(pod *Subject, controllers []*Controller) bool {
 	if len(controllers) == 0 {
 		return false
 	}

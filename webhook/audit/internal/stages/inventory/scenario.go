@@ -40,7 +40,7 @@ type Scenario struct {
 type Change struct {
 	Nodes     []NodeChange
 	Workloads []owners.Key // the workloads that it applies
-	Applied   bool         // false in the first scan, before the change; true in the second, after it
+	IsAfter   bool         // false in the first scan, before the change; true in the second, after it
 	// Creator creates the Pods whose creator cannot be inferred.
 	Creator string
 	// Delivered holds the class that each release had before, by namespace/name. It is empty in the first scan.

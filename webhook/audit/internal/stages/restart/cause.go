@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
-// Cause explains why a Pod finds no node. audit.Cause documents its fields and kinds in full.
+// Cause explains why a Pod finds no node. audit.Cause is its form in a report.
 type Cause struct {
 	Kind        CauseKind
 	Term        string // the resource, taint, topology key or node constraint that the Kind is about
@@ -112,7 +112,7 @@ func causeKindOf(c *inventory.Cluster, limit nodelimit.Limit, reason *placement.
 }
 
 // causeOf explains why no node fits a new Pod.
-func causeOf(admitted *admit.Result, next admit.Replica, limit nodelimit.Limit, reason *placement.Reason, result *placement.RestartResult) *Cause {
+func causeOf(admitted *admit.Admission, next admit.Replica, limit nodelimit.Limit, reason *placement.Reason, result *placement.RestartResult) *Cause {
 	c := NewCause(causeKindOf(admitted.Cluster, limit, reason, result), limit)
 	c.VolumeInUse = reason.Stage == "volume_restrictions"
 	if c.Kind != CauseNoNode && c.Kind != CauseSelector {

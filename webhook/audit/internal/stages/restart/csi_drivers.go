@@ -26,10 +26,10 @@ const stageCSIDriver = "csi_driver"
 // checkDrivers edits the result of a plan. The restart fails if all nodes of a new Pod lack a driver, and is unknown if
 // a move exposes a running Pod to some that do.
 func (s Simulator) checkDrivers(p *plan, with admit.Variant, result *placement.RestartResult) {
-	reasons := make([]*placement.Reason, len(p.replicas))
+	reasons := make([]*placement.Reason, len(p.steps))
 	failures := 0
 	var doubt string
-	for i, r := range p.replicas {
+	for i, r := range p.steps {
 		if !r.createsPod() || r.keepsNodes || p.trigger == Neighbour {
 			continue
 		}
@@ -63,7 +63,7 @@ func (g driverGap) String() string {
 }
 
 // findDriverGap compares the drivers of a new Pod with its possible nodes. The result is zero if there is nothing to report.
-func (s Simulator) findDriverGap(p *plan, r replica, with admit.Variant) driverGap {
+func (s Simulator) findDriverGap(p *plan, r step, with admit.Variant) driverGap {
 	pod, drivers := s.neededDrivers(r, with)
 	if len(drivers) == 0 {
 		return driverGap{}
@@ -76,10 +76,10 @@ func (s Simulator) findDriverGap(p *plan, r replica, with admit.Variant) driverG
 	// A Pod that may stay on its node is no worse off for a node that it could get before too.
 	isNewRisk := func(*corev1.Node) bool { return false }
 	if r.oldPodRuns() {
-		old := r.old.ExistingPod()
+		old := r.oldPod.ExistingPod()
 		old.Spec.NodeName = ""
 		couldUse := s.newNodeFilter(old)
-		mustLeave := !canUse(cluster.Node(r.old.Node)) && planner.isNewcomer(p)
+		mustLeave := !canUse(cluster.Node(r.oldPod.Node)) && planner.isNewcomer(p)
 		isNewRisk = func(node *corev1.Node) bool { return mustLeave || !couldUse(planner.beforeChange(node)) }
 	}
 
@@ -103,12 +103,12 @@ func (s Simulator) findDriverGap(p *plan, r replica, with admit.Variant) driverG
 	return first
 }
 
-// neededDrivers returns the new Pod of a replica, and those of its CSI drivers that the scheduler does not check.
-func (s Simulator) neededDrivers(r replica, with admit.Variant) (*corev1.Pod, []string) {
-	from := cmp.Or(r.Of.Replacement, r.Of)
-	template := r.Of.Workload.Template()
-	hasClaimTemplates := template != nil && len(template.Templates.Status.ClaimTemplates) > 0
-	if from.Needs == nil || len(from.Needs.Volumes) == 0 && !hasClaimTemplates { // building a Pod is expensive
+// neededDrivers returns the new Pod of a step, and those of its CSI drivers that the scheduler does not check.
+func (s Simulator) neededDrivers(r step, with admit.Variant) (*corev1.Pod, []string) {
+	from := r.newPod.Source.NextPodSource()
+	template := r.newPod.Source.Workload.Template()
+	hasClaimTemplates := template != nil && len(template.TemplateOf.Status.ClaimTemplates) > 0
+	if !from.HasFullSpec() || len(from.FullSpec.Volumes) == 0 && !hasClaimTemplates { // building a Pod is expensive
 		return nil, nil
 	}
 
@@ -117,13 +117,13 @@ func (s Simulator) neededDrivers(r replica, with admit.Variant) (*corev1.Pod, []
 		return nil, nil // inputOf has reported the error
 	}
 	var presentNode string
-	if r.old != nil {
-		presentNode = r.old.Node
-	} else if r.Sample != nil {
-		presentNode = r.Sample.Node
+	if r.hasOldPod() {
+		presentNode = r.oldPod.Node
+	} else if r.newPod.Sample != nil {
+		presentNode = r.newPod.Sample.Node
 	}
 
-	pod := s.Admitted.NextPod(r.Replica, with)
+	pod := s.Admitted.NextPod(r.newPod, with)
 	snapshot := s.Admitted.Cluster.State.Placement()
 	return pod, slices.DeleteFunc(volumes.NeededDrivers(snapshot, pod, request, presentNode), func(name string) bool {
 		driver := snapshot.NewOverlay(0).Storage.Driver(name)

@@ -23,7 +23,7 @@ import (
 
 // withOtherNamespaces returns the workloads of the scan together with those outside it. They are sorted by namespace,
 // so that their order does not depend on which namespaces are scanned.
-func withOtherNamespaces(scanned, others *admit.Result) *admit.Result {
+func withOtherNamespaces(scanned, others *admit.Admission) *admit.Admission {
 	all := *scanned
 	all.Workloads = slices.Concat(scanned.Workloads, others.Workloads)
 	slices.SortStableFunc(all.Workloads, func(a, b *admit.Workload) int { return cmp.Compare(a.Object.Namespace, b.Object.Namespace) })
@@ -45,7 +45,7 @@ func (p planner) isNewcomer(candidate *plan) bool {
 	}
 
 	isApplied := p.Cluster.IsUnsaved(w.Object)
-	return isApplied || p.nodesChangeFor(w) && slices.ContainsFunc(candidate.replicas, p.runsOnChangedNode)
+	return isApplied || p.nodesChangeFor(w) && slices.ContainsFunc(candidate.steps, p.runsOnChangedNode)
 }
 
 // planNeighbours returns a plan for the surge Pod of each workload that shares nodes with a newcomer.
@@ -62,18 +62,18 @@ func (r *run) planNeighbours(plans []*plan) (neighbours []*plan) {
 
 	for _, w := range r.Admitted.Workloads {
 		move := planOf[w]
-		needsSurge := w.RollsOut() && w.Template().Templates.Status.Strategy.MaxUnavailable == 0
-		needsVolumes := move == nil && w.RollsOut() && slices.ContainsFunc(w.Template().Needs.Volumes, isEphemeral)
-		staysAsItIs := move == nil && w.Pods > 0
+		needsSurge := w.RollsOut() && w.Status().Strategy.MaxUnavailable == 0
+		needsVolumes := move == nil && w.RollsOut() && slices.ContainsFunc(w.Template().FullSpec.Volumes, isEphemeral)
+		staysAsItIs := move == nil && w.HasPods()
 		takesRoom := move != nil && (r.leavesNodes(move) || r.scalesUp(move))
 		if !needsSurge && !needsVolumes || !staysAsItIs && !takesRoom {
 			continue
 		}
 
 		p := r.planner.planRollout(w, Neighbour, everyPod)
-		p.replicas = filter(p.replicas, replica.createsPod)
-		if w.Kind != inventory.DaemonSet && !needsVolumes && len(p.replicas) > 1 { // a DaemonSet surges on each of its nodes
-			p.replicas = slices.Clone(p.replicas[:1])
+		p.steps = filter(p.steps, step.createsPod)
+		if w.Kind != inventory.DaemonSet && !needsVolumes && len(p.steps) > 1 { // a DaemonSet surges on each of its nodes
+			p.steps = slices.Clone(p.steps[:1])
 		}
 		if move != nil {
 			p.startAfter(move)
@@ -129,7 +129,7 @@ func (r *run) selectRelated(plans []*plan) []*plan {
 	isUnrelated := func(p *plan) bool { return !isRelated[p] }
 	for len(latest) > 0 && slices.ContainsFunc(plans, isUnrelated) {
 		index := r.nodes.index(latest)
-		freesNode := func(each replica) bool { return each.oldPodRuns() && index.hasNode(each.old.Node) }
+		freesNode := func(each step) bool { return each.oldPodRuns() && index.hasNode(each.oldPod.Node) }
 		namespaces := map[string]bool{} // the workloads of a namespace share its quotas
 		for _, p := range latest {
 			namespaces[p.workload.Object.Namespace] = true
@@ -139,7 +139,7 @@ func (r *run) selectRelated(plans []*plan) []*plan {
 			if isRelated[p] {
 				return false
 			}
-			sharesNodes := index.findSharing(p) != nil || slices.ContainsFunc(p.replicas, freesNode)
+			sharesNodes := index.findSharing(p) != nil || slices.ContainsFunc(p.steps, freesNode)
 			followsRelated := slices.ContainsFunc(p.leaders, func(leader *plan) bool { return isRelated[leader] })
 			return sharesNodes || followsRelated || namespaces[p.workload.Object.Namespace]
 		})
@@ -162,7 +162,7 @@ func (r *run) recordThreats(results []placement.RestartResult) {
 		if victim == nil || victim.workload == threat.workload || !r.isScanned(threat) {
 			return
 		}
-		result := r.resultOf(threat.workload.Items[0])
+		result := r.predictionOf(threat.workload.Representative())
 		result.Threatens = cmp.Or(result.Threatens, victim.workload)
 	}
 
@@ -200,7 +200,7 @@ func (r *run) recordThreats(results []placement.RestartResult) {
 		allPodsFit := results[i].Reasons == nil
 		victim := cmp.Or(failing.findSharing(p), unscanned.findSharing(p))
 		if victim != nil && allPodsFit && r.cluster.Adoption {
-			result := r.resultOf(p.workload.Items[0])
+			result := r.predictionOf(p.workload.Representative())
 			result.Displaces = victim.workload
 			result.DisplacedFails = fails[victim]
 		}

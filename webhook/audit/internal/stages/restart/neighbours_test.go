@@ -20,7 +20,7 @@ func TestSelectRelated_SeparateLeaderDoesNotEndSearch(t *testing.T) {
 	web := newPlan("shop", "web", db, debug)
 
 	cluster := &inventory.Cluster{Scenario: inventory.Scenario{Namespaces: []string{"shop"}}}
-	r := &run{cluster: cluster, nodes: newNodeSets(&admit.Result{})}
+	r := &run{cluster: cluster, nodes: newNodeSets(&admit.Admission{})}
 
 	var got []string
 	for _, p := range r.selectRelated([]*plan{web, db, backup}) {

@@ -19,10 +19,12 @@ func (p planner) changesNodes() bool {
 	return p.Cluster.Change != nil && len(p.Cluster.Change.Nodes) > 0
 }
 
-// runsOnChangedNode reports whether this is the scan after a change that edits or deletes the node of a replica.
-func (p planner) runsOnChangedNode(each replica) bool {
-	isItsNode := func(node inventory.NodeChange) bool { return node.Before != nil && node.Before.Name == each.old.Node }
-	return each.old != nil && p.isAfterChange() && slices.ContainsFunc(p.Cluster.Change.Nodes, isItsNode)
+// runsOnChangedNode reports whether this is the scan after a change that edits or deletes the node of a step.
+func (p planner) runsOnChangedNode(each step) bool {
+	isItsNode := func(node inventory.NodeChange) bool {
+		return node.Before != nil && node.Before.Name == each.oldPod.Node
+	}
+	return each.hasOldPod() && p.isAfterChange() && slices.ContainsFunc(p.Cluster.Change.Nodes, isItsNode)
 }
 
 // beforeChange returns a node as it was before the predicted change, or nil if the change adds it.
@@ -52,7 +54,7 @@ func (p planner) staysDespiteNodeChange(own *plan) bool {
 // nodesChangeFor reports whether the Scenario changes the nodes that a workload can use, their capacity, or its
 // topology domains.
 func (p planner) nodesChangeFor(w *admit.Workload) bool {
-	if !p.changesNodes() || w.Pods == 0 {
+	if !p.changesNodes() || !w.HasPods() {
 		return false
 	}
 
@@ -64,7 +66,7 @@ func (p planner) nodesChangeFor(w *admit.Workload) bool {
 	rateOld := constraints.NewRater(pod)
 	rateNext := rateOld
 	if p.ReachesScheduler(sample) {
-		rateNext = constraints.NewRater(p.NextPod(admit.Replica{Of: sample}, admit.WithPolicy))
+		rateNext = constraints.NewRater(p.NextPodOf(sample))
 	}
 
 	return slices.ContainsFunc(p.Cluster.Change.Nodes, func(node inventory.NodeChange) bool {
@@ -117,12 +119,12 @@ func (s Simulator) StallBeforeChange(w *admit.Workload) CauseKind {
 		return ""
 	}
 
-	// Reasons has an entry for each replica of the plan.
+	// Reasons has an entry for each step of the plan.
 	for i, reason := range result.Reasons {
 		if reason == nil {
 			continue
 		}
-		limit := s.Admitted.LimitOf(rollout.replicas[i].Of)
+		limit := s.Admitted.LimitOf(rollout.steps[i].newPod.Source)
 		kind := causeKindOf(p.Cluster, limit, reason, result)
 		if kind == CauseRollout || kind == CauseQuota {
 			return kind

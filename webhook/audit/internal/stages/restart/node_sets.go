@@ -16,12 +16,12 @@ type nodeSet struct{ names []string }
 
 // nodeSets computes and caches the nodes that Pods can use.
 type nodeSets struct {
-	admitted      *admit.Result
+	admitted      *admit.Admission
 	byConstraints map[string]*nodeSet
 	byPlan        map[*plan][]*nodeSet
 }
 
-func newNodeSets(admitted *admit.Result) *nodeSets {
+func newNodeSets(admitted *admit.Admission) *nodeSets {
 	return &nodeSets{admitted: admitted, byConstraints: map[string]*nodeSet{}, byPlan: map[*plan][]*nodeSet{}}
 }
 
@@ -34,14 +34,14 @@ func (s *nodeSets) ofPlan(p *plan) []*nodeSet {
 	pinned := &nodeSet{}
 	sets := []*nodeSet{pinned}
 	var previous *admit.Review // similar Pods share one
-	for _, r := range p.replicas {
+	for _, r := range p.steps {
 		switch {
 		case !r.createsPod():
-		case r.Of.Node != "" && (r.Of.IsDaemonPod() || !r.Of.IsPod()): // an existing or missing Pod of a DaemonSet
-			pinned.names = append(pinned.names, r.Of.Node)
-		case r.Of.Review != previous:
-			previous = r.Of.Review
-			sets = append(sets, s.ofPod(s.admitted.NextPod(r.Replica, admit.WithPolicy)))
+		case r.newPod.Source.IsScheduled() && (r.newPod.Source.IsDaemonPod() || !r.newPod.Source.IsPod()): // an existing or missing Pod of a DaemonSet
+			pinned.names = append(pinned.names, r.newPod.Source.Node)
+		case r.newPod.Source.Review != previous:
+			previous = r.newPod.Source.Review
+			sets = append(sets, s.ofPod(s.admitted.NextPod(r.newPod, admit.WithPolicy)))
 		}
 	}
 

@@ -36,7 +36,7 @@ func pluginDoubt(c *inventory.Cluster, w *admit.Workload) string {
 	// A plain scan reports this case as the finding NeedsAssumedConstraint. The prediction of a change compares restart
 	// results instead, so it needs a doubt. Like that finding, the doubt applies only where the webhook is called,
 	// because no class is enforced elsewhere.
-	case predictsChange && needsUnexplainedConstraint && w.Items[0].Governed: // all Items share one namespace
+	case predictsChange && needsUnexplainedConstraint && w.Representative().Governed:
 		doubt = fmt.Sprintf("it needs %s, which its template lacks and another admission plugin may no longer add", plugins.Added)
 	default:
 		return ""

@@ -15,26 +15,26 @@ import (
 
 // runsToCompletion reports whether all new Pods of a plan finish by themselves.
 func (p *plan) runsToCompletion() bool {
-	return !slices.ContainsFunc(p.replicas, func(r replica) bool { return !r.createsPod() || !r.Of.RunsToCompletion() })
+	return !slices.ContainsFunc(p.steps, func(r step) bool { return !r.createsPod() || !r.newPod.Source.RunsToCompletion() })
 }
 
 // isRunningTask reports whether a plan is that of a running Pod which finishes and has no workload above it. Nothing
 // restarts such a Pod, so its new Pod stands for the next task of its kind.
 func (p *plan) isRunningTask() bool {
-	return p.workload.Kind == state.Pod && p.runsToCompletion() && slices.ContainsFunc(p.replicas, replica.oldPodRuns)
+	return p.workload.Kind == state.Pod && p.runsToCompletion() && slices.ContainsFunc(p.steps, step.oldPodRuns)
 }
 
 // mayQueue reports whether the new Pods of a plan can wait without interrupting a running Pod.
 func (p *plan) mayQueue() bool {
-	return p.isRunningTask() || p.runsToCompletion() && !slices.ContainsFunc(p.replicas, replica.oldPodRuns)
+	return p.isRunningTask() || p.runsToCompletion() && !slices.ContainsFunc(p.steps, step.oldPodRuns)
 }
 
 // keepRunningTasks turns the plans of running tasks into probes, which neither free nor take capacity. A task is still
 // placed if another Pod has to follow it, or if it has a priority, with which it would preempt instead of waiting.
 func keepRunningTasks(plans []*plan) {
-	hasPriority := func(r replica) bool { return ptr.Deref(r.Of.Needs.Priority, 0) > 0 }
+	hasPriority := func(r step) bool { return ptr.Deref(r.newPod.Source.FullSpec.Priority, 0) > 0 }
 	for _, p := range plans {
-		p.keepsRunning = p.isRunningTask() && !slices.ContainsFunc(p.replicas, hasPriority)
+		p.keepsRunning = p.isRunningTask() && !slices.ContainsFunc(p.steps, hasPriority)
 	}
 	for _, p := range plans {
 		for _, leader := range p.leaders {
@@ -89,8 +89,8 @@ func probeOf(input placement.Restart) placement.Restart {
 func (r *run) finishPods() placement.Restart {
 	finish := placement.Restart{Name: "finished Pods", Paired: true}
 	for _, w := range r.Admitted.Workloads {
-		for _, it := range w.Items {
-			if !it.IsPod() || !it.RunsToCompletion() {
+		for _, it := range w.Pods() {
+			if !it.RunsToCompletion() {
 				continue
 			}
 			if old, err := placement.FromPod(it.ExistingPod()); err == nil { // an unreadable Pod keeps its capacity

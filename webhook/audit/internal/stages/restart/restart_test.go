@@ -27,10 +27,10 @@ func (l loadedPlacement) LoadPlacement() error { return l.err }
 
 func (loadedPlacement) LoadVolumes(string, []string) {}
 
-func (loadedPlacement) OtherNamespaces() *admit.Result { return &admit.Result{} }
+func (loadedPlacement) OtherNamespaces() *admit.Admission { return &admit.Admission{} }
 
 // admitObjects runs the first two stages on a cluster whose namespace shop gets class a by injection.
-func admitObjects(t *testing.T, objects ...string) *admit.Result {
+func admitObjects(t *testing.T, objects ...string) *admit.Admission {
 	t.Helper()
 	objects = append(objects,
 		`{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {nodeSelector: {pool: a}}}`,
@@ -78,7 +78,7 @@ func TestRun_OutcomeAndTrigger(t *testing.T) {
 		return strings.Replace(pod("debug", spec), "shop", "ungoverned", 1) + namespace
 	}
 	type summary struct {
-		Outcome Outcome
+		Outcome Phase
 		Trigger Trigger
 		Cause   CauseKind
 		Blame   Blame
@@ -90,16 +90,16 @@ func TestRun_OutcomeAndTrigger(t *testing.T) {
 		unread  error
 		want    summary
 	}{
-		{"inside its class", []string{pod("web", inside), a}, nil, summary{Outcome: Runs, Trigger: NotSimulated}},
-		{"moves", []string{outside, a, b}, nil, summary{Outcome: Runs, Trigger: Moves}},
-		{"follows a Pod that moves", []string{pod("cache", inside+nearWeb), outside, a, b}, nil, summary{Outcome: Runs, Trigger: Follows}},
-		{"missing Pods", []string{deployment(2, ""), a}, nil, summary{Outcome: Runs, Trigger: NeedsNodes}},
-		{"scaled to zero", []string{deployment(0, ""), a}, nil, summary{Outcome: Runs, Trigger: Idle}},
+		{"inside its class", []string{pod("web", inside), a}, nil, summary{Outcome: Running, Trigger: NotSimulated}},
+		{"moves", []string{outside, a, b}, nil, summary{Outcome: Running, Trigger: Moves}},
+		{"follows a Pod that moves", []string{pod("cache", inside+nearWeb), outside, a, b}, nil, summary{Outcome: Running, Trigger: Follows}},
+		{"missing Pods", []string{deployment(2, ""), a}, nil, summary{Outcome: Running, Trigger: NeedsNodes}},
+		{"scaled to zero", []string{deployment(0, ""), a}, nil, summary{Outcome: Running, Trigger: Idle}},
 		{"empty class", []string{outside, b}, nil, summary{Pending, Moves, CauseNoNode, BlamePolicy, ""}},
 		{"tainted class", []string{outside, node("a", "8", tainted), b}, nil, summary{Pending, Moves, CauseTaint, BlamePolicy, ""}},
 		{"full class", []string{outside, pod("db", inside), node("a", "3", ""), b}, nil, summary{Pending, Moves, CauseCapacity, BlamePolicy, ""}},
 		{"class is full of a Pod that nothing replaces", []string{tolerant, unowned("nodeName: a"), node("a", "3", tainted), b}, nil, summary{Pending, Moves, CauseCapacity, BlamePolicy, ""}},
-		{"a Pod that nothing replaces is no rival", []string{outside, unowned("nodeName: b"), node("a", "3", ""), node("b", "8", tainted)}, nil, summary{Outcome: Runs, Trigger: Moves}},
+		{"a Pod that nothing replaces is no rival", []string{outside, unowned("nodeName: b"), node("a", "3", ""), node("b", "8", tainted)}, nil, summary{Outcome: Running, Trigger: Moves}},
 		{"too large for any node", []string{deployment(1, ""), node("a", "1", "")}, nil, summary{Pending, NeedsNodes, CauseResource, BlameOther, ""}},
 		{"unread neighbours", []string{outside, a, b}, errors.New("forbidden"), summary{Outcome: Unknown, Trigger: Moves, Doubt: "forbidden"}},
 		{"unread nodes", []string{outside}, nil, summary{Outcome: Unknown}},
@@ -108,7 +108,7 @@ func TestRun_OutcomeAndTrigger(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			admitted := admitObjects(t, tt.objects...)
 			result := Run(Simulator{Admitted: admitted, Lookups: loadedPlacement{tt.unread}}).Of(admitted.Items[0])
-			got := summary{Outcome: result.Outcome, Trigger: result.Trigger, Doubt: result.Doubt}
+			got := summary{Outcome: result.Phase, Trigger: result.Trigger, Doubt: result.Doubt}
 			if result.Failure != nil {
 				got.Cause, got.Blame = result.Failure.Cause.Kind, result.Failure.Blame
 			}
@@ -135,7 +135,7 @@ func TestRun_DeploymentFillsNodeBetweenOrderedPods(t *testing.T) {
 
 	db := slices.IndexFunc(admitted.Items, func(it *admit.Item) bool { return it.Object.Name == "db" })
 	got := Run(Simulator{Admitted: admitted, Lookups: loadedPlacement{}}).Of(admitted.Items[db])
-	if got.Outcome != Unknown || !strings.Contains(got.RoomDoubt, "depends on the order") {
+	if got.Phase != Unknown || !strings.Contains(got.RoomDoubt, "depends on the order") {
 		t.Errorf("got %+v, want a result that depends on the order", got)
 	}
 }

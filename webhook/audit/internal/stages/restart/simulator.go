@@ -38,12 +38,12 @@ type Lookups interface {
 	// LoadVolumes adds bound claims and their volumes to the placement snapshot.
 	LoadVolumes(namespace string, claims []string)
 	// OtherNamespaces returns the workloads of the namespaces that are not scanned.
-	OtherNamespaces() *admit.Result
+	OtherNamespaces() *admit.Admission
 }
 
 // Simulator restarts admitted workloads in the placement engine.
 type Simulator struct {
-	Admitted  *admit.Result
+	Admitted  *admit.Admission
 	Lookups   Lookups
 	Scheduler *placement.Scheduler // nil for the default one
 	Done      <-chan struct{}      // ends a simulation early
@@ -51,9 +51,9 @@ type Simulator struct {
 
 // TryEdited predicts the restart of a workload that admit.Edited has returned. If the workload wants no Pods now,
 // one Pod of the template in source is placed instead. Preemption counts as Pending.
-func (s Simulator) TryEdited(w *admit.Workload, source *admit.Item) Outcome {
+func (s Simulator) TryEdited(w *admit.Workload, source *admit.Item) Phase {
 	p := planner{s.Admitted}.planRollout(w, HasOlderPods, everyPod)
-	if len(p.replicas) == 0 {
+	if len(p.steps) == 0 {
 		p = planIdle(source)
 	}
 
@@ -64,7 +64,7 @@ func (s Simulator) TryEdited(w *admit.Workload, source *admit.Item) Outcome {
 	case len(result.Unknown) > 0 || w.TooManyDaemonPods || s.unreadNeighbours(w.Object.Namespace) != nil:
 		return Unknown
 	}
-	return Runs
+	return Running
 }
 
 // FitsWithOneUnavailable reports whether a rollout that must keep all replicas available would finish if it could
@@ -114,7 +114,7 @@ func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, erro
 
 	input := placement.Restart{
 		Name:           fmt.Sprint(p.workload.Object, p.trigger == Idle || p.after != nil), // a workload can have two plans
-		Replicas:       make([]placement.Replica, len(p.replicas)),
+		Replicas:       make([]placement.Replica, len(p.steps)),
 		Idle:           p.isProbe(),
 		Later:          planner{s.Admitted}.restartsLast(p),
 		MaxSurge:       p.strategy.MaxSurge,
@@ -123,12 +123,12 @@ func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, erro
 		Ordered:        p.strategy.Ordered,
 	}
 
-	for i, r := range p.replicas {
+	for i, r := range p.steps {
 		var err error
 		built := &input.Replicas[i]
 		switch {
 		case !r.createsPod(): // the old Pod is only deleted
-		case i > 0 && sharesPod(r, p.replicas[i-1], input.Replicas[i-1].Request): // like the previous replica
+		case i > 0 && sharesPod(r, p.steps[i-1], input.Replicas[i-1].Request): // like the previous step
 			built.Request = input.Replicas[i-1].Request
 		default:
 			built.Request, err = s.newRequest(r, with)
@@ -137,23 +137,23 @@ func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, erro
 			return input, err
 		}
 
-		if r.old != nil {
-			built.Old, err = placement.FromPod(r.old.ExistingPod())
+		if r.hasOldPod() {
+			built.Old, err = placement.FromPod(r.oldPod.ExistingPod())
 			if err != nil {
 				return input, err
 			}
 		}
 		if r.createsPod() && p.workload.Kind == inventory.DaemonSet { // each of its Pods is for one node
-			built.Node = r.Of.Node
+			built.Node = r.newPod.Source.Node
 		}
 	}
 	return input, nil
 }
 
-// sharesPod reports whether a replica can reuse request, which was built for another replica. The request is nil
-// if the other replica creates no Pod. A Pod with claims, or of a StatefulSet, needs a request of its own,
+// sharesPod reports whether a step can reuse request, which was built for another step. The request is nil
+// if the other step creates no Pod. A Pod with claims, or of a StatefulSet, needs a request of its own,
 // because its labels or the names of its claims may contain the Pod's name.
-func sharesPod(r, other replica, request *placement.Request) bool {
+func sharesPod(r, other step, request *placement.Request) bool {
 	if request == nil {
 		return false
 	}
@@ -163,20 +163,20 @@ func sharesPod(r, other replica, request *placement.Request) bool {
 	}
 
 	// Equivalent Pods share these pointers, so there is no need to compare the values.
-	own, theirs := r.Of, other.Of
+	own, theirs := r.newPod.Source, other.newPod.Source
 	return own.Replacement.Review == theirs.Replacement.Review &&
 		own.Request == theirs.Request &&
-		own.Needs == theirs.Needs &&
+		own.FullSpec == theirs.FullSpec &&
 		own.Before == theirs.Before &&
 		own.Generation == theirs.Generation
 }
 
-// newRequest returns the next Pod of a replica. Its scheduling gates count as removed. newRequest also loads
+// newRequest returns the next Pod of a step. Its scheduling gates count as removed. newRequest also loads
 // the Pod's bound volumes into the placement snapshot.
-func (s Simulator) newRequest(r replica, with admit.Variant) (*placement.Request, error) {
-	pod, admission := s.Admitted.AdmitNextPod(r.Replica, with)
+func (s Simulator) newRequest(r step, with admit.Variant) (*placement.Request, error) {
+	pod, admission := s.Admitted.AdmitNextPod(r.newPod, with)
 	if r.keepsNodes {
-		constraints.CopyNodeConstraints(&pod.Spec, &r.old.ExistingPod().Spec)
+		constraints.CopyNodeConstraints(&pod.Spec, &r.oldPod.ExistingPod().Spec)
 	}
 	if r.isInterim { // a later Pod of the same name must not reuse its claims
 		for i := range pod.Spec.Volumes {
@@ -193,13 +193,13 @@ func (s Simulator) newRequest(r replica, with admit.Variant) (*placement.Request
 	request.Generated = true // it is not the existing Pod that has the same name
 	request.UID = ""         // the engine deletes the old Pod of the same name itself
 
-	if t := r.Of.Workload.Template(); t != nil {
+	if t := r.newPod.Source.Workload.Template(); t != nil {
 		if request.Controlled != nil { // the scheduler spreads the Pods of this kind of controller
 			request.Controlled = siblingSelector(pod, t)
 		}
 
 		// Link each volume to its claim template, from which the controller creates a claim that does not exist.
-		templates := t.Templates.Status.ClaimTemplates
+		templates := t.TemplateOf.Status.ClaimTemplates
 		for i := range request.Volumes {
 			volume := &request.Volumes[i]
 			isTemplate := func(claim corev1.PersistentVolumeClaim) bool {
@@ -220,7 +220,7 @@ func (s Simulator) newRequest(r replica, with admit.Variant) (*placement.Request
 func siblingSelector(pod *corev1.Pod, template *admit.Item) labels.Selector {
 	shared := labels.Set{}
 	for key, value := range pod.Labels {
-		_, isFromTemplate := template.Request.Pod.Metadata.Labels[key]
+		_, isFromTemplate := template.PodLabels()[key]
 		if isFromTemplate || key == appsv1.DefaultDeploymentUniqueLabelKey {
 			shared[key] = value
 		}

@@ -16,7 +16,7 @@ func (s Simulator) InjectionTrial(source *admit.Item) func(*affinityclass.Inject
 	isLikeSource := func(it *admit.Item) bool { return hasOneTemplate || it.Replacement.Request == source.Request }
 
 	rollout := planner{s.Admitted}.planRollout(source.Workload, HasOlderPods, everyPod)
-	if len(rollout.replicas) == 0 {
+	if len(rollout.steps) == 0 {
 		rollout = planIdle(source)
 	}
 	actual, err := s.simulateAlone(rollout, admit.WithPolicy)
@@ -27,20 +27,20 @@ func (s Simulator) InjectionTrial(source *admit.Item) func(*affinityclass.Inject
 			return false
 		}
 
-		verdict := *source.Review.Next
+		verdict := *source.Review.NextVerdict
 		verdict.Facts.Injection = injection
 
 		reinjected := new(*source)
 		reinjected.Effect = admit.Governed(&verdict)
 		reinjected.Review = new(*source.Review)
-		reinjected.Review.Next = &verdict
+		reinjected.Review.NextVerdict = &verdict
 
 		changed := *rollout
-		changed.replicas = slices.Clone(rollout.replicas)
-		for i := range changed.replicas {
-			if r := &changed.replicas[i]; r.createsPod() && isLikeSource(r.Of) {
-				r.Of = new(*r.Of)
-				r.Of.Replacement = reinjected
+		changed.steps = slices.Clone(rollout.steps)
+		for i := range changed.steps {
+			if r := &changed.steps[i]; r.createsPod() && isLikeSource(r.newPod.Source) {
+				r.newPod.Source = new(*r.newPod.Source)
+				r.newPod.Source.Replacement = reinjected
 			}
 		}
 

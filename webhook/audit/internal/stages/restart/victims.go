@@ -23,7 +23,7 @@ func (v *victims) find(key types.NamespacedName) *admit.Item {
 		v.pods = map[types.NamespacedName]*admit.Item{}
 		v.replacements = map[*admit.Item]*placement.Request{}
 		for _, w := range v.simulator.Admitted.Workloads {
-			for _, it := range filter(w.Items, (*admit.Item).IsPod) {
+			for _, it := range w.Pods() {
 				v.pods[types.NamespacedName{Namespace: it.Object.Namespace, Name: it.Object.Name}] = it
 			}
 		}
@@ -45,7 +45,7 @@ func (v *victims) recreate(key types.NamespacedName) *placement.Request {
 	}
 
 	if v.replacements[it] == nil {
-		next := replica{Replica: admit.Replica{Of: it, Name: key.Name}}
+		next := step{newPod: admit.Replica{Source: it, Name: key.Name}}
 		v.replacements[it], _ = v.simulator.newRequest(next, admit.WithPolicy) // nil after an error
 	}
 	return v.replacements[it]

@@ -18,7 +18,7 @@ import (
 // groupByWorkload once, and then linkReplacements and admitOutdatedPods for each workload.
 
 // groupByWorkload creates the Workloads, and returns them by key.
-func groupByWorkload(r *Result) map[owners.Key]*Workload {
+func groupByWorkload(r *Admission) map[owners.Key]*Workload {
 	byKey := map[owners.Key]*Workload{}
 	hasDeniedTemplate := map[owners.Key]bool{}
 	for _, it := range r.Items {
@@ -42,7 +42,7 @@ func groupByWorkload(r *Result) map[owners.Key]*Workload {
 		//
 		// hasDeniedTemplate has only the templates that the loop has reached. r.Items lists ReplicaSets and Jobs after
 		// all other templates (see Kinds.WorkloadKinds), so a Deployment is recorded before its ReplicaSets.
-		if t := it.Templates; t != nil {
+		if t := it.TemplateOf; t != nil {
 			if !v.Admits() {
 				hasDeniedTemplate[t.Key()] = true
 			}
@@ -66,7 +66,7 @@ func identifyWorkload(in *inventory.Inventory, it *Item) (owners.Key, inventory.
 
 	// A Pod that a change replaces is evaluated as the applied template, so it belongs to that template's owner.
 	foundNoOwner := object == it.Object
-	if it.IsPod() && it.isReplacedByChange() && foundNoOwner {
+	if it.IsPod() && it.IsReplacedByChange() && foundNoOwner {
 		key = owners.KeyOf(it.Request.Template.Owner)
 	}
 
@@ -80,15 +80,12 @@ func identifyWorkload(in *inventory.Inventory, it *Item) (owners.Key, inventory.
 func (w *Workload) add(it *Item) {
 	w.Items = append(w.Items, it)
 	w.Idle = w.Idle && it.IsIdle()
-	for _, class := range it.Review.Verdict.Facts.Classes {
+	for _, class := range it.Facts().Classes {
 		if !slices.Contains(w.Classes, class) {
 			w.Classes = append(w.Classes, class)
 		}
 	}
 
-	if it.IsPod() {
-		w.Pods++
-	}
 	if it.Gated {
 		w.Gated++
 	} else if it.IsUnschedulable() {
@@ -140,8 +137,8 @@ func apiVersionOf(owner *lineage.Object, refs []metav1.OwnerReference) string {
 
 // topTemplate returns the first template that no other workload controls, or nil.
 func (w *Workload) topTemplate() *Item {
-	for _, it := range w.Items {
-		if !it.IsPod() && !it.Templates.Controlled {
+	for _, it := range w.Templates() {
+		if !it.TemplateOf.Controlled {
 			return it
 		}
 	}
@@ -153,7 +150,7 @@ func (w *Workload) topTemplate() *Item {
 // replaces the stale Pods, and linkReplacements returns them.
 func linkReplacements(in *inventory.Inventory, w *Workload) (stale []*Item) {
 	for _, it := range w.Items {
-		if it.hasFullSpec() {
+		if it.HasFullSpec() {
 			it.Replacement = it
 		}
 	}
@@ -162,10 +159,10 @@ func linkReplacements(in *inventory.Inventory, w *Workload) (stale []*Item) {
 	if template == nil {
 		return nil
 	}
-	t := template.Templates
+	t := template.TemplateOf
 
-	for _, it := range w.Items {
-		if !it.IsPod() || it.isReplacedByChange() || it.isUndecodable() {
+	for _, it := range w.Pods() {
+		if it.IsReplacedByChange() || it.IsUndecodable() {
 			continue
 		}
 
@@ -177,7 +174,7 @@ func linkReplacements(in *inventory.Inventory, w *Workload) (stale []*Item) {
 		}
 
 		stale = append(stale, it)
-		if t.Needs != nil { // no Pod can be built from the incomplete template of an operator's resource
+		if t.FullSpec != nil { // no Pod can be built from the incomplete template of an operator's resource
 			it.Replacement = template
 			it.older = isOlder
 		}
@@ -193,16 +190,16 @@ func admitOutdatedPods(w *Workload, stale []*Item) {
 		return
 	}
 
-	t := w.topTemplate().Templates // linkReplacements finds stale Pods only if there is such a template
-	isDeniedTemplate := func(it *Item) bool { return it.Templates == t && !it.Review.Verdict.Admits() }
+	t := w.topTemplate().TemplateOf // linkReplacements finds stale Pods only if there is such a template
+	isDeniedTemplate := func(it *Item) bool { return it.TemplateOf == t && !it.Review.Verdict.Admits() }
 	if slices.ContainsFunc(w.Items, isDeniedTemplate) {
 		return
 	}
 
 	for _, it := range stale {
-		isScheduled := it.Node != ""
-		if isScheduled && ViolatesClass(it.Kind, it.Reason) {
-			it.Effect = &Effect{Governed: true, Kind: review.Allowed, Reason: review.ContractKept, Outdated: true, Injected: it.Injected, Gated: it.Gated}
+		isScheduled := it.IsScheduled()
+		if isScheduled && ViolatesClass(it.Verdict, it.Reason) {
+			it.Effect = &Effect{Governed: true, Verdict: review.Allowed, Reason: review.ContractKept, Outdated: true, Injected: it.Injected, Gated: it.Gated}
 		}
 	}
 }

@@ -8,33 +8,36 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
-// Outcome reports whether a new Pod would be scheduled.
-type Outcome int
+// Phase is the phase that a new Pod would have: Running if it gets a node, and Pending if it does not.
+type Phase int
 
-// The outcomes. The zero value is Unknown, so a Pod that nothing has examined never counts as safe.
+// The phases. The zero value is Unknown, so a Pod that nothing has examined never counts as safe.
 const (
-	Unknown Outcome = iota
-	Runs
+	Unknown Phase = iota
+	Running
 	Pending
 )
 
-// Results has the Result of each Pod and template.
-type Results map[*admit.Item]*Result
+// Predictions is the output of the restart stage. It has a Prediction for each Pod and template.
+type Predictions map[*admit.Item]*Prediction
 
-// Of returns the Result of a Pod or template. It is zero if no new Pod of it reaches the scheduler.
-func (r Results) Of(it *admit.Item) Result {
+// Of returns the Prediction of a Pod or template. It is zero if no new Pod of it reaches the scheduler.
+func (r Predictions) Of(it *admit.Item) Prediction {
 	if found := r[it]; found != nil {
 		return *found
 	}
-	return Result{}
+	return Prediction{}
 }
 
-// Result says what would happen to the new Pod of a Pod or template.
-type Result struct {
-	Outcome Outcome
+// OfWorkload returns the Prediction that also says how the restart of a workload affects others.
+func (r Predictions) OfWorkload(w *admit.Workload) Prediction { return r.Of(w.Representative()) }
+
+// Prediction says what would happen to the new Pod of a Pod or template.
+type Prediction struct {
+	Phase   Phase
 	Trigger Trigger  // why it was simulated
-	Failure *Failure // set if the Outcome is Pending
-	// Doubt says why the Outcome of its workload could not be determined, mostly in the words of the placement engine.
+	Failure *Failure // set if the Phase is Pending
+	// Doubt says why the Phase of its workload could not be determined, mostly in the words of the placement engine.
 	// RoomDoubt takes its place if more free resources would remove the doubt.
 	Doubt, RoomDoubt string
 	Victims          []inventory.Object // the Pods that its workload would preempt
@@ -44,7 +47,7 @@ type Result struct {
 	// Displaced is true if its restart is not safe, but would be if no other workload restarted.
 	Displaced bool
 	// Threatens is another workload that may find no node once this one has restarted. Displaces is such a workload
-	// outside the namespaces that are being adopted. Only the first Item of a workload has them.
+	// outside the namespaces that are being adopted. Only the result of OfWorkload has them.
 	Threatens, Displaces *admit.Workload
 	// DisplacedFails is false if the workload in Displaces only may lack room.
 	DisplacedFails bool

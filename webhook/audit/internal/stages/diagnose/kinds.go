@@ -1,0 +1,104 @@
+package diagnose
+
+// Kind identifies the situation that a finding describes. Several kinds can share a reason.
+type Kind int
+
+// The kinds. Each but None has a row in rules (severity.go), and its text in package advise. In the comments below, "it" is the
+// workload or Pod that the finding is about.
+const (
+	None Kind = iota // there is nothing to report
+
+	// What a verdict shows.
+	Blocked           // a denial keeps a workload from having its Pods
+	DeniedLater       // it would be denied if it were created again or scaled up
+	DeniedIfRecreated // it is a finished Job, which creates no more Pods
+	Tolerated         // it is admitted despite a violation
+	Outside           // an admitted Pod runs outside its class
+	MayBeOutside      // a running Pod lacks the constraints of its class, and its node was not read
+
+	// What the earlier stages show, if no other finding explains it. These appear only in a Conclusion.
+	Unschedulable  // it has a Pending Pod, or its new Pod finds no node
+	VerdictUnknown // its verdict could not be determined
+	Unverified     // nothing shows that its new Pod would run
+
+	// A new Pod finds no node.
+	VolumeUnreachable      // its class has no node that can mount one of its volumes
+	VolumeOutside          // no finding has this Kind; it names the milder rule that ruleKind may choose for VolumeUnreachable
+	NoFit                  // the policy is the cause, and waiting does not help
+	ClassFull              // it would fit if other Pods freed their resources
+	Queued                 // it runs to completion, and waits for other such Pods to finish
+	OwnConstraints         // its author wrote constraints to select the class's nodes, and those cause the failure
+	CannotMove             // it must restart to enter its class, but that restart would fail even without the class
+	CannotStart            // it is idle, and could not start even without its class
+	CannotRestart          // it runs, but its required Pod affinity would leave a new Pod no node
+	EmptyClass             // its class has no nodes
+	EmptyClassWhileRunning // its class has no nodes, but it still runs on another node
+
+	// A new Pod may lack room. See fit.go.
+	AwaitsAutoscaler       // an autoscaler may add a node for it
+	AwaitsAutoscalerToMove // no finding has this Kind; ruleKind chooses it for AwaitsAutoscaler if the Pod runs now, or needs a new kind of node
+	RoomInDoubt            // the order of events decides
+	MayDisplace            // like Displaces, but the other workload may find room
+	PreemptsForNow         // its victims may run again
+
+	// A restart is not known to be safe.
+	Displaces // it takes the capacity that a workload of another namespace needs
+	Preempts  // its victims would not run again
+	InDoubt
+	InDoubtWhileIdle
+
+	// A Pod is Pending now.
+	LacksResource       // it lacks a resource, and would be Pending without its class too; another class may have the resource
+	PendingWithoutClass // it would be Pending without its class too, for another reason than a resource
+
+	// A Pod is Pending now, and its replacement would get an injection that gives it a node.
+	PendingUntilRecreated
+	PendingUntilChange // the scan only assumes that injection, so a Problem would block the change that lets the Pod run
+
+	// A Pod is Pending now, but the scheduler has not rejected it.
+	AwaitsVolume // one of its claims has no volume yet
+
+	// A Pod has no node yet, and has older constraints than its replacement would get.
+	Stale        // it can reach reserved nodes, or leave the allowed classes of its namespace
+	StaleOutside // it can only leave its class
+
+	// Events show that Pods were not created.
+	DeniedDespiteTemplate
+	DeniedUnknownOwner // an operator's Pods violate their class
+	DeniedRecently     // any other denial under an owner without a known template, such as a Service
+	DeniedWithoutOwner
+	CreateFailed
+	CreateFailedEarlier // our webhook was the cause, but the template passes now
+
+	// A class annotation or label has no effect.
+	KeyIgnored
+	NamespaceExcluded
+	NamespaceUngoverned
+
+	// The result depends on another admission plugin.
+	NeedsAssumedConstraint   // running Pods got a constraint that it needs, and its template lacks
+	NeedsAddedConstraint     // it needs such a constraint, and a dry run confirms that a plugin adds it
+	LimitedByAddedConstraint // it finds no node, and such a constraint may be the cause
+	ConflictsWithInjection   // such a constraint contradicts a class that is about to be injected
+	RejectedByPlugin
+	AnnotationInactive
+
+	// Other faults of a workload.
+	OnReservedNode
+	JobDenied
+	HookUnlabelled
+	Skewed
+	SingleDomain
+	NodeAgentInDeny
+	CertManagerInDeny
+	TemplateOutdated
+	QueuedByKueue
+
+	// Faults of a release.
+	ReleaseKeyMistake
+	ReleaseUngoverned
+	ClassChanging
+	ClassChangeStuck
+	SchemaClosed
+	ReleaseUnreached
+)
