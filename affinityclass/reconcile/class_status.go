@@ -177,7 +177,8 @@ func taintedCondition(class *v1alpha1.AffinityClass) *metav1.Condition {
 		}
 		condition.Status = metav1.ConditionFalse
 		condition.Reason = TaintsMissing
-		condition.Message = fmt.Sprintf("%d of %d nodes lack a taint that reserves them, so other Pods may be scheduled there; give them the taints %s",
+		condition.Message = fmt.Sprintf("%d of %d nodes lack a taint that reserves them, so other Pods may be scheduled there; "+
+			"give them the taints %s; check the effect first with affinityctl impact -f FILE",
 			nodes.Untainted, nodes.Matching, strings.Join(taints, " "))
 	}
 	return condition

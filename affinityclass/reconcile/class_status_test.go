@@ -3,6 +3,7 @@ package reconcile
 import (
 	"context"
 	"slices"
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -141,6 +142,9 @@ func TestClassReconciler_CountsUntaintedNodes(t *testing.T) {
 		reason := ""
 		if condition := meta.FindStatusCondition(class.Status.Conditions, v1alpha1.ClassTainted); condition != nil {
 			reason = condition.Reason
+			if reason == TaintsMissing && !strings.Contains(condition.Message, "check the effect first") {
+				t.Errorf("the condition advises a taint without a check: %s", condition.Message)
+			}
 		}
 		if class.Status.Nodes.Untainted != step.untainted || reason != step.reason {
 			t.Errorf("got %d untainted nodes and reason %q, want %d and %q", class.Status.Nodes.Untainted, reason, step.untainted, step.reason)

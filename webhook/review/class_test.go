@@ -159,5 +159,8 @@ func TestClass_DefaultWarnsOfUntaintedOtherPlatform(t *testing.T) {
 		if !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
 			t.Errorf("%s: got the warnings %q, want %q", name, got, tt.want)
 		}
+		if got != "" && !strings.Contains(got, "check the effect") {
+			t.Errorf("%s: the warning advises a taint without a check: %q", name, got)
+		}
 	}
 }

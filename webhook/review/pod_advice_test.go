@@ -205,6 +205,9 @@ func TestAdvice_DaemonSetOnReservedNode(t *testing.T) {
 			if v.Kind != review.Denied || len(v.Violations) == 0 || (firstFix(v).Kind == fix.TaintNodes) != tt.blamesTaint {
 				t.Errorf("got %s: %s", v.Kind, v.Message)
 			}
+			if tt.blamesTaint && !strings.Contains(v.Message, "check the effect first") {
+				t.Errorf("the denial advises a taint without a check: %s", v.Message)
+			}
 		})
 	}
 }

@@ -32,7 +32,9 @@ func (r *Reviewer) defaultWarnings(ctx context.Context, class *AffinityClass, co
 		warn("it reserves its nodes, so it is the default only in the namespaces that may use them")
 	}
 	if platforms := taints.OtherPlatforms(compiled, r.knownNodes()); len(platforms) > 0 {
-		warn("Pods that only prefer this default can run on nodes with %s; give those nodes a taint that the class does not tolerate", joinNames(platforms))
+		// The check comes before the advice, so that a clipped warning never has only the advice.
+		warn("Pods that only prefer this default can run on nodes with %s; after you check the effect with affinityctl impact, "+
+			"give those nodes a taint that the class does not tolerate", joinNames(platforms))
 	}
 
 	policies, err := sources.Watched(ctx, r.Policies, "")

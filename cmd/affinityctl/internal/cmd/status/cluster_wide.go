@@ -139,7 +139,7 @@ func (r *Report) checkDefaultClass(c *Check, st *state.State) {
 	class, _ := st.Policy().Class(defaults[0]) // only valid classes are defaults
 	if platforms := taints.OtherPlatforms(class, state.Objects[*corev1.Node](st, state.Node)); len(platforms) > 0 {
 		c.addClassFinding(audit.SeverityWarning, defaults[0], "OtherPlatformUntainted", "is the default, but Pods that only prefer it can run on nodes with "+output.JoinShort(platforms),
-			"give those nodes a taint that the class does not tolerate")
+			"give those nodes a taint that the class does not tolerate; check the effect first with affinityctl impact -f FILE")
 	}
 
 	var uninjected []string
