@@ -48,7 +48,7 @@ type SkipReason string
 const (
 	SkippedForeign       SkipReason = "files without Kubernetes objects"
 	SkippedHidden        SkipReason = "hidden directories"
-	SkippedSubdirectory  SkipReason = "subdirectories, which are read only with -R"
+	SkippedSubdirectory  SkipReason = "subdirectories, which are read only in recursive mode"
 	SkippedLink          SkipReason = "symbolic links to directories"
 	SkippedIrregular     SkipReason = "special files, and symbolic links that are broken or lead out of the directory"
 	SkippedChart         SkipReason = "Helm charts, which were not rendered"
@@ -110,7 +110,7 @@ func (s Source) listManifests(dir string) ([]string, error) {
 	for _, pattern := range w.Exclude {
 		// Match against an empty name, only to check the pattern's syntax.
 		if _, err := path.Match(filepath.ToSlash(pattern), ""); err != nil {
-			return nil, fmt.Errorf("--exclude %q: %w", pattern, err)
+			return nil, fmt.Errorf("exclude pattern %q: %w", pattern, err)
 		}
 	}
 
@@ -147,7 +147,7 @@ func (w *directoryWalk) walk(dir string) error {
 	// The files of a chart are templates, so the whole directory is skipped.
 	if slices.ContainsFunc(entries, func(entry os.DirEntry) bool { return entry.Name() == "Chart.yaml" }) {
 		if w.RejectUnbuilt {
-			return fmt.Errorf("%s is a chart, which -f does not render: pipe the output of helm template to -f -, or leave it out with --exclude %[1]s", dir)
+			return fmt.Errorf("%s is a chart, which is not rendered here: pass the output of helm template instead, or exclude the directory", dir)
 		}
 		w.skip(dir, SkippedChart)
 		return nil
@@ -160,7 +160,7 @@ func (w *directoryWalk) walk(dir string) error {
 	if i >= 0 {
 		kustomization := entries[i].Name()
 		if w.RejectUnbuilt {
-			return fmt.Errorf("%s has a kustomization, which -f does not build: pipe the output of kubectl kustomize %[1]s to -f -, or read the files as they are with --exclude %s",
+			return fmt.Errorf("%s has a kustomization, which is not built here: pass the output of kubectl kustomize %[1]s instead, or exclude %s to read the files as they are",
 				dir, kustomization)
 		}
 		w.skip(filepath.Join(dir, kustomization), SkippedKustomization)
