@@ -10,6 +10,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/regression"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
@@ -25,6 +27,18 @@ var exitStatuses = map[string]int{
 
 // widening matches the text of a fix that widens access, so that a fix with the wrong kind is found too.
 var widening = regexp.MustCompile(`add .* to spec.exclusive.namespaces|allow (the )?class|whether to add|create an AffinityExemption|to the chart value excludedNamespaces|opt the namespace out`)
+
+// acceptingFlag matches the advice to accept a finding, and captures the value of the flag.
+var acceptingFlag = regexp.MustCompile(`--fail-on\s+(-[-a-z,]*[a-z])`)
+
+// selectsAll reports whether each value in advice such as "-pending,-denied" is one that --fail-on still selects.
+func selectsAll(advice, flag string) bool {
+	selected := cmdutil.FailOn(slices.Clone(regression.DefaultFailOn))
+	if err := selected.Set(flag); err != nil {
+		return false
+	}
+	return !slices.ContainsFunc(strings.Split(advice, ","), func(value string) bool { return !selected.Has(value[1:]) })
+}
 
 func TestImpact_HeadlineGivesExitStatusAndFirstFixOpensNothing(t *testing.T) {
 	changes := allChanges(t)
@@ -58,6 +72,9 @@ func TestImpact_HeadlineGivesExitStatusAndFirstFixOpensNothing(t *testing.T) {
 				check(!isKnown || code != want, "the headline says otherwise")
 				check(isSafe != (verdict == "The change is safe"), "the flag decides whether the change is safe")
 				check(code < defaultCode && !strings.Contains(headline, "accepted by --fail-on"), "the headline omits what was accepted")
+				for _, match := range acceptingFlag.FindAllStringSubmatch(text, -1) {
+					check(!selectsAll(match[1], failOn), "a fix removes a value that the flag lacks")
+				}
 				for line := range strings.Lines(text) {
 					check(strings.HasPrefix(line, "  fix: ") && widening.MatchString(line), "a first fix widens access")
 				}

@@ -108,11 +108,11 @@ func withoutRepeats(found []Finding, workloads []*Affected, failOn []string) []F
 
 // markPartialFixes adds the flag that the check still needs to each fix that helps a workload, but not the plain Pods
 // of its class.
-func markPartialFixes(workloads []*Affected, found []Finding) {
+func markPartialFixes(workloads []*Affected, found []Finding, failOn []string) {
 	for _, w := range workloads {
 		var values []string
 		for _, f := range found {
-			if f.failOn != "" && f.concerns(w) && !slices.Contains(values, f.failOn) {
+			if slices.Contains(failOn, f.failOn) && f.concerns(w) && !slices.Contains(values, f.failOn) {
 				values = append(values, f.failOn)
 			}
 		}
