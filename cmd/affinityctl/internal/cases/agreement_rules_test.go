@@ -121,7 +121,11 @@ func (r *response) contradictions() (found []string) {
 	if startsWithWorkload && len(r.conclusions) == 1 {
 		c := r.conclusions[0].Conclusion
 		isCounted := strings.HasPrefix(headline, conclusion.Headline([]audit.Conclusion{c})) // a workload with several templates
-		isNamed := strings.Contains(headline, string(c.Reason)) && (c.Reason != "" || strings.Contains(headline, conclusion.Phrase(c)))
+		name := string(c.Reason)
+		if name == "" || conclusion.IsUnverified(c) { // its phrase has no reason
+			name = conclusion.Phrase(c)
+		}
+		isNamed := strings.Contains(headline, name)
 		check(!isCounted && !isNamed, "the headline is not the conclusion")
 	}
 	return found

@@ -91,3 +91,15 @@ func TestStatus_WaitingRolloutMissesNoPods(t *testing.T) {
 		}
 	}
 }
+
+func TestWhy_HealthyWorkloadWithoutNodesHasNoFaultInItsHeading(t *testing.T) {
+	t.Parallel()
+	cluster := apiserver.New(t, batchPool("", setWithPod("", "", "", "nodeName: plain-a")))
+	cluster.Forbid("nodes")
+
+	code, out, errs := clitest.Invoke(t, "", "why", "statefulset/app", "--kubeconfig", cluster.Kubeconfig(t, "shop"), "--cache-dir", t.TempDir())
+	heading, rest, _ := strings.Cut(out, "\n")
+	if code != 0 || !strings.HasSuffix(heading, ": new Pods would be admitted") || !strings.Contains(rest, "not checked") {
+		t.Errorf("exit status %d, want what was not checked only below the heading:\n%s%s", code, out, errs)
+	}
+}

@@ -34,7 +34,7 @@ func Phrase(c audit.Conclusion) string { return phraseFor(c, "new Pods") }
 // phraseFor is like Phrase, with other words for the affected Pods, such as "2 of 3 Pods".
 func phraseFor(c audit.Conclusion, pods string) string {
 	text := strings.Replace(rowOf(c).phrase, "{pods}", pods, 1)
-	if c.Reason == "" {
+	if c.Reason == "" || IsUnverified(c) {
 		return text
 	}
 	return fmt.Sprintf("%s (%s)", text, c.Reason)
