@@ -73,8 +73,15 @@ func conclusionChip(c audit.Conclusion) chip {
 	if c.Result == audit.ResultRuns {
 		return chip{"kept", conclusion.Phrase(c)}
 	}
+	if isPendingNow(c) {
+		return chip{"denied", conclusion.Phrase(c)}
+	}
 	return chip{severityKinds[c.Severity], conclusion.Phrase(c)}
 }
+
+// isPendingNow reports whether a workload has Pods that find no node. Its severity is only a note if the policy is
+// not the cause, but it must not look milder than a workload that runs and awaits a restart.
+func isPendingNow(c audit.Conclusion) bool { return c.Result == audit.ResultPending && c.Observed }
 
 // workloadChips returns the chips for the conclusion about a workload, and for the verdict on its Pods.
 func workloadChips(w *releases.Workload) []chip {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -43,7 +44,9 @@ type verdictCount struct {
 type classCard struct {
 	class
 	Tiles []nodeTile
-	More  int // nodes without a tile
+	More  int // usable nodes without a tile
+	// Tainted counts the nodes that have a taint which the class does not tolerate. They get no tile.
+	Tainted int
 }
 
 // nodeTile is a node on the map. Its bar is that of its fullest resource.
@@ -168,6 +171,15 @@ func (v *overviewView) setFindings() {
 	}
 }
 
+// StoppedChip returns the chip for an entry of Stopped. A note about Pods that find no node shows their state.
+func (v *overviewView) StoppedChip(f status.Finding) chip {
+	isPending := func(w conclusion.Workload) bool { return w.Object == f.Workload && isPendingNow(w.Conclusion) }
+	if f.Result == status.Note && slices.ContainsFunc(v.Conclusions, isPending) {
+		return chip{"denied", "Pending"}
+	}
+	return resultChip(f.Result)
+}
+
 // PathOf returns the path of a workload's page, or "" if the object is not a workload of the report.
 func (v *overviewView) PathOf(workload audit.Object) string {
 	at := slices.IndexFunc(v.Records, func(r *audit.WorkloadRecord) bool { return r.Object == workload })
@@ -197,6 +209,10 @@ func (v *overviewView) setMap(all []nodes.Node) {
 
 		card := classCard{class: newClass(c, byClass[c.Name])}
 		tiles := output.MapSlice(byClass[c.Name], newNodeTile)
+		// A node that is cordoned or not ready keeps its tile, which shows that state.
+		tiles = slices.DeleteFunc(tiles, func(t nodeTile) bool { return c.Unusable[t.Node] && t.State == "" })
+		card.Tainted = len(byClass[c.Name]) - len(tiles)
+
 		// If some nodes must be left out, keep the fullest. Otherwise keep the order of the list.
 		if len(tiles) > maxClassTiles {
 			slices.SortStableFunc(tiles, func(a, b nodeTile) int { return cmp.Compare(b.Bar.Percent, a.Bar.Percent) })
