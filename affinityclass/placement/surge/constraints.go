@@ -24,6 +24,14 @@ import (
 // It stores the constraints in a.placeholder, and records in Report.Bound which Pod needs each label.
 // The Pods are taken in order, so if two of them need different nodes, the first one wins.
 func (a *auditor) constrainPlaceholder() {
+	// A taint that was added after the Pods started must keep the placeholder off the other nodes that have it, too.
+	for _, taint := range a.candidate.Node.Spec.Taints {
+		tolerates := func(r *placement.Request) bool { return r.Admits([]v1.Taint{taint}) }
+		if !slices.ContainsFunc(a.requests, tolerates) {
+			a.placeholder.closedTaints = append(a.placeholder.closedTaints, taint)
+		}
+	}
+
 	// The user has turned off the derived constraints.
 	if a.placeholder.Free {
 		return

@@ -138,6 +138,7 @@ func TestPlaceholder_DoesNotTolerateMaintenance(t *testing.T) {
 		{"a taint that the user lists", anything, []any{node("n1", taint("pool", "db"), taint("rack", "moves")), node("n2", taint("pool", "db"), taint("rack", "moves"))}, []string{"rack"}, []string{"pool"}},
 		{"a taint that only the drained node has", anything, []any{node("n1", taint("pool", "db"), taint("rack", "moves")), node("n2", taint("pool", "db"))}, nil, []string{"pool"}},
 		{"a taint that a Pod tolerates by key marks a pool", byName, []any{node("n1", taint("pool", "db")), node("n2")}, nil, []string{"pool"}},
+		{"a taint that no Pod tolerates", byName, []any{node("n1", taint("pool", "db"), taint("old", "")), node("n2", taint("pool", "db"), taint("old", ""))}, nil, []string{"pool"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			q := question(append(tt.there, pod("p", on("n1"), tt.pod))...)

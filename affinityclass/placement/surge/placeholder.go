@@ -35,6 +35,7 @@ type Placeholder struct {
 
 	derivedTerms  []v1.NodeSelectorTerm // constraints derived from the evicted Pods; nil allows all nodes
 	derivedTaints []v1.Taint            // taints of other nodes that the replacements require
+	closedTaints  []v1.Taint            // taints of the candidate that no replacement tolerates
 }
 
 // NoLabelError is returned if the candidate lacks a label listed in Placeholder.Same.
@@ -64,6 +65,7 @@ func (p *Placeholder) Pod(c *Candidate, r *Reservation) (*v1.Pod, error) {
 		},
 	}
 	permanentTaints := p.Lasting(slices.Concat(c.Node.Spec.Taints, p.derivedTaints))
+	permanentTaints = slices.DeleteFunc(permanentTaints, func(taint v1.Taint) bool { return slices.Contains(p.closedTaints, taint) })
 	pod.Spec = v1.PodSpec{
 		Affinity:                      required,
 		Tolerations:                   tolerationsFor(permanentTaints),

@@ -222,6 +222,64 @@ func TestPlaceholder_InGovernedNamespace(t *testing.T) {
 	}
 }
 
+// A running placeholder is the signal to drain, so it must not reach a spot node that the evicted Pod cannot use.
+func TestPlaceholder_GetsNoTolerationThatAnEvictedPodLacks(t *testing.T) {
+	t.Parallel()
+	const (
+		toleratesSpot = "tolerations: [{key: spot, operator: Exists}]"
+		cheap         = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: cheap},\n" +
+			"  spec: {nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: Exists}]}], " + toleratesSpot + "}}\n---\n"
+		spotNode = "{apiVersion: v1, kind: Node, metadata: {name: spot, labels: {zone: c}}, spec: {taints: [{key: spot, effect: NoSchedule}]},\n" +
+			`  status: {allocatable: {cpu: "8", pods: "9"}}}` + "\n---\n"
+		byDefault = "affinity.cozystack.io/default-class: "
+		onlyCheap = byDefault + "cheap, affinity.cozystack.io/allowed-classes: cheap"
+	)
+	for _, tt := range []struct {
+		name, objects, annotations, podSpec string
+		class, hosts                        string // of the placeholder; it is denied if it has no hosts
+	}{
+		{"the widest class tolerates more", spotNode, byDefault + "dc1", "", "", "n2"},
+		{"its pool is scaled to zero", "", byDefault + "dc1", "", "", "n2"},
+		{"the default tolerates more", spotNode, byDefault + "cheap", "", "dc1", "n2"},
+		{"no other class is allowed", spotNode, onlyCheap, "", "", ""},
+		{"the Pod has the toleration", spotNode, onlyCheap, toleratesSpot + ", ", "", "n2 n3 spot"},
+		{"the Pod's selector excludes the node", spotNode, onlyCheap, "nodeSelector: {zone: a}, ", "", "n2"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			pod := tt.podSpec + cpu("1")
+			snapshot := threeNodes + cheap + tt.objects + namespace("shop", "", "") + namespace("ops", injecting, tt.annotations) +
+				running("ReplicaSet", "", pod) + controller("ReplicaSet", pod, "", "")
+			args := []string{"drain", "n1", "--snapshot", "-", "-n", "ops", "--image", "pause"}
+
+			report, _ := invokeJSON[drain.Report](t, snapshot, args...)
+			var hosts []string
+			for _, host := range report.Absorb {
+				hosts = append(hosts, host.Node)
+			}
+			if got := strings.Join(hosts, " "); got != tt.hosts {
+				t.Errorf("the placeholder fits on %q, want %q", got, tt.hosts)
+			}
+
+			code, out, errs := clitest.Invoke(t, snapshot, append(args, "-o", "manifest")...)
+			if tt.hosts == "" {
+				if code != 1 || out != "" || !strings.Contains(errs, "the taint spot:NoSchedule") || !strings.Contains(errs, "use -n shop") {
+					t.Errorf("exit code %d, want no placeholder: %s%s", code, out, errs)
+				}
+				return
+			}
+
+			var placeholder corev1.Pod
+			if err := yaml.Unmarshal([]byte(out), &placeholder); err != nil || code != 0 {
+				t.Fatalf("exit code %d, %v: %s", code, err, errs)
+			}
+			if class := placeholder.Annotations[policy.ClassAnnotation]; class != tt.class {
+				t.Errorf("the placeholder names the class %q, want %q", class, tt.class)
+			}
+		})
+	}
+}
+
 // After a class change, the placeholder must follow the replacement onto tainted nodes.
 func TestPlaceholder_FollowsChangedClass(t *testing.T) {
 	t.Parallel()

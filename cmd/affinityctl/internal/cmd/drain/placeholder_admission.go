@@ -1,6 +1,7 @@
 package drain
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -20,18 +21,29 @@ import (
 // reasonPlaceholderDenied marks the denial of a placeholder. It is no Blocker, because a drain needs no placeholder.
 const reasonPlaceholderDenied = "PlaceholderDenied"
 
+// trial is a variant of a placeholder, after admission.
+type trial struct {
+	pod     *corev1.Pod // as it is sent
+	request *placement.Request
+	problem string // why the variant cannot be used, or ""
+}
+
 // AdmitPlaceholder returns a placeholder as admission will store it. A placeholder is an idle Pod that reserves
-// capacity for the Pods that a drain evicts.
+// capacity for the Pods that a drain evicts. AdmitPlaceholder overwrites *placeholder with its best variant, so that
+// the printed manifest names the class.
 func (p *Predictor) AdmitPlaceholder(placeholder *corev1.Pod) (*placement.Request, error) {
-	request, err := p.admitInBestClass(placeholder)
-	if err != nil || request.Admission.Rejected == "" {
-		return request, err
+	best, err := p.findBestVariant(placeholder)
+	if err != nil {
+		return nil, err
 	}
 
-	// The webhook's own fixes, such as a grant, would change the policy for good for the sake of a temporary Pod.
-	request.Admission.Rejected = fmt.Sprintf("it cannot be created in namespace %s (%s), because %s; to reserve capacity, %s",
-		placeholder.Namespace, reasonPlaceholderDenied, p.model.Rejection(request).Problem, p.suggestNamespace(placeholder))
-	return request, nil
+	if best.problem != "" {
+		// The webhook's own fixes, such as a grant, would change the policy for good for the sake of a temporary Pod.
+		best.request.Admission.Rejected = fmt.Sprintf("it cannot be created in namespace %s (%s), because %s; to reserve capacity, %s",
+			placeholder.Namespace, reasonPlaceholderDenied, best.problem, p.suggestNamespace(placeholder))
+	}
+	*placeholder = *best.pod
+	return best.request, nil
 }
 
 // suggestNamespace returns the fix for a denied placeholder. It tries the namespaces of the evicted Pods.
@@ -40,40 +52,34 @@ func (p *Predictor) suggestNamespace(placeholder *corev1.Pod) string {
 	for _, namespace := range sets.List(namespaces) {
 		moved := placeholder.DeepCopy()
 		moved.Namespace = namespace
-		if request, err := p.admitInBestClass(moved); err == nil && request.Admission.Rejected == "" {
+		if best, err := p.findBestVariant(moved); err == nil && best.problem == "" {
 			return "use -n " + namespace
 		}
 	}
 	return "choose another namespace with -n"
 }
 
-// admitInBestClass passes a placeholder through admission.
+// findBestVariant returns the usable variant of a placeholder that keeps the most of its nodes. If there is none, it
+// returns the placeholder itself.
 //
-// In a governed namespace, the default class could send the placeholder to nodes that are useless to
-// the evicted Pods, and the namespace's allow-list could deny it. admitInBestClass then tries the placeholder
-// in each class, and picks the admitted variant that can use the most of the original's nodes. It overwrites
-// *placeholder with that variant, so that the printed manifest names the class.
-func (p *Predictor) admitInBestClass(placeholder *corev1.Pod) (*placement.Request, error) {
-	bestRequest, err := p.model.Request(placeholder.DeepCopy())
-	if err != nil {
-		return nil, err
-	}
-	if _, governed := p.state.Policy().Namespace(placeholder.Namespace); !governed {
-		return bestRequest, nil
+// In a governed namespace, the default class could send the placeholder to nodes that are useless to the evicted
+// Pods, and the namespace's allowed classes could deny it. Each variant therefore names another class.
+func (p *Predictor) findBestVariant(placeholder *corev1.Pod) (trial, error) {
+	best, err := p.tryVariant(placeholder, placeholder)
+	if _, governed := p.state.Policy().Namespace(placeholder.Namespace); err != nil || !governed {
+		return best, err
 	}
 
-	usefulNodes := matchingNodes(placeholder, state.Objects[*corev1.Node](p.state, state.Node))
-	countUsefulNodes := func(admitted *placement.Request) int {
-		if admitted.Admission.Rejected != "" {
+	usefulNodes := findUsefulNodes(placeholder, state.Objects[*corev1.Node](p.state, state.Node))
+	score := func(t trial) int {
+		if t.problem != "" {
 			return 0
 		}
-		return len(matchingNodes(admitted.Pod, usefulNodes))
+		return len(matchingNodes(t.request.Pod, usefulNodes))
 	}
 
-	bestPod := placeholder
-	bestCount := countUsefulNodes(bestRequest)
 	for _, class := range state.Objects[*v1alpha1.AffinityClass](p.state, state.AffinityClass) {
-		if bestCount == len(usefulNodes) {
+		if score(best) == len(usefulNodes) {
 			break
 		}
 
@@ -81,20 +87,31 @@ func (p *Predictor) admitInBestClass(placeholder *corev1.Pod) (*placement.Reques
 		if variant == nil {
 			continue
 		}
-		request, err := p.model.Request(variant.DeepCopy())
+		tried, err := p.tryVariant(placeholder, variant)
 		if err != nil {
-			return nil, err
+			return trial{}, err
 		}
-
-		if count := countUsefulNodes(request); count > bestCount {
-			bestPod = variant
-			bestRequest = request
-			bestCount = count
+		if score(tried) > score(best) {
+			best = tried
 		}
 	}
+	return best, nil
+}
 
-	*placeholder = *bestPod
-	return bestRequest, nil
+// tryVariant passes a variant of a placeholder through admission.
+func (p *Predictor) tryVariant(original, variant *corev1.Pod) (trial, error) {
+	request, err := p.model.Request(variant.DeepCopy())
+	if err != nil {
+		return trial{}, err
+	}
+
+	tried := trial{pod: variant, request: request}
+	if request.Admission.Rejected != "" {
+		tried.problem = cmp.Or(p.model.Rejection(request).Problem, request.Admission.Rejected)
+	} else if taint := p.findExtraTaint(original, request.Pod); taint != nil {
+		tried.problem = fmt.Sprintf("it would tolerate the taint %s there, which an evicted Pod does not", taint.ToString())
+	}
+	return tried, nil
 }
 
 // inClass returns a copy of the Pod that names the class and satisfies it without injection, or nil
@@ -113,6 +130,19 @@ func inClass(pod *corev1.Pod, class *v1alpha1.AffinityClass) *corev1.Pod {
 	injection.Apply(pod)
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, policy.ClassAnnotation, class.Name)
 	return pod
+}
+
+// findUsefulNodes returns the nodes that a placeholder selects and tolerates. If a taint closes all that it selects,
+// as a maintenance taint on the only node of a pool does, they stand for the nodes that an autoscaler would add.
+func findUsefulNodes(placeholder *corev1.Pod, nodes []*corev1.Node) []*corev1.Node {
+	selected := matchingNodes(placeholder, nodes)
+	open := slices.DeleteFunc(slices.Clone(selected), func(node *corev1.Node) bool {
+		return slices.ContainsFunc(lastingTaints(node), func(taint corev1.Taint) bool { return !tolerates(placeholder, taint) })
+	})
+	if len(open) == 0 {
+		return selected
+	}
+	return open
 }
 
 // matchingNodes returns the nodes that satisfy the Pod's node selector and required node affinity.
