@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // unusableNodes returns the nodes of a class that are cordoned, or have a taint that the class does not tolerate.
@@ -51,5 +51,5 @@ func freeCapacity(read *state.State, class *Class, reserved map[string]bool) map
 		}
 	}
 
-	return drain.Quantities(left)
+	return output.Quantities(left)
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
@@ -26,7 +25,7 @@ type Occupant struct {
 }
 
 // RequestsText formats the requests, as in "cpu 2, nvidia.com/gpu 1".
-func (o Occupant) RequestsText() string { return drain.FormatQuantities(o.Requests, "none") }
+func (o Occupant) RequestsText() string { return output.FormatQuantities(o.Requests, "none") }
 
 // occupancyOf returns nil unless the nodes and the Pods of all namespaces were read.
 func occupancyOf(read *state.State, class *Class) *Occupancy {
@@ -54,7 +53,7 @@ func occupancyOf(read *state.State, class *Class) *Occupancy {
 
 	occupancy := &Occupancy{Namespaces: []Occupant{}}
 	for _, name := range slices.Sorted(maps.Keys(pods)) {
-		occupancy.Namespaces = append(occupancy.Namespaces, Occupant{Namespace: name, Pods: pods[name], Requests: drain.Quantities(requests[name])})
+		occupancy.Namespaces = append(occupancy.Namespaces, Occupant{Namespace: name, Pods: pods[name], Requests: output.Quantities(requests[name])})
 	}
 	return occupancy
 }

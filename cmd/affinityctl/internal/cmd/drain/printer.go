@@ -3,12 +3,9 @@ package drain
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
-
-	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
@@ -69,18 +66,18 @@ func (r *Report) printPlaceholder(b *strings.Builder) {
 		return
 	}
 
-	output.Fprintf(b, ": %s.\n", FormatQuantities(p.Requests, "one Pod slot (the evicted Pods have no resource requests)"))
+	output.Fprintf(b, ": %s.\n", output.FormatQuantities(p.Requests, "one Pod slot (the evicted Pods have no resource requests)"))
 	if len(p.Tolerates) > 0 {
 		output.Fprintf(b, "  It tolerates the node's taints: %s.\n", strings.Join(p.Tolerates, ", "))
 	}
 	if len(r.Clamped) > 0 {
-		output.Fprintf(b, "  The Pods request more than the node's capacity minus its DaemonSets and static Pods; the excess is not reserved: %s.\n", FormatQuantities(r.Clamped, ""))
+		output.Fprintf(b, "  The Pods request more than the node's capacity minus its DaemonSets and static Pods; the excess is not reserved: %s.\n", output.FormatQuantities(r.Clamped, ""))
 	}
 
 	switch {
 	case p.Denied != "":
 		output.Fprintf(b, "The placeholder is optional, and %s.\n", p.Denied)
-	case p.overQuota != nil:
+	case p.overQuota != "":
 		output.Fprintf(b, "The placeholder exceeds a quota, so even a new node would not help: %s.\n", p.overQuota)
 	default:
 		r.printHosts(b)
@@ -98,7 +95,7 @@ func (r *Report) printHosts(b *strings.Builder) {
 	var fitAll []string
 	var fitSome []Host
 	for _, host := range r.Absorb {
-		if len(host.refused) == 0 {
+		if len(host.refused()) == 0 {
 			fitAll = append(fitAll, host.Node)
 		} else {
 			fitSome = append(fitSome, host)
@@ -118,17 +115,16 @@ func (r *Report) printHosts(b *strings.Builder) {
 
 // printHost explains which evicted Pods do not fit on a node that fits the placeholder.
 func (r *Report) printHost(b *strings.Builder, host *Host) {
-	describe := func(refused refusedOnHost) string {
-		return fmt.Sprintf("%s does not: %s (%s)", refused.Pod, describeReason(refused.Reason), refused.remedy)
-	}
+	refused := host.refused()
+	describe := func(p Pod) string { return p.Pod + " does not: " + p.explanation }
 
-	output.Fprintf(b, "%s on %s;", r.podsFit(len(host.Pods)-len(host.refused)), host.Node)
-	if len(host.refused) == 1 {
-		output.Fprintf(b, " %s\n", describe(host.refused[0]))
+	output.Fprintf(b, "%s on %s;", r.podsFit(len(host.Pods)-len(refused)), host.Node)
+	if len(refused) == 1 {
+		output.Fprintf(b, " %s\n", describe(refused[0]))
 		return
 	}
 	fmt.Fprintln(b)
-	printFirst(b, host.refused, describe)
+	printFirst(b, refused, describe)
 }
 
 // printFirst prints up to output.MaxListed items, followed by a count of the rest.
@@ -138,31 +134,6 @@ func printFirst[T any](b *strings.Builder, all []T, line func(T) string) {
 	}
 	if more := len(all) - output.MaxListed; more > 0 {
 		output.Fprintf(b, "  and %d more\n", more)
-	}
-}
-
-// describeReason formats a filter failure. For anti-affinity it names the Pod that has the term.
-func describeReason(reason *placement.Reason) string {
-	if reason.Stage != placement.StageAntiAffinity || reason.Blocking.Name == "" {
-		return reason.String()
-	}
-	term := shortTopologyKey(reason.TopologyKey) + " anti-affinity"
-	if reason.Existing {
-		return fmt.Sprintf("the %s of %s excludes it", term, reason.Blocking)
-	}
-	return fmt.Sprintf("its %s conflicts with %s", term, reason.Blocking)
-}
-
-func shortTopologyKey(key string) string {
-	switch key {
-	case corev1.LabelHostname:
-		return "hostname"
-	case corev1.LabelTopologyZone:
-		return "zone"
-	case corev1.LabelTopologyRegion:
-		return "region"
-	default:
-		return key
 	}
 }
 
@@ -214,15 +185,6 @@ func DescribeAlternatives(possible []string) string {
 	return ", wherever the other Pods go"
 }
 
-// FormatQuantities lists quantities sorted by resource name, or returns none if there are none.
-func FormatQuantities(quantities map[string]string, none string) string {
-	var parts []string
-	for _, name := range slices.Sorted(maps.Keys(quantities)) {
-		parts = append(parts, name+" "+quantities[name])
-	}
-	return cmp.Or(strings.Join(parts, ", "), none)
-}
-
 // podsFit says that some of the evicted Pods fit, or that they may fit if any has unchecked
 // constraints.
 func (r *Report) podsFit(pods int) string {
@@ -252,18 +214,18 @@ func comparisonRow(mode surge.Mode, size *Size) output.Row {
 	requests, nodes, excluded := "refused", "-", "-"
 	canBeBuilt := size.Requests != nil
 	if canBeBuilt {
-		requests = FormatQuantities(size.Requests, "-")
+		requests = output.FormatQuantities(size.Requests, "-")
 		nodes = strconv.Itoa(size.Absorb)
 		excluded = strconv.Itoa(size.Excluded)
 	}
 
 	headroom := "-"
 	if size.Headroom != nil {
-		headroom = strings.TrimSpace(string(size.Headroom.Verdict) + " " + FormatQuantities(size.Headroom.Short, ""))
+		headroom = strings.TrimSpace(string(size.Headroom.Verdict) + " " + output.FormatQuantities(size.Headroom.Short, ""))
 	}
 
 	unplaced := strconv.Itoa(len(size.Unplaced))
-	return output.Row{Cells: []string{"  " + string(mode), requests, nodes, excluded, unplaced, FormatQuantities(size.Extra, "-"), headroom}}
+	return output.Row{Cells: []string{"  " + string(mode), requests, nodes, excluded, unplaced, output.FormatQuantities(size.Extra, "-"), headroom}}
 }
 
 // printMachines reports where the node's Machines fit.

@@ -3,7 +3,6 @@ package drain
 import (
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
@@ -57,7 +56,7 @@ type Placeholder struct {
 	Denied    string   `json:"denied,omitempty"` // why admission would reject the placeholder
 
 	pod       *corev1.Pod
-	overQuota *placement.Reason
+	overQuota string // why a ResourceQuota would reject the placeholder, or ""
 }
 
 // Refused is a requested resource that the placeholder cannot reserve.
@@ -71,14 +70,17 @@ type Refused struct {
 type Host struct {
 	Node string `json:"node"`
 	Pods []Pod  `json:"pods"`
-
-	refused []refusedOnHost
 }
 
-// refusedOnHost is an evicted Pod that does not fit on a Host.
-type refusedOnHost struct {
-	surge.Refused
-	remedy string
+// refused returns the evicted Pods that do not fit on the node.
+func (h *Host) refused() []Pod {
+	var refused []Pod
+	for _, pod := range h.Pods {
+		if pod.Verdict == VerdictRefused {
+			refused = append(refused, pod)
+		}
+	}
+	return refused
 }
 
 // Pod is the result of placing one evicted Pod on a node together with the others.
@@ -91,6 +93,8 @@ type Pod struct {
 	// Blocking is the conflicting Pod, and Term is the violated constraint.
 	Blocking string `json:"blocking,omitempty"`
 	Term     string `json:"term,omitempty"`
+
+	explanation string // for a Pod that a Host refuses: the reason in plain words, and what would help
 }
 
 // Excluded is a node that does not fit the placeholder.

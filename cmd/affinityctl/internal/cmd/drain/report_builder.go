@@ -30,7 +30,7 @@ func newReport(sim *surge.Report, unreplaced []Unreplaced, modeClasses, notes []
 		Candidate:     sim.Candidate,
 		WholeNode:     sim.Mode == surge.WholeNode,
 		Reschedulable: keyStrings(sim.Leaving),
-		Clamped:       Quantities(size.Clamped),
+		Clamped:       output.Quantities(size.Clamped),
 		Refused:       output.MapSlice(size.Refused, newRefused),
 		Blockers:      findBlockers(sim, unreplaced),
 		Unreplaced:    append([]Unreplaced{}, unreplaced...),
@@ -61,8 +61,11 @@ func newReport(sim *surge.Report, unreplaced []Unreplaced, modeClasses, notes []
 
 	if sim.Placeholder != nil {
 		r.Placeholder = &Placeholder{
-			Name: sim.Placeholder.Name, Requests: Quantities(size.Requests), Tolerates: ToleratedTaints(sim.Placeholder),
-			Denied: size.Denied, pod: sim.Placeholder, overQuota: size.OverQuota,
+			Name: sim.Placeholder.Name, Requests: output.Quantities(size.Requests), Tolerates: ToleratedTaints(sim.Placeholder),
+			Denied: size.Denied, pod: sim.Placeholder,
+		}
+		if size.OverQuota != nil {
+			r.Placeholder.overQuota = size.OverQuota.String()
 		}
 	}
 	r.addCapacityBlockers()
@@ -90,15 +93,6 @@ func ToleratedTaints(placeholder *v1.Pod) []string {
 	})
 }
 
-// Quantities formats resource amounts as canonical quantities.
-func Quantities(amounts placement.Amounts) map[string]string {
-	all := make(map[string]string, len(amounts))
-	for name, quantity := range amounts.List() {
-		all[string(name)] = quantity.String()
-	}
-	return all
-}
-
 // newHosts returns the nodes that fit the placeholder of the selected size.
 func newHosts(sim *surge.Report) []Host {
 	names := keyStrings(sim.Leaving)
@@ -118,17 +112,42 @@ func newHost(sim *surge.Report, h surge.Host, names []string) Host {
 	why := make(map[types.NamespacedName]surge.Refused, len(h.Refused))
 	for _, refused := range h.Refused {
 		why[refused.Pod] = refused
-		host.refused = append(host.refused, refusedOnHost{refused, sim.Remedy(&refused)})
 	}
 
 	for i, key := range sim.Leaving {
 		pod := Pod{Pod: names[i], Verdict: VerdictAccepted}
 		if because, ok := why[key]; ok {
 			pod = refusedPod(because)
+			pod.explanation = fmt.Sprintf("%s (%s)", describeReason(because.Reason), sim.Remedy(&because))
 		}
 		host.Pods = append(host.Pods, pod)
 	}
 	return host
+}
+
+// describeReason formats a filter failure. For anti-affinity it names the Pod that has the term.
+func describeReason(reason *placement.Reason) string {
+	if reason.Stage != placement.StageAntiAffinity || reason.Blocking.Name == "" {
+		return reason.String()
+	}
+	term := shortTopologyKey(reason.TopologyKey) + " anti-affinity"
+	if reason.Existing {
+		return fmt.Sprintf("the %s of %s excludes it", term, reason.Blocking)
+	}
+	return fmt.Sprintf("its %s conflicts with %s", term, reason.Blocking)
+}
+
+func shortTopologyKey(key string) string {
+	switch key {
+	case v1.LabelHostname:
+		return "hostname"
+	case v1.LabelTopologyZone:
+		return "zone"
+	case v1.LabelTopologyRegion:
+		return "region"
+	default:
+		return key
+	}
 }
 
 func refusedPod(r surge.Refused) Pod {
@@ -180,14 +199,14 @@ func blocking(reason *placement.Reason) string {
 }
 
 func newSize(s *surge.Size) Size {
-	size := Size{Absorb: len(s.Absorb), Excluded: len(s.Excluded), Unplaced: keyStrings(s.Unplaced), Extra: Quantities(s.Extra())}
+	size := Size{Absorb: len(s.Absorb), Excluded: len(s.Excluded), Unplaced: keyStrings(s.Unplaced), Extra: output.Quantities(s.Extra())}
 	if !s.Reserves() {
 		return size
 	}
-	size.Requests = Quantities(s.Requests)
+	size.Requests = output.Quantities(s.Requests)
 	hasLimit := s.Headroom != "" // Headroom is set only if the user has given a resource limit
 	if hasLimit {
-		size.Headroom = &Headroom{s.Headroom, Quantities(s.Short)}
+		size.Headroom = &Headroom{s.Headroom, output.Quantities(s.Short)}
 	}
 	return size
 }
@@ -246,7 +265,7 @@ func assumptions(sim *surge.Report) []string {
 		notes = append(notes, PlaceholderUnreadNote(unread))
 	}
 	if size.Headroom == surge.InsufficientHeadroom {
-		notes = append(notes, "the placeholder exceeds the limit, so no node would be provisioned for it: "+FormatQuantities(Quantities(size.Short), "")+" short")
+		notes = append(notes, "the placeholder exceeds the limit, so no node would be provisioned for it: "+output.FormatQuantities(output.Quantities(size.Short), "")+" short")
 	}
 	if len(sim.Marks) > 0 {
 		notes = append(notes, "the placeholder does not tolerate these taints, which are assumed to mark maintenance because no other node has them and no evicted Pod tolerates them by key: "+output.JoinShort(sim.Marks))

@@ -142,7 +142,7 @@ func poolLimitNotes(read *state.State, plan *maintenance.Plan) (notes []string, 
 			_, short := limit.Check(&surge.Reservation{Requests: placement.Requests(p.Pod)})
 			if len(short) > 0 {
 				notes = append(notes, fmt.Sprintf("placeholder %s exceeds the limit of NodePool %s, so no node would be provisioned for it: %s short",
-					p.Pod.Name, node.Labels[surge.PoolLabel], drain.FormatQuantities(drain.Quantities(short), "")))
+					p.Pod.Name, node.Labels[surge.PoolLabel], output.FormatQuantities(output.Quantities(short), "")))
 			}
 		}
 	}

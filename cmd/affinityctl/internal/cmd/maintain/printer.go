@@ -73,7 +73,7 @@ func (s *Step) print(number int, line func(indent int, format string, values ...
 			line(3, "skip placeholder %s: %s", p.Name, p.Denied)
 			continue
 		}
-		line(3, "reserve %s with placeholder %s%s", drain.FormatQuantities(p.Requests, "one Pod slot"), p.Name, p.describeHosts())
+		line(3, "reserve %s with placeholder %s%s", output.FormatQuantities(p.Requests, "one Pod slot"), p.Name, p.describeHosts())
 	}
 
 	moves := slices.Concat(s.Pods, s.Machines)
@@ -157,7 +157,7 @@ func (c *Cost) String() string {
 	if c.Unplaced > 0 {
 		parts = append(parts, fmt.Sprintf("%d without a node", c.Unplaced))
 	}
-	return strings.Join(append(parts, "peak reservation: "+drain.FormatQuantities(c.Reserved, "none")), "; ")
+	return strings.Join(append(parts, "peak reservation: "+output.FormatQuantities(c.Reserved, "none")), "; ")
 }
 
 // String formats the blocker as one line.

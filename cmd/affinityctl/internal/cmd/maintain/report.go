@@ -146,7 +146,7 @@ func uncertainMoves(steps []Step) (reasons []string) {
 }
 
 func newCost(c maintenance.Cost) Cost {
-	return Cost{c.Moves, c.Twice, c.Unplaced, c.Rounds, drain.Quantities(c.Reserved)}
+	return Cost{c.Moves, c.Twice, c.Unplaced, c.Rounds, output.Quantities(c.Reserved)}
 }
 
 func newStep(s maintenance.Step) Step {
@@ -169,7 +169,7 @@ func newReservation(p maintenance.Placeholder) Reservation {
 	r := Reservation{
 		Placeholder: drain.Placeholder{
 			Name:      p.Pod.Name,
-			Requests:  drain.Quantities(placement.Requests(p.Pod)),
+			Requests:  output.Quantities(placement.Requests(p.Pod)),
 			Tolerates: drain.ToleratedTaints(p.Pod),
 			Denied:    p.Denied,
 		},
