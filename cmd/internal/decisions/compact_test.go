@@ -3,6 +3,8 @@ package decisions
 import (
 	"fmt"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -35,10 +37,17 @@ func storeAndLoad(t *testing.T, spec *Spec) *Spec {
 	return loaded
 }
 
+// expandedRelease is the only release that published its decisions without the compact format.
+const expandedRelease = "f84eb808"
+
+func replaysPath(release string) string {
+	return filepath.Join("../../../test/quick/compat/testdata", release, "replays.json")
+}
+
 // releasedSpec returns decisions that a release has published.
 func releasedSpec(t *testing.T, release string) *Spec {
 	t.Helper()
-	text, err := os.ReadFile("../../../test/quick/compat/testdata/" + release + "/replays.json")
+	text, err := os.ReadFile(replaysPath(release))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +65,7 @@ func releasedSpec(t *testing.T, release string) *Spec {
 // deploymentDecision returns the released decision for the Deployment "injected", which has a spread.
 func deploymentDecision(t *testing.T) *Decision {
 	t.Helper()
-	for _, published := range releasedSpec(t, "f84eb808").Owners {
+	for _, published := range releasedSpec(t, expandedRelease).Owners {
 		if d := published[0]; strings.HasPrefix(d.OwnerReferences[0].Name, "injected-") && len(d.AddSpread) > 0 {
 			return d
 		}
@@ -66,7 +75,14 @@ func deploymentDecision(t *testing.T) *Decision {
 }
 
 func TestBuilder_KeepsReleasedDecisionsInBothFormats(t *testing.T) {
-	for release, storedCompact := range map[string]bool{"f84eb808": false, "6d6df521": true, "f5771330": true, "64fbcfea": true, "a0653c13": true, "bf4d786c": true, "ee1bbfba": true, "6293e6f5": true, "959c24bc": true} {
+	paths, err := filepath.Glob(replaysPath("*"))
+	if err != nil || !slices.Contains(paths, replaysPath(expandedRelease)) || len(paths) < 2 {
+		t.Fatalf("want releases in both formats, got %q, %v", paths, err)
+	}
+
+	for _, path := range paths {
+		release := filepath.Base(filepath.Dir(path))
+		storedCompact := release != expandedRelease
 		t.Run(release, func(t *testing.T) {
 			released := releasedSpec(t, release)
 			if len(released.Owners) == 0 || (released.Compact != nil) != storedCompact {

@@ -145,10 +145,7 @@ func composeValues(platform map[string]any, sources []valuesSource, inline map[s
 		from := &sources[i]
 		merged, err := from.mergeOver(values, inline)
 		if err != nil {
-			if from.Kind == "Secret" { // the error may quote its content
-				err = errors.New("the content is not valid Helm values")
-			}
-			return nil, fmt.Errorf("values from %s %s/%s: %w", from.Kind, namespace, from.Name, err)
+			return nil, fmt.Errorf("values from %s %s/%s: %w", from.Kind, namespace, from.Name, redactSecretError(&from.valuesReference, err))
 		}
 		values = merged
 	}
@@ -205,4 +202,12 @@ func parseValues(text string) (values map[string]any, err error) {
 	}
 	err = json.Unmarshal(written, &values)
 	return values, err
+}
+
+// redactSecretError replaces a parse error for a Secret, because the error may quote its content.
+func redactSecretError(from *valuesReference, err error) error {
+	if from.Kind == "Secret" {
+		return errors.New("the content is not valid Helm values")
+	}
+	return err
 }
