@@ -110,3 +110,39 @@ func TestChartAuthor_SuggestedIncludeKeepsOwnValues(t *testing.T) {
 		}
 	}
 }
+
+// The steps of the guide to cozy-lib make a new chart apply the class, and keep its own scheduling values.
+func TestChartAuthor_GuideKeepsOwnValues(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../../docs/guides/charts.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, section, _ := strings.Cut(string(page), "\n## Use the library chart\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	dependency := regexp.MustCompile(`(?m)^dependencies:\n.*\n`).FindString(section)
+	includes := regexp.MustCompile(`(?m)^ *\{\{- include .*\n`).FindAllString(section, -1)
+	if len(includes) != 2 {
+		t.Fatalf("want a line for the Deployment and one for the test Pod, got %q", includes)
+	}
+
+	dir := helmCreate(t)
+	if err := os.CopyFS(filepath.Join(dir, "charts", "cozy-lib"), os.DirFS("../../charts/cozy-lib")); err != nil {
+		t.Fatal(err)
+	}
+	editFile(t, filepath.Join(dir, "Chart.yaml"), func(text string) string { return text + dependency })
+	editFile(t, filepath.Join(dir, "templates", "deployment.yaml"), func(text string) string {
+		before, _, _ := strings.Cut(text, "      {{- with .Values.nodeSelector }}") // the three blocks end the template
+		return before + includes[0]
+	})
+	editFile(t, filepath.Join(dir, "templates", "tests", "test-connection.yaml"), func(text string) string { return text + includes[1] })
+
+	// Both Pods must satisfy dc1. The Deployment satisfies a second class only through its own nodeSelector.
+	own := clitest.WriteFile(t, "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: own}, spec: {nodeSelector: {disk: ssd}}}")
+	args := []string{"--class", "dc1", "--classes", own, "--set", `podAnnotations.affinity\.cozystack\.io/class=own`}
+	for want, more := range [][]string{{"--set", "nodeSelector.disk=ssd"}, nil} {
+		if code, out, errs := checkChart(t, dir, slices.Concat(args, more)...); code != want {
+			t.Errorf("%v: exit code %d: %s%s", more, code, out, errs)
+		}
+	}
+}
