@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/internal/typo"
 )
 
 // The strip functions reduce a watched object, in place, to the fields that package placement reads
@@ -112,8 +113,8 @@ func stripNamespace(_ Options, object client.Object) {
 	stripMeta(&namespace.ObjectMeta)
 	namespace.CreationTimestamp = created // status gives the leader time to cover a new namespace
 	for key, value := range annotations {
-		// Keep every key with this project's prefix, so that a misspelled one can be reported.
-		if strings.HasPrefix(key, "affinity.cozystack.io/") || isPluginAnnotation(key, value) {
+		// Keep every key with this project's prefix or a near miss of it, so that a misspelled one can be reported.
+		if strings.HasPrefix(key, "affinity.cozystack.io/") || typo.HasWrongPrefix(key) || isPluginAnnotation(key, value) {
 			metav1.SetMetaDataAnnotation(&namespace.ObjectMeta, key, value)
 		}
 	}

@@ -309,9 +309,10 @@ webhooks:
     - expression: 'request.operation == ''CREATE'' || (request.dryRun && object.spec !=
         oldObject.spec) || object.metadata.?annotations[?''affinity.cozystack.io/class'']
         != oldObject.metadata.?annotations[?''affinity.cozystack.io/class''] || object.metadata.?labels.orValue({}).exists(k,
-        k.startsWith(''affinity.cozystack.io/'') && k != ''affinity.cozystack.io/workload''
-        && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]))
-        || object.metadata.?annotations.orValue({}).exists(k, k.startsWith(''affinity.cozystack.io/'')
+        (k.startsWith(''affinity.cozystack.io/'') || k.matches(''(affinity|cozystack).*/(class|default-class|allowed-classes|is-default-class|enforce|inject)$''))
+        && k != ''affinity.cozystack.io/workload'' && (oldObject == null || object.metadata.?labels[?k]
+        != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k,
+        (k.startsWith(''affinity.cozystack.io/'') || k.matches(''(affinity|cozystack).*/(class|default-class|allowed-classes|is-default-class|enforce|inject)$''))
         && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
         || (has(object.spec.jobTemplate) ? object.spec.jobTemplate != oldObject.spec.jobTemplate
         : object.spec.template != oldObject.spec.template)'
@@ -380,9 +381,10 @@ webhooks:
     - expression: 'request.operation == ''CREATE'' || (request.dryRun && object.spec !=
         oldObject.spec) || object.metadata.?annotations[?''affinity.cozystack.io/class'']
         != oldObject.metadata.?annotations[?''affinity.cozystack.io/class''] || object.metadata.?labels.orValue({}).exists(k,
-        k.startsWith(''affinity.cozystack.io/'') && k != ''affinity.cozystack.io/workload''
-        && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]))
-        || object.metadata.?annotations.orValue({}).exists(k, k.startsWith(''affinity.cozystack.io/'')
+        (k.startsWith(''affinity.cozystack.io/'') || k.matches(''(affinity|cozystack).*/(class|default-class|allowed-classes|is-default-class|enforce|inject)$''))
+        && k != ''affinity.cozystack.io/workload'' && (oldObject == null || object.metadata.?labels[?k]
+        != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k,
+        (k.startsWith(''affinity.cozystack.io/'') || k.matches(''(affinity|cozystack).*/(class|default-class|allowed-classes|is-default-class|enforce|inject)$''))
         && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
         || (has(object.spec.jobTemplate) ? object.spec.jobTemplate != oldObject.spec.jobTemplate
         : object.spec.template != oldObject.spec.template)'
@@ -448,9 +450,10 @@ webhooks:
     - expression: 'request.operation == ''CREATE'' || (request.dryRun && object.spec !=
         oldObject.spec) || object.metadata.?annotations[?''affinity.cozystack.io/class'']
         != oldObject.metadata.?annotations[?''affinity.cozystack.io/class''] || object.metadata.?labels.orValue({}).exists(k,
-        k.startsWith(''affinity.cozystack.io/'') && k != ''affinity.cozystack.io/workload''
-        && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]))
-        || object.metadata.?annotations.orValue({}).exists(k, k.startsWith(''affinity.cozystack.io/'')
+        (k.startsWith(''affinity.cozystack.io/'') || k.matches(''(affinity|cozystack).*/(class|default-class|allowed-classes|is-default-class|enforce|inject)$''))
+        && k != ''affinity.cozystack.io/workload'' && (oldObject == null || object.metadata.?labels[?k]
+        != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k,
+        (k.startsWith(''affinity.cozystack.io/'') || k.matches(''(affinity|cozystack).*/(class|default-class|allowed-classes|is-default-class|enforce|inject)$''))
         && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
         || (has(object.spec.jobTemplate) ? object.spec.jobTemplate != oldObject.spec.jobTemplate
         : object.spec.template != oldObject.spec.template)'
@@ -958,10 +961,12 @@ webhooks:
         port: 443
     failurePolicy: Ignore
     matchConditions:
-    - expression: object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/')
+    - expression: object.metadata.?labels.orValue({}).exists(k, (k.startsWith('affinity.cozystack.io/')
+        || k.matches('(affinity|cozystack).*/(class|default-class|allowed-classes|is-default-class|enforce|inject)$'))
         && k != 'affinity.cozystack.io/enforce' && k != 'affinity.cozystack.io/tenant'
         && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]))
-        || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/')
+        || object.metadata.?annotations.orValue({}).exists(k, (k.startsWith('affinity.cozystack.io/')
+        || k.matches('(affinity|cozystack).*/(class|default-class|allowed-classes|is-default-class|enforce|inject)$'))
         && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
       name: sets-a-class-or-injection
     matchPolicy: Equivalent
@@ -990,19 +995,22 @@ webhooks:
     failurePolicy: Ignore
     matchConditions:
     - expression: 'request.resource.resource == ''helmreleases'' ? (object.metadata.?labels.orValue({}).exists(k,
-        k.startsWith(''affinity.cozystack.io/'') && k != ''affinity.cozystack.io/workload''
-        && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]))
-        || object.metadata.?annotations.orValue({}).exists(k, k.startsWith(''affinity.cozystack.io/'')
+        (k.startsWith(''affinity.cozystack.io/'') || k.matches(''(affinity|cozystack).*/(class|default-class|allowed-classes|is-default-class|enforce|inject)$''))
+        && k != ''affinity.cozystack.io/workload'' && (oldObject == null || object.metadata.?labels[?k]
+        != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k,
+        (k.startsWith(''affinity.cozystack.io/'') || k.matches(''(affinity|cozystack).*/(class|default-class|allowed-classes|is-default-class|enforce|inject)$''))
         && k != ''affinity.cozystack.io/class'' && k != ''affinity.cozystack.io/class-source''
         && k != ''affinity.cozystack.io/delivered'' && k != ''affinity.cozystack.io/delivery''
         && k != ''affinity.cozystack.io/inject-values'' && k != ''affinity.cozystack.io/previous-class''
         && k != ''affinity.cozystack.io/resolve'' && k != ''affinity.cozystack.io/values''
         && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])))
-        : (object.metadata.?labels.orValue({}).exists(k, k.startsWith(''affinity.cozystack.io/'')
+        : (object.metadata.?labels.orValue({}).exists(k, (k.startsWith(''affinity.cozystack.io/'')
+        || k.matches(''(affinity|cozystack).*/(class|default-class|allowed-classes|is-default-class|enforce|inject)$''))
         && k != ''affinity.cozystack.io/workload'' && (oldObject == null || object.metadata.?labels[?k]
         != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k,
-        k.startsWith(''affinity.cozystack.io/'') && k != ''affinity.cozystack.io/binary''
-        && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])))'
+        (k.startsWith(''affinity.cozystack.io/'') || k.matches(''(affinity|cozystack).*/(class|default-class|allowed-classes|is-default-class|enforce|inject)$''))
+        && k != ''affinity.cozystack.io/binary'' && (oldObject == null || object.metadata.?annotations[?k]
+        != oldObject.metadata.?annotations[?k])))'
       name: sets-a-key-without-effect
     matchPolicy: Equivalent
     namespaceSelector:
@@ -1116,10 +1124,11 @@ webhooks:
     matchConditions:
     - expression: (request.resource.resource == 'affinityexemptions' && !has(object.spec.namespaces)
         && (oldObject == null || object.spec != oldObject.spec)) || object.metadata.?labels.orValue({}).exists(k,
-        k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?labels[?k]
-        != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k,
-        k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?annotations[?k]
-        != oldObject.metadata.?annotations[?k]))
+        (k.startsWith('affinity.cozystack.io/') || k.matches('(affinity|cozystack).*/(class|default-class|allowed-classes|is-default-class|enforce|inject)$'))
+        && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]))
+        || object.metadata.?annotations.orValue({}).exists(k, (k.startsWith('affinity.cozystack.io/')
+        || k.matches('(affinity|cozystack).*/(class|default-class|allowed-classes|is-default-class|enforce|inject)$'))
+        && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
       name: exempts-everywhere-or-sets-a-key
     matchPolicy: Equivalent
     rules:

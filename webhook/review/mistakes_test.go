@@ -71,6 +71,11 @@ func TestKeyMistakes_NameTheValidKey(t *testing.T) {
 		{"a release", release, "", "@delivry=pod",
 			[]mistake{{unknown, "metadata.annotations[@delivry]", "replace it with the annotation @delivery"}}},
 		{"a Pod's key on its workload", deployment, "", "@binary={}", []mistake{{misplaced, "metadata.annotations[@binary]", "set it as an annotation of the Pod template"}}},
+		{"a wrong prefix", deployment, "", "cozystack.io/class=gpu",
+			[]mistake{{unknown, "metadata.annotations[cozystack.io/class]", "replace it with the annotation @class"}}},
+		{"a misspelled prefix", "Namespace", "afinity.cozystack.io/enforce=deny", "",
+			[]mistake{{unknown, "metadata.labels[afinity.cozystack.io/enforce]", "replace it with the label @enforce"}}},
+		{"Cozystack's keys", "Namespace", "cozystack.io/system=true scheduler.cozystack.io/scheduling-class=a namespace.cozystack.io/host=a", "", nil},
 		{"a tag as an annotation", "Pod", "", "tag.@db=", []mistake{{misplaced, "metadata.annotations[tag.@db]", "set it as a label"}}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

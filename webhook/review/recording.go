@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/internal/typo"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
@@ -52,10 +53,11 @@ type Heard struct {
 	Object *lineage.Object `json:"object,omitempty"` // nil if it was not found
 }
 
-// RelevantAnnotations returns the annotations that can affect a verdict, or nil if there are none.
+// RelevantAnnotations returns the annotations that can affect a verdict or its warnings, or nil if there are none.
 func RelevantAnnotations(all map[string]string) (kept map[string]string) {
 	for key, value := range all {
-		if !strings.HasPrefix(key, "affinity.cozystack.io/") && key != lineage.AnnotationMirrorPod {
+		isMeantForUs := strings.HasPrefix(key, "affinity.cozystack.io/") || typo.HasWrongPrefix(key)
+		if !isMeantForUs && key != lineage.AnnotationMirrorPod {
 			continue
 		}
 		if kept == nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/suggest"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/internal/typo"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
@@ -25,10 +26,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
-// This file finds labels and annotations under affinity.cozystack.io/ that have no effect. The table ownKeys says
-// where each key is read. Keys and PodKeys call keyedMetadata.mistakes, which finds and describes the keys that are
-// not read where they are. For example, the annotation affinity.cozystack.io/klass on a Deployment gets the fix to
-// replace it with affinity.cozystack.io/class.
+// This file finds labels and annotations under affinity.cozystack.io/, or under a near miss of that prefix, that have no
+// effect. The table ownKeys says where each key is read. Keys and PodKeys call keyedMetadata.mistakes, which finds and
+// describes the keys that are not read where they are. For example, the annotation affinity.cozystack.io/klass on a
+// Deployment gets the fix to replace it with affinity.cozystack.io/class.
 
 const keyPrefix = "affinity.cozystack.io/"
 
@@ -167,13 +168,13 @@ func (m *keyedMetadata) mistakes() (found []verdict.Mistake) {
 	return found
 }
 
-// ignores reports whether a key is ours and has no effect where it is.
+// ignores reports whether a key is ours, or was meant to be, and has no effect where it is.
 func (m *keyedMetadata) ignores(typ keyType, name string) bool {
 	if strings.HasPrefix(name, binaryaffinity.TagPrefix) {
 		return typ == annotationKey && m.holder == onPod // a tag must be a label
 	}
 	if !strings.HasPrefix(name, keyPrefix) {
-		return false
+		return typo.HasWrongPrefix(name)
 	}
 
 	return !slices.ContainsFunc(ownKeys, func(key ownKey) bool {
@@ -295,8 +296,8 @@ func (t keyType) withArticle() string {
 // nearestKey returns the valid key for the object that is most like name, and reports whether the two
 // are close enough to assume that the author meant it.
 func (m *keyedMetadata) nearestKey(name string) (nearest ownKey, isClose bool) {
-	// Compare the keys without their common prefix. Quoted only truncates the name, and adds no quotation marks.
-	typed := strings.ToLower(strings.TrimPrefix(message.Quoted(name), keyPrefix))
+	// Compare the keys without their prefixes. Quoted only truncates the name, and adds no quotation marks.
+	_, typed, _ := strings.Cut(strings.ToLower(message.Quoted(name)), "/")
 	keys := map[string]ownKey{}
 	var words []string
 	for _, key := range ownKeys {

@@ -12,7 +12,8 @@ import (
 //reference:table mistakes
 const (
 	// KeyUnknown means that a label or annotation under `affinity.cozystack.io/` is not a known key, such as
-	// `allowed-class`. See docs/reference/labels-and-annotations.md.
+	// `allowed-class`. It also covers a near miss of that prefix, such as `cozystack.io/class`.
+	// See docs/reference/labels-and-annotations.md.
 	KeyUnknown Reason = "KeyUnknown"
 
 	// KeyMisplaced means that a known key is on the wrong kind, or is a label in place of an annotation or the

@@ -31,6 +31,8 @@ func TestMistakes_WarnOnApply(t *testing.T) {
 	n.awaitWarning("nowhere", "", "annotate", "namespace", n.name, prefix+"default-class=nowere")
 	n.awaitWarning(prefix+"class", "", "annotate", "deployment", "web", prefix+"klass=dc1")
 	n.awaitWarning(prefix+"class", "", "label", "deployment", "web", prefix+"class=dc1")
+	n.awaitWarning(prefix+"class", "", "annotate", "deployment", "web", "cozystack.io/class=dc1")
+	n.awaitWarning(prefix+"default-class", "", "annotate", "namespace", n.name, "affinity.cozystak.io/default-class=dc1")
 	n.awaitWarning(prefix+"delivery", "", "annotate", "helmrelease", "app", prefix+"delivry=pod")
 	n.awaitWarning(prefix+"class", pod("bare", "annotations: {"+prefix+"klass: dc1}", ""), "create", "-f", "-")
 	n.awaitWarning(prefix+"class", "{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, metadata: {name: pg, annotations: {"+prefix+"klass: dc1}}, spec: {instances: 1}}", "create", "-f", "-")
