@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"slices"
 
@@ -30,7 +31,7 @@ func changesClass(updated *review.Request, verdict *review.Verdict) bool {
 
 // warnAboutRestart warns if a Deployment or StatefulSet changes its class without starting a rollout. The warning has no
 // command, because only a scan can show that a restart is safe.
-func warnAboutRestart(req *request[jsontext.Value], updated *review.Request, verdict *review.Verdict) []string {
+func warnAboutRestart(ctx context.Context, config *Config, req *request[jsontext.Value], updated *review.Request, verdict *review.Verdict) []string {
 	kind := updated.Template.Owner.Kind
 	if kind != "Deployment" && kind != "StatefulSet" || !changesClass(updated, verdict) {
 		return nil
@@ -44,6 +45,13 @@ func warnAboutRestart(req *request[jsontext.Value], updated *review.Request, ver
 
 	fields, err := controllerfields.Read(*req.Object)
 	if err != nil || fields.Replicas() == 0 || fields.Status.Replicas == 0 {
+		return nil
+	}
+
+	// The Pods may have had the class already, as a default or from their release. Only a review of the old template
+	// shows that, because a Pod with constraints of its own merely prefers the cluster's default.
+	old, err := oldTemplate(req, updated)
+	if err != nil || slices.Equal(config.Reviewer.Template(ctx, old).Facts.Classes, verdict.Facts.Classes) {
 		return nil
 	}
 	return []string{message.Clip(fmt.Sprintf("%s %s/%s: the change of class applies only to new Pods; its running Pods stay on their nodes until you restart it",

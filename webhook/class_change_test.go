@@ -6,7 +6,10 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness/fixed"
 	"github.com/cozystack/affinityclass/webhook"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 func TestValidateWorkload_WarnsIfRollbackRemovesTheClass(t *testing.T) {
@@ -55,11 +58,37 @@ func TestValidateWorkload_WarnsThatRunningPodsStay(t *testing.T) {
 		"rollout":                  {"Deployment", gpu, eu, "", `"a":"b"`, 2, false},
 		"template names a class":   {"Deployment", gpu, eu, eu, eu, 2, false},
 		"default is the old class": {"Deployment", eu, "", "", "", 2, false},
+		"names its default":        {"Deployment", "", eu, "", "", 2, false},
 		"missing class":            {"Deployment", eu, `"affinity.cozystack.io/class":"absent"`, "", "", 2, false},
 		"DaemonSet":                {"DaemonSet", gpu, eu, "", "", 2, false},
 	} {
 		update := fmt.Sprintf(`"UPDATE","oldObject":%s,"object":%s`, object(tt.kind, tt.before, tt.oldTemplate, tt.replicas), object(tt.kind, tt.after, tt.template, tt.replicas))
 		got := decodeResponse(t, post(t, webhook.ValidateWorkload(config, policy.Deny), admissionReview("apps", "v1", strings.ToLower(tt.kind)+"s", update)))
+		if warns := strings.Contains(strings.Join(got.Warnings, "\n"), "until you restart it"); !got.Allowed || warns != tt.want {
+			t.Errorf("%s: allowed=%t with warnings %q, want the warning: %t", name, got.Allowed, got.Warnings, tt.want)
+		}
+	}
+}
+
+func TestValidateWorkload_NamingTheClusterDefault(t *testing.T) {
+	class := &v1alpha1.AffinityClass{}
+	class.Name, class.Spec.NodeSelector = "eu", map[string]string{"region": "eu"}
+	class.Annotations = map[string]string{policy.IsDefaultClassAnnotation: "true"}
+	policies := policy.New(class).WithNamespace("tenant-a", policy.Namespace{Mode: policy.Deny, Inject: true})
+	config := newServer(releaseInDC1).config
+	config.Reviewer = review.New(review.Files(getter(releaseInDC1)), fixed.Policies{Policy: policies}, review.Options{State: review.NotAsked{}})
+
+	const deployment = `{"kind":"Deployment","metadata":{"name":"web","annotations":{%s}},"spec":{"template":{"spec":{%s}}},"status":{"replicas":1}}`
+	for name, tt := range map[string]struct {
+		before, spec string
+		want         bool
+	}{
+		"it had the class":            {"", "", false},
+		"it only preferred the class": {"", `"nodeSelector":{"disk":"ssd"}`, true},
+		"it had opted out":            {`"affinity.cozystack.io/class":""`, "", true},
+	} {
+		update := fmt.Sprintf(`"UPDATE","oldObject":`+deployment+`,"object":`+deployment, tt.before, tt.spec, `"affinity.cozystack.io/class":"eu"`, tt.spec)
+		got := decodeResponse(t, post(t, webhook.ValidateWorkload(config, policy.Deny), admissionReview("apps", "v1", "deployments", update)))
 		if warns := strings.Contains(strings.Join(got.Warnings, "\n"), "until you restart it"); !got.Allowed || warns != tt.want {
 			t.Errorf("%s: allowed=%t with warnings %q, want the warning: %t", name, got.Allowed, got.Warnings, tt.want)
 		}

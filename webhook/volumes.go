@@ -14,12 +14,12 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/lineage/namedclass"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file warns about bound volumes that a class cannot reach: when the class is injected into a
-// Pod, and when a release, an application, a workload or an operator's resource changes its class.
+// Pod, and when a release, an application, a workload or an operator's resource changes its class. It also
+// warns if a workload loses the toleration for the nodes of its volume.
 
 // volumeCheckTimeout limits the check, which must never make a request miss its deadline.
 const volumeCheckTimeout = 700 * time.Millisecond
@@ -81,23 +81,25 @@ func warnAboutReleaseVolumes(ctx context.Context, config *Config, req *review.Re
 }
 
 // warnAboutWorkloadVolumes returns warnings for an update that changes the class annotation of a
-// workload or of its Pod template.
+// workload or of its Pod template, or that takes a toleration from its Pods.
 func warnAboutWorkloadVolumes(ctx context.Context, config *Config, req *request[jsontext.Value], updated *review.Request, verdict *review.Verdict) []string {
-	if req.Operation != opUpdate || req.OldObject == nil || len(verdict.Facts.Classes) == 0 {
+	if req.Operation != opUpdate || req.OldObject == nil {
 		return nil
 	}
-	if !bytes.Contains(req.body, []byte(`"`+policy.ClassAnnotation+`"`)) {
-		return nil // neither object has the annotation, so the old one need not be decoded
+	hasClaims := len(updated.Pod.Spec.Claims) > 0
+	mayNameClass := len(verdict.Facts.Classes) > 0 && bytes.Contains(req.body, []byte(`"`+policy.ClassAnnotation+`"`))
+	if !hasClaims && !mayNameClass {
+		return nil // the old object need not be decoded
 	}
 
-	annotatedClass := func(r *review.Request) string {
-		return namedclass.Find(r.Pod.Metadata.Annotations, namedclass.ChainOf(r.Template.Child, r.Template.Owner)).Class
-	}
-	old, err := review.NewTemplate(req.Namespace, req.Resource.Group, *req.OldObject)
-	if err != nil || annotatedClass(old) == annotatedClass(updated) {
+	old, err := oldTemplate(req, updated)
+	if err != nil {
 		return nil
 	}
-	return warnAboutOwnerVolumes(ctx, config, verdict.Facts, req.Resource, updated.Template.Owner)
+	facts := withEventOn(verdict.Facts, req.Resource, updated.Template.Owner)
+	return checkVolumes(ctx, config, facts, func(ctx context.Context, check review.VolumeCheck) ([]volume.Conflict, error) {
+		return check.Workload(ctx, old, updated, facts.Classes)
+	})
 }
 
 // warnAboutResourceVolumes returns warnings for an operator's resource that names a new class.
@@ -111,14 +113,17 @@ func warnAboutResourceVolumes(ctx context.Context, config *Config, req *request[
 
 // warnAboutOwnerVolumes returns warnings about the volumes of the Pods that an object owns.
 func warnAboutOwnerVolumes(ctx context.Context, config *Config, facts review.Facts, of resource, owner *lineage.Object) []string {
-	// Record the Event on owner, and not on its release.
-	facts.Top = &review.Owner{APIVersion: of.Group + "/" + of.Version, Object: owner}
-	facts.Release = nil
-
-	return checkVolumes(ctx, config, facts, func(ctx context.Context, check review.VolumeCheck) ([]volume.Conflict, error) {
+	return checkVolumes(ctx, config, withEventOn(facts, of, owner), func(ctx context.Context, check review.VolumeCheck) ([]volume.Conflict, error) {
 		ref := lineage.Ref{GroupKind: owner.GroupKind, Namespace: owner.Namespace, Name: owner.Name}
 		return check.Owner(ctx, owner.Namespace, ref, facts.Classes)
 	})
+}
+
+// withEventOn returns facts for which an Event is recorded on owner, and not on its release.
+func withEventOn(facts review.Facts, of resource, owner *lineage.Object) review.Facts {
+	facts.Top = &review.Owner{APIVersion: of.Group + "/" + of.Version, Object: owner}
+	facts.Release = nil
+	return facts
 }
 
 // warnAboutApplicationVolumes returns warnings for an admitted update that changes an application's class. Its

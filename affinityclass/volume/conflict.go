@@ -1,5 +1,5 @@
-// Package volume finds PersistentVolumes that the nodes of an AffinityClass cannot reach. A Pod of
-// the class that mounts such a volume is admitted, but stays Pending. The package does no I/O.
+// Package volume finds PersistentVolumes that the nodes of an AffinityClass cannot reach, or whose nodes
+// a Pod no longer tolerates. A Pod that mounts such a volume is admitted, but stays Pending. The package does no I/O.
 package volume
 
 import (
@@ -15,17 +15,22 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 )
 
-// Conflict describes a bound volume that no node of a Pod's classes can reach.
+// Conflict describes a bound volume that no node of a Pod's classes can reach, or whose nodes the Pod does not tolerate.
 type Conflict struct {
 	Claim  string `json:"claim"`
 	Volume string `json:"volume"`
 	// Location is where the volume can be mounted, such as topology.kubernetes.io/zone=dc2.
 	Location string   `json:"location"`
 	Classes  []string `json:"classes"`
+	// Taint keeps the Pod off the volume's nodes. CheckTolerations sets it instead of Classes.
+	Taint string `json:"-"`
 }
 
-// String names the claim, the volume, its location and the classes.
+// String names the claim, the volume, its location, and the classes or the taint.
 func (c Conflict) String() string {
+	if c.Taint != "" {
+		return fmt.Sprintf("claim %s is bound to volume %s in %s, where its Pod no longer tolerates the taint %s", c.Claim, c.Volume, c.Location, c.Taint)
+	}
 	return fmt.Sprintf(`claim %s is bound to volume %s in %s, which no node of AffinityClass "%s" can reach`,
 		c.Claim, c.Volume, c.Location, strings.Join(c.Classes, `" and "`))
 }

@@ -119,15 +119,20 @@ func withDecision(advice Verdict, o *advise.Outcome) Verdict {
 // Template evaluates a workload's Pod template from cached data. The caller only warns with the
 // result, so that the author learns at once how the Pods will be treated.
 func (r *Reviewer) Template(ctx context.Context, req *Request) Verdict {
-	// A template's Pods have yet to be mutated. Set the flag on a copy, because req belongs to the caller.
-	template := *req
-	template.BeforeMutation = true
-	o := decideRequest(ctx, &r.pods, &template, template.as(template.kind()), decideTemplate)
+	o := r.templateOutcome(ctx, req)
 
 	// The advice needs two more lookups in the caches, and decideRequest does not return its Reads.
 	reads := r.pods.Begin(ctx, req.Namespace)
 	advice := advise.OnTemplate(o, reads.FirstOfGroup(o.Pod), reads.InjectionIsOff(o.Pod))
 	return withDecision(advice, o)
+}
+
+// templateOutcome is the decision of Template, without the advice.
+func (r *Reviewer) templateOutcome(ctx context.Context, req *Request) *advise.Outcome {
+	// A template's Pods have yet to be mutated. Set the flag on a copy, because req belongs to the caller.
+	template := *req
+	template.BeforeMutation = true
+	return decideRequest(ctx, &r.pods, &template, template.as(template.kind()), decideTemplate)
 }
 
 // decideTemplate is steps 2, 3 and 5 of decidePod, without confirming a denial live.

@@ -13,17 +13,18 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 	"github.com/cozystack/affinityclass/webhook/internal/walk"
 )
 
-// This file finds bound volumes that a class cannot reach. They cause a warning and never a denial,
-// because the Pod does not violate its class.
+// This file finds bound volumes that a class cannot reach, or whose nodes a workload no longer tolerates. They cause a
+// warning and never a denial, because the Pod does not violate its class.
 
-// VolumeOutsideClass means that no node of the class can reach a bound volume, so the Pod will stay
-// Pending. It is the reason of an Event, and never of a denial.
+// VolumeOutsideClass means that no node of the class can reach a bound volume, or a workload has lost the
+// toleration for the volume's nodes. The Pod will stay Pending. It is the reason of an Event, and never of a denial.
 //
-// Fix: Move the data, or keep the previous class.
+// Fix: Keep the previous class or toleration, or move the data.
 //
 //reference:table events
 const VolumeOutsideClass Reason = "VolumeOutsideClass"
@@ -45,6 +46,11 @@ type VolumeCheck struct {
 // Claims returns the conflicts between the classes and the volumes of the claims. On error it also
 // returns the conflicts found so far.
 func (c VolumeCheck) Claims(ctx context.Context, namespace string, claims []string, classes []*affinityclass.Class) (conflicts []volume.Conflict, _ error) {
+	return c.findConflicts(ctx, namespace, claims, classes, nil)
+}
+
+// findConflicts is like Claims. If loss is not nil, it also finds the volumes that need one of the lost tolerations.
+func (c VolumeCheck) findConflicts(ctx context.Context, namespace string, claims []string, classes []*affinityclass.Class, loss *advise.TolerationLoss) (conflicts []volume.Conflict, _ error) {
 	var nodes []*corev1.Node
 	for i, claim := range slices.Compact(slices.Sorted(slices.Values(claims))) {
 		if i == decoded.MaxClaims {
@@ -62,7 +68,11 @@ func (c VolumeCheck) Claims(ctx context.Context, namespace string, claims []stri
 		if nodes == nil && c.Reviewer.pods.Nodes != nil { // list them only if there is a bound volume
 			nodes = c.Reviewer.pods.Nodes()
 		}
-		if conflict, found := volume.Check(claim, bound, nodes, classes...); found {
+		conflict, found := volume.Check(claim, bound, nodes, classes...)
+		if !found && loss != nil {
+			conflict, found = volume.CheckTolerations(claim, bound, loss.Nodes, loss.Before, loss.After)
+		}
+		if found {
 			conflicts = append(conflicts, conflict)
 		}
 	}
@@ -73,6 +83,17 @@ func (c VolumeCheck) Claims(ctx context.Context, namespace string, claims []stri
 // mount. It considers the Pods in namespace whose lineage includes the owner. namespace may differ from that of
 // the owner, as a release's target namespace does. If namespace is outside the owner's tenant, Owner returns an error.
 func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.Ref, classNames []string) ([]volume.Conflict, error) {
+	return c.checkOwner(ctx, namespace, owner, ownerChange{classNames: classNames})
+}
+
+// ownerChange describes what an update changes for the Pods of an owner.
+type ownerChange struct {
+	classNames    []string               // the new classes, if they change
+	loss          *advise.TolerationLoss // nil unless the Pods are known to lose a toleration
+	removedClaims []string               // the claims that new Pods do not mount
+}
+
+func (c VolumeCheck) checkOwner(ctx context.Context, namespace string, owner lineage.Ref, change ownerChange) ([]volume.Conflict, error) {
 	policies, err := c.Reviewer.pods.Policies.Current(ctx, owner.Namespace)
 	if err != nil {
 		return nil, err
@@ -82,7 +103,7 @@ func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.
 	}
 
 	var classes []*affinityclass.Class
-	for _, name := range classNames {
+	for _, name := range change.classNames {
 		class, err := policies.Class(name)
 		if err != nil {
 			return nil, nil //nolint:nilerr // the verdict reports a class that is missing or invalid
@@ -109,7 +130,8 @@ func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.
 		}
 	}
 
-	conflicts, err := c.Claims(ctx, namespace, claims, classes)
+	claims = slices.DeleteFunc(claims, func(claim string) bool { return slices.Contains(change.removedClaims, claim) })
+	conflicts, err := c.findConflicts(ctx, namespace, claims, classes, change.loss)
 	if err != nil {
 		return conflicts, err
 	}
@@ -141,7 +163,6 @@ func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error) Verdict 
 	const (
 		maxListed = 3
 		effect    = "a Pod that mounts it stays Pending"
-		advice    = "choose a class that includes the volume, or move the data to a new claim"
 	)
 	v := Verdict{Kind: Warned, Reason: VolumeOutsideClass, Facts: facts}
 	title := verdict.Title(facts.Subject)
@@ -150,6 +171,13 @@ func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error) Verdict 
 		v.Warnings = append(v.Warnings, message.Clip(message.Printable(conflict.String())))
 	}
 	if len(conflicts) > 0 {
+		condition := "its class cannot reach its volume"
+		advice := "choose a class that includes the volume, or move the data to a new claim"
+		if conflicts[0].Taint != "" {
+			condition = "it does not tolerate the nodes of its volume"
+			advice = "keep the toleration or the class that adds it, or move the data to a new claim"
+		}
+
 		more := ""
 		if len(conflicts) > 1 {
 			more = fmt.Sprintf(" (%d claims are affected)", len(conflicts))
@@ -157,12 +185,12 @@ func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error) Verdict 
 		v.Problem = fmt.Sprintf("%s%s; %s", conflicts[0], more, effect)
 		v.Fixes = verdict.ByUser(advice)
 		v.Message = fmt.Sprintf("%s: %s; %s", title, v.Problem, advice)
-		v.Warnings = append(v.Warnings, message.Clip(title+": a Pod stays Pending if its class cannot reach its volume; "+advice+more))
+		v.Warnings = append(v.Warnings, message.Clip(title+": a Pod stays Pending if "+condition+"; "+advice+more))
 	}
 
 	v.Facts.Err = err
 	if err != nil { // the error is only for the log
-		v.Warnings = append(v.Warnings, message.Clip(title+": could not determine whether its class can reach all of its volumes; check with affinityctl audit"))
+		v.Warnings = append(v.Warnings, message.Clip(title+": could not determine whether it can reach all of its volumes; check with affinityctl audit"))
 	}
 	return v
 }
