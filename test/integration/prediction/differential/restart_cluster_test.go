@@ -124,7 +124,6 @@ func (c *cluster) setUp(all []*scenario) {
 	if len(rehearsed) > 0 {
 		c.recordTemplates(rehearsed)
 		c.restartWorkloads(rehearsed)
-		c.stopIdle(workloadsOf(rehearsed))
 		c.dropBroken(rehearsed)
 	}
 	if all[0].settings != nil {
@@ -210,13 +209,19 @@ func (c *cluster) dropBroken(all []*scenario) {
 // restartPatch is the patch of kubectl rollout restart.
 const restartPatch = `{"spec":{"template":{"metadata":{"annotations":{"kubectl.kubernetes.io/restartedAt":%q}}}}}`
 
-// restartWorkloads restarts all running workloads at once, except those that the change or a printed command
-// has restarted. The second team follows when the others have finished. Then it starts one Pod of each idle workload
-// of a scenario in turn.
+// restartWorkloads restarts all running workloads, and then tries the idle ones.
 func (c *cluster) restartWorkloads(all []*scenario) {
 	c.t.Helper()
+	c.restartRunning(workloadsOf(all))
+	c.tryIdle(all)
+}
+
+// restartRunning restarts the running workloads at once, except those that the change or a printed command
+// has restarted. The second team follows when the others have finished.
+func (c *cluster) restartRunning(workloads []*restarted) {
+	c.t.Helper()
 	for _, isSecondTeam := range []bool{false, true} {
-		team := slices.DeleteFunc(workloadsOf(all), func(w *restarted) bool {
+		team := slices.DeleteFunc(slices.Clone(workloads), func(w *restarted) bool {
 			return w.idle || (w.object.GetNamespace() == secondTeam) != isSecondTeam
 		})
 		for _, w := range team {
@@ -230,7 +235,12 @@ func (c *cluster) restartWorkloads(all []*scenario) {
 			c.awaitRest(team)
 		}
 	}
+}
 
+// tryIdle starts one Pod of each idle workload of a scenario in turn, and stops it again. It returns the workloads
+// of the last turn.
+func (c *cluster) tryIdle(all []*scenario) (last []*restarted) {
+	c.t.Helper()
 	var rounds [][]*restarted
 	for _, s := range all {
 		round := 0
@@ -245,15 +255,16 @@ func (c *cluster) restartWorkloads(all []*scenario) {
 			round++
 		}
 	}
-	for i, round := range rounds {
+
+	for _, round := range rounds {
 		for _, w := range round {
 			c.start(w)
 		}
 		c.awaitRest(round)
-		if i < len(rounds)-1 {
-			c.stopIdle(round)
-		}
+		c.stopIdle(round)
+		last = round
 	}
+	return last
 }
 
 // deniesDaemonPod reports whether the server denies a copy of some Pod of a DaemonSet. A restart cannot show that,

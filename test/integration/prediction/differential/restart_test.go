@@ -148,6 +148,7 @@ func (c *cluster) runScenarios(all []*scenario) {
 	// 1. Ask for predictions.
 	c.setUp(all)
 	all = slices.DeleteFunc(all, func(s *scenario) bool { return len(s.workloads) == 0 })
+	placedBefore := c.nextPlacements(all)
 	for unanswered, round := all, 0; len(unanswered) > 0 && round < maxPredictionRounds; round++ {
 		for _, s := range unanswered {
 			s.repaired = false
@@ -186,7 +187,16 @@ func (c *cluster) runScenarios(all []*scenario) {
 	c.followAdvice(all)
 
 	// 3. Restart the other workloads, and compare. Some of them stop serving, which the watch must see.
-	for _, h := range c.findHarm(func() { c.restartWorkloads(all) }) {
+	// The predictions cover only the restarts of the moving workloads. Any other restart can take the room of an idle
+	// workload by chance, so the idle ones are tried in between.
+	moving, staying := c.splitMoving(all, placedBefore)
+	var lastIdle []*restarted
+	restart := func() {
+		c.restartRunning(moving)
+		lastIdle = c.tryIdle(all)
+		c.restartRunning(staying)
+	}
+	for _, h := range c.findHarm(restart) {
 		if h.kind == harmOutage {
 			c.counts["outages in the test's own restarts"]++
 		}
@@ -212,6 +222,13 @@ func (c *cluster) runScenarios(all []*scenario) {
 	}
 
 	// 4. Ask what to do about the workloads that broke, and about the namespaces that are no longer governed.
+	// The reports must also see Pods of idle workloads. All workloads are observed again, because a later restart may
+	// have freed or taken their room.
+	for _, w := range lastIdle {
+		c.start(w)
+	}
+	c.awaitRest(workloadsOf(all))
+
 	var stopped []*stoppedWorkload
 	for _, s := range all {
 		if s.settings != nil && s.settings.after == recommendedSettings && !s.changesNodes() {

@@ -56,7 +56,7 @@ func TestRestarts_WrittenCases(t *testing.T) {
 				c.checkNextRollout(s, written.StallsNext)
 			}
 			for _, w := range s.workloads {
-				t.Logf("%s: broken: %q", w.key(), w.broken)
+				t.Logf("%s: broken at the end: %q", w.key(), w.broken)
 				for _, command := range slices.Sorted(maps.Keys(s.answers)) {
 					t.Logf("  %s: %s", command, s.answers[command].describe(w.key()))
 				}

@@ -1,0 +1,2 @@
+prepare: taint node a1 example.com/new-
+score: a harmless change passes
