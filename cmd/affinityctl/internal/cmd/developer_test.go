@@ -103,3 +103,12 @@ func TestWhy_HealthyWorkloadWithoutNodesHasNoFaultInItsHeading(t *testing.T) {
 		t.Errorf("exit status %d, want what was not checked only below the heading:\n%s%s", code, out, errs)
 	}
 }
+
+func TestStatus_AdvisesCheckingATaintWithoutNodes(t *testing.T) {
+	t.Parallel()
+	const class = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: gpu, generation: 1},\n" +
+		"  spec: {nodeSelector: {pool: gpu}, tolerations: " + batchTaints + ", exclusive: {taints: " + batchTaints + ", namespaces: [shop]}},\n" +
+		"  status: {nodes: {matching: 1, ready: 1, untainted: 1}, conditions: [{type: Ready, status: 'True', observedGeneration: 1}]}}"
+	const want = `[.checks[].findings[]? | select(.reason == "NodesUntainted") | .fixes[0].text | test("check the effect first")] == [true]`
+	clitest.ExpectJSON(t, namespace("shop", injecting, "")+class, 1, want, "status", "-A", "--snapshot", "-")
+}

@@ -75,7 +75,7 @@ func TaintFix(class *affinityclass.Class, nodes []*corev1.Node) review.Fix {
 		}
 	}
 	if len(names) == 0 {
-		return f
+		return fixbuilder.WithDryRun(f, "taint") // without a node there is no command, only the advice to check
 	}
 
 	// WithDryRun builds the command for f.Object, so the first node goes there and the others are arguments.
