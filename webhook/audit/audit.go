@@ -37,12 +37,13 @@ type Audit struct {
 	// Inject, if set, assumes that injection is on or off in the audited namespaces. It changes their labels in the State.
 	Inject *bool
 
-	evaluator *Evaluator
-	state     *state.State
-	summary   Summary
-	groups    map[diagnose.Group]*Release // one for each combination of namespace, release and class
-	notes     []string
-	exempt    map[string]int // number of admitted Pods per exemption
+	evaluator  *Evaluator
+	state      *state.State
+	summary    Summary
+	groups     map[diagnose.Group]*Release // one for each combination of namespace, release and class
+	notes      []string
+	otherNotes []string       // see Report.OtherNotes
+	exempt     map[string]int // number of admitted Pods per exemption
 }
 
 // New returns an Audit. The State must keep complete Node objects.
@@ -51,7 +52,10 @@ func New(evaluator *Evaluator, s *state.State) *Audit {
 }
 
 // Note adds a note to the report.
-func (a *Audit) Note(note string) { a.notes = append(a.notes, note) }
+func (a *Audit) Note(note string) {
+	a.notes = append(a.notes, note)
+	a.otherNotes = append(a.otherNotes, note)
+}
 
 // Run audits the Pods, built-in workloads and operator resources in a namespace, or in all
 // namespaces if it is empty. It calls progress once, after the scan, with the number of Pods.
@@ -158,7 +162,7 @@ func (a *Audit) collectReport(found *stageResults, findings []*advise.Entry, rel
 	}
 
 	// 4. Add the problems that no verdict shows, such as an admitted Pod that stays Pending.
-	a.addProblems(findings)
+	a.addProblems(findings, found.advice)
 	return a.buildReport(namespace)
 }
 

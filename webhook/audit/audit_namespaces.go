@@ -22,6 +22,7 @@ func (a *Audit) ReportEach(ctx context.Context, scanner *Scanner, namespaces []s
 		// An Audit accumulates the counts of its report, so each namespace needs a new one.
 		perNamespace := New(a.evaluator, a.state)
 		perNamespace.notes = slices.Clone(a.notes)
+		perNamespace.otherNotes = slices.Clone(a.otherNotes)
 		perNamespace.summary.unread = slices.Clone(a.summary.unread)
 
 		releases := a.state.Releases().Releases([]string{namespace})

@@ -28,6 +28,8 @@ type Report struct {
 	Namespaces []string `json:"-"`
 	// Workloads has the result for each workload of the report's namespaces.
 	Workloads []*WorkloadRecord `json:"-"`
+	// OtherNotes has the Notes that are not also among the Findings of the Workloads.
+	OtherNotes []string `json:"-"`
 	// PodsByWorkload has the number of Pods of every workload, and Classes their sorted classes. Only ReportEach
 	// sets them.
 	PodsByWorkload map[Object]int `json:"-"`
@@ -111,12 +113,17 @@ type Finding struct {
 
 // addProblems converts the findings of a scan to Problems, and adds each to the entry of its release. One with the
 // severity Note becomes a note instead. These are the faults that verdicts do not show.
-func (a *Audit) addProblems(findings []*advise.Entry) {
+func (a *Audit) addProblems(findings []*advise.Entry, explanations *advise.Explanations) {
 	for _, f := range findings {
 		problem := newProblem(f)
 		if f.Severity == diagnose.Note {
 			first := f.Objects[0]
-			a.Note(fmt.Sprintf("%s %s: %s", first.Kind, path.Join(first.Namespace, first.Name), problem.Message))
+			note := fmt.Sprintf("%s %s: %s", first.Kind, path.Join(first.Namespace, first.Name), problem.Message)
+			if explanations.IsAboutWorkload(f) {
+				a.notes = append(a.notes, note)
+			} else {
+				a.Note(note)
+			}
 			continue
 		}
 
@@ -132,7 +139,7 @@ func (a *Audit) addProblems(findings []*advise.Entry) {
 // buildReport returns the Report, with the releases that have anything to show, sorted. namespace is empty if the
 // audit covered the whole cluster.
 func (a *Audit) buildReport(namespace string) *Report {
-	r := &Report{Summary: a.summary, Namespace: namespace, Releases: []Release{}, Notes: a.notes, ProblemCounts: a.summary.Problems}
+	r := &Report{Summary: a.summary, Namespace: namespace, Releases: []Release{}, Notes: a.notes, OtherNotes: a.otherNotes, ProblemCounts: a.summary.Problems}
 	if namespace == "" {
 		for _, object := range state.Objects[*corev1.Namespace](a.state, state.Namespace) {
 			r.Namespaces = append(r.Namespaces, object.Name)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -85,6 +86,11 @@ func (sc *Scanner) Standings(ctx context.Context, evaluator *Evaluator) ([]Stand
 //
 // Deprecated: Use Scan.Problems.
 func (sc *Scanner) Problems() []Problem { return sc.problems }
+
+// AddDenial is the former name of AddEvent.
+//
+// Deprecated: Use AddEvent.
+func (sc *Scanner) AddDenial(event *corev1.Event) { sc.AddEvent(event) }
 
 // NoteUnreadObjects is like Note for Pods or workloads of a kind that could not be read.
 //

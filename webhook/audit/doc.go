@@ -14,25 +14,25 @@
 //
 // Start reading at Scanner.run in scan.go. The stages are the packages under internal/stages, and
 // the other internal packages are their helpers. Each stage imports only those before it, and does
-// not change their results. These are the results:
+// not change their results. These are the outputs:
 //
-//   - inventory: Pods, templates and Events, and what could not be read. The type Scenario holds
+//   - inventory.Inventory: Pods, templates and Events, and what could not be read. The type Scenario holds
 //     the assumptions of the scan: for example, that a namespace has another mode, has injection or
 //     is being adopted, or that some objects have changed.
-//   - admit: A verdict and the next Pod for each Pod and template, grouped by workload.
-//   - restart: Whether the next Pods would be scheduled: Runs, Pending with a cause, or Unknown.
+//   - admit.Admission: A verdict and the next Pod for each Pod and template, grouped by workload.
+//   - restart.Predictions: Whether the next Pods would be scheduled: Running, Pending with a cause, or Unknown.
 //     Unknown is the zero value, so a missing result never looks safe. triggers.go decides which
 //     workloads are simulated.
-//   - diagnose: Typed findings without text, and one conclusion for each workload. The table in
+//   - diagnose.Diagnosis: Typed findings without text, and one conclusion for each workload. The table in
 //     severity.go gives each kind of finding its result, reason and severity. conclusion.go picks
 //     the finding that decides. A workload is Unknown unless a stage shows otherwise. For a Pod
 //     without a node, remedy.go tries other injections to find out whether the policy is the cause.
-//   - advise: Text and fixes. Verdicts and repair only propose a fix. offer.go applies its patch to
+//   - advise.Explanations: Text and fixes. Verdicts and repair only propose a fix. offer.go applies its patch to
 //     the workload, runs admit and restart on every replica, and removes the patch unless all of
 //     them would run. It also builds every command that edits the cluster. disruption.go determines
 //     what a restart would disrupt, such as a Job or a PodDisruptionBudget, with the same rules as
 //     "drain" (surge.Losses and surge.Holds).
-//   - compare: Only for a change: what the change makes worse for each Pod, template and release.
+//   - compare.Differences: Only for a change: what the change makes worse for each Pod, template and release.
 //     It compares the results of the first five stages before and after the change.
 //
 // The last four stages have no client, context or clock. Input that few scans need, such as

@@ -27,9 +27,9 @@ func (d dryRuns) Template(ctx context.Context, object Object) (*corev1.PodTempla
 		return templateOf(d.scenario.Manifest.Document)
 	}
 	if change := d.scenario.Change; change != nil && change.IsAfter {
-		for _, written := range d.scanner.applied {
-			if ObjectOf(written.applied) == object {
-				return templateOf(written.applied)
+		for _, written := range d.scanner.writes {
+			if ObjectOf(written.sent) == object {
+				return templateOf(written.sent)
 			}
 		}
 	}

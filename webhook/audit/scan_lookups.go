@@ -3,7 +3,6 @@ package audit
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -13,20 +12,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/evaluate"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/volumes"
 )
 
-// This file connects the later stages of a scan to the cluster. Those stages have no client or context, so
-// Scanner.run (scan.go) gives them two adapters. lookups reads, on first use, the input that few scans need. trials
-// lets the advise stage run the earlier stages again for an edited workload.
-
-// lookups implements restart.Lookups and diagnose.Lookups.
+// lookups implements restart.Lookups and diagnose.Lookups. Those stages have no client or context, so it reads for them,
+// on first use, the input that few scans need.
 type lookups struct {
 	ctx       context.Context
 	scanner   *Scanner
@@ -139,40 +131,4 @@ func (l *lookups) KueueFlavors(members []Object) (flavors []string, chosen bool)
 		return nil, false
 	}
 	return l.scanner.KueueFlavors(l.ctx, members)
-}
-
-// trials implements advise.Trials.
-type trials struct {
-	restart.Simulator
-	ctx       context.Context
-	evaluator *evaluate.Evaluator
-	*budgetCache
-}
-
-func (t trials) TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Phase, nodelimit.Limit) {
-	w, edited := admit.Edited(t.ctx, t.evaluator, t.Admitted, source, pod)
-	violatesPolicy := w == nil
-	if violatesPolicy {
-		return restart.Pending, nodelimit.Limit{} // a denied Pod does not run either
-	}
-	return t.Simulator.TryEdited(w, edited), t.Admitted.LimitOf(edited)
-}
-
-func (t trials) FitTogether(edits []advise.Edit) bool {
-	after := *t.Admitted
-	after.Workloads = slices.Clone(after.Workloads)
-	for _, edit := range edits {
-		w, _ := admit.Edited(t.ctx, t.evaluator, t.Admitted, edit.Template, edit.Pod)
-		if w == nil {
-			return false
-		}
-		after.Workloads[slices.Index(after.Workloads, edit.Template.Workload)] = w
-	}
-
-	t.Admitted = &after
-	results := restart.Run(t.Simulator)
-	return !slices.ContainsFunc(after.Workloads, func(w *admit.Workload) bool {
-		restarted := results.OfWorkload(w)
-		return w.IsEdited && (restarted.Threatens != nil || restarted.Displaced)
-	})
 }

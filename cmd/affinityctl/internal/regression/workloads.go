@@ -32,10 +32,17 @@ func ByWorkload(report *audit.ImpactReport) []*Affected {
 		change := &report.Changes[i]
 		object := cmp.Or(change.Workload, change.Object)
 		if byObject[object] == nil {
-			byObject[object] = &Affected{Workload: conclusion.Workload{Object: object, Conclusion: asNote(after[object])}, Worst: change}
+			byObject[object] = &Affected{Workload: conclusion.Workload{Object: object, Conclusion: asNote(after[object])}}
 			all = append(all, byObject[object])
 		}
-		byObject[object].add(change)
+		byObject[object].Changes = append(byObject[object].Changes, change)
+	}
+
+	for _, a := range all {
+		a.Worst = audit.WorstChange(a.Changes)
+		if regressions := a.Worst.Conclusions(); regressions != nil {
+			a.Conclusion = regressions[0]
+		}
 	}
 
 	slices.SortStableFunc(all, func(a, b *Affected) int {
@@ -53,32 +60,6 @@ func asNote(c audit.Conclusion) audit.Conclusion {
 		return audit.Conclusion{Result: audit.ResultRuns}
 	}
 	return audit.Conclusion{Result: c.Result, Reason: c.Reason, Severity: audit.SeverityNote, Observed: c.Observed, Advice: audit.Advice{Problem: c.Problem}}
-}
-
-// add records the change of a Pod or template. If that is the worst so far, it also updates a.Worst and
-// a.Conclusion.
-func (a *Affected) add(change *audit.ImpactChange) {
-	a.Changes = append(a.Changes, change)
-
-	// A template replaces a Pod as a.Worst if their results are equally bad. Only a template has a Path.
-	isTemplateAfterPod := change.Path != "" && a.Worst.Path == ""
-
-	regressions := change.Conclusions() // what gets worse for this Pod or template, the worst first
-	if regressions == nil {
-		// Every regression has ByPolicy set, and the note that an Affected starts with does not.
-		hasEarlierRegression := a.ByPolicy
-		if isTemplateAfterPod && !hasEarlierRegression {
-			a.Worst = change
-		}
-		return
-	}
-
-	order := regressions[0].Compare(a.Conclusion)
-	isWorse := order < 0
-	if isWorse || (order == 0 && isTemplateAfterPod) {
-		a.Conclusion = regressions[0]
-		a.Worst = change
-	}
 }
 
 // CapacityWarning returns the warning that the change may leave the workload without room, unless the workload fails

@@ -137,15 +137,7 @@ func (r Report) otherEntries(width int) string {
 
 // otherNotes returns the notes that the entries do not repeat.
 func (r Report) otherNotes() []string {
-	inEntries := map[string]bool{}
-	for _, record := range r.Workloads {
-		for _, f := range record.Findings {
-			// The scan writes the note for a finding in this form.
-			inEntries[conclusion.Name(f.Objects[0])+": "+f.Message] = true
-		}
-	}
-
-	notes := slices.DeleteFunc(slices.Clone(r.Notes), func(note string) bool { return inEntries[note] })
+	notes := slices.Clip(r.OtherNotes)
 	if note := conclusion.UnverifiedNote(r.Workloads); note != "" {
 		notes = append(notes, note)
 	}

@@ -167,6 +167,14 @@ func (r *Explanations) indexByWorkload(admitted *admit.Admission) {
 	}
 }
 
+// IsAboutWorkload reports whether an Entry is about a scanned workload, and not about a release or a Namespace.
+func (r *Explanations) IsAboutWorkload(e *Entry) bool {
+	return slices.ContainsFunc(e.Objects, func(object inventory.Object) bool {
+		w := r.Owners[object]
+		return w != nil && w.Object == e.Workload
+	})
+}
+
 // find returns the advice of the first finding that has one of the reasons and concerns the controller of a Pod or
 // template, or nil. It skips the findings about Pending Pods that only have to be replaced, because those are no
 // obstacle to a restart.

@@ -1,0 +1,51 @@
+package audit
+
+import (
+	"context"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/evaluate"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+)
+
+// trials implements advise.Trials. It lets the advise stage, which has no client or context, run the admit and restart
+// stages again for an edited workload.
+type trials struct {
+	restart.Simulator
+	ctx       context.Context
+	evaluator *evaluate.Evaluator
+	*budgetCache
+}
+
+func (t trials) TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Phase, nodelimit.Limit) {
+	w, edited := admit.Edited(t.ctx, t.evaluator, t.Admitted, source, pod)
+	violatesPolicy := w == nil
+	if violatesPolicy {
+		return restart.Pending, nodelimit.Limit{} // a denied Pod does not run either
+	}
+	return t.Simulator.TryEdited(w, edited), t.Admitted.LimitOf(edited)
+}
+
+func (t trials) FitTogether(edits []advise.Edit) bool {
+	after := *t.Admitted
+	after.Workloads = slices.Clone(after.Workloads)
+	for _, edit := range edits {
+		w, _ := admit.Edited(t.ctx, t.evaluator, t.Admitted, edit.Template, edit.Pod)
+		if w == nil {
+			return false
+		}
+		after.Workloads[slices.Index(after.Workloads, edit.Template.Workload)] = w
+	}
+
+	t.Admitted = &after
+	results := restart.Run(t.Simulator)
+	return !slices.ContainsFunc(after.Workloads, func(w *admit.Workload) bool {
+		restarted := results.OfWorkload(w)
+		return w.IsEdited && (restarted.Threatens != nil || restarted.Displaced)
+	})
+}
