@@ -9,6 +9,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 )
 
 // This file records which requirements an injection added to a Pod's required node affinity, and removes
@@ -130,7 +132,7 @@ func (c recordedTerms) revert(current *corev1.NodeSelector) *corev1.NodeSelector
 		}
 
 		first := positions[entries[0]]
-		onlyHadAddedRequirements := isEmptyTerm(common) && !isEmptyTerm(terms[first])
+		onlyHadAddedRequirements := nodeset.IsEmptyTerm(common) && !nodeset.IsEmptyTerm(terms[first])
 		if onlyHadAddedRequirements {
 			// Without the class, this term allows every node, and terms are ORed. An empty term would match
 			// no node in Kubernetes, so remove the whole required affinity instead.

@@ -26,7 +26,7 @@ func PinnedNodes(spec *corev1.PodSpec) []string {
 
 	var names []string
 	for _, term := range required.NodeSelectorTerms {
-		if isEmptyTerm(term) {
+		if nodeset.IsEmptyTerm(term) {
 			continue // it matches no node
 		}
 		i := slices.IndexFunc(term.MatchFields, namesOneNode)
@@ -58,7 +58,7 @@ func ExcludeForNode(node *corev1.Node, classes ...*Class) *Class {
 	var outside corev1.NodeSelectorTerm
 	for _, class := range classes {
 		for _, term := range class.scheduling.NodeAffinity.Required.NodeSelectorTerms {
-			if isEmptyTerm(term) {
+			if nodeset.IsEmptyTerm(term) {
 				continue
 			}
 			opposite, ok := negateUnmet(term, node)

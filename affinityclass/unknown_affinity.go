@@ -5,6 +5,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 )
 
 // To the scheduler of this build, and so to package nodeset, a requirement with an unknown operator or node field
@@ -29,7 +31,7 @@ func withoutUnknown(selector *corev1.NodeSelector) *corev1.NodeSelector {
 			MatchExpressions: slices.DeleteFunc(slices.Clone(term.MatchExpressions), isUnknownExpression),
 			MatchFields:      slices.DeleteFunc(slices.Clone(term.MatchFields), isUnknownField),
 		}
-		if isEmptyTerm(rest) && !isEmptyTerm(term) {
+		if nodeset.IsEmptyTerm(rest) && !nodeset.IsEmptyTerm(term) {
 			return nil // terms are ORed
 		}
 		known.NodeSelectorTerms = append(known.NodeSelectorTerms, rest)

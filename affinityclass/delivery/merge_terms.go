@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 )
 
 // This file combines the node affinity terms in the user's Helm values with those of an
@@ -40,7 +41,7 @@ func mergeTerms(original jsontext.Value, class *affinityclass.Scheduling) (jsont
 
 	merged := []corev1.NodeSelectorTerm{}
 	for _, userTerm := range userTerms {
-		if isEmptyTerm(userTerm) {
+		if nodeset.IsEmptyTerm(userTerm) {
 			continue
 		}
 		for _, classTerm := range classTerms {
@@ -77,7 +78,7 @@ func unmergeTerms(current, original jsontext.Value, class *affinityclass.Schedul
 		}
 
 		// The combinations of one user term with several class terms are now equal.
-		if !isEmptyTerm(userTerm) && !containsTerm(remaining, userTerm) {
+		if !nodeset.IsEmptyTerm(userTerm) && !containsTerm(remaining, userTerm) {
 			remaining = append(remaining, userTerm)
 		}
 	}
@@ -90,10 +91,6 @@ func parseTerms(value jsontext.Value) ([]corev1.NodeSelectorTerm, error) {
 		return nil, errors.New("the value is not a list of node selector terms")
 	}
 	return list, nil
-}
-
-func isEmptyTerm(term corev1.NodeSelectorTerm) bool {
-	return len(term.MatchExpressions)+len(term.MatchFields) == 0
 }
 
 func containsTerm(list []corev1.NodeSelectorTerm, one corev1.NodeSelectorTerm) bool {

@@ -73,3 +73,8 @@ func (s Set) terms(m *meter) iter.Seq[term] {
 		}
 	}
 }
+
+// IsEmptyTerm reports whether a term has no requirement. Such a term matches no node.
+func IsEmptyTerm(term corev1.NodeSelectorTerm) bool {
+	return len(term.MatchExpressions) == 0 && len(term.MatchFields) == 0
+}

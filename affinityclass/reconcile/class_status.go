@@ -3,7 +3,6 @@ package reconcile
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -203,37 +202,9 @@ func (c *classReconciler) countNodes(class *v1alpha1.AffinityClass) (v1alpha1.No
 		return v1alpha1.NodeCounts{}, ready(metav1.ConditionFalse, ClassInvalid, err.Error())
 	}
 
-	var counts v1alpha1.NodeCounts
-	for _, node := range state.Objects[*corev1.Node](c.state, state.Node) {
-		if !compiled.Has(node) {
-			continue
-		}
-
-		counts.Matching++
-		if isSchedulable(node) {
-			counts.Ready++
-		}
-		isMissing := func(t v1alpha1.ExclusiveTaint) bool { return !slices.ContainsFunc(node.Spec.Taints, t.Matches) }
-		if slices.ContainsFunc(compiled.ExclusiveTaints(), isMissing) {
-			counts.Untainted++
-		}
-	}
-
+	counts := compiled.CountNodes(state.Objects[*corev1.Node](c.state, state.Node))
 	if counts.Matching == 0 {
 		return counts, ready(metav1.ConditionFalse, NoNodes, "no node matches the class; check its spec against the node labels")
 	}
 	return counts, ready(metav1.ConditionTrue, NodesMatch, "at least one node matches the class")
-}
-
-// isSchedulable reports whether a node is Ready and not cordoned.
-func isSchedulable(node *corev1.Node) bool {
-	if node.Spec.Unschedulable {
-		return false
-	}
-	for _, condition := range node.Status.Conditions {
-		if condition.Type == corev1.NodeReady {
-			return condition.Status == corev1.ConditionTrue
-		}
-	}
-	return false
 }

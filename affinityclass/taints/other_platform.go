@@ -32,6 +32,30 @@ func OtherPlatforms(class *affinityclass.Class, nodes []*corev1.Node) (labels []
 	return labels
 }
 
+// GainedPlatform returns a label such as "kubernetes.io/arch=arm64" for an operating system or architecture that only the
+// nodes after a change have, or "". The selectors of the former classes count too, because a class may have had no node.
+// If nothing shows the former platform, none is gained.
+func GainedPlatform(formerClasses []*affinityclass.Class, before, after []*corev1.Node) string {
+	for _, key := range []string{corev1.LabelOSStable, corev1.LabelArchStable} {
+		known := labelValues(before, key)
+		for _, class := range formerClasses {
+			if value := class.Scheduling().NodeSelector[key]; value != "" {
+				known = append(known, value)
+			}
+		}
+		if len(known) == 0 {
+			continue
+		}
+
+		for _, node := range after {
+			if value := node.Labels[key]; value != "" && !slices.Contains(known, value) {
+				return key + "=" + value
+			}
+		}
+	}
+	return ""
+}
+
 // labelValues returns the sorted values that the nodes have for a label.
 func labelValues(nodes []*corev1.Node, key string) []string {
 	values := map[string]bool{}

@@ -2,7 +2,6 @@ package policycheck
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -118,23 +117,5 @@ func CountNodes(st *state.State, class *v1alpha1.AffinityClass, compiled *affini
 		return &class.Status.Nodes
 	}
 
-	isReady := func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
-	}
-	counts := &v1alpha1.NodeCounts{}
-	for _, node := range nodes {
-		if !compiled.Has(node) {
-			continue
-		}
-		counts.Matching++
-
-		if !node.Spec.Unschedulable && slices.ContainsFunc(node.Status.Conditions, isReady) {
-			counts.Ready++
-		}
-		isMissing := func(t v1alpha1.ExclusiveTaint) bool { return !slices.ContainsFunc(node.Spec.Taints, t.Matches) }
-		if slices.ContainsFunc(compiled.ExclusiveTaints(), isMissing) {
-			counts.Untainted++
-		}
-	}
-	return counts
+	return new(compiled.CountNodes(nodes))
 }

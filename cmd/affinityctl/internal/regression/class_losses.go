@@ -74,7 +74,7 @@ func (c comparison) compareClass(name string) (f Finding, isLoss bool) {
 	}
 
 	// 4. Its Pods run, but their images may not.
-	if platform := findNewPlatform(old, was.Nodes, is.Nodes); platform != "" {
+	if platform := taints.GainedPlatform([]*affinityclass.Class{old}, was.Nodes, is.Nodes); platform != "" {
 		return newClassLoss(name, reasonNewPlatform, "would gain a platform", "gains nodes with "+platform+", where the images of its Pods may not run"), true
 	}
 	return Finding{}, false
@@ -130,23 +130,6 @@ func (c comparison) revokedPrefixes(class string) (revoked []string) {
 		}
 	}
 	return revoked
-}
-
-// findNewPlatform returns the label of an operating system or architecture that a class gains, or "".
-func findNewPlatform(old *affinityclass.Class, was, is []*corev1.Node) string {
-	for _, key := range []string{corev1.LabelOSStable, corev1.LabelArchStable} {
-		known := plainpod.Domains(was, key).Insert(old.Scheduling().NodeSelector[key]) // it may have no node today
-		if len(known.Delete("")) == 0 {
-			continue
-		}
-
-		for _, node := range is {
-			if value := node.Labels[key]; value != "" && !known.Has(value) {
-				return key + "=" + value
-			}
-		}
-	}
-	return ""
 }
 
 // narrowsSelector reports whether some possible node matches only the old version of a class.

@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/taints"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/plainpod"
@@ -115,7 +116,8 @@ func (n *namespaceComparison) findPlatformOfNewDefault() []Finding {
 	if is.Class == "" || is.Class == was.Class {
 		return nil
 	}
-	platform := findNewPlatform(cmp.Or(n.before.pools[was.Class].class, &affinityclass.Class{}), was.Nodes, is.Nodes)
+	former := cmp.Or(n.before.pools[was.Class].class, &affinityclass.Class{})
+	platform := taints.GainedPlatform([]*affinityclass.Class{former}, was.Nodes, is.Nodes)
 	if platform == "" {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 )
 
@@ -56,7 +57,7 @@ func deleteRequirements(p *decoded.Pod, matches func(single corev1.NodeSelectorT
 		}
 
 		terms = append(terms, kept)
-		if isEmptyTerm(kept) && !isEmptyTerm(term) {
+		if nodeset.IsEmptyTerm(kept) && !nodeset.IsEmptyTerm(term) {
 			allowsAll = true
 		}
 	}
@@ -68,10 +69,6 @@ func deleteRequirements(p *decoded.Pod, matches func(single corev1.NodeSelectorT
 	}
 	setRequiredTerms(p, terms)
 	return removed
-}
-
-func isEmptyTerm(term corev1.NodeSelectorTerm) bool {
-	return len(term.MatchExpressions) == 0 && len(term.MatchFields) == 0
 }
 
 func describeRequirements(requirements []corev1.NodeSelectorRequirement) string {

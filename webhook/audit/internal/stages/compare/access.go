@@ -168,3 +168,8 @@ func (a *Access) nodesOf(name string) []string {
 	a.members[name] = names
 	return names
 }
+
+// selectNodes returns the nodes of the cluster that match.
+func (a *Access) selectNodes(matches func(*corev1.Node) bool) []*corev1.Node {
+	return slices.DeleteFunc(slices.Clone(a.nodes), func(node *corev1.Node) bool { return !matches(node) })
+}

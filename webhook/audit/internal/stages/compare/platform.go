@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
+	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
@@ -43,7 +43,7 @@ func (r *Differences) comparePlatforms(in *Sides) {
 		}
 
 		if _, known := gained[c.Workload]; !known {
-			gained[c.Workload] = findNewPlatform(in, was, is)
+			gained[c.Workload] = taints.GainedPlatform(was.limit.Classes, in.Before.Access.selectNodes(was.uses), in.After.Access.selectNodes(is.mayGet))
 		}
 		platform := gained[c.Workload]
 		switch losesClass := was.class != "" && (is.source < was.source || was.class == is.class); {
@@ -65,32 +65,6 @@ func selectPlatform(workload inventory.Object) fix.Fix {
 		text += " with node affinity"
 	}
 	return fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: text + ", unless its images run there"}
-}
-
-// findNewPlatform returns the label of an operating system or architecture that a workload can use only after the
-// change, or "".
-func findNewPlatform(in *Sides, was, is *footprint) string {
-	for _, key := range []string{corev1.LabelOSStable, corev1.LabelArchStable} {
-		known := sets.New[string]()
-		for _, class := range was.limit.Classes { // it may have no node today
-			known.Insert(class.Scheduling().NodeSelector[key])
-		}
-		for _, node := range in.Before.Access.nodes {
-			if was.uses(node) {
-				known.Insert(node.Labels[key])
-			}
-		}
-		if len(known.Delete("")) == 0 {
-			continue
-		}
-
-		for _, node := range in.After.Access.nodes {
-			if value := node.Labels[key]; value != "" && !known.Has(value) && is.mayGet(node) {
-				return key + "=" + value
-			}
-		}
-	}
-	return ""
 }
 
 // nodeFilterOf returns a function that reports whether a workload's Pods can get a node after its next rollout.
