@@ -34,7 +34,7 @@ type Delivery struct {
 // examineDelivery returns the Delivery of a DaemonSet. top is its topmost release, or nil.
 func examineDelivery(ctx context.Context, e *evaluate.Evaluator, t *inventory.Controller, top *lineage.Object) Delivery {
 	class := e.ClassOfRelease(top)
-	if e.Change == nil || class == nil {
+	if !e.PredictsChange() || class == nil {
 		return Delivery{}
 	}
 	template := t.Daemon.Pod

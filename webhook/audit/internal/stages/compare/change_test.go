@@ -29,11 +29,11 @@ func doubted(class string) Assessment {
 
 func TestChange_Regressions(t *testing.T) {
 	fullClass := Details{failure: Regression{Result: diagnose.ResultMayStayPending, Severity: diagnose.Problem}}
-	stalls := Details{stall: restart.CauseRollout}
+	stalls := Details{rolloutStall: restart.CauseRollout}
 	atRisk := withDetails(pending, Details{rivalsMayStay: true})
 
 	awaits := func(reach diagnose.Reach, class, selector string) Assessment {
-		details := &Details{reach: reach, hints: classHints{selector: selector}, warning: &roomWarning{kind: diagnose.AwaitsAutoscaler}}
+		details := &Details{reach: reach, fields: classFields{selector: selector}, roomWarning: &roomWarning{kind: diagnose.AwaitsAutoscaler}}
 		return Assessment{Verdict: review.Allowed, Reason: review.ContractKept, Class: class, Capacity: "waits", Details: details}
 	}
 

@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 
@@ -47,13 +46,14 @@ func (c *Change) addsHiddenViolation() bool {
 // Pods have, or returns "". If the webhook that sets the RuntimeClass runs after ours, Kubernetes rejects the Pod.
 func findRuntimeConflict(scan Scan, it *admit.Item) string {
 	injection := it.NextInjection()
-	if it.IsPod() || injection == nil || cmp.Or(it.Request.Pod.Spec.RuntimeClassName, it.AsStored().PlacementSpec().RuntimeClassName) != "" {
+	namesRuntimeClass := it.PlacementSpec().RuntimeClassName != "" || it.AsStored().PlacementSpec().RuntimeClassName != ""
+	if it.IsPod() || injection == nil || namesRuntimeClass {
 		return ""
 	}
 
-	for _, pod := range it.Workload.Items {
-		name := cmp.Or(pod.Before, pod.Subject).Request.Pod.Spec.RuntimeClassName
-		if hasOlderTemplate := pod.Current() != pod; name == "" || !pod.IsPod() || hasOlderTemplate {
+	for _, pod := range it.Workload.Pods() {
+		name := pod.AsStored().PlacementSpec().RuntimeClassName
+		if hasOlderTemplate := pod.Current() != pod; name == "" || hasOlderTemplate {
 			continue
 		}
 

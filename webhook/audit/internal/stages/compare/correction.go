@@ -13,7 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file corrects a harmful change. losses.go and lost_nodes.go find what each workload has to keep.
+// This file gives each workload that a change harms its first fix: the correction, which leaves out the harmful part of
+// the change. losses.go and lost_nodes.go find what each workload has to keep.
 
 // harm is what a change does to the Pods and templates of one workload.
 type harm struct {

@@ -32,7 +32,7 @@ func (s *Side) AddCustom(c *inventory.Cluster, workload inventory.Object, evalua
 	v := evaluate()
 	limit := c.LimitOf(workload.Namespace, &v)
 	assessment := assessVerdict(admit.Governed(&v), &v)
-	assessment.Details = &Details{hints: s.hintsOf(limit)}
+	assessment.Details = &Details{fields: s.fieldsOf(limit)}
 	s.custom[workload] = customPolicy{assessment: assessment, mode: c.Settings(workload.Namespace).Mode, limit: limit}
 }
 

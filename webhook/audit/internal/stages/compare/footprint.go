@@ -19,11 +19,11 @@ type footprint struct {
 
 	source     classSource
 	isInjected bool
-	mayGet     func(*corev1.Node) bool // see nodeFilterOf; set only for a workload after the change
+	mayGet     func(*corev1.Node) bool // the nodes of its next rollout; set only for a workload after the change
 
 	named     string           // its class, unless that is a default
 	namedBy   inventory.Object // its release, or else the workload
-	isApplied bool             // the change may write it
+	isWritten bool             // the change may write it
 
 	// The constraints of its next Pod. They are empty if that Pod cannot be built.
 	required    nodeaffinity.RequiredNodeAffinity
@@ -32,7 +32,7 @@ type footprint struct {
 
 func footprintOf(scan Scan, w *admit.Workload) *footprint {
 	first := w.Representative()
-	f := &footprint{limit: scan.LimitOf(first), runsOn: sets.New[string](), namedBy: w.Object, isApplied: scan.Cluster.IsUnsaved(w.Object)}
+	f := &footprint{limit: scan.LimitOf(first), runsOn: sets.New[string](), namedBy: w.Object, isWritten: scan.Cluster.IsUnsaved(w.Object)}
 	if facts := first.Current().Facts(); first.Governed {
 		f.class = facts.Class()
 		f.isInjected = first.Injected
@@ -41,16 +41,16 @@ func footprintOf(scan Scan, w *admit.Workload) *footprint {
 			f.source = noClass
 		case !facts.DefaultClass:
 			f.source, f.named = namedClass, f.class
-		case scan.Cluster.State.Policy().Tenancy(w.Object.Namespace).DefaultByCluster:
+		case scan.Cluster.Policy().Tenancy(w.Object.Namespace).DefaultByCluster:
 			f.source = clusterDefault
 		default:
 			f.source = namespaceDefault
 		}
 	}
-	if scan.Cluster.Change.IsAfter {
+	if scan.Cluster.IsAfterChange() {
 		f.mayGet = nodeFilterOf(scan, w, f)
 	}
-	if w.Release != nil && !f.isApplied {
+	if w.Release != nil && !f.isWritten {
 		f.namedBy = inventory.ReleaseObject(w.Release)
 	}
 	for _, it := range w.Items {

@@ -18,19 +18,23 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// difference finds what a change takes from one workload, and adds the steps that keep it to a correction.
-type difference struct {
-	*correction.Correction
-	*harm
-	workload      inventory.Object
-	was, is       *footprint
-	before, after *Access
-	used          []*corev1.Node // the nodes that it can use before the change
+// This file builds the first fix of a harmful change, which is to leave out the part of it that does the harm. For
+// example, if an edit of class gpu drops a toleration, the fix is "keep the toleration of gpu:NoSchedule in class gpu".
+
+// corrector finds what a change takes from one workload. Each method whose name starts with keep checks for one kind of
+// loss, and adds the step that would prevent it to the Correction.
+type corrector struct {
+	*correction.Correction // the result
+	*harm                  // what the change does to the workload's Pods and templates
+	workload               inventory.Object
+	was, is                *footprint     // the workload's classes and constraints, before and after the change
+	before, after          *Access        // the policy and the nodes of the cluster, before and after the change
+	used                   []*corev1.Node // the nodes that it can use before the change
 }
 
 // keepLosses adds a step for everything that a workload uses and that the change takes away.
 func keepLosses(c *correction.Correction, in *Sides, workload inventory.Object, h *harm) {
-	d := difference{
+	d := corrector{
 		Correction: c, harm: h, workload: workload,
 		was: in.Before.footprints[workload], is: in.After.footprints[workload],
 		before: in.Before.Access, after: in.After.Access,
@@ -59,7 +63,7 @@ func keepLosses(c *correction.Correction, in *Sides, workload inventory.Object, 
 }
 
 // keepClass keeps a class, the permission to name it, its nodes and its tolerations.
-func (d *difference) keepClass(old *affinityclass.Class) {
+func (d *corrector) keepClass(old *affinityclass.Class) {
 	name, namespace := old.Name(), d.workload.Namespace
 	edited, err := d.after.policies.Class(name)
 	if err != nil {
@@ -74,7 +78,7 @@ func (d *difference) keepClass(old *affinityclass.Class) {
 			d.AddFor(correction.KeepAllowed, name, namespace)
 		} else {
 			d.Add(correction.KeepUnrestricted, namespace)
-			d.offer(classref.Allow(namespace, name, tenancy))
+			d.offerFirst(classref.Allow(namespace, name, tenancy))
 		}
 	}
 
@@ -94,7 +98,7 @@ func (d *difference) keepClass(old *affinityclass.Class) {
 
 // keepField keeps one field of a class, or the whole class if several have changed. The fields depend on each other:
 // to restore only the toleration of a renamed taint would leave a reserved pool open.
-func (d *difference) keepField(old, edited *affinityclass.Class, kind correction.Kind, value string) {
+func (d *corrector) keepField(old, edited *affinityclass.Class, kind correction.Kind, value string) {
 	switch {
 	case d.keepWithNodes(old.Name()):
 	case countChangedFields(old, edited) > 1:
@@ -118,7 +122,7 @@ func countChangedFields(old, edited *affinityclass.Class) int {
 }
 
 // keepChoiceOfClass keeps the annotation or the default that gives the workload its class.
-func (d *difference) keepChoiceOfClass() {
+func (d *corrector) keepChoiceOfClass() {
 	namespace := d.workload.Namespace
 	oldSettings, wasGoverned := d.before.policies.Namespace(namespace)
 	settings, isGoverned := d.after.policies.Namespace(namespace)
@@ -127,7 +131,7 @@ func (d *difference) keepChoiceOfClass() {
 	}
 
 	owner := d.is.namedBy.Kind + " " + d.is.namedBy.Name
-	isRenamed := d.was.named != d.is.named && (d.is.isApplied || d.is.namedBy != d.workload)
+	isRenamed := d.was.named != d.is.named && (d.is.isWritten || d.is.namedBy != d.workload)
 	switch {
 	case isRenamed && d.was.named == "":
 		d.AddFor(correction.SkipNamedClass, d.is.named, owner)
@@ -149,21 +153,21 @@ func (d *difference) keepChoiceOfClass() {
 }
 
 // keepEditedObject keeps the settings of the namespace or the workload, if no single loss explains the harm.
-func (d *difference) keepEditedObject() {
+func (d *corrector) keepEditedObject() {
 	oldSettings, _ := d.before.policies.Namespace(d.workload.Namespace)
 	settings, isGoverned := d.after.policies.Namespace(d.workload.Namespace)
 	isLost := func(node *corev1.Node) bool { return d.was.accepts(node) && !d.is.accepts(node) }
 
 	if isGoverned && settings != oldSettings {
 		d.Add(correction.KeepSettings, d.workload.Namespace)
-	} else if d.is.isApplied && slices.ContainsFunc(d.used, isLost) {
+	} else if d.is.isWritten && slices.ContainsFunc(d.used, isLost) {
 		d.Add(correction.KeepConstraints, d.workload.Kind+" "+d.workload.Name)
 	}
 }
 
 // keepReservedNodes keeps the access to nodes that become reserved for others. That is only for a workload that has
 // no other nodes, or that runs there and could return. A new grant is no correction, because it opens the whole pool.
-func (d *difference) keepReservedNodes() {
+func (d *corrector) keepReservedNodes() {
 	namespace := d.workload.Namespace
 	closedBefore := d.before.rulesOf(namespace).reserved
 	for _, class := range d.after.rulesOf(namespace).reserved {
@@ -185,13 +189,13 @@ func (d *difference) keepReservedNodes() {
 		case wasAllowed && !d.after.policies.Tenancy(namespace).Allows(class): // keepClass restores that grant
 		default:
 			d.undoReservation(class)
-			d.offer(classref.Grant(namespace, class))
+			d.offerFirst(classref.Grant(namespace, class))
 		}
 	}
 }
 
 // undoReservation keeps a class from starting to reserve its nodes.
-func (d *difference) undoReservation(class string) {
+func (d *corrector) undoReservation(class string) {
 	switch old, existed := d.before.specs[class]; {
 	case d.keepWithNodes(class):
 	case !existed:
@@ -201,8 +205,8 @@ func (d *difference) undoReservation(class string) {
 	}
 }
 
-// offer makes a fix the first of those that accept the change. It prefers the workload's own fix of that kind.
-func (d *difference) offer(f fix.Fix) {
+// offerFirst makes a fix the first of those that accept the change. It prefers the workload's own fix of that kind.
+func (d *corrector) offerFirst(f fix.Fix) {
 	for _, c := range d.changes {
 		best, others := f, c.Advice.Fixes
 		if at := slices.IndexFunc(others, func(own fix.Fix) bool { return own.Kind == f.Kind }); at >= 0 {
@@ -214,7 +218,7 @@ func (d *difference) offer(f fix.Fix) {
 }
 
 // keepOutOfClass keeps the selector or the labels through which nodes would join a class that exists on both sides.
-func (d *difference) keepOutOfClass(class string, nodes sets.Set[string]) {
+func (d *corrector) keepOutOfClass(class string, nodes sets.Set[string]) {
 	old, _ := d.before.policies.Class(class)
 	edited, _ := d.after.policies.Class(class)
 	for _, node := range sets.List(nodes) {
@@ -226,7 +230,7 @@ func (d *difference) keepOutOfClass(class string, nodes sets.Set[string]) {
 	}
 }
 
-func (d *difference) keepExemptions() {
+func (d *corrector) keepExemptions() {
 	for _, old := range d.before.policies.Exemptions() {
 		isSame := func(e *affinityclass.Exemption) bool { return reflect.DeepEqual(e.Spec(), old.Spec()) }
 		if d.wasExempt && !slices.ContainsFunc(d.after.policies.Exemptions(), isSame) {

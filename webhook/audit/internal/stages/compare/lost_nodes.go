@@ -17,11 +17,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
-// This file corrects a change of Nodes. It keeps a node whole, together with each class that the change adapts to it.
+// This file is the part of the corrector (losses.go) for a change of Nodes. The fix that it builds leaves a node wholly
+// unchanged, together with each class that the change adapts to it.
 // To undo only a part of a renamed taint or label would open a reserved pool, or empty a class.
 
 // keepNodes keeps the nodes that the workload loses.
-func (d *difference) keepNodes() {
+func (d *corrector) keepNodes() {
 	lacksNodes := d.results.HasAny(diagnose.ResultPending, diagnose.ResultPreempts)
 	losesPods := d.results.HasAny(diagnose.ResultEvicted, diagnose.ResultMismatched)
 
@@ -48,7 +49,7 @@ func (d *difference) keepNodes() {
 }
 
 // closesNode reports whether an edit can take a node from the workload.
-func (d *difference) closesNode(old, edited *corev1.Node) bool {
+func (d *corrector) closesNode(old, edited *corev1.Node) bool {
 	// A new Pod gets the tolerations of its class once the other steps let it use that class.
 	blocking := sets.New(constraints.Untolerated(edited, d.is.tolerations)...)
 	regainsClass := d.Has(correction.KeepGrant) || d.Has(correction.KeepUnrestricted) || d.Has(correction.KeepAllowed)
@@ -68,7 +69,7 @@ func (d *difference) closesNode(old, edited *corev1.Node) bool {
 }
 
 // keepWithNodes keeps a class and all its nodes as they are, and reports whether the change edits both.
-func (d *difference) keepWithNodes(class string) bool {
+func (d *corrector) keepWithNodes(class string) bool {
 	edited, err := d.after.policies.Class(class)
 	if err != nil {
 		return false
@@ -97,15 +98,19 @@ func (d *difference) keepWithNodes(class string) bool {
 
 // offerToleration adds the fix for a DaemonSet that new taints take off some of its nodes. Its other Pods still fit, so
 // the scan has no advice.
-func (d *difference) offerToleration() {
-	if len(d.changes) == 0 || d.changes[0].After.details().daemonNodes == nil {
+func (d *corrector) offerToleration() {
+	if len(d.changes) == 0 {
+		return
+	}
+	daemonNodes := d.changes[0].After.details().daemonNodes // the Pods of a DaemonSet share this
+	if daemonNodes == nil {
 		return
 	}
 
 	added := sets.New[string]()
 	barriers := d.after.barriers(d.after.rulesOf(d.workload.Namespace))
 	for _, old := range d.used {
-		taint := d.changes[0].After.details().daemonNodes.Departures[old.Name].Taint
+		taint := daemonNodes.Departures[old.Name].Taint
 		if taint == nil || constraints.HasTaint(old, taint.ToString()) {
 			continue
 		}

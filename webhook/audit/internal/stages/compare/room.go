@@ -7,7 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 )
 
-// This file compares the answers to the second question: is there room for a workload today?
+// This file compares the free capacity for a workload before and after a change. reach.go compares the nodes that the
+// workload could use if they were all empty.
 
 // roomWarning explains why a new Pod may lack room.
 type roomWarning struct {
@@ -32,14 +33,14 @@ func roomWarningOf(scan Scan, it *admit.Item) *roomWarning {
 	return warning
 }
 
-// compareRoom corrects c.Before.Pending, which decides whether a shortage counts as new.
+// compareRoom decides whether the change is the cause of a shortage that both scans predict.
 func (c *Change) compareRoom() {
 	was, is := c.Before.details(), c.After.details()
 
 	// If a Pod would lack room only after other Pods have left their nodes, it finds a node today. That predicted
 	// failure must not hide one that the change causes.
 	if was.rivalsMayStay && !is.rivalsMayStay {
-		c.Before.Pending = ""
+		c.blameForPending()
 	}
 
 	// If the rollout stalls for the same reason on both sides, the change is not the cause.
@@ -48,9 +49,10 @@ func (c *Change) compareRoom() {
 	}
 }
 
+// stallsEitherWay reports whether the rollout of the workload would stall for the same reason without the change.
 func (c *Change) stallsEitherWay() bool {
-	stall := c.Before.details().stall
-	return stall != "" && stall == c.After.details().stall
+	stall := c.Before.details().rolloutStall
+	return stall != "" && stall == c.After.details().rolloutStall
 }
 
 // causesRoomWarning reports whether the change may be the reason why a new Pod may lack room.
@@ -63,13 +65,13 @@ func (c *Change) causesRoomWarning() bool {
 		return true
 	case c.Before.Pending != "", c.Before.Preempts != "":
 		return false
-	case was.warning == nil, is.warning == nil: // a report that was decoded from JSON has no details
+	case was.roomWarning == nil, is.roomWarning == nil: // a report that was decoded from JSON has no details
 		return c.Before.Capacity == ""
 	}
 
 	// Both sides have a warning. Without a node or a NodePool, nothing shows that a new selector is right.
-	hasNodes := is.offer != nil && !is.offer.isEmpty
-	hasUncheckedSelector := is.reach == diagnose.DeclaredNodes && !hasNodes && was.hints.selector != is.hints.selector
-	hasNewCause := was.warning.kind != is.warning.kind || is.warning.displaced && !was.warning.displaced
+	hasNodes := is.classNodes != nil && !is.classNodes.isEmpty
+	hasUncheckedSelector := is.reach == diagnose.DeclaredNodes && !hasNodes && was.fields.selector != is.fields.selector
+	hasNewCause := was.roomWarning.kind != is.roomWarning.kind || is.roomWarning.displaced && !was.roomWarning.displaced
 	return hasUncheckedSelector || c.describeUncheckedEdit() != "" || hasNewCause || c.Before.Class != c.After.Class
 }

@@ -20,15 +20,17 @@ import (
 // describeUncheckedEdit shows an edit of a class that has no node or NodePool to confirm it, or returns "".
 func (c *Change) describeUncheckedEdit() string {
 	was, is := c.Before.details(), c.After.details()
-	if is.reach != diagnose.DeclaredNodes || c.Before.Class != c.After.Class || was.offer == nil || is.offer == nil || !is.offer.isEmpty {
+	keepsOnlyClass := c.Before.Class == c.After.Class && was.classNodes != nil && is.classNodes != nil
+	restsOnScalesFromZero := is.reach == diagnose.DeclaredNodes
+	if !keepsOnlyClass || !restsOnScalesFromZero || !is.classNodes.isEmpty {
 		return ""
 	}
 
 	var edits []string
-	if was.hints.selector != is.hints.selector {
-		edits = append(edits, fmt.Sprintf("selects %s instead of %s", is.offer.class, was.offer.class))
+	if was.fields.selector != is.fields.selector {
+		edits = append(edits, fmt.Sprintf("selects %s instead of %s", is.classNodes.class, was.classNodes.class))
 	}
-	if lost := lostTolerations(was.offer.class, is.offer.class); len(lost) > 0 {
+	if lost := lostTolerations(was.classNodes.class, is.classNodes.class); len(lost) > 0 {
 		edits = append(edits, "no longer tolerates "+bounded.JoinTruncated(lost, advise.MaxNames, len(lost)))
 	}
 	if len(edits) == 0 {

@@ -25,7 +25,7 @@ const (
 	NoNodes
 )
 
-// ReachOf answers the first question: it returns the worst Reach of the Pods and templates of a workload.
+// ReachOf returns the worst Reach of the Pods and templates of a workload.
 func (d *Diagnosis) ReachOf(w *admit.Workload) Reach {
 	worst := ExistingNodes
 	for _, it := range w.Items {
@@ -48,7 +48,7 @@ func (f *Fact) IsShortage() bool {
 	return f.Kind != VolumeUnreachable && f.Restart.Failure != nil && f.Restart.Failure.LacksOnlyRoom
 }
 
-// CapacityWarning answers the second question for a Pod or template that has no certain shortage. The Kind of the
+// CapacityWarning says why the new Pod of a Pod or template may lack room, if it has no certain shortage. The Kind of the
 // result is AwaitsAutoscaler, PreemptsForNow or RoomInDoubt, and None if there is nothing to warn about.
 func (d *Diagnosis) CapacityWarning(it *admit.Item) Fact {
 	obstacle := d.Obstacle(it)

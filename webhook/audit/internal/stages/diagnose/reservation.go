@@ -23,7 +23,7 @@ func neededReservation(d *Diagnosis, it *admit.Item) *affinityclass.Class {
 
 	// Agree with the server's warning. An old Pod may lack the toleration because of which its replacement is kept off.
 	facts := it.NextFacts()
-	policies := d.Cluster.State.Policy()
+	policies := d.Cluster.Policy()
 	if keptOff := cmp.Or(facts.KeptOff, it.NextPodSource().NextFacts().KeptOff); keptOff != nil {
 		class, _ := policies.Class(keptOff.Class) // only valid classes are excluded
 		return class
@@ -62,7 +62,7 @@ func (s *remedySearch) findReservedDevice() *ReservedDevice {
 		return nil
 	}
 
-	reservers := s.Cluster.State.Policy().Exclusive()
+	reservers := s.Cluster.Policy().Exclusive()
 	for _, device := range fixbuilder.DevicesOf(&s.own.Spec) {
 		var found *ReservedDevice
 		for _, node := range s.Cluster.Nodes() {

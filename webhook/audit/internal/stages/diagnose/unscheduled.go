@@ -42,7 +42,7 @@ func (d *Diagnosis) ForbiddenReach(it *admit.Item) Fact {
 			return Fact{Kind: Stale, Item: it, Class: class}
 		}
 
-		policies := d.Cluster.State.Policy()
+		policies := d.Cluster.Policy()
 		tenancy := policies.Tenancy(pod.Namespace)
 		fence := nodelimit.Limit{Fence: true, Classes: lookup.ExistingClasses(policies, tenancy.Allowed)}
 		if tenancy.Restricted && reachesOutside(d, pod, fence) {
@@ -62,7 +62,7 @@ func (d *Diagnosis) ForbiddenReach(it *admit.Item) Fact {
 // reachableReservation returns a class whose reserved nodes a Pod can use without a grant, or nil. As in admission,
 // nodes that do not exist yet count too, because a reservation is usually widened before its pool grows.
 func reachableReservation(d *Diagnosis, pod *corev1.Pod) *affinityclass.Class {
-	policies := d.Cluster.State.Policy()
+	policies := d.Cluster.Policy()
 	asked := affinityclass.Ask(affinityclass.ConstraintsOf(&pod.Spec))
 	pinned := affinityclass.PinnedNodes(&pod.Spec)
 	for _, class := range policies.Exclusive() {

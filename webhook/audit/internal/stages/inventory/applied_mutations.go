@@ -23,7 +23,7 @@ import (
 // For example, the stored template has no nodeSelector, and its running Pod has pool=batch. The applied template
 // then gets pool=batch too, unless it sets pool itself.
 func keepMutations(in *Inventory, applied *Controller) {
-	// Only a built-in workload qualifies. It has exactly one template. It also has Needs, which holds the fields of the
+	// Only a built-in workload qualifies. It has exactly one template. It also has a FullSpec, which holds the fields of the
 	// Pod spec that an admission request lacks, such as resource requests.
 	stored := in.Workloads[applied.Key()]
 	if stored == nil || len(stored.Requests) != 1 {
@@ -50,7 +50,7 @@ func keepMutations(in *Inventory, applied *Controller) {
 	}
 
 	// template is the stored spec, running is that of its Pod without our injection, and next is the applied spec.
-	// next is built without Needs, which addNeeds edits separately.
+	// next is built without its FullSpec, which addNeeds edits separately.
 	template := &podrequest.Pod(old, stored.FullSpec).Spec
 	running := &nextpod.WithoutInjection(pods[at].ExistingPod()).Spec
 	next := podrequest.Pod(request, nil).Spec.DeepCopy()

@@ -33,6 +33,9 @@ func NewCluster(s *state.State, scenario Scenario, now time.Time) *Cluster {
 	return &Cluster{Scenario: scenario, State: s, Nodes: nodes, Now: now}
 }
 
+// Policy returns the classes, exemptions and namespace settings.
+func (c *Cluster) Policy() *policy.Snapshot { return c.State.Policy() }
+
 // Node returns a node, or nil.
 func (c *Cluster) Node(name string) *corev1.Node {
 	node, _ := state.Object[*corev1.Node](c.State, state.Node, types.NamespacedName{Name: name})
@@ -41,7 +44,7 @@ func (c *Cluster) Node(name string) *corev1.Node {
 
 // NodeBeforeChange is like Node, and also finds a node that the predicted change deletes.
 func (c *Cluster) NodeBeforeChange(name string) *corev1.Node {
-	if c.Change != nil {
+	if c.PredictsChange() {
 		for _, changed := range c.Change.Nodes {
 			if changed.Before != nil && changed.Before.Name == name {
 				return changed.Before
@@ -83,8 +86,7 @@ func (c *Cluster) AwaitsSettings(namespace string) bool {
 	awaitsAdoption := isUngoverned && (c.Adoption || settings.Inject)
 
 	assumesInjection := c.Injection[namespace]
-	predictsChange := c.Change != nil
-	return awaitsAdoption || assumesInjection || c.AssumedSettings || predictsChange
+	return awaitsAdoption || assumesInjection || c.AssumedSettings || c.PredictsChange()
 }
 
 // IsExcluded reports whether a namespace is outside the webhook's scope, so that no label can make it governed.

@@ -61,9 +61,15 @@ func (s *Scenario) Includes(namespace string) bool {
 	return len(s.Namespaces) == 0 || slices.Contains(s.Namespaces, namespace)
 }
 
+// PredictsChange reports whether this is one of the two scans that predict the impact of a change.
+func (s *Scenario) PredictsChange() bool { return s.Change != nil }
+
+// IsAfterChange reports whether this is the second of those scans, which includes the change.
+func (s *Scenario) IsAfterChange() bool { return s.PredictsChange() && s.Change.IsAfter }
+
 // IsProposal reports whether the scan is about a change that has not been made yet.
 func (s *Scenario) IsProposal() bool {
-	return s.Adoption || s.AssumedSettings || s.Change != nil
+	return s.Adoption || s.AssumedSettings || s.PredictsChange()
 }
 
 // IsUnsaved reports whether a workload comes from a file, so that no command can fix it.
@@ -71,7 +77,7 @@ func (s *Scenario) IsUnsaved(workload Object) bool {
 	if s.Manifest != nil && s.Manifest.Unsaved {
 		return true
 	}
-	return s.Change != nil && slices.Contains(s.Change.Workloads, KeyOf(workload))
+	return s.PredictsChange() && slices.Contains(s.Change.Workloads, KeyOf(workload))
 }
 
 // AssumeInjection gives the State's copies of the Scenario's namespaces the inject label, and records for which of

@@ -40,7 +40,7 @@ func (p planner) isNewcomer(candidate *plan) bool {
 		return false
 	case candidate.trigger == Moves || candidate.trigger == Follows || w.HasPodOutside() || w.IsEdited:
 		return true
-	case !p.isAfterChange():
+	case !p.Cluster.IsAfterChange():
 		return false
 	}
 
@@ -94,7 +94,7 @@ func isEphemeral(v corev1.Volume) bool { return v.Ephemeral != nil }
 // because all the moved Pods run. results has one entry for each of r.plans, and is edited in place.
 func (r *run) checkNextRollouts(results []placement.RestartResult) {
 	for i, p := range r.plans {
-		if p.after == nil {
+		if p.precedingMove == nil {
 			continue
 		}
 
@@ -105,13 +105,13 @@ func (r *run) checkNextRollouts(results []placement.RestartResult) {
 		}
 
 		doubt := "it can move, but its next rollout needs room for one more Pod"
-		if !r.leavesNodes(p.after) {
+		if !r.leavesNodes(p.precedingMove) {
 			doubt = "it can scale up, but its next rollout needs room for one more Pod"
 		}
 		if reason := cmp.Or(next.Reasons...); reason != nil {
 			doubt += ": " + reason.Summary()
 		}
-		if move := slices.Index(r.plans, p.after); move >= 0 && isSafe(&results[move]) {
+		if move := slices.Index(r.plans, p.precedingMove); move >= 0 && isSafe(&results[move]) {
 			results[move] = placement.RestartResult{Unknown: []string{doubt}, DependsOnRoom: true}
 		}
 	}

@@ -16,7 +16,7 @@ import (
 
 // changesNodes reports whether the predicted change includes Nodes.
 func (p planner) changesNodes() bool {
-	return p.Cluster.Change != nil && len(p.Cluster.Change.Nodes) > 0
+	return p.Cluster.PredictsChange() && len(p.Cluster.Change.Nodes) > 0
 }
 
 // runsOnChangedNode reports whether this is the scan after a change that edits or deletes the node of a step.
@@ -24,12 +24,12 @@ func (p planner) runsOnChangedNode(each step) bool {
 	isItsNode := func(node inventory.NodeChange) bool {
 		return node.Before != nil && node.Before.Name == each.oldPod.Node
 	}
-	return each.hasOldPod() && p.isAfterChange() && slices.ContainsFunc(p.Cluster.Change.Nodes, isItsNode)
+	return each.hasOldPod() && p.Cluster.IsAfterChange() && slices.ContainsFunc(p.Cluster.Change.Nodes, isItsNode)
 }
 
 // beforeChange returns a node as it was before the predicted change, or nil if the change adds it.
 func (p planner) beforeChange(node *corev1.Node) *corev1.Node {
-	if p.isAfterChange() {
+	if p.Cluster.IsAfterChange() {
 		for _, changed := range p.Cluster.Change.Nodes {
 			if changed.After != nil && changed.After.Name == node.Name {
 				return changed.Before
@@ -47,7 +47,7 @@ func (p planner) staysDespiteNodeChange(own *plan) bool {
 	}
 
 	// The Pods stay in the scan before the change, and if the change concerns only other nodes.
-	isAffected := p.isAfterChange() && p.nodesChangeFor(own.workload)
+	isAffected := p.Cluster.IsAfterChange() && p.nodesChangeFor(own.workload)
 	return !isAffected
 }
 
@@ -109,7 +109,7 @@ func (p planner) rollsOutOnChangedNodes(w *admit.Workload) bool {
 // change, so that the change is not blamed for it. It returns "" otherwise, and if the simulation fails.
 func (s Simulator) StallBeforeChange(w *admit.Workload) CauseKind {
 	p := planner{s.Admitted}
-	if p.isAfterChange() || !p.rollsOutOnChangedNodes(w) {
+	if p.Cluster.IsAfterChange() || !p.rollsOutOnChangedNodes(w) {
 		return ""
 	}
 

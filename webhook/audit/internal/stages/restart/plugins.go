@@ -16,7 +16,6 @@ import (
 // constraint that the running Pods have although their template lacks it.
 func pluginDoubt(c *inventory.Cluster, w *admit.Workload) string {
 	plugins := w.Plugins()
-	predictsChange := c.Change != nil
 
 	// The two fields about annotations differ. w.PluginAnnotations lists those that would change or reject the next Pod.
 	// plugins.Annotation is one that accounts for a node selector that the Pod already has. A plugin is expected to add
@@ -36,7 +35,7 @@ func pluginDoubt(c *inventory.Cluster, w *admit.Workload) string {
 	// A plain scan reports this case as the finding NeedsAssumedConstraint. The prediction of a change compares restart
 	// results instead, so it needs a doubt. Like that finding, the doubt applies only where the webhook is called,
 	// because no class is enforced elsewhere.
-	case predictsChange && needsUnexplainedConstraint && w.Representative().Governed:
+	case c.PredictsChange() && needsUnexplainedConstraint && w.Representative().Governed:
 		doubt = fmt.Sprintf("it needs %s, which its template lacks and another admission plugin may no longer add", plugins.Added)
 	default:
 		return ""

@@ -60,7 +60,7 @@ func allSelect(terms []corev1.PodAffinityTerm, w *admit.Workload, target *invent
 // restartsLast reports whether a plan must be simulated after the others. Its Pod affinity could otherwise select a Pod
 // that is about to move, or to be replaced by one with other labels.
 func (p planner) restartsLast(candidate *plan) bool {
-	return candidate.trigger == Follows || p.isAfterChange() && p.mayLackAffinityTarget(candidate.workload)
+	return candidate.trigger == Follows || p.Cluster.IsAfterChange() && p.mayLackAffinityTarget(candidate.workload)
 }
 
 // hasPodAffinity reports whether the workload of a plan has a Pod affinity.

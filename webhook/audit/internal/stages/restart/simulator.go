@@ -113,7 +113,7 @@ func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, erro
 	_ = s.Lookups.LoadPlacement() // unreadNeighbours reports the error
 
 	input := placement.Restart{
-		Name:           fmt.Sprint(p.workload.Object, p.trigger == Idle || p.after != nil), // a workload can have two plans
+		Name:           fmt.Sprint(p.workload.Object, p.trigger == Idle || p.precedingMove != nil), // a workload can have two plans
 		Replicas:       make([]placement.Replica, len(p.steps)),
 		Idle:           p.isProbe(),
 		Later:          planner{s.Admitted}.restartsLast(p),

@@ -11,29 +11,29 @@ import (
 
 // This file predicts the effects of a class on scheduling that no verdict shows.
 
-// classHints holds, as JSON, the settings of a Pod's classes that can affect scheduling without changing its verdict.
+// classFields holds, as JSON, the settings of a Pod's classes that can affect scheduling without changing its verdict.
 // It is zero if the Pod has no class.
-type classHints struct{ selector, tolerations, preferred, spread string }
+type classFields struct{ selector, tolerations, preferred, spread string }
 
-// hintsOf returns the hints of all classes in a limit, concatenated. The result is only for comparison. A fence has
-// no hints, because its classes are those that the Pod may name, and not those that it has.
-func (s *Side) hintsOf(l nodelimit.Limit) classHints {
-	var all classHints
+// fieldsOf returns the fields of all classes in a limit, concatenated. The result is only for comparison. The result is
+// zero for the allowed classes of a restricted namespace (a fence), because the Pod may name those but does not have them.
+func (s *Side) fieldsOf(l nodelimit.Limit) classFields {
+	var all classFields
 	if l.Fence {
 		return all
 	}
 
 	for _, class := range l.Classes {
-		own, cached := s.hints[class]
+		own, cached := s.fields[class]
 		if !cached {
 			scheduling := class.Scheduling()
-			own = classHints{
+			own = classFields{
 				selector:    encodeSelector(class),
 				tolerations: encode(scheduling.Tolerations),
 				preferred:   encode(scheduling.NodeAffinity.Preferred),
 				spread:      encode(scheduling.TopologySpread),
 			}
-			s.hints[class] = own
+			s.fields[class] = own
 		}
 
 		all.selector += own.selector
@@ -55,7 +55,7 @@ func encode(value any) string {
 }
 
 // diff names the settings that differ, or returns "".
-func (h classHints) diff(other classHints) string {
+func (h classFields) diff(other classFields) string {
 	var changed []string
 	if h.selector != other.selector {
 		changed = append(changed, "selector")
