@@ -192,7 +192,6 @@ linters:
           files:
             - "${base-path}/affinityclass/**"
             - "${base-path}/config/crd/**"
-            - "${base-path}/internal/**"
             - "${base-path}/lineage/**"
             - "${base-path}/webhook/audit/internal/{stages/restart,stages/diagnose,stages/advise,repair,stages/compare}/**"
             - "${base-path}/webhook/fix/**"
@@ -278,7 +277,7 @@ linters:
       - std-error-handling
     rules:
       # forbidigo applies to the pure packages only.
-      - path-except: ^(affinityclass|config/crd|internal|lineage|webhook/(audit/internal/(repair|stages/(restart|diagnose|advise|compare))|fix|internal|review))/
+      - path-except: ^(affinityclass|config/crd|lineage|webhook/(audit/internal/(repair|stages/(restart|diagnose|advise|compare))|fix|internal|review))/
         linters:
           - forbidigo
       - path: ^(affinityclass/(reconcile|state/feed|state/files)|lineage/cluster|webhook/internal/inflight)/

@@ -30,7 +30,7 @@ jobs:
       matrix:
         # test-large is split, because a job may take at most six hours.
         command:
-          - make test-large DIRS='affinityclass cmd config internal lineage webhook test/quick'
+          - make test-large DIRS='affinityclass cmd config lineage webhook test/quick'
           - make test-large DIRS=test/integration/admission
           - make test-large DIRS=test/integration/availability
           - make test-large DIRS='test/integration/cli test/integration/delivery test/integration/installation'

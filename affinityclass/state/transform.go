@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
-	"github.com/cozystack/affinityclass/internal/typo"
+	"github.com/cozystack/affinityclass/lineage/typo"
 )
 
 // The strip functions reduce a watched object, in place, to the fields that package placement reads

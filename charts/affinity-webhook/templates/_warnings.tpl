@@ -5,7 +5,7 @@ A CEL expression: the write adds or changes a label or annotation under affinity
 not listed. The argument is a dict of two lists, labels and annotations, of names without that prefix.
 
 It also matches a key that may have a near miss of the prefix: one word of the prefix is right, and the
-name is among keyNames in internal/typo. The server decides whether that key gets a warning.
+name is among keyNames in lineage/typo. The server decides whether that key gets a warning.
 */}}
 {{- define "affinity-webhook.setsOtherKey" -}}
 {{- $nearMiss := "(affinity|cozystack).*/(class|default-class|allowed-classes|is-default-class|enforce|inject)$" }}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/internal/typo"
+	"github.com/cozystack/affinityclass/lineage/typo"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/message"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/cozystack/affinityclass/affinityclass/suggest"
-	"github.com/cozystack/affinityclass/internal/typo"
+	"github.com/cozystack/affinityclass/lineage/typo"
 )
 
 // DidYouMean returns a "; did you mean ...?" suffix for an error message, or "" if none of the names

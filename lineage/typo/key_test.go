@@ -3,7 +3,7 @@ package typo_test
 import (
 	"testing"
 
-	"github.com/cozystack/affinityclass/internal/typo"
+	"github.com/cozystack/affinityclass/lineage/typo"
 )
 
 func TestHasWrongPrefix(t *testing.T) {

@@ -1,4 +1,4 @@
-// Package typo recognizes misspelled class names and keys. It imports nothing from this module, so that the libraries of
+// Package typo recognizes misspelled class names and keys. It is in the lowest layer, so that the libraries of
 // every layer and the commands can apply the same rules.
 package typo
 
