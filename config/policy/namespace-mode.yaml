@@ -88,7 +88,7 @@ spec:
       messageExpression: >-
         variables.defaultClass.contains('immutable') ? ''
         : 'annotation affinity.cozystack.io/default-class=' + variables.defaultClass
-        + ' is not in affinity.cozystack.io/allowed-classes; add it there, or change the default in the same request'
+        + ' is not in affinity.cozystack.io/allowed-classes; change the default in the same request, or add it to that list'
 
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -180,8 +180,8 @@ func (r *Report) redact() {
 			p := &release.Problems[i]
 			if p.private { // the message names objects of another namespace
 				p.Message = "run affinityctl audit for details"
-			} else if len(p.Fixes) > 0 && p.Fixes[0].Actor == fix.Admin { // the command may name nodes
-				p.Message = p.Problem + "; " + p.Fixes[0].Instruction()
+			} else if recommended, _ := fix.Recommend(p.Fixes); recommended.Actor == fix.Admin { // the command may name nodes
+				p.Message = p.Problem + "; " + recommended.Instruction()
 			}
 		}
 

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -190,7 +191,8 @@ func (f *Finding) Sentence() string {
 	case f.Message != "":
 		return f.Message
 	case len(f.Fixes) > 0:
-		return f.Problem + "; " + f.Fixes[0].Instruction()
+		recommended, _ := fix.Recommend(f.Fixes)
+		return f.Problem + "; " + recommended.Instruction()
 	}
 	return cmp.Or(f.Problem, "its node is outside its class")
 }

@@ -10,8 +10,8 @@ import (
 //reference:table findings
 const (
 	// VolumeOutsideClass means that no node of the class can reach a bound volume. For StatefulSets and known
-	// operators, the check also covers claims that no Pod currently mounts. Name a class that reaches all the
-	// volumes, or opt out of the class if it is a default. Move the data only if neither is possible. Then replace the Pending Pod.
+	// operators, the check also covers claims that no Pod currently mounts. If the class has no nodes, check its selector.
+	// Otherwise name a class that reaches all the volumes, and move the data only if there is none. Then replace the Pending Pod.
 	// See docs/troubleshooting.md#replace-a-pending-pod. The finding is only a warning while `audit` or
 	// `warn` mode admits the Pod outside its class. `impact` also warns about unmounted claims that belong to no workload.
 	//

@@ -1,5 +1,6 @@
 // Package fix describes the changes that resolve a problem. Verdicts, the findings of a scan and the
-// CLI's own findings carry the same type, so every message and report offers the same advice.
+// CLI's own findings carry the same type, so every message and report offers the same advice. Order decides which
+// fix comes first, and order.go says why.
 package fix
 
 // Fix is one change that resolves a problem. A Fix can come from a verdict, which sees only one Pod or template, or
@@ -22,6 +23,8 @@ type Fix struct {
 	// A patch from a verdict is untested, and is meant for a manifest. For a workload in a cluster, a scan sets Patch
 	// only if a simulation shows that all Pods of the workload would run with it.
 	Patch string `json:"patch,omitempty"`
+	// LeavesClass is set if the change takes a workload out of a class that it may use, whether named or default.
+	LeavesClass bool `json:"-"`
 }
 
 // Object identifies the object to change.

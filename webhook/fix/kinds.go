@@ -26,8 +26,9 @@ const (
 	Retry            Kind = "Retry"            // send the request again later
 	CreateClass      Kind = "CreateClass"      // choose the nodes of a missing class
 	ChangeQueue      Kind = "ChangeQueue"      // choose a Kueue queue whose flavors suit the workload
+	StayInside       Kind = "StayInside"       // do without the nodes that the next fix would open
 	Exempt           Kind = "Exempt"           // decide that a workload may leave its classes
-	ScopeExemption   Kind = "ScopeExemption"   // choose the namespaces of an AffinityExemption
+	ScopeExemption   Kind = "ScopeExemption"   // choose the namespaces or Pods of an AffinityExemption
 )
 
 // The kinds that only a scan reports, because they depend on existing Pods and nodes.

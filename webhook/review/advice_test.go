@@ -19,7 +19,7 @@ func TestTenant_DefaultNotInOwnList(t *testing.T) {
 	tenant := &review.Tenant{}
 	tenant.Name, tenant.Spec.AllowedAffinityClasses, tenant.Spec.DefaultAffinityClass = "acme", []string{"dc1", "dc2"}, "dc3"
 	v := review.New(w.begin, w, review.Options{}).Tenant(t.Context(), &review.TenantRequest{Namespace: "tenant-root", Object: tenant})
-	const want = `AffinityClass "dc3" (spec.defaultAffinityClass) is not in the Tenant's own list, spec.allowedAffinityClasses: dc1, dc2; add it there, or name another default`
+	const want = `AffinityClass "dc3" (spec.defaultAffinityClass) is not in the Tenant's own list, spec.allowedAffinityClasses: dc1, dc2; name another default; or, as an admin, add it to that list`
 	if v.Reason != review.ClassNotAllowed || !strings.Contains(v.Message, want) {
 		t.Errorf("%s: %s", v.Reason, v.Message)
 	}

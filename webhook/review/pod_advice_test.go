@@ -72,6 +72,7 @@ func TestAdvice_FirstFix(t *testing.T) {
 	const (
 		gpu    = "containers: [{resources: {limits: {nvidia.com/gpu: 1}}}]"
 		inject = "affinityctl adopt shop --inject"
+		grant  = "add shop to spec.exclusive.namespaces of gpu"
 
 		flux  = "helm.toolkit.fluxcd.io/name: web"
 		kueue = "labels: {kueue.x-k8s.io/podset: main}"
@@ -86,6 +87,9 @@ func TestAdvice_FirstFix(t *testing.T) {
 		command string
 		spec    string // the patch of the Pod spec, if the case checks it
 		says    string // a part of the text of the fix
+		second  string // a part of the text of the second fix
+
+		hasNoPatch bool // only the author knows what to write instead
 	}{
 		"no injection":                    {class: "dc1", reason: review.ContractBroken, kind: fix.EnableInjection, command: inject},
 		"Flux":                            {labels: flux, reason: review.ContractBroken, kind: fix.DeliverToPods},
@@ -98,7 +102,7 @@ func TestAdvice_FirstFix(t *testing.T) {
 		"no class":                        {injects: true, allowed: "dc1", reason: review.FenceBroken, kind: fix.NameClass, says: "class=dc1"},
 		"no class, several fit":           {injects: true, allowed: "dc1,dc2", reason: review.FenceBroken, kind: fix.ChooseClass},
 		"another architecture":            {injects: true, class: "arm", pod: "nodeSelector: {arch: x86}", reason: review.ContractBroken, kind: fix.ChooseClass},
-		"another architecture, no choice": {injects: true, allowed: "arm", class: "arm", pod: "nodeSelector: {arch: x86}", reason: review.FenceBroken, kind: fix.CreateClass},
+		"another architecture, no choice": {injects: true, allowed: "arm", class: "arm", pod: "nodeSelector: {arch: x86}", reason: review.FenceBroken, kind: fix.StayInside, second: "create or allow a class"},
 		"no class, empty pool":            {injects: true, allowed: "bare,gpu", reason: review.FenceBroken, kind: fix.ChooseClass},
 		"no class, GPU":                   {injects: true, allowed: "arm,dc1,gpu", pod: gpu, reason: review.FenceBroken, kind: fix.ChooseClass},
 		"no class, selector":              {injects: true, allowed: "dc1,dc2", pod: "nodeSelector: {disk: ssd}", reason: review.FenceBroken, kind: fix.ChooseClass, says: "(dc2)"},
@@ -116,12 +120,12 @@ func TestAdvice_FirstFix(t *testing.T) {
 		"cpu is not gpu":                  {injects: true, allowed: "dc1,gpu", class: "cpu", reason: review.FenceBroken, kind: fix.ChooseClass, says: "(dc1)"},
 		"allowed, but missing":            {injects: true, allowed: "dc1,dc3", class: "dc3", reason: review.ClassNotFound, kind: fix.CreateClass},
 		"against its release":             {injects: true, labels: flux, class: "dc2", reason: review.ClassesConflict, kind: fix.ChooseClass},
-		"reserved, without a list":        {injects: true, class: "gpu", reason: review.ClassReserved, kind: fix.GrantClass},
-		"reserved, with a list":           {injects: true, allowed: "dc1", class: "gpu", pod: gpu, reason: review.FenceBroken, kind: fix.AllowClass},
-		"unlisted, and selected":          {allowed: "dc1", class: "europe", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.AllowClass},
+		"reserved, without a list":        {injects: true, class: "gpu", reason: review.ClassReserved, kind: fix.ChooseClass, second: grant},
+		"reserved, with a list":           {injects: true, allowed: "dc1", class: "gpu", pod: gpu, reason: review.FenceBroken, kind: fix.StayInside, second: "add gpu to annotation"},
+		"unlisted, and selected":          {allowed: "dc1", class: "europe", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.RemoveConstraint, second: "add europe to annotation"},
 		"toleration":                      {pod: "tolerations: [{key: gpu, operator: Exists}, {key: spot}]", reason: review.ClassReserved, kind: fix.RemoveToleration, spec: `{"tolerations":[{"key":"spot"}]}`},
-		"toleration that it needs":        {pod: gpu + ", tolerations: [{key: gpu, operator: Exists}]", reason: review.ClassReserved, kind: fix.GrantClass},
-		"toleration and a claim":          {pod: "tolerations: [{key: gpu, operator: Exists}], volumes: [{persistentVolumeClaim: {claimName: data}}]", reason: review.ClassReserved, kind: fix.GrantClass},
+		"toleration that it needs":        {pod: gpu + ", tolerations: [{key: gpu, operator: Exists}]", reason: review.ClassReserved, kind: fix.RemoveConstraint, says: "without nvidia.com/gpu", second: grant, hasNoPatch: true},
+		"toleration and a claim":          {pod: "tolerations: [{key: gpu, operator: Exists}], volumes: [{persistentVolumeClaim: {claimName: data}}]", reason: review.ClassReserved, kind: fix.RemoveToleration, second: grant},
 		"wildcard toleration":             {daemonSet: true, pod: "tolerations: [{operator: Exists}]", reason: review.ClassReserved, kind: fix.AddConstraints},
 		"wildcard, injected class":        {daemonSet: true, injects: true, class: "dc1", pod: "nodeSelector: {zone: dc1}, tolerations: [{operator: Exists}]", podMeta: `annotations: {affinity.cozystack.io/injected: '{"classes":["dc1"],"nodeSelector":{"zone":"dc1"}}'}`, reason: review.ClassReserved, kind: fix.Recreate},
 		"pinned":                          {injects: true, class: "dc1", pod: "nodeName: n2", reason: review.ContractBroken, kind: fix.RemoveConstraint, spec: `{"nodeName":null}`},
@@ -137,10 +141,10 @@ func TestAdvice_FirstFix(t *testing.T) {
 		"Flux Kustomization":          {injects: true, class: "eruope", labels: "kustomize.toolkit.fluxcd.io/name: apps", reason: review.ClassNotFound, kind: fix.NameClass, says: "in Git"},
 		"Argo CD":                     {injects: true, class: "dc1", annotations: "argocd.argoproj.io/tracking-id: web", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.RemoveConstraint, says: "in Git"},
 
-		// What the author wrote outranks a default.
-		"default, one class satisfied":   {injects: true, defaultClass: "dc1", allowed: "dc1,dc2", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.NameClass, says: "class=dc2"},
-		"default, two classes satisfied": {injects: true, defaultClass: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.ChooseClass, says: "(dc2, europe)"},
-		"default, no class satisfied":    {injects: true, defaultClass: "dc1", pod: "nodeSelector: {zone: us}", reason: review.ContractBroken, kind: fix.CreateClass},
+		// A default is a decision, as a named class is.
+		"default, one class satisfied":   {injects: true, defaultClass: "dc1", allowed: "dc1,dc2", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.RemoveConstraint, second: "class=dc2"},
+		"default, two classes satisfied": {injects: true, defaultClass: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.RemoveConstraint, second: "(dc2, europe)"},
+		"default, no class satisfied":    {injects: true, defaultClass: "dc1", pod: "nodeSelector: {zone: us}", reason: review.ContractBroken, kind: fix.RemoveConstraint, second: "create a class"},
 		"default, and the fence agrees":  {injects: true, defaultClass: "dc1", allowed: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.RemoveConstraint},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -165,10 +169,14 @@ func TestAdvice_FirstFix(t *testing.T) {
 			if !strings.Contains(first.Text, tt.says) {
 				t.Errorf("the fix does not say %q", tt.says)
 			}
-			if len(strings.TrimSuffix(v.Message, first.Command)) > 256 || strings.Count(v.Message, "zone=dc1") > 1 || !strings.HasSuffix(v.Message, ": "+v.Problem+"; "+first.String()) {
+			if tt.second != "" && (len(v.Fixes) < 2 || !strings.Contains(v.Fixes[1].Text, tt.second)) {
+				t.Errorf("the second fix does not say %q: %+v", tt.second, v.Fixes)
+			}
+			firstWay, _, _ := strings.Cut(v.Message, "; or") // the tests of fix.Recommend check the second way
+			if len(strings.TrimSuffix(firstWay, first.Command)) > 256 || strings.Count(firstWay, "zone=dc1") > 1 || !strings.HasSuffix(firstWay, ": "+v.Problem+"; "+first.String()) {
 				t.Error("the message is not one short cause and its first fix")
 			}
-			if first.Object.Kind == kind && first.Kind != fix.Recreate && first.Kind != fix.ChooseClass {
+			if first.Object.Kind == kind && first.Kind != fix.Recreate && first.Kind != fix.ChooseClass && !tt.hasNoPatch {
 				after := evaluate(jsonpatch.MergePatch(object, []byte(first.Patch)))
 				if after.Wrong() || len(after.Warnings) > 0 {
 					t.Errorf("after the patch %s: %s %q", first.Patch, after.Message, after.Warnings)

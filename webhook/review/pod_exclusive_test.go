@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -215,9 +216,9 @@ func TestExclusive_AdviceNamesTheListToChange(t *testing.T) {
 		parentAllows, childAllows []string
 		want                      string
 	}{
-		"not restricted":                {nil, nil, grant + ", or else stop asking for those nodes"},
-		"allowed by the child alone":    {nil, []string{"gpu"}, grant + ", or else stop asking for those nodes"},
-		"the fence has a reserved node": {[]string{"any"}, nil, grant + ", or else stop asking for those nodes"},
+		"not restricted":                {nil, nil, grant},
+		"allowed by the child alone":    {nil, []string{"gpu"}, grant},
+		"the fence has a reserved node": {[]string{"any"}, nil, grant},
 		"the fence has none":            {[]string{"large"}, nil, allow},
 		"the child's fence has none":    {nil, []string{"large"}, allow + ", and tenant-acme-lab to the class's spec.exclusive.namespaces"},
 	} {
@@ -233,7 +234,7 @@ func TestExclusive_AdviceNamesTheListToChange(t *testing.T) {
 			c.req.Pod.Spec.Tolerations = []corev1.Toleration{{Key: "gpu", Operator: "Exists"}}
 
 			v := c.reviewer().Pod(t.Context(), c.req)
-			if v.Reason != review.ClassReserved || firstFix(v).Text != tt.want {
+			if v.Reason != review.ClassReserved || !strings.HasSuffix(v.Message, "; or, as an admin, "+tt.want) {
 				t.Errorf("got %s: %s\nwant the fix: %s", v.Reason, v.Message, tt.want)
 			}
 		})

@@ -24,7 +24,8 @@ import (
 // VolumeOutsideClass means that no node of the class can reach a bound volume, or a workload has lost the
 // toleration for the volume's nodes. The Pod will stay Pending. It is the reason of an Event, and never of a denial.
 //
-// Fix: Keep the previous class or toleration, or move the data.
+// Fix: If the class has no nodes, check its selector. Otherwise keep the previous class or toleration, or choose a class
+// that includes the volume.
 //
 //reference:table events
 const VolumeOutsideClass Reason = "VolumeOutsideClass"
@@ -172,7 +173,7 @@ func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error) Verdict 
 	}
 	if len(conflicts) > 0 {
 		condition := "its class cannot reach its volume"
-		advice := "choose a class that includes the volume, or move the data to a new claim"
+		advice := "check that the class has nodes, or choose a class that includes the volume"
 		if conflicts[0].Taint != "" {
 			condition = "it does not tolerate the nodes of its volume"
 			advice = "keep the toleration or the class that adds it, or move the data to a new claim"

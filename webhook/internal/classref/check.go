@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
@@ -33,7 +32,7 @@ func CheckGranted(namespace string, r *Ref, policies *policy.Snapshot) *verdict.
 		return nil
 	}
 	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassReserved, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: r.Field,
-		Problem: r.String() + " is reserved for other namespaces", Fixes: append([]fix.Fix{Grant(namespace, r.Class)}, verdict.ByUser(nameAnother)...)}
+		Problem: r.String() + " is reserved for other namespaces", Fixes: append(verdict.ByUser(nameAnother), Grant(namespace, r.Class))}
 }
 
 // CheckExists returns a denial if the class is missing, invalid or being deleted.
@@ -55,14 +54,13 @@ func CheckAllowed(namespace string, r *Ref, policies *policy.Snapshot) *verdict.
 		return nil
 	}
 
-	// A fix that the user can make comes before the one that needs an admin.
-	fixes := []fix.Fix{Allow(namespace, r.Class, tenancy)}
+	byUser := []fix.Fix{UseAnotherNamespace}
 	if nearest := Nearest(r.Class, tenancy, policies); nearest != nil {
-		fixes = slices.Insert(fixes, 0, useClass(nearest))
+		byUser = []fix.Fix{useClass(nearest)}
 	} else if len(tenancy.Allowed) > 0 {
-		fixes = append(verdict.ByUser("name an allowed class"), fixes...)
+		byUser = verdict.ByUser("name an allowed class")
 	}
-	return NotAllowed(r, tenancy, "its namespace allows", fixes)
+	return NotAllowed(r, tenancy, "its namespace allows", append(byUser, Allow(namespace, r.Class, tenancy)))
 }
 
 // MalformedName is the denial for a value that is not a class name.

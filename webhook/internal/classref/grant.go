@@ -16,6 +16,9 @@ import (
 // GrantField is the field in which an exclusive class lists its namespaces.
 const GrantField = "spec.exclusive.namespaces"
 
+// UseAnotherNamespace is the alternative to Allow in a namespace that allows no class at all.
+var UseAnotherNamespace = fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "run it in another namespace"}
+
 // Grant returns the fix that lists a namespace in an exclusive class. It has no patch, because a merge patch
 // would have to repeat the names of the other namespaces.
 func Grant(namespace, class string) fix.Fix {

@@ -1,4 +1,4 @@
-// Package correction describes the edits that make a proposed change harmless, and orders the fixes of such a change.
+// Package correction describes the edits that make a proposed change harmless.
 // A correction keeps what a workload, class or namespace has today, so it can undo a restriction that the author
 // intended.
 package correction

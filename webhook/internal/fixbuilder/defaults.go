@@ -17,11 +17,10 @@ func HasDefaultClass(release *lineage.Object) bool {
 
 // LeaveDefault returns the fixes for a workload that its default class keeps from running, if no other class is
 // known to suit it. They keep what its author wrote. The default of a release is stored in that release, so the
-// namespace cannot opt out of it. laterSteps extend the opt-out, which does not change existing Pods. The opt-out
-// comes last, because it also takes the default from every other workload of the namespace.
+// namespace cannot opt out of it. laterSteps extend the opt-out, which does not change existing Pods.
 func LeaveDefault(namespace string, ofRelease bool, laterSteps ...func(fix.Fix) fix.Fix) []fix.Fix {
 	if ofRelease {
-		return []fix.Fix{{Kind: fix.ChooseClass, Actor: fix.User, Text: "give its release a class that has the nodes that it needs, instead of the default"}}
+		return LeavingClass([]fix.Fix{{Kind: fix.ChooseClass, Actor: fix.User, Text: "give its release a class that has the nodes that it needs, instead of the default"}})
 	}
 
 	create := fix.Fix{Kind: fix.CreateClass, Actor: fix.Admin, Text: "create a class for the nodes that it needs, and name that class instead of the default"}
@@ -32,5 +31,13 @@ func LeaveDefault(namespace string, ofRelease bool, laterSteps ...func(fix.Fix) 
 	for _, extend := range laterSteps {
 		optOut = extend(optOut)
 	}
-	return []fix.Fix{create, WithDryRun(optOut, "annotate --overwrite", policy.DefaultClassAnnotation+"=")}
+	return LeavingClass([]fix.Fix{create, WithDryRun(optOut, "annotate --overwrite", policy.DefaultClassAnnotation+"=")})
+}
+
+// LeavingClass sets LeavesClass on each of the fixes, and returns them.
+func LeavingClass(fixes []fix.Fix) []fix.Fix {
+	for i := range fixes {
+		fixes[i].LeavesClass = true
+	}
+	return fixes
 }

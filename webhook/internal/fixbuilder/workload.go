@@ -176,5 +176,5 @@ func (w Workload) ChooseClass(naming fix.Fix, classes []*affinityclass.Class) fi
 	if object == w.Object {
 		text += w.Source
 	}
-	return fix.Fix{Kind: fix.ChooseClass, Actor: naming.Actor, Text: text, Object: object, Field: naming.Field}
+	return fix.Fix{Kind: fix.ChooseClass, Actor: naming.Actor, Text: text, Object: object, Field: naming.Field, LeavesClass: naming.LeavesClass}
 }

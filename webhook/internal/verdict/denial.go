@@ -53,7 +53,7 @@ type Denial struct {
 	Reason  Reason
 	Code    int32
 	Problem string
-	Fixes   []fix.Fix        // the best one first
+	Fixes   []fix.Fix        // the most specific first; Apply sorts them with fix.Order
 	Cause   metav1.CauseType // if set, Apply adds a cause of this type, with Field and Problem, after Causes
 	Field   string           // used only with Cause
 	Causes  []metav1.StatusCause
@@ -68,7 +68,7 @@ func (d *Denial) Apply(v Verdict, title string) Verdict {
 	v.Reason = d.Reason
 	v.Code = d.Code
 	v.Problem = d.Problem
-	v.Fixes = d.Fixes
+	v.Fixes = fix.Order(d.Fixes)
 	v.Violations = d.Broken
 	v.Facts.Err = d.Err
 
@@ -77,14 +77,14 @@ func (d *Denial) Apply(v Verdict, title string) Verdict {
 		v.Causes = append(v.Causes, metav1.StatusCause{Type: d.Cause, Field: d.Field, Message: d.Problem})
 	}
 
-	// The message has only the best fix. The others become causes.
+	// The message has only the recommended fix. The others become causes.
 	v.Message = title + ": " + d.Problem
-	for i, f := range d.Fixes {
-		if i == 0 {
-			v.Message += "; " + f.String()
-		} else {
-			v.Causes = append(v.Causes, metav1.StatusCause{Type: causeFix, Message: f.String()})
-		}
+	recommended, others := fix.Recommend(v.Fixes)
+	if len(v.Fixes) > 0 {
+		v.Message += "; " + recommended.String()
+	}
+	for _, f := range others {
+		v.Causes = append(v.Causes, metav1.StatusCause{Type: causeFix, Message: f.String()})
 	}
 	return v
 }

@@ -2,8 +2,10 @@ package verdict
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 )
 
@@ -37,11 +39,21 @@ func MessageWarnings(v *Verdict) []string {
 	}
 
 	problem := message.Quoted(Title(v.Facts.Subject)) + ": " + v.Problem
-	advice := v.Fixes[0].String()
-	if len(advice) > message.MaxWarningLength {
-		advice = v.Fixes[0].Instruction() // the fix in words, without its command
+	recommended, _ := fix.Recommend(v.Fixes)
+	warnings := []string{problem, recommended.String()}
+	if len(recommended.String()) > message.MaxWarningLength {
+		// Print the fix in words. If it names two ways, the second gets a warning of its own.
+		firstWay := v.Fixes[0].Instruction()
+		warnings = []string{problem, firstWay}
+		if secondWay, hasTwo := strings.CutPrefix(recommended.Instruction(), firstWay+"; "); hasTwo {
+			warnings = append(warnings, secondWay)
+		}
 	}
-	return []string{message.Clip(message.Printable(problem)), message.Clip(message.Printable(advice))}
+
+	for i, text := range warnings {
+		warnings[i] = message.Clip(message.Printable(text))
+	}
+	return warnings
 }
 
 // PrependWarning adds a warning in front, and drops the last one if there are too many.

@@ -1,7 +1,9 @@
 // Package cases_test runs affinityctl on the inputs in testdata and checks the results.
 //
 // A case is a directory testdata/COMMAND/NAME with its input files and a case.json, which testCase
-// describes. To add a case, add a directory. To run one, use go test -run TestCases/COMMAND/NAME.
+// describes. In the output of every case, no first fix may widen access.
+//
+// To add a case, add a directory. To run one, use go test -run TestCases/COMMAND/NAME.
 package cases_test
 
 import (
@@ -40,7 +42,7 @@ func TestCases(t *testing.T) {
 
 			t.Chdir(dir)
 			code, stdout, stderr := clitest.Invoke(t, "", c.Args...)
-			if found := c.failures(code, stdout, stderr); len(found) > 0 {
+			if found := append(c.failures(code, stdout, stderr), wideningFirstFixes(stdout)...); len(found) > 0 {
 				t.Errorf("%s\naffinityctl %s\n%s\nstdout:\n%s\nstderr:\n%s",
 					c.Guards, strings.Join(c.Args, " "), strings.Join(found, "\n"), stdout, stderr)
 			}

@@ -25,9 +25,6 @@ var exitStatuses = map[string]int{
 	"Could not determine the effect of the change": 1,
 }
 
-// widening matches the text of a fix that widens access, so that a fix with the wrong kind is found too.
-var widening = regexp.MustCompile(`add .* to spec.exclusive.namespaces|allow (the )?class|whether to add|create an AffinityExemption|to the chart value excludedNamespaces|opt the namespace out`)
-
 // acceptingFlag matches the advice to accept a finding, and captures the value of the flag.
 var acceptingFlag = regexp.MustCompile(`--fail-on\s+(-[-a-z,]*[a-z])`)
 
@@ -75,9 +72,7 @@ func TestImpact_HeadlineGivesExitStatusAndFirstFixOpensNothing(t *testing.T) {
 				for _, match := range acceptingFlag.FindAllStringSubmatch(text, -1) {
 					check(!selectsAll(match[1], failOn), "a fix removes a value that the flag lacks")
 				}
-				for line := range strings.Lines(text) {
-					check(strings.HasPrefix(line, "  fix: ") && widening.MatchString(line), "a first fix widens access")
-				}
+				check(len(wideningFirstFixes(text)) > 0, "a first fix widens access")
 			}
 		})
 	}

@@ -55,6 +55,11 @@ func TestStatus_ChoosesFix(t *testing.T) {
 		return clitest.TwoZones(clitest.Denying, "", append(objects, team)...)
 	}
 	otherPod := clitest.Object("v1", "Pod", "other", "", "spec: {nodeName: n2}")
+	lacksToleration := func(name, annotations string) string {
+		podInClass := clitest.Object("v1", "Pod", "other", "", "spec: {nodeName: n1, nodeSelector: {zone: dc1}, tolerations: [{key: arm, operator: Exists}]}")
+		world := tainted("arm", podInClass, web(name, annotations, "nodeSelector: {zone: dc1}"))
+		return strings.Replace(world, clitest.Injecting, clitest.Denying, 1) // with injection, the fix would edit the class
+	}
 	const onSSD, toleratesTeam = "nodeSelector: {disk: ssd}", "tolerations: [{key: team, operator: Exists}]"
 	ssdNode := "{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {disk: ssd}}}"
 	for name, tt := range map[string]struct {
@@ -73,13 +78,14 @@ func TestStatus_ChoosesFix(t *testing.T) {
 		"the taint of an unhealthy node": {tainted("node.kubernetes.io/disk-pressure", web("a", "", "")), []string{"PendingInClass AddNodes"}},
 		"the taint of another team's nodes": {tainted("team", web("a", "", ""), clitest.Class("team", "nodeSelector: {zone: dc1}, exclusive: {taints: [{key: team, effect: NoSchedule}]}")),
 			[]string{"PendingInClass AddNodes"}},
-		"a selector against the default": {inject(ssdNode, web("a", "", onSSD)), []string{"PendingInClass CreateClass"}},
-		"an edit that was tried":         {besideTeam(otherPod, web("a", "", toleratesTeam)), []string{"ClassReserved RemoveToleration by command"}},
+		"a selector against the default": {inject(ssdNode, web("a", "", onSSD)), []string{"PendingInClass RemoveConstraint"}},
+		"an edit that was tried":         {lacksToleration("a", ""), []string{"MayStayPending AddToleration by command"}},
+		"an edit or a grant":             {besideTeam(otherPod, web("a", "", toleratesTeam)), []string{"ClassReserved RemoveToleration by patch"}},
 		"the Pods were not read":         {besideTeam(web("a", "", toleratesTeam)), []string{"ClassReserved RemoveToleration"}},
 		"an edit that leaves no room":    {besideTeam(otherPod, web("a", "", toleratesTeam+", containers: [{resources: {requests: {cpu: 9000}}}]")), []string{"ClassReserved RemoveToleration"}},
-		"Helm would undo a command":      {besideTeam(otherPod, web("a", "meta.helm.sh/release-name: a", toleratesTeam)), []string{"ClassReserved RemoveToleration by patch"}},
-		"Argo CD would undo a command":   {besideTeam(otherPod, web("a", "argocd.argoproj.io/tracking-id: a", toleratesTeam)), []string{"ClassReserved RemoveToleration by patch"}},
-		"a name that a shell would run":  {besideTeam(otherPod, web("'a;b'", "", toleratesTeam)), []string{"ClassReserved RemoveToleration by patch"}},
+		"Helm would undo a command":      {lacksToleration("a", "meta.helm.sh/release-name: a"), []string{"MayStayPending AddToleration by patch"}},
+		"Argo CD would undo a command":   {lacksToleration("a", "argocd.argoproj.io/tracking-id: a"), []string{"MayStayPending AddToleration by patch"}},
+		"a name that a shell would run":  {lacksToleration("'a;b'", ""), []string{"MayStayPending AddToleration by patch"}},
 		"a quote in the patch": {besideTeam(otherPod, web("a", "", `tolerations: [{key: team, operator: Exists}, {key: "it's", operator: Exists}]`)),
 			[]string{"ClassReserved RemoveToleration"}},
 	} {

@@ -33,7 +33,7 @@ func ClassFinding(class string, severity audit.Severity, reason, problem string,
 	return Finding{
 		Object: audit.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class},
 		Class:  class, Reason: reason, Severity: severity,
-		Advice: audit.Advice{Problem: "class " + class + " " + problem, Fixes: fixes},
+		Advice: audit.Advice{Problem: "class " + class + " " + problem, Fixes: fix.Order(fixes)},
 	}
 }
 

@@ -26,6 +26,9 @@ const reasonUnknownMode = "UnknownMode"
 // ReasonDefaultNotAllowed is the reason for a namespace whose default is not among its allowed classes.
 const ReasonDefaultNotAllowed = "DefaultNotAllowed"
 
+// changeDefault is the fix for a default class that its namespace may not use.
+var changeDefault = correct("name a class that it may use in its annotation " + policy.DefaultClassAnnotation)
+
 // namespace has the settings of a namespace.
 type namespace struct {
 	name string
@@ -112,7 +115,7 @@ func (n *namespace) check(st *state.State, excluded bool, scan *audit.Scan) (fou
 	defaultIgnored := n.declared.DefaultClass != "" && !n.DefaultByNamespace
 	if defaultIgnored && !n.Missing && !n.tenantsUnread {
 		found = append(found, n.finding(audit.SeverityProblem, ReasonDefaultNotAllowed, n.declared.DefaultClass, "has the default class "+n.declared.DefaultClass+", which it may not use",
-			fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: "allow the class, or change the annotation " + policy.DefaultClassAnnotation}))
+			changeDefault, fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: "decide whether to add " + n.declared.DefaultClass + " to its allowed classes"}))
 	}
 
 	return append(found, classReferenceFindings(st, n)...)
@@ -123,7 +126,7 @@ func (n *namespace) finding(severity audit.Severity, reason, class, problem stri
 	return Finding{
 		Object: audit.Object{APIVersion: "v1", Kind: state.Namespace.Kind, Name: n.name},
 		Class:  class, Reason: reason, Severity: severity,
-		Advice: audit.Advice{Problem: "namespace " + n.name + " " + problem, Fixes: fixes},
+		Advice: audit.Advice{Problem: "namespace " + n.name + " " + problem, Fixes: fix.Order(fixes)},
 	}
 }
 
@@ -167,7 +170,7 @@ func classReferenceFindings(st *state.State, n *namespace) []Finding {
 			found = append(found, n.finding(audit.SeverityWarning, "ClassNotFound", name, "allows class "+name+", which does not exist", correct(missingClassFix(st, name))))
 		case isDefault && isExclusive && !n.tenantsUnread && !n.Entitles(name):
 			found = append(found, n.finding(audit.SeverityProblem, "ClassReserved", name, "has the default class "+name+", which is reserved for other namespaces",
-				fix.Fix{Kind: fix.GrantClass, Actor: fix.Admin, Text: "add " + n.name + " to spec.exclusive.namespaces of " + name + " if it should use the pool, or else change its default class"}))
+				changeDefault, fix.Fix{Kind: fix.GrantClass, Actor: fix.Admin, Text: "add " + n.name + " to spec.exclusive.namespaces of " + name + " if it should use the pool"}))
 		}
 	}
 	return found

@@ -18,8 +18,8 @@ func findStrandedClaims(couldMount, canMount map[audit.Object]bool) (found []Fin
 		}
 		found = append(found, newWarning(claim, audit.VolumeOutsideClass, "", audit.Advice{
 			Problem: conclusion.Name(claim) + " is not mounted now, and a new Pod that names no class would have no node that can mount it",
-			Fixes: []fix.Fix{{Kind: fix.MoveData, Actor: fix.User,
-				Text: "if the data is still needed, first move it, or have its Pods name a class whose nodes can mount it"}},
+			Fixes: []fix.Fix{{Kind: fix.Correct, Actor: fix.User,
+				Text: "if the data is still needed, keep a node for it in the default class, or have its Pods name a class that has one"}},
 		}))
 	}
 

@@ -31,6 +31,7 @@ var templates = sync.OnceValue(func() *template.Template {
 		"bars":             nodeBars,
 		"explainForbidden": explainForbidden,
 		"fixes":            previewFixes,
+		"recommended":      recommendedFix,
 		"join":             strings.Join,
 		"plural":           output.Plural,
 		"shortSource":      shortSource,

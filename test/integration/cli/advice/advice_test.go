@@ -132,8 +132,12 @@ func (c *problemCase) run(t *testing.T) {
 	allowed := n.allowList()
 
 	// 3. Follow it, and check the workload, its neighbour and the fence.
-	if c.followsNext {
-		fix = found[0].Fixes[1]
+	if c.alternative != "" {
+		at := slices.IndexFunc(found[0].Fixes, func(f review.Fix) bool { return string(f.Kind) == c.alternative })
+		if at < 0 {
+			t.Fatalf("no fix has the kind %s: %+v", c.alternative, found[0].Fixes)
+		}
+		fix = found[0].Fixes[at]
 	}
 	c.follow(n, fix)
 	if c.restart {
@@ -143,15 +147,15 @@ func (c *problemCase) run(t *testing.T) {
 		n.restart("app")
 	}
 	n.awaitRunning("app", c.nodes)
-	if c.kind != "RemoveConstraint" {
+	if fix.Kind != "RemoveConstraint" && fix.Kind != "StayInside" {
 		n.checkRequirementsHold(c.before + c.apply + c.pod)
 	}
 	n.restart(bystander)
 	n.awaitRunning(bystander, "dc1")
-	if after := n.allowList(); allowed != "" && after != allowed && c.kind != "AllowClass" {
+	if after := n.allowList(); allowed != "" && after != allowed && fix.Kind != "AllowClass" {
 		t.Errorf("the fix changed the allow-list from %q to %q", allowed, after)
 	}
-	if c.reason == "ForeignPod" && c.kind != "GrantClass" { // the fix does not adopt the namespace, so status must still warn
+	if c.reason == "ForeignPod" && fix.Kind != "GrantClass" { // the fix does not adopt the namespace, so status must still warn
 		n.awaitFinding("ReservationOpen", "vault")
 	}
 	opened := slices.DeleteFunc(n.reachableNodes(), func(node string) bool { return slices.Contains(reachable, node) })
@@ -168,7 +172,7 @@ func (c *problemCase) run(t *testing.T) {
 }
 
 // needsDecision lists the kinds of fix that give up something which the admin or the author asked for.
-var needsDecision = []string{"AllowClass", "ChooseClass", "GrantClass", "RelaxSpread", "RemoveConstraint"}
+var needsDecision = []string{"ChooseClass", "RelaxSpread", "RemoveConstraint", "StayInside"}
 
 // checkOtherViews checks that the commands which report on a workload name the same first fix as status.
 func (c *problemCase) checkOtherViews(n *namespace, reported finding) {

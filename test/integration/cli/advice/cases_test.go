@@ -20,10 +20,12 @@ type problemCase struct {
 
 	reason, kind string // of the finding and of its first fix
 	denied       bool   // the server's Event must name the same fix
-	followsNext  bool   // the first fix needs a person, so follow the second
-	restart      bool   // the fix is for future Pods, so delete the present ones afterwards
-	nodes        string // of the workload's Pods afterwards, sorted
-	opens        string // the node that the fix is meant to open to the whole namespace
+	// alternative is the kind of a later fix that widens access. The case follows that instead of the first fix, which
+	// another case follows.
+	alternative string
+	restart     bool   // the fix is for future Pods, so delete the present ones afterwards
+	nodes       string // of the workload's Pods afterwards, sorted
+	opens       string // the node that the fix is meant to open to the whole namespace
 	// candidates are the classes that a ChooseClass fix lists. If nodes is set, the user takes the last one.
 	candidates string
 	// cost is a part of the text of a fix that must have no command. byHand follows a fix that has no patch either.
@@ -133,9 +135,11 @@ var cases = []problemCase{
 	{name: "misspelled-in-git", settings: "inject=true", apply: deployment(names("gpus") + ", labels: {kustomize.toolkit.fluxcd.io/name: apps}"),
 		denied: true, reason: "ClassNotFound", kind: "NameClass", cost: "in Git", nodes: "gpu gpu"},
 	{name: "default-meets-other-class", settings: "inject=true default-class=dc1", apply: deployment("", inDC2),
-		denied: true, reason: "ContractBroken", kind: "NameClass", nodes: "dc2 dc2"},
+		denied: true, reason: "ContractBroken", kind: "RemoveConstraint", nodes: "dc1 dc1"},
 	{name: "default-meets-no-class", settings: "inject=true default-class=dc1", apply: deployment("", requires("pool", "dc2, dc3")),
-		denied: true, reason: "ContractBroken", kind: "CreateClass", followsNext: true, nodes: "dc2 dc2"},
+		denied: true, reason: "ContractBroken", kind: "RemoveConstraint", nodes: "dc1 dc1"},
+	{name: "default-opt-out", settings: "inject=true default-class=dc1", apply: deployment("", requires("pool", "dc2, dc3")),
+		denied: true, reason: "ContractBroken", kind: "RemoveConstraint", alternative: "Correct", nodes: "dc2 dc2"},
 	{name: "misspelled-class", settings: "inject=true", apply: deployment(names("gpus")),
 		denied: true, reason: "ClassNotFound", kind: "NameClass", nodes: "gpu gpu"},
 	{name: "class-not-allowed", settings: "inject=true allowed-classes=dc1", apply: statefulSet(names("dc2")),
@@ -160,13 +164,22 @@ var cases = []problemCase{
 		denied: true, reason: "ContractBroken", kind: "ChangeQueue"},
 
 	// Exclusive classes.
+	{name: "reserved-named", settings: "inject=true", apply: deployment(names("vault")),
+		denied: true, reason: "ClassReserved", kind: "ChooseClass", nodes: "dc2 dc2",
+		byHand: "kubectl annotate --overwrite -n $NS deployment app " + prefix + "class=dc2"},
+	{name: "reserved-selected", settings: "inject=true", apply: deployment("", "nodeSelector: {pool: vault}", toleratesVault),
+		denied: true, reason: "ClassReserved", kind: "RemoveConstraint", nodes: "dc2 dc2", // disk=ssd only makes the node certain
+		byHand: "kubectl patch -n $NS deployment app -p 'spec: {template: {spec: {nodeSelector: {pool: null, disk: ssd}, tolerations: null}}}'"},
+	{name: "reserved-device", settings: "inject=true allowed-classes=dc1,overlap", apply: deployment(names("overlap"), wantsHSM, toleratesVault),
+		reason: "PendingInClass", kind: "StayInside", nodes: "dc1 dc1",
+		byHand: "kubectl patch -n $NS deployment app -p 'spec: {template: {spec: {containers: [{name: main, resources: null}]}}}'"},
 	{name: "reserved-without-list", settings: "inject=true", apply: deployment(names("vault")),
-		denied: true, reason: "ClassReserved", kind: "GrantClass", byHand: grantVault, opens: "vault", nodes: "vault vault"},
+		denied: true, reason: "ClassReserved", kind: "ChooseClass", alternative: "GrantClass", byHand: grantVault, opens: "vault", nodes: "vault vault"},
 	{name: "reserved-with-list", settings: "inject=true allowed-classes=dc1", apply: deployment(names("vault"), wantsHSM),
-		denied: true, reason: "FenceBroken", kind: "AllowClass", opens: "vault", nodes: "vault vault",
+		denied: true, reason: "FenceBroken", kind: "StayInside", alternative: "AllowClass", opens: "vault", nodes: "vault vault",
 		byHand: "kubectl annotate --overwrite namespace $NS " + prefix + "allowed-classes=dc1,vault"},
 	{name: "reserved-inside-fence", settings: "inject=true allowed-classes=dc1,overlap", apply: deployment(names("overlap"), wantsHSM, toleratesVault),
-		reason: "PendingInClass", kind: "GrantClass", byHand: grantVault, restart: true, nodes: "vault vault"},
+		reason: "PendingInClass", kind: "StayInside", alternative: "GrantClass", byHand: grantVault, restart: true, nodes: "vault vault"},
 	{name: "reserved-toleration", apply: deployment("", onSSD, "tolerations: [{key: vault, operator: Exists}]"),
 		denied: true, reason: "ClassReserved", kind: "RemoveToleration", nodes: "dc2 dc2"},
 	{name: "reserved-wildcard", apply: daemonSet("", "tolerations: [{operator: Exists}]"),
@@ -222,7 +235,7 @@ var cases = []problemCase{
 	{name: "affinity-excludes-class", settings: "inject=true", apply: job(names("dc1"), "", requires("disk", "ssd")),
 		reason: "PendingInClass", kind: "RemoveConstraint", nodes: "dc1"},
 	{name: "selector-excludes-default", settings: "inject=true default-class=dc1", apply: deployment("", onSSD),
-		reason: "PendingInClass", kind: "ChooseClass", candidates: "dc2", restart: true, nodes: "dc2 dc2"},
+		reason: "PendingInClass", kind: "RemoveConstraint", nodes: "dc1 dc1"},
 	{name: "platform-outside-fence", settings: "inject=true default-class=dc1 allowed-classes=dc1", apply: deployment("", "nodeSelector: {nvidia.com/gpu.product: large}"),
 		reason: "PendingInClass", kind: "AddNodes"},
 	{name: "port-in-use", settings: "inject=true", apply: deployment(names("dc2"), fmt.Sprintf(usesPort, 8001)),
@@ -250,7 +263,7 @@ var cases = []problemCase{
 
 	// Namespaces without labels, which are in warn mode and have injection.
 	{name: "unlabelled-kept-off", settings: unlabelled, apply: deployment("", wantsHSM, toleratesVault),
-		reason: "PendingInClass", restart: true, kind: "GrantClass", byHand: grantVault, opens: "vault", nodes: "vault vault"},
+		reason: "PendingInClass", restart: true, kind: "StayInside", alternative: "GrantClass", byHand: grantVault, opens: "vault", nodes: "vault vault"},
 	{name: "unlabelled-class-change", settings: unlabelled, apply: deployment(names("dc1")), then: "kubectl annotate --overwrite -n $NS deployment app " + prefix + "class=dc2",
 		reason: "OutsideClass", kind: "Recreate", nodes: "dc2 dc2"},
 	{name: "unlabelled-pending", settings: unlabelled, apply: deployment(names("dc1"), onSSD),
@@ -275,9 +288,9 @@ var ungovernedCases = []problemCase{
 	{name: "intruder-with-toleration", settings: unlabelled, apply: workload("Deployment", "app", "", "replicas: 2", toleratesVault, prefersVault),
 		reason: "ForeignPod", kind: "RemoveToleration", nodes: "dc1 dc1"},
 	{name: "intruder-with-device", settings: unlabelled, apply: deployment("", wantsHSM, toleratesVault),
-		reason: "ForeignPod", kind: "GrantClass", byHand: grantVault, restart: true, nodes: "vault vault"},
+		reason: "ForeignPod", kind: "RemoveConstraint", alternative: "GrantClass", byHand: grantVault, restart: true, nodes: "vault vault"},
 	{name: "intruder-before-adoption", before: deployment("", wantsHSM, toleratesVault),
-		reason: "ClassReserved", kind: "GrantClass", byHand: grantVault, opens: "vault", restart: true, nodes: "vault vault"},
+		reason: "ClassReserved", kind: "RemoveConstraint", alternative: "GrantClass", byHand: grantVault, opens: "vault", restart: true, nodes: "vault vault"},
 	{name: "not-governed", settings: unlabelled, apply: deployment(names("gpu")),
 		reason: "ClassIgnored", kind: "Govern", restart: true, nodes: "gpu gpu"},
 }

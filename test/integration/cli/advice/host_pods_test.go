@@ -21,8 +21,9 @@ func checkNodeAgentKeepsItsNodes(t *testing.T) {
 	n.run(admin, applyCommand, daemonSet("", mountsHost, toleratesVault))
 	n.awaitRunning("app", "dc1 dc2 vault")
 	n.checkStops("affinityctl adopt $NS --apply", "excludedNamespaces", "audit")
-	if fix := n.awaitFinding("ForeignPod", "vault").Fixes[0]; fix.Kind != "Exempt" || fix.Command != "" {
-		t.Fatalf("the first fix is %s", fix)
+	fixes := n.awaitFinding("ForeignPod", "vault").Fixes
+	if len(fixes) < 2 || fixes[0].Kind != "Inspect" || fixes[1].Kind != "Exempt" || fixes[0].Command+fixes[0].Patch+fixes[1].Command != "" {
+		t.Fatalf("want a question and then an exemption, both without a command, got %+v", fixes)
 	}
 
 	n.exempt("system:serviceaccount:kube-system:daemon-set-controller")

@@ -1,6 +1,7 @@
 package advice_test
 
 import (
+	"cmp"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -53,7 +54,7 @@ func declaredKinds(t *testing.T) (kinds []string) {
 func TestFixKinds_EachHasCaseOrIsManual(t *testing.T) {
 	kinds, all := declaredKinds(t), slices.Concat(cases, ungovernedCases)
 	for _, kind := range kinds {
-		if needsPerson[kind] == "" && !slices.ContainsFunc(all, func(c problemCase) bool { return c.kind == kind }) {
+		if needsPerson[kind] == "" && !slices.ContainsFunc(all, func(c problemCase) bool { return cmp.Or(c.alternative, c.kind) == kind }) {
 			t.Errorf("no case follows a fix of kind %s; add one to cases, or list the kind in needsPerson", kind)
 		}
 	}

@@ -63,6 +63,9 @@ func (c *cluster) checkStopped(s *scenario, usableBefore nodesByWorkload) (stopp
 			if len(conclusion.Fixes) > 0 {
 				w.firstFix = conclusion.Fixes[0]
 			}
+			if w.firstFix.Kind == fix.StayInside { // it names no edit, so take the other way on its line, which is the grant
+				w.firstFix = conclusion.Fixes[1]
+			}
 		}
 		if !failed || !isProblem {
 			c.fault(s, "status does not fail for a stopped workload", w.key()+": "+w.broken)

@@ -65,7 +65,7 @@ func (e *Evaluator) fixesWithExemption(fixes []fix.Fix, exemption *affinityclass
 	}
 
 	text := fmt.Sprintf("if AffinityExemption %s is meant for it, add an ownerKind or a podSelector to that exemption", exemption.Name())
-	return slices.Insert(others, 0, fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: text})
+	return slices.Insert(others, 0, fix.Fix{Kind: fix.ScopeExemption, Actor: fix.Admin, Text: text})
 }
 
 // hasExplicitCreator reports whether the caller has named the account that creates the Pods.

@@ -97,8 +97,8 @@ func (f *Search) Choose(classes []*affinityclass.Class) []fix.Fix {
 		target = fixbuilder.Workload{Object: verdict.FixObject(owner), Source: fixbuilder.SourceOf(owner, f.Release)}
 	}
 	choice := target.ChooseClass(target.NameClass("", podNamesClass), classes)
-	hasClassToLeave := !f.Limit.IsEmpty() && !f.Limit.Fence // with only a fence, the Pod has no class of its own
-	if hasClassToLeave {
+	choice.LeavesClass = len(f.ownClasses()) > 0
+	if choice.LeavesClass {
 		choice.Text = fmt.Sprintf("if it may leave %s, %s", f.Limit, choice.Text)
 	}
 	if !f.Injects {

@@ -52,22 +52,15 @@ type Search struct {
 // ClassOrConstraint resolves a conflict between the Pod's own node constraints and its class. There are two ways:
 // remove a constraint, or choose another class. An exclusive class is offered only if no removal helps, because its
 // nodes are reserved.
-//
-// The removal normally comes first. If nobody named the present class, another class comes first, because the author
-// did write the constraint. That is so if the class is a default (isDefault), or if only the allowed classes of the
-// namespace limit the Pod (Limit.Fence).
-func (f *Search) ClassOrConstraint(isDefault bool) []fix.Fix {
+func (f *Search) ClassOrConstraint() []fix.Fix {
 	removal := f.removeConstraint()
 	if removal == nil || f.Limit.IsEmpty() {
 		return slices.Concat(removal, f.OtherClass())
 	}
 
+	// A first class keeps what the author wrote, so it is listed first. fix.Order moves one that replaces a class.
 	shared := slices.DeleteFunc(f.otherClasses(), isExclusive)
-	choice := f.chooseAmong(f.keepFitting(shared))
-	if isDefault || f.Limit.Fence {
-		return slices.Concat(choice, removal)
-	}
-	return slices.Concat(removal, choice)
+	return slices.Concat(f.chooseAmong(f.keepFitting(shared)), removal)
 }
 
 // maxTrials limits the changes of one kind that are tried for one workload.

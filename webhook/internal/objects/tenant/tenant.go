@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/sources"
@@ -222,7 +223,8 @@ func checkAllowedByParents(r *classref.Ref, tenancy *policy.Tenancy) *verdict.De
 		who += " and the annotation of namespace " + ancestor
 		advice = "allow it" + inAnnotationOf(ancestor)
 	}
-	return classref.NotAllowed(r, tenancy, who+" allow", append(verdict.ByUser("remove it"), verdict.ByAdmin(advice)...))
+	allow := fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: advice}
+	return classref.NotAllowed(r, tenancy, who+" allow", append(verdict.ByUser("remove it"), allow))
 }
 
 // inAnnotationOf names the places that must allow a class if an ancestor's annotation restricts a tenant.
@@ -235,5 +237,5 @@ func inAnnotationOf(ancestor string) string {
 func defaultNotListed(r *classref.Ref, list []string) *verdict.Denial {
 	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassNotAllowed, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: r.Field,
 		Problem: fmt.Sprintf("%s is not in the Tenant's own list, %s: %s", r, classref.AllowedField, cmp.Or(strings.Join(list, ", "), "which is empty")),
-		Fixes:   verdict.ByUser("add it there, or name another default")}
+		Fixes:   append(verdict.ByUser("name another default"), fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: "add it to that list"})}
 }

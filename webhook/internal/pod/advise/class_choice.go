@@ -111,7 +111,10 @@ func (a *adviser) chooseSuitable(suitable []*affinityclass.Class, old string) fi
 // chooseFix returns the fix that leaves the choice among classes to a person. old is the class to replace, or "".
 func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix {
 	if len(classes) == 0 {
-		return fix.Fix{Kind: fix.CreateClass, Actor: fix.Admin, Text: "create or allow a class that suits it"}
+		if a.Tenancy.Restricted {
+			return fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: "create or allow a class that suits it"}
+		}
+		return fix.Fix{Kind: fix.CreateClass, Actor: fix.Admin, Text: "create a class that suits it"}
 	}
 
 	// Naming a first class has no effect unless injection or an application's chart applies that class. Without either,

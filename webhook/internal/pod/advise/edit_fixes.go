@@ -21,24 +21,26 @@ import (
 // requiredInPods is the last element of the path of a required node affinity. The text of a fix leaves it out.
 const requiredInPods = "requiredDuringSchedulingIgnoredDuringExecution"
 
-// editFixes returns the fix that makes an edit, or the alternative if the edit would not help. selector describes the
-// constraints that the edit adds.
+// editFixes returns the fix that makes an edit, or the alternatives if the edit would not help. selector describes
+// the constraints that the edit adds.
 func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 	leavesReservedNodes := e.outside != nil || len(e.removedTaints) > 0
 	switch {
 	case e.err != nil:
 		return verdict.ByUser("use fewer or simpler node constraints")
 	case e.blockedBy != nil:
-		return a.grantOrLeave(e.blockedBy.Name())
+		return a.leaveOrGrant(e.blockedBy.Name())
 	case leavesReservedNodes && a.reserverOfAllNodes() != nil: // the edit would leave the Pod no node
-		return a.grantOrLeave(a.reserverOfAllNodes().Name())
+		return a.leaveOrGrant(a.reserverOfAllNodes().Name())
 	case e.removesPlatform(): // its program may not run in the class, so it needs another class
 		suitable := a.suitableClasses() // chooseFix also handles an empty list
 		var old string
 		if len(a.Classes.Names) > 0 {
 			old = a.Classes.Names[0]
 		}
-		return []fix.Fix{a.chooseFix(suitable, old)}
+		choice := a.chooseFix(suitable, old)
+		choice.LeavesClass = old != ""
+		return []fix.Fix{choice}
 	}
 
 	// fields has the new values of the Pod fields that the edit changes. They become the patch.
@@ -59,13 +61,18 @@ func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 	}
 	f := a.workload.Edit(a.describeEdit(e, selector, a.workload.Path), fields)
 
-	// The API server accepts only additions to a gated Pod.
-	removes := e.conflict() != "" || len(e.removedTaints) > 0 || a.isPinned()
-	editsGatedPod := a.Kind == gather.GateRemoval && a.workload.Kind == decoded.PodKind.Kind
-	if removes && editsGatedPod {
-		f.Text += ", and create the Pod again"
+	if removes := e.conflict() != "" || len(e.removedTaints) > 0 || a.isPinned(); removes {
+		f = a.thenRecreateGatedPod(f)
 	}
 	return []fix.Fix{f}
+}
+
+// thenRecreateGatedPod extends a fix that removes something. The API server accepts only additions to a gated Pod.
+func (a *adviser) thenRecreateGatedPod(f fix.Fix) fix.Fix {
+	if a.Kind == gather.GateRemoval && a.workload.Kind == decoded.PodKind.Kind {
+		f.Text += ", and create the Pod again"
+	}
+	return f
 }
 
 // editOperatorResource returns the fix that makes an edit in an operator's resource. Only some of its fields are

@@ -10,35 +10,51 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
-// withExemption adds an exemption to the fixes of a Pod that is meant for particular nodes. The best fix comes first:
+// withExemption adds an exemption to the fixes of a Pod that is meant for particular nodes.
 //
-//   - For a node agent, which is a per-node host Pod, and for a pinned helper, the exemption goes first. Any other
-//     fix takes the Pod off a node that needs it.
-//   - For any other per-node workload, the exemption goes last.
-//
-// A host Pod (Spec.Host) uses hostNetwork or a hostPath volume. The exemption has no
-// command, because a tenant can make any Pod look like a node agent or a helper.
+// A node agent is a per-node Pod that uses hostNetwork or a hostPath volume (Spec.Host). The exemption has no command,
+// because a tenant can make any Pod look like a node agent or a helper.
 func (a *adviser) withExemption(fixes []fix.Fix) []fix.Fix {
-	exempt := func(text string) []fix.Fix { return []fix.Fix{{Kind: fix.Exempt, Actor: fix.Admin, Text: text}} }
+	if !a.mayNeedExemption(fixes) {
+		return fixes
+	}
 
 	orExclude := ", or add its namespace to the chart value excludedNamespaces"
 	if a.Tenancy.Restricted { // an exclusion would lift the restriction for all its Pods
 		orExclude = ""
 	}
 
+	exemption := fix.Fix{Kind: fix.Exempt, Actor: fix.Admin}
 	switch {
-	case a.isPerNode() && a.mayPreferExemption(fixes) && a.Pod.Spec.Host: // a node agent
-		return append(exempt("if it must run on these nodes, create an AffinityExemption for its controller"+orExclude), fixes...)
+	case a.isPerNode() && a.Pod.Spec.Host:
+		exemption.Text = "if it must run on these nodes, create an AffinityExemption for its controller" + orExclude
+		return askFirst("check whether it must run on these nodes", exemption, fixes)
 	case a.isPerNode():
-		return append(fixes, exempt("create an AffinityExemption for its namespace, if it must run on every node")...)
-	case a.mayPreferExemption(fixes) && a.isPinnedHelper():
-		return append(exempt("if a trusted controller creates it, create an AffinityExemption with its username and a podSelector"+orExclude), fixes...)
+		exemption.Text = "create an AffinityExemption for its namespace, if it must run on every node"
+		return append(fixes, exemption)
+	case a.isPinnedHelper():
+		exemption.Text = "if a trusted controller creates it, create an AffinityExemption with its username and a podSelector" + orExclude
+		return askFirst("check whether it must run on that node", exemption, fixes)
 	}
 	return fixes
 }
 
-// mayPreferExemption reports whether an exemption would admit the Pod, and no other fix is clearly better.
-func (a *adviser) mayPreferExemption(others []fix.Fix) bool {
+// askFirst returns the fixes for a node agent or a pinned helper. Neither way is safe to follow unread: the exemption
+// widens access, and the other fixes take the Pod off a node that may need it. The first fix therefore starts with the
+// question, and loses its patch. The exemption precedes a grant, which would open the nodes to the whole namespace.
+func askFirst(question string, exemption fix.Fix, fixes []fix.Fix) []fix.Fix {
+	fixes = fix.Order(append([]fix.Fix{exemption}, fixes...))
+
+	first := &fixes[0]
+	if hasCondition := strings.HasPrefix(first.Text, "if "); !hasCondition {
+		first.Text = question + ", and if not, " + first.Text
+	}
+	first.Kind, first.Patch, first.Command = fix.Inspect, "", ""
+	return fixes
+}
+
+// mayNeedExemption reports whether an exemption would admit the Pod, and no other fix is clearly better.
+func (a *adviser) mayNeedExemption(others []fix.Fix) bool {
 	// No exemption covers an update, and a gated Pod needs an update to remove its gates.
 	isNeverExempt := a.Kind == gather.GateRemoval || a.Kind == gather.TolerationChange || len(a.Pod.Spec.SchedulingGates) > 0
 

@@ -1,7 +1,9 @@
 package advise
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -9,11 +11,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
-	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
-// This file writes the fix that lets a Pod use the nodes of an exclusive class.
+// This file writes the fixes for a Pod that asks for the nodes of an exclusive class, which are reserved for other
+// namespaces. Either the Pod stops asking, or an admin grants the class.
 
 // grant returns the fix that grants an exclusive class to the Pod's namespace. There are two ways:
 //
@@ -32,19 +35,54 @@ func (a *adviser) grant(class string) fix.Fix {
 	return allow
 }
 
-// grantOrLeave returns the fixes for a Pod that seems to need the nodes of an exclusive class. A message shows
-// only the first fix, so that fix also names the alternative.
-func (a *adviser) grantOrLeave(class string) []fix.Fix {
-	grant := a.grant(class)
-	reachesClass := func(v decide.Violation) bool { return v.Class == class }
-	hasOwnToleration := slices.ContainsFunc(decide.ReachedReservations(a.Description, a.written.Spec.Tolerations), reachesClass)
+// leaveOrGrant returns the two ways out for a Pod that asks for the nodes of a class which is reserved for others.
+func (a *adviser) leaveOrGrant(class string) []fix.Fix {
+	return append(a.leavePool(class), a.grant(class))
+}
 
-	// Kubernetes forbids removing a toleration from an existing Pod, and a Pod that names the class would still violate it.
-	removalHelps := hasOwnToleration && a.Kind != gather.GateRemoval && a.Owners.Named().Class != class
-	if removalHelps && grant.Kind == fix.GrantClass {
-		grant.Text += ", or else stop asking for those nodes"
+// leavePool returns the fix with which a Pod stops asking for the nodes of an exclusive class, or nil if none is known.
+// It has no patch, because only the author knows whether the program can run on other nodes.
+func (a *adviser) leavePool(name string) []fix.Fix {
+	// If the Pod asks through its class, no edit of its own constraints helps. The separate review for reserved nodes
+	// resolves no classes, so it shows only the class that is named.
+	if a.Owners.Named().Class == name || slices.Contains(a.Classes.Names, name) {
+		return a.replaceClass(name)
 	}
-	return []fix.Fix{grant}
+	if a.reserverOfAllNodes() != nil {
+		return a.replaceClass(a.Compiled[len(a.Compiled)-1].Name())
+	}
+
+	var requests []string
+	field := affinityclass.TolerationsField
+	asked := affinityclass.Ask(a.written.Spec.Constraints)
+	if class, err := a.Policy.Class(name); err == nil && len(asked.Breaks(class)) == 0 {
+		requests = append(requests, "selector")
+		field = affinityclass.NodeSelectorField
+	}
+	reachesClass := func(v decide.Violation) bool { return v.Class == name }
+	if slices.ContainsFunc(decide.ReachedReservations(a.Description, a.written.Spec.Tolerations), reachesClass) {
+		requests = append(requests, "toleration")
+	}
+	if len(requests) == 0 {
+		return nil
+	}
+
+	own := "its " + strings.Join(requests, " and ") + " for that pool"
+	f := fix.Fix{Kind: fix.RemoveConstraint, Actor: fix.User, Text: "if it can run elsewhere, remove " + own, Field: a.workload.Path(field)}
+	if devices := a.devices(); len(devices) > 0 {
+		f.Text = fmt.Sprintf("if it can run without %s, remove that request and %s", message.Quoted(devices[0]), own)
+	}
+	return []fix.Fix{a.thenRecreateGatedPod(a.workload.Edit(f, nil))}
+}
+
+// replaceClass returns the fix that names another class instead of one whose nodes the Pod may not use. It returns nil if
+// no class suits the Pod.
+func (a *adviser) replaceClass(old string) []fix.Fix {
+	suitable := a.suitableClasses()
+	if len(suitable) == 0 {
+		return nil
+	}
+	return []fix.Fix{a.chooseSuitable(suitable, old)}
 }
 
 // fenceHasNodeOf reports whether a known node of a class is also in an allowed class.

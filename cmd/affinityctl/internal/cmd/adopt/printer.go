@@ -151,7 +151,7 @@ func (r *Report) alternatives(width int) string {
 		b.WriteString("\n" + output.Wrap("Only for a workload that must stay outside its class:", width, 2))
 	}
 	for i := range min(len(exemptions), maxExemptions) {
-		b.WriteString(output.Fix(exemptions[i:], "  ", width)) // Fix prints only the first of a list
+		b.WriteString(output.Fix(exemptions[i:i+1], "  ", width))
 	}
 	if more := len(exemptions) - maxExemptions; more > 0 {
 		fmt.Fprintf(&b, "  and %d more; -o yaml lists all\n", more)

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -28,7 +29,8 @@ func findingOf(r *Result) (finding, bool) {
 		found.field = r.Violations[0].Field
 	}
 	if len(r.Fixes) > 0 {
-		found.text += "\nfix: " + r.Fixes[0].String()
+		recommended, _ := fix.Recommend(r.Fixes)
+		found.text += "\nfix: " + recommended.String()
 	}
 	return found, true
 }

@@ -118,11 +118,12 @@ func tableRow(r Result) output.Row {
 	}
 	row.Note = strings.Join(append(lines, r.details...), "\n  ")
 
-	// If the best fix is the hint for a chart, show only that fix, with the template lines to change.
+	// If the best fix is the hint for a chart, show it with the template lines to change.
 	row.Fixes = r.Fixes
 	hintIsBestFix := len(r.Fixes) > 0 && r.Fixes[0].Text == r.FixHint
 	if hintIsBestFix {
-		row.Fixes = []review.Fix{{Text: fmt.Sprintf("%s:%d-%d: %s", r.Source.File, r.Source.Line, r.Source.End, r.FixHint)}}
+		row.Fixes = slices.Clone(r.Fixes)
+		row.Fixes[0].Text = fmt.Sprintf("%s:%d-%d: %s", r.Source.File, r.Source.Line, r.Source.End, r.FixHint)
 	}
 	return row
 }

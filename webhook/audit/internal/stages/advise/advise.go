@@ -34,12 +34,13 @@ func OfVerdict(v *review.Verdict) Advice {
 	return Advice{cmp.Or(v.Problem, v.Message), withoutPatches(v.Fixes)}
 }
 
-// Sentence returns the cause and the best fix on one line.
+// Sentence returns the cause and the recommended fix on one line.
 func Sentence(a Advice) string {
 	if len(a.Fixes) == 0 {
 		return a.Problem
 	}
-	return a.Problem + "; " + a.Fixes[0].String()
+	recommended, _ := fix.Recommend(a.Fixes)
+	return a.Problem + "; " + recommended.String()
 }
 
 // Entry is a finding with its advice, as a report lists it.

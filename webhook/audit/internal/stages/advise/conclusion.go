@@ -70,7 +70,7 @@ func describeUnschedulable(d *diagnose.Diagnosis, it *admit.Item) Advice {
 	case diagnose.AwaitsAutoscaler:
 		return newAdvice(describeScaling(&obstacle))
 	}
-	return newAdvice(describeObstacle(&obstacle).Problem)
+	return newAdvice(describeObstacle(d, &obstacle).Problem)
 }
 
 // describeUnverified explains why nothing shows that a new Pod would run.

@@ -24,12 +24,14 @@ func OfReservations(d *diagnose.Diagnosis, trials Trials, it *admit.Item) Advice
 	if nodes.Reservations.RestartExcludes {
 		return newAdvice(problem, newAdviser(d, trials).restartForExclusion(it))
 	}
-	// An exemption opens the pool, so it comes first only for a node agent.
-	if it.PlacementSpec().Host {
-		return newAdvice(problem, fix.Fix{Kind: fix.Exempt, Actor: fix.Admin,
-			Text: "before the nodes join, create an AffinityExemption for this node agent if it must run there, or else exclude them in its node affinity"})
+
+	exclude := correct("before the nodes join, exclude them in its node affinity")
+	permit := fix.Fix{Kind: fix.GrantClass, Actor: fix.Admin, Text: "grant its namespace the class"}
+	if it.PlacementSpec().Host { // a node agent, which the new nodes may need
+		exclude.Text = "if it need not run there, exclude those nodes in its node affinity before they join"
+		permit = fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: "create an AffinityExemption for this node agent"}
 	}
-	return newAdvice(problem, correct("before the nodes join, exclude them in its node affinity, or ask an admin to grant its namespace the class"))
+	return newAdvice(problem, exclude, permit)
 }
 
 // OfLostDelivery explains a DaemonSet that may leave a class which its chart no longer gets.

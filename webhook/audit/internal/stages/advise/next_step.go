@@ -29,28 +29,33 @@ func (a *adviser) withNextStep(it *admit.Item, advice Advice) Advice {
 
 	c := a.Cluster
 	unread := c.UnreadNodes()
-	switch rejection := restart.ParseRejection(it.Unschedulable, nodelimit.Limit{}); {
-	case unread == nil:
+	if unread == nil {
 		return newAdvice(advice.Problem, previewFix(c, it))
-	case !apierrors.IsForbidden(unread):
+	}
+	if !apierrors.IsForbidden(unread) {
 		return advice
+	}
+
+	var guesses []fix.Fix
+	reservedClass := a.nameReservedClass(it)
+	switch rejection := restart.ParseRejection(it.Unschedulable, nodelimit.Limit{}); {
 	case rejection.ByClaim:
-		advice.Fixes = []fix.Fix{correct("create its PersistentVolumeClaim; if that exists, its Events say why it cannot be used")}
+		guesses = []fix.Fix{correct("create its PersistentVolumeClaim; if that exists, its Events say why it cannot be used")}
 	case rejection.ByOtherPods:
-		advice.Fixes = []fix.Fix{correct("relax the Pod affinity, anti-affinity or spread that the scheduler names, or run fewer replicas")}
-	case rejection.ByRequests:
+		guesses = []fix.Fix{correct("relax the Pod affinity, anti-affinity or spread that the scheduler names, or run fewer replicas")}
+	case rejection.ByRequests && reservedClass == nil: // otherwise the request is for a device, and no smaller one would fit
 		w := targetOf(c, it)
 		lower := fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "if it can run with less, lower its requests", Field: w.editable().Path("spec.containers")}
-		advice.Fixes = []fix.Fix{w.thenReplacePending(lower)}
+		guesses = []fix.Fix{w.thenReplacePending(lower)}
 	default:
-		advice.Fixes = slices.Concat(a.correctKnownMistakes(it), a.nameSelectedClass(it))
+		guesses = slices.Concat(a.correctKnownMistakes(it), a.nameSelectedClass(it))
 	}
-	if !slices.ContainsFunc(advice.Fixes, func(f fix.Fix) bool { return f.Kind == fix.ChooseClass || f.Kind == fix.NameClass }) {
-		advice.Fixes = append(a.nameReservedClass(it), advice.Fixes...)
+	if !hasKind(guesses, fix.ChooseClass) && !hasKind(guesses, fix.NameClass) {
+		guesses = append(reservedClass, guesses...)
 	}
 
 	ask := fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: "send this command to an admin, who can see the nodes"}
-	advice.Fixes = append(advice.Fixes, fixbuilder.WithAffinityctl(ask, "why pod/%s -n %s", it.Object.Name, it.Object.Namespace))
+	advice.Fixes = append(fix.Order(guesses), fixbuilder.WithAffinityctl(ask, "why pod/%s -n %s", it.Object.Name, it.Object.Namespace))
 	return advice
 }
 
@@ -60,8 +65,10 @@ func (a *adviser) correctKnownMistakes(it *admit.Item) (fixes []fix.Fix) {
 	source := cmp.Or(w.Template(), it)
 	v := source.Review.Verdict
 
-	if source.HasComplaint() && v.Admits() && len(v.Fixes) > 0 {
-		fixes = append(fixes, w.thenReplacePending(OfVerdict(v).Fixes[0]))
+	if source.HasComplaint() && v.Admits() {
+		for _, f := range OfVerdict(v).Fixes {
+			fixes = append(fixes, w.thenReplacePending(f))
+		}
 	}
 	for _, m := range v.Facts.Mistakes {
 		m.Fix.Text, m.Fix.Field = m.Problem+"; "+m.Fix.Text, m.Field

@@ -44,10 +44,11 @@ func withoutPatches(fixes []fix.Fix) []fix.Fix {
 	return fixes
 }
 
-// offer returns the proposed fixes of a Pod or template as a report may print them. It tries the patch of the best
-// fix, which is the first. The alternatives keep only their text, because each trial is a simulation. If the Item is
+// offer returns the proposed fixes of a Pod or template as a report may print them, in the order of fix.Order. It tries
+// the patch of the first fix. The alternatives keep only their text, because each trial is a simulation. If the Item is
 // nil, no patch is tried.
 func (a *adviser) offer(it *admit.Item, proposed []fix.Fix) []fix.Fix {
+	proposed = fix.Order(proposed)
 	if it == nil || len(proposed) == 0 {
 		return withoutPatches(proposed)
 	}
@@ -65,10 +66,14 @@ func (a *adviser) offer(it *admit.Item, proposed []fix.Fix) []fix.Fix {
 		if f.Patch != "" && f.Object == fixObject(w.Object) {
 			isBest := i == 0
 			offered[i] = a.offerPatch(w, f, isBest)
-			if offered[i].Command != f.Command {
-				a.recordEdit(w, &offered[i])
-			}
 		}
+	}
+
+	// If a person must choose between two ways, the report has no command in any format.
+	recommended, _ := fix.Recommend(offered)
+	offered[0].Command = recommended.Command
+	if gotCommand := recommended.Command != "" && proposed[0].Command == ""; gotCommand {
+		a.recordEdit(w, &offered[0])
 	}
 	return offered
 }
@@ -148,11 +153,11 @@ func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 	return f
 }
 
-// overridesChoice reports whether a kind of fix gives up something that the workload's author asked for. Nobody
-// asked for a default class, and the name of a class that does not exist is only a misspelling.
+// overridesChoice reports whether a kind of fix gives up something that the admin or the workload's author chose.
+// The name of a class that does not exist is only a misspelling.
 func (a *adviser) overridesChoice(w target, kind fix.Kind) bool {
 	exists := func(class string) bool { return slices.Contains(a.Cluster.State.Policy().Names(), class) }
-	replacesClass := kind == fix.NameClass && slices.ContainsFunc(w.Classes, exists) && !hasDefaultClass(w.Template())
+	replacesClass := kind == fix.NameClass && slices.ContainsFunc(w.Classes, exists)
 	return needsDecision(kind) || replacesClass
 }
 

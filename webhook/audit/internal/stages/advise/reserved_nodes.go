@@ -38,15 +38,14 @@ func reservedNodeFixes(c *inventory.Cluster, restarts restarts, f *diagnose.Fact
 
 	// The verdict's best fix decides among three cases, in this order:
 	//
-	//  1. It is neither a taint nor a restart, such as an edit or a grant: offer the verdict's fixes.
+	//  1. It is neither a taint nor a restart, such as an edit: offer the verdict's fixes.
 	//  2. Only a taint would keep a new Pod away, and the node lacks it: taint the node.
 	//  3. Otherwise nothing else has to change first: restart the workload.
 	onlyTaintHelps := len(fixes) == 0 || fixes[0].Kind == fix.TaintNodes
 	if !onlyTaintHelps && fixes[0].Kind != fix.Recreate {
-		// If the fix changes the workload, a Pod without a controller must also be recreated by hand.
-		staysOnNodes := slices.Contains([]fix.Kind{fix.Exempt, fix.GrantClass, fix.AllowClass}, fixes[0].Kind)
+		// A Pod without a controller must also be recreated by hand.
 		fixes = slices.Clone(fixes)
-		if !staysOnNodes && w.isPod() {
+		if w.isPod() {
 			fixes[0].Text += ", and create the Pod again"
 		}
 		return fixes

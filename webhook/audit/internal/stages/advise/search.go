@@ -18,54 +18,58 @@ import (
 
 // This file chooses the changes that package repair tries for Pending Pods.
 
-// fixesForCause proposes the changes that remove the Cause of a fact, the best one first. They come from
-// three lists:
+// fixesForCause proposes the changes that remove the Cause of a fact. They come from three sources:
 //
-//   - found has the changes that package repair finds for the cause, such as a toleration or another class.
-//   - leave has the fixes that take a default class away from the workload. It is often empty; see leaveDefault.
+//   - Package repair tries changes, such as a toleration or another class.
+//   - leaveDefault takes a default class away from the workload.
 //   - fallback has the caller's general advice for the cause, such as adding a node. Nothing has tried it.
 func (a *adviser) fixesForCause(f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
 	if f.Cause.LacksDriver { // the nodes are at fault, and not the workload
 		return fallback
 	}
-	leave := a.leaveDefault(f)
-
-	// Only the volumes of an Item without a Workload are checked (see admit.Storage), so there is nothing to edit.
-	if f.Item.Workload == nil {
-		return slices.Concat(leave, fallback)
-	}
 
 	// describeCause proposes an inspection only for a cause that it has no advice on. Replace all advice with
 	// previewFix, which is the same inspection with the command that runs it.
-	if len(fallback) > 0 && fallback[0].Kind == fix.Inspect {
+	if f.Item.Workload != nil && len(fallback) > 0 && fallback[0].Kind == fix.Inspect {
 		return []fix.Fix{previewFix(a.Cluster, f.Item)}
 	}
 
-	// Search only if the simulation can reproduce the failure, and an edit of the constraints could end it.
-	cause := f.Cause
-	source := f.Item.TemplateOrSelf()
-	canSimulate := source.HasFullSpec() && a.Cluster.UnreadNodes() == nil
+	var found []fix.Fix
+	if a.canSearch(f) {
+		found = a.searchByCause(f, f.Item.TemplateOrSelf())
+	}
+	if len(found) > 0 && !needsDecision(found[0].Kind) { // it gives up nothing, so it needs no alternative
+		return found
+	}
+	if !hasKind(found, fix.ChooseClass) {
+		found = append(found, a.leaveDefault(f)...)
+	}
+
+	// To add another kind of node, such as one with a GPU or another architecture, would change what the class means to
+	// all its workloads. That is advised only if the workload has no other class to go to.
+	needsOtherKindOfNode := f.Cause.Kind == restart.CauseSelector || f.Cause.Kind == restart.CauseResource
+	if needsOtherKindOfNode && (hasKind(found, fix.ChooseClass) || hasKind(found, fix.CreateClass)) {
+		return found
+	}
+	return slices.Concat(found, fallback)
+}
+
+// canSearch reports whether the simulation can reproduce the failure of a fact, and an edit of the constraints could end it.
+func (a *adviser) canSearch(f *diagnose.Fact) bool {
+	if f.Item.Workload == nil { // only its volumes are checked (see admit.Storage), so there is nothing to edit
+		return false
+	}
+
+	canSimulate := f.Item.TemplateOrSelf().HasFullSpec() && a.Cluster.UnreadNodes() == nil
 	// A volume outside the class is found without a simulation, so it has no Failure.
-	modelShowsFault := f.Restart.Failure != nil || cause.Kind == restart.CauseVolume
-	// If an old Pod holds the volume that a new Pod needs, only the update strategy Recreate helps. fallback already
-	// advises that.
-	needsRecreate := cause.Kind == restart.CauseRollout && cause.VolumeInUse
-	if !canSimulate || !modelShowsFault || needsRecreate {
-		return slices.Concat(leave, fallback)
-	}
-	found := a.searchByCause(f, source)
+	modelShowsFault := f.Restart.Failure != nil || f.Cause.Kind == restart.CauseVolume
+	// If an old Pod holds the volume that a new Pod needs, only the update strategy Recreate helps.
+	needsRecreate := f.Cause.Kind == restart.CauseRollout && f.Cause.VolumeInUse
+	return canSimulate && modelShowsFault && !needsRecreate
+}
 
-	// The search found nothing, or its best fix removes a constraint that the author wrote. Nobody asked for a
-	// default class, so leaving that class is offered first.
-	if len(found) == 0 || found[0].Kind == fix.RemoveConstraint {
-		return slices.Concat(leave, found, fallback)
-	}
-
-	// The user may not want to give up a class or a spread, so keep fallback as the alternative.
-	if needsDecision(found[0].Kind) {
-		return slices.Concat(found, fallback)
-	}
-	return found
+func hasKind(fixes []fix.Fix, kind fix.Kind) bool {
+	return slices.ContainsFunc(fixes, func(f fix.Fix) bool { return f.Kind == kind })
 }
 
 // searchByCause tries the changes that can remove the cause of a fact. source is the template to change, or else
@@ -92,7 +96,7 @@ func (a *adviser) searchByCause(f *diagnose.Fact, source *admit.Item) []fix.Fix 
 		}
 		return search.OtherClass()
 	case restart.CauseSelector:
-		return search.ClassOrConstraint(hasDefaultClass(f.Item))
+		return search.ClassOrConstraint()
 	}
 	return nil
 }

@@ -1,0 +1,102 @@
+package fix
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// This file has the one rule that orders the fixes of every denial, warning and report.
+//
+// During an incident, people follow the first fix without reading the others. It must therefore keep what an admin has
+// decided: the class of a workload, and who may use which nodes. A namespace's default class is such a decision, as a
+// named class is. The fix that ends a problem fastest is often the wrong one. A grant does let a web shop run that has
+// copied the selector of the payments pool, but it then runs beside the card data.
+//
+// The code that finds fixes lists them with the most specific first, and passes them to Order. The code that prints
+// one fix gets it from Recommend.
+
+// The ranks of Order.
+const (
+	keepsClass = iota
+	leavesClass
+	movesData // it is slow and can lose data, so a class that reaches the volume is better
+	widensAccess
+)
+
+func rank(f Fix) int {
+	switch {
+	case Widens(f):
+		return widensAccess
+	case f.Kind == MoveData:
+		return movesData
+	case f.LeavesClass:
+		return leavesClass
+	}
+	return keepsClass
+}
+
+// stayInside is the first fix if all the known ones widen access.
+var stayInside = Fix{Kind: StayInside, Actor: User, Text: "change it to run on nodes that it may use"}
+
+// Order returns a sorted copy of the fixes. Those that keep the class come first. They are followed by those that
+// leave it, those that move data, and those that widen access. Within each group, the fixes keep their order.
+//
+// A fix that widens access is never first. If there is no other, Order adds one of the kind StayInside.
+func Order(fixes []Fix) []Fix {
+	ordered := slices.Clone(fixes)
+	slices.SortStableFunc(ordered, func(a, b Fix) int { return cmp.Compare(rank(a), rank(b)) })
+
+	if len(ordered) > 0 && Widens(ordered[0]) {
+		return slices.Insert(ordered, 0, stayInside)
+	}
+	return ordered
+}
+
+// Recommend splits a result of Order into the fix to print and the others. It returns a zero Fix for an empty list.
+//
+// If a Pod asks for nodes that it may not use, or for nodes outside its class, we cannot know whether its author or the
+// admin is wrong. The recommended fix then names both ways on one line, with the grant, the exemption or the other class
+// second. It has no command, because a person must choose.
+func Recommend(ordered []Fix) (recommended Fix, others []Fix) {
+	if len(ordered) == 0 {
+		return Fix{}, nil
+	}
+
+	recommended, others = ordered[0], ordered[1:]
+	second := slices.IndexFunc(others, permitsPod)
+	if second < 0 && recommended.Kind == RemoveConstraint {
+		second = slices.IndexFunc(others, func(f Fix) bool { return rank(f) == leavesClass })
+	}
+	if second < 0 || recommended.Kind == CorrectChange { // a correction restores what works today, so it stands alone
+		return recommended, others
+	}
+
+	if other := others[second]; other.Actor == Admin && recommended.Actor != Admin {
+		recommended.Text += "; or, " + other.Instruction()
+	} else {
+		recommended.Text += "; or " + other.Text
+	}
+	recommended.Command = ""
+	return recommended, slices.Concat(others[:second], others[second+1:])
+}
+
+// Widens reports whether a fix is a grant, an allowed class, an exemption or exclusion, or the opt-out of a whole
+// namespace from its default class.
+func Widens(f Fix) bool {
+	optsOut := f.Kind == Correct && f.Object.Kind == "Namespace" && f.Field == "metadata.annotations"
+	return optsOut || permitsPod(f)
+}
+
+// permitsPod reports whether a fix lets a Pod use nodes that it may not use now.
+func permitsPod(f Fix) bool { return f.Kind == GrantClass || f.Kind == AllowClass || f.Kind == Exempt }
+
+// IfIntended words a fix so that it can follow a safer one.
+func IfIntended(f Fix) Fix {
+	if condition, hasCondition := strings.CutPrefix(f.Text, "if "); hasCondition {
+		f.Text = "if you mean it and " + condition
+	} else {
+		f.Text = "if you mean it, " + f.Text
+	}
+	return f
+}
