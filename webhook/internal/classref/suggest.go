@@ -16,19 +16,24 @@ import (
 )
 
 // Usable returns the classes that a workload with this tenancy can start to use, as far as their selectors show.
-// The default comes first, because it is the admin's choice.
+// The default comes first.
 func Usable(tenancy *policy.Tenancy, policies *policy.Snapshot) []*affinityclass.Class {
 	names := tenancy.Allowed
 	if !tenancy.Restricted {
 		names = policies.Names()
 	}
-	if at := slices.Index(names, tenancy.Default); at > 0 {
-		names = slices.Concat(names[at:at+1], names[:at], names[at+1:])
-	}
 
-	return slices.DeleteFunc(lookup.ExistingClasses(policies, names), func(class *affinityclass.Class) bool {
+	return slices.DeleteFunc(lookup.ExistingClasses(policies, DefaultFirst(names, tenancy)), func(class *affinityclass.Class) bool {
 		return class.Terminating() || !Works(class, tenancy, policies, nil, nil)
 	})
+}
+
+// DefaultFirst returns the names of classes with the default at the front, because that is the admin's choice.
+func DefaultFirst(names []string, tenancy *policy.Tenancy) []string {
+	if at := slices.Index(names, tenancy.Default); at > 0 {
+		return slices.Concat(names[at:at+1], names[:at], names[at+1:])
+	}
+	return names
 }
 
 // Nearest returns the usable class that a misspelled name stands for, or nil. The name of another class

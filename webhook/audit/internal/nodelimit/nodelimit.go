@@ -48,8 +48,8 @@ func Of(policies *policy.Snapshot, namespace string, v *review.Verdict) Limit {
 	return Limit{}
 }
 
-// IsEmpty reports whether no class limits the Pod.
-func (l Limit) IsEmpty() bool { return len(l.Classes) == 0 }
+// HasClasses reports whether any class limits the Pod.
+func (l Limit) HasClasses() bool { return len(l.Classes) > 0 }
 
 // Has reports whether a node is inside the limit.
 func (l Limit) Has(node *corev1.Node) bool {

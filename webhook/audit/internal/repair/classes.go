@@ -45,7 +45,7 @@ func (f *Search) NameOneOf(classes []*affinityclass.Class) []fix.Fix {
 // OtherClass lists the other classes in which the Pods would run. The choice is left to a person, because a class
 // stands for more than its nodes show.
 func (f *Search) OtherClass() []fix.Fix {
-	if f.Limit.IsEmpty() {
+	if !f.Limit.HasClasses() {
 		return nil
 	}
 	return f.chooseAmong(f.FittingClasses())

@@ -194,7 +194,7 @@ func (f *Search) Tolerate(reported ...string) []fix.Fix {
 // its class have. A default counts as its class even if it is only preferred.
 func (f *Search) chosenTolerations() []corev1.Toleration {
 	var shared []corev1.Taint
-	if !f.Limit.IsEmpty() {
+	if f.Limit.HasClasses() {
 		shared = fixbuilder.SharedTaints(f.Nodes, f.Limit.Has)
 	} else if class, err := f.Policy.Class(f.Policy.Tenancy(f.Target.Namespace).Default); err == nil {
 		shared = fixbuilder.SharedTaints(f.Nodes, class.Has)

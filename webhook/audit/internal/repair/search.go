@@ -54,7 +54,7 @@ type Search struct {
 // nodes are reserved.
 func (f *Search) ClassOrConstraint() []fix.Fix {
 	removal := f.removeConstraint()
-	if removal == nil || f.Limit.IsEmpty() {
+	if removal == nil || !f.Limit.HasClasses() {
 		return slices.Concat(removal, f.OtherClass())
 	}
 

@@ -55,7 +55,7 @@ func findAnnotations(r *Admission, w *Workload) (keys []string) {
 	// other webhooks add. The Pods come last in w.Items, so search backwards.
 	var pod *corev1.Pod
 	for _, it := range slices.Backward(w.Items) {
-		if !it.IsFinished() && r.ReachesScheduler(it) && !r.LimitOf(it).IsEmpty() {
+		if !it.IsFinished() && r.ReachesScheduler(it) && r.LimitOf(it).HasClasses() {
 			pod = r.NextPodOf(it)
 			break
 		}

@@ -262,7 +262,7 @@ func (f *family) describe(r *Admission, added constraints.Additions, v *review.V
 // gainsNodes reports whether added tolerations let the template use more nodes of its class.
 func (f *family) gainsNodes(r *Admission, added []corev1.Toleration) bool {
 	limit := r.LimitOf(f.template)
-	if len(added) == 0 || limit.IsEmpty() {
+	if len(added) == 0 || !limit.HasClasses() {
 		return false
 	}
 

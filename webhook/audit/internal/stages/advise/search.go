@@ -91,7 +91,7 @@ func (a *adviser) searchByCause(f *diagnose.Fact, source *admit.Item) []fix.Fix 
 		return slices.Concat(search.RelaxInjectedSpread(), search.OtherClass())
 	case restart.CauseResource:
 		isDevice := strings.Contains(f.Cause.Term, "/")
-		if isDevice && len(f.Cause.Taints) == 0 && !f.Limit.IsEmpty() { // usually another class has it, even if none is free now
+		if isDevice && len(f.Cause.Taints) == 0 && f.Limit.HasClasses() { // usually another class has it, even if none is free now
 			return search.Choose(search.FittingClasses())
 		}
 		return search.OtherClass()

@@ -49,7 +49,7 @@ func (a *adviser) tryEdit(source *admit.Item, pod *corev1.Pod) restart.Phase {
 	outcome, limit := a.trials.TryEdited(source, pod)
 	evaluated := &source.Review.Evaluated.Pod
 	keepsClass := pod.Annotations[policy.ClassAnnotation] == evaluated.Metadata.Annotations[policy.ClassAnnotation]
-	if outcome == restart.Pending || keepsClass || limit.IsEmpty() {
+	if outcome == restart.Pending || keepsClass || !limit.HasClasses() {
 		return outcome
 	}
 

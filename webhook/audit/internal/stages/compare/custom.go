@@ -41,7 +41,7 @@ func (s *Side) AddCustom(c *inventory.Cluster, workload inventory.Object, evalua
 // before and after the change.
 func compareCustom(workload inventory.Object, was, is customPolicy, nodes []inventory.NodeChange) *Change {
 	losesNode := slices.ContainsFunc(nodes, func(node inventory.NodeChange) bool {
-		if node.Before == nil || is.limit.IsEmpty() || !is.limit.Has(node.Before) {
+		if node.Before == nil || !is.limit.HasClasses() || !is.limit.Has(node.Before) {
 			return false // the node is new, or was not in a class of the workload
 		}
 		// The node is deleted, leaves the class, or changes its spec, which holds its taints and its cordon.

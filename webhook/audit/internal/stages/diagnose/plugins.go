@@ -72,7 +72,7 @@ func kindOfPlugins(d *Diagnosis, w *admit.Workload) Kind {
 // repeats the class does not.
 func mayNarrowClass(d *Diagnosis, it *admit.Item, added constraints.Additions) bool {
 	limit := d.LimitOf(it)
-	if limit.IsEmpty() { // no class limits the Pod, so there is none to narrow
+	if !limit.HasClasses() { // no class limits the Pod, so there is none to narrow
 		return false
 	}
 

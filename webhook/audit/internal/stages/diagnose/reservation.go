@@ -31,7 +31,7 @@ func neededReservation(d *Diagnosis, it *admit.Item) *affinityclass.Class {
 
 	// The simulation also considers capacity and other Pods. If it blames the policy for a Pod that has no class and
 	// no rival, the exclusions are the cause.
-	hasOtherCause := result.Failure.Blame != restart.BlamePolicy || result.Displaced || !d.LimitOf(it).IsEmpty()
+	hasOtherCause := result.Failure.Blame != restart.BlamePolicy || result.Displaced || d.LimitOf(it).HasClasses()
 	if hasOtherCause || facts.Injection == nil || len(facts.Injection.ExcludedClasses) == 0 {
 		return nil
 	}

@@ -127,10 +127,9 @@ func (c *Cluster) LimitOf(namespace string, v *review.Verdict) nodelimit.Limit {
 	return nodelimit.Of(c.State.Policy(), namespace, v)
 }
 
-// LacksNodes reports whether a limit is known to contain no node. That differs from Limit.IsEmpty, which means that
-// nothing limits the Pod.
+// LacksNodes reports whether a limit is known to contain no node.
 func (c *Cluster) LacksNodes(limit nodelimit.Limit) bool {
-	return !limit.IsEmpty() && c.UnreadNodes() == nil && !slices.ContainsFunc(c.Nodes(), limit.Has)
+	return limit.HasClasses() && c.UnreadNodes() == nil && !slices.ContainsFunc(c.Nodes(), limit.Has)
 }
 
 // ReportsNoNodes is like LacksNodes, but reads the status of the classes. It needs no permission to list Nodes.
@@ -140,7 +139,7 @@ func (c *Cluster) ReportsNoNodes(limit nodelimit.Limit) bool {
 		isCurrent := func(condition metav1.Condition) bool { return condition.ObservedGeneration == object.Generation }
 		return !found || object.Status.Nodes.Matching > 0 || !slices.ContainsFunc(object.Status.Conditions, isCurrent)
 	}
-	return !limit.IsEmpty() && !slices.ContainsFunc(limit.Classes, mayHaveNodes)
+	return limit.HasClasses() && !slices.ContainsFunc(limit.Classes, mayHaveNodes)
 }
 
 // ClassOfRelease returns the class that a release passes to its chart, now or once the server has
