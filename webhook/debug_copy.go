@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-const debugCopyHint = "; if you use kubectl debug --copy-to, add --keep-annotations instead, so that the copy keeps its class"
+const debugCopyHint = "; if this is a copy from kubectl debug, add --keep-annotations instead, so that the copy keeps its class"
 
 // podDecider returns the verdict on a request for a Pod.
 type podDecider = func(context.Context, *request[review.Pod]) (review.Verdict, error)

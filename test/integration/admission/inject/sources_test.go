@@ -99,7 +99,7 @@ func TestInjection_LeavesContradictionsToValidation(t *testing.T) {
 	createZoneClasses(t)
 	namespace := govern(t, "denied", true, policy.DefaultClassAnnotation+"=dc1")
 	for spec, want := range map[string]string{
-		"nodeSelector: {" + zone + ": dc2}": `conflicts with default class "dc1" (` + zone + "=dc1); set the annotation " + policy.ClassAnnotation + "=dc2",
+		"nodeSelector: {" + zone + ": dc2}": `conflicts with default class "dc1" (` + zone + "=dc1); remove " + zone + " from spec.nodeSelector; or set the annotation " + policy.ClassAnnotation + "=dc2",
 		"nodeName: dc2":                     "pinned to node dc2",
 	} {
 		if out, err := run(t, pod("p", spec), "kubectl", "apply", "-n", namespace, "-f", "-"); err == nil || !strings.Contains(out, want) {

@@ -33,7 +33,7 @@ func (r *Reviewer) defaultWarnings(ctx context.Context, class *AffinityClass, co
 	}
 	if platforms := taints.OtherPlatforms(compiled, r.knownNodes()); len(platforms) > 0 {
 		// The check comes before the advice, so that a clipped warning never has only the advice.
-		warn("Pods that only prefer this default can run on nodes with %s; after you check the effect with affinityctl impact, "+
+		warn("Pods that only prefer this default can run on nodes with %s; after you check the effect with affinityctl impact -f FILE, "+
 			"give those nodes a taint that the class does not tolerate", joinNames(platforms))
 	}
 
