@@ -14,10 +14,11 @@ type Admission struct {
 	Storage   []Storage
 }
 
-// Storage is a workload of which only the volumes are checked, such as the StatefulSet of an operator.
+// Storage is a workload of which only the volumes are checked, such as the StatefulSet of an operator. It has no entry in
+// Workloads, because the resource that controls it stands for it there.
 type Storage struct {
 	Item       *Item     // it has no Workload
-	Controller *Workload // nil if that was not scanned
+	Controller *Workload // its topmost controller; nil if that was not scanned
 }
 
 // LimitOf returns the nodes to which the policy limits the next Pod of a Pod or template.

@@ -8,11 +8,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
-// The templates of an operator's resource stand for the workloads that it controls. This file gives those templates
-// the class that the workloads name, so that they get the same verdict as their Pods.
+// An operator's custom resource can hold Pod templates, and control workloads such as StatefulSets, its children. A scan
+// evaluates those templates in place of the children. A child can name a class in its own annotation, so this file gives
+// the templates that class. They then get the same verdict as the child's Pods.
 
 // annotatedChildren maps an operator's resource to one of the workloads that it controls, if all of them have the same
-// childChoice. Otherwise it is not known which template belongs to which class.
+// childChoice. Otherwise the entry is nil, because it is not known which template belongs to which class.
 func annotatedChildren(in *inventory.Inventory) map[owners.Key]*inventory.Controller {
 	children := map[owners.Key]*inventory.Controller{}
 	for _, t := range in.Workloads {
@@ -20,16 +21,20 @@ func annotatedChildren(in *inventory.Inventory) map[owners.Key]*inventory.Contro
 			continue
 		}
 		above := in.ControllersAbove(t.Owner.Namespace, t.Owner.Owners)
-		if len(above) == 0 || workload.Path(above[0].Owner.GroupKind) != "" {
+		if len(above) == 0 {
+			continue
+		}
+		parent := above[0]
+		if isBuiltIn := workload.Path(parent.Owner.GroupKind) != ""; isBuiltIn {
 			continue
 		}
 
-		key := above[0].Key()
+		key := parent.Key()
 		sibling, hasSibling := children[key]
 		switch {
 		case !hasSibling:
 			children[key] = t
-		case sibling == nil || ownChoice(sibling, above[0].Owner) != ownChoice(t, above[0].Owner):
+		case sibling == nil || ownChoice(sibling, parent.Owner) != ownChoice(t, parent.Owner): // the children disagree
 			children[key] = nil
 		case t.Owner.String() < sibling.Owner.String(): // the result must not depend on the order of the map
 			children[key] = t
@@ -40,8 +45,10 @@ func annotatedChildren(in *inventory.Inventory) map[owners.Key]*inventory.Contro
 
 // childChoice is what a controlled workload contributes to the choice of its class.
 type childChoice struct {
-	annotation    namedclass.Choice
-	ignoresParent bool // it is a node agent, and the class of the operator's resource does not apply to it
+	annotation namedclass.Choice
+	// ignoresParent is true if the class of the operator's resource does not apply to the child because it is a node
+	// agent: a DaemonSet whose Pods have hostNetwork or a hostPath volume.
+	ignoresParent bool
 }
 
 func ownChoice(child *inventory.Controller, parent *lineage.Object) childChoice {

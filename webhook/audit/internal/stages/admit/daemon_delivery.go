@@ -16,12 +16,15 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/walk"
 )
 
-// Delivery reports whether a DaemonSet depends on its chart for the class of its release. A node agent does, because that
-// class is never injected into it.
+// A release is a Flux HelmRelease. Its class is delivered if the release passes it to the chart, which renders it into the
+// Pod templates. "The change" is an edit of the cluster whose effect the scan predicts.
+
+// Delivery describes how a DaemonSet depends on its chart for the class of its release. This matters most for a node agent,
+// a DaemonSet with hostNetwork or a hostPath volume, because the webhook never injects that class into it.
 type Delivery struct {
 	// Form identifies the way in which the chart gets the class. It is empty if the chart does not get it.
 	Form string
-	// NarrowsTo names the class if the chart gets it, and the DaemonSet selects nodes outside it. Outside counts them.
+	// NarrowsTo names the class if the chart gets it, and the DaemonSet selects nodes outside it. Outside counts those nodes.
 	NarrowsTo string
 	Outside   int
 	// FollowsClass is true for a node agent whose template has the class that was delivered before the change.
@@ -55,6 +58,8 @@ func examineDelivery(ctx context.Context, e *evaluate.Evaluator, t *inventory.Co
 	if !hasDeliveredClass {
 		return Delivery{}
 	}
+
+	// The chart no longer gets the class, so find the nodes that the template selects without it.
 	decoded.Edit(&template, func(pod *corev1.Pod) {
 		*pod = *pod.DeepCopy() // it shares memory with the stored template
 		constraints.RemoveClass(pod, delivered)

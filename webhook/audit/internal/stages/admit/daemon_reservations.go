@@ -15,17 +15,21 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// An exclusive class reserves its nodes for the namespaces that are entitled to it. A DaemonSet of any other namespace
+// needs an exclusion, which is a required node affinity that keeps its Pods off those nodes.
+
 // Reservations describes the reserved nodes on which the Pods of a DaemonSet would be denied, even if none of them
 // exists yet. The controller stops at its first denied Pod, so one such node can keep the DaemonSet off any other.
 type Reservations struct {
-	Classes []string // those that the stored template does not exclude
+	Classes []string // the exclusive classes that the stored template does not exclude
 	// AwaitsNodes is true if there are Classes, but the DaemonSet selects none of their nodes, so no verdict shows them yet.
 	AwaitsNodes bool
 	// RestartExcludes is true if a restart would exclude all Classes.
 	RestartExcludes bool
 }
 
-// examineReservations takes the template of a DaemonSet before and after a restart.
+// examineReservations returns the Reservations of a DaemonSet. stored and restarted are its template before and after
+// a restart.
 func examineReservations(ctx context.Context, e *evaluate.Evaluator, t *inventory.Controller, stored, restarted *corev1.Pod) Reservations {
 	namespace := t.Owner.Namespace
 	policies := e.State.Policy()
@@ -35,11 +39,12 @@ func examineReservations(ctx context.Context, e *evaluate.Evaluator, t *inventor
 		return slices.DeleteFunc(reached, func(class *affinityclass.Class) bool { return tenancy.Entitles(class.Name()) })
 	}
 	reached := reachedBy(stored)
-	if len(reached) == 0 || t.Owner.UID == "" { // the verdict on a new DaemonSet already covers future nodes
+	isNew := t.Owner.UID == "" // the verdict on a new DaemonSet already covers future nodes
+	if len(reached) == 0 || isNew {
 		return Reservations{}
 	}
 
-	// The verdict accounts for the mode, the exemptions, and the node agents that the API server does not send.
+	// The verdict accounts for the mode, the exemptions, and the Pods that the API server does not send to the webhook.
 	request := new(*t.Daemon)
 	v := e.Verdict(ctx, request)
 	if effectOf(e.Cluster, namespace, &Review{Evaluated: request, Verdict: &v}).Verdict != review.Denied {

@@ -79,10 +79,15 @@ func verdictOfDaemonPods(ctx context.Context, e *evaluate.Evaluator, daemonSet *
 		}
 	}
 
-	// The reason Gated says nothing about the Pods, because it postpones their verdict until the gates are removed.
-	// NodeAgent means that the server sees only the template.
-	selectsNoNode := worst == nil
-	if selectsNoNode || worst.Reason == review.Gated || worst.Reason == review.NodeAgent && ofTemplate.Wrong() || evaluate.RankOf(worst) == evaluate.RankOf(ofTemplate) {
+	if selectsNoNode := worst == nil; selectsNoNode {
+		return ofTemplate
+	}
+
+	awaitsGateRemoval := worst.Reason == review.Gated // the real verdict on the Pods comes later
+	// The API server sends only the template of a node agent to the webhook, and not its Pods.
+	onlyTemplateShowsProblem := worst.Reason == review.NodeAgent && ofTemplate.Wrong()
+	isEquallySevere := evaluate.RankOf(worst) == evaluate.RankOf(ofTemplate)
+	if awaitsGateRemoval || onlyTemplateShowsProblem || isEquallySevere {
 		return ofTemplate
 	}
 	worst.Facts.InjectionPatch = ofTemplate.Facts.InjectionPatch // the Pod's patch is only for its node
@@ -129,8 +134,9 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Admission, w 
 
 	// 2. Choose the nodes from the template.
 	template := w.Representative()
-	isDaemonSet := template != nil && !template.IsPod() && podrequest.IsDaemonTemplate(template.Request) && !template.TemplateOf.Controlled
-	if !isDaemonSet || !r.ReachesScheduler(template) || len(e.Nodes()) == 0 {
+	hasDaemonTemplate := template != nil && !template.IsPod() && podrequest.IsDaemonTemplate(template.Request)
+	isTopLevelDaemonSet := hasDaemonTemplate && !template.TemplateOf.Controlled
+	if !isTopLevelDaemonSet || !r.ReachesScheduler(template) || len(e.Nodes()) == 0 {
 		return
 	}
 	pod := r.NextPodOf(template)

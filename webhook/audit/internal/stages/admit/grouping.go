@@ -93,9 +93,9 @@ func (w *Workload) add(it *Item) {
 	}
 }
 
-// topOf returns the last owner below the first release of a walk. For the chain Pod, ReplicaSet, Deployment,
-// HelmRelease, that is the Deployment. If the walk could not read that owner's controller, topOf returns the
-// controller's identity and no object.
+// topOf returns the last owner below the first HelmRelease, given the outcome of a walk up the owners of start. For the
+// chain Pod, ReplicaSet, Deployment, HelmRelease, that is the Deployment. If the walk could not read that owner's
+// controller, topOf returns the controller's identity and no object.
 func topOf(start *lineage.Object, outcome lineage.Outcome) (inventory.Object, *lineage.Object) {
 	var top inventory.Object // stays zero if start has no owner below its release
 	owner := start
@@ -197,8 +197,7 @@ func admitOutdatedPods(w *Workload, stale []*Item) {
 	}
 
 	for _, it := range stale {
-		isScheduled := it.IsScheduled()
-		if isScheduled && ViolatesClass(it.Verdict, it.Reason) {
+		if it.IsScheduled() && ViolatesClass(it.Verdict, it.Reason) {
 			it.Effect = &Effect{Governed: true, Verdict: review.Allowed, Reason: review.ContractKept, Outdated: true, Injected: it.Injected, Gated: it.Gated}
 		}
 	}

@@ -73,7 +73,9 @@ const restoreLabel = "velero.io/restore-name"
 // discountRestoredPods withdraws the guess that another plugin adds constraints, if only restored Pods have them, and
 // those Pods violate their class or match no node. The constraints then come from the backup, and a replacement lacks them.
 func (f *family) discountRestoredPods(c *inventory.Cluster) {
-	if guess := f.template.Plugins(); guess.Added.IsEmpty() || guess.Confirmed || guess.Needed || guess.Annotation != "" {
+	guess := f.template.Plugins()
+	hasOtherEvidence := guess.Confirmed || guess.Needed || guess.Annotation != ""
+	if guess.Added.IsEmpty() || hasOtherEvidence {
 		return
 	}
 
@@ -83,7 +85,8 @@ func (f *family) discountRestoredPods(c *inventory.Cluster) {
 			continue
 		}
 		isRestored := it.PodLabels()[restoreLabel] != ""
-		if !isRestored || !it.Review.Verdict.Wrong() && !matchesNoNode(c, it) {
+		isBrokenByRestore := isRestored && (it.Review.Verdict.Wrong() || matchesNoNode(c, it))
+		if !isBrokenByRestore {
 			return
 		}
 		outdated = append(outdated, it)

@@ -14,10 +14,12 @@ import (
 
 // This file derives facts from the verdict on one Pod or template. The main one is its Effect. A verdict is what the
 // webhook would answer if it were called, and the Effect also considers whether the API server calls it.
+// A namespace for which it does is governed.
 
 // ViolatesClass reports whether a verdict denies a Pod for its node constraints.
 func ViolatesClass(kind review.Kind, reason review.Reason) bool {
-	return kind == review.Denied && (reason == review.ContractBroken || reason == review.FenceBroken || reason == review.ClassReserved)
+	isAboutNodes := reason == review.ContractBroken || reason == review.FenceBroken || reason == review.ClassReserved
+	return kind == review.Denied && isAboutNodes
 }
 
 // TopKey identifies the top-level owner in a verdict. It is zero if there is none.

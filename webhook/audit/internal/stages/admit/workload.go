@@ -12,13 +12,14 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Workload is a top-level owner below its release, or a Pod that stands alone.
+// Workload is the topmost owner of some Pods below their HelmRelease, such as a Deployment or an operator's resource, or
+// a Pod that stands alone. Each of its Pods and Pod templates is an Item.
 type Workload struct {
 	Object  inventory.Object
 	Kind    schema.GroupKind
 	Owner   *lineage.Object // nil if it could not be read
-	Release *lineage.Object
-	Classes []string // of all its Pods and templates
+	Release *lineage.Object // its HelmRelease, or nil
+	Classes []string        // of all its Pods and templates
 	// Items has its Templates, and then its Pods. It is empty if it has no Pods, and only Redundant templates.
 	Items []*Item
 	// Controllers has the workload itself. It also has each controller below it that lacks Pods, such as a ReplicaSet.
@@ -28,7 +29,7 @@ type Workload struct {
 	Pending  int  // the Pods for which the scheduler has found no node
 	Gated    int  // the Pods that have scheduling gates
 	Idle     bool // it has no Pods, and is suspended, finished or scaled to zero
-	IsEdited bool // it is a result of Edited
+	IsEdited bool // it is a copy with a proposed edit, made by Edited
 
 	// DaemonPods holds the Pods that a DaemonSet lacks, or its template if it selects no node.
 	DaemonPods []*Item

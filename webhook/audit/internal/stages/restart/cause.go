@@ -22,9 +22,9 @@ type Cause struct {
 	Term        string // the resource, taint, topology key or node constraint that the Kind is about
 	Detail      string // the scheduler's summary
 	Classes     []string
-	Fence       bool // the Pod may use the nodes that are in any of the Classes, instead of in all
-	Rivals      []inventory.Object
-	VolumeInUse bool // another Pod holds one of its volumes, so more nodes would not help
+	Fence       bool               // the Pod may use the nodes that are in any of the Classes, instead of in all
+	Rivals      []inventory.Object // the restarting workloads that compete for the same nodes
+	VolumeInUse bool               // another Pod holds one of its volumes, so more nodes would not help
 	// LacksDriver is true for a CauseVolume if the Pod gets a node, but that lacks the CSI driver in Term.
 	LacksDriver bool
 	// Taints keep the Pod off all nodes that have enough of the resource in Term. Only CauseResource can have them.
@@ -51,7 +51,7 @@ const (
 	CauseOther        CauseKind = "Other"
 )
 
-// NewCause returns a Cause that names the classes of a limit.
+// NewCause returns a Cause that names the classes to whose nodes the policy limits a Pod.
 func NewCause(kind CauseKind, l nodelimit.Limit) *Cause {
 	c := &Cause{Kind: kind, Fence: l.Fence}
 	for _, class := range l.Classes {

@@ -19,6 +19,7 @@ import (
 
 // This file finds new Pods that would get a node without the CSI driver of one of their volumes, and never start.
 // kube-scheduler allows that, so the placement engine does too, and its results are corrected here.
+// A plan lists the Pods that the restart of one workload replaces, with one step for each Pod.
 
 // stageCSIDriver is the Stage of a Reason whose Term is a missing driver. The scheduler has no such filter.
 const stageCSIDriver = "csi_driver"
@@ -108,7 +109,8 @@ func (s Simulator) neededDrivers(r step, with admit.Variant) (*corev1.Pod, []str
 	from := r.newPod.Source.NextPodSource()
 	template := r.newPod.Source.Workload.Template()
 	hasClaimTemplates := template != nil && len(template.TemplateOf.Status.ClaimTemplates) > 0
-	if !from.HasFullSpec() || len(from.FullSpec.Volumes) == 0 && !hasClaimTemplates { // building a Pod is expensive
+	hasVolumes := from.HasFullSpec() && (len(from.FullSpec.Volumes) > 0 || hasClaimTemplates)
+	if !hasVolumes { // building a Pod is expensive
 		return nil, nil
 	}
 
@@ -137,7 +139,10 @@ func (s Simulator) newNodeFilter(pod *corev1.Pod) func(*corev1.Node) bool {
 	required := nodeaffinity.GetRequiredNodeAffinity(pod)
 	bound := s.Admitted.Cluster.State.Placement().BoundVolumes(pod.Namespace, controller.ClaimsOf(&pod.Spec))
 	return func(node *corev1.Node) bool {
-		if node == nil || cmp.Or(pod.Spec.NodeName, node.Name) != node.Name {
+		if node == nil {
+			return false
+		}
+		if namesOtherNode := pod.Spec.NodeName != "" && pod.Spec.NodeName != node.Name; namesOtherNode {
 			return false
 		}
 		isOutOfReach := func(pv *corev1.PersistentVolume) bool { return volume.CheckNodeAffinity(pv, node.Labels) != nil }

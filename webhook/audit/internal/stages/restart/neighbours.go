@@ -19,7 +19,10 @@ import (
 // reuses that Pod's capacity. Any other rollout needs room for one more Pod, so only that surge Pod is tested.
 // An ephemeral volume is not reused, so a neighbour that has one is tested with all its Pods.
 //
-// A newcomer is its own neighbour. While it moves, its old Pods are on other nodes. At its next rollout they are not.
+// A newcomer is also its own neighbour. While it moves, its old Pods are on other nodes and take no capacity from the new
+// ones. At its next rollout, old and new Pods share the same nodes.
+//
+// Each workload is represented by its plan, which lists the Pods that its restart deletes and creates.
 
 // withOtherNamespaces returns the workloads of the scan together with those outside it. They are sorted by namespace,
 // so that their order does not depend on which namespaces are scanned.
@@ -44,8 +47,10 @@ func (p planner) isNewcomer(candidate *plan) bool {
 		return false
 	}
 
-	isApplied := p.Cluster.IsUnsaved(w.Object)
-	return isApplied || p.nodesChangeFor(w) && slices.ContainsFunc(candidate.steps, p.runsOnChangedNode)
+	if isAppliedFromFile := p.Cluster.IsUnsaved(w.Object); isAppliedFromFile {
+		return true
+	}
+	return p.nodesChangeFor(w) && slices.ContainsFunc(candidate.steps, p.runsOnChangedNode)
 }
 
 // planNeighbours returns a plan for the surge Pod of each workload that shares nodes with a newcomer.
@@ -66,7 +71,9 @@ func (r *run) planNeighbours(plans []*plan) (neighbours []*plan) {
 		needsVolumes := move == nil && w.RollsOut() && slices.ContainsFunc(w.Template().FullSpec.Volumes, isEphemeral)
 		staysAsItIs := move == nil && w.HasPods()
 		takesRoom := move != nil && (r.leavesNodes(move) || r.scalesUp(move))
-		if !needsSurge && !needsVolumes || !staysAsItIs && !takesRoom {
+		needsExtraRoom := needsSurge || needsVolumes
+		isCandidate := staysAsItIs || takesRoom
+		if !needsExtraRoom || !isCandidate {
 			continue
 		}
 
@@ -158,23 +165,24 @@ func (r *run) selectRelated(plans []*plan) []*plan {
 // recordThreats marks each workload whose restart may leave another one without a node. results has one entry for
 // each of r.plans.
 func (r *run) recordThreats(results []placement.RestartResult) {
-	mark := func(threat, victim *plan) {
-		if victim == nil || victim.workload == threat.workload || !r.isScanned(threat) {
+	mark := func(threat, other *plan) {
+		if other == nil || other.workload == threat.workload || !r.isScanned(threat) {
 			return
 		}
 		result := r.predictionOf(threat.workload.Representative())
-		result.Threatens = cmp.Or(result.Threatens, victim.workload)
+		result.Threatens = cmp.Or(result.Threatens, other.workload)
 	}
 
-	var victims []*plan
+	var threatened []*plan
 	fails := map[*plan]bool{}
 	for i, p := range r.plans {
 		if !results[i].Displaced {
 			continue
 		}
 
-		victims = append(victims, p)
-		fails[p] = results[i].Reasons != nil || results[i].StrandsVictims || !lacksOnlyRoom(&results[i])
+		threatened = append(threatened, p)
+		somePodFindsNoNode := results[i].Reasons != nil || results[i].StrandsVictims
+		fails[p] = somePodFindsNoNode || !lacksOnlyRoom(&results[i])
 		for _, rival := range results[i].Rivals {
 			mark(r.plans[rival], p)
 		}
@@ -182,27 +190,28 @@ func (r *run) recordThreats(results []placement.RestartResult) {
 			mark(leader, p)
 		}
 	}
-	if len(victims) == 0 {
+	if len(threatened) == 0 {
 		return
 	}
 
-	// The engine names rivals only for a failure that is certain, so every newcomer on a victim's nodes counts too.
-	all := r.nodes.index(victims)
-	unscanned := r.nodes.index(filter(victims, func(p *plan) bool { return !r.isScanned(p) }))
-	failing := r.nodes.index(filter(victims, func(p *plan) bool { return !r.isScanned(p) && fails[p] }))
+	// The engine names rivals only for a failure that is certain, so every newcomer that shares nodes with a threatened
+	// workload counts too.
+	all := r.nodes.index(threatened)
+	unscanned := r.nodes.index(filter(threatened, func(p *plan) bool { return !r.isScanned(p) }))
+	failing := r.nodes.index(filter(threatened, func(p *plan) bool { return !r.isScanned(p) && fails[p] }))
 	for i, p := range r.plans {
 		if !r.isScanned(p) || !r.planner.isNewcomer(p) {
 			continue
 		}
 		mark(p, all.findSharing(p))
 
-		// An adoption must not pass only because its report does not list the victim.
+		// An adoption must not pass only because its report does not list the threatened workload.
 		allPodsFit := results[i].Reasons == nil
-		victim := cmp.Or(failing.findSharing(p), unscanned.findSharing(p))
-		if victim != nil && allPodsFit && r.cluster.Adoption {
+		other := cmp.Or(failing.findSharing(p), unscanned.findSharing(p))
+		if other != nil && allPodsFit && r.cluster.Adoption {
 			result := r.predictionOf(p.workload.Representative())
-			result.Displaces = victim.workload
-			result.DisplacedFails = fails[victim]
+			result.Displaces = other.workload
+			result.DisplacedFails = fails[other]
 		}
 	}
 }

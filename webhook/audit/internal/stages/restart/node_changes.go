@@ -12,7 +12,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
-// This file finds the workloads that a change of Nodes affects, even if their Pods run on other nodes.
+// This file finds the workloads that a change of Nodes affects, even if their Pods run on other nodes. The effect of a
+// change is predicted with two scans, one before and one after it. A plan lists the Pods that the restart of one workload
+// replaces, with one step for each Pod.
 
 // changesNodes reports whether the predicted change includes Nodes.
 func (p planner) changesNodes() bool {
@@ -51,7 +53,7 @@ func (p planner) staysDespiteNodeChange(own *plan) bool {
 	return !isAffected
 }
 
-// nodesChangeFor reports whether the Scenario changes the nodes that a workload can use, their capacity, or its
+// nodesChangeFor reports whether the predicted change alters the nodes that a workload can use, their capacity, or its
 // topology domains.
 func (p planner) nodesChangeFor(w *admit.Workload) bool {
 	if !p.changesNodes() || !w.HasPods() {

@@ -10,6 +10,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 )
 
+// This file finds the workloads that can use the same nodes. They compete for capacity, so the restart of one can leave
+// another without a node, and they must be simulated together. Each workload is represented by its plan, which lists the
+// Pods that its restart deletes and creates.
+
 // nodeSet has the nodes whose labels and taints suit a Pod. Pods with equal constraints share one nodeSet, so the cost
 // of comparing workloads does not grow with the size of their pool.
 type nodeSet struct{ names []string }
@@ -31,17 +35,23 @@ func (s *nodeSets) ofPlan(p *plan) []*nodeSet {
 		return sets
 	}
 
-	pinned := &nodeSet{}
+	pinned := &nodeSet{} // the nodes of a DaemonSet, each of whose Pods can use only one
 	sets := []*nodeSet{pinned}
-	var previous *admit.Review // similar Pods share one
-	for _, r := range p.steps {
+	var previous *admit.Review // similar Pods share a Review, and can use the same nodes
+	for _, each := range p.steps {
+		if !each.createsPod() {
+			continue
+		}
+
+		source := each.newPod.Source
+		isExistingDaemonPod := source.IsScheduled() && source.IsDaemonPod()
+		isMissingDaemonPod := source.IsScheduled() && !source.IsPod() // a copy of the template, made for one node
 		switch {
-		case !r.createsPod():
-		case r.newPod.Source.IsScheduled() && (r.newPod.Source.IsDaemonPod() || !r.newPod.Source.IsPod()): // an existing or missing Pod of a DaemonSet
-			pinned.names = append(pinned.names, r.newPod.Source.Node)
-		case r.newPod.Source.Review != previous:
-			previous = r.newPod.Source.Review
-			sets = append(sets, s.ofPod(s.admitted.NextPod(r.newPod, admit.WithPolicy)))
+		case isExistingDaemonPod || isMissingDaemonPod:
+			pinned.names = append(pinned.names, source.Node)
+		case source.Review != previous:
+			previous = source.Review
+			sets = append(sets, s.ofPod(s.admitted.NextPod(each.newPod, admit.WithPolicy)))
 		}
 	}
 
@@ -49,6 +59,7 @@ func (s *nodeSets) ofPlan(p *plan) []*nodeSet {
 	return s.byPlan[p]
 }
 
+// ofPod returns the nodes that suit the node selector, node affinity and tolerations of a Pod.
 func (s *nodeSets) ofPod(pod *corev1.Pod) *nodeSet {
 	spec := corev1.PodSpec{NodeSelector: pod.Spec.NodeSelector, Tolerations: pod.Spec.Tolerations}
 	if pod.Spec.Affinity != nil {

@@ -13,7 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file finds the workloads that a required Pod affinity ties to other workloads.
+// This file finds the workloads that a required Pod affinity ties to other workloads. A plan lists the Pods that
+// the restart of one workload deletes and creates. "The change" is an edit of the cluster whose effect the scan predicts.
 
 // mayLackAffinityTarget reports whether a workload has a required Pod affinity that selects none of the known workloads.
 // Its Pods keep running, but their replacements may find no node, so they need a simulation.
@@ -60,7 +61,10 @@ func allSelect(terms []corev1.PodAffinityTerm, w *admit.Workload, target *invent
 // restartsLast reports whether a plan must be simulated after the others. Its Pod affinity could otherwise select a Pod
 // that is about to move, or to be replaced by one with other labels.
 func (p planner) restartsLast(candidate *plan) bool {
-	return candidate.trigger == Follows || p.Cluster.IsAfterChange() && p.mayLackAffinityTarget(candidate.workload)
+	if candidate.trigger == Follows { // its Pod affinity selects a workload that moves
+		return true
+	}
+	return p.Cluster.IsAfterChange() && p.mayLackAffinityTarget(candidate.workload)
 }
 
 // hasPodAffinity reports whether the workload of a plan has a Pod affinity.

@@ -29,27 +29,37 @@ func (r Predictions) Of(it *admit.Item) Prediction {
 	return Prediction{}
 }
 
-// OfWorkload returns the Prediction that also says how the restart of a workload affects others.
+// OfWorkload returns the Prediction of a workload's first template, or of its first Pod if it has no template. Only
+// that Prediction has the fields Threatens, Displaces and DisplacedFails.
 func (r Predictions) OfWorkload(w *admit.Workload) Prediction { return r.Of(w.Representative()) }
 
-// Prediction says what would happen to the new Pod of a Pod or template.
+// Prediction says what would happen to a new Pod: the replacement of an existing Pod, or one created from a template.
 type Prediction struct {
 	Phase   Phase
 	Trigger Trigger  // why it was simulated
 	Failure *Failure // set if the Phase is Pending
-	// Doubt says why the Phase of its workload could not be determined, mostly in the words of the placement engine.
-	// RoomDoubt takes its place if more free resources would remove the doubt.
+	// Doubt says why the Phase of its workload could not be determined. RoomDoubt is set instead if more free resources
+	// would remove the doubt.
 	Doubt, RoomDoubt string
-	Victims          []inventory.Object // the Pods that its workload would preempt
-	Harm             Harm               // what happens to the Victims
+
+	Victims []inventory.Object // the Pods that its workload would preempt
+	Harm    Harm               // what happens to the Victims
 	// Stranded has the Victims that find no other node. An entry is nil if the scan lacks the victim's workload.
 	Stranded []*admit.Item
-	// Displaced is true if its restart is not safe, but would be if no other workload restarted.
+
+	// Displaced is true if other workloads put this one at risk: its Pods are known to fit without preemption only if
+	// no other workload restarts.
 	Displaced bool
-	// Threatens is another workload that may find no node once this one has restarted. Displaces is such a workload
-	// outside the namespaces that are being adopted. Only the result of OfWorkload has them.
-	Threatens, Displaces *admit.Workload
-	// DisplacedFails is false if the workload in Displaces only may lack room.
+
+	// The remaining fields describe the opposite case, in which this workload puts another one at risk.
+
+	// Threatens is another workload that may find no node once this one has restarted, or nil.
+	Threatens *admit.Workload
+	// Displaces is a threatened workload outside the scanned namespaces, or nil. It is set only in a scan for
+	// `affinityctl adopt`, whose report would otherwise omit that workload.
+	Displaces *admit.Workload
+	// DisplacedFails belongs to Displaces, not to Displaced. It is true if that workload would find no node, or is at
+	// risk for another reason than free resources. It is false if that workload only may lack free resources.
 	DisplacedFails bool
 }
 
@@ -68,7 +78,7 @@ type Failure struct {
 	Cause  *Cause
 	Blame  Blame
 	Reason *placement.Reason
-	// ReasonWithoutClass is why the Pod would find no node without its class. It may be set only for BlameOther.
+	// ReasonWithoutClass is why the Pod would find no node without its class. It is nil unless Blame is BlameOther.
 	ReasonWithoutClass *placement.Reason
 	Pod                *corev1.Pod // as the scheduler sees it
 	Trigger            Trigger     // of the restart that fails
@@ -96,5 +106,5 @@ type Blame int
 const (
 	BlameOther      Blame = iota // it would be Pending without its class too
 	BlameConstraint              // the constraints that its author wrote to satisfy the class
-	BlamePolicy                  // the class, as injected or delivered
+	BlamePolicy                  // the class, which the webhook injects or the Helm chart renders
 )

@@ -12,6 +12,9 @@ import (
 // This file handles Pods that run to completion, such as builds. They may wait for each other, so each needs room only
 // next to the Pods that do not finish. Comparing them with empty nodes would not be enough: a build that does not fit
 // beside the DaemonSets of its pool waits forever.
+//
+// A plan lists the Pods that the restart of one workload deletes and creates. A probe is a plan that only tests whether
+// its Pods would fit.
 
 // runsToCompletion reports whether all new Pods of a plan finish by themselves.
 func (p *plan) runsToCompletion() bool {
@@ -26,7 +29,10 @@ func (p *plan) isRunningTask() bool {
 
 // mayQueue reports whether the new Pods of a plan can wait without interrupting a running Pod.
 func (p *plan) mayQueue() bool {
-	return p.isRunningTask() || p.runsToCompletion() && !slices.ContainsFunc(p.steps, step.oldPodRuns)
+	if p.isRunningTask() {
+		return true
+	}
+	return p.runsToCompletion() && !slices.ContainsFunc(p.steps, step.oldPodRuns)
 }
 
 // keepRunningTasks turns the plans of running tasks into probes, which neither free nor take capacity. A task is still
@@ -50,7 +56,8 @@ func (r *run) checkQueues(results []placement.RestartResult) {
 	var waiting []int
 	inputs := slices.Clone(r.inputs)
 	for i, p := range r.plans {
-		mayWait := p.mayQueue() && !isSafe(&results[i]) && (p.isProbe() || results[i].Victims == nil)
+		preempts := !p.isProbe() && results[i].Victims != nil
+		mayWait := p.mayQueue() && !isSafe(&results[i]) && !preempts
 		switch {
 		case mayWait:
 			waiting = append(waiting, i)
@@ -66,7 +73,7 @@ func (r *run) checkQueues(results []placement.RestartResult) {
 	later := r.simulate(append(inputs, r.finishPods())...)
 	for _, i := range waiting {
 		switch p := r.plans[i]; {
-		case later[i].Reasons != nil:
+		case later[i].Reasons != nil: // waiting does not help, so the first result stands
 		case p.isRunningTask():
 			results[i] = later[i]
 		default:

@@ -61,7 +61,7 @@ func (s Simulator) TryEdited(w *admit.Workload, source *admit.Item) Phase {
 	switch {
 	case err != nil || result.Reasons != nil || len(result.Victims) > 0:
 		return Pending
-	case len(result.Unknown) > 0 || w.TooManyDaemonPods || s.unreadNeighbours(w.Object.Namespace) != nil:
+	case len(result.Unknown) > 0 || w.TooManyDaemonPods || s.unreadPodsOrQuotas(w.Object.Namespace) != nil:
 		return Unknown
 	}
 	return Running
@@ -81,7 +81,7 @@ func (s Simulator) FitsWithOneUnavailable(w *admit.Workload) bool {
 
 // FinishesRollout reports whether a rollout of all Pods is known to finish, even if no other workload frees capacity.
 func (s Simulator) FinishesRollout(w *admit.Workload) bool {
-	if s.unreadNeighbours(w.Object.Namespace) != nil {
+	if s.unreadPodsOrQuotas(w.Object.Namespace) != nil {
 		return false
 	}
 	result, err := s.simulateAlone(planner{s.Admitted}.planRollout(w, Moves, everyPod), admit.WithPolicy)
@@ -110,10 +110,12 @@ func (s Simulator) simulate(inputs ...placement.Restart) []placement.RestartResu
 // inputOf builds the input of the placement engine. As a side effect, it loads the placement snapshot and adds
 // the volumes of the new Pods to it, so it must be called before simulate.
 func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, error) {
-	_ = s.Lookups.LoadPlacement() // unreadNeighbours reports the error
+	_ = s.Lookups.LoadPlacement() // unreadPodsOrQuotas reports the error
 
+	// A workload can have a second plan for Pods that it creates later. The two need different names.
+	isForLaterPods := p.trigger == Idle || p.precedingMove != nil
 	input := placement.Restart{
-		Name:           fmt.Sprint(p.workload.Object, p.trigger == Idle || p.precedingMove != nil), // a workload can have two plans
+		Name:           fmt.Sprint(p.workload.Object, isForLaterPods),
 		Replicas:       make([]placement.Replica, len(p.steps)),
 		Idle:           p.isProbe(),
 		Later:          planner{s.Admitted}.restartsLast(p),
@@ -266,9 +268,9 @@ func doesBetter(variant, failed *placement.RestartResult) bool {
 	return variant.Pending < failed.Pending
 }
 
-// unreadNeighbours returns why the State may lack Pods or quotas, or nil. Files without quotas count as
+// unreadPodsOrQuotas returns why the State may lack Pods or quotas, or nil. Files without quotas count as
 // having none. It may load the placement snapshot, because a failed load is one such reason.
-func (s Simulator) unreadNeighbours(namespace string) error {
+func (s Simulator) unreadPodsOrQuotas(namespace string) error {
 	read := s.Admitted.Cluster.State
 	if read.Options().Extent != state.Everything {
 		return errors.New("the Pods of other namespaces and quotas were not read")

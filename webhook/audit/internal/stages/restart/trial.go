@@ -35,6 +35,7 @@ func (s Simulator) InjectionTrial(source *admit.Item) func(*affinityclass.Inject
 		reinjected.Review = new(*source.Review)
 		reinjected.Review.NextVerdict = &verdict
 
+		// Copy the rollout, and build its new Pods from reinjected.
 		changed := *rollout
 		changed.steps = slices.Clone(rollout.steps)
 		for i := range changed.steps {

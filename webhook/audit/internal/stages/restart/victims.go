@@ -34,7 +34,11 @@ func (v *victims) find(key types.NamespacedName) *admit.Item {
 // mayBeRecreated reports whether a Pod may get a replacement that reaches the scheduler.
 func (v *victims) mayBeRecreated(key types.NamespacedName) bool {
 	it := v.find(key)
-	return it == nil || podrequest.ControllerKind(it.Request) != nil && v.simulator.Admitted.ReachesScheduler(it)
+	if it == nil { // its workload is unknown
+		return true
+	}
+	hasController := podrequest.ControllerKind(it.Request) != nil
+	return hasController && v.simulator.Admitted.ReachesScheduler(it)
 }
 
 // recreate returns the replacement of a Pod, or nil if none is known.
