@@ -12,6 +12,8 @@ import (
 )
 
 // This file determines which nodes the policy closes to a namespace, whether or not the namespace has workloads.
+// Two rules close nodes: a restricted namespace must stay in its allowed classes, and an exclusive class reserves its
+// nodes for the namespaces that it grants them to.
 
 // Access holds the policy, Namespaces and Nodes of a State at one moment.
 type Access struct {

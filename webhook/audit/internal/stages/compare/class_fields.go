@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 )
 
-// This file predicts the effects of a class on scheduling that no verdict shows.
+// This file detects the edits of a class that can affect scheduling without changing a verdict.
 
 // classFields holds, as JSON, the settings of a Pod's classes that can affect scheduling without changing its verdict.
 // It is zero if the Pod has no class.

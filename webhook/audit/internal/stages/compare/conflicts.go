@@ -30,8 +30,9 @@ func findHiddenViolation(scan Scan, it *admit.Item) string {
 	limit, next := scan.LimitOf(it), scan.NextPodOf(it)
 	required := nodeaffinity.GetRequiredNodeAffinity(next)
 	for _, node := range scan.Cluster.Nodes() {
-		mayRunThere := next.Spec.NodeName == node.Name || next.Spec.NodeName == "" && constraints.NodeAccepts(node, next.Spec.Tolerations, required)
-		if mayRunThere && !limit.Has(node) {
+		isPinnedThere := next.Spec.NodeName == node.Name
+		mayBeScheduledThere := next.Spec.NodeName == "" && constraints.NodeAccepts(node, next.Spec.Tolerations, required)
+		if (isPinnedThere || mayBeScheduledThere) && !limit.Has(node) {
 			return fmt.Sprintf("even after a restart it can run on node %s, which is outside %s", node.Name, limit)
 		}
 	}

@@ -25,9 +25,9 @@ type harm struct {
 	rivals     []inventory.Object // the workloads that take the capacity which it needs
 }
 
-// harmful has the results that call for a correction. To move Pods, or to clear reserved nodes, is usually the
+// harmfulResults has the results that call for a correction. To move Pods, or to clear reserved nodes, is usually the
 // purpose of a change.
-var harmful = sets.New(diagnose.ResultDenied, diagnose.ResultPending, diagnose.ResultEvicted, diagnose.ResultPreempts,
+var harmfulResults = sets.New(diagnose.ResultDenied, diagnose.ResultPending, diagnose.ResultEvicted, diagnose.ResultPreempts,
 	diagnose.ResultMismatched, diagnose.ResultStale, diagnose.ResultTolerated)
 
 // findHarms returns the harm to each workload and release.
@@ -35,7 +35,7 @@ func (r *Differences) findHarms() map[inventory.Object]*harm {
 	all := map[inventory.Object]*harm{}
 	for _, c := range r.Changes {
 		results := c.causedResults()
-		if !harmful.HasAny(results...) && !c.leavesPlatform {
+		if !harmfulResults.HasAny(results...) && !c.leavesPlatform {
 			continue
 		}
 		if all[c.Owner()] == nil {
@@ -59,7 +59,8 @@ func (r *Differences) findHarms() map[inventory.Object]*harm {
 }
 
 // addCorrections corrects the change for each workload that it harms. If the change takes nothing from a workload,
-// the correction keeps its rivals where they are, or else the classes that the change edits.
+// the correction keeps the workloads that take its capacity where they are, or else keeps the classes that the
+// change edits.
 func (r *Differences) addCorrections(in *Sides) {
 	for workload, h := range r.findHarms() {
 		found := &correction.Correction{}

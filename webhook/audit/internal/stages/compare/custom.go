@@ -12,7 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file reports custom workloads that have neither a known template nor a Pod to evaluate.
+// This file reports custom workloads that have neither a known template nor a Pod to evaluate. A custom workload is
+// a custom resource from which an operator creates Pods.
 
 // customPolicy is the policy that applies to the Pods of a custom workload.
 type customPolicy struct {

@@ -13,17 +13,17 @@ import (
 
 // footprint has the classes and nodes that a workload or release uses on one side of a change.
 type footprint struct {
-	class  string // it need not exist
-	limit  nodelimit.Limit
-	runsOn sets.Set[string]
+	class  string           // the name of its class, which need not exist
+	limit  nodelimit.Limit  // the nodes that the policy allows it
+	runsOn sets.Set[string] // the names of the nodes of its Pods
 
 	source     classSource
-	isInjected bool
-	mayGet     func(*corev1.Node) bool // the nodes of its next rollout; set only for a workload after the change
+	isInjected bool                    // the webhook adds the constraints of its class to a new Pod
+	mayUseNext func(*corev1.Node) bool // the nodes of its next rollout; set only for a workload after the change
 
 	named     string           // its class, unless that is a default
 	namedBy   inventory.Object // its release, or else the workload
-	isWritten bool             // the change may write it
+	isWritten bool             // it comes from a file, so the change may write it
 
 	// The constraints of its next Pod. They are empty if that Pod cannot be built.
 	required    nodeaffinity.RequiredNodeAffinity
@@ -48,7 +48,7 @@ func footprintOf(scan Scan, w *admit.Workload) *footprint {
 		}
 	}
 	if scan.Cluster.IsAfterChange() {
-		f.mayGet = nodeFilterOf(scan, w, f)
+		f.mayUseNext = nodeFilterOf(scan, w, f)
 	}
 	if w.Release != nil && !f.isWritten {
 		f.namedBy = inventory.ReleaseObject(w.Release)
@@ -70,6 +70,7 @@ func (f *footprint) uses(node *corev1.Node) bool {
 	return f.runsOn.Has(node.Name) || f.limit.Has(node) && f.accepts(node)
 }
 
+// accepts reports whether a node accepts the next Pod. Unlike selects, it considers taints too.
 func (f *footprint) accepts(node *corev1.Node) bool {
 	return constraints.NodeAccepts(node, f.tolerations, f.required)
 }

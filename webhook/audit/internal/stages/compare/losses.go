@@ -73,7 +73,9 @@ func (d *corrector) keepClass(old *affinityclass.Class) {
 
 	// An allow-list also grants reserved nodes, so it must not get a class that the namespace could not use before.
 	couldUse := d.before.policies.Tenancy(namespace).Allows(name) && !slices.Contains(d.before.rulesOf(namespace).reserved, name)
-	if tenancy := d.after.policies.Tenancy(namespace); couldUse && !tenancy.Allows(name) && !tenancy.Missing {
+	tenancy := d.after.policies.Tenancy(namespace)
+	losesPermission := couldUse && !tenancy.Allows(name)
+	if losesPermission && !tenancy.Missing {
 		if d.before.policies.Tenancy(namespace).Restricted {
 			d.AddFor(correction.KeepAllowed, name, namespace)
 		} else {
@@ -85,11 +87,12 @@ func (d *corrector) keepClass(old *affinityclass.Class) {
 	// A verdict depends on the selector itself, whichever nodes exist.
 	members := sets.New(d.after.nodesOf(name)...)
 	isLost := func(node *corev1.Node) bool { return old.Has(node) && !edited.Has(node) && !members.Has(node.Name) }
-	needsSelector := len(members) == 0 || d.violations.HasAny(review.ContractBroken, review.FenceBroken) || slices.ContainsFunc(d.used, isLost)
+	violatesSelector := d.violations.HasAny(review.ContractBroken, review.FenceBroken)
+	needsSelector := len(members) == 0 || violatesSelector || slices.ContainsFunc(d.used, isLost)
 	if needsSelector && encodeSelector(old) != encodeSelector(edited) {
 		d.keepField(old, edited, correction.KeepSelector, old.String())
 	}
-	if !d.was.limit.Fence {
+	if hasOwnClass := !d.was.limit.Fence; hasOwnClass { // a class that is only allowed gives a Pod no tolerations
 		for _, taint := range lostTolerations(old, edited) {
 			d.keepField(old, edited, correction.KeepToleration, taint)
 		}
@@ -100,7 +103,7 @@ func (d *corrector) keepClass(old *affinityclass.Class) {
 // to restore only the toleration of a renamed taint would leave a reserved pool open.
 func (d *corrector) keepField(old, edited *affinityclass.Class, kind correction.Kind, value string) {
 	switch {
-	case d.keepWithNodes(old.Name()):
+	case d.keepClassAndNodes(old.Name()):
 	case countChangedFields(old, edited) > 1:
 		d.Add(correction.KeepClassSpec, old.Name())
 	default:
@@ -131,18 +134,19 @@ func (d *corrector) keepChoiceOfClass() {
 	}
 
 	owner := d.is.namedBy.Kind + " " + d.is.namedBy.Name
-	isRenamed := d.was.named != d.is.named && (d.is.isWritten || d.is.namedBy != d.workload)
+	isNamedByRelease := d.is.namedBy != d.workload
+	namesOtherClass := d.was.named != d.is.named && (d.is.isWritten || isNamedByRelease)
 	switch {
-	case isRenamed && d.was.named == "":
+	case namesOtherClass && d.was.named == "":
 		d.AddFor(correction.SkipNamedClass, d.is.named, owner)
-	case isRenamed:
+	case namesOtherClass:
 		d.AddFor(correction.KeepNamedClass, d.was.named, owner)
 	}
 
 	// A namespace's default is stricter than the cluster's, so one cannot take the place of the other.
 	old := d.before.policies.Tenancy(namespace)
 	switch {
-	case d.was.named != "" || old.Default == d.after.policies.Tenancy(namespace).Default:
+	case d.was.named != "" || old.Default == d.after.policies.Tenancy(namespace).Default: // it loses no default
 	case old.Default != "" && !old.DefaultByCluster:
 		d.AddFor(correction.KeepDefault, old.Default, namespace)
 	case settings.DefaultClass != oldSettings.DefaultClass:
@@ -166,25 +170,28 @@ func (d *corrector) keepEditedObject() {
 }
 
 // keepReservedNodes keeps the access to nodes that become reserved for others. That is only for a workload that has
-// no other nodes, or that runs there and could return. A new grant is no correction, because it opens the whole pool.
+// no other nodes, or that runs there and could return. A grant lets a namespace use reserved nodes. A new one is no
+// correction, because it opens the whole pool.
 func (d *corrector) keepReservedNodes() {
 	namespace := d.workload.Namespace
-	closedBefore := d.before.rulesOf(namespace).reserved
+	reservedBefore := d.before.rulesOf(namespace).reserved
 	for _, class := range d.after.rulesOf(namespace).reserved {
 		usable := slices.DeleteFunc(slices.Clone(d.after.nodesOf(class)), func(name string) bool {
 			old := d.before.nodesByName[name]
 			return old == nil || !d.was.uses(old) || len(constraints.Untolerated(d.after.nodesByName[name], d.was.tolerations)) > 0
 		})
-		hasNoOthers := class == cmp.Or(d.was.class, d.is.class) || len(usable) > 0 && len(usable) == len(d.used)
-		wasListed := slices.Contains(d.before.policies.Tenancy(namespace).ListedBy, class)
+		isOwnClass := class == cmp.Or(d.was.class, d.is.class)
+		hasAllUsedNodes := len(usable) > 0 && len(usable) == len(d.used)
+		needsClass := isOwnClass || hasAllUsedNodes || d.was.runsOn.HasAny(usable...)
+		wasGrantedByClass := slices.Contains(d.before.policies.Tenancy(namespace).ListedBy, class)
 		wasAllowed := slices.Contains(d.before.policies.Tenancy(namespace).Allowed, class)
 
 		switch {
-		case !hasNoOthers && !d.was.runsOn.HasAny(usable...):
+		case !needsClass:
 		case d.Has(correction.KeepClassSpec, class): // that step keeps its grants too
-		case slices.Contains(closedBefore, class):
+		case slices.Contains(reservedBefore, class):
 			d.keepOutOfClass(class, sets.New(usable...).Delete(d.before.nodesOf(class)...))
-		case wasListed:
+		case wasGrantedByClass:
 			d.AddFor(correction.KeepGrant, class, namespace)
 		case wasAllowed && !d.after.policies.Tenancy(namespace).Allows(class): // keepClass restores that grant
 		default:
@@ -197,7 +204,7 @@ func (d *corrector) keepReservedNodes() {
 // undoReservation keeps a class from starting to reserve its nodes.
 func (d *corrector) undoReservation(class string) {
 	switch old, existed := d.before.specs[class]; {
-	case d.keepWithNodes(class):
+	case d.keepClassAndNodes(class):
 	case !existed:
 		d.Add(correction.SkipClass, class)
 	case old.Exclusive == nil:
@@ -205,7 +212,8 @@ func (d *corrector) undoReservation(class string) {
 	}
 }
 
-// offerFirst makes a fix the first of those that accept the change. It prefers the workload's own fix of that kind.
+// offerFirst puts a fix first among those that adapt to the change instead of undoing it. If the workload has a fix of
+// that kind already, it moves that fix to the front instead.
 func (d *corrector) offerFirst(f fix.Fix) {
 	for _, c := range d.changes {
 		best, others := f, c.Advice.Fixes

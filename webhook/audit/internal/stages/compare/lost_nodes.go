@@ -29,7 +29,7 @@ func (d *corrector) keepNodes() {
 	lost := sets.New[string]()
 	for _, old := range d.used {
 		switch edited := d.after.nodesByName[old.Name]; {
-		case edited == old:
+		case edited == old: // the change does not touch it
 		case edited == nil && (lacksNodes || d.was.runsOn.Has(old.Name)):
 			d.Add(correction.KeepNode, old.Name)
 		case edited != nil && (lacksNodes || losesPods) && d.closesNode(old, edited):
@@ -43,7 +43,7 @@ func (d *corrector) keepNodes() {
 
 	for _, class := range d.after.policies.Names() {
 		if lost.HasAny(d.before.nodesOf(class)...) || lost.HasAny(d.after.nodesOf(class)...) {
-			d.keepWithNodes(class)
+			d.keepClassAndNodes(class)
 		}
 	}
 }
@@ -68,8 +68,8 @@ func (d *corrector) closesNode(old, edited *corev1.Node) bool {
 	return gainsTaint || losesLabel || stopsMatching || isCordoned
 }
 
-// keepWithNodes keeps a class and all its nodes as they are, and reports whether the change edits both.
-func (d *corrector) keepWithNodes(class string) bool {
+// keepClassAndNodes keeps a class and its edited nodes as they are, if the change edits both. It reports whether it did.
+func (d *corrector) keepClassAndNodes(class string) bool {
 	edited, err := d.after.policies.Class(class)
 	if err != nil {
 		return false
@@ -85,7 +85,8 @@ func (d *corrector) keepWithNodes(class string) bool {
 	editsNode := false
 	for _, name := range slices.Concat(d.before.nodesOf(class), d.after.nodesOf(class)) {
 		was, is := d.before.nodesByName[name], d.after.nodesByName[name]
-		if was != is && was != nil && is != nil && (!labels.Equals(was.Labels, is.Labels) || !reflect.DeepEqual(was.Spec.Taints, is.Spec.Taints)) {
+		isEdited := was != nil && is != nil && was != is
+		if isEdited && (!labels.Equals(was.Labels, is.Labels) || !reflect.DeepEqual(was.Spec.Taints, is.Spec.Taints)) {
 			d.Add(correction.KeepNodeSpec, name)
 			editsNode = true
 		}
@@ -115,8 +116,9 @@ func (d *corrector) offerToleration() {
 			continue
 		}
 		for _, t := range constraints.Untolerated(d.after.nodesByName[old.Name], d.is.tolerations) {
-			wouldOpen := func(node *corev1.Node) bool { return d.is.selects(node) && constraints.HasTaint(node, t.ToString()) }
-			if fixbuilder.MustNotTolerate(t) || barriers[old.Name].reservedBy != "" || slices.ContainsFunc(d.before.nodes, wouldOpen) {
+			wouldAlsoGain := func(node *corev1.Node) bool { return d.is.selects(node) && constraints.HasTaint(node, t.ToString()) }
+			isReservedForOthers := barriers[old.Name].reservedBy != ""
+			if fixbuilder.MustNotTolerate(t) || isReservedForOthers || slices.ContainsFunc(d.before.nodes, wouldAlsoGain) {
 				return
 			}
 			added.Insert(t.ToString())

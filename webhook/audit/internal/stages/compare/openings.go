@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// Opening is a set of nodes that a change opens to some namespaces. audit.Opening documents the fields.
+// Opening is a set of nodes that a change opens to some namespaces. audit.Opening is its form in a report.
 type Opening struct {
 	Nodes      []string
-	ReservedBy string
+	ReservedBy string // the class that reserved the nodes before the change, if any
 	Namespaces []string
 }
 

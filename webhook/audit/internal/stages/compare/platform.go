@@ -34,7 +34,8 @@ func (r *Differences) comparePlatforms(in *Sides) {
 	gained := map[inventory.Object]string{} // a cache
 	for _, c := range r.Changes {
 		was, is := in.Before.footprints[c.Workload], in.After.footprints[c.Workload]
-		if was == nil || is == nil || harms[c.Workload] != nil || c.After.Verdict == review.Denied {
+		failsAnyway := harms[c.Workload] != nil || c.After.Verdict == review.Denied
+		if was == nil || is == nil || failsAnyway {
 			continue
 		}
 		losesInjection := was.isInjected && !is.isInjected
@@ -43,10 +44,13 @@ func (r *Differences) comparePlatforms(in *Sides) {
 		}
 
 		if _, known := gained[c.Workload]; !known {
-			gained[c.Workload] = taints.GainedPlatform(was.limit.Classes, in.Before.Access.selectNodes(was.uses), in.After.Access.selectNodes(is.mayGet))
+			gained[c.Workload] = taints.GainedPlatform(was.limit.Classes, in.Before.Access.selectNodes(was.uses), in.After.Access.selectNodes(is.mayUseNext))
 		}
 		platform := gained[c.Workload]
-		switch losesClass := was.class != "" && (is.source < was.source || was.class == is.class); {
+		fallsBack := is.source < was.source // to a default, or to no class
+		losesOnlyInjection := was.class == is.class
+		losesClass := was.class != "" && (fallsBack || losesOnlyInjection)
+		switch {
 		case platform == "":
 		case losesClass:
 			c.setDoubt(fmt.Sprintf("without class %q, its Pods can be scheduled on nodes with %s, where its images may not run", was.class, platform))

@@ -72,6 +72,9 @@ func (c *Change) causesRoomWarning() bool {
 	// Both sides have a warning. Without a node or a NodePool, nothing shows that a new selector is right.
 	hasNodes := is.classNodes != nil && !is.classNodes.isEmpty
 	hasUncheckedSelector := is.reach == diagnose.DeclaredNodes && !hasNodes && was.fields.selector != is.fields.selector
-	hasNewCause := was.roomWarning.kind != is.roomWarning.kind || is.roomWarning.displaced && !was.roomWarning.displaced
-	return hasUncheckedSelector || c.describeUncheckedEdit() != "" || hasNewCause || c.Before.Class != c.After.Class
+	hasUncheckedEdit := hasUncheckedSelector || c.describeUncheckedEdit() != ""
+
+	becomesDisplaced := is.roomWarning.displaced && !was.roomWarning.displaced
+	hasNewCause := was.roomWarning.kind != is.roomWarning.kind || becomesDisplaced
+	return hasUncheckedEdit || hasNewCause || c.Before.Class != c.After.Class
 }

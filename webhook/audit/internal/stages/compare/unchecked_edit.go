@@ -17,12 +17,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 )
 
-// describeUncheckedEdit shows an edit of a class that has no node or NodePool to confirm it, or returns "".
+// describeUncheckedEdit describes an edit of the selector or the tolerations of a class, if the class has no node or
+// NodePool that could confirm the new values. Otherwise it returns "".
 func (c *Change) describeUncheckedEdit() string {
 	was, is := c.Before.details(), c.After.details()
-	keepsOnlyClass := c.Before.Class == c.After.Class && was.classNodes != nil && is.classNodes != nil
+	keepsSingleClass := c.Before.Class == c.After.Class && was.classNodes != nil && is.classNodes != nil
 	restsOnScalesFromZero := is.reach == diagnose.DeclaredNodes
-	if !keepsOnlyClass || !restsOnScalesFromZero || !is.classNodes.isEmpty {
+	if !keepsSingleClass || !restsOnScalesFromZero || !is.classNodes.isEmpty {
 		return ""
 	}
 

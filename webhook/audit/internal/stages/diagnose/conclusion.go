@@ -18,6 +18,9 @@ import (
 //
 // A finding has a Kind, which names its situation. The table in severity.go maps that to two values that rank it: its
 // Result says what happens to the Pods, and its Severity says how far the policy is at fault.
+//
+// An admit.Item is an existing Pod or a Pod template, and its "new Pod" is the one that a restart would create.
+// A Doubt says why the simulation of that restart has no result, and a RoomDoubt why the new Pod may lack capacity.
 
 // Conclusion is the answer for one workload.
 type Conclusion struct {
@@ -92,7 +95,7 @@ func failureOf(f *Finding) Result {
 	switch result := f.Result(); {
 	case result == ResultDenied:
 		return ResultDenied
-	case result.isPending(), result == ResultStale: // a stale Pod is Pending too, and a note on why must not hide where it can start
+	case result.isPending(), result == ResultStale: // a stale Pod is Pending too, and must outrank a note on why it is Pending
 		return ResultPending
 	}
 	return ResultRuns

@@ -15,8 +15,8 @@ import (
 // recentDenial is longer than the longest delay between two attempts of a controller with the default rate limit.
 const recentDenial = 17 * time.Minute
 
-// unusableRequests are the reasons for denying a Pod that asks for a class or a neighbour which it cannot get. Unlike
-// a failed read, they do not pass by themselves.
+// unusableRequests are the reasons for denying a Pod that asks for a class, or to run near other Pods, and cannot.
+// Unlike a denial after a failed read, these denials recur at every attempt.
 var unusableRequests = []review.Reason{
 	review.ClassNotFound, review.ClassNotAllowed, review.ClassMalformed, review.ClassInvalid, review.ClassesConflict,
 	review.BinaryMalformed, review.RequireUnsatisfied,

@@ -33,7 +33,7 @@ type Finding struct {
 type Fact struct {
 	Kind    Kind
 	Item    *admit.Item        // the Pod or template, if it is about one
-	Limit   nodelimit.Limit    // the classes or the fence of Item, if the fault concerns their nodes
+	Limit   nodelimit.Limit    // the nodes that the policy allows Item, if the fault concerns them
 	Restart restart.Prediction // set if the simulation shows the fault
 
 	// These are for the kinds in which a Pod finds no node, such as NoFit.

@@ -30,11 +30,12 @@ func (d *Diagnosis) ReachOf(w *admit.Workload) Reach {
 	worst := ExistingNodes
 	for _, it := range w.Items {
 		obstacle := d.Obstacle(it)
+		hasNoPool := len(obstacle.Growth.Pools) == 0
 		switch {
-		case obstacle.Kind == None, obstacle.IsShortage():
+		case obstacle.Kind == None, obstacle.IsShortage(): // empty nodes would take it
 		case obstacle.Kind != AwaitsAutoscaler:
 			return NoNodes
-		case obstacle.Growth.NewKind, len(obstacle.Growth.Pools) == 0 && d.Cluster.LacksNodes(obstacle.Limit):
+		case obstacle.Growth.NewKind, hasNoPool && d.Cluster.LacksNodes(obstacle.Limit):
 			worst = DeclaredNodes
 		default:
 			worst = max(worst, AddedNodes)
@@ -67,13 +68,14 @@ func (d *Diagnosis) CapacityWarning(it *admit.Item) Fact {
 
 // KindOfPreemption returns Preempts if the victims of a new Pod would not run again, and otherwise PreemptsForNow.
 func (d *Diagnosis) KindOfPreemption(it *admit.Item) Kind {
-	// An autoscaler may add a node for each victim that finds no other. The new Pod stands in for a victim that the scan
-	// does not have.
+	// result.Stranded lists the victims that find no other node, and an autoscaler may add one for each. An entry is nil
+	// if the scan lacks the victim's workload, and the new Pod then stands in for that victim.
 	result := d.Restarts.Of(it)
 	staysPending := func(victim *admit.Item) bool { return !d.growsForVictim[cmp.Or(victim, it)] }
 	growsForVictims := len(result.Stranded) > 0 && !slices.ContainsFunc(result.Stranded, staysPending)
 
-	if result.Harm == restart.VictimsAreLost || result.Harm == restart.VictimsLackRoom && !growsForVictims {
+	victimsStayPending := result.Harm == restart.VictimsLackRoom && !growsForVictims
+	if result.Harm == restart.VictimsAreLost || victimsStayPending {
 		return Preempts
 	}
 	return PreemptsForNow

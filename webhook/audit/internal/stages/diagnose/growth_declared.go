@@ -15,11 +15,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 )
 
-// This file defines what scalesFromZero promises: any node that the selector of the class allows, with the taints
-// that the present nodes have.
+// This file defines what the class field scalesFromZero promises: that an autoscaler adds any node that the selector of
+// the class allows, with the taints that the present nodes have. A limit is the set of nodes that the policy allows a Pod.
 
-// classAllows reports whether a class of the limit would promise the needed node if it had scalesFromZero.
-func classAllows(d *Diagnosis, class *affinityclass.Class, limit nodelimit.Limit, need *neededNode) bool {
+// classWouldPromise reports whether a class of the limit would promise the needed node if it had scalesFromZero.
+func classWouldPromise(d *Diagnosis, class *affinityclass.Class, limit nodelimit.Limit, need *neededNode) bool {
 	terms := intersectTerms(requiredTerms(need.pod), class.Scheduling().NodeAffinity.Required.NodeSelectorTerms)
 	if need.volumes != nil {
 		terms = intersectTerms(terms, zonesOfVolumes(d, need))
@@ -50,8 +50,8 @@ func newNodeHelps(d *Diagnosis, limit nodelimit.Limit, need *neededNode) bool {
 	return len(failure.Cause.Taints) == 0
 }
 
-// toleratesSimilarNode reports whether the Pod tolerates the lasting taints of a node in the limit that it selects. If
-// it selects none, all nodes of the limit count.
+// toleratesSimilarNode reports whether the Pod tolerates the lasting taints of a node that is in the limit and
+// that the Pod selects. If the Pod selects none, all nodes of the limit count.
 func toleratesSimilarNode(d *Diagnosis, limit nodelimit.Limit, need *neededNode) bool {
 	matches := constraints.NewMatcher(need.podAtVolumes())
 
@@ -69,7 +69,8 @@ func toleratesSimilarNode(d *Diagnosis, limit nodelimit.Limit, need *neededNode)
 		selectsSome = selectsSome || selects
 		toleratesSome = toleratesSome || tolerates
 	}
-	return toleratesSome && !selectsSome || d.Cluster.UnreadNodes() != nil
+	nodesAreUnread := d.Cluster.UnreadNodes() != nil
+	return nodesAreUnread || toleratesSome && !selectsSome
 }
 
 // locationLabels maps the name of a CSI driver's topology key to the label that classes select.

@@ -11,7 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
-// This file says what an autoscaler's Event about one Pod means for its workload and its class.
+// This file says what an autoscaler's Event about one Pod means for its workload and its class. A promise is an
+// autoscaler's decision to add a node, and a refusal is its decision to add none.
 
 // findPromises fills d.promises and d.scalingUp.
 func findPromises(d *Diagnosis) {
@@ -34,8 +35,8 @@ func findPromises(d *Diagnosis) {
 }
 
 // scaleUpsOf returns the decisions that apply to a Pod or template. While a node is on its way for one Pod, the rest of
-// the workload is expected to get nodes too. Karpenter limits the rate of its nominations, so that of a sibling even
-// replaces an earlier refusal.
+// the workload is expected to get nodes too. Karpenter limits the rate of its nominations, so the
+// nomination of a sibling replaces even an earlier refusal of the Pod itself.
 func scaleUpsOf(d *Diagnosis, it *admit.Item) inventory.ScaleUps {
 	own, siblings := d.Inventory.ScaleUpsOf(it.Subject), d.promises[it.Workload]
 	return inventory.ScaleUps{

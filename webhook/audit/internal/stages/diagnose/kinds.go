@@ -42,10 +42,10 @@ const (
 	PreemptsForNow         // its victims may run again
 
 	// A restart is not known to be safe.
-	Displaces // it takes the capacity that a workload of another namespace needs
-	Preempts  // its victims would not run again
-	InDoubt
-	InDoubtWhileIdle
+	Displaces        // it takes the capacity that a workload of another namespace needs
+	Preempts         // its victims would not run again
+	InDoubt          // the simulation has no result
+	InDoubtWhileIdle // the same, for a workload without Pods
 
 	// A Pod is Pending now.
 	LacksResource       // it lacks a resource, and would be Pending without its class too; another class may have the resource
@@ -63,11 +63,11 @@ const (
 	StaleOutside // it can only leave its class
 
 	// Events show that Pods were not created.
-	DeniedDespiteTemplate
-	DeniedUnknownOwner // an operator's Pods violate their class
-	DeniedRecently     // any other denial under an owner without a known template, such as a Service
+	DeniedDespiteTemplate // its Pods were denied, although the scan finds no denial
+	DeniedUnknownOwner    // an operator's Pods violate their class
+	DeniedRecently        // any other denial under an owner without a known template, such as a Service
 	DeniedWithoutOwner
-	CreateFailed
+	CreateFailed        // its controller reports an error that does not name our webhook
 	CreateFailedEarlier // our webhook was the cause, but the template passes now
 
 	// A class annotation or label has no effect.
@@ -86,12 +86,12 @@ const (
 	// Other faults of a workload.
 	OnReservedNode
 	JobDenied
-	HookUnlabelled
-	Skewed
-	SingleDomain
-	NodeAgentInDeny
-	CertManagerInDeny
-	TemplateOutdated
+	HookUnlabelled    // it is a Helm hook that has neither a release nor a class
+	Skewed            // its Pods predate the topology spread of its class, and exceed the maxSkew
+	SingleDomain      // its class spreads it, but all its Pods are in one topology domain
+	NodeAgentInDeny   // it is a node agent in deny mode, so it gets no Pods while the server is down
+	CertManagerInDeny // the same, for cert-manager
+	TemplateOutdated  // it is a DaemonSet whose stored template has an outdated injection
 	QueuedByKueue
 
 	// Faults of a release.
@@ -99,6 +99,6 @@ const (
 	ReleaseUngoverned
 	ClassChanging
 	ClassChangeStuck
-	SchemaClosed
-	ReleaseUnreached
+	SchemaClosed     // the schema of its chart rejects values of the release
+	ReleaseUnreached // no Pod has the release among its owners
 )

@@ -42,8 +42,8 @@ func checkKueue(d *Diagnosis) {
 			}
 		}
 
-		flavors, chosen := d.Lookups.KueueFlavors(members)
-		if !chosen {
+		flavors, reportable := d.Lookups.KueueFlavors(members)
+		if !reportable {
 			continue // Kueue has chosen no flavor, or this scan does not read them
 		}
 		fact := Fact{Kind: QueuedByKueue, Queue: &Queue{Name: QueueOf(w), Flavors: flavors}}

@@ -33,7 +33,8 @@ func neededNodeOf(d *Diagnosis, failure *restart.Failure) *neededNode {
 	// If a topology constraint fails on empty nodes, more nodes in the same domains do not help.
 	key := failure.TopologyKey
 	anyNewNodeHelps := key == corev1.LabelHostname && failure.Cause.Kind != restart.CauseAffinity
-	if !failure.LacksOnlyRoom && key != "" && !anyNewNodeHelps {
+	failsOnTopology := key != "" && !failure.LacksOnlyRoom
+	if failsOnTopology && !anyNewNodeHelps {
 		need.pod = withRequiredTerms(need.pod, intersectTerms(requiredTerms(need.pod), otherDomains(d, failure)))
 		need.isNewKind = true
 	}
@@ -120,7 +121,8 @@ func selectsNewNode(labels map[string]string, terms []corev1.NodeSelectorTerm) b
 // isSatisfiable reports whether a node could have the labels and match one of the terms, which must not be empty.
 func isSatisfiable(labels map[string]string, terms ...corev1.NodeSelectorTerm) bool {
 	nodes := nodeset.Of(labels, &corev1.NodeSelector{NodeSelectorTerms: terms})
-	return nodeset.Subset(nodes, nodeset.Union()) != nodeset.Inside{}
+	noNodes := nodeset.Union()
+	return nodeset.Subset(nodes, noNodes) != nodeset.Inside{}
 }
 
 // requiredTerms returns the required node affinity of a Pod. One empty term stands for all nodes.

@@ -18,7 +18,7 @@ import (
 // This file compares a Pod with nodes as if they ran no other Pods. That is much cheaper than a simulation.
 
 // suitsPod returns a function that reports whether a node has the labels, the size and the volumes that a Pod needs,
-// and no lasting taint against it. A cordon or a node condition does not count, because it passes.
+// and no lasting taint against it. A cordon or a node condition does not count, because it is temporary.
 func suitsPod(d *Diagnosis, pod *corev1.Pod) func(*corev1.Node) bool {
 	matches := constraints.NewMatcher(pod)
 	requests := resourcehelpers.PodRequests(pod, resourcehelpers.PodResourcesOptions{})
@@ -27,8 +27,8 @@ func suitsPod(d *Diagnosis, pod *corev1.Pod) func(*corev1.Node) bool {
 	}
 }
 
-// findBlockingTaints returns Remedy.Taints. It returns nil for a pinned Pod, because the other Pods of its workload
-// share the result.
+// findBlockingTaints returns the taints that keep a new Pod off the allowed nodes that would otherwise suit it.
+// It returns nil for a Pod that names its node, because the other Pods of its workload share the result.
 func findBlockingTaints(d *Diagnosis, it *admit.Item) []string {
 	failure := d.Restarts.Of(it).Failure
 	if failure.Cause.Kind != restart.CauseTaint || len(affinityclass.PinnedNodes(&failure.Pod.Spec)) > 0 {
@@ -56,8 +56,8 @@ func gainsNode(d *Diagnosis, before, after *corev1.Pod) bool {
 		return dropped.LimitsNodes() || len(constraints.Added(&before.Spec, &after.Spec).Tolerations) > 0
 	}
 
-	suited, suits := suitsPod(d, before), suitsPod(d, after)
-	return slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool { return suits(node) && !suited(node) })
+	suitsBefore, suitsAfter := suitsPod(d, before), suitsPod(d, after)
+	return slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool { return suitsAfter(node) && !suitsBefore(node) })
 }
 
 func isLargeEnough(node *corev1.Node, requests corev1.ResourceList) bool {

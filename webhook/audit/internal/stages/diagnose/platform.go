@@ -15,7 +15,7 @@ import (
 )
 
 // KeepsPlatform reports whether another class would keep a workload on the architecture and the operating system that it
-// has now. The scheduler does not know what an image needs, so a successful trial does not show that.
+// has now. The scheduler does not know what an image needs, so a successful simulation does not show that.
 func (d *Diagnosis) KeepsPlatform(it *admit.Item, class *affinityclass.Class) bool {
 	pod := nextpod.WithoutInjection(podrequest.Pod(it.Current().Request, it.FullSpec))
 	selected := pod.Spec.NodeSelector

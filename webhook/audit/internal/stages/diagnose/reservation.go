@@ -14,14 +14,16 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 )
 
-// This file finds the Pods that get no node because the nodes that they need are reserved.
+// This file finds the Pods that get no node because the nodes that they need are reserved. An exclusive class
+// reserves its nodes, and injection adds an exclusion, which keeps the Pods of other namespaces off those nodes.
 
 // neededReservation returns the exclusive class whose exclusion leaves the new Pod of a Pod or template no node, or nil.
 // Its restart must have failed.
 func neededReservation(d *Diagnosis, it *admit.Item) *affinityclass.Class {
 	result := d.RestartOf(it)
 
-	// Agree with the server's warning. An old Pod may lack the toleration because of which its replacement is kept off.
+	// Name the same class as the server's warning. Check the replacement too: a Pod is kept off because of a toleration,
+	// and an old Pod may lack that toleration.
 	facts := it.NextFacts()
 	policies := d.Cluster.Policy()
 	if keptOff := cmp.Or(facts.KeptOff, it.NextPodSource().NextFacts().KeptOff); keptOff != nil {
@@ -29,8 +31,8 @@ func neededReservation(d *Diagnosis, it *admit.Item) *affinityclass.Class {
 		return class
 	}
 
-	// The simulation also considers capacity and other Pods. If it blames the policy for a Pod that has no class and
-	// no rival, the exclusions are the cause.
+	// The simulation also considers capacity and other Pods. If it blames the policy for a Pod that has no class,
+	// and that no other workload displaces, the exclusions are the cause.
 	hasOtherCause := result.Failure.Blame != restart.BlamePolicy || result.Displaced || d.LimitOf(it).HasClasses()
 	if hasOtherCause || facts.Injection == nil || len(facts.Injection.ExcludedClasses) == 0 {
 		return nil
@@ -56,14 +58,15 @@ type ReservedDevice struct {
 	MayName     bool // the Pod's namespace may name the class
 }
 
-// findReservedDevice returns Remedy.Device. Tenants read the server's reports, so those do not describe other pools.
+// findReservedDevice returns a device that the Pod requests, and that only the reserved nodes of other classes have.
+// It returns nil in the server, because tenants read the server's reports, which must not describe other pools.
 func (s *remedySearch) findReservedDevice() *ReservedDevice {
-	if !s.hasNoNode || s.Cluster.InServer {
+	if !s.noNodeSuits || s.Cluster.InServer {
 		return nil
 	}
 
 	reservers := s.Cluster.Policy().Exclusive()
-	for _, device := range fixbuilder.DevicesOf(&s.own.Spec) {
+	for _, device := range fixbuilder.DevicesOf(&s.uninjected.Spec) {
 		var found *ReservedDevice
 		for _, node := range s.Cluster.Nodes() {
 			if node.Status.Allocatable.Name(corev1.ResourceName(device), "").IsZero() {

@@ -36,7 +36,7 @@ func worseSeverity(a, b Severity) Severity {
 // Two rows have an empty reason, which classify fills in from the finding.
 //
 // Each row has two severities. The column inChange replaces the column severity when new Pods are about to be created:
-//   - in an adoption or another change of the policy, after which the user restarts the workload
+//   - in a change of the policy, such as moving a namespace to deny mode, after which the user restarts the workload
 //   - for an object from a file
 var rules = map[Kind]struct {
 	result             Result
@@ -146,7 +146,8 @@ const (
 )
 
 // ruleKind returns the Kind whose rule applies to a fact. A volume that the class cannot reach gets a milder rule
-// if the new Pod is admitted outside the class, because it can then still mount the volume.
+// if the new Pod is admitted outside the class, because it can then still mount the volume. Waiting for an autoscaler
+// gets a stricter rule if the Pod runs now, or needs a node unlike those that its class has.
 func (f *Fact) ruleKind() Kind {
 	if f.Kind == VolumeUnreachable && staysOutside(f.Item, f.Restart) {
 		return VolumeOutside

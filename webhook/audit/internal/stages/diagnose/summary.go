@@ -133,7 +133,8 @@ func blocksWorkload(it *admit.Item) bool {
 // A gated Pod does not count, because it is evaluated again before it is scheduled.
 func isTolerated(it *admit.Item) bool {
 	isAdmitted := it.Verdict != review.Denied && it.Verdict != review.Unknown
-	return isAdmitted && it.HasComplaint() && it.Reason != review.Gated && it.ForbiddenOwner() == ""
+	hasViolation := it.HasComplaint() && it.Reason != review.Gated
+	return isAdmitted && hasViolation && it.ForbiddenOwner() == ""
 }
 
 // needsOnlyRestart reports whether the class of a Pod is enforced, and its verdict shows no violation.

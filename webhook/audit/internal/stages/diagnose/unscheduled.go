@@ -15,6 +15,7 @@ import (
 
 // This file evaluates a Pod that has no node yet, as it is stored. The other checks evaluate its replacement. Admission
 // does not see the Pod again, so the scheduler places it by the constraints that it got when it was created.
+// The Pod is stale if those constraints allow nodes that the policy now forbids.
 
 // checkStale reports a Pod that can be scheduled where its replacement cannot. If the replacement would violate the
 // policy too, the verdict is the finding.
@@ -31,8 +32,13 @@ func checkStale(d *Diagnosis, it *admit.Item) {
 // StaleOutside, and None if there is no such node.
 func (d *Diagnosis) ForbiddenReach(it *admit.Item) Fact {
 	// A gated Pod is reviewed when it loses its gates, and a DaemonSet has already chosen the node of its Pod.
-	awaitsScheduler := it.IsPod() && !it.IsScheduled() && it.Ends.IsZero() && !it.Gated && !it.IsDaemonPod()
-	if !awaitsScheduler || !it.Governed || it.Reason == review.Exempt || it.Verdict == review.Unknown {
+	needsNode := it.IsPod() && !it.IsScheduled() && it.Ends.IsZero() // Ends is the deletionTimestamp
+	awaitsScheduler := needsNode && !it.Gated && !it.IsDaemonPod()
+	if !awaitsScheduler {
+		return Fact{}
+	}
+	policyApplies := it.Governed && it.Reason != review.Exempt
+	if !policyApplies || it.Verdict == review.Unknown {
 		return Fact{}
 	}
 
@@ -44,9 +50,9 @@ func (d *Diagnosis) ForbiddenReach(it *admit.Item) Fact {
 
 		policies := d.Cluster.Policy()
 		tenancy := policies.Tenancy(pod.Namespace)
-		fence := nodelimit.Limit{Fence: true, Classes: lookup.ExistingClasses(policies, tenancy.Allowed)}
-		if tenancy.Restricted && reachesOutside(d, pod, fence) {
-			return Fact{Kind: Stale, Item: it, Limit: fence}
+		allowedClasses := nodelimit.Limit{Fence: true, Classes: lookup.ExistingClasses(policies, tenancy.Allowed)}
+		if tenancy.Restricted && reachesOutside(d, pod, allowedClasses) {
+			return Fact{Kind: Stale, Item: it, Limit: allowedClasses}
 		}
 	}
 
