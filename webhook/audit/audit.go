@@ -171,7 +171,7 @@ func (a *Audit) addPod(found *stageResults, it *admit.Item) *review.Verdict {
 	// An Item has two results:
 	//
 	//   - it.Review.Verdict is what the webhook would answer for this Pod, even in a namespace that is not governed.
-	//   - it.Kind and it.Reason are the practical effect. In a namespace that is not governed, that is usually
+	//   - it.Verdict and it.Reason are the practical effect. In a namespace that is not governed, that is usually
 	//     NotGoverned. For an Outdated Pod, which violates its class although its replacement would not, they describe
 	//     the replacement.
 	//

@@ -13,9 +13,13 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// LackTenants handles input files that contain no Tenant at all. If ShowsTenants, it marks Tenants as unread for each
-// tenant namespace in the State. The returned function does the same for a namespace that is known
-// only by name.
+// A Tenant is a Cozystack object that sets the allowed classes of a tree of namespaces. This file detects input files
+// that come from a cluster with Tenants but omit them. Such Tenants count as unread, so that no Pod is reported as
+// allowed although its Tenant might deny it.
+
+// LackTenants handles input files that contain no Tenant at all. If the files seem to come from a cluster that has
+// some, it marks Tenants as unread for each tenant namespace in the State. The returned function does the same for a
+// namespace that is known only by name.
 func LackTenants(s *state.State) (named func(namespace string)) {
 	kind := s.Options().Tenants.Kind()
 	if s.Held(kind.GroupKind()) > 0 {
@@ -31,7 +35,8 @@ func LackTenants(s *state.State) (named func(namespace string)) {
 	}
 
 	return func(namespace string) {
-		if namespace == tenantv1.Root || (showsTenants && tenantv1.Path(namespace) != nil) {
+		isNamedLikeTenant := tenantv1.Path(namespace) != nil
+		if namespace == tenantv1.Root || (showsTenants && isNamedLikeTenant) {
 			s.SetUnread(kind.GroupKind(), namespace, lacking)
 		}
 	}
@@ -41,7 +46,9 @@ func LackTenants(s *state.State) (named func(namespace string)) {
 // sign of that, because many other clusters have such names.
 func ShowsTenants(s *state.State) bool {
 	options := s.Options()
-	if s.Held(state.Tenant) > 0 || options.Tenants == state.FromReleases || isCozystackKey(options.Scope.PlatformKey) {
+	hasTenants := s.Held(state.Tenant) > 0
+	isConfiguredForCozystack := options.Tenants == state.FromReleases || isCozystackKey(options.Scope.PlatformKey)
+	if hasTenants || isConfiguredForCozystack {
 		return true
 	}
 	return slices.ContainsFunc(state.Objects[*corev1.Namespace](s, state.Namespace), isMarkedAsTenant) ||

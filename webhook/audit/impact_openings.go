@@ -12,7 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
-// Opening is a set of nodes that a change opens to some namespaces.
+// Opening is a set of nodes that some namespaces may use after a change, and could not use before. Either an exclusive
+// class reserved the nodes for other namespaces, or the nodes were outside the allowed classes of these.
 type Opening struct {
 	// Nodes is sorted. It is empty for a reserved class that has no known node.
 	Nodes []string `json:"nodes,omitempty"`

@@ -17,7 +17,8 @@ import (
 )
 
 // This file predicts the Pod that replaces a deleted or evicted one, before our webhook mutates it. That Pod has what
-// other webhooks have added to the running one.
+// other webhooks have added to the running one. It lacks the "injection": the constraints that our webhook has added
+// for the Pod's classes, and has recorded in an annotation.
 
 // Replacement returns the Pod that a built-in controller would create in place of a running one, and whether that is
 // certain. If controller is nil, the result is a copy of the Pod without its node and its injected classes.
@@ -60,7 +61,11 @@ func (s *Scan) Replacement(of *Standing) (pod *corev1.Pod, certain bool) {
 func hidesInjection(it *admit.Item) bool {
 	pod := it.ExistingPod()
 	if record := affinityclass.RecordedInjection(pod.Annotations); record != nil {
-		return record.NodeAffinity != nil && !constraints.Added(&nextpod.WithoutInjection(pod).Spec, &pod.Spec).Affinity
+		if record.NodeAffinity == nil {
+			return false
+		}
+		canRevertAffinity := constraints.Added(&nextpod.WithoutInjection(pod).Spec, &pod.Spec).Affinity
+		return !canRevertAffinity
 	}
 
 	// Without a record, an injection is likely if a template of the workload gets one. An Outdated Pod
@@ -68,10 +73,11 @@ func hidesInjection(it *admit.Item) bool {
 	return !it.Outdated && slices.ContainsFunc(it.Workload.Templates(), func(template *admit.Item) bool { return template.Injected })
 }
 
-// followsOperator reports whether a Pod has the node constraints of some role in its operator's resource. It returns
-// true for any other controller.
+// followsOperator reports whether a Pod has the node constraints of some role in its operator's resource. A role
+// is a group of Pods that the resource configures separately. followsOperator returns true for any other controller.
 func followsOperator(it *admit.Item, controller *inventory.Controller) bool {
-	if controller.FullSpec != nil || len(controller.Requests) == 0 {
+	isBuiltIn := controller.FullSpec != nil
+	if isBuiltIn || len(controller.Requests) == 0 {
 		return true
 	}
 

@@ -13,33 +13,36 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 )
 
-// stages holds the result of each stage of one scan.
+// stageResults holds the result of each stage of one scan.
 type stageResults struct {
 	admitted  *admit.Admission
 	diagnosis *diagnose.Diagnosis
 	advice    *advise.Explanations
-	trials    trials
-	lookups   *lookups
+	trials    trials   // runs the admit and restart stages again for an edited workload
+	lookups   *lookups // reads the input that few scans need, such as volumes
 }
 
 // run is the whole scan. Each stage reads the results of those before it, and changes none of them. It fails only
 // if ctx ends.
+//
+// The scenario holds what the scan assumes, such as another mode for a namespace. The "next Pod" of a Pod or template
+// is the one that its controller would create now, as admission would leave it.
 func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.Inventory, scenario inventory.Scenario) (*stageResults, error) {
 	// 1. Inventory: the caller has loaded the Pods, workloads and Events. The rest is read on first use.
-	inScenario := evaluator.core.WithScenario(scenario)
+	scenarioEvaluator := evaluator.core.WithScenario(scenario)
 	reads := &lookups{ctx: ctx, scanner: sc, evaluator: evaluator, scenario: scenario}
 	if sc.DryRun != nil {
-		inScenario.DryRuns = dryRuns{reads}
+		scenarioEvaluator.DryRuns = dryRuns{reads}
 	}
 
 	// 2. Admit: a verdict and the next Pod for each Pod and template.
-	admitted, err := admit.Run(ctx, inScenario, in)
+	admitted, err := admit.Run(ctx, scenarioEvaluator, in)
 	if err != nil {
 		return nil, err
 	}
 
 	// 3. Restart: whether those Pods would be scheduled.
-	simulator := restart.Simulator{Admitted: admitted, Lookups: reads, Scheduler: inScenario.Options.Scheduler, Done: ctx.Done()}
+	simulator := restart.Simulator{Admitted: admitted, Lookups: reads, Scheduler: scenarioEvaluator.Options.Scheduler, Done: ctx.Done()}
 	restarts := restart.Run(simulator)
 
 	// 4. Diagnose: typed findings with their severities.
@@ -53,12 +56,12 @@ func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.
 	})
 
 	// 5. Advise: text and fixes. An edit is tried on stages 2 and 3 before it is offered.
-	tried := trials{Simulator: simulator, ctx: ctx, evaluator: inScenario, budgetCache: newBudgetCache(ctx, evaluator.Objects())}
-	advice := advise.Run(diagnosis, tried)
-	return &stageResults{admitted: admitted, diagnosis: diagnosis, advice: advice, trials: tried, lookups: reads}, ctx.Err()
+	editTrials := trials{Simulator: simulator, ctx: ctx, evaluator: scenarioEvaluator, budgetCache: newBudgetCache(ctx, evaluator.Objects())}
+	advice := advise.Run(diagnosis, editTrials)
+	return &stageResults{admitted: admitted, diagnosis: diagnosis, advice: advice, trials: editTrials, lookups: reads}, ctx.Err()
 }
 
-// scenario returns what the settings of the Scanner and the Evaluator assume.
+// scenario combines the settings of the Scanner and the Evaluator into the assumptions of a scan.
 func (sc *Scanner) scenario(evaluator *Evaluator) inventory.Scenario {
 	scenario := evaluator.core.Scenario
 	scenario.Namespaces = sc.podNamespaces
@@ -71,11 +74,11 @@ func (sc *Scanner) scenario(evaluator *Evaluator) inventory.Scenario {
 // Scan predicts what would happen to every added Pod and template if its Pods were created now, in
 // the mode of its namespace. It fails only if ctx ends.
 func (sc *Scanner) Scan(ctx context.Context, evaluator *Evaluator) (*Scan, error) {
-	found, err := sc.run(ctx, evaluator, sc.inventory, sc.scenario(evaluator))
+	results, err := sc.run(ctx, evaluator, sc.inventory, sc.scenario(evaluator))
 	if err != nil {
 		return nil, err
 	}
-	return newScan(found), nil
+	return newScan(results), nil
 }
 
 // ScanObject is like Scan for one Pod or workload, which need not have been added to the Scanner.
@@ -104,11 +107,11 @@ func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *mani
 	// Load the placement data now, because built-in admission needs it before the restart stage does. loadPlacement
 	// caches an error, and the restart stage reports it.
 	_ = sc.loadPlacement(ctx)
-	found, err := sc.run(ctx, evaluator, alone, scenario)
+	results, err := sc.run(ctx, evaluator, alone, scenario)
 	if err != nil {
 		return nil, err
 	}
-	return newScan(found), nil
+	return newScan(results), nil
 }
 
 // unread returns what could not be read in the scanned namespaces.
@@ -125,8 +128,8 @@ func (s *stageResults) unread() (all []inventory.Unread) {
 	return all
 }
 
-// Lineage walks the owners of a scanned Pod or template, whose result is s. It returns the object at which the walk
-// starts, and the outcome of the walk.
+// Lineage follows the chain of owners of a scanned Pod or template. s is its entry in Scan.Standings. Lineage returns
+// the object at which the walk starts, and the outcome of the walk.
 func (sc *Scanner) Lineage(ctx context.Context, evaluator *Evaluator, s *Standing) (*lineage.Object, lineage.Outcome) {
 	start := s.item.Request.Subject()
 

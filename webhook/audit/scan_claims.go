@@ -27,8 +27,8 @@ func (s *Scan) UnmountedClaims(namespace string) (canMount map[Object]bool, _ er
 		return nil, nil // the scan reports that
 	}
 
-	claims, unread := reads.evaluator.volumes.BoundClaims(reads.ctx, volumeLister(reads.evaluator.Objects()), namespace)
-	if errors.Is(unread, state.ErrNotInFiles) {
+	claims, readErr := reads.evaluator.volumes.BoundClaims(reads.ctx, volumeLister(reads.evaluator.Objects()), namespace)
+	if errors.Is(readErr, state.ErrNotInFiles) {
 		return nil, nil
 	}
 	namespaces := sets.New[string]()
@@ -45,10 +45,11 @@ func (s *Scan) UnmountedClaims(namespace string) (canMount map[Object]bool, _ er
 		}
 		bound, err := reads.BoundVolume(claim.Namespace, claim.Name)
 		if err != nil {
-			unread = err
+			readErr = err
 			continue
 		}
-		if bound.Spec.CSI == nil && !volumes.IsPinned(bound) {
+		mountsOnAnyNode := bound.Spec.CSI == nil && !volumes.IsPinned(bound)
+		if mountsOnAnyNode {
 			continue
 		}
 
@@ -64,7 +65,7 @@ func (s *Scan) UnmountedClaims(namespace string) (canMount map[Object]bool, _ er
 			canMount[object] = result == mounts
 		}
 	}
-	return canMount, unread
+	return canMount, readErr
 }
 
 // mountResult is what happens to a Pod that only mounts one claim.
@@ -100,8 +101,8 @@ func (s *Scan) tryMount(claim types.NamespacedName) mountResult {
 	return podCannotRun
 }
 
-// applyDefault gives a Pod without constraints what admission would add. It takes the server's review, because
-// a Pod's volumes decide whether it only prefers the cluster's default.
+// applyDefault gives a Pod without constraints what admission would add. It runs the server's admission logic,
+// because a Pod's volumes decide whether the cluster's default class is required or only preferred.
 func (s *Scan) applyDefault(pod *corev1.Pod) (limit nodelimit.Limit, admitted bool) {
 	cluster := s.admitted.Cluster
 	if !cluster.IsGoverned(pod.Namespace) {
@@ -110,12 +111,13 @@ func (s *Scan) applyDefault(pod *corev1.Pod) (limit nodelimit.Limit, admitted bo
 
 	request := &review.Request{Namespace: pod.Namespace, BeforeMutation: true}
 	request.Pod.Metadata.Name = pod.Name
-	decoded.SetTies(&request.Pod.Spec, &pod.Spec)
+	decoded.SetTies(&request.Pod.Spec, &pod.Spec) // copy what may tie the Pod to some nodes, here its claim
 	v := s.lookups.evaluator.core.WithScenario(s.lookups.scenario).Verdict(s.lookups.ctx, request)
 	limit = cluster.LimitOf(pod.Namespace, &v)
 
 	// Without injection, the author of the Pod has to copy the constraints of the class.
-	if v.Reason == review.ContractBroken && !cluster.Settings(pod.Namespace).Inject {
+	lacksClassConstraints := v.Reason == review.ContractBroken
+	if lacksClassConstraints && !cluster.Settings(pod.Namespace).Inject {
 		injection, err := affinityclass.Inject(pod, limit.Classes...)
 		injection.Apply(pod)
 		return limit, err == nil

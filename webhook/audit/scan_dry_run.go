@@ -12,7 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
-// dryRuns implements evaluate.DryRuns.
+// dryRuns implements evaluate.DryRuns. The scan creates a Pod as a server-side dry run to learn what other admission
+// plugins do to it.
 type dryRuns struct{ *lookups }
 
 func (d dryRuns) Create(ctx context.Context, pod *corev1.Pod) (*corev1.Pod, error) {
@@ -35,7 +36,9 @@ func (d dryRuns) Template(ctx context.Context, object Object) (*corev1.PodTempla
 	}
 
 	stored := d.scanner.inventory.Workloads[inventory.KeyOf(object)]
-	if stored == nil || d.scenario.IsUnsaved(object) || !d.scanner.isListed(object.Namespace) {
+	isInCluster := stored != nil && !d.scenario.IsUnsaved(object)
+	isInScannedNamespace := d.scanner.isListed(object.Namespace)
+	if !isInCluster || !isInScannedNamespace {
 		return nil, nil
 	}
 	if isNeeded := d.scanner.NeedsDryRun; isNeeded != nil && !isNeeded(stored.Owner) {

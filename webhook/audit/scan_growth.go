@@ -10,7 +10,7 @@ import (
 // This file lets a report ask whether an autoscaler may add a node, so that it agrees with the scan's findings.
 
 // ExpectsNode reports whether an autoscaler may add a node to a class of the scanned State that has no ready one. The
-// advice says why, or how an empty class gets nodes. Its Problem continues a sentence that starts with the class.
+// Advice gives the reason, or else explains how to add nodes. Its Problem is worded to follow the name of the class.
 // ExpectsNode is not safe for concurrent use.
 func (s *Scan) ExpectsNode(class *affinityclass.Class) (Advice, bool) {
 	growth := s.diagnosis.GrowthOfClass(class)

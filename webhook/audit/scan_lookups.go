@@ -68,7 +68,11 @@ func (l *lookups) OtherNamespaces() *admit.Admission {
 	assumesMode := l.scenario.Mode != ""
 	inOwnModes := l.evaluator.core.WithScenario(inventory.Scenario{})
 	others := l.scanner.inventory.Filter(func(s *inventory.Subject) bool {
-		return !l.scenario.Includes(s.Object.Namespace) && (!assumesMode || inOwnModes.IsGoverned(s.Object.Namespace))
+		isScanned := l.scenario.Includes(s.Object.Namespace)
+		if isScanned {
+			return false
+		}
+		return !assumesMode || inOwnModes.IsGoverned(s.Object.Namespace)
 	})
 	others.Storage = nil // these workloads are only for the check of volumes, which is not needed here
 

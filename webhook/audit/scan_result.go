@@ -18,14 +18,14 @@ import (
 
 // newScan builds the public result of a scan. It creates the Problems first, then a record for each workload, and
 // then the Standings. setFindings comes last, because it reads all of those.
-func newScan(found *stageResults) *Scan {
-	s := &Scan{admitted: found.admitted, diagnosis: found.diagnosis, lookups: found.lookups}
-	for _, u := range found.unread() {
+func newScan(results *stageResults) *Scan {
+	s := &Scan{admitted: results.admitted, diagnosis: results.diagnosis, lookups: results.lookups}
+	for _, u := range results.unread() {
 		s.Unread = append(s.Unread, u.Err)
 	}
 
 	problems := map[*advise.Entry]*Problem{}
-	for _, f := range found.advice.Entries {
+	for _, f := range results.advice.Entries {
 		p := newProblem(f)
 		problems[f] = &p
 		if f.Severity == diagnose.Note {
@@ -36,42 +36,42 @@ func newScan(found *stageResults) *Scan {
 	}
 
 	records := map[*admit.Workload]*WorkloadRecord{}
-	for _, w := range found.admitted.Workloads {
-		record := newRecord(found, w)
-		for _, f := range found.advice.ByWorkload[w] {
+	for _, w := range results.admitted.Workloads {
+		record := newRecord(results, w)
+		for _, f := range results.advice.ByWorkload[w] {
 			record.Problems = append(record.Problems, problems[f])
 		}
 		records[w] = record
 		s.Workloads = append(s.Workloads, record)
 	}
 
-	for _, it := range found.admitted.Items {
+	for _, it := range results.admitted.Items {
 		if it.Redundant { // a template that adds nothing to that of its controller
 			continue
 		}
 
 		record := records[it.Workload]
-		st := newStanding(found, it, record)
+		st := newStanding(results, it, record)
 		record.Observed.Unschedulable = cmp.Or(record.Observed.Unschedulable, st.Unschedulable) // the first one stays
 		record.Standings = append(record.Standings, st)
 		s.Standings = append(s.Standings, st)
 	}
 
 	for _, record := range s.Workloads {
-		record.setFindings(found.diagnosis.Summaries[record.workload])
+		record.setFindings(results.diagnosis.Summaries[record.workload])
 	}
 	return s
 }
 
 // newRecord returns the record of a workload, without its Standings, Problems and Findings.
-func newRecord(found *stageResults, w *admit.Workload) *WorkloadRecord {
-	summary := found.diagnosis.Summaries[w]
+func newRecord(results *stageResults, w *admit.Workload) *WorkloadRecord {
+	summary := results.diagnosis.Summaries[w]
 
 	// The conclusion comes from the one finding that the diagnose stage has chosen as decisive. A workload without such a
 	// finding runs.
 	conclusion := Conclusion{Result: ResultRuns}
 	if decided := summary.Conclusion; decided.Finding != nil {
-		conclusion = newConclusion(decided.Finding, found.advice.OnConclusion(found.diagnosis, w))
+		conclusion = newConclusion(decided.Finding, results.advice.OnConclusion(results.diagnosis, w))
 		conclusion.Severity = decided.Severity
 	}
 
@@ -84,12 +84,12 @@ func newRecord(found *stageResults, w *admit.Workload) *WorkloadRecord {
 		Conclusion: conclusion,
 		Outcome:    summary.Conclusion.Outcome,
 		workload:   w,
-		advice:     found.advice,
+		advice:     results.advice,
 	}
 }
 
 // newStanding returns the result for one Pod or template.
-func newStanding(found *stageResults, it *admit.Item, record *WorkloadRecord) *Standing {
+func newStanding(results *stageResults, it *admit.Item, record *WorkloadRecord) *Standing {
 	v := it.Review.Verdict
 	st := &Standing{
 		Object: it.Object,
@@ -107,14 +107,14 @@ func newStanding(found *stageResults, it *admit.Item, record *WorkloadRecord) *S
 		},
 		Source:   SourceOf(v),
 		Outdated: it.Outdated,
-		Stranded: found.diagnosis.IsStranded(it),
+		Stranded: results.diagnosis.IsStranded(it),
 		Missing:  it.Missing(),
 		Idle:     it.IsIdle(),
 		Gated:    it.Gated,
 		Workload: record,
 		item:     it,
 	}
-	st.preferred = countPreferredDefault(found.admitted.Cluster, it)
+	st.preferred = countPreferredDefault(results.admitted.Cluster, it)
 	if it.IsUnschedulable() {
 		st.Unschedulable = it.Unschedulable
 	}

@@ -22,6 +22,8 @@ type trials struct {
 	*budgetCache
 }
 
+// TryEdited predicts whether a workload would run if source, its Pod or template, were replaced with pod. It also
+// returns the nodes to which the policy would then limit it.
 func (t trials) TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Phase, nodelimit.Limit) {
 	w, edited := admit.Edited(t.ctx, t.evaluator, t.Admitted, source, pod)
 	violatesPolicy := w == nil
@@ -31,12 +33,15 @@ func (t trials) TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Phase, n
 	return t.Simulator.TryEdited(w, edited), t.Admitted.LimitOf(edited)
 }
 
+// FitTogether reports whether the edited workloads would all be admitted, and could restart without competing with
+// another workload for nodes.
 func (t trials) FitTogether(edits []advise.Edit) bool {
 	after := *t.Admitted
 	after.Workloads = slices.Clone(after.Workloads)
 	for _, edit := range edits {
 		w, _ := admit.Edited(t.ctx, t.evaluator, t.Admitted, edit.Template, edit.Pod)
-		if w == nil {
+		violatesPolicy := w == nil
+		if violatesPolicy {
 			return false
 		}
 		after.Workloads[slices.Index(after.Workloads, edit.Template.Workload)] = w
@@ -46,6 +51,8 @@ func (t trials) FitTogether(edits []advise.Edit) bool {
 	results := restart.Run(t.Simulator)
 	return !slices.ContainsFunc(after.Workloads, func(w *admit.Workload) bool {
 		restarted := results.OfWorkload(w)
-		return w.IsEdited && (restarted.Threatens != nil || restarted.Displaced)
+		takesRoomOfAnother := restarted.Threatens != nil
+		losesRoomToAnother := restarted.Displaced
+		return w.IsEdited && (takesRoomOfAnother || losesRoomToAnother)
 	})
 }

@@ -6,10 +6,17 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// This file limits a scan to some namespaces.
+// This file limits a scan to some namespaces. There are two limits, because a HelmRelease ("release") can deploy
+// into another namespace than its own:
+//
+//	method    limits              field              a second call
+//	ListedIn  Pods and workloads  podNamespaces      adds a namespace
+//	Only      HelmReleases        releaseNamespaces  replaces the namespace
+//
+// An empty list selects all namespaces.
 
-// ListedIn limits the scan to the Pods and workloads of a namespace, and of those from earlier
-// calls. It ignores "".
+// ListedIn adds a namespace to those whose Pods and workloads are scanned. Until it has added one, those of all
+// namespaces are scanned. It ignores "".
 func (sc *Scanner) ListedIn(namespace string) {
 	if namespace != "" && !slices.Contains(sc.podNamespaces, namespace) {
 		sc.podNamespaces = append(sc.podNamespaces, namespace)
@@ -20,10 +27,10 @@ func (sc *Scanner) isListed(namespace string) bool {
 	return len(sc.podNamespaces) == 0 || slices.Contains(sc.podNamespaces, namespace)
 }
 
-// Only limits the scan to the releases of a namespace, and replaces the limit of an earlier call. "" removes that
-// limit.
+// Only sets the one namespace whose HelmReleases are scanned. "" selects the HelmReleases of all namespaces again,
+// but leaves any limit on Pods and workloads, even one that an earlier call of Only has set.
 //
-// Unless ListedIn or Load has already limited the Pods and workloads, Only limits those too: to the namespace and
+// If nothing has limited the Pods and workloads yet, Only limits those too: to the namespace and
 // to the target namespaces of its releases. The State must therefore hold the releases before the call.
 func (sc *Scanner) Only(namespace string) {
 	if namespace == "" {
@@ -32,7 +39,8 @@ func (sc *Scanner) Only(namespace string) {
 	}
 
 	sc.releaseNamespaces = []string{namespace}
-	if len(sc.podNamespaces) > 0 {
+	podsAreLimited := len(sc.podNamespaces) > 0
+	if podsAreLimited {
 		return
 	}
 
@@ -54,7 +62,7 @@ func (sc *Scanner) Releases() []*lineage.Object {
 func (sc *Scanner) releasesToCheck() []*lineage.Object {
 	releases := slices.Clip(sc.Releases())
 	for _, release := range sc.ExtraReleases {
-		if _, held := sc.state.Releases().Release(release.Namespace, release.Name); !held {
+		if _, inState := sc.state.Releases().Release(release.Namespace, release.Name); !inState {
 			releases = append(releases, release)
 		}
 	}

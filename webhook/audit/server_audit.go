@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Replica runs audits and impact previews inside the server. It takes policy from the server's
+// Replica runs audits and impact previews inside one replica of the server. It takes policy from the server's
 // State, which must keep complete namespaces and nodes, and lists Pods and workloads from the API
 // server. It is safe for concurrent use.
 type Replica struct {
@@ -49,7 +49,7 @@ const (
 	namespaceTimeout = 30 * time.Second
 )
 
-// newEvaluator returns an Evaluator for a fork of the State.
+// newEvaluator returns an Evaluator for a fork of the State, which is a copy that watch events do not change.
 func (r *Replica) newEvaluator(known *state.State) *Evaluator {
 	options := Options{
 		Options:           r.Options,

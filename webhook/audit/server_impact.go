@@ -27,11 +27,11 @@ var errBusy = errors.New("another impact preview is in progress; try again")
 // The first line of the result is a summary. The following lines each describe one outcome for one
 // release, regressions first. They may name objects in any namespace.
 func (r *Replica) Foretell(ctx context.Context, kind schema.GroupKind, text []byte, gone bool) ([]string, error) {
-	row := state.Lookup(kind)
-	if row == nil {
+	kindInfo := state.Lookup(kind)
+	if kindInfo == nil {
 		return nil, fmt.Errorf("changing a %s does not affect the verdicts of other objects", kind)
 	}
-	object, _, err := row.Decode(text, "")
+	object, _, err := kindInfo.Decode(text, "")
 	if err != nil {
 		return nil, err
 	}

@@ -140,8 +140,9 @@ func templateViolations(ctx context.Context, evaluator *Evaluator, resource stri
 
 	for _, request := range requests {
 		v := evaluator.Verdict(ctx, request)
+		violatesClass := v.Reason == review.ContractBroken || v.Reason == review.FenceBroken || v.Reason == review.ClassesConflict
 		switch {
-		case v.Reason == review.ContractBroken || v.Reason == review.FenceBroken || v.Reason == review.ClassesConflict:
+		case violatesClass:
 			messages = append(messages, v.Message)
 		case v.Facts.Err != nil:
 			err = fmt.Errorf("evaluate %s: %w", document.Object, v.Facts.Err)

@@ -1,5 +1,8 @@
 // Package assumed wraps a policy to add an assumption, such as that a Pod is exempt or that its namespace is governed.
 // A review with the wrapped policy shows whether the assumption changes the verdict.
+//
+// Each wrapper implements review.Policies. The server answers its method Current from a cache and Live from the API
+// server. A scan has one fixed policy, so here both return the same.
 package assumed
 
 import (
@@ -38,9 +41,9 @@ func (s ExemptAll) Live(ctx context.Context, namespace string, _ []string) (*pol
 	return s.Current(ctx, namespace)
 }
 
-// Tenantless serves the policies of a State without its Tenants. It is used when the caller
-// may not read Tenants, as is usual with RBAC permissions in a single namespace. A Tenant only adds
-// restrictions, so whatever these policies deny is also denied with Tenants.
+// Tenantless serves the policies of a State without its Tenants, which are the objects that set the allowed classes of
+// a tree of namespaces. It is used when the caller may not read Tenants, as is usual with RBAC permissions in a
+// single namespace. A Tenant only adds restrictions, so whatever these policies deny is also denied with Tenants.
 type Tenantless struct{ state.Fixed }
 
 // Current returns the State's policy without the Tenants that apply to the namespace.
@@ -69,7 +72,7 @@ func (o Tenantless) Live(ctx context.Context, namespace string, _ []string) (*po
 }
 
 // Labelled serves the policy as it would be if a namespace had the enforce label. The namespace then gets
-// the default class of the cluster, and its grants count for reservedNodes.
+// the default class of the cluster, and may use the reserved nodes that have been granted to it.
 type Labelled struct {
 	review.Policies
 	Excluded func(namespace string) bool // reports whether the label would have no effect on the namespace

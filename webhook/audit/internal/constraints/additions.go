@@ -62,7 +62,10 @@ func isBuiltIn(t corev1.Toleration, pod *corev1.PodSpec) bool {
 		_, found := c.Resources.Requests[corev1.ResourceName(t.Key)]
 		return found
 	}
-	return strings.HasPrefix(t.Key, "node.kubernetes.io/") || slices.ContainsFunc(pod.Containers, requests) || slices.ContainsFunc(pod.InitContainers, requests)
+	if strings.HasPrefix(t.Key, "node.kubernetes.io/") {
+		return true
+	}
+	return slices.ContainsFunc(pod.Containers, requests) || slices.ContainsFunc(pod.InitContainers, requests)
 }
 
 // RequiredNodeAffinity returns the required node affinity of a Pod, or nil.

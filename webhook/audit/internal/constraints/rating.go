@@ -9,10 +9,10 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
-// Rating is what the node constraints and tolerations of a Pod make of one node. Two spellings of the same constraints
-// give every node the same Rating.
+// Rating is the result of matching the node constraints and tolerations of a Pod against one node. Ratings are compared
+// with ==: constraints that are written differently but mean the same give every node the same Rating.
 type Rating struct {
-	Accepts bool
+	Accepts bool // the labels and taints of the node allow the Pod
 
 	// A required spread counts the nodes that the Pod selects, even if it does not tolerate their taints.
 	countsForSpread bool
@@ -28,7 +28,7 @@ func NewRater(pod *corev1.Pod) func(*corev1.Node) Rating {
 		preferred = &nodeaffinity.PreferredSchedulingTerms{}
 	}
 	isRequired := func(c corev1.TopologySpreadConstraint) bool { return c.WhenUnsatisfiable == corev1.DoNotSchedule }
-	spreads := slices.ContainsFunc(pod.Spec.TopologySpreadConstraints, isRequired)
+	hasRequiredSpread := slices.ContainsFunc(pod.Spec.TopologySpreadConstraints, isRequired)
 
 	return func(node *corev1.Node) Rating {
 		if node == nil {
@@ -36,10 +36,10 @@ func NewRater(pod *corev1.Pod) func(*corev1.Node) Rating {
 		}
 		if !NodeAccepts(node, pod.Spec.Tolerations, required) {
 			matches, _ := required.Match(node)
-			return Rating{countsForSpread: spreads && matches}
+			return Rating{countsForSpread: hasRequiredSpread && matches}
 		}
 
-		rating := Rating{Accepts: true, countsForSpread: spreads, preference: preferred.Score(node)}
+		rating := Rating{Accepts: true, countsForSpread: hasRequiredSpread, preference: preferred.Score(node)}
 		for _, taint := range node.Spec.Taints {
 			if !schedulinghelpers.TolerationsTolerateTaint(logr.Discard(), pod.Spec.Tolerations, &taint, enableComparisonOperators) {
 				rating.softTaints++

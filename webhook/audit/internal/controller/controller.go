@@ -39,9 +39,10 @@ type Status struct {
 	RollsOut     bool // kubectl rollout restart replaces all its Pods
 	Strategy     Strategy
 
-	// Needs is the result of NeedsOf for its template. It is nil if no more Pods are created from the template.
+	// Needs has the fields of its template that affect scheduling, apart from the placement constraints; see NeedsOf.
+	// It is nil if no more Pods are created from the template.
 	Needs          *corev1.PodSpec
-	Digest         uint64 // of the JSON of the template's PodSpec
+	Digest         uint64 // a hash of the JSON of the template's PodSpec
 	ClaimTemplates []corev1.PersistentVolumeClaim
 	// Claims are the names of the PersistentVolumeClaims of all replicas, as far as MaxClaims allows.
 	Claims []string
@@ -83,7 +84,8 @@ func Read(owner *lineage.Object, text []byte, controlled bool) (Status, error) {
 	s.Edited = fields.ObservedGeneration() > 1
 	s.Idle = fields.Spec.Suspend
 	isArgoRolloutUnfinished := fields.Status.StableRS != fields.Status.CurrentPodHash
-	s.Halted = fields.Spec.Paused || fields.Condition("Progressing", "False") != nil || isArgoRolloutUnfinished
+	isStuck := fields.Condition("Progressing", "False") != nil
+	s.Halted = fields.Spec.Paused || isStuck || isArgoRolloutUnfinished
 	if !builtIn {
 		// An operator's resource may have a partition like a StatefulSet. Its meaning is not known, so assume that
 		// any Pod may keep its older template.
@@ -131,7 +133,8 @@ func (s *Status) countPods(kind string, fields *controllerfields.Fields, control
 		// Only Pods of the current template count, so a rollout that cannot create its new Pods shows as Missing. At its
 		// maxSurge limit, a rollout wants no more Pods until the new ones are ready.
 		maxSurge := scale(spec.Strategy.RollingUpdate.MaxSurge, "25%", replicas, roundUp)
-		if status.Replicas < replicas+maxSurge || s.CreateFailure != "" {
+		isBelowSurgeLimit := status.Replicas < replicas+maxSurge
+		if isBelowSurgeLimit || s.CreateFailure != "" {
 			s.Missing = replicas - min(status.Replicas, status.UpdatedReplicas)
 		}
 

@@ -137,7 +137,8 @@ func (e *Evaluator) possibleCreators(request *review.Request, exemption *affinit
 	spec := exemption.Spec()
 	selectsPods := spec.OwnerKind != nil || spec.PodSelector != nil
 	isBarePod := podrequest.ControllerKind(request) == nil
-	if selectsPods || (isBarePod && len(spec.Namespaces) > 0) {
+	listsNamespaces := len(spec.Namespaces) > 0
+	if selectsPods || (isBarePod && listsNamespaces) {
 		return exemption.Usernames()
 	}
 	return nil

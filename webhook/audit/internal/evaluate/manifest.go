@@ -8,8 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file reports where a manifest may differ from the Pod that the webhook will receive. The check does not apply
-// to an existing Pod (request.Stored), because that has passed through the API server already.
+// This file finds invalid labels in a manifest, which show that the webhook will receive a different Pod. The check
+// does not apply to an existing Pod (request.Stored), because the API server has validated that already.
 
 // findInvalidLabel returns an Unknown verdict if an admitted Pod has an invalid label whose final value
 // could change the verdict. Such a label is usually an unsubstituted variable, as in the nodeSelector zone=${ZONE}.

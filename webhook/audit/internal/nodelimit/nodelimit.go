@@ -24,7 +24,8 @@ type Limit struct {
 	Fence bool
 }
 
-// Of returns the nodes that a Pod with this verdict may use once any class change has finished.
+// Of returns the nodes that a Pod may use, given the verdict of admission on it. If the Pod's HelmRelease is changing
+// its class, the result holds once that change has finished.
 func Of(policies *policy.Snapshot, namespace string, v *review.Verdict) Limit {
 	switch v.Reason {
 	case review.MirrorPod:
@@ -64,6 +65,7 @@ func (l Limit) Confines(pod *corev1.Pod) bool {
 	})
 }
 
+// isMet reports whether a test holds for any class of a fence, or else for all classes.
 func (l Limit) isMet(by func(*affinityclass.Class) bool) bool {
 	if l.Fence {
 		return slices.ContainsFunc(l.Classes, by)

@@ -16,8 +16,8 @@ type Listed interface {
 	Owner(lineage.Ref) (*lineage.Object, bool)
 }
 
-// Cached returns a review.Begin whose reviews share their reads of owners. They use a listed or cached owner even if
-// they ask for a live read.
+// Cached returns a review.Begin, which is the function that gives each admission review its reader of owners. These
+// readers share one cache. They return a listed or cached owner even if a review asks for a live (uncached) read.
 func Cached(reader *cluster.Reader, listed Listed) review.Begin {
 	cache, err := lru.New[lineage.Ref, readResult](maxCachedReads)
 	if err != nil {

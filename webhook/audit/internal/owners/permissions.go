@@ -9,6 +9,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file wraps a review.Begin, which is the function that gives each admission review its reader of owners.
+// affinityctl reads with the user's RBAC permissions, so it has to imitate the reads that would fail on the server.
+
 // WithServerPermissions wraps begin so that reading an owner fails if the server may not read its
 // kind. refusal returns the server's error for such a kind, and nil for any other. If refusal itself
 // is nil, no kind is refused.

@@ -31,7 +31,7 @@ func ForPod(namespace string, object []byte) (*review.Request, error) {
 }
 
 // Completed returns the Pod with the affinity terms that the server derives from its binary affinity
-// annotation on creation.
+// annotation on creation. That annotation places a Pod near, or away from, Pods with a given tag.
 func Completed(pod review.Pod) (review.Pod, error) {
 	ops := review.Terms(&review.Request{Pod: pod})
 	if len(ops) == 0 {

@@ -96,8 +96,9 @@ func IsGated(request *review.Request) bool {
 }
 
 // WithoutPastInjection returns the request for an existing Pod with its original constraints, or nil
-// if the Pod was never injected. A tenant can forge the annotation, so the result only predicts the Pod's
-// replacement. Whether the Pod itself is outside its class or on a reserved node must not depend on it.
+// if the Pod was never injected. The mutating webhook records in an annotation which constraints it has injected.
+// A tenant can forge that annotation, so the result only predicts the Pod's replacement. Whether the Pod itself
+// is outside its class or on a reserved node must not depend on it.
 func WithoutPastInjection(request *review.Request) *review.Request {
 	past := affinityclass.RecordedInjection(request.Pod.Metadata.Annotations)
 	if !request.Stored || past == nil {
@@ -126,7 +127,8 @@ func IsDaemonPod(request *review.Request) bool {
 	return controller != nil && *controller == schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
 }
 
-// IsNodeAgent reports whether a request is for a host Pod of a DaemonSet, or for its template.
+// IsNodeAgent reports whether a request is for a Pod or template of a DaemonSet that has hostNetwork or a hostPath
+// volume.
 func IsNodeAgent(request *review.Request) bool {
 	return request.Pod.Spec.Host && IsDaemonPod(request)
 }

@@ -39,7 +39,7 @@ type listedClaims struct {
 	volumeNames map[string]string       // by claim; empty if the claim is not bound
 	byPrefix    map[string][]string     // names of bound claims, by the name without its trailing digits
 	byOwner     map[claimOwner][]string // names of bound claims
-	reusable    []string                // see BoundClaims
+	reusable    []string                // names of bound claims that are neither being deleted nor owned by a Pod
 	err         error
 }
 
@@ -71,11 +71,11 @@ func (c *Cache) loadClaims(ctx context.Context, list Lister, namespace string) {
 
 	found := map[string]*listedClaims{namespace: newListedClaims()}
 	err := list(ctx, state.PersistentVolumeClaim, namespace, func(d *manifest.Document) error {
-		own := cmp.Or(namespace, d.Object.Namespace)
-		if found[own] == nil {
-			found[own] = newListedClaims()
+		claimNamespace := cmp.Or(namespace, d.Object.Namespace)
+		if found[claimNamespace] == nil {
+			found[claimNamespace] = newListedClaims()
 		}
-		return found[own].add(d)
+		return found[claimNamespace].add(d)
 	})
 	if err != nil && !apierrors.IsNotFound(err) { // a kind that is not served has no objects
 		found[namespace].err = err
@@ -130,12 +130,12 @@ func (c *Cache) BoundClaims(ctx context.Context, list Lister, namespace string) 
 	defer c.mu.Unlock()
 
 	c.loadClaims(ctx, list, namespace)
-	for _, own := range slices.Sorted(maps.Keys(c.claims)) {
-		if namespace != "" && own != namespace {
+	for _, claimNamespace := range slices.Sorted(maps.Keys(c.claims)) {
+		if namespace != "" && claimNamespace != namespace {
 			continue
 		}
-		for _, name := range c.claims[own].reusable {
-			claims = append(claims, types.NamespacedName{Namespace: own, Name: name})
+		for _, name := range c.claims[claimNamespace].reusable {
+			claims = append(claims, types.NamespacedName{Namespace: claimNamespace, Name: name})
 		}
 	}
 	return claims, c.claims[namespace].err

@@ -12,8 +12,9 @@ import (
 
 // NeededDrivers returns the CSI drivers that the volumes of a Pod need on its node. request describes the same Pod.
 //
-// A driver counts only if the CSINode of presentNode lists it. If presentNode is empty, any CSINode is enough. Otherwise
-// the CSINodes were not read, or the name is that of a provisioner which is no CSI driver.
+// It leaves out a driver that the CSINode of presentNode does not list or, if presentNode is empty, that no CSINode
+// lists. Such a name proves nothing: the CSINodes may not have been read, or it may be that of a provisioner which is
+// no CSI driver.
 func NeededDrivers(snapshot *placement.Snapshot, pod *corev1.Pod, request *placement.Request, presentNode string) (drivers []string) {
 	cycle := snapshot.NewOverlay(0).NewCycle(request, metav1.NamespaceAll)
 	storage := cycle.Storage

@@ -16,6 +16,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file serves a scan that predicts a change. The "stored" template of a workload is the one in the cluster,
+// and the "applied" template is the one that the change would write.
+
 // keepMutations adds to an applied template the constraints that a running Pod has and its stored template lacks.
 // Other mutating webhooks have added those, and are assumed to do the same for the new template. It edits applied
 // in place.
@@ -40,7 +43,8 @@ func keepMutations(in *Inventory, applied *Controller) {
 	// raises a Pod's generation above 1 when its spec changes.
 	pods := in.PodsOf(stored.Object)
 	at := slices.IndexFunc(pods, func(pod *Subject) bool {
-		return pod.FullSpec != nil && pod.Generation <= 1 && !IsOlder(pod.Request, in.ControllersOf(pod), stored)
+		isAsAdmitted := pod.FullSpec != nil && pod.Generation <= 1
+		return isAsAdmitted && !IsOlder(pod.Request, in.ControllersOf(pod), stored)
 	})
 	old := stored.Requests[0]
 	request := new(*applied.Requests[0]) // a copy, which is edited below
@@ -50,7 +54,7 @@ func keepMutations(in *Inventory, applied *Controller) {
 	}
 
 	// template is the stored spec, running is that of its Pod without our injection, and next is the applied spec.
-	// next is built without its FullSpec, which addNeeds edits separately.
+	// next is built without its FullSpec, which addFullSpecFields edits separately.
 	template := &podrequest.Pod(old, stored.FullSpec).Spec
 	running := &nextpod.WithoutInjection(pods[at].ExistingPod()).Spec
 	next := podrequest.Pod(request, nil).Spec.DeepCopy()
@@ -59,7 +63,8 @@ func keepMutations(in *Inventory, applied *Controller) {
 	// Mutated records that a webhook is assumed to add constraints. With a RuntimeClass, the additions may come from
 	// built-in admission instead.
 	spec := &request.Pod.Spec
-	applied.Mutated = spec.RuntimeClassName == "" && !constraints.Equal(&corev1.Pod{Spec: *next}, podrequest.Pod(request, nil))
+	hasRuntimeClass := spec.RuntimeClassName != ""
+	applied.Mutated = !hasRuntimeClass && !constraints.Equal(&corev1.Pod{Spec: *next}, podrequest.Pod(request, nil))
 
 	spec.Constraints = affinityclass.ConstraintsOf(next)
 	spec.Tolerations = next.Tolerations
@@ -67,12 +72,12 @@ func keepMutations(in *Inventory, applied *Controller) {
 	applied.Requests = []*review.Request{request}
 
 	applied.FullSpec = applied.FullSpec.DeepCopy()
-	addNeeds(applied.FullSpec, template, running)
+	addFullSpecFields(applied.FullSpec, template, running)
 }
 
-// addNeeds does the same as addConstraints for the scheduler, the priority and the requests. Package nextpod adds
+// addFullSpecFields does the same as addConstraints for the scheduler, the priority and the requests. Package nextpod adds
 // the sidecars.
-func addNeeds(next, template, running *corev1.PodSpec) {
+func addFullSpecFields(next, template, running *corev1.PodSpec) {
 	keepAdded(&next.SchedulerName, template.SchedulerName, running.SchedulerName)
 	keepAdded(&next.PriorityClassName, template.PriorityClassName, running.PriorityClassName)
 

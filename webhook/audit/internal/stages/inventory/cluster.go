@@ -19,7 +19,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Cluster is the policy and the nodes as they are in a Scenario. All of it is in memory.
+// Cluster is the policy and the nodes as they are under the assumptions of a Scenario. All of it is in memory.
+//
+// A namespace is governed if it has a mode (audit, warn or deny), in which the webhook reviews its Pods. To adopt a
+// namespace is to start governing it. A HelmRelease is underived if it names a class that the webhook has not yet
+// passed to its chart.
 type Cluster struct {
 	Scenario
 	State *state.State
@@ -120,7 +124,6 @@ func (c *Cluster) ModeOf(namespace string) (mode policy.Mode, counts bool) {
 // even in a namespace that is not governed.
 func (c *Cluster) LimitOf(namespace string, v *review.Verdict) nodelimit.Limit {
 	isUngoverned := !c.assumesMode() && !c.IsGoverned(namespace)
-	// An underived release names a class, but the webhook has not processed it, so it has not received the class.
 	if isUngoverned && (v.Facts.Release == nil || policy.Underived(v.Facts.Release)) {
 		return nodelimit.Limit{} // nothing limits the Pod
 	}
@@ -137,7 +140,8 @@ func (c *Cluster) ReportsNoNodes(limit nodelimit.Limit) bool {
 	mayHaveNodes := func(class *affinityclass.Class) bool {
 		object, found := state.Object[*v1alpha1.AffinityClass](c.State, state.AffinityClass, types.NamespacedName{Name: class.Name()})
 		isCurrent := func(condition metav1.Condition) bool { return condition.ObservedGeneration == object.Generation }
-		return !found || object.Status.Nodes.Matching > 0 || !slices.ContainsFunc(object.Status.Conditions, isCurrent)
+		hasCurrentStatus := found && slices.ContainsFunc(object.Status.Conditions, isCurrent)
+		return !hasCurrentStatus || object.Status.Nodes.Matching > 0
 	}
 	return limit.HasClasses() && !slices.ContainsFunc(limit.Classes, mayHaveNodes)
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file derives the Inventory of a hypothetical scan. The original stays as it is.
+// This file derives the Inventory of a hypothetical scan. The original stays as it is. A subject is one Pod or
+// Pod template that the scan evaluates.
 
 // Filter returns an Inventory that has only some of the subjects.
 func (in *Inventory) Filter(keep func(*Subject) bool) *Inventory {
@@ -51,8 +52,8 @@ func (in *Inventory) WithOnly(d *manifest.Document, requests []*review.Request) 
 	return alone.WithApplied(*t, func(*Subject) bool { return true }), nil
 }
 
-// WithApplied returns the Inventory after a workload is applied. If its template changes, that also replaces
-// the Pods for which owns returns true. Each replaced subject keeps its stored version in Before.
+// WithApplied returns the Inventory after a workload is created or updated, as by kubectl apply. If its template changes,
+// that also replaces the Pods for which owns returns true. Each replaced subject keeps its stored version in Before.
 func (in *Inventory) WithApplied(applied Controller, owns func(*Subject) bool) *Inventory {
 	t := &applied
 	after := *in
@@ -85,14 +86,15 @@ func (in *Inventory) WithApplied(applied Controller, owns func(*Subject) bool) *
 	// A new workload has no Pods to replace. With several templates, it is not known which Pods are replaced.
 	t.ReplacesPods = changesStoredTemplate && len(t.Requests) == 1
 	if !t.ReplacesPods {
-		// The existing Pods stay. Keep the stored digest, so that IsBuiltFrom still matches them with this template.
+		// The existing Pods stay. Keep the stored hash of the Pod spec, so that IsBuiltFrom still matches them with
+		// this template.
 		if stored := in.Workloads[t.Key()]; stored != nil {
 			t.Status.Digest = stored.Status.Digest
 		}
 		return &after
 	}
 
-	// 2. Give the only template what other webhooks add. keepMutations may replace the request and the needs of t, so
+	// 2. Give the only template what other webhooks add. keepMutations may replace the request and the FullSpec of t, so
 	// update the subject that step 1 created for t. The original Inventory does not share that subject.
 	keepMutations(in, t)
 	for _, s := range after.Subjects {

@@ -18,7 +18,8 @@ import (
 // A rollout uses the template of the top-level workload: see admit.AdmitNextPod. A deleted or evicted Pod is
 // replaced from the template of its direct controller, which may be older: see Replace. Both call Build.
 
-// Build turns pod, a copy of the template, into the Pod of one replica. An empty revision keeps that of the sample.
+// Build turns pod, a copy of the template, into the Pod of one replica. sample is a running Pod, which shows what
+// other webhooks add. An empty revision keeps that of the sample.
 func (t *Controller) Build(pod *corev1.Pod, name, revision string, sample nextpod.Sample, admission podmodel.Source) {
 	controller := &podmodel.Controller{
 		APIVersion:     t.Object.APIVersion,
@@ -49,7 +50,8 @@ func Replace(running *corev1.Pod, t *Controller, origin nextpod.Origin, admissio
 	original := AsCreated(running)
 	keepsRevision := t == nil || nextpod.Template{Partition: t.Status.Partition}.KeepsRevision(running.Name)
 	if keepsRevision || t.template() == nil {
-		return original, !wasModified(running) && (keepsRevision || origin != nextpod.Older)
+		comesFromSameTemplate := keepsRevision || origin != nextpod.Older
+		return original, comesFromSameTemplate && !wasModified(running)
 	}
 
 	pod = podrequest.Pod(t.template(), t.FullSpec).DeepCopy()
@@ -59,7 +61,8 @@ func Replace(running *corev1.Pod, t *Controller, origin nextpod.Origin, admissio
 	}
 
 	// Without a revision, a constraint that only the running Pod has may come from a webhook or from an older template.
-	certain = origin != nextpod.Unknown || !t.Status.Edited || constraints.Added(&pod.Spec, &original.Spec).IsEmpty()
+	mayBeOlder := origin == nextpod.Unknown && t.Status.Edited
+	certain = !mayBeOlder || constraints.Added(&pod.Spec, &original.Spec).IsEmpty()
 
 	var revision string
 	if t.Owner.GroupKind == StatefulSet { // for the other kinds, Status.Revision is not the value of a label
@@ -75,6 +78,7 @@ func (t *Controller) template() *review.Request {
 	if t.FullSpec == nil {
 		return nil
 	}
+	// A built-in workload has one template. Which of these fields holds it depends on why it was kept.
 	return cmp.Or(cmp.Or(t.Requests...), t.Daemon, t.Storage)
 }
 

@@ -25,14 +25,15 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Pod holds the fields of an existing Pod that a scan needs.
+// Pod holds the fields of an existing Pod that a scan needs. The embedded review.Pod has those that a review, which
+// is one run of the admission logic, reads.
 type Pod struct {
 	review.Pod
 	PodDetails
 	Namespace, Node string
 
-	unread   error             // set if only the name, namespace and node could be decoded
-	resizing *corev1.PodStatus // set while a resize makes it use other resources than it requests
+	decodeErr error             // set if only the name, namespace and node could be decoded
+	resizing  *corev1.PodStatus // set while a resize makes it use other resources than it requests
 }
 
 // PodDetails holds the fields of a Pod that a scan needs and a review does not.
@@ -177,7 +178,7 @@ func ReadPod(text []byte) (Pod, bool, error) {
 	err := json.Unmarshal(text, &head, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true))
 	pod := Pod{Namespace: head.Metadata.Namespace, Node: head.Spec.NodeName}
 	pod.Metadata.Name = head.Metadata.Name
-	pod.unread = fmt.Errorf("read Pod %s/%s: %.300s", pod.Namespace, head.Metadata.Name, decodeErr.Error())
+	pod.decodeErr = fmt.Errorf("read Pod %s/%s: %.300s", pod.Namespace, head.Metadata.Name, decodeErr.Error())
 	return pod, false, err
 }
 
@@ -236,9 +237,10 @@ func podFromObject(whole *corev1.Pod) Pod {
 	return pod
 }
 
-// requiresNeighbours reports whether the Pod has a required binary affinity. It returns false for an
-// invalid value, which can be reported without knowing any other Pod.
-func (p *Pod) requiresNeighbours() bool {
+// requiresBinaryAffinity reports whether the Pod has a required binary affinity, which is an annotation that
+// places it near, or away from, Pods with a given tag. It returns false for an invalid value, which can be reported
+// without knowing any other Pod.
+func (p *Pod) requiresBinaryAffinity() bool {
 	parsed, errs := binaryaffinity.Of(p.Metadata.Annotations, nil)
 	return len(errs) == 0 && parsed.Value.Requires()
 }
@@ -246,9 +248,12 @@ func (p *Pod) requiresNeighbours() bool {
 // creator returns what the Pod itself reveals about its creator. A mirror Pod is owned by its Node
 // and was created by a kubelet, so its Creator has the kubelets' group. For any other Pod the Creator is zero.
 func (p *Pod) creator() review.Creator {
+	isNode := func(owner metav1.OwnerReference) bool {
+		return schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind) == corev1.SchemeGroupVersion.WithKind("Node")
+	}
 	_, mirror := p.Metadata.Annotations[lineage.AnnotationMirrorPod]
 	for _, owner := range p.Metadata.OwnerReferences {
-		if mirror && schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind) == corev1.SchemeGroupVersion.WithKind("Node") {
+		if mirror && isNode(owner) {
 			return review.Creator{Groups: []string{"system:nodes"}}
 		}
 	}
@@ -258,7 +263,7 @@ func (p *Pod) creator() review.Creator {
 // isSiblingOf reports whether the Pod differs from another only in identity, node and status.
 // A Pod with a required binary affinity has no siblings, because its verdict depends on which Pod it is.
 func (p *Pod) isSiblingOf(other *Subject) bool {
-	if !other.IsPod() || other.DecodeFailure != nil || p.unread != nil {
+	if !other.IsPod() || other.DecodeFailure != nil || p.decodeErr != nil {
 		return false
 	}
 
@@ -267,7 +272,7 @@ func (p *Pod) isSiblingOf(other *Subject) bool {
 		own.GenerateName == theirs.GenerateName &&
 		maps.Equal(own.Labels, theirs.Labels) &&
 		maps.Equal(own.Annotations, theirs.Annotations) &&
-		!p.requiresNeighbours() &&
+		!p.requiresBinaryAffinity() &&
 		reflect.DeepEqual(&own.OwnerReferences, &theirs.OwnerReferences) &&
 		reflect.DeepEqual(&p.Spec, &other.Request.Pod.Spec) &&
 		reflect.DeepEqual(p.FullSpec, other.FullSpec)

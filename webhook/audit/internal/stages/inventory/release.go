@@ -12,6 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file describes Flux HelmReleases ("releases") and the progress of their upgrades.
+
 // ReleaseName returns namespace/name, or "" for nil.
 func ReleaseName(release *lineage.Object) string {
 	if release != nil {
@@ -69,7 +71,8 @@ func ReadUpgrade(release *lineage.Object, document *manifest.Document) Upgrade {
 	for _, c := range whole.Status.Conditions {
 		// Flux keeps the Released condition of a failed upgrade while it deploys the corrected spec.
 		isCurrent := cmp.Or(c.ObservedGeneration, r.Generation) == r.Generation
-		if (c.Type == "Ready" || c.Type == "Released" && isCurrent) && c.Status == "False" {
+		describesCurrentSpec := c.Type == "Ready" || (c.Type == "Released" && isCurrent)
+		if describesCurrentSpec && c.Status == "False" {
 			return Upgrade{Suspended: r.Suspended, Failed: true, Condition: &c}
 		}
 	}

@@ -19,7 +19,8 @@ import (
 type Scenario struct {
 	Namespaces []string    // those that are scanned; empty for all
 	Mode       policy.Mode // replaces the mode of every namespace, unless empty
-	// Adoption treats the namespaces as governed, so that their annotations and releases count.
+	// Adoption treats the namespaces as governed (reviewed by the webhook), so that their annotations and HelmReleases
+	// count.
 	Adoption bool
 	// Injection has the namespaces in which injection is assumed to be turned on (true) or off (false). The
 	// State already has those labels.
@@ -43,7 +44,8 @@ type Change struct {
 	IsAfter   bool         // false in the first scan, before the change; true in the second, after it
 	// Creator creates the Pods whose creator cannot be inferred.
 	Creator string
-	// Delivered holds the class that each release had before, by namespace/name. It is empty in the first scan.
+	// Delivered holds the class that each HelmRelease passed to its chart before the change, by namespace/name. It is
+	// empty in the first scan.
 	Delivered map[string]*affinityclass.Class
 }
 
