@@ -7,7 +7,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
-// DescribeStale describes a fact of the kind Stale or StaleOutside.
+// This file advises on a stale Pod: a Pending Pod that was created under an earlier policy. Admission does not see it
+// again, so the scheduler can still place it on reserved nodes, or outside its classes.
+
+// DescribeStale says where the stale Pod of a fact can be scheduled.
 func DescribeStale(f *diagnose.Fact) string {
 	const start = "a Pending Pod keeps the constraints that it was created with, so it can be scheduled "
 	if f.Class != nil {
@@ -18,6 +21,7 @@ func DescribeStale(f *diagnose.Fact) string {
 
 // adviseOnStale offers no fix if the policy leaves a replacement no node. Another finding then has the fix for that.
 func (a *adviser) adviseOnStale(f *diagnose.Finding) Advice {
+	// If another webhook has removed the injection, a replacement would lose it too.
 	if removal := describeRemoval(f.Item); removal != "" {
 		return newAdvice(DescribeStale(f.Fact)+"; "+removal, fixbuilder.KeepInjection)
 	}
@@ -25,7 +29,9 @@ func (a *adviser) adviseOnStale(f *diagnose.Finding) Advice {
 	var pods []*admit.Item
 	for _, fact := range f.Facts {
 		failure := a.Restarts.Of(fact.Item).Failure
-		if a.IsStranded(fact.Item) || failure != nil && failure.Blame == restart.BlamePolicy && !failure.LacksOnlyRoom {
+		policyLeavesNoNode := failure != nil && failure.Blame == restart.BlamePolicy && !failure.LacksOnlyRoom
+		hasVolumeOutsideClass := a.IsStranded(fact.Item)
+		if policyLeavesNoNode || hasVolumeOutsideClass {
 			return newAdvice(DescribeStale(f.Fact))
 		}
 		pods = append(pods, fact.Item)
