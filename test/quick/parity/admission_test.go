@@ -100,8 +100,12 @@ func (w *scenario) compareWorkloadWebhook(t *testing.T, s *server, all []*evalua
 	}
 }
 
-// isKeptOffWarning reports whether a warning is about an admitted Pod that only reserved nodes suit.
-func isKeptOffWarning(text string) bool { return strings.Contains(text, "no other node suits it") }
+// isKeptOffWarning reports whether a warning is about an admitted Pod that only reserved nodes suit. If the
+// text is long, its fix is a warning of its own.
+func isKeptOffWarning(text string) bool {
+	isItsFix := strings.HasPrefix(text, "change it to run on nodes that it may use; or") && strings.HasSuffix(text, ", and then delete the Pending Pods")
+	return isItsFix || strings.Contains(text, "no other node suits it")
+}
 
 // verdictFromMetrics returns the verdict and reason of the only review that the registry counted.
 func verdictFromMetrics(t *testing.T, registry *prometheus.Registry) (verdict, reason string) {
