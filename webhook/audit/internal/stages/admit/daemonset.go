@@ -113,8 +113,8 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Admission, w 
 			continue
 		}
 
-		awaitsClass := r.chartAwaitsClass(it)
-		isStale := it.Replacement != it // as set by linkReplacements
+		awaitsClass := r.chartAwaitsClass(it) // Flux is yet to render its chart with another class
+		isStale := it.Replacement != it       // it comes from an older template, which is then its Replacement
 		mayDifferFromTemplate := isStale || it.IsReplacedByChange() || awaitsClass
 		if mayDifferFromTemplate {
 			it.Replacement = nil

@@ -17,9 +17,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
-// This file is the part of the corrector (losses.go) for a change of Nodes. The fix that it builds leaves a node wholly
-// unchanged, together with each class that the change adapts to it.
-// To undo only a part of a renamed taint or label would open a reserved pool, or empty a class.
+// A corrector lists the parts of a change to leave out, so that one workload keeps running. Its fields before and after
+// describe the cluster, was and is describe the workload, and used has the nodes that the workload could use.
+//
+// This file handles a change of Nodes. It leaves a node wholly unchanged, together with each class that the change adapts
+// to it. To undo only a part of a renamed taint or label would open a reserved pool, or empty a class.
 
 // keepNodes keeps the nodes that the workload loses.
 func (d *corrector) keepNodes() {
@@ -50,7 +52,7 @@ func (d *corrector) keepNodes() {
 
 // closesNode reports whether an edit can take a node from the workload.
 func (d *corrector) closesNode(old, edited *corev1.Node) bool {
-	// A new Pod gets the tolerations of its class once the other steps let it use that class.
+	// A new Pod gets the tolerations of its class if the correction already restores the namespace's access to that class.
 	blocking := sets.New(constraints.Untolerated(edited, d.is.tolerations)...)
 	regainsClass := d.Has(correction.KeepGrant) || d.Has(correction.KeepUnrestricted) || d.Has(correction.KeepAllowed)
 	if class, err := d.after.policies.Class(d.was.class); err == nil && regainsClass {

@@ -25,8 +25,7 @@ import (
 //
 // The engine's result has Reasons only if some new Pod finds no node, and Victims only if Pods would be preempted.
 //
-// Every plan records a Trigger, such as HasOlderPods or Moves, which says why the workload restarts. inputOf tells
-// the engine only whether it is a probe or restarts last.
+// A probe is a plan that only tests whether its Pods would fit, and takes no capacity. The engine calls that Idle.
 
 // maxSchedulingSteps bounds the work for one workload, because tenants choose the number and size of replicas.
 const maxSchedulingSteps = 200_000_000
@@ -95,7 +94,7 @@ func (s Simulator) simulateAlone(p *plan, with admit.Variant) (*placement.Restar
 		return nil, err
 	}
 	result := &s.simulate(input)[0]
-	s.checkDrivers(p, with, result)
+	s.checkDrivers(p, with, result) // the engine, like the scheduler, allows a node that lacks a CSI driver
 	return result, nil
 }
 
@@ -113,12 +112,12 @@ func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, erro
 	_ = s.Lookups.LoadPlacement() // unreadPodsOrQuotas reports the error
 
 	// A workload can have a second plan for Pods that it creates later. The two need different names.
-	isForLaterPods := p.trigger == Idle || p.precedingMove != nil
+	isSecondPlan := p.trigger == Idle || p.precedingMove != nil
 	input := placement.Restart{
-		Name:           fmt.Sprint(p.workload.Object, isForLaterPods),
+		Name:           fmt.Sprint(p.workload.Object, isSecondPlan),
 		Replicas:       make([]placement.Replica, len(p.steps)),
 		Idle:           p.isProbe(),
-		Later:          planner{s.Admitted}.restartsLast(p),
+		Later:          planner{s.Admitted}.restartsLast(p), // its Pod affinity depends on where other workloads end up
 		MaxSurge:       p.strategy.MaxSurge,
 		MaxUnavailable: p.strategy.MaxUnavailable,
 		Paired:         p.strategy.Paired,
@@ -177,7 +176,7 @@ func sharesPod(r, other step, request *placement.Request) bool {
 // the Pod's bound volumes into the placement snapshot.
 func (s Simulator) newRequest(r step, with admit.Variant) (*placement.Request, error) {
 	pod, admission := s.Admitted.AdmitNextPod(r.newPod, with)
-	if r.keepsNodes {
+	if r.keepsNodes { // the step tests a rollout on the present nodes
 		constraints.CopyNodeConstraints(&pod.Spec, &r.oldPod.ExistingPod().Spec)
 	}
 	if r.isInterim { // a later Pod of the same name must not reuse its claims
