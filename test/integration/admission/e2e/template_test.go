@@ -97,11 +97,11 @@ func TestTemplate_ViolationGetsWarning(t *testing.T) {
 	lost := deploy(t, release{ns, "lost", "dc8"})
 	audited := deploy(t, release{createNamespace(t, "template-audit", map[string]string{enforce: "audit"}), "web", "dc1"})
 	for kind, object := range workloadsByKind(bare) {
-		want := "its Pods will be denied: " + lacksZone("dc1") + "; " + deliverToPods("web")
-		if kind == "DaemonSet" {
-			want = "its Pods will be denied on forbidden nodes: " + lacksZone("dc1") + "; " + editDaemonSet
+		want := []string{kind + " template/web (Bucket web): its Pods will be denied: " + lacksZone("dc1") + "; " + deliverToPods("web")}
+		if kind == "DaemonSet" { // its fix names two ways, so it does not fit into the same warning
+			want = []string{"DaemonSet template/web: its Pods will be denied on forbidden nodes: " + lacksZone("dc1"), editDaemonSet}
 		}
-		awaitWarnings(t, "jane", kind, []string{kind + " template/web (Bucket web): " + want}, dryCreate(t, object))
+		awaitWarnings(t, "jane", kind, want, dryCreate(t, object))
 	}
 	for kind, object := range workloadsByKind(lost) {
 		awaitWarnings(t, "jane", kind, []string{kind + ` template/lost (Bucket lost): its Pods will be denied: AffinityClass "dc8" not found; as an admin, create it`}, dryCreate(t, object))
