@@ -17,6 +17,7 @@ type options struct {
 	create, profile, scale bool
 	pods, nodes            int
 	impactBaseline         string
+	statusBaseline         string
 	serve, certs           string
 }
 
@@ -27,6 +28,7 @@ func main() {
 	flag.IntVar(&o.pods, "pods", 300, "with -create or -profile: number of Pods for each setup and cluster size")
 	flag.BoolVar(&o.scale, "scale", false, "measure the server's startup, status, audit and adopt in a small and a large cluster")
 	flag.IntVar(&o.nodes, "nodes", 1000, "with -scale: number of nodes in the large cluster; 100 or less skips it")
+	flag.StringVar(&o.statusBaseline, "status", "", "with -scale: compare status of bin/affinityctl with that of this `program`, in the large cluster")
 	flag.StringVar(&o.impactBaseline, "impact", "", "compare impact of bin/affinityctl with that of this `program`, on a snapshot of a large idle cluster")
 	flag.StringVar(&o.serve, "serve", "", "run the empty webhooks on this address; -create does so in a child process")
 	flag.StringVar(&o.certs, "certs", "", "with -serve: directory that contains tls.crt and tls.key")
@@ -60,7 +62,7 @@ func run(o options) error {
 		}
 	}
 	if runsAll || o.scale {
-		return measureScale(ctx, scaleSize{smallNodes: 100, largeNodes: o.nodes, adoptedWorkloads: 100, runs: 3})
+		return measureScale(ctx, scaleSize{smallNodes: 100, largeNodes: o.nodes, adoptedWorkloads: 100, runs: 3, pairs: 7}, o.statusBaseline)
 	}
 	return nil
 }

@@ -24,10 +24,12 @@ type scaleSize struct {
 	smallNodes, largeNodes int
 	adoptedWorkloads       int
 	runs                   int // of each measurement that reports a median
+	pairs                  int // of runs that compare two programs
 }
 
-// measureScale measures each subject in a small cluster, grows the cluster, and measures them again.
-func measureScale(ctx context.Context, size scaleSize) (err error) {
+// measureScale measures each subject in a small cluster, grows the cluster, and measures them again. If
+// statusBaseline names another build of affinityctl, it also compares the two.
+func measureScale(ctx context.Context, size scaleSize, statusBaseline string) (err error) {
 	cp, err := controlplane.Start(ctx, controlplane.Options{Components: controlplane.APIOnly()})
 	if err != nil {
 		return err
@@ -37,6 +39,15 @@ func measureScale(ctx context.Context, size scaleSize) (err error) {
 	if err != nil {
 		return err
 	}
+	ctl, err := controlplane.Binary("affinityctl")
+	if err != nil {
+		return err
+	}
+	kubectl, err := controlplane.Binary("kubectl")
+	if err != nil {
+		return err
+	}
+
 	subjects := []struct {
 		name    string
 		runs    int
@@ -47,9 +58,9 @@ func measureScale(ctx context.Context, size scaleSize) (err error) {
 		{"server until ready, GOGC=20", 1, func() (usage, error) { return c.restartServer(ctx, "GOGC=20") }},
 		{"server until ready, no streamed lists", 1, func() (usage, error) { return c.restartServer(ctx, "GOGC=20", "KUBE_FEATURE_WatchListClient=false") }},
 		{"server until ready", size.runs, func() (usage, error) { return c.restartServer(ctx) }},
-		{"affinityctl status", size.runs, func() (usage, error) { return c.runStatus(ctx) }},
-		{"affinityctl audit -A", size.runs, func() (usage, error) { return c.runAudit(ctx) }},
-		{"kubectl get pods -A -o json", 1, func() (usage, error) { return c.run(ctx, nil, "kubectl", "get", "pods", "-A", "-o", "json") }},
+		{"affinityctl status", size.runs, func() (usage, error) { return c.runStatus(ctx, ctl) }},
+		{"affinityctl audit -A", size.runs, func() (usage, error) { return c.runAudit(ctx, ctl) }},
+		{"kubectl get pods -A -o json", 1, func() (usage, error) { return c.run(ctx, nil, kubectl, "get", "pods", "-A", "-o", "json") }},
 	}
 	small := make([]usage, len(subjects))
 	for _, nodes := range slices.Compact([]int{size.smallNodes, max(size.smallNodes, size.largeNodes)}) {
@@ -76,20 +87,50 @@ func measureScale(ctx context.Context, size scaleSize) (err error) {
 			return err
 		}
 	}
-	return c.measureAdoption(ctx, size)
+
+	if statusBaseline != "" {
+		if err := c.compareStatus(ctx, ctl, statusBaseline, size.pairs); err != nil {
+			return err
+		}
+	}
+	return c.measureAdoption(ctx, ctl, size)
+}
+
+// compareStatus runs status with both programs in turn, so that a change in the machine's speed affects both.
+func (c *scaleCluster) compareStatus(ctx context.Context, ctl, baseline string, pairs int) error {
+	var cpu, memory []float64
+	for range pairs {
+		old, err := c.runStatus(ctx, baseline)
+		if err != nil {
+			return fmt.Errorf("%s status: %w", baseline, err)
+		}
+		ours, err := c.runStatus(ctx, ctl)
+		if err != nil {
+			return fmt.Errorf("affinityctl status: %w", err)
+		}
+		cpu = append(cpu, ours.cpu.Seconds()/old.cpu.Seconds())
+		memory = append(memory, ours.peakMiB/old.peakMiB)
+	}
+
+	summarize := func(ratios []float64) string {
+		slices.Sort(ratios)
+		return fmt.Sprintf("%.2f (%.2f to %.2f)", ratios[pairs/2], ratios[0], ratios[pairs-1])
+	}
+	fmt.Printf("affinityctl status divided by the baseline, median of %d pairs: CPU time %s, memory %s\n", pairs, summarize(cpu), summarize(memory))
+	return nil
 }
 
 // measureAdoption compares status with the adoption of a namespace in which every workload would move.
-func (c *scaleCluster) measureAdoption(ctx context.Context, size scaleSize) error {
+func (c *scaleCluster) measureAdoption(ctx context.Context, ctl string, size scaleSize) error {
 	const namespace = "moving"
 	if err := c.addMovingNamespace(ctx, namespace, size); err != nil {
 		return fmt.Errorf("fill namespace %s: %w", namespace, err)
 	}
-	status, err := medianRun(size.runs, func() (usage, error) { return c.runStatus(ctx) })
+	status, err := medianRun(size.runs, func() (usage, error) { return c.runStatus(ctx, ctl) })
 	if err != nil {
 		return fmt.Errorf("affinityctl status: %w", err)
 	}
-	adopt, err := medianRun(size.runs, func() (usage, error) { return c.runAdopt(ctx, namespace, size.adoptedWorkloads) })
+	adopt, err := medianRun(size.runs, func() (usage, error) { return c.runAdopt(ctx, ctl, namespace, size.adoptedWorkloads) })
 	if err != nil {
 		return fmt.Errorf("affinityctl adopt: %w", err)
 	}
@@ -116,12 +157,8 @@ func (c *scaleCluster) restartServer(ctx context.Context, env ...string) (usage,
 	return readUsage(pid, start)
 }
 
-// run measures a program as the administrator. stdout may be nil.
-func (c *scaleCluster) run(ctx context.Context, stdout io.Writer, program string, args ...string) (usage, error) {
-	path, err := controlplane.Binary(program)
-	if err != nil {
-		return usage{}, err
-	}
+// run measures the program at path as the administrator. stdout may be nil.
+func (c *scaleCluster) run(ctx context.Context, stdout io.Writer, path string, args ...string) (usage, error) {
 	var stderr bytes.Buffer
 	command, cp := exec.CommandContext(ctx, path, args...), c.platform.ControlPlane
 	command.Env, command.Stdout, command.Stderr = append(os.Environ(), "KUBECONFIG="+cp.Kubeconfig(), "HOME="+cp.Dir()), stdout, &stderr

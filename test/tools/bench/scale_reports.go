@@ -11,29 +11,29 @@ import (
 
 // This file measures affinityctl. It checks each report, because a command that skips work would look fast.
 
-func (c *scaleCluster) runStatus(ctx context.Context) (usage, error) {
+func (c *scaleCluster) runStatus(ctx context.Context, ctl string) (usage, error) {
 	var report struct{ Pods struct{ Allowed int } }
-	u, err := c.runReport(ctx, &report, "status")
+	u, err := c.runReport(ctx, ctl, &report, "status")
 	if err != nil {
 		return usage{}, err
 	}
 	return u, checkCount("allowed Pods", report.Pods.Allowed, c.pods())
 }
 
-func (c *scaleCluster) runAudit(ctx context.Context) (usage, error) {
+func (c *scaleCluster) runAudit(ctx context.Context, ctl string) (usage, error) {
 	var report struct{ Summary audit.Summary }
-	u, err := c.runReport(ctx, &report, "audit", "-A")
+	u, err := c.runReport(ctx, ctl, &report, "audit", "-A")
 	if err != nil {
 		return usage{}, err
 	}
 	return u, checkCount("allowed Pods", report.Summary.Allowed, c.pods())
 }
 
-func (c *scaleCluster) runAdopt(ctx context.Context, namespace string, workloads int) (usage, error) {
+func (c *scaleCluster) runAdopt(ctx context.Context, ctl, namespace string, workloads int) (usage, error) {
 	var report struct {
 		Conclusions []struct{ Result audit.Result }
 	}
-	u, err := c.runReport(ctx, &report, "adopt", namespace, "--inject")
+	u, err := c.runReport(ctx, ctl, &report, "adopt", namespace, "--inject")
 	if err != nil {
 		return usage{}, err
 	}
@@ -47,10 +47,10 @@ func (c *scaleCluster) runAdopt(ctx context.Context, namespace string, workloads
 	return u, checkCount("workloads outside their class", outside, workloads)
 }
 
-// runReport measures affinityctl, and decodes its JSON output into report.
-func (c *scaleCluster) runReport(ctx context.Context, report any, args ...string) (usage, error) {
+// runReport measures the affinityctl at the path ctl, and decodes its JSON output into report.
+func (c *scaleCluster) runReport(ctx context.Context, ctl string, report any, args ...string) (usage, error) {
 	var out bytes.Buffer
-	u, err := c.run(ctx, &out, "affinityctl", append(args, "--output=json")...)
+	u, err := c.run(ctx, &out, ctl, append(args, "--output=json")...)
 	if err == nil {
 		err = json.Unmarshal(out.Bytes(), report)
 	}

@@ -13,8 +13,13 @@ import (
 func TestMeasureScale_TinyCluster(t *testing.T) {
 	controlplane.Require(t)
 	log.SetLogger(logr.Discard())
-	size := scaleSize{smallNodes: zones * replicas, largeNodes: 2 * zones * replicas, adoptedWorkloads: 2, runs: 1}
-	if err := measureScale(t.Context(), size); err != nil {
+	size := scaleSize{smallNodes: zones * replicas, largeNodes: 2 * zones * replicas, adoptedWorkloads: 2, runs: 1, pairs: 1}
+	baseline, err := controlplane.Binary("affinityctl")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if err := measureScale(t.Context(), size, baseline); err != nil {
 		t.Fatal(err)
 	}
 }
