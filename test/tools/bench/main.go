@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -43,6 +44,10 @@ func main() {
 func run(o options) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
+	if o.statusBaseline != "" && (!o.scale || o.impactBaseline != "") {
+		return errors.New("-status needs -scale, and cannot be combined with -impact")
+	}
+
 	if o.serve != "" {
 		return serveEmptyWebhooks(ctx, o)
 	}

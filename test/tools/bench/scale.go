@@ -24,7 +24,7 @@ type scaleSize struct {
 	smallNodes, largeNodes int
 	adoptedWorkloads       int
 	runs                   int // of each measurement that reports a median
-	pairs                  int // of runs that compare two programs
+	pairs                  int // how often each program runs in a comparison
 }
 
 // measureScale measures each subject in a small cluster, grows the cluster, and measures them again. If
