@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
@@ -32,7 +31,7 @@ func FindMissingToleration(class *affinityclass.Class, nodes []*corev1.Node) *Mi
 	for _, taint := range class.ExclusiveTaints() {
 		tolerates := func(t corev1.Toleration) bool {
 			value := cmp.Or(taint.Value, t.Value) // an exclusive taint without a value stands for any
-			return t.ToleratesTaint(logr.Discard(), &corev1.Taint{Key: taint.Key, Value: value, Effect: taint.Effect}, enableComparisonOperators)
+			return IsTolerated(&corev1.Taint{Key: taint.Key, Value: value, Effect: taint.Effect}, t)
 		}
 		if !slices.ContainsFunc(tolerationsOf(class), tolerates) {
 			return &MissingToleration{

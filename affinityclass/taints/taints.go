@@ -1,4 +1,4 @@
-// Package taints compares the taints of nodes with the tolerations of a class. The server and affinityctl
+// Package taints compares the taints of nodes with the tolerations of a Pod or a class. The server and affinityctl
 // share it.
 package taints
 
@@ -12,9 +12,18 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 )
 
-// enableComparisonOperators has no effect here, because the schema of a class rejects the toleration operators Gt
-// and Lt. It is true to match the packages that evaluate the tolerations of Pods.
-const enableComparisonOperators = true
+// IsTolerated reports whether any of the tolerations matches a taint. It evaluates the operators Gt and Lt, although
+// their feature gate is off by default. The API server rejects them while the gate is off, so a Pod that has one runs in
+// a cluster where they work.
+func IsTolerated(taint *corev1.Taint, tolerations ...corev1.Toleration) bool {
+	const enableComparisonOperators = true
+	for i := range tolerations {
+		if tolerations[i].ToleratesTaint(logr.Discard(), taint, enableComparisonOperators) {
+			return true
+		}
+	}
+	return false
+}
 
 // transientPrefixes start the keys of the taints that describe a node's condition or lifecycle.
 var transientPrefixes = []string{
@@ -43,10 +52,7 @@ func Blocking(class *affinityclass.Class, node *corev1.Node) []corev1.Taint {
 	tolerations := tolerationsOf(class)
 	var blocking []corev1.Taint
 	for _, taint := range node.Spec.Taints {
-		tolerates := func(t corev1.Toleration) bool {
-			return t.ToleratesTaint(logr.Discard(), &taint, enableComparisonOperators)
-		}
-		if taint.Effect != corev1.TaintEffectPreferNoSchedule && !slices.ContainsFunc(tolerations, tolerates) {
+		if taint.Effect != corev1.TaintEffectPreferNoSchedule && !IsTolerated(&taint, tolerations...) {
 			blocking = append(blocking, taint)
 		}
 	}

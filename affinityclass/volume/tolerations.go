@@ -1,9 +1,7 @@
 package volume
 
 import (
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
-	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
 
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 )
@@ -40,11 +38,10 @@ func CheckTolerations(claim string, volume *corev1.PersistentVolume, nodes []*co
 
 // blockingTaint returns the first lasting taint that keeps a Pod with the tolerations off a node, or nil.
 func blockingTaint(node *corev1.Node, tolerations []corev1.Toleration) *corev1.Taint {
-	const enableComparisonOperators = true // the API server accepts Gt and Lt only in a cluster where they work
 	for i := range node.Spec.Taints {
 		taint := &node.Spec.Taints[i]
 		blocks := taint.Effect != corev1.TaintEffectPreferNoSchedule && !taints.IsTransient(taint.Key)
-		if blocks && !schedulinghelpers.TolerationsTolerateTaint(logr.Discard(), tolerations, taint, enableComparisonOperators) {
+		if blocks && !taints.IsTolerated(taint, tolerations...) {
 			return taint
 		}
 	}

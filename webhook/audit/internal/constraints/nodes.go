@@ -4,17 +4,11 @@ import (
 	"context"
 	"slices"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
-	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 )
-
-// enableComparisonOperators is true because the API server accepts the toleration operators Gt and Lt only in a
-// cluster where they work. Ignoring them would hide the Pods that a DaemonSet has on tainted nodes.
-const enableComparisonOperators = true
 
 // NewMatcher returns a function that reports whether a node matches the nodeSelector and the required node affinity of
 // a Pod. Invalid terms match no node.
@@ -51,9 +45,12 @@ func ToleratesLastingTaints(pod *corev1.Pod, node *corev1.Node) bool {
 
 // toleratesAll reports whether the tolerations match every taint that keeps new Pods off a node.
 func toleratesAll(all []corev1.Taint, tolerations []corev1.Toleration) bool {
-	blocks := func(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }
-	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), all, tolerations, blocks, enableComparisonOperators)
-	return !untolerated
+	for i := range all {
+		if all[i].Effect != corev1.TaintEffectPreferNoSchedule && !taints.IsTolerated(&all[i], tolerations...) {
+			return false
+		}
+	}
+	return true
 }
 
 // DaemonNodes returns those of the nodes for which the DaemonSet controller creates a Pod. It imitates
@@ -85,7 +82,7 @@ func Evicts(taint *corev1.Taint, tolerations []corev1.Toleration) (evicts bool, 
 		return false, nil
 	}
 	for _, toleration := range tolerations { // the eviction controller uses the first that matches
-		if toleration.ToleratesTaint(logr.Discard(), taint, enableComparisonOperators) {
+		if taints.IsTolerated(taint, toleration) {
 			isTemporary := toleration.TolerationSeconds != nil
 			return isTemporary, toleration.TolerationSeconds
 		}

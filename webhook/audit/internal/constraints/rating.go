@@ -3,10 +3,10 @@ package constraints
 import (
 	"slices"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
-	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
+	"github.com/cozystack/affinityclass/affinityclass/taints"
 )
 
 // Rating is the result of matching the node constraints and tolerations of a Pod against one node. Ratings are compared
@@ -41,7 +41,7 @@ func NewRater(pod *corev1.Pod) func(*corev1.Node) Rating {
 
 		rating := Rating{Accepts: true, countsForSpread: hasRequiredSpread, preference: preferred.Score(node)}
 		for _, taint := range node.Spec.Taints {
-			if !schedulinghelpers.TolerationsTolerateTaint(logr.Discard(), pod.Spec.Tolerations, &taint, enableComparisonOperators) {
+			if !taints.IsTolerated(&taint, pod.Spec.Tolerations...) {
 				rating.softTaints++
 			}
 		}

@@ -7,9 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
-	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -62,9 +60,8 @@ func (m *nodeMatcher) match(node *corev1.Node) mismatch {
 
 // isBlockedBy reports whether a lasting taint keeps the Pod off a node.
 func (m *nodeMatcher) isBlockedBy(taint corev1.Taint) bool {
-	const enableComparisonOperators = true // the API server accepts Gt and Lt only in a cluster where they work
 	blocks := taint.Effect != corev1.TaintEffectPreferNoSchedule && !taints.IsTransient(taint.Key)
-	return blocks && !schedulinghelpers.TolerationsTolerateTaint(logr.Discard(), m.tolerations, &taint, enableComparisonOperators)
+	return blocks && !taints.IsTolerated(&taint, m.tolerations...)
 }
 
 // noNodeWarnings warns if the Pod's classes have nodes, and none meets its selector, affinity, devices and

@@ -7,13 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
-	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -59,7 +57,7 @@ func findPodLosses(ctx context.Context, c client.Reader, namespace string) (loss
 		for _, node := range nodes {
 			for _, taint := range node.Spec.Taints {
 				blocks := taint.Effect != corev1.TaintEffectPreferNoSchedule && !taints.IsTransient(taint.Key)
-				if blocks && tolerates(record.Tolerations, taint) && !tolerates(own, taint) {
+				if blocks && taints.IsTolerated(&taint, record.Tolerations...) && !taints.IsTolerated(&taint, own...) {
 					lostNodes.Insert(node.Name)
 					needed.Insert(formatToleration(taint, record.Tolerations))
 				}
@@ -114,11 +112,6 @@ func listNodesOf(ctx context.Context, c client.Reader, daemonSet *appsv1.DaemonS
 		return nil, err
 	}
 	return slices.DeleteFunc(nodes.Items, func(node corev1.Node) bool { return !names.Has(node.Name) }), nil
-}
-
-func tolerates(tolerations []corev1.Toleration, taint corev1.Taint) bool {
-	const enableComparisonOperators = true
-	return schedulinghelpers.TolerationsTolerateTaint(logr.Discard(), tolerations, &taint, enableComparisonOperators)
 }
 
 // formatToleration returns the YAML of a toleration for one taint, spelled differently from the injected ones. With

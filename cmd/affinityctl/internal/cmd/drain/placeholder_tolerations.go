@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -40,7 +39,7 @@ func (p *Predictor) findExtraTaint(original, admitted *corev1.Pod) *corev1.Taint
 // node at all has such a taint, it returns the one that the toleration describes, because an autoscaler could add
 // that node for the placeholder.
 func (p *Predictor) taintsOpenedBy(toleration corev1.Toleration, pod *corev1.Pod) (opened []corev1.Taint) {
-	isMatched := func(taint corev1.Taint) bool { return matches(toleration, taint) }
+	isMatched := func(taint corev1.Taint) bool { return taints.IsTolerated(&taint, toleration) }
 	var tainted []*corev1.Node
 	for _, node := range state.Objects[*corev1.Node](p.state, state.Node) {
 		if slices.ContainsFunc(lastingTaints(node), isMatched) {
@@ -83,10 +82,5 @@ func lastingTaints(node *corev1.Node) []corev1.Taint {
 }
 
 func tolerates(pod *corev1.Pod, taint corev1.Taint) bool {
-	return slices.ContainsFunc(pod.Spec.Tolerations, func(toleration corev1.Toleration) bool { return matches(toleration, taint) })
-}
-
-func matches(toleration corev1.Toleration, taint corev1.Taint) bool {
-	const enableComparisonOperators = true
-	return toleration.ToleratesTaint(logr.Discard(), &taint, enableComparisonOperators)
+	return taints.IsTolerated(&taint, pod.Spec.Tolerations...)
 }
