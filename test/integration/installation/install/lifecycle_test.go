@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// previousChart is release 0.12.0, and previousProfile has the values that it recommends.
-	previousChart   = "testdata/affinity-webhook-959c24bc.tgz"
+	// previousChart is release 0.13.0, and previousProfile has the values that it recommends.
+	previousChart   = "testdata/affinity-webhook-0732280f.tgz"
 	previousProfile = "--set=platformNamespaces.all=true,platformNamespaces.inject=true,reservedNodes.mode=deny,waitForServer=true"
 	currentProfile  = "--values=../../../../" + platform.ClusterProfile
 )
