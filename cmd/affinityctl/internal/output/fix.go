@@ -1,18 +1,24 @@
 package output
 
 import (
+	"slices"
+
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Fix formats the recommended fix, with its command or patch on a line that is never wrapped. After the correction of a
-// change, it adds the best fix that widens access and the best that does not, because only the reader can choose.
+// Fix formats the Ways of a list of fixes: the first after "fix:", and each other after "or:". A command or patch gets a
+// line that is never wrapped.
 func Fix(fixes []review.Fix, indent string, width int) (text string) {
-	if len(fixes) == 0 {
-		return ""
-	}
+	for i, f := range Ways(fixes) {
+		label, instruction := "fix: ", f.Instruction()
+		if i > 0 {
+			label = "or: "
+			if fixes[0].Actor == fix.Admin || fixes[0].Kind == fix.CorrectChange { // the reader is an admin already
+				instruction = f.Text
+			}
+		}
 
-	add := func(label, instruction string, f review.Fix) {
 		text += Wrap(indent+label+instruction, width, len(indent+label))
 		switch {
 		case f.Command != "":
@@ -21,16 +27,33 @@ func Fix(fixes []review.Fix, indent string, width int) (text string) {
 			text += indent + "patch: " + escapeLine(f.Patch) + "\n"
 		}
 	}
+	return text
+}
+
+// Ways returns the fixes that a report shows: the best one, and those among which only the reader can choose. After the
+// correction of a change, these are the best fix that widens access and the best that does not. Otherwise it is the
+// second way of fix.Recommend, such as a grant.
+func Ways(fixes []review.Fix) []review.Fix {
+	if len(fixes) == 0 {
+		return nil
+	}
 
 	recommended, others := fix.Recommend(fixes)
-	add("fix: ", recommended.Instruction(), recommended)
-
-	isShown := map[bool]bool{} // by whether the fix widens access
-	for _, f := range others {
-		if widens := fix.Widens(f); recommended.Kind == fix.CorrectChange && !isShown[widens] {
-			add("or: ", f.Text, f)
-			isShown[widens] = true
+	if recommended.Kind == fix.CorrectChange {
+		ways := []review.Fix{recommended}
+		for _, same := range GroupBy(others, fix.Widens) {
+			ways = append(ways, same[0])
 		}
+		return ways
 	}
-	return text
+
+	// Recommend has taken the second way out of the others, and has added it to the text of the first.
+	recommended.Text = fixes[0].Text
+	at := slices.IndexFunc(fixes[1:], func(f review.Fix) bool { return !slices.Contains(others, f) })
+	if at < 0 {
+		return []review.Fix{recommended}
+	}
+	second := fixes[1+at]
+	second.Command, second.Patch = "", ""
+	return []review.Fix{recommended, second}
 }

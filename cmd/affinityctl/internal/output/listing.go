@@ -23,6 +23,9 @@ type Listing struct {
 	Trailing int // the number of columns after the wide ones, which otherwise come last
 	Rows     []Row
 
+	// Preface formats what is printed between the title and the table, such as the causes that rows share. It is optional.
+	Preface func(width int) string
+
 	Title   string   // printed above the table
 	Empty   string   // printed instead of the title and the table if there are no rows
 	Summary string   // printed below the table
@@ -45,6 +48,9 @@ func (l Listing) wideText(width int) string {
 		paragraph(l.Empty)
 	} else {
 		paragraph(l.Title)
+		if l.Preface != nil {
+			b.WriteString(l.Preface(width))
+		}
 		b.WriteString(Table(width, l.Header, l.Rows))
 	}
 	paragraph(l.Summary)

@@ -5,13 +5,24 @@ import (
 	"strings"
 )
 
-// This file holds helpers that format lists and counts for output.
-
 // MaxListed is the number of nodes or Pods that text output names before it counts the rest.
 const MaxListed = 8
 
 // JoinShort joins the first MaxListed names, and counts the rest.
 func JoinShort(all []string) string { return Some(all, MaxListed) }
+
+// MaxLine is the length that a line of a report should not exceed, unless it is a command to copy.
+const MaxLine = 160
+
+// ListLine returns a line that starts with prefix and joins at most limit names. It counts the names that would not fit
+// within MaxLine, but always has the first.
+func ListLine(prefix string, names []string, limit int) string {
+	const reserve = len("    .") // for the indentation and a full stop
+	for limit > 1 && len(prefix+Some(names, limit)) > MaxLine-reserve {
+		limit--
+	}
+	return prefix + Some(names, limit)
+}
 
 // Plural formats a count with a noun, such as "1 Pod" or "2 Pods".
 func Plural(n int, noun string) string {

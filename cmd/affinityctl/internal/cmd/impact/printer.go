@@ -71,7 +71,7 @@ type FindingGroup struct {
 func (r Report) FindingGroups() (groups []FindingGroup) {
 	for _, same := range output.GroupBy(r.Findings, regression.Finding.GroupKey) {
 		others := output.MapSlice(same[1:], func(f regression.Finding) string { return conclusion.Name(f.Object) })
-		g := FindingGroup{same[0], output.Some(others, maxNamed)}
+		g := FindingGroup{same[0], strings.TrimPrefix(output.ListLine(conclusion.SameHolds, others, maxNamed), conclusion.SameHolds)}
 		g.Fixes = mergeFixes(same, func(f regression.Finding) (audit.Correction, []fix.Fix) { return f.Correction, f.Fixes })
 		groups = append(groups, g)
 	}
@@ -87,7 +87,7 @@ func (r Report) findingSections(severity audit.Severity, label string, width int
 
 		text := output.Wrap(label+" after the change: "+g.Problem+" ("+g.Reason+")", width, 4)
 		if g.Others != "" {
-			text += output.Wrap("  The same holds for "+g.Others+".", width, 4)
+			text += output.Wrap(conclusion.SameHolds+g.Others+".", width, 4)
 		}
 		sections = append(sections, text+output.Fix(g.Fixes, "  ", width))
 	}

@@ -1,0 +1,264 @@
+package conclusion
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
+)
+
+// This file groups what a report says by cause, because one taint or one typo can stop hundreds of workloads. A report
+// applies its limits to the groups, so that no cause hides another.
+
+// Point is one statement about one object. Only Object and the Advice of the Conclusion are required.
+type Point struct {
+	Object audit.Object
+	audit.Conclusion
+	Cause *audit.Cause // set for Pods that find no node
+
+	// An Entry prints the other fields only if no other object has the same cause.
+	Title   string   // replaces the name of the Object
+	Total   int      // the number of its Pods
+	Details []string // further lines about the Object
+}
+
+// PointOf returns the Point for one of the Points of a workload.
+func PointOf(record *audit.WorkloadRecord, c audit.Conclusion) Point {
+	point := Point{Object: record.Object, Conclusion: c, Title: Title(record), Total: record.Observed.Pods}
+	if at := slices.IndexFunc(record.Findings, func(f *audit.Problem) bool { return f.Problem == c.Problem }); at >= 0 {
+		point.Cause = record.Findings[at].Cause
+	}
+	return point
+}
+
+// CauseKey is equal for the Points that have the same cause.
+type CauseKey struct {
+	phrase, reason, cause string
+	severity              audit.Severity
+	secondWay             fix.Kind // so that the fixes of one workload never hide the grant that another needs
+}
+
+// Key returns the key by which a Point is grouped.
+func (p Point) Key() CauseKey {
+	key := CauseKey{phrase: CountPhrase(p.Conclusion), reason: string(p.Reason), severity: p.Severity}
+	if ways := output.Ways(p.Fixes); len(ways) > 1 {
+		key.secondWay = ways[1].Kind
+	}
+
+	// The text about a Pod that finds no node has figures of its own, such as its requests.
+	if c := p.Cause; c != nil {
+		key.cause = fmt.Sprint(c.Kind, c.Classes, c.Term)
+		return key
+	}
+
+	// Any other text differs at most in the names of the object and its namespace.
+	namespace := p.Object.Namespace
+	if p.Object.Kind == "Namespace" {
+		namespace = p.Object.Name
+	}
+	key.cause = p.Problem
+	if p.Object.Name == "" {
+		return key
+	}
+	for _, name := range []string{Name(p.Object), p.Object.Kind + " " + p.Object.Name, "namespace " + namespace} {
+		key.cause = strings.ReplaceAll(key.cause, name, "*")
+	}
+	return key
+}
+
+// Group has the Points with one cause. It is never empty.
+type Group []Point
+
+// GroupByCause groups the Points, and puts the main cause first.
+func GroupByCause(points []Point) []Group {
+	groups := output.MapSlice(output.GroupBy(points, Point.Key), func(same []Point) Group { return same })
+	slices.SortStableFunc(groups, Group.Compare)
+	return groups
+}
+
+// Compare puts the problems first, and then the Pods that are Pending for another reason than the policy. Among causes
+// of one severity, it starts with the one that hits the most objects.
+func (g Group) Compare(other Group) int {
+	urgency := func(p Point) int {
+		return slices.Index([]bool{Fails(p.Conclusion), p.Observed, p.Severity == audit.SeverityWarning, true}, true)
+	}
+	return cmp.Or(urgency(g[0])-urgency(other[0]), len(other)-len(g), g[0].Compare(other[0].Conclusion))
+}
+
+// Heading counts the workloads, as in "20 workloads cannot schedule Pods (PendingInClass)".
+func (g Group) Heading() string {
+	first := g[0]
+	noun := "workload"
+	if first.Object.Kind == "HelmRelease" {
+		noun = "release"
+	}
+
+	heading := output.Plural(len(g), noun) + " " + CountPhrase(first.Conclusion)
+	if first.Reason == "" || IsUnverified(first.Conclusion) {
+		return heading
+	}
+	return heading + " (" + string(first.Reason) + ")"
+}
+
+// Names returns a line that starts with prefix and names as many objects as fit, such as "Deployment shop/web, shop/cart
+// and 3 more".
+func (g Group) Names(prefix string) string {
+	names := make([]string, len(g))
+	for i, p := range g {
+		names[i] = Name(p.Object)
+		if i > 0 && p.Object.Kind == g[i-1].Object.Kind {
+			names[i] = path.Join(p.Object.Namespace, p.Object.Name)
+		}
+	}
+	return output.ListLine(prefix, names, output.MaxListed)
+}
+
+// Advice returns the cause and the fixes for the whole group. Where the objects differ, it gives those of the first as
+// an example, and isPartial reports whether the fixes then leave out something that another object needs.
+func (g Group) Advice() (advice audit.Advice, isPartial bool) {
+	first := g[0]
+	if len(g) == 1 {
+		return first.Advice, false
+	}
+
+	advice = audit.Advice{Problem: first.Problem, Fixes: ForEach(first.Object, first.Fixes)}
+	if slices.ContainsFunc(g, func(p Point) bool { return p.Problem != first.Problem }) {
+		advice.Problem = Example(first.Object) + ": " + first.Problem
+	}
+
+	shown := output.Ways(advice.Fixes)
+	for i := range advice.Fixes {
+		shared := &advice.Fixes[i]
+		isShown := slices.ContainsFunc(shown, func(f fix.Fix) bool { return f.Text == shared.Text })
+
+		own := g.fixesLike(*shared)
+		if len(own) < len(g) {
+			shared.Text = Example(first.Object) + ", " + first.Fixes[i].Text
+			isPartial = isPartial || isShown
+		} else if !mergeEdits(shared, own) {
+			isPartial = isPartial || isShown
+		}
+	}
+	isPartial = isPartial || len(first.Fixes) == 0 && slices.ContainsFunc(g, func(p Point) bool { return len(p.Fixes) > 0 })
+	return advice, isPartial
+}
+
+// fixesLike returns, for each object that has one, its fix with the text of a result of ForEach.
+func (g Group) fixesLike(shared fix.Fix) (found []fix.Fix) {
+	for _, p := range g {
+		fixes := ForEach(p.Object, p.Fixes)
+		if at := slices.IndexFunc(fixes, func(f fix.Fix) bool { return f.Text == shared.Text }); at >= 0 {
+			found = append(found, fixes[at])
+		}
+	}
+	return found
+}
+
+// maxCommands limits the commands that a group joins on one line.
+const maxCommands = 3
+
+// mergeEdits tries to make the command or patch of shared cover all the fixes, and reports whether it does.
+func mergeEdits(shared *fix.Fix, all []fix.Fix) bool {
+	if shared.Command == "" {
+		return !slices.ContainsFunc(all, func(f fix.Fix) bool { return f.Patch != shared.Patch || f.Command != "" })
+	}
+
+	var commands []string
+	for _, same := range output.GroupBy(all, func(f fix.Fix) string { return f.Command }) {
+		commands = append(commands, same[0].Command)
+	}
+	// A command that inspects a problem exits with status 1, which would skip the next one.
+	canJoin := len(commands) <= maxCommands && !slices.Contains(commands, "") && shared.Kind != fix.Inspect
+	if canJoin {
+		shared.Command = strings.Join(commands, " && ")
+	}
+	return canJoin || len(commands) == 1
+}
+
+// fixText formats the fixes of the group.
+func (g Group) fixText(width int) string {
+	advice, isPartial := g.Advice()
+	text := output.Fix(advice.Fixes, "  ", width)
+	if isPartial {
+		text += "  -o yaml has the fix for each of them\n"
+	}
+	return text
+}
+
+// Entries formats an entry for each group. The causes that only one object has share that object's entry.
+func Entries(groups []Group, width int) []string {
+	type entryKey struct {
+		object audit.Object
+		shared *Point
+	}
+	keyOf := func(g Group) entryKey {
+		if len(g) > 1 {
+			return entryKey{shared: &g[0]}
+		}
+		return entryKey{object: g[0].Object}
+	}
+
+	return output.MapSlice(output.GroupBy(groups, keyOf), func(same []Group) string {
+		if len(same) == 1 {
+			return same[0].Entry("", width)
+		}
+		return objectEntry("", slices.Concat(same...), width)
+	})
+}
+
+// Entry formats a group of conclusions after a label: the heading, the names, the cause and the fixes.
+func (g Group) Entry(label string, width int) string {
+	if len(g) == 1 {
+		return objectEntry(label, g, width)
+	}
+
+	text := output.Wrap(label+g.Heading(), width, 4) + output.Wrap(g.Names("  "), width, 4)
+	if advice, _ := g.Advice(); advice.Problem != "" {
+		text += output.Wrap("  "+advice.Problem, width, 4)
+	}
+	return text + g.fixText(width)
+}
+
+// objectEntry formats Points that are all about one object.
+func objectEntry(label string, points []Point, width int) string {
+	first := points[0]
+	conclusions := output.MapSlice(points, func(p Point) audit.Conclusion { return p.Conclusion })
+	return Entry(label+cmp.Or(first.Title, Name(first.Object)), first.Total, conclusions, width) + first.detailText(width)
+}
+
+func (p Point) detailText(width int) (text string) {
+	for _, line := range p.Details {
+		text += output.Wrap("  "+line, width, 4)
+	}
+	return text
+}
+
+// Statement is like Entry for findings whose Problem is a whole sentence that names the object.
+func (g Group) Statement(label string, width int) string {
+	text := output.Wrap(label+g[0].Problem, width, 2) + g[0].detailText(width)
+	if len(g) > 1 && g[0].Object.Name != "" {
+		text += output.Wrap(g[1:].Names(SameHolds), width, 4)
+	}
+	return text + g.fixText(width)
+}
+
+// SameHolds starts the line that names the other objects with the cause that an entry explains for one.
+const SameHolds = "  The same holds for "
+
+// Example introduces what is true of only one object of a group, as in "for shop/web".
+func Example(object audit.Object) string { return "for " + path.Join(object.Namespace, object.Name) }
+
+// ForEach words the fixes of a workload for its whole group.
+func ForEach(workload audit.Object, fixes []fix.Fix) []fix.Fix {
+	return output.MapSlice(fixes, func(f fix.Fix) fix.Fix {
+		if workload.Name != "" {
+			f.Text = strings.ReplaceAll(f.Text, workload.Kind+" "+workload.Name, "each of these workloads")
+		}
+		return f
+	})
+}

@@ -1,0 +1,98 @@
+package conclusion
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
+)
+
+func deniedPoint(namespace, name, problem string, fixes ...fix.Fix) Point {
+	return Point{
+		Object: audit.Object{Kind: "Deployment", Namespace: namespace, Name: name},
+		Conclusion: audit.Conclusion{
+			Result: audit.ResultDenied, Reason: "Reason", Severity: audit.SeverityProblem, Advice: audit.Advice{Problem: problem, Fixes: fixes},
+		},
+	}
+}
+
+func misspelled(name, class string) Point {
+	return deniedPoint("shop", name, "Deployment "+name+" names "+class,
+		fix.Fix{Kind: fix.NameClass, Text: "correct it on Deployment " + name, Command: "annotate " + name})
+}
+
+func reserved(namespace string) Point {
+	return deniedPoint(namespace, "web", "the pool is reserved",
+		fix.Fix{Kind: fix.RemoveConstraint, Actor: fix.User, Text: "leave the pool", Patch: "{}"},
+		fix.Fix{Kind: fix.Correct, Text: "a fix that is not shown"},
+		fix.Fix{Kind: fix.GrantClass, Actor: fix.Admin, Text: "grant it to " + namespace, Command: "patch"})
+}
+
+func lackingRoom(name, class string) Point {
+	p := deniedPoint("shop", name, class+" has no room for "+name)
+	p.Cause = &audit.Cause{Kind: audit.CauseCapacity, Classes: []string{class}, Detail: name}
+	return p
+}
+
+func TestEntries_PrintEachCauseOnce(t *testing.T) {
+	tests := map[string]struct {
+		points []Point
+		want   string
+	}{
+		"the largest group is first, and joins a few commands": {[]Point{misspelled("a", "btach"), misspelled("b", "genral"), misspelled("c", "genral")}, `
+2 workloads would be denied (Reason)
+  Deployment shop/b, shop/c
+  for shop/b: Deployment b names genral
+  fix: correct it on each of these workloads
+  run: annotate b && annotate c
+Deployment shop/a: new Pods would be denied (Reason)
+  Deployment a names btach
+  fix: correct it on Deployment a
+  run: annotate a
+`},
+		"many commands are left to YAML": {[]Point{misspelled("a", "x"), misspelled("b", "x"), misspelled("c", "x"), misspelled("d", "x")}, `
+4 workloads would be denied (Reason)
+  Deployment shop/a, shop/b, shop/c, shop/d
+  for shop/a: Deployment a names x
+  fix: correct it on each of these workloads
+  run: annotate a
+  -o yaml has the fix for each of them
+`},
+		"the grant is second, without a command": {[]Point{reserved("shop"), reserved("blog")}, `
+2 workloads would be denied (Reason)
+  Deployment shop/web, blog/web
+  the pool is reserved
+  fix: leave the pool
+  patch: {}
+  or: as an admin, for shop/web, grant it to shop
+  -o yaml has the fix for each of them
+`},
+		"a full class is one cause": {[]Point{lackingRoom("a", "small"), lackingRoom("b", "small"), lackingRoom("c", "large"), deniedPoint("shop", "c", "another cause")}, `
+2 workloads would be denied (Reason)
+  Deployment shop/a, shop/b
+  for shop/a: small has no room for a
+Deployment shop/c: new Pods would be denied (Reason)
+  large has no room for c
+  also: new Pods would be denied (Reason)
+  another cause
+`},
+	}
+	for name, tt := range tests {
+		if got := "\n" + strings.Join(Entries(GroupByCause(tt.points), 0), ""); got != tt.want {
+			t.Errorf("%s: got%s\nwant%s", name, got, tt.want)
+		}
+	}
+}
+
+func TestGroupNames_FitOnOneLine(t *testing.T) {
+	var g Group
+	for i := range 5 {
+		g = append(g, misspelled(fmt.Sprint(strings.Repeat("x", 50), i), "genral"))
+	}
+	if line := g.Names("  "); len(line) > output.MaxLine || !strings.HasSuffix(line, "x1 and 3 more") {
+		t.Errorf("got %d characters: %s", len(line), line)
+	}
+}
