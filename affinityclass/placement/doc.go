@@ -7,6 +7,10 @@
 // Pod or Kairon Machine to place, built from an object or a workload's template. Rank places
 // Requests one at a time in priority order and returns a Preview for each.
 //
+// To score the nodes for one Pod, call [NewSnapshot], and fill the snapshot with [Snapshot.SetNode] and
+// [Snapshot.SetPod]. Then pass the result of [FromPod] to [Snapshot.Preview]. Preview.Candidates lists the
+// nodes that fit, best first, each as a [Candidate] with its [NodeScore]. example_scores_test.go does all this.
+//
 // The filters are kube-scheduler's. If Preview.Unmodelled is empty, the candidates are exactly the
 // nodes that kube-scheduler would find feasible. Scores depend on the Profile. The Pod's binary
 // affinity (see package binaryaffinity) is evaluated after the other filters and before scoring.

@@ -12,12 +12,35 @@ import (
 // must not overlap with any other call; guard it with a sync.RWMutex.
 //
 // It copies what it needs, so callers may modify objects after passing them in.
+//
+// SetNode and SetPod are enough for most Pods. The embedded type has the methods that load and remove the
+// rest of the state:
+//
+//	SetNamespace(*v1.Namespace)                 labels, for the namespaceSelector of a Pod affinity term
+//	Set(metav1.Object)                          an object of an ObjectKind, such as a claim or a volume
+//	SetRead(ObjectKind, bool)                   whether all objects of that kind have been loaded
+//	SetMachine(json []byte) error               a Kairon Machine
+//	SetMachineQuota(MachineQuota)
+//	RemoveNode(name string)
+//	RemoveNamespace(name string)
+//	RemovePod(types.NamespacedName)
+//	RemoveMachine(types.NamespacedName)
+//	Remove(ObjectKind, types.NamespacedName)
 type Snapshot struct{ *cluster.Snapshot }
 
 // NewSnapshot returns an empty snapshot.
 func NewSnapshot() *Snapshot {
 	return &Snapshot{cluster.NewSnapshot()}
 }
+
+// The next two methods only forward, because go doc omits the methods of a type that is embedded from another
+// package. Their receivers are values, because a Snapshot value has the embedded methods too.
+
+// SetNode adds or updates a node.
+func (s Snapshot) SetNode(object *v1.Node) { s.Snapshot.SetNode(object) }
+
+// SetPod adds or updates a Pod on the node in its spec.nodeName. An unscheduled or finished Pod is removed instead.
+func (s Snapshot) SetPod(object *v1.Pod) { s.Snapshot.SetPod(object) }
 
 // isExistingNode reports whether n, which may be nil, has a Node object. The snapshot also keeps an entry for a
 // missing node while Pods are still assigned to it.

@@ -70,14 +70,30 @@ type (
 	Stage = filter.Stage
 	// Drop is a node and the reason why a stage dropped it.
 	Drop = filter.Drop
-	// Candidate is a node that passed every stage, with its score.
+	// Candidate is a node that passed every stage, with its score. Its fields are:
+	//
+	//	Node string  // the name of the node
+	//	*NodeScore   // embedded: Score, Terms, Odds, Tier and Affinity
 	Candidate = score.Candidate
 	// NodeScore holds a candidate's scores. Candidates with equal scores share one, so it must not
-	// be modified.
+	// be modified. Its fields are:
+	//
+	//	Score    int64      // the sum of the values of Terms; higher is better
+	//	Terms    []Term     // the contribution of each plugin
+	//	Odds     float64    // the probability that kube-scheduler picks the node; 0 with another scheduler or Profile
+	//	Tier     int64      // the binary affinity score; 0 if the Pod has no such preferences
+	//	Affinity *Affinity  // explains Tier; nil if the Pod has no such preferences
 	NodeScore = score.NodeScore
-	// Term is one plugin's contribution to a score.
+	// Term is one plugin's contribution to a score. Its fields are:
+	//
+	//	Name  string  // the plugin, such as NodeResourcesFit
+	//	Value int64   // the points that it adds to the score
+	//	Raw   int64   // its result before normalization and weighting
 	Term = score.Term
-	// Affinity lists the neighbours that contributed to a binary affinity score.
+	// Affinity lists the neighbours that contributed to a binary affinity score. Its fields are:
+	//
+	//	InstanceCount int       // the number of those neighbours
+	//	Considered    []string  // their names
 	Affinity = score.Affinity
 )
 
