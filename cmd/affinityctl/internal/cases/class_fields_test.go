@@ -8,22 +8,28 @@ import (
 	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/test/framework/harness/fixed"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // noticedBy lists, for each field of a class, the code that must notice if the field is removed. That code still
-// compiles if it omits a new field. See "Add a field to a class" in CONTRIBUTING.md.
+// compiles if it omits a new field. A field that changes Pods needs "patch", which is the server's patch of a new Pod.
+// See "Add a field to a class" in CONTRIBUTING.md.
 var noticedBy = map[string]string{
-	"NodeSelector":               "Compile classes impact",
-	"NodeSelectorTerms":          "Compile classes impact",
-	"Tolerations":                "Compile impact",
-	"PreferredNodeSelectorTerms": "Compile classes impact",
-	"TopologySpread":             "Compile classes impact",
+	"NodeSelector":               "Compile classes impact patch",
+	"NodeSelectorTerms":          "Compile classes impact patch",
+	"Tolerations":                "Compile impact patch",
+	"PreferredNodeSelectorTerms": "Compile classes impact patch",
+	"TopologySpread":             "Compile classes impact patch",
 	"Exclusive":                  "Compile classes",
 	"ScalesFromZero":             "Compile",
 	"EnforcementAction":          "Compile classes",
@@ -79,5 +85,25 @@ func observeClass(t *testing.T, stored, applied *v1alpha1.AffinityClass) map[str
 	compiled, _ := affinityclass.Compile(stored) // it keeps one of its two selectors
 	_, described, _ := clitest.Invoke(t, cluster, "classes", stored.Name, "--snapshot", "-")
 	_, impact, _ := clitest.Invoke(t, cluster, "impact", "-f", clitest.WriteFile(t, encode(applied)), "--snapshot", "-")
-	return map[string]any{"Compile": compiled, "classes": described, "impact": impact}
+	return map[string]any{"Compile": compiled, "classes": described, "impact": impact, "patch": patchPodSpec(t, stored)}
+}
+
+// patchPodSpec returns the operations that the server applies to the spec of a new Pod of the class. It leaves out
+// the metadata, because the record of the injection there has a field even if the spec does not get it.
+func patchPodSpec(t *testing.T, class *v1alpha1.AffinityClass) []review.PatchOp {
+	// Only a Pod with a controller gets topology spread.
+	owners, err := manifest.Read("owner.yaml", strings.NewReader(
+		`{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db, namespace: shop, uid: db}}`))
+	objects.Must(t, err)
+	request := &review.Request{Namespace: "shop"}
+	request.Pod.Metadata = review.Metadata{
+		Name:            "db-0",
+		Annotations:     map[string]string{"affinity.cozystack.io/class": class.Name},
+		OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: "db", UID: "db", Controller: new(true)}},
+	}
+
+	policies := fixed.Policies{Policy: policy.New(class).WithNamespace("shop", policy.Namespace{Mode: policy.Deny, Inject: true})}
+	reviewer := review.New(review.Files(manifest.NewIndex(owners...)), policies, review.Options{})
+	patch := reviewer.Mutate(t.Context(), request, nil).Patch
+	return slices.DeleteFunc(patch, func(op review.PatchOp) bool { return !strings.HasPrefix(op.Path, "/spec/") })
 }
