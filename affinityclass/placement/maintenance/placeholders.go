@@ -15,8 +15,8 @@ import (
 // addPlaceholders for each step of the chosen order.
 
 // assumeNodesRestored changes the snapshot to show the plan's nodes as they will be after
-// maintenance: uncordoned and without temporary taints. It also removes the unschedulable taint
-// that lingers on a node that was just uncordoned. The returned function undoes the changes.
+// maintenance: uncordoned, and without transient taints and those in Placeholder.Maintenance. It also removes
+// the unschedulable taint that lingers on a node that was just uncordoned. The returned function undoes the changes.
 func (p *planner) assumeNodesRestored() (undo func()) {
 	var originals []*v1.Node
 	uncordon := func(node *v1.Node, taints []v1.Taint) {
@@ -46,6 +46,15 @@ func (p *planner) assumeNodesRestored() (undo func()) {
 }
 
 func isCordonTaint(taint v1.Taint) bool { return taint.Key == v1.TaintNodeUnschedulable }
+
+// isClosedUntilRestored reports whether a node has a cordon or a taint that only its maintenance removes.
+func (p *planner) isClosedUntilRestored(node *v1.Node) bool {
+	lasting := p.Placeholder.Lasting(node.Spec.Taints)
+	closes := func(taint v1.Taint) bool {
+		return taint.Effect != v1.TaintEffectPreferNoSchedule && !isCordonTaint(taint) && !slices.Contains(lasting, taint)
+	}
+	return node.Spec.Unschedulable || slices.ContainsFunc(node.Spec.Taints, closes)
+}
 
 // candidateAt returns node i with the Pods that it has when its step starts.
 func (s *simulation) candidateAt(i int, result *stepResult) *surge.Candidate {
@@ -97,7 +106,7 @@ func (b *planBuilder) addPlaceholders(g int, step *Step) error {
 			Snapshot:     b.Snapshot,
 			Survey:       b.newSurvey(candidate),
 			Mode:         b.Mode(candidate.Node),
-			Placeholder:  b.Placeholder,
+			Placeholder:  b.placeholderSettings(),
 			ClassOf:      b.ClassOf,
 			Replacements: b.replacements,
 		})

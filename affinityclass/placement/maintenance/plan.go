@@ -27,7 +27,9 @@ type Question struct {
 	Rolling bool
 	Hosts   []*v1.Node // all nodes of the cluster
 	// Standing maps the placeholders left by an earlier run to their nodes.
-	Standing    map[types.NamespacedName]string
+	Standing map[types.NamespacedName]string
+	// Placeholder.Maintenance also names the taints that the maintenance removes. All others stay, unless
+	// they are transient.
 	Placeholder surge.Placeholder
 	Mode        func(*v1.Node) surge.Mode      // returns the reservation mode for a node
 	ClassOf     func(*v1.Pod) *v1.NodeSelector // returns the node selector of a Pod's class; may be nil

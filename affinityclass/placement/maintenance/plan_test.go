@@ -135,7 +135,7 @@ func TestMake_ReportsBlockers(t *testing.T) {
 	}
 }
 
-// A cordoned and tainted node accepts Pods again after its step, and Make restores the snapshot.
+// A cordoned node accepts Pods again after its step if the user names its taint, and Make restores the snapshot.
 func TestMake_CordonedNodeReturns(t *testing.T) {
 	var s testCluster
 	cordoned := func(n *v1.Node) {
@@ -146,12 +146,40 @@ func TestMake_CordonedNodeReturns(t *testing.T) {
 	s.node("b", cordoned)
 	s.pod("web", "web", "b", "1")
 	q := s.ask("a", "b")
+	if web := place(t, plan(t, q), "web"); web.Node != "" {
+		t.Errorf("web goes to %q, although nothing removes its taint", web.Node)
+	}
+
+	q.Placeholder.Maintenance = []string{"window"}
 	p := plan(t, q)
 	if web := place(t, p, "web"); web.Node != "a" || len(p.Steps[0].Cordon) > 0 {
 		t.Errorf("web goes to %q, and %v are to be cordoned", web.Node, p.Steps[0].Cordon)
 	}
 	if again := plan(t, q); !cmp.Equal(again.Cost, p.Cost) {
 		t.Errorf("the second plan costs %+v, the first %+v", again.Cost, p.Cost)
+	}
+}
+
+func TestMake_RollingUsesNoNodeThatIsStillClosed(t *testing.T) {
+	for name, closed := range map[string]func(*v1.Node){
+		"cordon":            func(n *v1.Node) { n.Spec.Unschedulable = true },
+		"maintenance taint": func(n *v1.Node) { n.Spec.Taints = []v1.Taint{{Key: "window", Effect: v1.TaintEffectNoSchedule}} },
+		"transient taint": func(n *v1.Node) {
+			n.Spec.Taints = []v1.Taint{{Key: v1.TaintNodeDiskPressure, Effect: v1.TaintEffectNoSchedule}}
+		},
+	} {
+		var s testCluster
+		s.node("a", closed)
+		s.node("b", closed)
+		s.pod("first", "first", "a", "1")
+		s.pod("second", "second", "b", "2")
+		q := s.ask("a", "b")
+		q.Rolling = true
+		q.Placeholder.Maintenance = []string{"window"}
+
+		if first := place(t, plan(t, q), "first"); first.Node != "" {
+			t.Errorf("%s: the first Pod goes to %s before that node is maintained", name, first.Node)
+		}
 	}
 }
 

@@ -89,10 +89,7 @@ func (p *planner) findRollingPlan(groups [][]int) *simulation {
 }
 
 func newPlanner(q *Question) (*planner, error) {
-	// Work on a copy, so that the caller's Question does not get the detected maintenance taints.
-	marked := *q
-	marked.Placeholder.Maintenance = slices.Concat(q.Placeholder.Maintenance, q.maintenanceTaints())
-	p := &planner{Question: &marked, replacements: surge.Replacements{}, allocatable: placement.Amounts{}}
+	p := &planner{Question: q, replacements: surge.Replacements{}, allocatable: placement.Amounts{}}
 
 	for _, node := range q.Nodes {
 		p.names = append(p.names, node.Node.Name)
@@ -125,23 +122,24 @@ func newPlanner(q *Question) (*planner, error) {
 	return p, nil
 }
 
-// maintenanceTaints returns the keys of taints that mark the nodes for maintenance. They are
-// removed afterwards, and a placeholder that tolerated them could be scheduled on the next node to
-// drain.
-func (q *Question) maintenanceTaints() []string {
-	if len(q.Nodes) == 0 {
-		return nil
-	}
-
+// placeholderSettings returns the user's settings, with the taints that appear to mark the nodes for maintenance. A
+// placeholder that tolerated those could be scheduled on the next node to drain. That guess only restricts the
+// placeholder: the taints stay on the nodes, unless the user has named them.
+func (p *planner) placeholderSettings() surge.Placeholder {
 	var nodes []*v1.Node
-	var leaving []*v1.Pod
-	for _, node := range q.Nodes {
+	for _, node := range p.Nodes {
 		nodes = append(nodes, node.Node)
-		leaving = append(leaving, node.Reschedulable()...)
+	}
+	others := slices.DeleteFunc(slices.Clone(p.Hosts), func(host *v1.Node) bool { return slices.Contains(p.names, host.Name) })
+
+	var replacements []*v1.Pod
+	for i := range p.evicted {
+		if e := &p.evicted[i]; !e.isMachine() {
+			replacements = append(replacements, e.request.Pod)
+		}
 	}
 
-	others := slices.DeleteFunc(slices.Clone(q.Hosts), func(host *v1.Node) bool {
-		return slices.ContainsFunc(nodes, func(n *v1.Node) bool { return n.Name == host.Name })
-	})
-	return surge.Marks(nodes, others, leaving)
+	settings := p.Placeholder
+	settings.Maintenance = slices.Concat(settings.Maintenance, surge.Marks(nodes, others, replacements))
+	return settings
 }

@@ -157,6 +157,13 @@ func (s *simulation) overlayForStep(g int) *placement.Overlay {
 		o.Drain(s.Nodes[node].Node.Name, nil) // without a list of Pods, Drain only cordons the node
 	}
 
+	// The snapshot shows the nodes as restored, but those of later steps are not yet.
+	for _, i := range slices.Concat(s.groups[g+1:]...) {
+		if node := s.Nodes[i].Node; s.isClosedUntilRestored(node) {
+			o.Drain(node.Name, nil)
+		}
+	}
+
 	gone := slices.Collect(maps.Keys(s.Standing)) // the old placeholders
 	for _, pod := range s.unreplacedOn(slices.Concat(s.groups[:g+1]...)) {
 		key := types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}

@@ -50,7 +50,7 @@ type Report struct {
 	// that needs it.
 	Bound map[string]types.NamespacedName
 	// Marks lists the keys of the node's taints that appear to mark it for maintenance. The
-	// placeholder does not tolerate them, and a new node does not have them.
+	// placeholder does not tolerate them. A new node has them too, because only the user knows otherwise.
 	Marks []string
 	// Placeholder is nil if there is nothing to reserve or a resource cannot be reserved.
 	Placeholder *v1.Pod
@@ -171,12 +171,14 @@ func newAuditor(q *Question) (*auditor, error) {
 	a.excludeExistingPlaceholder()
 
 	a.leaving = candidate.Reschedulable()
+	var replacements []*v1.Pod
 	for _, pod := range a.leaving {
 		request, err := q.Replacements.Request(pod)
 		if err != nil {
 			return nil, err
 		}
 		a.requests = append(a.requests, request)
+		replacements = append(replacements, q.Replacements.pod(pod))
 		a.report.Leaving = append(a.report.Leaving, keyOf(pod))
 	}
 	a.machines = sortKeys(slices.Collect(maps.Keys(q.Survey.machines)))
@@ -188,7 +190,7 @@ func newAuditor(q *Question) (*auditor, error) {
 	// The placeholder must not tolerate the taints that mark the node for maintenance. Marks guesses them, and this
 	// adds those that the user did not list. A transient taint, such as that of a cordon, needs no entry, because the
 	// placeholder never tolerates one.
-	for _, key := range Marks([]*v1.Node{candidate.Node}, a.otherNodes(), a.leaving) {
+	for _, key := range Marks([]*v1.Node{candidate.Node}, a.otherNodes(), replacements) {
 		if !taints.IsTransient(key) && !slices.Contains(q.Placeholder.Maintenance, key) {
 			a.report.Marks = append(a.report.Marks, key)
 		}

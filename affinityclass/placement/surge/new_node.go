@@ -70,7 +70,7 @@ func (a *auditor) newNodeLike(old *v1.Node) *v1.Node {
 	node.Name = "new-" + old.Name
 	node.UID = ""
 	node.Spec.Unschedulable = false
-	node.Spec.Taints = a.placeholder.Lasting(old.Spec.Taints)
+	node.Spec.Taints = a.Placeholder.Lasting(old.Spec.Taints) // the user's settings, without the guessed Marks
 	node.Status.Conditions = []v1.NodeCondition{{Type: v1.NodeReady, Status: v1.ConditionTrue}}
 
 	for key := range old.Labels {

@@ -28,6 +28,7 @@ func TestAudit_NewNode(t *testing.T) {
 			map[string]string{"a": "node_selector"}},
 		{"accepts a Pod that selects the drained node's zone", []any{node("n1", label(zoneKey, "a")), node("n2", label(zoneKey, "b")), pod("a", on("n1"), selects(zoneKey, "a"))}, nil},
 		{"accepts a Pod whose zone has the same name as the node", []any{node("n1", label(zoneKey, "n1")), pod("a", on("n1"), selects(zoneKey, "n1"))}, nil},
+		{"keeps a taint that only the drained node has", []any{node("n1", taint("pool", "db")), node("n2"), pod("a", on("n1"))}, map[string]string{"a": "taints"}},
 		{"rejects a Pod that does not tolerate the node's taint", []any{node("n1", taint("pool", "db")), node("n2", taint("pool", "db")), pod("a", on("n1"))}, map[string]string{"a": "taints"}},
 		{"has only the room that DaemonSet and static Pods leave", []any{node("n1"),
 			pod("d", on("n1"), daemon, asks(cpu, "1")), pod("s", on("n1"), mirrored, asks(cpu, "1")), pod("a", on("n1"), asks(cpu, "2")), pod("b", on("n1"), asks(cpu, "1"))},

@@ -145,14 +145,26 @@ func TestMaintain_ScriptQuotesNames(t *testing.T) {
 		if code != 0 {
 			t.Fatalf("%q: exit code %d: %s", name, code, errs)
 		}
-		if said := runScript(t, script); strings.Contains(said, "reboot is called") || strings.Count(said, "uncordon is called") != 3 {
-			t.Errorf("name %q: output:\n%s\nscript:\n%s", name, said, script)
+		if said, err := runScript(t, script); err != nil || strings.Contains(said, "reboot is called") || strings.Count(said, "uncordon is called") != 3 {
+			t.Errorf("name %q: error %v, output:\n%s\nscript:\n%s", name, err, said, script)
 		}
 	}
 }
 
+// The stub of kubectl always prints something, as the real one does for a taint that is still there.
+func TestMaintain_ScriptStopsIfTaintStays(t *testing.T) {
+	t.Parallel()
+	const snapshot = "internal/cases/testdata/maintain/taint-stays/cluster.yaml"
+	_, script, _ := clitest.Invoke(t, "", "maintain", "-l", "pool=batch", "--maintenance-taint", "lifecycle", "-f", snapshot, "-o", "script", "--image", "pause")
+
+	said, err := runScript(t, script)
+	if err == nil || !strings.Contains(said, "STOP: the taint lifecycle is still on batch-2") || strings.Count(said, "drain is called") != 1 {
+		t.Errorf("error %v, output:\n%s\nscript:\n%s", err, said, script)
+	}
+}
+
 // runScript runs a script with stub commands that print their name, and returns the output.
-func runScript(t *testing.T, script string) string {
+func runScript(t *testing.T, script string) (string, error) {
 	t.Helper()
 	bin := t.TempDir()
 	for name, text := range map[string]string{"kubectl": "echo $1 is called", "reboot": "echo reboot is called", "upkeep": ":"} {
@@ -163,10 +175,7 @@ func runScript(t *testing.T, script string) string {
 	command := exec.CommandContext(t.Context(), "/bin/sh", "-c", script)
 	command.Env = []string{"PATH=" + bin, "MAINTAIN=upkeep"}
 	out, err := command.CombinedOutput()
-	if err != nil {
-		t.Errorf("%v: %s", err, out)
-	}
-	return string(out)
+	return string(out), err
 }
 
 // A shell at the end of a pipe does not wait for the exit code.

@@ -123,7 +123,7 @@ func (r *PlaceholderOptions) AddPlaceholderFlags(f *pflag.FlagSet) {
 	f.Bool("whole-node", false, "request the node's whole capacity, minus its DaemonSets; overrides the setting of the node's AffinityClasses")
 	f.StringArrayVar(&r.RequireSame, "require-same", nil, "label that must have the same value on the placeholder's node as on the drained node; may be repeated")
 	f.BoolVar(&r.NoRequireSame, "no-require-same", false, "let the placeholder ignore node labels that the evicted Pods or their volumes require, such as the zone")
-	f.StringArrayVar(&r.MaintenanceTaints, "maintenance-taint", nil, "key of a taint that marks nodes under maintenance, which the placeholder must not tolerate; may be repeated")
+	f.StringArrayVar(&r.MaintenanceTaints, "maintenance-taint", nil, "key of a taint that your maintenance removes, and that a new node lacks; the placeholder does not tolerate it; may be repeated")
 	f.StringVar(&r.Image, "image", "", "idle image for the placeholder, such as the pause image of your nodes; required with -o manifest and -o script")
 	f.StringVar(&r.PriorityClass, "priority-class", "", "PriorityClass of the placeholder; a low priority lets the evicted Pods preempt it")
 }

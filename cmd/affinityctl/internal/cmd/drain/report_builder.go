@@ -268,7 +268,7 @@ func assumptions(sim *surge.Report) []string {
 		notes = append(notes, "the placeholder exceeds the limit, so no node would be provisioned for it: "+output.FormatQuantities(output.Quantities(size.Short), "")+" short")
 	}
 	if len(sim.Marks) > 0 {
-		notes = append(notes, "the placeholder does not tolerate these taints, which are assumed to mark maintenance because no other node has them and no evicted Pod tolerates them by key: "+output.JoinShort(sim.Marks))
+		notes = append(notes, "the placeholder does not tolerate these taints, which no other node has; a new node has them too, unless --maintenance-taint names them: "+output.JoinShort(sim.Marks))
 	}
 	notes = append(notes, preemptionNotes(sim)...)
 	for _, resource := range size.Unlimited() {

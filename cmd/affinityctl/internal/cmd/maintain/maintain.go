@@ -102,9 +102,12 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if !o.Rolling && plan.Cost.Unplaced > plan.Given.Unplaced {
 		rollingNotes = []string{"more Pods would fit with --rolling, which lets nodes accept Pods while they wait for maintenance"}
 	}
-	notes := slices.Concat(inputNotes, predictor.Notes(), limitNotes, objects.pendingNotes(plan.Competing), emptiedClassNotes(read, nodes.names), rollingNotes)
+	removedTaints := findRemovedTaints(q)
+	notes := slices.Concat(inputNotes, predictor.Notes(), limitNotes, objects.pendingNotes(plan.Competing), emptiedClassNotes(read, nodes.names), rollingNotes,
+		stayingTaintNotes(q, plan), removedTaintNotes(removedTaints))
 
 	report := newReport(plan, predictor, o.Parallel, nodes.done, unread, notes)
+	report.removedTaints = removedTaints
 	report.Suggests = drain.Suggestions{Rolling: rollingNotes, PriorityClass: preemptionNotes(plan)}
 
 	// 5. Try --rolling before recommending it, because moving a Pod twice can fail its Job.

@@ -31,7 +31,8 @@ type Report struct {
 	// NeedsRolling is true if the plan is blocked, and would not be with --rolling.
 	NeedsRolling bool `json:"-"`
 
-	plan *maintenance.Plan
+	plan          *maintenance.Plan
+	removedTaints []string // keys of the taints that the user's maintenance must remove
 }
 
 // Step is a group of nodes that are maintained at the same time.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
@@ -45,6 +46,9 @@ func (r *Report) WriteScript(w io.Writer, kubectlFlags []string) error {
 	for i := range r.Steps {
 		if err := s.step(i+1, &r.Steps[i], &r.plan.Steps[i]); err != nil {
 			return err
+		}
+		if isLast := i == len(r.Steps)-1; !isLast {
+			s.checkTaintsRemoved(r.Steps[i].Nodes, r.removedTaints)
 		}
 	}
 	_, err := io.WriteString(w, s.text.String())
@@ -147,6 +151,16 @@ func (s *script) checkNotCordoned(p *maintenance.Placeholder, cordoned []string)
 	message := output.ShellWords("STOP: " + p.Pod.Name + " may be on a cordoned node; plan again with --resume")
 	fmt.Fprintf(&s.text, "test -n \"$(%s get pods %s %s --output=name)\" || { echo %s >&2; false; }\n",
 		s.kubectl, output.ShellWords("--namespace="+p.Pod.Namespace), output.ShellWords(selector), message)
+}
+
+// checkTaintsRemoved appends checks that stop the script if a maintained node still has one of the taints, because
+// later steps may need that node. The script does not remove a taint itself, which could open a reserved pool.
+func (s *script) checkTaintsRemoved(nodes, keys []string) {
+	for _, key := range keys {
+		get := slices.Concat([]string{"get"}, nodeArgs(nodes), []string{"--output=jsonpath={..taints[?(@.key==" + strconv.Quote(key) + ")].key}"})
+		message := output.ShellWords("STOP: the taint " + key + " is still on " + strings.Join(nodes, " or ") + "; remove it, and plan the remaining nodes again")
+		fmt.Fprintf(&s.text, "test -z \"$(%s %s || echo failed)\" || { echo %s >&2; false; }\n", s.kubectl, output.ShellWords(get...), message)
+	}
 }
 
 // preemptible reports whether the evicted Pods can preempt a placeholder.
