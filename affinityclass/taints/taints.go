@@ -27,7 +27,6 @@ func IsTolerated(taint *corev1.Taint, tolerations ...corev1.Toleration) bool {
 
 // transientPrefixes start the keys of the taints that describe a node's condition or lifecycle.
 var transientPrefixes = []string{
-	"node.kubernetes.io/",
 	"node.cloudprovider.kubernetes.io/",
 	"readiness.k8s.io/",
 	"startup-taint.cluster-autoscaler.kubernetes.io/",
@@ -38,6 +37,10 @@ var transientPrefixes = []string{
 // taints of Kubernetes, its cloud providers, Karpenter and the cluster autoscaler.
 func IsTransient(key string) bool {
 	switch key {
+	// Admins also give their own lasting taints the prefix of these keys, as in node.kubernetes.io/lifecycle=spot.
+	case corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable, corev1.TaintNodeUnschedulable, corev1.TaintNodeOutOfService,
+		corev1.TaintNodeMemoryPressure, corev1.TaintNodeDiskPressure, corev1.TaintNodePIDPressure, corev1.TaintNodeNetworkUnavailable:
+		return true
 	case "karpenter.sh/disrupted", "karpenter.sh/disruption", "karpenter.sh/unregistered",
 		"ToBeDeletedByClusterAutoscaler", "DeletionCandidateOfClusterAutoscaler":
 		return true

@@ -25,3 +25,18 @@ func TestIsTolerated(t *testing.T) {
 		}
 	}
 }
+
+func TestIsTransient(t *testing.T) {
+	for key, want := range map[string]bool{
+		corev1.TaintNodeUnschedulable:                    true,
+		corev1.TaintNodeOutOfService:                     true,
+		"node.cloudprovider.kubernetes.io/uninitialized": true,
+		"node.cilium.io/agent-not-ready":                 true,
+		"node.kubernetes.io/lifecycle":                   false,
+		"dedicated":                                      false,
+	} {
+		if got := taints.IsTransient(key); got != want {
+			t.Errorf("IsTransient(%q) = %v, want %v", key, got, want)
+		}
+	}
+}
