@@ -46,18 +46,20 @@ func TestAdopt_UndoFindsDaemonSetsThatLosePods(t *testing.T) {
 		edgeAgent
 		want string // a part of the fix, or empty if the check passes
 	}{
-		"it has its own tolerations":     {edgeAgent{own: own}, toCopy},
-		"it has none":                    {edgeAgent{metadata: fmt.Sprintf(lastApplied, "")}, ""},
-		"the fix was followed":           {edgeAgent{own: own + toCopy + ","}, ""},
-		"it has no Pod":                  {edgeAgent{own: own, hasNoPod: true}, ""},
-		"the taint is only a preference": {edgeAgent{own: own, taint: "{key: edge, effect: PreferNoSchedule}"}, ""},
-		"the taint evicts":               {edgeAgent{own: own, taint: "{key: edge, effect: NoExecute}"}, `{key: "edge", effect: NoExecute}`},
-		"the node is only cordoned":      {edgeAgent{own: own, injected: `{"operator":"Exists"}`, taint: "{key: node.kubernetes.io/unschedulable, effect: NoSchedule}"}, ""},
-		"an empty list, client-side":     {edgeAgent{metadata: fmt.Sprintf(lastApplied, `"tolerations":[]`)}, toCopy},
-		"an empty list, server-side":     {edgeAgent{metadata: fmt.Sprintf(managed, "Apply")}, toCopy},
-		"someone once edited the list":   {edgeAgent{metadata: fmt.Sprintf(managed, "Update")}, ""},
-		"an operator writes it":          {edgeAgent{metadata: clitest.OwnedBy("example.org/v1", "Collector", "logs")}, "in Collector logs"},
-		"a copy would look injected":     {edgeAgent{own: own, injected: `{"key":"edge","value":"true","effect":"NoSchedule"}`}, "operator: Equal"},
+		"it has its own tolerations":           {edgeAgent{own: own}, toCopy},
+		"it has none":                          {edgeAgent{metadata: fmt.Sprintf(lastApplied, "")}, toCopy},
+		"the fix was followed":                 {edgeAgent{own: own + toCopy + ","}, ""},
+		"it has no Pod":                        {edgeAgent{own: own, hasNoPod: true}, ""},
+		"the taint is only a preference":       {edgeAgent{own: own, taint: "{key: edge, effect: PreferNoSchedule}"}, ""},
+		"the taint evicts":                     {edgeAgent{own: own, taint: "{key: edge, effect: NoExecute}"}, `{key: "edge", effect: NoExecute}`},
+		"the node is only cordoned":            {edgeAgent{own: own, injected: `{"operator":"Exists"}`, taint: "{key: node.kubernetes.io/unschedulable, effect: NoSchedule}"}, ""},
+		"an empty list, client-side":           {edgeAgent{metadata: fmt.Sprintf(lastApplied, `"tolerations":[]`)}, toCopy},
+		"an empty list, server-side":           {edgeAgent{metadata: fmt.Sprintf(managed, "Apply")}, toCopy},
+		"someone once edited the list":         {edgeAgent{metadata: fmt.Sprintf(managed, "Update")}, toCopy},
+		"it was created, and never applied":    {edgeAgent{}, toCopy},
+		"the taint has a prefix of Kubernetes": {edgeAgent{injected: `{"operator":"Exists"}`, taint: "{key: node.kubernetes.io/gpu, effect: NoSchedule}"}, `{key: "node.kubernetes.io/gpu", effect: NoSchedule}`},
+		"an operator writes it":                {edgeAgent{metadata: clitest.OwnedBy("example.org/v1", "Collector", "logs")}, "in Collector logs"},
+		"a copy would look injected":           {edgeAgent{own: own, injected: `{"key":"edge","value":"true","effect":"NoSchedule"}`}, "operator: Equal"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

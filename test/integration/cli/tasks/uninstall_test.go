@@ -44,7 +44,7 @@ func (s clusterShell) fixArmWorkloads(check string) {
 
 	s.saveArmWorkload("Deployment", "api", "nodeSelector: {kubernetes.io/arch: arm64}, tolerations: [{key: arch, value: arm64, effect: NoSchedule}]")
 	s.saveArmWorkload("DaemonSet", "agent", "tolerations: ["+ownToleration+", "+tolerations[0][1]+"], "+armAffinity)
-	s.saveArmWorkload("DaemonSet", "plain", armAffinity)
+	s.saveArmWorkload("DaemonSet", "plain", "tolerations: ["+tolerations[0][1]+"], "+armAffinity)
 	s.syncArmWorkloads()
 }
 

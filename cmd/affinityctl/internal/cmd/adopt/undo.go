@@ -73,7 +73,7 @@ func Undo(ctx context.Context, src *source.Source, o Options, namespaces []*core
 		}
 
 		if plan.report.StopsInjection || plan.report.GovernedByChart {
-			plan.report.LosesPods, err = findPodLosses(ctx, c, namespace.Name)
+			plan.report.LosesPods, err = o.findPodLosses(ctx, c, namespace.Name)
 			if err != nil {
 				errs = append(errs, exit.Unavailable(err))
 				continue

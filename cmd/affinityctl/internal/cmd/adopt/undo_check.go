@@ -32,7 +32,7 @@ func (o *Options) refuseHarmfulPlans(ctx context.Context, src *source.Source, pl
 	plans = slices.DeleteFunc(slices.Clone(plans), changesNothing)
 
 	for len(plans) > 0 {
-		predicted, err := predictUndo(ctx, fork(src), plans)
+		predicted, err := o.predictUndo(ctx, fork(src), plans)
 		if err != nil {
 			return err
 		}
@@ -84,7 +84,7 @@ func findClassLosses(report *audit.ImpactReport) (losses []ClassLoss) {
 
 // predictUndo compares the scans before and after the plans. If the policy cannot be read, it prints a warning and
 // returns nil, because undoing must work after the CRDs are gone.
-func predictUndo(ctx context.Context, src *source.Source, plans []*undoPlan) (*audit.ImpactReport, error) {
+func (o *Options) predictUndo(ctx context.Context, src *source.Source, plans []*undoPlan) (*audit.ImpactReport, error) {
 	warn := func(cause string) {
 		fmt.Fprintln(src.Stderr, "warning: could not determine whether Pods would stay Pending or lose their class:", output.Line(cause))
 	}
@@ -104,11 +104,15 @@ func predictUndo(ctx context.Context, src *source.Source, plans []*undoPlan) (*a
 	changes := output.MapSlice(plans, func(p *undoPlan) audit.Change {
 		return audit.Change{Kind: state.Namespace, Object: p.changedNamespace()}
 	})
+	before := baseline{policy: in.State().Policy(), nodes: state.Objects[*corev1.Node](in.State(), state.Node)}
+	in.OnScan.Before = func(scan *audit.Scan) { before.scan = scan }
+
 	// Foretell scans before and after the changes, and reports the differences.
 	report, err := in.Foretell(ctx, in.Evaluator, changes...)
 	if err != nil {
 		return nil, exit.Unavailable(err)
 	}
+	o.checkTolerations(report, before)
 
 	for _, note := range report.Notes {
 		warn(note)

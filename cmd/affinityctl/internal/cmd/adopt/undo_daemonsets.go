@@ -2,16 +2,16 @@ package adopt
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -24,12 +24,14 @@ import (
 
 // This file finds the DaemonSets that keep their Pods only while the server injects them.
 //
-// Kubernetes replaces a list of tolerations as a whole. If a manifest sets that list, each apply removes the injected
-// tolerations from the template, and the server puts them back. The scan does not see this, because it predicts a
-// restart, which keeps the stored template.
+// Kubernetes replaces a list of tolerations as a whole. A write that sets that list, or replaces the DaemonSet, removes
+// the injected tolerations from the template, and the server puts them back. The scan does not see this, because it
+// predicts a restart, which keeps the stored template. The stored object does not show how it will be written next, so
+// every DaemonSet needs the tolerations in its manifest.
 
-// findPodLosses returns the DaemonSets of a namespace that would lose running Pods at their next apply without injection.
-func findPodLosses(ctx context.Context, c client.Reader, namespace string) (losses []conclusion.Workload, _ error) {
+// findPodLosses returns the DaemonSets of a namespace that could lose Pods at their next write without injection. That
+// includes the future Pods on a pool that has no node now, unless AllowEmptyClass is set.
+func (o *Options) findPodLosses(ctx context.Context, c client.Reader, namespace string) (losses []conclusion.Workload, _ error) {
 	var daemonSets appsv1.DaemonSetList
 	if err := c.List(ctx, &daemonSets, client.InNamespace(namespace)); err != nil {
 		return nil, fmt.Errorf("list the DaemonSets of namespace %s: %w", namespace, err)
@@ -38,67 +40,43 @@ func findPodLosses(ctx context.Context, c client.Reader, namespace string) (loss
 	for i := range daemonSets.Items {
 		daemonSet := &daemonSets.Items[i]
 		record := affinityclass.RecordedInjection(daemonSet.Spec.Template.Annotations)
-		if record == nil || len(record.Tolerations) == 0 {
+		injected := lastingTolerations(record)
+		if len(injected) == 0 {
 			continue
 		}
 		authored := &corev1.Pod{Spec: daemonSet.Spec.Template.Spec}
 		record.Revert(authored)
-		own := authored.Spec.Tolerations
-		if len(own) == 0 && !clearsTolerations(daemonSet) {
-			continue
-		}
 
-		nodes, err := listNodesOf(ctx, c, daemonSet)
+		nodes, selectsSome, err := listNodesOf(ctx, c, daemonSet)
 		if err != nil {
 			return nil, fmt.Errorf("find the nodes of DaemonSet %s/%s: %w", namespace, daemonSet.Name, err)
 		}
 
-		lostNodes, needed := sets.New[string](), sets.New[string]()
+		needed := map[string]string{} // tolerations, by taint
 		for _, node := range nodes {
 			for _, taint := range node.Spec.Taints {
 				blocks := taint.Effect != corev1.TaintEffectPreferNoSchedule && !taints.IsTransient(taint.Key)
-				if blocks && taints.IsTolerated(&taint, record.Tolerations...) && !taints.IsTolerated(&taint, own...) {
-					lostNodes.Insert(node.Name)
-					needed.Insert(formatToleration(taint, record.Tolerations))
+				if blocks && taints.IsTolerated(&taint, injected...) && !taints.IsTolerated(&taint, authored.Spec.Tolerations...) {
+					needed[taint.ToString()] = formatToleration(respell(taint, injected))
 				}
 			}
 		}
-		if lostNodes.Len() > 0 {
-			losses = append(losses, describePodLoss(daemonSet, lostNodes.Len(), sets.List(needed)))
+
+		switch {
+		case len(needed) > 0:
+			losses = append(losses, describePodLoss(daemonSet, needed))
+		case !selectsSome && !o.AllowEmptyClass:
+			losses = append(losses, describeFuturePodLoss(daemonSet, output.MapSlice(injected, formatToleration)))
 		}
 	}
 	return losses, nil
 }
 
-// clearsTolerations reports whether the next write of a DaemonSet without tolerations of its own would empty the list.
-// Charts often render "tolerations: []", and operators usually write the whole template.
-func clearsTolerations(daemonSet *appsv1.DaemonSet) bool {
-	appliesTolerations := func(entry metav1.ManagedFieldsEntry) bool {
-		return entry.Operation == metav1.ManagedFieldsOperationApply && entry.FieldsV1 != nil &&
-			hasField(entry.FieldsV1.GetRawBytes(), "f:spec", "f:template", "f:spec", "f:tolerations")
-	}
-	lastApplied := []byte(daemonSet.Annotations[corev1.LastAppliedConfigAnnotation])
-
-	return metav1.GetControllerOf(daemonSet) != nil ||
-		slices.ContainsFunc(daemonSet.ManagedFields, appliesTolerations) ||
-		hasField(lastApplied, "spec", "template", "spec", "tolerations")
-}
-
-// hasField reports whether a JSON object has a field, even one that is null.
-func hasField(document []byte, path ...string) bool {
-	var object map[string]any
-	if json.Unmarshal(document, &object) != nil {
-		return false
-	}
-	_, found, _ := unstructured.NestedFieldNoCopy(object, path...)
-	return found
-}
-
-// listNodesOf returns the nodes on which a DaemonSet has Pods.
-func listNodesOf(ctx context.Context, c client.Reader, daemonSet *appsv1.DaemonSet) ([]corev1.Node, error) {
+// listNodesOf returns the nodes on which a DaemonSet has Pods, and whether it has or selects any node.
+func listNodesOf(ctx context.Context, c client.Reader, daemonSet *appsv1.DaemonSet) (used []corev1.Node, selectsSome bool, _ error) {
 	var pods corev1.PodList
 	if err := c.List(ctx, &pods, client.InNamespace(daemonSet.Namespace)); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	names := sets.New[string]()
 	for i := range pods.Items {
@@ -109,47 +87,64 @@ func listNodesOf(ctx context.Context, c client.Reader, daemonSet *appsv1.DaemonS
 
 	var nodes corev1.NodeList
 	if err := c.List(ctx, &nodes); err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	return slices.DeleteFunc(nodes.Items, func(node corev1.Node) bool { return !names.Has(node.Name) }), nil
+	required := nodeaffinity.GetRequiredNodeAffinity(&corev1.Pod{Spec: daemonSet.Spec.Template.Spec})
+	for _, node := range nodes.Items {
+		if names.Has(node.Name) {
+			used = append(used, node)
+		}
+		matches, _ := required.Match(&node) // invalid terms match no node
+		selectsSome = selectsSome || matches
+	}
+	return used, selectsSome || used != nil, nil
 }
 
-// formatToleration returns the YAML of a toleration for one taint, spelled differently from the injected ones. With
-// Helm or server-side apply, an exact copy would leave the template and its record unchanged, so the check would keep
-// failing. The operator Equal is the default, which gives two spellings.
-func formatToleration(taint corev1.Taint, injected []corev1.Toleration) string {
-	fields := []string{fmt.Sprintf("key: %q", taint.Key)}
-	short := corev1.Toleration{Key: taint.Key, Value: taint.Value, Effect: taint.Effect}
-	if slices.Contains(injected, short) {
-		fields = append(fields, "operator: Equal")
+// respell returns a toleration for one taint that is spelled differently from the injected ones. With Helm or
+// server-side apply, an exact copy would leave the template and its record unchanged, so the check would keep failing.
+// The operator Equal is the default, which gives two spellings.
+func respell(taint corev1.Taint, injected []corev1.Toleration) corev1.Toleration {
+	toleration := corev1.Toleration{Key: taint.Key, Value: taint.Value, Effect: taint.Effect}
+	if slices.Contains(injected, toleration) {
+		toleration.Operator = corev1.TolerationOpEqual
 	}
-	if taint.Value != "" {
-		fields = append(fields, fmt.Sprintf("value: %q", taint.Value))
-	}
-	return fmt.Sprintf("{%s, effect: %s}", strings.Join(fields, ", "), taint.Effect)
+	return toleration
 }
 
-func describePodLoss(daemonSet *appsv1.DaemonSet, nodes int, tolerations []string) conclusion.Workload {
-	cause := "its manifest sets tolerations, so the next apply removes those of its class"
-	place := "its manifest, and apply it"
+// describePodLoss explains a DaemonSet that needs a toleration for each of some taints on its present nodes.
+func describePodLoss(daemonSet *appsv1.DaemonSet, needed map[string]string) conclusion.Workload {
+	names := slices.Sorted(maps.Keys(needed))
+	tolerations := output.MapSlice(names, func(taint string) string { return needed[taint] })
+	problem := "its next update can remove the injected tolerations, and with them its Pods on the nodes with the taint " + strings.Join(names, " or ")
+	text := fmt.Sprintf("add exactly %s to the tolerations in %s; that starts a rollout", strings.Join(tolerations, ", "), sourceOf(daemonSet))
+	return newDaemonSetLoss(daemonSet, audit.ResultMismatched, problem, text)
+}
+
+// describeFuturePodLoss explains a DaemonSet whose pool has no node. No taint is known, so the tolerations cannot be
+// respelled, and only the user can tell a copy from the injected one.
+func describeFuturePodLoss(daemonSet *appsv1.DaemonSet, tolerations []string) conclusion.Workload {
+	const problem = "its pool has no node now, and its next update can remove the injected tolerations, which new nodes may need"
+	text := fmt.Sprintf("add %s to the tolerations in %s; if this entry remains, add --allow-empty-class", strings.Join(tolerations, ", "), sourceOf(daemonSet))
+	return newDaemonSetLoss(daemonSet, audit.ResultMayStayPending, problem, text)
+}
+
+// sourceOf names the place from which the next write of a DaemonSet takes its template.
+func sourceOf(daemonSet *appsv1.DaemonSet) string {
 	if owner := metav1.GetControllerOf(daemonSet); owner != nil {
-		cause = "the next update by its operator can remove the tolerations of its class"
-		place = owner.Kind + " " + owner.Name
+		return owner.Kind + " " + owner.Name
 	}
+	return "its manifest"
+}
 
-	advice := audit.Advice{
-		Problem: fmt.Sprintf("%s, and it then loses its Pods on %s", cause, output.Plural(nodes, "tainted node")),
-		// The fix has no command or patch, because the next apply would undo a change that is made only in the cluster.
-		Fixes: []fix.Fix{{
-			Kind:   fix.AddToleration,
-			Actor:  fix.User,
-			Text:   fmt.Sprintf("add exactly %s to the tolerations in %s; that starts a rollout", strings.Join(tolerations, ", "), place),
-			Object: fix.Object{Group: appsv1.GroupName, Kind: "DaemonSet", Namespace: daemonSet.Namespace, Name: daemonSet.Name},
-			Field:  "spec.template.spec.tolerations",
-		}},
-	}
-	return conclusion.Workload{
-		Object:     audit.Object{APIVersion: "apps/v1", Kind: "DaemonSet", Namespace: daemonSet.Namespace, Name: daemonSet.Name},
-		Conclusion: audit.Conclusion{Result: audit.ResultMismatched, Severity: audit.SeverityProblem, ByPolicy: true, Advice: advice},
-	}
+func newDaemonSetLoss(daemonSet *appsv1.DaemonSet, result audit.Result, problem, fixText string) conclusion.Workload {
+	object := audit.Object{APIVersion: "apps/v1", Kind: "DaemonSet", Namespace: daemonSet.Namespace, Name: daemonSet.Name}
+	// The fix has no command or patch, because the next apply would undo a change that is made only in the cluster.
+	advice := audit.Advice{Problem: problem, Fixes: []fix.Fix{{
+		Kind:   fix.AddToleration,
+		Actor:  fix.User,
+		Text:   fixText,
+		Object: fix.Object{Group: appsv1.GroupName, Kind: object.Kind, Namespace: object.Namespace, Name: object.Name},
+		Field:  "spec.template.spec.tolerations",
+	}}}
+	return conclusion.Workload{Object: object, Conclusion: audit.Conclusion{Result: result, Severity: audit.SeverityProblem, ByPolicy: true, Advice: advice}}
 }
