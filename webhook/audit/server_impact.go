@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -156,22 +155,30 @@ func (r *ImpactReport) lines() []string {
 	return slices.Concat([]string{summary}, summarizeChanges(worse), openings, summarizeChanges(others), r.Notes)
 }
 
-// summarizeChanges returns one line for the objects of each release that change in the same way.
+// summarizeChanges returns one sentence for the objects of each release or namespace that change in the same way.
 func summarizeChanges(changes []*ImpactChange) []string {
-	var headlines []string
-	names := map[string][]string{} // of the objects, by headline
+	var predicates []string
+	names := map[string][]string{} // of the objects, by predicate
 	for _, c := range changes {
-		headline := cmp.Or(c.Release, "namespace "+c.Object.Namespace) + ": " + c.Headline()
-		if names[headline] == nil {
-			headlines = append(headlines, headline)
+		place := "in namespace " + c.Object.Namespace
+		if c.Release != "" {
+			place = "of release " + c.Release
 		}
-		names[headline] = append(names[headline], c.Object.Kind+" "+c.Object.Name)
+		predicate := place + " " + c.Headline()
+		if c.Effect != "" {
+			predicate += ": " + c.Effect
+		}
+
+		if names[predicate] == nil {
+			predicates = append(predicates, predicate)
+		}
+		names[predicate] = append(names[predicate], c.Object.Kind+" "+c.Object.Name)
 	}
 
 	const maxNamedObjects = 3
 	var lines []string
-	for _, headline := range headlines {
-		lines = append(lines, headline+": "+bounded.JoinTruncated(names[headline], maxNamedObjects, len(names[headline])))
+	for _, predicate := range predicates {
+		lines = append(lines, bounded.JoinTruncated(names[predicate], maxNamedObjects, len(names[predicate]))+" "+predicate)
 	}
 	return lines
 }

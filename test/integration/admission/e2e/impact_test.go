@@ -48,7 +48,7 @@ func TestImpact_DryRunNamesAffectedPods(t *testing.T) {
 	t.Cleanup(func() { remove(t, placed, forgets.pod()) })
 
 	stricter := []string{"patch", "affinityclass", "lenient", "--type=merge", "-p", `{"spec":{"enforcementAction":"Deny"}}`}
-	output := awaitImpact(t, "impact: hit/forgets: Warned (ContractBroken) -> Denied (ContractBroken): Pod forgets\n", "", stricter...)
+	output := awaitImpact(t, "impact: Pod forgets of release hit/forgets would be denied (ContractBroken) if recreated\n", "", stricter...)
 	if t.Log(output); !strings.Contains(output, " 1 get worse, 0 change in other ways") {
 		t.Errorf("want exactly one affected Pod:\n%s", output)
 	}
@@ -65,8 +65,8 @@ func TestImpact_DryRunNamesAffectedPods(t *testing.T) {
 		t.Errorf("a dry run that changes nothing got warnings: %s", output)
 	}
 
-	awaitImpact(t, "hit/forgets: Denied (ContractBroken) -> Warned (ContractBroken): Pod forgets\n", "", "label", "ns", space, enforce+"=warn", "--overwrite")
-	awaitImpact(t, ", outside its class, no longer matches its node: Pod ", "", "label", "node", "dc1-a", zone+"=dc2", "--overwrite")
+	awaitImpact(t, "Pod forgets of release hit/forgets would be admitted with a warning (ContractBroken) if recreated\n", "", "label", "ns", space, enforce+"=warn", "--overwrite")
+	awaitImpact(t, " of release hit/keeps would be outside the class and would no longer match the node", "", "label", "node", "dc1-a", zone+"=dc2", "--overwrite")
 	exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{Usernames: []string{"system:serviceaccount:platform:mover"}, Namespaces: []string{space}, Reason: "moves"}}
 	exemption.Name = "mover"
 	awaitImpact(t, "0 get worse, 1 change in other ways", toManifest(t, exemption), "create", "-f", "-")
@@ -82,7 +82,7 @@ func TestImpact_HiddenWithoutPermissionToListPods(t *testing.T) {
 	create(t, bare)
 	t.Cleanup(func() { remove(t, bare, tenant) })
 	narrower := []string{"patch", "tenant", "tried", "-n", tenantv1.Root, "--type=merge", "-p", `{"spec":{"allowedAffinityClasses":["dc1","dc2"]}}`}
-	awaitImpact(t, "-> Denied (FenceBroken): Pod bare\n", "", narrower...)
+	awaitImpact(t, "Pod bare in namespace tenant-tried would be denied (FenceBroken) if recreated\n", "", narrower...)
 
 	for _, args := range [][]string{{"role", "tries", "--verb=get,patch", "--resource=tenants"}, {"rolebinding", "tries", "--role=tries", "--user=parent"}} {
 		if _, output, err := kubectl(t, "", append([]string{"create", "-n", tenantv1.Root}, args...)...); err != nil {
