@@ -66,6 +66,9 @@ func adviceReviewer(t *testing.T, namespace policy.Namespace, options review.Opt
 	return review.New(w.begin, namedOnly{w}, options)
 }
 
+// maxMessageBytes limits a whole denial: 256 bytes for the cause and the first fix, and half as many for the second.
+const maxMessageBytes = 384
+
 // Each case checks the first fix. If that patches the workload, the result must be admitted without a
 // warning.
 func TestAdvice_FirstFix(t *testing.T) {
@@ -176,7 +179,16 @@ func TestAdvice_FirstFix(t *testing.T) {
 			if len(strings.TrimSuffix(firstWay, first.Command)) > 256 || strings.Count(firstWay, "zone=dc1") > 1 || !strings.HasSuffix(firstWay, ": "+v.Problem+"; "+first.String()) {
 				t.Error("the message is not one short cause and its first fix")
 			}
-			if first.Object.Kind == kind && first.Kind != fix.Recreate && first.Kind != fix.ChooseClass && !tt.hasNoPatch {
+			if len(v.Message) > maxMessageBytes {
+				t.Errorf("the whole message has %d bytes, want at most %d", len(v.Message), maxMessageBytes)
+			}
+
+			switch {
+			case tt.hasNoPatch:
+				if first.Patch != "" {
+					t.Errorf("the fix has the patch %s, want none", first.Patch)
+				}
+			case first.Object.Kind == kind && first.Kind != fix.Recreate && first.Kind != fix.ChooseClass:
 				after := evaluate(jsonpatch.MergePatch(object, []byte(first.Patch)))
 				if after.Wrong() || len(after.Warnings) > 0 {
 					t.Errorf("after the patch %s: %s %q", first.Patch, after.Message, after.Warnings)
