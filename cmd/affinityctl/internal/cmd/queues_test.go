@@ -29,13 +29,13 @@ func TestImpact_RunningBuilds(t *testing.T) {
 
 	runPoolCases(t, []poolCase{
 		{"each fits", []string{builds, target}, move, 0, moves},
-		{"they retry on failure", []string{edited("restartPolicy: OnFailure"), target}, move, 0, moves},
 		{"they have a priority", []string{urgent, urgentBuilds, target}, move, 0, moves},
 		{"another build waits", []string{builds, target, buildPod("three", "3", "", "")}, move, 0, "The change passes"},
 		{"a service moves too", []string{builds, target, settledSet("db", "1", "", "old-a")}, move, 0, "with warnings: 3 workloads must restart to move"},
 		{"a build fills the remaining node", []string{builds}, zonalNode("old", "b", "taints: [{key: t, effect: NoSchedule}]"), 0, "The change is safe"},
 
 		{"they do not finish", []string{edited("restartPolicy: Always"), target}, move, 1, fails},
+		{"they restart on failure, as notebooks do", []string{edited("restartPolicy: OnFailure"), target}, move, 1, fails},
 		{"the node is too small", []string{builds, strings.Replace(target, `"4"`, `"2"`, 1)}, move, 1, fails},
 		{"a service holds the room", []string{builds, target, settledSet("db", "2", "", "new-a")}, move, 1, fails},
 		{"a moving service takes the room", []string{builds, target, settledSet("db", "1", "", "old-a", "old-b")}, move, 1, fails},
@@ -62,6 +62,7 @@ func TestStatus_QueuedBuilds(t *testing.T) {
 
 		{"it is too large", []string{spare, running, buildPod("two", "5", "", "")}, "", 1, fails},
 		{"it does not finish", []string{spare, running, strings.Replace(waiting, "Never", "Always", 1)}, "", 1, fails},
+		{"a notebook holds the room", []string{spare, strings.Replace(running, "Never", "OnFailure", 1), waiting}, "", 1, fails},
 		{"a service holds the room", []string{spare, settledSet("db", "2", "", "old-a"), waiting}, "", 1, fails},
 		{"a virtual machine holds the room", []string{spare, machine, buildPod("vm", "3", "old-a", ofMachine), waiting}, "", 1, fails},
 	})
