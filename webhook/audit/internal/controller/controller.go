@@ -175,6 +175,9 @@ func (s *Status) readStrategy(owner *lineage.Object, fields *controllerfields.Fi
 		s.Partitioned = update.Partition > 0
 		s.Strategy.Ordered = spec.PodManagementPolicy != "Parallel"
 		s.Strategy.MaxUnavailable = max(1, scale(update.MaxUnavailable, "0%", s.Wanted, roundDown))
+		if s.RollsOut && spec.UpdateStrategy.Type == "Recreate" { // it deletes all Pods before it creates one
+			s.Strategy.MaxUnavailable = max(1, s.Wanted)
+		}
 
 	case !s.RollsOut:
 		// A person deletes its Pods, so the strategy stays OneAtATime.
