@@ -118,6 +118,12 @@ func TestImpact_MissingCSIDriver(t *testing.T) {
 	inline := settledSet("db", "1", "volumes: [{name: v, csi: {driver: disk.example.com}}]", "old-a")
 	idle := clitest.Object("batch/v1", "CronJob", "backup", "", "spec: {jobTemplate: {spec: {template: {spec: {containers: [{name: a}], "+mounts+"}}}}}")
 	second := []string{db, zonalNode("new", "b", ""), csiNode("new-b", "disk")}
+	mixed := []string{zonalNode("new", "b", ""), csiNode("new-b", "disk")}
+	const mayLack = "it may get a node on which its volume cannot be mounted: node new-a lacks"
+	scaled := func(replicas int) string {
+		return clitest.Object("apps/v1", "Deployment", "web", "", fmt.Sprintf("spec: {replicas: %d, template: {spec: {containers: [{name: a}], %s}}}", replicas, mounts))
+	}
+	opensOldB := zonalClass("old", "old", "tolerations: [{key: t}]")
 	checked := "{apiVersion: storage.k8s.io/v1, kind: CSIDriver, metadata: {name: disk.example.com}, spec: {preventPodSchedulingIfMissing: true}}"
 	tainted := zonalNode("old", "b", "taints: [{key: t, effect: NoSchedule}]")
 
@@ -130,13 +136,22 @@ func TestImpact_MissingCSIDriver(t *testing.T) {
 		{"status before the restart", with(db, move), "", 1, fails},
 		{"one of two nodes lacks it", with(second...), move, 1, "it may get a node on which its volume cannot be mounted"},
 		{"the other node is outside the zone", with(append(second, diskClaim("data", "", "a"))...), move, 1, fails},
-		{"a toleration opens such a node", with(db, tainted, csiNode("old-b", "other")), zonalClass("old", "old", "tolerations: [{key: t}]"), 1, "node old-b lacks"},
+		{"a toleration opens such a node", with(db, tainted, csiNode("old-b", "other")), opensOldB, 1, "node old-b lacks"},
+		{"a CronJob gains such a node", with(append(mixed, idle)...), move, 1, mayLack},
+		{"a Deployment without replicas gains one", with(append(mixed, scaled(0))...), move, 1, mayLack},
+		{"a Deployment starts", with(append(mixed, move, scaled(0))...), scaled(1), 1, mayLack},
+		{"a new workload", with(append(mixed, move)...), idle, 1, mayLack},
+		{"an idle workload gains a second one", with(idle, tainted, csiNode("old-b", "other"), zonalNode("old", "c", ""), csiNode("old-c", "other")), opensOldB, 1, "node old-b lacks"},
 
 		{"the pool has it", with(db, csiNode("new-a", "disk")), move, 0, onlyMoves},
 		{"the present node lacks it too", with(db, csiNode("old-a", "other")), move, 0, onlyMoves},
 		{"the scheduler avoids the node", with(append(second, checked)...), move, 0, onlyMoves},
 		{"the node has no CSINode", with(db, zonalNode("third", "a", "")), zonalClass("old", "third", ""), 0, onlyMoves},
 		{"the node loses its taint", with(db, tainted, csiNode("old-b", "other")), zonalNode("old", "b", "taints: []"), 0, "The change is safe"},
+		{"an idle workload had the risk", with(append(mixed, move, idle)...), zonalClass("old", "new", "tolerations: [{key: t}]"), 0, "The change is safe"},
+		{"an idle workload gets a new image", with(append(mixed, move, idle)...), strings.Replace(idle, "{name: a}", "{name: a, image: b}", 1), 0, "The change is safe"},
+		{"the scheduler keeps an idle workload off the node", with(append(mixed, idle, checked)...), move, 0, "The change is safe"},
+		{"the volume keeps an idle workload off the node", with(append(mixed, idle, diskClaim("data", "", "b"))...), move, 0, "The change is safe"},
 		{"the risk is not new", with(db, zonalNode("old", "b", ""), csiNode("old-b", "other")), zonalNode("old", "c", ""), 0, "The change is safe"},
 	})
 	poolCase{objects: with(db), change: move, code: 1, want: "(not read: CSINode)"}.check(t, "csinodes")

@@ -1,7 +1,6 @@
 package restart
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -26,8 +25,13 @@ const stageCSIDriver = "csi_driver"
 
 // checkDrivers edits the result of a plan. The restart fails if all nodes of a new Pod lack a driver, and is unknown if
 // a move exposes a running Pod to some that do.
-func (s Simulator) checkDrivers(p *plan, with admit.Variant, result *placement.RestartResult) {
+//
+// A workload without a running Pod has nothing with which one scan could compare its nodes. checkDrivers returns its
+// gaps instead, so that package compare can find those that a change adds.
+func (s Simulator) checkDrivers(p *plan, with admit.Variant, result *placement.RestartResult) (ofFirstPods []DriverGap) {
+	startsFirstPods := p.trigger == Idle || !slices.ContainsFunc(p.workload.Pods(), (*admit.Item).IsScheduled)
 	reasons := make([]*placement.Reason, len(p.steps))
+	seen := map[DriverGap]bool{}
 	failures := 0
 	var doubt string
 	for i, r := range p.steps {
@@ -35,13 +39,20 @@ func (s Simulator) checkDrivers(p *plan, with admit.Variant, result *placement.R
 			continue
 		}
 
-		switch gap := s.findDriverGap(p, r, with); {
-		case gap.driver == "":
-		case gap.isOnAllNodes:
-			reasons[i] = &placement.Reason{Stage: stageCSIDriver, Term: gap.driver, Rule: gap.String()}
+		gaps, someNodeWorks := s.findDriverGaps(r, with)
+		switch {
+		case len(gaps) == 0:
+		case !someNodeWorks:
+			reasons[i] = &placement.Reason{Stage: stageCSIDriver, Term: gaps[0].driver, Rule: gaps[0].String()}
 			failures++
-		case doubt == "":
-			doubt = "it may get a node on which its volume cannot be mounted: " + gap.String()
+		case startsFirstPods:
+			for _, gap := range gaps {
+				if !seen[gap] {
+					ofFirstPods, seen[gap] = append(ofFirstPods, gap), true
+				}
+			}
+		case r.oldPodRuns() && doubt == "":
+			doubt = s.describeNewRisk(p, r, with, gaps)
 		}
 	}
 
@@ -51,57 +62,57 @@ func (s Simulator) checkDrivers(p *plan, with admit.Variant, result *placement.R
 		result.Unknown = append(result.Unknown, doubt)
 		result.DependsOnRoom = false
 	}
+	return ofFirstPods
 }
 
-// driverGap is a node that a new Pod can get, and a driver that it would lack there.
-type driverGap struct {
-	node, driver string
-	isOnAllNodes bool // each of the Pod's nodes lacks some driver
-}
+// DriverGap is a node that a new Pod can get, and a driver that it would lack there.
+type DriverGap struct{ node, driver string }
 
-func (g driverGap) String() string {
+func (g DriverGap) String() string {
 	return fmt.Sprintf("node %s lacks the CSI driver %s", g.node, g.driver)
 }
 
-// findDriverGap compares the drivers of a new Pod with its possible nodes. The result is zero if there is nothing to report.
-func (s Simulator) findDriverGap(p *plan, r step, with admit.Variant) driverGap {
+// Doubt says why a Pod that has other nodes too is not known to start.
+func (g DriverGap) Doubt() string {
+	return "it may get a node on which its volume cannot be mounted: " + g.String()
+}
+
+// findDriverGaps compares the drivers of a new Pod with its possible nodes.
+func (s Simulator) findDriverGaps(r step, with admit.Variant) (gaps []DriverGap, someNodeWorks bool) {
 	pod, drivers := s.neededDrivers(r, with)
 	if len(drivers) == 0 {
-		return driverGap{}
+		return nil, true
 	}
 
 	cluster, planner := s.Admitted.Cluster, planner{s.Admitted}
 	storage := cluster.State.Placement().NewOverlay(0).Storage
 	canUse := s.newNodeFilter(pod)
-
-	// A Pod that may stay on its node is no worse off for a node that it could get before too.
-	isNewRisk := func(*corev1.Node) bool { return false }
-	if r.oldPodRuns() {
-		old := r.oldPod.ExistingPod()
-		old.Spec.NodeName = ""
-		couldUse := s.newNodeFilter(old)
-		mustLeave := !canUse(cluster.Node(r.oldPod.Node)) && planner.isNewcomer(p)
-		isNewRisk = func(node *corev1.Node) bool { return mustLeave || !couldUse(planner.beforeChange(node)) }
-	}
-
-	var first, risk driverGap
-	someNodeWorks := false
 	for _, node := range cluster.Nodes() {
 		driver := volumes.MissingDriver(storage.Node(node.Name), drivers)
 		if driver == "" || planner.losesTaint(node) { // the storage plugin may start once a taint is gone
 			someNodeWorks = someNodeWorks || canUse(node)
 		} else if canUse(node) {
-			first = cmp.Or(first, driverGap{node: node.Name, driver: driver, isOnAllNodes: true})
-			if isNewRisk(node) {
-				risk = cmp.Or(risk, driverGap{node: node.Name, driver: driver})
-			}
+			gaps = append(gaps, DriverGap{node: node.Name, driver: driver})
 		}
 	}
+	return gaps, someNodeWorks
+}
 
-	if someNodeWorks {
-		return risk
+// describeNewRisk returns the doubt about the first gap that is new for the running Pod of a step, or "". A Pod that may
+// stay on its node is no worse off for a node that it could get before too.
+func (s Simulator) describeNewRisk(p *plan, r step, with admit.Variant, gaps []DriverGap) string {
+	cluster, planner := s.Admitted.Cluster, planner{s.Admitted}
+	old := r.oldPod.ExistingPod()
+	old.Spec.NodeName = ""
+	couldUse, canUse := s.newNodeFilter(old), s.newNodeFilter(s.Admitted.NextPod(r.newPod, with))
+
+	mustLeave := !canUse(cluster.Node(r.oldPod.Node)) && planner.isNewcomer(p)
+	for _, gap := range gaps {
+		if mustLeave || !couldUse(planner.beforeChange(cluster.Node(gap.node))) {
+			return gap.Doubt()
+		}
 	}
-	return first
+	return ""
 }
 
 // neededDrivers returns the new Pod of a step, and those of its CSI drivers that the scheduler does not check.
