@@ -59,8 +59,6 @@ func TestImpact_WarnsAboutTypos(t *testing.T) {
 	for metadata, want := range map[string]string{
 		"name: shop, label: {affinity.cozystack.io/enforce: deny}":  `unknown field "metadata.label"`,
 		"name: shpo, labels: {affinity.cozystack.io/enforce: deny}": `shpo does not exist and is treated as new`,
-
-		"name: shop, annotations: {affinity.cozystack.io/default-class: cd1, affinity.cozystack.io/allowed-classes: dc1}": `default class "cd1" of Namespace shop has no effect`,
 	} {
 		if _, out, errs := clitest.Invoke(t, "{apiVersion: v1, kind: Namespace, metadata: {"+metadata+"}}", "impact", "-f", "-", "--snapshot", clitest.ShopSnapshot); !strings.Contains(errs, want) {
 			t.Errorf("no warning of %s: %s%s", want, out, errs)

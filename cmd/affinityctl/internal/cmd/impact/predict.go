@@ -8,7 +8,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -66,14 +65,6 @@ func (o *Options) evaluate(ctx context.Context, in *source.Inventory, c *change)
 	likely, err := o.addChange(ctx, in, c)
 	if err != nil {
 		return nil, nil, err
-	}
-
-	rejected, err := check.Rejections(ctx, in.State(), likely.policies)
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, why := range rejected {
-		in.Reject(why)
 	}
 
 	report, err := in.Foretell(ctx, in.Evaluator, likely.policies...)

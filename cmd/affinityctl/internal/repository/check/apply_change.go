@@ -12,6 +12,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -20,6 +21,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/apply"
 	"github.com/cozystack/affinityclass/config/crd"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -73,17 +75,17 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 	for i := range loader.Findings {
 		warnings = append(warnings, loader.Findings[i].String())
 	}
-	return changes, append(warnings, ignoredDefaults(applied.Policy(), changes)...), nil
+	return changes, append(warnings, ignoredDefaults(s, applied.Policy(), changes)...), nil
 }
 
 // IsNew reports whether a State lacks the object of a document.
 func IsNew(s *state.State, d *manifest.Document) bool { return existingObject(s, d) == nil }
 
 // ignoredDefaults warns about each changed Namespace whose allow-list lacks its default class. Such a default has no
-// effect, so the verdicts say only that the Pods name no class.
-func ignoredDefaults(applied *policy.Snapshot, changes []audit.Change) (warnings []string) {
+// effect, so the verdicts say only that the Pods name no class. It skips a Namespace that Rejections reports.
+func ignoredDefaults(stored *state.State, applied *policy.Snapshot, changes []audit.Change) (warnings []string) {
 	for _, change := range changes {
-		if change.Kind != state.Namespace {
+		if change.Kind != state.Namespace || len(validateNamespaceChange(stored, change)) > 0 {
 			continue
 		}
 		name := change.Object.GetName()
@@ -129,12 +131,17 @@ func keptSettings(d *manifest.Document, merged client.Object) (kept []string) {
 	return kept
 }
 
-// Rejections returns the reasons for which the API server would reject the changes as updates of the
-// State's objects, such as an edit of a selector that was delivered to a HelmRelease.
+// Rejections returns the reasons for which the API server would reject the changes to a State, such as an invalid mode
+// of a Namespace, or an edit of a selector that was delivered to a HelmRelease.
 func Rejections(ctx context.Context, s *state.State, changes []audit.Change) (rejected []string, err error) {
 	for _, change := range changes {
+		for _, invalid := range validateNamespaceChange(s, change) {
+			rejected = append(rejected, "Namespace "+change.Object.GetName()+": "+invalid.Error())
+		}
+
+		// Of the other kinds, only this project's are validated, because only their CRDs are available offline.
+		// Changes has validated the new objects.
 		before, stored := state.Object[client.Object](s, change.Kind, client.ObjectKeyFromObject(change.Object))
-		// Only updates of this project's kinds are validated, because only their CRDs are available offline.
 		if !stored || change.Gone || change.Kind.Group != state.AffinityClass.Group {
 			continue
 		}
@@ -157,6 +164,22 @@ func Rejections(ctx context.Context, s *state.State, changes []audit.Change) (re
 		}
 	}
 	return rejected, nil
+}
+
+// validateNamespaceChange returns the reasons for which the API server would reject a change, if it writes a Namespace.
+func validateNamespaceChange(s *state.State, change audit.Change) field.ErrorList {
+	if change.Kind != state.Namespace || change.Gone {
+		return nil
+	}
+
+	metadataOf := func(o client.Object) *lineage.Object {
+		return &lineage.Object{Name: o.GetName(), Labels: o.GetLabels(), Annotations: o.GetAnnotations()}
+	}
+	var stored *lineage.Object
+	if object, exists := state.Object[client.Object](s, change.Kind, client.ObjectKeyFromObject(change.Object)); exists {
+		stored = metadataOf(object)
+	}
+	return validateNamespaceWrite(stored, metadataOf(change.Object))
 }
 
 // marshalWithKind returns the JSON of an object with its apiVersion and kind, which list items lack.

@@ -96,7 +96,7 @@ func (c *checker) addArgoItem(report *Report, item *Item) {
 		report.Warn(title + ": managedNamespaceMetadata: " + mistake.Problem + "; " + cmp.Or(mistake.Edit, mistake.Fix.Text))
 	}
 
-	if invalid := validateNamespaceMetadata(argo.namespacePath, argo.namespace); len(invalid) > 0 {
+	if invalid := validateNamespaceMetadata(argo.namespacePath, nil, argo.namespace); len(invalid) > 0 {
 		object := item.document.Object
 		subject := review.Subject{Kind: object.Kind, Namespace: object.Namespace, Name: object.Name}
 		verdict := denyNamespace(subject, argo.namespace, invalid)

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -39,11 +40,7 @@ const maxAllowedClasses = 256
 
 // validateNamespace returns the denial of an invalid Namespace, or nil if it is valid.
 func validateNamespace(object *lineage.Object) *review.Verdict {
-	var broken field.ErrorList
-	if problems := validation.IsDNS1123Label(object.Name); len(problems) > 0 {
-		broken = append(broken, field.Invalid(field.NewPath("metadata", "name"), object.Name, problems[0]))
-	}
-	broken = append(broken, validateNamespaceMetadata(field.NewPath("metadata"), object)...)
+	broken := validateNamespaceWrite(nil, object)
 	if len(broken) == 0 {
 		return nil
 	}
@@ -63,39 +60,63 @@ func denyNamespace(subject review.Subject, namespace *lineage.Object, broken fie
 	return verdict
 }
 
-// validateNamespaceMetadata validates this project's labels and annotations, which are below path.
-func validateNamespaceMetadata(path *field.Path, object *lineage.Object) (broken field.ErrorList) {
+// validateNamespaceWrite returns the reasons for which the API server would reject a Namespace. stored is nil unless the
+// write is an update.
+func validateNamespaceWrite(stored, object *lineage.Object) (broken field.ErrorList) {
+	path := field.NewPath("metadata")
+	if problems := validation.IsDNS1123Label(object.Name); len(problems) > 0 {
+		broken = append(broken, field.Invalid(path.Child("name"), object.Name, problems[0]))
+	}
+	return append(broken, validateNamespaceMetadata(path, stored, object)...)
+}
+
+// validateNamespaceMetadata validates this project's labels and annotations, which are below path. Like the admission
+// policy in the chart's namespace-mode.yaml, it admits an invalid value that the stored Namespace has too. stored may
+// be nil.
+func validateNamespaceMetadata(path *field.Path, stored, object *lineage.Object) (broken field.ErrorList) {
+	stored = cmp.Or(stored, &lineage.Object{})
+
 	labels := path.Child("labels")
-	if mode, set := object.Labels[policy.EnforceLabel]; set && !slices.Contains(policy.Modes(), policy.Mode(mode)) {
+	if mode, isNew := newValue(stored.Labels, object.Labels, policy.EnforceLabel); isNew && !slices.Contains(policy.Modes(), policy.Mode(mode)) {
 		broken = append(broken, field.Invalid(labels.Key(policy.EnforceLabel), mode, "it must be audit, deny or warn"))
 	}
-	if inject, set := object.Labels[policy.InjectLabel]; set && inject != "true" && inject != "false" {
+	if inject, isNew := newValue(stored.Labels, object.Labels, policy.InjectLabel); isNew && inject != "true" && inject != "false" {
 		broken = append(broken, field.Invalid(labels.Key(policy.InjectLabel), inject, "it must be true or false"))
 	}
 
 	// The annotations are validated whether or not the namespace is governed, so the Scope does not matter.
 	settings, _ := policy.Scope{}.ReadMetadata(object.Name, object.Labels, object.Annotations)
 	allowed := settings.Allowed()
+	_, hasNewDefault := newValue(stored.Annotations, object.Annotations, policy.DefaultClassAnnotation)
+	_, hasNewList := newValue(stored.Annotations, object.Annotations, policy.AllowedClassesAnnotation)
 	annotations := path.Child("annotations")
 	isMalformed := func(name string) bool { return policy.MalformedName(name) != "" }
 
-	if name := settings.DefaultClass; name != "" {
-		defaultPath := annotations.Key(policy.DefaultClassAnnotation)
-		switch {
-		case isMalformed(name):
-			broken = append(broken, field.Invalid(defaultPath, name, "it must be the name of one AffinityClass, such as dc1"))
-		case settings.Restricted && !slices.Contains(allowed, name):
-			broken = append(broken, field.Invalid(defaultPath, name, "it must be in "+policy.AllowedClassesAnnotation))
-		}
+	defaultPath := annotations.Key(policy.DefaultClassAnnotation)
+	switch name := settings.DefaultClass; {
+	case name == "":
+	case hasNewDefault && isMalformed(name):
+		broken = append(broken, field.Invalid(defaultPath, name, "it must be the name of one AffinityClass, such as dc1"))
+	case (hasNewDefault || hasNewList) && settings.Restricted && !slices.Contains(allowed, name):
+		broken = append(broken, field.Invalid(defaultPath, name, "it must be in "+policy.AllowedClassesAnnotation))
 	}
 
 	allowedPath := annotations.Key(policy.AllowedClassesAnnotation)
-	if len(allowed) > maxAllowedClasses {
+	switch bad := slices.IndexFunc(allowed, isMalformed); {
+	case !hasNewList:
+	case len(allowed) > maxAllowedClasses:
 		broken = append(broken, field.TooMany(allowedPath, len(allowed), maxAllowedClasses))
-	} else if bad := slices.IndexFunc(allowed, isMalformed); bad >= 0 {
+	case bad >= 0:
 		broken = append(broken, field.Invalid(allowedPath, allowed[bad], "it is not a class name; list names separated by commas, such as dc1,dc2"))
 	}
 	return broken
+}
+
+// newValue returns the value of a label or annotation, and reports whether a write adds or changes it.
+func newValue(stored, written map[string]string, key string) (value string, isNew bool) {
+	old, wasSet := stored[key]
+	value, isSet := written[key]
+	return value, isSet && (!wasSet || value != old)
 }
 
 // coversCluster reports whether a setting applies to every namespace that is not excluded.
