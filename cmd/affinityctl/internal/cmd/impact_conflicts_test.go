@@ -27,7 +27,7 @@ func TestImpact_OtherPlatform(t *testing.T) {
 	}{
 		{"it loses its class", "amd64", plain, "", "null", 1, unknown},
 		{"the first fix keeps the class", "amd64", plain, "", "null", 1, `fix: keep StatefulSet db in class "old"`},
-		{"the other fix names the flag", "amd64", plain, "", "null", 1, "without that, add --fail-on -unknown"},
+		{"the report names the flag", "amd64", plain, "", "null", 1, "If the failure is intended, add --fail-on -unknown"},
 		{"it falls back to the default", "amd64", byDefault, "", "null", 1, unknown},
 		{"it names another class", "amd64", plain, "", "new", 0, note},
 		{"there is one platform", "arm64", plain, "", "null", 0, safe},

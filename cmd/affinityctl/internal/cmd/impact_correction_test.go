@@ -157,22 +157,6 @@ func TestImpact_ToleratesOnlyChosenTaints(t *testing.T) {
 	}
 }
 
-func TestImpact_SecondFixAcceptsTheLoss(t *testing.T) {
-	t.Parallel()
-	bare := clitest.Object("v1", "Pod", "notebook", "", "spec: {nodeName: n1, containers: [{name: a}]}")
-	args := []string{"impact", "--delete", "-f", "-", "--snapshot", clitest.WriteFile(t, clitest.TwoZones(clitest.Injecting, "", bare))}
-	const node = "{apiVersion: v1, kind: Node, metadata: {name: n1}}"
-
-	code, out, errs := clitest.Invoke(t, node, args...)
-	flag := regexp.MustCompile(`keep node n1\n  or: if you mean it, add (--fail-on) (\S+), `).FindStringSubmatch(out)
-	if code != 1 || flag == nil {
-		t.Fatalf("exit code %d, want 1 and a value for --fail-on:\n%s%s", code, out, errs)
-	}
-	if code, out, errs := clitest.Invoke(t, node, append(args, flag[1:]...)...); code != 0 {
-		t.Errorf("with %s: exit code %d:\n%s%s", flag[2], code, out, errs)
-	}
-}
-
 func TestImpact_WarnsOnceAboutNewObjects(t *testing.T) {
 	t.Parallel()
 	change := clitest.Class("extra", "nodeSelector: {a: b}")

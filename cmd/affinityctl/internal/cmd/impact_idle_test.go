@@ -78,7 +78,7 @@ func encodeIdle(t *testing.T, cluster, selected idleObjects) string {
 	return string(text)
 }
 
-var offeredFlag = regexp.MustCompile(`--fail-on (-[a-z]+)`)
+var offeredFlag = regexp.MustCompile(`--fail-on (-[-a-z,]*[a-z])`)
 
 // impactOfPatches returns the report on a change. If it fails for future Pods, the flag that it offers must let it pass.
 func impactOfPatches(t *testing.T, cluster, patches idleObjects, flags ...string) (regression.Outcome, string) {
@@ -119,7 +119,8 @@ func TestImpact_IdleClusterGrid(t *testing.T) {
 			}
 
 			want := regression.PassesWithWarnings
-			if len(edit.Losses) == 0 {
+			addsEmptyClass := edit.Name == "class-created-before-its-nodes" // no Pod loses anything, but it could be a typo
+			if len(edit.Losses) == 0 && !addsEmptyClass {
 				want = regression.Passes
 			} else if edit.Intent == "mistake" {
 				want = regression.Fails
@@ -208,7 +209,7 @@ func TestImpact_IdleClusterReportsEachCauseOnce(t *testing.T) {
 		{"Tenant omits its parent's default", tenants, "Tenant/b: {spec: {allowedAffinityClasses: [old, fast]}}", "", warns, "no default class applies"},
 		{"Tenant gets another default", tenants, "Tenant/a: {spec: {defaultAffinityClass: old}}", "", safe, ""},
 
-		{"a workload shows the cause", deployment("gpu", ""), dropsToleration, "", fails, "the check then needs --fail-on -pending"},
+		{"a workload shows the cause", deployment("gpu", ""), dropsToleration, "", fails, "If the failure is intended, add --fail-on -pending,"},
 		{"a workload has the toleration", deployment("gpu", "tolerations: [{key: gpu, operator: Exists}]"), dropsToleration, "", fails, "new Pods of class gpu"},
 		{"a workload loses its grant", deployment("gpu", ""), revokesML, "", fails, "Deployment ml/train"},
 	} {

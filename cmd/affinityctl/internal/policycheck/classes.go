@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/nodepool"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
@@ -65,7 +66,7 @@ func referencedClasses(namespaces []namespace, standings []*audit.Standing) (use
 
 // checkClass reports why a class cannot run Pods or does not reserve its nodes. A class without nodes is a problem
 // only if it is in use, because a node pool may be scaled to zero. started has the nodes without their startup taints.
-func checkClass(st *state.State, class *v1alpha1.AffinityClass, used bool, started []*corev1.Node, scan *audit.Scan) (found []Finding) {
+func checkClass(st *state.State, class *v1alpha1.AffinityClass, used bool, started []*corev1.Node, pools *nodepool.Pools, scan *audit.Scan) (found []Finding) {
 	add := func(severity audit.Severity, reason, problem string, fixes ...fix.Fix) {
 		found = append(found, ClassFinding(class.Name, severity, reason, problem, fixes...))
 	}
@@ -102,6 +103,9 @@ func checkClass(st *state.State, class *v1alpha1.AffinityClass, used bool, start
 	}
 	if missing := taints.FindMissingToleration(compiled, started); missing != nil {
 		add(audit.SeverityWarning, ReasonNodesNotTolerated, missing.Problem, correct(missing.Fix))
+	}
+	if expiries := FindExpiries(st, pools, compiled); len(expiries) > 0 {
+		found = append(found, expiries[0].Finding(class.Name))
 	}
 	return found
 }

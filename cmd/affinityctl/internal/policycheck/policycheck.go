@@ -48,11 +48,12 @@ func Run(in *source.Inventory, scan *audit.Scan, namespace string) Result {
 	}
 
 	used, allowed := referencedClasses(namespaces, scan.Standings)
-	nodes := nodepool.Read(st).WithoutStartupTaints(state.Objects[*corev1.Node](st, state.Node))
+	pools := nodepool.Read(st)
+	nodes := pools.WithoutStartupTaints(state.Objects[*corev1.Node](st, state.Node))
 	for _, class := range state.Objects[*v1alpha1.AffinityClass](st, state.AffinityClass) {
 		if namespace == "" || used[class.Name] || allowed[class.Name] {
 			r.Classes = append(r.Classes, class.Name)
-			r.OfClasses = append(r.OfClasses, checkClass(st, class, used[class.Name], nodes, scan)...)
+			r.OfClasses = append(r.OfClasses, checkClass(st, class, used[class.Name], nodes, pools, scan)...)
 		}
 	}
 	return r

@@ -2,6 +2,7 @@ package regression
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -27,6 +28,42 @@ func (c comparison) findClassLosses() (found []Finding) {
 		}
 		if prefixes := c.revokedPrefixes(name); len(prefixes) > 0 {
 			found = append(found, newClassLoss(name, reasonWithdrawn, "would revoke a grant", "is no longer granted to "+strings.Join(prefixes, ", ")))
+		}
+	}
+	return found
+}
+
+// findUnusableNewClasses warns about each new class whose Pods could not run, unless one of the known findings is about
+// that class. It is only a warning, because the nodes may be the next step.
+func (c comparison) findUnusableNewClasses(known []Finding) (found []Finding) {
+	for _, name := range c.after.policies.Names() {
+		is := c.after.plain.Naming(name)
+		isNew := c.before.pools[name].class == nil && c.after.isReported(name)
+		isKnown := slices.ContainsFunc(known, func(f Finding) bool { return f.Class == name && f.Reason == is.Reason })
+		if !isNew || is.CanRun() || isKnown {
+			continue
+		}
+
+		f := newClassLoss(name, "", "", "")
+		f.describeStop("new Pods of class "+name, is)
+		if missing := taints.FindMissingToleration(c.after.pools[name].class, slices.Collect(maps.Values(c.after.nodes))); missing != nil && f.Fixes == nil {
+			f.Fixes = []fix.Fix{{Kind: fix.Correct, Actor: fix.Admin, Text: missing.Fix}}
+		}
+		found = append(found, f)
+	}
+	return found
+}
+
+// findEarlierEvictions warns about each class whose Pods would newly be evicted when a toleration expires, or sooner
+// than before.
+func (c comparison) findEarlierEvictions() (found []Finding) {
+	for _, name := range c.after.policies.Names() {
+		at := slices.IndexFunc(c.after.pools[name].expiries, func(is policycheck.Expiry) bool {
+			wasAsShort := func(was policycheck.Expiry) bool { return was.Taint == is.Taint && was.Seconds <= is.Seconds }
+			return !slices.ContainsFunc(c.before.pools[name].expiries, wasAsShort)
+		})
+		if at >= 0 && c.after.isReported(name) {
+			found = append(found, Finding{Finding: c.after.pools[name].expiries[at].Finding(name), phrase: "would have its Pods evicted"})
 		}
 	}
 	return found

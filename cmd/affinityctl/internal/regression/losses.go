@@ -1,8 +1,6 @@
 package regression
 
 import (
-	"slices"
-
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/plainpod"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -54,13 +52,10 @@ func (f *Finding) fail(result *plainpod.Result) {
 	f.Severity = audit.SeverityProblem
 }
 
-// orderFixes puts the correction first, and the flag that accepts a loss last, if failOn selects that loss.
-func (f *Finding) orderFixes(failOn []string) {
+// orderFixes puts the correction first.
+func (f *Finding) orderFixes() {
 	if f.failOn != "" && f.Correction.IsEmpty() && len(f.Fixes) == 0 {
 		f.Fixes = []fix.Fix{{Kind: fix.Correct, Actor: fix.Admin, Text: "first give the namespace a class that it can use"}}
-	}
-	if slices.Contains(failOn, f.failOn) {
-		f.Fixes = append(f.Fixes, fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "add --fail-on -" + f.failOn + ", which accepts every such finding"})
 	}
 	f.Fixes = f.Correction.Order(f.Fixes)
 }

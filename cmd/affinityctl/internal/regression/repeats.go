@@ -2,13 +2,11 @@ package regression
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/webhook/audit"
-	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // This file gives each cause one entry. A workload, a plain Pod and a check of status can all show the same cause.
@@ -77,7 +75,8 @@ func (f *Finding) repeats(w *Affected, failOn []string) bool {
 	if f.Reason == string(audit.PendingInClass) {
 		return f.Object == w.Object && w.ByPolicy && (w.Result == audit.ResultPending || w.Result == audit.ResultDenied)
 	}
-	if f.Reason == policycheck.ReasonNodesUntainted || f.Reason == reasonNewPlatform || !f.concerns(w) {
+	hasOwnCause := slices.Contains([]string{policycheck.ReasonNodesUntainted, policycheck.ReasonTolerationExpires, reasonNewPlatform}, f.Reason)
+	if hasOwnCause || !f.concerns(w) {
 		return false
 	}
 
@@ -104,39 +103,4 @@ func withoutRepeats(found []Finding, workloads []*Affected, failOn []string) []F
 	return slices.DeleteFunc(found, func(f Finding) bool {
 		return slices.ContainsFunc(workloads, func(w *Affected) bool { return f.repeats(w, failOn) })
 	})
-}
-
-// markPartialFixes adds the flag that the check still needs to each fix that helps a workload, but not the plain Pods
-// of its class.
-func markPartialFixes(workloads []*Affected, found []Finding, failOn []string) {
-	for _, w := range workloads {
-		var values []string
-		for _, f := range found {
-			if slices.Contains(failOn, f.failOn) && f.concerns(w) && !slices.Contains(values, f.failOn) {
-				values = append(values, f.failOn)
-			}
-		}
-		if values == nil {
-			continue
-		}
-
-		for _, change := range w.Changes {
-			change.Fixes = slices.Clone(change.Fixes) // the Pods of a workload may share them
-			for i, f := range change.Fixes {
-				if helpsOnlyWorkload(f) {
-					change.Fixes[i].Text += "; the check then needs --fail-on -" + strings.Join(values, ",-")
-				}
-			}
-		}
-	}
-}
-
-func helpsOnlyWorkload(f fix.Fix) bool {
-	switch f.Kind {
-	case fix.CorrectChange, fix.Recreate: // the report adds the flag to a restart anyway
-		return false
-	case fix.Exempt, fix.MoveData:
-		return true
-	}
-	return f.Actor == fix.User
 }

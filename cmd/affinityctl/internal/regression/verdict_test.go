@@ -1,6 +1,7 @@
 package regression
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/plainpod"
@@ -48,6 +49,28 @@ func TestDecide(t *testing.T) {
 		got := Decide(List(&audit.ImpactReport{Notes: tt.notes}, tt.findings), tt.failOn)
 		if got != tt.want || got.Failed() != tt.fails {
 			t.Errorf("%s: got %+v with failed=%t, want %+v with %t", name, got, got.Failed(), tt.want, tt.fails)
+		}
+	}
+}
+
+func TestValuesToAccept(t *testing.T) {
+	pending, denied := loss("shop", plainpod.Result{Stage: plainpod.KeptOff}), loss("lab", plainpod.Result{Stage: plainpod.Denied})
+	unprotected := Finding{Finding: policycheck.ClassFinding("gpu", audit.SeverityProblem, policycheck.ReasonNodesUntainted, "has no taint")}
+
+	for name, tt := range map[string]struct {
+		report       audit.ImpactReport
+		findings     []Finding
+		failOn, want []string
+	}{
+		"two losses":                   {audit.ImpactReport{}, []Finding{denied, pending}, DefaultFailOn, []string{"denied", "pending"}},
+		"one is accepted":              {audit.ImpactReport{}, []Finding{denied, pending}, []string{"pending"}, []string{"pending"}},
+		"unread input keeps failing":   {audit.ImpactReport{Notes: []string{"no nodes"}}, []Finding{pending}, DefaultFailOn, []string{"pending"}},
+		"a rejected change":            {audit.ImpactReport{Rejected: []string{"invalid"}}, []Finding{pending}, DefaultFailOn, nil},
+		"an open reservation":          {audit.ImpactReport{}, []Finding{unprotected, pending}, DefaultFailOn, nil},
+		"an accepted open reservation": {audit.ImpactReport{}, []Finding{unprotected, pending}, []string{"pending"}, []string{"pending"}},
+	} {
+		if got := ValuesToAccept(List(&tt.report, tt.findings), tt.failOn); !slices.Equal(got, tt.want) {
+			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}
 	}
 }
