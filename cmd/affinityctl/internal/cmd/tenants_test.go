@@ -1,6 +1,8 @@
 package cmd_test
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
@@ -42,4 +44,48 @@ func TestTenants_SnapshotNeedsTenantsOnlyForTheirNamespaces(t *testing.T) {
 	const ofTenant = "{apiVersion: v1, kind: Namespace, metadata: {name: tenant-a}}"
 	clitest.ExpectJSON(t, clitest.TwoZones("", ""), 0, ".notes | length == 0", "tenants", "--snapshot", "-")
 	clitest.ExpectJSON(t, clitest.TwoZones("", "", ofTenant), 1, `any(.notes[]; contains("tenants"))`, "tenants", "--snapshot", "-")
+}
+
+// annotatedNamespace returns a Namespace with the given labels and annotations.
+func annotatedNamespace(name, labels, annotations string) string {
+	return "{apiVersion: v1, kind: Namespace, metadata: {name: " + name + ", labels: {" + labels + "}, annotations: {" + annotations + "}}}"
+}
+
+func TestTenants_ParentsComeFirst(t *testing.T) {
+	t.Parallel()
+	objects := []string{annotatedNamespace("apps", clitest.Injecting, ""), annotatedNamespace("tenant-root", clitest.Injecting, "")}
+	for name, parent := range map[string]string{"a": "tenant-root", "b": "tenant-a", "c": "tenant-a-b", "a1": "tenant-root", "z": "tenant-gone"} {
+		objects = append(objects, "{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: "+name+", namespace: "+parent+"}}")
+	}
+
+	_, out, errs := clitest.Invoke(t, clitest.TwoZones("", "", objects...), "tenants", "--snapshot", "-", "--no-headers")
+	var got []string
+	for line := range strings.Lines(out) {
+		name := strings.Fields(line)[0]
+		got = append(got, line[:strings.Index(line, name)]+name)
+	}
+	want := []string{"tenant-root", "  tenant-a", "    tenant-a-b", "      tenant-a-b-c", "  tenant-a1", "  tenant-gone-z", "apps"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q: %s", got, want, errs)
+	}
+}
+
+func TestTenants_AdvisesAdoptOnlyWhereItHelps(t *testing.T) {
+	t.Parallel()
+	const warning, allowed, byDefault = "affinity.cozystack.io/enforce: warn", "affinity.cozystack.io/allowed-classes: dc1", "affinity.cozystack.io/default-class: dc1"
+	snapshot := clitest.TwoZones(warning, allowed,
+		annotatedNamespace("with-default", warning, byDefault), annotatedNamespace("ungoverned", "", byDefault), annotatedNamespace("enforced", clitest.Denying, allowed),
+		annotatedNamespace("kube-public", warning, allowed), annotatedNamespace("kube-system", "", allowed), annotatedNamespace("platform", "cozystack.io/system: 'true'", allowed))
+
+	const want = `note: only deny mode enforces allowed classes; run affinityctl adopt for shop
+note: only a governed namespace gets its default class; run affinityctl adopt for ungoverned
+`
+	if _, out, errs := clitest.Invoke(t, snapshot, "tenants", "--snapshot", "-"); !strings.HasSuffix(out, want) {
+		t.Errorf("got:\n%s%s", out, errs)
+	}
+	for namespace, isAdvised := range map[string]bool{"shop": true, "kube-public": false, "kube-system": false, "platform": false} {
+		if _, out, errs := clitest.Invoke(t, snapshot, "classes", "-n", namespace, "--snapshot", "-"); strings.Contains(out, "adopt") != isAdvised {
+			t.Errorf("classes -n %s:\n%s%s", namespace, out, errs)
+		}
+	}
 }

@@ -37,6 +37,10 @@ type Namespace struct {
 	// TenantsUnread is true if its Tenants were not read, so that the allow-list and the default are
 	// unknown.
 	TenantsUnread bool `json:"tenantsUnread,omitempty"`
+
+	// isSystem is true if the server excludes the namespace, or its name has the prefix that Kubernetes reserves.
+	// Nobody is advised to adopt it.
+	isSystem bool
 }
 
 // DescribeNamespace returns the policy of a namespace. The State must have been created with Options.Tentative, so
@@ -54,7 +58,7 @@ func DescribeNamespace(st *state.State, name string) Namespace {
 		Default:    tenancy.Default,
 	}
 
-	_, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
+	object, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
 	switch {
 	case !found && st.Unread(name, state.Namespace) != nil:
 		n.Mode = ModeUnknown
@@ -63,6 +67,7 @@ func DescribeNamespace(st *state.State, name string) Namespace {
 	}
 
 	n.TenantsUnread = policycheck.HasUnreadTenants(st, name)
+	n.isSystem = strings.HasPrefix(name, "kube-") || found && st.Options().Scope.Excludes(name, object.Labels)
 
 	for _, exemption := range st.Policy().Exemptions() {
 		spec := exemption.Spec()
@@ -110,13 +115,18 @@ func (n *Namespace) InjectText() string {
 
 // NotEnforced explains why the namespace's Pods can leave their class, or returns "" in deny mode.
 func (n *Namespace) NotEnforced() string {
+	effect := "is in " + n.Mode + " mode, which admits a Pod that violates its class"
 	switch n.Mode {
 	case string(policy.Deny):
 		return ""
 	case ModeUnknown:
 		return fmt.Sprintf("could not determine the mode: Namespace %s was not read", n.Name)
 	case NotGoverned:
-		return fmt.Sprintf("namespace %s is not governed, so its Pods can run outside their class; to change that, an admin runs: affinityctl adopt %[1]s --apply", n.Name)
+		effect = "is not governed, so its Pods can run outside their class"
 	}
-	return fmt.Sprintf("namespace %s is in %s mode, which admits a Pod that violates its class; to change that, an admin runs: affinityctl adopt %[1]s --apply", n.Name, n.Mode)
+
+	if !n.isSystem {
+		effect += "; an admin can run affinityctl adopt"
+	}
+	return "namespace " + n.Name + " " + effect
 }

@@ -3,18 +3,18 @@ package tenants
 import (
 	"cmp"
 	"slices"
-	"strings"
 
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // annotationSource stands for the Namespace's own annotation in the column DECIDED BY.
 const annotationSource = "annotation"
 
-// Text formats the Tenants as a table, indented by depth.
+// Text formats the report as a table.
 func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 
-// Listing returns one row for each Tenant, and for each other namespace that has class settings.
+// Listing returns the tree of tenant namespaces, followed by the other namespaces that have class settings.
 func (r *Report) Listing() output.Listing {
 	list := output.Listing{
 		Header: []string{"NAMESPACE", "MODE", "CLASSES", "DECIDED BY", "DEFAULT", "INJECT", "TENANT"},
@@ -26,13 +26,41 @@ func (r *Report) Listing() output.Listing {
 		list.Empty = "No Tenants found."
 	}
 
+	// A namespace without a Tenant object can be a parent too, as tenant-root usually is.
+	var rows []output.Row
+	isTenant := map[string]bool{}
 	for i := range r.Tenants {
-		list.Rows = append(list.Rows, r.Tenants[i].row())
+		rows = append(rows, r.Tenants[i].row())
+		isTenant[r.Tenants[i].Namespace] = true
 	}
-	for i := range r.Namespaces {
-		list.Rows = append(list.Rows, r.namespaceRow(&r.Namespaces[i]))
+	for i, n := range r.Namespaces {
+		rows = append(rows, r.namespaceRow(&r.Namespaces[i]))
+		isTenant[n.Name] = n.Tenant || n.Name == tenantv1.Root
 	}
+	list.Rows = asTree(rows, isTenant)
 	return list
+}
+
+// asTree sorts rows whose first cell is a namespace. Each tenant follows its parent, and is indented once for each
+// ancestor that has a row. The namespaces that no tenant can have come last.
+func asTree(rows []output.Row, isTenant map[string]bool) []output.Row {
+	slices.SortStableFunc(rows, func(a, b output.Row) int {
+		first, second := tenantv1.Path(a.Cells[0]), tenantv1.Path(b.Cells[0])
+		if first == nil || second == nil {
+			return len(second) - len(first)
+		}
+		return slices.Compare(first, second)
+	})
+
+	for _, row := range rows {
+		name := row.Cells[0]
+		for _, above := range tenantv1.Path(name) {
+			if above != name && isTenant[above] && isTenant[name] {
+				row.Cells[0] = "  " + row.Cells[0]
+			}
+		}
+	}
+	return rows
 }
 
 func (t *Tenant) row() output.Row {
@@ -51,10 +79,9 @@ func (t *Tenant) row() output.Row {
 
 	// Build a Namespace only to reuse its formatting methods.
 	n := &Namespace{Mode: t.Mode, Inject: t.Inject, Restricted: t.Restricted, Allowed: t.Allowed}
-	indent := strings.Repeat("  ", t.Depth)
 	return output.Row{
 		Names: output.Names("", "Namespace", t.Namespace),
-		Cells: []string{indent + t.Namespace, n.Mode, n.AllowedText(), output.JoinOrDash(decidedBy), cmp.Or(defaultClass, "-"), n.InjectText(), t.Name},
+		Cells: []string{t.Namespace, n.Mode, n.AllowedText(), output.JoinOrDash(decidedBy), cmp.Or(defaultClass, "-"), n.InjectText(), t.Name},
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -55,7 +54,8 @@ func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
 			found.Namespaces = append(found.Namespaces, described)
 		}
 	}
-	found.warnAboutEnforcement()
+	ofTenants := output.MapSlice(found.Tenants, func(t Tenant) Namespace { return DescribeNamespace(st, t.Namespace) })
+	found.Warnings = enforcementWarnings(slices.Concat(ofTenants, found.Namespaces))
 
 	// Files need no Tenants if they show that no namespace belongs to one.
 	needed := []schema.GroupKind{state.AffinityClass}
@@ -99,28 +99,32 @@ func describeOwnNamespace(ctx context.Context, src *source.Source) *Report {
 	return &Report{Tenants: []Tenant{}, Namespaces: []Namespace{own}, onlyOwn: true}
 }
 
-// warnAboutEnforcement names the namespaces whose allow-list or default class denies no Pod. It makes no claim about
-// reservations, which can deny a Pod in any mode.
-func (r *Report) warnAboutEnforcement() {
-	byMode := map[string][]string{}
-	for _, t := range r.Tenants {
-		if t.Restricted || t.Default != "" {
-			byMode[t.Mode] = append(byMode[t.Mode], t.Namespace)
+// enforcementWarnings names the namespaces whose settings have no effect in their mode. A default class needs no
+// warning in a governed namespace, because it is injected in every mode.
+func enforcementWarnings(namespaces []Namespace) (warnings []string) {
+	var unenforced, ungoverned, unread []string
+	for _, n := range namespaces {
+		switch {
+		case n.isSystem || !n.HasRules():
+		case n.Mode == ModeUnknown:
+			unread = append(unread, n.Name)
+		case n.Restricted && n.Mode != string(policy.Deny):
+			unenforced = append(unenforced, n.Name)
+		case n.Mode == NotGoverned:
+			ungoverned = append(ungoverned, n.Name)
 		}
-	}
-	for _, n := range r.Namespaces {
-		byMode[n.Mode] = append(byMode[n.Mode], n.Name)
 	}
 
-	warn := func(format string, namespaces []string) {
-		if len(namespaces) > 0 {
-			r.Warnings = append(r.Warnings, fmt.Sprintf(format, output.JoinShort(namespaces)))
+	const maxNamed = 3 // the table has the mode of each
+	warn := func(text string, names []string) {
+		if len(names) > 0 {
+			warnings = append(warnings, output.ListLine(text, names, maxNamed))
 		}
 	}
-	const fix = "; run affinityctl adopt NAMESPACE --apply"
-	warn("allowed and default classes are not enforced in namespaces that are not governed: %s"+fix, byMode[NotGoverned])
-	warn("allowed and default classes are not enforced in namespaces in audit or warn mode: %s"+fix, slices.Concat(byMode[string(policy.Audit)], byMode[string(policy.Warn)]))
-	warn("could not determine the mode of namespaces that were not read: %s", byMode[ModeUnknown])
+	warn("only deny mode enforces allowed classes; run affinityctl adopt for ", unenforced)
+	warn("only a governed namespace gets its default class; run affinityctl adopt for ", ungoverned)
+	warn("could not determine the mode of namespaces that were not read: ", unread)
+	return warnings
 }
 
 // describeTenants describes every Tenant, in tree order.
