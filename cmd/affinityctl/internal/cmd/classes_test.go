@@ -196,3 +196,21 @@ func TestClasses_MarksOnlyTheEffectiveDefault(t *testing.T) {
 		}
 	}
 }
+
+func TestClasses_NamesThreeWorkloadsUnlessWide(t *testing.T) {
+	t.Parallel()
+	workloads := []string{"{apiVersion: v1, kind: Pod, metadata: {name: other, namespace: kube-system}}"} // without a Pod, the usage is unknown
+	for _, name := range []string{"a", "b", "c", "d", "e"} {
+		workloads = append(workloads, clitest.Object("apps/v1", "Deployment", name, "", "spec: {template: {spec: {nodeSelector: {zone: dc1}}}}"))
+	}
+	snapshot := clitest.TwoZones(clitest.Denying, "affinity.cozystack.io/default-class: dc1", workloads...)
+
+	for format, want := range map[string]string{
+		"text": "Workloads:   5 (Deployment shop/a, Deployment shop/b, Deployment shop/c and 2 more)\n",
+		"wide": "  workloads: Deployment shop/a, Deployment shop/b, Deployment shop/c, Deployment shop/d, Deployment shop/e\n",
+	} {
+		if _, out, errs := clitest.Invoke(t, snapshot, "classes", "dc1", "--snapshot", "-", "-o", format); !strings.Contains(out, want) {
+			t.Errorf("-o %s lacks %q:\n%s%s", format, want, out, errs)
+		}
+	}
+}

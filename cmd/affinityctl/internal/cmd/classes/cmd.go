@@ -26,7 +26,8 @@ that have it, and the namespaces, HelmReleases and Tenants that refer to it. A l
 a class shows whether it reserves its nodes, prefers some of them or spreads Pods.
 
 With NAME, also show the Pods and requests on the nodes of the class, by namespace. That
-includes Pods without the class, and needs permission to list nodes and all Pods.
+includes Pods without the class, and needs permission to list nodes and all Pods. Each
+list names up to three objects; -o wide names all.
 
 The command reads the cluster or, with --snapshot, a file that was saved as
 "affinityctl help snapshots" describes.

@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
@@ -223,9 +224,36 @@ func (c *Class) optionalFields() []field {
 	return slices.DeleteFunc(fields, func(f field) bool { return f.text == "" })
 }
 
-// Listing returns the class as a table with one row.
+const (
+	maxNamed = 3  // the objects that one field of a class names; -o wide lists all
+	column   = 13 // where the values of the fields start: after the longest name, "Description: "
+)
+
+// Listing returns the class as a table with one row, and below it the whole of each list that Text shortens.
 func (c *Detail) Listing() output.Listing {
-	return (&Report{Classes: []Class{c.Class}, Namespace: c.namespace, Notes: c.Notes, seen: c.seen}).Listing()
+	list := (&Report{Classes: []Class{c.Class}, Namespace: c.namespace, Notes: c.Notes, seen: c.seen}).Listing()
+	row := &list.Rows[0]
+	add := func(label string, names []string) {
+		if len(names) > 0 {
+			row.More = append(row.More, output.Row{Note: label + ": " + strings.Join(names, ", ")})
+		}
+	}
+	add("nodes", c.Nodes)
+	add("workloads", c.workloadNames())
+	add("delivered", c.DeliveredReleases)
+	if c.namespace == nil { // the row for a namespace has its releases already
+		add("releases", c.Releases)
+		add("tenants", c.Tenants)
+		add("namespaces", c.Namespaces)
+	}
+	return list
+}
+
+func (c *Class) workloadNames() []string {
+	if c.Usage == nil {
+		return nil
+	}
+	return output.MapSlice(c.Usage.Workloads, func(u audit.ClassUser) string { return conclusion.Name(u.Object) })
 }
 
 // Text formats the class as one field per line.
@@ -237,9 +265,7 @@ func (c *Detail) Text(width int) string {
 
 	workloads, pods := c.usageCounts()
 	if c.Usage != nil {
-		workloads = countAndList(output.MapSlice(c.Usage.Workloads, func(u audit.ClassUser) string {
-			return u.Object.Kind + " " + u.Object.Namespace + "/" + u.Object.Name
-		}))
+		workloads = countAndList(c.workloadNames())
 	}
 	var defaultText string
 	if c.Default {
@@ -260,7 +286,9 @@ func (c *Detail) Text(width int) string {
 		field{"Pods", pods},
 		field{"Releases", c.seen.valueOrUnknown(state.HelmRelease, countAndList(c.Releases))})
 	if len(c.DeliveredReleases) > 0 {
-		fields = append(fields, field{"Delivered", countAndList(c.DeliveredReleases) + "; the selector cannot change while a release holds a copy"})
+		fields = append(fields,
+			field{"Delivered", countAndList(c.DeliveredReleases)},
+			field{"Locked", "the selector cannot change while a release holds a delivered copy"})
 	}
 	forWholeCluster := c.namespace == nil
 	if forWholeCluster {
@@ -271,12 +299,15 @@ func (c *Detail) Text(width int) string {
 		fields = append(fields, field{"Allowed", c.Here.allowedText()})
 	}
 
-	const column = 13 // where the values start: after the longest name, "Description: "
 	var b strings.Builder
 	for _, f := range fields {
 		if f.text != "" {
 			b.WriteString(output.Wrap(fmt.Sprintf("%-*s%s", column, f.name+":", f.text), width, column))
 		}
+	}
+
+	if max(len(c.Nodes), len(c.workloadNames()), len(c.Releases), len(c.Tenants), len(c.Namespaces)) > maxNamed {
+		b.WriteString("-o wide lists all names.\n")
 	}
 
 	// The details have the same summary and notes as the table.
@@ -289,10 +320,11 @@ func (c *Detail) Text(width int) string {
 	return b.String()
 }
 
-// countAndList formats a list as "2 (a, b)".
+// countAndList formats a list as "2 (a, b)" or "5 (a, b, c and 2 more)".
 func countAndList(all []string) string {
 	if len(all) == 0 {
 		return "0"
 	}
-	return fmt.Sprintf("%d (%s)", len(all), strings.Join(all, ", "))
+	start := fmt.Sprintf("%*s%d (", column, "", len(all)) // the field's name takes its share of the line
+	return strings.TrimSpace(output.ListLine(start, all, maxNamed)) + ")"
 }
