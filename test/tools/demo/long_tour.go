@@ -101,11 +101,11 @@ func checkStep() step {
 		observe("affinityctl runs the same code as the webhook. It accepts the correct chart, including its hooks.",
 			"helm template web "+examples+"/web -f values/dc1.yaml \\\n"+
 				"  | affinityctl check -f - -n shop --classes class-dc1.yaml --class dc1",
-			shows("Deployment shop/web ", "Job shop/web-prepare", "Job shop/web-check", "3 allowed, 0 denied")),
+			shows("Deployment shop/web ", "Job shop/web-prepare", "Job shop/web-check", "The check passes: 3 objects are allowed.")),
 		observe("For the incorrect chart, it prints the webhook's message and exits with status 1.",
 			"helm template proxy "+examples+"/forgetful -f values/dc1.yaml \\\n"+
 				"  | affinityctl check -f - -n shop --classes class-dc1.yaml --class dc1",
-			shows("2 allowed, 1 denied", "Deployment shop/proxy ", "cause: "+needsZone, "fix: ")).exits(1),
+			shows("The check fails: 1 object would be denied, 2 are allowed.", "Deployment shop/proxy ", "cause: "+needsZone, "fix: ")).exits(1),
 	}}
 }
 

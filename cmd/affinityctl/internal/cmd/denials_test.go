@@ -9,6 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
@@ -72,6 +73,36 @@ func TestDenials_VerdictAndState(t *testing.T) {
 		message := fmt.Sprint(e.prefix, i)
 		if got := [3]string{inCluster[message], inSnapshot[message], whenForbidden[message]}; got != [3]string{e.inCluster, e.inSnapshot, e.whenForbidden} {
 			t.Errorf("%+v: got %q", e, got)
+		}
+	}
+}
+
+func TestDenials_PrintsEachCauseOnce(t *testing.T) {
+	t.Parallel()
+	event := func(name, cause string) string {
+		message := fmt.Sprintf("Pod shop/%s-5d8f-*: %s; %s on Deployment %[1]s", name, cause, strings.Repeat("change it ", 12))
+		return clitest.Object("v1", "Event", name, "", fmt.Sprintf("type: Warning, source: {component: affinity-webhook}, reason: FenceBroken, "+
+			"message: '%s', involvedObject: {kind: Deployment, name: %s}", message, name))
+	}
+	objects := []string{event("odd", "another old cause")}
+	for i := range 5 {
+		name := fmt.Sprint("web", i)
+		objects = append(objects, event(name, "unused"), event(fmt.Sprint("gone", i), "the shared old cause"),
+			clitest.Object("apps/v1", "Deployment", name, "", "spec: {template: {spec: {containers: [{name: a}]}}}"))
+	}
+
+	snapshot := clitest.TwoZones(clitest.Denying, "affinity.cozystack.io/allowed-classes: dc1", objects...)
+	_, out, errs := clitest.Invoke(t, snapshot, "denials", "--snapshot", "-")
+	for text, want := range map[string]int{
+		"Deployment/": 11, "allows only dc1": 1, "the shared old cause": 1, "another old cause": 1, "The same holds for the next 4 rows": 2,
+	} {
+		if got := strings.Count(out, text); got != want {
+			t.Errorf("%q is printed %d times, want %d:\n%s%s", text, got, want, out, errs)
+		}
+	}
+	for line := range strings.Lines(out) {
+		if len(line) > output.MaxLine && !strings.HasPrefix(line, "  run: ") {
+			t.Errorf("the line is too long: %s", line)
 		}
 	}
 }

@@ -135,9 +135,9 @@ func TestCheck_PathsAddKinds(t *testing.T) {
 		summary     string
 		stderr      string
 	}{
-		{"a role", "kinds:\n- {group: example.org, kind: Cache, roles: [{at: spec, pod: [pods], nodeSelector: [nodeSelector]}]}\n", 0, "1 allowed, 0 denied", ""},
-		{"other Pods", "kinds:\n- {group: example.org, kind: Cache, roles: [{at: spec, pod: [template], nodeSelector: [nodeSelector]}]}\n", 1, "0 allowed, 1 denied", ""},
-		{"no Pods", "kinds:\n- {group: example.org, kind: Cache}\n", 0, "0 allowed, 0 denied", ""},
+		{"a role", "kinds:\n- {group: example.org, kind: Cache, roles: [{at: spec, pod: [pods], nodeSelector: [nodeSelector]}]}\n", 0, "The check passes: 1 object is allowed.\n", ""},
+		{"other Pods", "kinds:\n- {group: example.org, kind: Cache, roles: [{at: spec, pod: [template], nodeSelector: [nodeSelector]}]}\n", 1, "The check fails: 1 object would be denied.\n", ""},
+		{"no Pods", "kinds:\n- {group: example.org, kind: Cache}\n", 0, "The check passes, but it proves nothing: the input has no workload.\n", ""},
 		{"a field that is not known", "kinds:\n- {group: example.org, kind: Cache, rolls: []}\n", 2, "", `unknown field "kinds[0].rolls"`},
 		{"an invalid path", "kinds:\n- {group: example.org, kind: Cache, roles: [{at: spec..a, bare: b}]}\n", 2, "", `kinds[0].roles[0].at: "spec..a"`},
 		{"nothing", "kinds: []\n", 2, "", "kinds: the list is empty"},

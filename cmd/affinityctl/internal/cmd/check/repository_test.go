@@ -249,21 +249,21 @@ func TestCheck_Repository(t *testing.T) {
 	}
 }
 
-func TestCheck_TextGroupsByCauseAndEndsWithCoverage(t *testing.T) {
+func TestCheck_TextGroupsUnknownByCause(t *testing.T) {
 	files := repoFiles{"pod.yaml": podIn("web", "dc1"), "source.yaml": fluxSource("OCIRepository", "r", "url: 'oci://example.com/web', ref: {tag: 1.0.0}")}
 	for i := range 20 {
 		files[fmt.Sprintf("app%02d.yaml", i)] = strings.Replace(helmRelease("chartRef: {kind: OCIRepository, name: r}"), "name: app", fmt.Sprint("name: app", i), 1)
 	}
 	enterRepo(t, files)
-	const want = `Unknown (20): a chart is not available
+	const want = `The check fails: 20 objects could not be checked, 1 is allowed.
+
+Unknown (20): a chart is not available
   HelmRelease flux/app0 and 19 more: the chart web 1.0.0 was not found
   fix: run these commands, and check with --charts .charts
     mkdir -p .charts
     mkdir -p .charts/web@1e35708eb87d && helm pull oci://example.com/web --version 1.0.0 -d .charts/web@1e35708eb87d
-1 allowed, 0 denied, 0 warned, 0 without a class, 20 unknown
-evaluated: 1 workload, 0 releases; not evaluated: 0 workloads, 20 releases
 `
-	if code, out, errs := clitest.Invoke(t, "", repoArgs...); code != 1 || !strings.HasSuffix(out, want) {
+	if code, out, errs := clitest.Invoke(t, "", repoArgs...); code != 1 || !strings.HasPrefix(out, want) {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }

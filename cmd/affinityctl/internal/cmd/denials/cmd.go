@@ -21,8 +21,8 @@ func New() *cobra.Command {
 		Use:   "denials",
 		Short: "List recent denials and warnings from the server",
 		Long: `List recent denials and warnings, from the Events that the server recorded.
-Each message appears once, with the objects that it applies to, a count and the time
-since it was last recorded. By default the API server keeps Events for one hour.
+Each row has the objects, a count and the time since the last Event. A cause that several
+rows share is printed below the first. By default the API server keeps Events for one hour.
 
 The verdict is Denied if a request was rejected, and Warned otherwise. The command
 evaluates the objects again to find the state, and lists current problems first:

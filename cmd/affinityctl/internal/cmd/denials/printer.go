@@ -12,7 +12,7 @@ import (
 // Text formats the report as a table.
 func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 
-// Listing returns one row for each message. Current problems come first, and denials before warnings.
+// Listing returns one row for each message, and explains each cause once.
 func (r *Report) Listing() output.Listing {
 	list := output.Listing{
 		Header: []string{"NAMESPACE", "OBJECTS", "STATE", "VERDICT", "REASON", "COUNT", "AGE", "RELEASE", "FIRST SEEN", "LAST SEEN"},
@@ -26,26 +26,32 @@ func (r *Report) Listing() output.Listing {
 		list.Notes = append(list.Notes, "could not determine which problems are current: "+r.StateError)
 	}
 
-	// The verdicts are compared as strings, which puts Denied before Warned.
-	order := []State{Current, StateUnknown, Resolved}
-	sorted := slices.Clone(r.Denials)
-	slices.SortStableFunc(sorted, func(a, b Denial) int {
-		return cmp.Or(slices.Index(order, a.State)-slices.Index(order, b.State), cmp.Compare(a.Verdict, b.Verdict))
-	})
-
-	for _, d := range sorted {
-		if len(d.Objects) == 0 { // only the release has the Event
-			d.Objects = []string{"HelmRelease/" + d.Release}
-		}
-		row := output.Row{Note: cmp.Or(d.Problem, d.Message), Fixes: d.Fixes, Cells: []string{
-			d.Namespace, strings.Join(d.Objects, ","), string(d.State), string(d.Verdict), d.Reason, strconv.Itoa(int(d.Count)), output.Age(d.Last),
-			cmp.Or(d.Release, "-"), d.First, d.Last}}
-		for _, object := range d.Objects {
-			kind, name, _ := strings.Cut(object, "/")
-			const unknownGroup = "" // Objects has only kind/name
-			row.Names = append(row.Names, output.Names(unknownGroup, kind, name)...)
-		}
-		list.Rows = append(list.Rows, row)
+	for _, group := range GroupByCause(r.Denials) {
+		rows := output.MapSlice(group, tableRow)
+		explained := group.Points().Explain()
+		rows[0].Note, rows[0].Fixes, rows[0].More = splitClauses(explained.Note), explained.Fixes, explained.More
+		list.Rows = append(list.Rows, rows...)
 	}
 	return list
+}
+
+func tableRow(d Denial) output.Row {
+	row := output.Row{Cells: []string{
+		d.Namespace, strings.Join(d.objects(), ","), string(d.State), string(d.Verdict), d.Reason, strconv.Itoa(int(d.Count)), output.Age(d.Last),
+		cmp.Or(d.Release, "-"), d.First, d.Last}}
+	for _, object := range d.objects() {
+		kind, name, _ := strings.Cut(object, "/")
+		const unknownGroup = "" // Objects has only kind/name
+		row.Names = append(row.Names, output.Names(unknownGroup, kind, name)...)
+	}
+	return row
+}
+
+// splitClauses gives each clause of a long note its own line. The message of an Event has a cause and its fixes in one
+// sentence.
+func splitClauses(note string) string {
+	if len("  "+note) <= output.MaxLine {
+		return note
+	}
+	return strings.ReplaceAll(note, "; ", ";\n  ")
 }

@@ -182,16 +182,18 @@ func (r *Report) countCoverage() {
 	}
 }
 
-// String formats the coverage for the last line of the text format.
-func (c Coverage) String() string {
-	list := func(of func(Counts) int) string {
-		text := output.Plural(of(c.Workloads), "workload") + ", " + output.Plural(of(c.Releases), "release")
-		if c.Kustomizations != (Counts{}) {
-			text += ", " + output.Plural(of(c.Kustomizations), "kustomization")
+// describeNotEvaluated counts the objects that were not evaluated in full. It returns "" if there are none.
+func (c Coverage) describeNotEvaluated() string {
+	var parts []string
+	add := func(counts Counts, noun string) {
+		if counts.NotEvaluated > 0 {
+			parts = append(parts, output.Plural(counts.NotEvaluated, noun))
 		}
-		return text
 	}
-	return "evaluated: " + list(func(n Counts) int { return n.Evaluated }) + "; not evaluated: " + list(func(n Counts) int { return n.NotEvaluated })
+	add(c.Workloads, "workload")
+	add(c.Releases, "release")
+	add(c.Kustomizations, "kustomization")
+	return strings.Join(parts, " and ")
 }
 
 // HasGovernedObject reports whether a class or a fence applies to a Pod, a release or an application.
@@ -223,6 +225,7 @@ func (r *Report) Finish(input string, wantsPods, strict bool) {
 	if strict {
 		r.AddSource(audit.Object{Kind: "Input", Name: input}, input, Omit(OutOfScope, "%s", problem))
 	} else {
+		r.provesNothing = true
 		r.Warn(problem)
 	}
 }

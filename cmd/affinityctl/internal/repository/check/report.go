@@ -29,6 +29,8 @@ type Report struct {
 	warned  map[string]bool         // the Warnings, as a set
 	gaps    map[gap]map[string]bool // for the text of each note, the names that Finish fills in
 	covered map[coveredObject]bool  // whether each object was evaluated in full
+
+	provesNothing bool // the check passes, but has checked no Pod against a class
 }
 
 // Result is the verdict on one Pod or Pod template.

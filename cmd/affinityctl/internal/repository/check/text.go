@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -24,38 +26,91 @@ const maxPassingRows = 40
 // wrapIndent is the indentation of the continuation lines of a wrapped line.
 const wrapIndent = 2
 
-// Text formats the report for a terminal of the given width: a table of the verdicts, the Unknown
-// results by cause, and the totals.
+// Text formats the report for a terminal of the given width: the answer, a table of the verdicts with the worst first,
+// and the Unknown results by cause.
 func (r *Report) Text(width int) string {
-	unknownGroups, rows := groupUnknown(r.Results) // rows are the results that are in no group
-	notable := slices.DeleteFunc(slices.Clone(rows), func(row Result) bool {
-		_, hasFinding := findingOf(&row)
-		return !hasFinding && len(row.Warnings) == 0
+	unknownGroups, results := groupUnknown(r.Results) // results are those in no group
+	notable := slices.DeleteFunc(slices.Clone(results), func(result Result) bool {
+		_, hasFinding := findingOf(&result)
+		return !hasFinding && len(result.Warnings) == 0
 	})
-	omitted := 0
-	passing := len(rows) - len(notable)
-	if passing > maxPassingRows {
-		omitted = passing
-		rows = notable
+	remarks := r.Remarks(width)
+	if passing := len(results) - len(notable); passing > maxPassingRows {
+		results = notable
+		remarks += output.Notes([]string{fmt.Sprintf("%d results that need no attention are listed only by -o json", passing)}, width)
 	}
 
-	var b strings.Builder
-	if len(rows) > 0 {
-		b.WriteString(output.Table(width, tableHeader, output.MapSlice(rows, tableRow)))
+	var table, unknown string
+	if len(results) > 0 {
+		table = output.Table(width, tableHeader, tableRows(results))
 	}
 	for _, group := range unknownGroups {
-		b.WriteString(group.text(width))
-	}
-	b.WriteString(r.Remarks(width))
-	if omitted > 0 {
-		b.WriteString(output.Notes([]string{fmt.Sprintf("%d results that need no attention are listed only by -o json", omitted)}, width))
+		unknown += group.text(width)
 	}
 
-	s := r.Summary
-	b.WriteString(output.Wrap(fmt.Sprintf("%d allowed, %d denied, %d warned, %d without a class, %d unknown",
-		s.Allowed, s.Denied, s.Warned, s.NotGoverned, s.Unknown), width, wrapIndent))
-	b.WriteString(output.Wrap(r.Coverage.String(), width, wrapIndent))
-	return b.String()
+	// The reason for a failure comes directly after the answer.
+	sections := []string{output.Wrap(r.headline(), width, wrapIndent), table, unknown, remarks}
+	if r.Summary.Denied == 0 {
+		sections[1], sections[2] = unknown, table
+	}
+	return strings.Join(slices.DeleteFunc(sections, func(s string) bool { return s == "" }), "\n")
+}
+
+// verdictPhrase has the words that follow a number of objects with a verdict.
+type verdictPhrase struct {
+	verdict   review.Kind
+	one, many string
+}
+
+// verdictPhrases lists the verdicts, the worst first.
+var verdictPhrases = []verdictPhrase{
+	{review.Denied, "would be denied", "would be denied"},
+	{review.Unknown, "could not be checked", "could not be checked"},
+	{review.Warned, "gets a warning", "get a warning"},
+	{review.Allowed, "is allowed", "are allowed"},
+	{review.NotGoverned, "has no class", "have no class"},
+}
+
+func rankOf(verdict review.Kind) int {
+	return slices.IndexFunc(verdictPhrases, func(p verdictPhrase) bool { return p.verdict == verdict })
+}
+
+// headline says whether the check passes, and counts the objects by their worst verdict.
+func (r *Report) headline() string {
+	worst := map[audit.Object]int{}
+	for i := range r.Results {
+		object, rank := r.Results[i].Object, rankOf(r.Results[i].Verdict)
+		if known, exists := worst[object]; !exists || rank < known {
+			worst[object] = rank
+		}
+	}
+	counts := map[int]int{}
+	for _, rank := range worst {
+		counts[rank]++
+	}
+
+	var parts []string
+	for _, rank := range slices.Sorted(maps.Keys(counts)) {
+		subject, phrase := strconv.Itoa(counts[rank]), verdictPhrases[rank].many
+		if parts == nil {
+			subject = output.Plural(counts[rank], "object")
+		}
+		if counts[rank] == 1 {
+			phrase = verdictPhrases[rank].one
+		}
+		parts = append(parts, subject+" "+phrase)
+	}
+	summary := cmp.Or(strings.Join(parts, ", "), "the input has no workload")
+
+	switch skipped := r.Coverage.describeNotEvaluated(); {
+	case !r.OK():
+		return "The check fails: " + summary + "."
+	case r.provesNothing:
+		return "The check passes, but it proves nothing: " + summary + "."
+	case skipped != "":
+		return "The check passes, but it skipped the Pods of " + skipped + ": " + summary + "."
+	}
+	return "The check passes: " + summary + "."
 }
 
 // Remarks formats the warnings and notes of the report.
@@ -101,29 +156,69 @@ func detailsOf(v *review.Verdict) (details []string) {
 	return details
 }
 
-func tableRow(r Result) output.Row {
+// tableRows returns a row for each result, the worst first. Rows with the same explanation are adjacent, and only the
+// first of them has it.
+func tableRows(results []Result) (rows []output.Row) {
+	type key struct {
+		verdict review.Kind
+		cause   conclusion.CauseKey
+		details string
+	}
+	groups := output.GroupBy(results, func(r Result) key {
+		if r.Problem == "" {
+			return key{verdict: r.Verdict, details: strings.Join(r.details, "\n")}
+		}
+		return key{verdict: r.Verdict, cause: pointOf(r).Key()}
+	})
+	slices.SortStableFunc(groups, func(a, b []Result) int {
+		return cmp.Or(rankOf(a[0].Verdict)-rankOf(b[0].Verdict), len(b)-len(a))
+	})
+
+	for _, group := range groups {
+		rows = append(rows, groupRows(group)...)
+	}
+	return rows
+}
+
+func pointOf(r Result) conclusion.Point {
+	return conclusion.Point{Object: r.Object, Conclusion: audit.Conclusion{Reason: r.Reason, Advice: audit.Advice{Problem: r.Problem, Fixes: r.Fixes}}}
+}
+
+// groupRows returns the rows of results with one cause. Each row keeps the details that the others do not all share.
+func groupRows(group []Result) []output.Row {
+	shared := slices.DeleteFunc(slices.Clone(group[0].details), func(detail string) bool {
+		return slices.ContainsFunc(group, func(r Result) bool { return !slices.Contains(r.details, detail) })
+	})
+
+	rows := make([]output.Row, len(group))
+	for i := range group {
+		r := &group[i]
+		own := slices.DeleteFunc(slices.Clone(r.details), func(detail string) bool { return slices.Contains(shared, detail) })
+		if fixesChart := len(r.Fixes) > 0 && r.Fixes[0].Text == r.FixHint; fixesChart {
+			own = append(own, fmt.Sprintf("in %s:%d-%d", r.Source.File, r.Source.Line, r.Source.End))
+		}
+		rows[i] = output.Row{Cells: tableCells(r), More: []output.Row{{Note: strings.Join(own, "\n  ")}}}
+	}
+
+	explained := conclusion.Group(output.MapSlice(group, pointOf)).Explain()
+	if explained.Note != "" {
+		shared = slices.Insert(shared, 0, "cause: "+explained.Note)
+	}
+	if len(shared) > 0 {
+		rows[0].Note, rows[0].Fixes = strings.Join(shared, "\n  "), explained.Fixes
+		rows[0].More = slices.Concat(explained.More, rows[0].More)
+	}
+	return rows
+}
+
+func tableCells(r *Result) []string {
 	code := "-"
 	if r.Code != 0 {
 		code = strconv.Itoa(int(r.Code))
 	}
-	object := objectTitle(&r)
+	object := objectTitle(r)
 	if r.Place != nil && r.Place.Custom {
 		object += " " + r.Path // an operator's resource can have several Pod templates
 	}
-	row := output.Row{Cells: []string{conclusion.Verdict(r.Verdict), code, object, cmp.Or(r.Class, "-"), cmp.Or(r.Release, "-")}}
-
-	var lines []string
-	if r.Problem != "" {
-		lines = append(lines, "cause: "+r.Problem)
-	}
-	row.Note = strings.Join(append(lines, r.details...), "\n  ")
-
-	// If the best fix is the hint for a chart, show it with the template lines to change.
-	row.Fixes = r.Fixes
-	hintIsBestFix := len(r.Fixes) > 0 && r.Fixes[0].Text == r.FixHint
-	if hintIsBestFix {
-		row.Fixes = slices.Clone(r.Fixes)
-		row.Fixes[0].Text = fmt.Sprintf("%s:%d-%d: %s", r.Source.File, r.Source.Line, r.Source.End, r.FixHint)
-	}
-	return row
+	return []string{conclusion.Verdict(r.Verdict), code, object, cmp.Or(r.Class, "-"), cmp.Or(r.Release, "-")}
 }
