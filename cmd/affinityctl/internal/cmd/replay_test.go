@@ -32,10 +32,10 @@ func TestReplay_OutputAndExitCodes(t *testing.T) {
 		code        int
 		says        string
 	}{
-		{"the recorded policy", "", []string{file}, 0, "1 reviews replayed, 0 changed\nnote: 3 other reviews were not recorded"},
-		{"another policy", dc2, []string{file, "--with", "-"}, 1, "1× Pod shop/web-0: Allowed ContractKept, now Denied 403 ContractBroken"},
+		{"the recorded policy", "", []string{file}, 0, "Nothing changes in 1 recorded review.\nnote: 3 other reviews were not recorded"},
+		{"another policy", dc2, []string{file, "--with", "-"}, 1, "The outcome is not the same in 1 of 1 recorded review.\n\n1 review: Allowed ContractKept, now Denied 403 ContractBroken\n  Pod shop/web-0\n"},
 		{"--with without policy objects", "apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\n", []string{file, "--with", "-"}, 2, "no AffinityClass, AffinityExemption or Tenant"},
-		{"a file that ends within a line", "", []string{withPartialLine(t, file)}, 0, "1 reviews replayed, 0 changed\nnote: 4 other reviews were not recorded"},
+		{"a file that ends within a line", "", []string{withPartialLine(t, file)}, 0, "Nothing changes in 1 recorded review.\nnote: 4 other reviews were not recorded"},
 		{"another file", "", []string{clitest.ShopSnapshot}, 2, "shop.yaml: not a file written by the server"},
 		{"JSON of something else", "", []string{clitest.WriteFile(t, "{}")}, 2, "line 1: not a review recorded by the affinity webhook"},
 		{"an empty file", "", []string{clitest.WriteFile(t, "")}, 2, "no recorded reviews"},

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -67,16 +69,23 @@ func TestReplay_ReproducesRecordedReviews(t *testing.T) {
 		t.Error("a secret is recorded")
 	}
 	t.Logf("%d reviews take %.1f MB", 2*each, float64(len(text))/1e6)
-	if out, errOut, code := affinityctl(t, "", "replay", file); code != 0 || out != fmt.Sprintf("%d reviews replayed, 0 changed\n", 2*each) {
+	if out, errOut, code := affinityctl(t, "", "replay", file); code != 0 || out != fmt.Sprintf("Nothing changes in %d recorded reviews.\n", 2*each) {
 		t.Errorf("by the same policy: exit code %d, %.2000s%s", code, out, errOut)
 	}
 	moved := filepath.Join(t.TempDir(), "dc1.yaml")
 	objects.Must(t, os.WriteFile(moved, []byte("apiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: dc1}\nspec: {nodeSelector: {"+zone+": dc2}}\n"), 0o600))
 	out, errOut, code := affinityctl(t, "", "replay", file, "--with", moved)
-	if want := fmt.Sprintf("%d reviews replayed, ", 2*each); code != 1 || !strings.Contains(out, want) {
+	if want := fmt.Sprintf(" of %d recorded reviews.\n", 2*each); code != 1 || !strings.Contains(out, want) {
 		t.Errorf("by another class: exit code %d, %.2000s%s", code, out, errOut)
 	}
-	if now := strings.Count(out, "now Allowed ContractKept") + strings.Count(out, "Allowed ContractKept, now Denied 403 ContractBroken"); now != flips {
+	now := 0
+	flipped := regexp.MustCompile(`(?m)^(\d+) reviews?: (.*now Allowed ContractKept|Allowed ContractKept, now Denied 403 ContractBroken)$`)
+	for _, entry := range flipped.FindAllStringSubmatch(out, -1) {
+		count, err := strconv.Atoi(entry[1])
+		objects.Must(t, err)
+		now += count
+	}
+	if now != flips {
 		t.Errorf("%d Pods changed their verdict, want %d", now, flips)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -45,15 +44,8 @@ func printDocuments(w io.Writer, objects []json.RawMessage) error {
 	return nil
 }
 
-// Text formats the report as a table and a summary line.
-func (r *FindReport) Text(width int) string {
-	list := r.Listing()
-
-	// Print the notes as plain lines above the summary.
-	list.Summary = strings.Join(append(list.Notes, list.Summary), "\n")
-	list.Notes = nil
-	return list.Text(width)
-}
+// Text formats the report as a sentence and a table.
+func (r *FindReport) Text(width int) string { return r.Listing().Text(width) }
 
 // Listing returns one row for each value that still has weights, with the binary value that it becomes.
 func (r *FindReport) Listing() output.Listing {
@@ -71,10 +63,17 @@ func (r *FindReport) Listing() output.Listing {
 		list.Notes = append(list.Notes, "not searched: "+kind)
 	}
 
-	list.Summary = fmt.Sprintf("%d weighted, %d binary, %d unreadable", r.Summary.Weighted, r.Summary.Binary, r.Summary.Unreadable)
-	if r.Namespace != "" {
-		list.Summary += fmt.Sprintf(" in namespace %s; use -A for all namespaces", r.Namespace)
+	list.Title = fmt.Sprintf("Weights remain in %d of %s", r.Summary.Weighted, output.Plural(r.Summary.Weighted+r.Summary.Binary, "binary affinity value"))
+	list.Empty = "No binary affinity value uses weights"
+	if len(list.Notes) > 0 {
+		list.Empty = "The search is incomplete, and found no weights"
 	}
+	end := "."
+	if r.Namespace != "" {
+		end = " in namespace " + r.Namespace + "; use -A for all namespaces."
+	}
+	list.Title += end
+	list.Empty += end
 	return list
 }
 
