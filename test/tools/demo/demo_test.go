@@ -97,6 +97,7 @@ func TestDemo_ShortTour(t *testing.T) {
 	if len(suggested) == 0 {
 		t.Fatal("the README suggests no command for the demo cluster")
 	}
+	suggested = append(suggested, observe("The tour leaves no release waiting for Flux.", "affinityctl adopt tenant-acme"))
 	if !strings.Contains(out, moveRelease) {
 		t.Error("the tour does not say how to roll out an edited release")
 	}
