@@ -13,6 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -195,11 +197,36 @@ type applicationView struct {
 	Namespace   string
 	Rows        []workloadRow // its workloads
 	MoreRows    int
-	Findings    []releases.ObjectFinding
+	Findings    []findingGroup
 	Parts       []releases.Part // its Pods and Pod templates
 	Notes       []string
 	Graph       graph
 	Denial      *denials.Denial // the most recent one
+}
+
+// findingGroup is a finding that stands for all those with its cause.
+type findingGroup struct {
+	releases.Finding
+	Objects string
+}
+
+// groupFindings returns one entry for each cause. A fix that several causes of one object share is shown once.
+func groupFindings(all []releases.ObjectFinding) (groups []findingGroup) {
+	pointOf := func(f releases.ObjectFinding) conclusion.Point {
+		return conclusion.Point{Object: f.Object, Conclusion: audit.Conclusion{Reason: f.Reason, Severity: f.Severity, Advice: f.Advice}}
+	}
+
+	shown := shownFixes{}
+	for _, same := range output.GroupBy(all, func(f releases.ObjectFinding) conclusion.CauseKey { return pointOf(f).Key() }) {
+		points := conclusion.Group(output.MapSlice(same, pointOf))
+		group := findingGroup{Finding: same[0].Finding, Objects: points.Names("")}
+		group.Advice, _ = points.Advice() // each workload has a page with its own fixes
+		if len(same) == 1 {
+			group.Fixes = shown.omitRepeated(same[0].Object, group.Fixes)
+		}
+		groups = append(groups, group)
+	}
+	return groups
 }
 
 func queryApplication(r *http.Request) (query, error) {
@@ -232,13 +259,7 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 	}
 	found.Workloads, v.MoreRows = firstRows(found.Workloads, pageSize)
 
-	v.Findings = release.Findings(found.Workloads)
-	shown := shownFixes{}
-	for i := range v.Findings {
-		f := &v.Findings[i]
-		f.Fixes = shown.omitRepeated(f.Object, f.Fixes)
-	}
-
+	v.Findings = groupFindings(release.Findings(found.Workloads))
 	v.Rows = workloadRows(&found, releases.Filter{})
 	v.Graph = lineageGraph(v.Parts)
 	v.addLatestDenial(req, release.Name)

@@ -143,7 +143,7 @@ func (u unreadKinds) Lacks(kind string) bool { return slices.Contains(u, kind) }
 
 type classesView struct {
 	links
-	Classes   []class
+	Classes   []*class
 	Namespace *tenants.Namespace // the selected one, or nil
 	Notes     []string
 	Map       zones
@@ -163,7 +163,7 @@ func fillClasses(req *viewRequest, q query) (any, error) {
 	all, notes := readNodes(req)
 	v := &classesView{links: req.links(), Namespace: found.Namespace, Notes: slices.Concat(found.Notes, notes)}
 	for _, c := range searchRows(req, found.Classes, func(c *classes.Class) string { return c.Name }) {
-		v.Classes = append(v.Classes, newClass(c, all))
+		v.Classes = append(v.Classes, new(newClass(c, all)))
 	}
 	v.Map = zoneMap(all, func(n *nodes.Node) bool { return len(n.Classes) > 0 })
 	return v, nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -17,8 +18,16 @@ type denialsView struct {
 }
 
 type denialSection struct {
-	Title   string
-	Denials []denials.Denial
+	Title  string
+	Groups []denialGroup
+}
+
+// denialGroup is a cause with the denials that have it.
+type denialGroup struct {
+	audit.Advice
+	Denials   denials.Group
+	More      int  // denials that Denials leaves out
+	IsPartial bool // the fixes do not cover every workload
 }
 
 // The indexes in denialSectionTitles. Each state has two sections: its denials at this index, and its warnings at
@@ -80,18 +89,21 @@ func fillDenials(req *viewRequest, q query) (any, error) {
 	all := slices.DeleteFunc(slices.Clone(found.Denials), func(d denials.Denial) bool {
 		return !matches(d.Namespace+"/"+d.Release) && !slices.ContainsFunc(d.Objects, matches)
 	})
-	slices.SortStableFunc(all, func(a, b denials.Denial) int { return denialSectionOf(&a) - denialSectionOf(&b) })
-	shown, pageLinks := paginate(req, all)
+	shown, pageLinks := paginate(req, denials.GroupByCause(all))
 	v.pages = pageLinks
 
-	// The denials are sorted by section, so a new section starts wherever the title changes.
-	for i := range shown {
-		title := denialSectionTitles[denialSectionOf(&shown[i])]
+	// The groups are in the order of the sections, so a new section starts wherever the title changes.
+	for _, same := range shown {
+		title := denialSectionTitles[denialSectionOf(&same[0])]
 		if len(v.Sections) == 0 || v.Sections[len(v.Sections)-1].Title != title {
 			v.Sections = append(v.Sections, denialSection{Title: title})
 		}
+
+		group := denialGroup{}
+		group.Advice, group.IsPartial = same.Points().Advice()
+		group.Denials, group.More = firstRows(same, pageSize)
 		last := &v.Sections[len(v.Sections)-1]
-		last.Denials = append(last.Denials, shown[i])
+		last.Groups = append(last.Groups, group)
 	}
 	return v, nil
 }

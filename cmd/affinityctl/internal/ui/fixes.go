@@ -26,8 +26,3 @@ func (s shownFixes) omitRepeated(object audit.Object, fixes []fix.Fix) []fix.Fix
 	s[best] = true
 	return fixes
 }
-
-func recommendedFix(fixes []fix.Fix) fix.Fix {
-	recommended, _ := fix.Recommend(fixes)
-	return recommended
-}

@@ -1,9 +1,13 @@
 package ui
 
 import (
+	"cmp"
+
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file builds the web UI page that shows the policy of each namespace.
@@ -19,7 +23,24 @@ type namespacesView struct {
 type namespaceRow struct {
 	tenants.Namespace
 	Blocked  int // the number of its entries in status.Report.Blocked
-	Findings []status.Finding
+	Findings []namespaceFinding
+}
+
+type namespaceFinding struct {
+	status.Finding
+	SameAs string // the namespace of an earlier row that explains the same cause
+}
+
+// markRepeats makes each finding refer to the first row that has its cause.
+func markRepeats(rows []namespaceRow) {
+	first := map[conclusion.CauseKey]string{}
+	for _, row := range rows {
+		for i, f := range row.Findings {
+			key := conclusion.Point{Object: *f.Object, Conclusion: audit.Conclusion{Advice: audit.Advice{Problem: cmp.Or(f.Problem, f.Message)}}}.Key()
+			row.Findings[i].SameAs = first[key]
+			first[key] = cmp.Or(first[key], row.Name)
+		}
+	}
 }
 
 func fillNamespaces(req *viewRequest, q query) (any, error) {
@@ -29,7 +50,7 @@ func fillNamespaces(req *viewRequest, q query) (any, error) {
 	}
 
 	v := &namespacesView{}
-	var findings map[string][]status.Finding
+	var findings map[string][]namespaceFinding
 	findings, v.Unread = namespaceFindings(&report)
 	blocked := map[string]int{}
 	for i := range report.Blocked {
@@ -45,6 +66,7 @@ func fillNamespaces(req *viewRequest, q query) (any, error) {
 		}
 	}
 	v.Rows, v.pages = paginate(req, v.Rows)
+	markRepeats(v.Rows)
 
 	// Only a complete report shows that the other namespaces are not governed.
 	coversAllNamespaces := report.Namespace == ""
@@ -62,15 +84,15 @@ func fillNamespaces(req *viewRequest, q query) (any, error) {
 
 // namespaceFindings returns the findings about each Namespace, and those that say why the report
 // may lack namespaces.
-func namespaceFindings(report *status.Report) (byNamespace map[string][]status.Finding, unread []status.Finding) {
-	byNamespace = map[string][]status.Finding{}
+func namespaceFindings(report *status.Report) (byNamespace map[string][]namespaceFinding, unread []status.Finding) {
+	byNamespace = map[string][]namespaceFinding{}
 	for _, c := range report.Checks {
 		for _, f := range c.Findings {
 			namespacesUnread := c.Name == "namespaces" && f.Result == status.Unknown
 			explainsEmptyReport := c.Name == "server" && !evaluated(report) // such as a server that is not installed
 			switch {
 			case f.Object != nil && f.Object.Kind == state.Namespace.Kind:
-				byNamespace[f.Object.Name] = append(byNamespace[f.Object.Name], f)
+				byNamespace[f.Object.Name] = append(byNamespace[f.Object.Name], namespaceFinding{Finding: f})
 			case namespacesUnread || explainsEmptyReport:
 				f.Message = c.Name + ": " + f.Message
 				unread = append(unread, f)

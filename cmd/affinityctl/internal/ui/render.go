@@ -31,13 +31,14 @@ var templates = sync.OnceValue(func() *template.Template {
 		"bars":             nodeBars,
 		"explainForbidden": explainForbidden,
 		"fixes":            previewFixes,
-		"recommended":      recommendedFix,
 		"join":             strings.Join,
 		"plural":           output.Plural,
 		"shortSource":      shortSource,
+		"splitAfter":       strings.SplitAfter,
 		"splitClasses":     splitClasses,
 		"splitNotes":       splitNotes,
 		"timestamp":        timestamp,
+		"ways":             output.Ways,
 
 		// Links.
 		"applicationPath": applicationPath,

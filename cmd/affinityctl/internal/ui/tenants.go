@@ -4,6 +4,9 @@ import (
 	"net/http"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 )
 
@@ -24,14 +27,13 @@ func fillTenants(req *viewRequest, q query) (any, error) {
 		return nil, err
 	}
 
-	// Indent the Tenants relative to the highest one.
-	top := maxTenantDepth
-	for _, t := range found.Tenants {
-		top = min(top, t.Depth)
-	}
+	// Indent each Tenant once for each ancestor that has a row. Parents come first in the report.
 	found.Tenants = slices.Clone(found.Tenants) // the cached report keeps its depths
-	for i := range found.Tenants {
-		found.Tenants[i].Depth = min(found.Tenants[i].Depth-top, maxTenantDepth)
+	listed := sets.New[string]()
+	for i, t := range found.Tenants {
+		ancestors := slices.DeleteFunc(tenantv1.Path(t.Namespace), func(above string) bool { return !listed.Has(above) })
+		found.Tenants[i].Depth = min(len(ancestors), maxTenantDepth)
+		listed.Insert(t.Namespace)
 	}
 
 	v := &tenantsView{Report: found}

@@ -70,7 +70,7 @@ func TestViews_ShowWhatCommandsReport(t *testing.T) {
 			[]string{"other", "do not allow reading nodes."}, []string{"forbidden"}},
 		{"problems and the source of a class", "/applications/shop/db", "workloads", `{"releases":[{"name":"db","verdict":"Allowed","problems":[{"reason":"VolumeOutsideClass","problem":"m1","objects":[{"kind":"Pod","name":"db-0"}]}],
 			"parts":[{"verdict":"Allowed","class":"dc1,gpu","classSource":"its annotation","injected":true}]}]}`,
-			[]string{"VolumeOutsideClass Pod db-0: m1", "dc1 gpu from its annotation injected"}, nil},
+			[]string{"VolumeOutsideClass m1 Pod db-0", "dc1 gpu from its annotation injected"}, nil},
 		{"a preview without candidates", "/preview?manifest=a", "preview", `{"items":[{"verdict":"Fits","running":true,"winner":"n1"},{"verdict":"Unsatisfiable","rejected":"m1"},{"verdict":"NoCapacity","oldPods":2,"nodePools":["spot"]}]}`,
 			[]string{"keeps running on n1", "Unsatisfiable It would not be created: m1", "NoCapacity", "2 old Pods", "NodePool spot"}, []string{"would choose", "Results by node"}},
 		{"blockers come first, grouped", "/drain?node=a", "drain", `{"candidate":"a","blockers":[{"pod":"s/p1","reason":"Returns","message":"m1"},{"pod":"s/p2","reason":"Returns","message":"m1"}],
@@ -82,7 +82,7 @@ func TestViews_ShowWhatCommandsReport(t *testing.T) {
 		{"a denied placeholder blocks no drain", "/drain?node=a", "drain", `{"candidate":"a","placeholder":{"denied":"m1"}}`, []string{"m1", "Choose a namespace"}, []string{"block", "can be scheduled"}},
 		{"a denied placeholder blocks no plan", "/drain?node=a,b", "maintain", `{"works":true,"steps":[{"placeholders":[{"denied":"m1"}]}]}`, []string{"The plan works", "m1"}, []string{"Reserve"}},
 		{"a placeholder without requests", "/drain?node=a", "drain", `{"candidate":"a","placeholder":{}}`, []string{"requests no resources, like the Pods"}, nil},
-		{"an impact that no verdict shows", "/impact?manifest=a", "impact", `{"rejected":["m1"],"caveats":["m2"],"changes":[{"after":{"pending":"m3"}},{"after":{"reserved":"gpu"},"effect":"m4"}]}`,
+		{"an impact that no verdict shows", "/impact?manifest=a", "impact", `{"rejected":["m1"],"caveats":["m2"],"changes":[{"object":{"name":"a"},"after":{"pending":"m3"},"problem":"m3"},{"object":{"name":"b"},"after":{"reserved":"gpu"},"effect":"m4"}]}`,
 			[]string{"The change fails the check: the API server would reject it", "would reject this change: m1", "m2", "Pending if recreated m3", "reserved for gpu m4"}, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -40,7 +40,7 @@ var expectedViews = []struct {
 	{"/preview?manifest=" + url.QueryEscape(previewManifest), []string{"Pod tenant-acme/search-0 Fits", "chosen", "fra1-d"}},
 	{"/drain?node=fra1-b", []string{"3 Pods must be rescheduled", "cart-5d8f-0 fits", "The drain of fra1-b is blocked. What blocks the drain Denied its replacement would be denied", "Pod tenant-acme/reports-5d8f-0"}},
 	{"/drain?node=fra1-b,fra2-b,fra1-c", []string{"The plan is blocked", "Pod tenant-acme/reports-5d8f-0 on fra1-b Fix:", "moves", "Reserve", "Cordon", "cart-5d8f-0"}},
-	{"/impact?what=class&of=frankfurt&to=topology.kubernetes.io/zone%3Dfra1", []string{"10 get worse", "Pending if recreated", "cart", "Allowed", "Denied"}},
+	{"/impact?what=class&of=frankfurt&to=topology.kubernetes.io/zone%3Dfra1", []string{"The change fails the check", "Pending if recreated", "cart", "Allowed", "Denied"}},
 }
 
 // previewManifest is the workload for the preview view.

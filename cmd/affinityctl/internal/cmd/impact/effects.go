@@ -1,0 +1,53 @@
+package impact
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/regression"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
+)
+
+// Effect is what a change does to the workloads that one entry of the text report covers. The web UI shows it as a row.
+type Effect struct {
+	Workloads []*regression.Affected // the first is the example
+	Lines     []string               // the cause, the warnings, and what happens to running Pods
+	Fixes     []fix.Fix
+}
+
+// Effects returns one Effect for each cause of harm, the worst first, and then one for each harmless result.
+func (r Report) Effects() []Effect {
+	var harmed, unharmed []*entry
+	for _, affected := range regression.ByWorkload(r.ImpactReport) {
+		if e := (&entry{affected}); e.getsWorse() {
+			harmed = append(harmed, e)
+		} else {
+			unharmed = append(unharmed, e)
+		}
+	}
+
+	groups := slices.Concat(
+		output.GroupBy(harmed, (*entry).groupKey),
+		output.GroupBy(unharmed, func(e *entry) string { return e.effect() + "\n" + e.Worst.Effect }))
+	return output.MapSlice(groups, func(same []*entry) Effect { return group(same).effect() })
+}
+
+func (g group) effect() Effect {
+	first := g[0]
+	effect := Effect{Workloads: output.MapSlice(g, func(e *entry) *regression.Affected { return e.Affected })}
+	switch {
+	case !first.getsWorse():
+		effect.Lines = compactLines([]string{cmp.Or(first.Worst.Effect, first.heading())})
+	case len(g) == 1:
+		effect.Lines, effect.Fixes = first.details(), first.Worst.Fixes
+	default:
+		// The correction covers all workloads. The other fixes are those of the example.
+		shared := first.sharedFixes()
+		effect.Lines = g.details()
+		effect.Fixes = mergeFixes(g, func(e *entry) (audit.Correction, []fix.Fix) { return e.Worst.Correction, shared })
+	}
+	effect.Lines = output.MapSlice(effect.Lines, sentence)
+	return effect
+}
