@@ -94,7 +94,7 @@ func TestAdopt_RunningReleases(t *testing.T) {
 		texts  []string
 	}{
 		{"a class that comes from a ConfigMap", nil, 0, `.next == "audit" and ` + denied + ` == 2`, []string{
-			"but in deny mode 2 workloads would be denied", "HelmRelease web: it has not received class dc1", "its namespace is not governed",
+			"but in deny mode 2 workloads would be denied", "HelmRelease shop/web: class dc1 not received", "its namespace is not governed",
 			"exempt DaemonSet agent", "exempt Cluster ledger", "namespaces: [shop]",
 		}},
 		{"its operator would now create valid Pods", []string{fixed}, 0, denied + ` == 1`, []string{

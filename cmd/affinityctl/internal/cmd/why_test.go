@@ -66,7 +66,7 @@ func TestWhy_Descendants(t *testing.T) {
 		code   int
 		want   []string
 	}{
-		{"helmrelease/web", 1, []string{"Deployment late/web: new Pods would be denied", "StatefulSet late/db: new Pods would run now: 1 Pod is missing", "Cluster late/db: new Pods would be denied (ContractBroken",
+		{"helmrelease/web", 1, []string{"Deployment late/web: new Pods would be denied", "StatefulSet late/db: new Pods would run now: 1 Pod is missing", "would be denied (ContractBroken) The same holds for CronJob late/nightly, late/stopped, Cluster late/db",
 			`note: HelmRelease late/web names AffinityClass "dc1" but has not received it: the affinity webhook has not processed the release yet`}},
 		{"helmrelease/idle", 1, []string{"no Pod, workload or operator resource in namespace late belongs to HelmRelease late/idle", "names no AffinityClass"}},
 	} {

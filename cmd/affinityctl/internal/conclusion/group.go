@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -25,58 +26,95 @@ type Point struct {
 	Title   string   // replaces the name of the Object
 	Total   int      // the number of its Pods
 	Details []string // further lines about the Object
+
+	rank int // its position in the input of GroupByCause, where the conclusion about a workload precedes its other Points
 }
 
 // PointOf returns the Point for one of the Points of a workload.
 func PointOf(record *audit.WorkloadRecord, c audit.Conclusion) Point {
 	point := Point{Object: record.Object, Conclusion: c, Title: Title(record), Total: record.Observed.Pods}
-	if at := slices.IndexFunc(record.Findings, func(f *audit.Problem) bool { return f.Problem == c.Problem }); at >= 0 {
-		point.Cause = record.Findings[at].Cause
+	for _, f := range record.Findings {
+		switch {
+		case f.Problem == c.Problem && f.Cause != nil:
+			point.Cause = f.Cause
+		case f.Reason == audit.VolumeOutsideClass && strings.HasSuffix(c.Problem, f.Problem): // a denial quotes that finding
+			point.Cause = &audit.Cause{Kind: audit.CauseVolume, Classes: record.Classes}
+		}
 	}
 	return point
 }
 
-// CauseKey is equal for the Points that have the same cause.
+// CauseKey is equal for the Points that have the same cause. Their results can differ, for example with the mode of
+// their namespace.
 type CauseKey struct {
-	phrase, reason, cause string
-	severity              audit.Severity
-	secondWay             fix.Kind // so that the fixes of one workload never hide the grant that another needs
+	cause     string
+	secondWay fix.Kind // so that the fixes of one workload never hide the grant that another needs
 }
+
+// figure matches a number or a quantity that is a word of its own.
+var figure = regexp.MustCompile(` \d[^ ,;)]*`)
 
 // Key returns the key by which a Point is grouped.
 func (p Point) Key() CauseKey {
-	key := CauseKey{phrase: CountPhrase(p.Conclusion), reason: string(p.Reason), severity: p.Severity}
+	var key CauseKey
 	if ways := output.Ways(p.Fixes); len(ways) > 1 {
 		key.secondWay = ways[1].Kind
 	}
 
-	// The text about a Pod that finds no node has figures of its own, such as its requests.
-	if c := p.Cause; c != nil {
+	switch c := p.Cause; {
+	case c != nil:
 		key.cause = fmt.Sprint(c.Kind, c.Classes, c.Term)
-		return key
+	case p.Problem == "":
+		key.cause = Phrase(p.Conclusion)
+	default:
+		key.cause = p.anonymousProblem()
+	}
+	return key
+}
+
+// anonymousProblem returns the Problem without what is particular to the object: its name, its namespace, and figures
+// such as its requests.
+func (p Point) anonymousProblem() string {
+	text := p.Problem
+	if p.Result == audit.ResultTolerated { // the rest says why the violation is admitted
+		text, _, _ = strings.Cut(text, "; ")
+	}
+	if p.Object.Name == "" {
+		return text
 	}
 
-	// Any other text differs at most in the names of the object and its namespace.
 	namespace := p.Object.Namespace
 	if p.Object.Kind == "Namespace" {
 		namespace = p.Object.Name
 	}
-	key.cause = p.Problem
-	if p.Object.Name == "" {
-		return key
-	}
 	for _, name := range []string{Name(p.Object), p.Object.Kind + " " + p.Object.Name, "namespace " + namespace} {
-		key.cause = strings.ReplaceAll(key.cause, name, "*")
+		text = strings.ReplaceAll(text, name, "*")
 	}
-	return key
+	return figure.ReplaceAllString(text, " *")
 }
 
 // Group has the Points with one cause. It is never empty.
 type Group []Point
 
-// GroupByCause groups the Points, and puts the main cause first.
-func GroupByCause(points []Point) []Group {
-	groups := output.MapSlice(output.GroupBy(points, Point.Key), func(same []Point) Group { return same })
+// GroupByCause groups the Points, and puts the main cause first. A group has one Point for each object, the worst first.
+func GroupByCause(points []Point) (groups []Group) {
+	points = slices.Clone(points)
+	for i := range points {
+		points[i].rank = i
+	}
+
+	for _, same := range output.GroupBy(points, Point.Key) {
+		byObject := output.GroupBy(same, func(p Point) audit.Object { return p.Object })
+		if len(byObject) == 1 { // the entry of one object has room for all that is known about it
+			groups = append(groups, output.MapSlice(same, func(p Point) Group { return Group{p} })...)
+			continue
+		}
+
+		g := output.MapSlice(byObject, func(own []Point) Point { return own[0] })
+		slices.SortStableFunc(g, func(a, b Point) int { return Group{a}.Compare(Group{b}) })
+		groups = append(groups, g)
+	}
+
 	slices.SortStableFunc(groups, Group.Compare)
 	return groups
 }
@@ -92,17 +130,21 @@ func (g Group) Compare(other Group) int {
 
 // Heading counts the workloads, as in "20 workloads cannot schedule Pods (PendingInClass)".
 func (g Group) Heading() string {
-	first := g[0]
-	noun := "workload"
-	if first.Object.Kind == "HelmRelease" {
-		noun = "release"
+	heading := Count(output.MapSlice(g, func(p Point) audit.Conclusion { return p.Conclusion }))
+	if g[0].Object.Kind == "HelmRelease" || heading == "" { // Count is about workloads that do not run
+		heading = output.Plural(len(g), g[0].Object.Kind) + " " + CountPhrase(g[0].Conclusion)
 	}
 
-	heading := output.Plural(len(g), noun) + " " + CountPhrase(first.Conclusion)
-	if first.Reason == "" || IsUnverified(first.Conclusion) {
+	var reasons []string
+	for _, p := range g {
+		if reason := string(p.Reason); reason != "" && !IsUnverified(p.Conclusion) && !slices.Contains(reasons, reason) {
+			reasons = append(reasons, reason)
+		}
+	}
+	if len(reasons) == 0 {
 		return heading
 	}
-	return heading + " (" + string(first.Reason) + ")"
+	return heading + " (" + strings.Join(reasons, ", ") + ")"
 }
 
 // Names returns a line that starts with prefix and names as many objects as fit, such as "Deployment shop/web, shop/cart
@@ -127,7 +169,7 @@ func (g Group) Advice() (advice audit.Advice, isPartial bool) {
 	}
 
 	advice = audit.Advice{Problem: first.Problem, Fixes: ForEach(first.Object, first.Fixes)}
-	if slices.ContainsFunc(g, func(p Point) bool { return p.Problem != first.Problem }) {
+	if slices.ContainsFunc(g, func(p Point) bool { return !strings.HasPrefix(p.Problem, first.Problem) }) {
 		advice.Problem = Example(first.Object) + ": " + first.Problem
 	}
 
@@ -207,7 +249,9 @@ func Entries(groups []Group, width int) []string {
 		if len(same) == 1 {
 			return same[0].Entry("", width)
 		}
-		return objectEntry("", slices.Concat(same...), width)
+		points := slices.Concat(same...)
+		slices.SortStableFunc(points, func(a, b Point) int { return a.rank - b.rank })
+		return objectEntry("", points, width)
 	})
 }
 
@@ -245,6 +289,18 @@ func (g Group) Statement(label string, width int) string {
 		text += output.Wrap(g[1:].Names(SameHolds), width, 4)
 	}
 	return text + g.fixText(width)
+}
+
+// Statements formats the Statement of each group.
+func Statements(groups []Group, width int) string {
+	return strings.Join(output.MapSlice(groups, func(g Group) string { return g.Statement("", width) }), "")
+}
+
+// Underived returns the Point for a Statement about a release that has not received its class.
+func Underived(namespace, name, class, cause string) Point {
+	point := Point{Object: audit.Object{Kind: "HelmRelease", Namespace: namespace, Name: name}}
+	point.Problem = fmt.Sprintf("%s: class %s not received: %s", Name(point.Object), class, cause)
+	return point
 }
 
 // SameHolds starts the line that names the other objects with the cause that an entry explains for one.

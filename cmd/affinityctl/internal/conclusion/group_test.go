@@ -37,6 +37,12 @@ func lackingRoom(name, class string) Point {
 	return p
 }
 
+func warned(p Point) Point {
+	p.Result, p.Severity = audit.ResultTolerated, audit.SeverityWarning
+	p.Problem += "; admitted in warn mode"
+	return p
+}
+
 func TestEntries_PrintEachCauseOnce(t *testing.T) {
 	tests := map[string]struct {
 		points []Point
@@ -69,6 +75,20 @@ Deployment shop/a: new Pods would be denied (Reason)
   patch: {}
   or: as an admin, for shop/web, grant it to shop
   -o yaml has the fix for each of them
+`},
+		"the mode of a namespace does not split a cause": {[]Point{warned(deniedPoint("blog", "a", "no such class")), deniedPoint("shop", "b", "no such class")}, `
+1 workload would be denied, 1 workload would violate the policy (Reason)
+  Deployment shop/b, blog/a
+  no such class
+`},
+		"figures do not split a cause, but labels do": {[]Point{
+			deniedPoint("shop", "a", "it requests 500m in eu-1a"), deniedPoint("shop", "b", "it requests 2 in eu-1a"), deniedPoint("shop", "c", "it requests 2 in eu-1b"),
+		}, `
+2 workloads would be denied (Reason)
+  Deployment shop/a, shop/b
+  for shop/a: it requests 500m in eu-1a
+Deployment shop/c: new Pods would be denied (Reason)
+  it requests 2 in eu-1b
 `},
 		"a full class is one cause": {[]Point{lackingRoom("a", "small"), lackingRoom("b", "small"), lackingRoom("c", "large"), deniedPoint("shop", "c", "another cause")}, `
 2 workloads would be denied (Reason)

@@ -41,16 +41,52 @@ func phraseFor(c audit.Conclusion, pods string) string {
 }
 
 // Count says how many workloads have each result, the worst first, such as "1 workload would be denied, 2 workloads
-// could not restart". It leaves out the workloads that run.
+// could not restart". It leaves out the workloads that run, and shortens a long list so that it fits in a first line.
 func Count(all []audit.Conclusion) string {
 	notable := slices.DeleteFunc(slices.Clone(all), func(c audit.Conclusion) bool { return c.Result == audit.ResultRuns })
 	slices.SortStableFunc(notable, audit.Conclusion.Compare)
+	results := output.GroupBy(notable, CountPhrase)
 
+	const maxResults = 3
 	var parts []string
-	for _, same := range output.GroupBy(notable, CountPhrase) {
-		parts = append(parts, output.Plural(len(same), "workload")+" "+CountPhrase(same[0]))
+	for i, same := range results {
+		switch {
+		case i == maxResults:
+			return fmt.Sprintf("%s and %d more", strings.Join(parts, ", "), len(slices.Concat(results[i:]...)))
+		case i > 0 && len(results) >= maxResults:
+			parts = append(parts, fmt.Sprintf("%d %s", len(same), CountPhrase(same[0])))
+		default:
+			parts = append(parts, output.Plural(len(same), "workload")+" "+CountPhrase(same[0]))
+		}
 	}
 	return strings.Join(parts, ", ")
+}
+
+// Answer joins a headline and the caveats that limit it, and adds a full stop. If that is too long for one line, the
+// caveats get the next one.
+func Answer(headline string, caveats ...string) string {
+	text := strings.Join(append([]string{headline}, caveats...), "; ") + "."
+	if len(text) <= output.MaxLine || len(caveats) == 0 {
+		return text
+	}
+	rest := strings.Join(caveats, "; ")
+	return headline + ".\n" + strings.ToUpper(rest[:1]) + rest[1:] + "."
+}
+
+// CountPods counts Pods by their verdicts, such as "5 Pods: 4 allowed, 1 denied".
+func CountPods(total int, v audit.Verdicts) string {
+	verdicts := []struct {
+		count int
+		word  string
+	}{{v.Allowed, "allowed"}, {v.Warned, "warned"}, {v.Denied, "denied"}, {v.Unknown, "unknown"}, {v.NotGoverned, "without a class"}}
+
+	var parts []string
+	for _, each := range verdicts {
+		if each.count > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", each.count, each.word))
+		}
+	}
+	return strings.TrimSuffix(output.Plural(total, "Pod")+": "+strings.Join(parts, ", "), ": ")
 }
 
 // Headline summarizes the conclusions in one sentence, without a full stop. It says "No problems found" only if

@@ -3,6 +3,7 @@ package output
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"unicode/utf8"
@@ -24,9 +25,14 @@ type Row struct {
 
 // details formats the lines below the row.
 func (row Row) details(width int) string {
-	text := formatNote(row.Note, width) + Fix(row.Fixes, "  ", width)
-	for _, more := range row.More {
-		text += more.details(width)
+	var text string
+	var printed []string // several causes can have the same fix
+	for _, each := range append([]Row{row}, row.More...) {
+		text += formatNote(each.Note, width)
+		if fix := Fix(each.Fixes, "  ", width); !slices.Contains(printed, fix) {
+			text += fix
+			printed = append(printed, fix)
+		}
 	}
 	return text
 }

@@ -36,7 +36,7 @@ func TestNamespaceAffinity_ServesNamespaceUsers(t *testing.T) {
 		{"classes -n tenant-acme", 1, 0, "dc2 no unknown 0 0 zone=dc2"},
 		{"why pod/good", 4, 0, "placed: on n1 at 2026-12-01T10:00:00Z, binary affinity Honoured"},
 		{"why pod/disk", 4, 4, "admitted only if system:serviceaccount:cdi:cdi-sa creates it (AffinityExemption importer)"},
-		{"audit --fail-on denied,unknown", 1, 0, "2 allowed, 0 denied, 0 warned, 0 without a class, 0 unknown"},
+		{"audit --fail-on denied,unknown", 1, 0, "2 Pods: 2 allowed"},
 		{"placements good", 4, 0, "tenant-acme/good n1 Honoured - -"},
 	} {
 		t.Run(tt.command, func(t *testing.T) {

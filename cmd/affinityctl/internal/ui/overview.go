@@ -17,7 +17,7 @@ import (
 // This file builds the start page of the web UI from the report of "affinityctl status".
 
 const (
-	maxOverviewRows = 20 // blocked workloads, and other findings
+	maxOverviewRows = 20 // causes in each list
 	maxClassTiles   = 24 // nodes shown for one class
 )
 
@@ -27,11 +27,35 @@ type overviewView struct {
 	Evaluated                              bool // Pods and Blocked are meaningful
 	Workloads                              int
 	Counts                                 []verdictCount
-	Stopped                                []status.Finding // about Pending or denied Pods, except the entries of Blocked
-	Findings                               []status.Finding // all others
+	Denied                                 []deniedRow // the entries of Blocked
+	Stopped                                []cause     // about Pending or denied Pods, except the entries of Blocked
+	Findings                               []cause     // all others
 	MoreBlocked, MoreStopped, MoreFindings int
 	Map                                    []classCard
 	Notes                                  []string // why the map has no nodes
+}
+
+// cause is one cause, with the workloads that it hits.
+type cause struct {
+	Chip    chip
+	Heading string // empty if the Problem names the object
+	audit.Advice
+	IsPartial bool // the fixes are those of the first object
+
+	Workloads []workloadLink
+	More      int    // workloads without a link
+	Others    string // names the other objects, if they have no page
+}
+
+type workloadLink struct {
+	audit.Object
+	Path string
+}
+
+// deniedRow is a cause of denials.
+type deniedRow struct {
+	cause
+	Missing int // the Pods that its workloads lack
 }
 
 type verdictCount struct {
@@ -84,21 +108,10 @@ func fillOverview(req *viewRequest, q query) (any, error) {
 
 	v := &overviewView{Report: report, links: req.links(), Evaluated: evaluated(&report)}
 	v.setCounts()
-	// setFindings needs the whole list of blocked workloads, so the lists are shortened only afterwards.
-	v.setFindings()
-	v.Blocked, v.MoreBlocked = firstRows(v.Blocked, maxOverviewRows)
+	v.setCauses()
+	v.Denied, v.MoreBlocked = firstRows(v.Denied, maxOverviewRows)
 	v.Stopped, v.MoreStopped = firstRows(v.Stopped, maxOverviewRows)
 	v.Findings, v.MoreFindings = firstRows(v.Findings, maxOverviewRows)
-
-	shown := shownFixes{}
-	for i := range v.Blocked {
-		shown.omitRepeated(v.Blocked[i].Object, v.Blocked[i].Fixes)
-	}
-	for _, list := range [][]status.Finding{v.Stopped, v.Findings} {
-		for i, f := range list {
-			list[i].Fixes = shown.omitRepeated(f.Workload, f.Fixes)
-		}
-	}
 
 	if v.Evaluated {
 		var all []nodes.Node
@@ -127,69 +140,94 @@ func (v *overviewView) setCounts() {
 	}
 }
 
-// setFindings lists the findings that need attention, worst first. It leaves out a finding that repeats an entry
-// of Blocked, which has its own table. A note is listed only if its workload does not run, because it may then
-// explain why.
-func (v *overviewView) setFindings() {
+// setCauses lists each cause once: those of denials, those of other stopped workloads, and the rest. A note is listed
+// only if its workload does not run, because it may then explain why.
+func (v *overviewView) setCauses() {
+	paths := map[audit.Object]string{}
+	for _, record := range v.Records {
+		release := ""
+		if record.Release != nil {
+			release = record.Release.Namespace + "/" + record.Release.Name
+		}
+		paths[record.Object] = workloadPath(record.Object, release)
+	}
+
 	type key struct {
 		audit.Object
 		reason string
 	}
-	blocked := map[key]bool{}
-	for i := range v.Blocked {
-		blocked[key{v.Blocked[i].Object, string(v.Blocked[i].Reason)}] = true
+	isBlocked := map[key]bool{}
+	shown := shownFixes{}
+	for _, b := range v.Blocked {
+		isBlocked[key{b.Object, string(b.Reason)}] = true
+		paths[b.Object] = workloadPath(b.Object, b.Release)
+		shown.omitRepeated(b.Object, b.Fixes)
 	}
 
-	isStopped := v.StoppedFilter()
-	byResult := map[status.Result][]status.Finding{}
-	for _, c := range v.Checks {
-		for _, f := range c.Findings {
-			// This page does not show the names of the checks. A finding that only repeats the summary of its check,
-			// such as "none is governed", makes no sense without that name, so add it.
-			if f.Message == c.Summary {
-				f.Problem = c.Name + ": " + f.Problem
-			}
-			switch {
-			case f.Object != nil && blocked[key{*f.Object, f.Reason}]:
-			case isStopped(f):
-				v.Stopped = append(v.Stopped, f)
-			default:
-				byResult[f.Result] = append(byResult[f.Result], f)
-			}
+	for _, same := range output.GroupBy(v.Blocked, func(b status.Blocked) conclusion.CauseKey { return blockedPoint(b).Key() }) {
+		row := deniedRow{cause: newCause(output.MapSlice(same, blockedPoint), paths)}
+		for _, b := range same {
+			row.Missing += b.Missing
 		}
+		v.Denied = append(v.Denied, row)
 	}
-	v.Findings = slices.Concat(byResult[status.Problem], byResult[status.Unknown], byResult[status.Warning])
 
-	isTroubled := map[audit.Object]bool{}
-	for _, w := range v.Conclusions {
-		isTroubled[w.Object] = w.Result != audit.ResultRuns
-	}
-	for _, f := range byResult[status.Note] {
-		if isTroubled[f.Workload] {
-			v.Findings = append(v.Findings, f)
+	isDenied := func(f status.Finding) bool { return f.Object != nil && isBlocked[key{*f.Object, f.Reason}] }
+	for _, e := range v.Entries(isDenied) {
+		c := entryCause(e, paths)
+		if len(e.Group) == 1 {
+			c.Fixes = shown.omitRepeated(e.Workload, c.Fixes)
+		}
+
+		switch {
+		case e.IsStopped:
+			v.Stopped = append(v.Stopped, c)
+		case e.Result == status.NotChecked, e.Result == status.Note && !e.IsConclusion: // the table of checks has the former
+		default:
+			v.Findings = append(v.Findings, c)
 		}
 	}
 }
 
-// StoppedChip returns the chip for an entry of Stopped. A note about Pods that find no node shows their state.
-func (v *overviewView) StoppedChip(f status.Finding) chip {
-	isPending := func(w conclusion.Workload) bool { return w.Object == f.Workload && isPendingNow(w.Conclusion) }
-	if f.Result == status.Note && slices.ContainsFunc(v.Conclusions, isPending) {
-		return chip{"denied", "Pending"}
-	}
-	return resultChip(f.Result)
+func blockedPoint(b status.Blocked) conclusion.Point {
+	advice := audit.Advice{Problem: cmp.Or(b.Problem, b.Message), Fixes: b.Fixes}
+	return conclusion.Point{Object: b.Object, Conclusion: audit.Conclusion{Reason: b.Reason, Advice: advice}}
 }
 
-// PathOf returns the path of a workload's page, or "" if the object is not a workload of the report.
-func (v *overviewView) PathOf(workload audit.Object) string {
-	at := slices.IndexFunc(v.Records, func(r *audit.WorkloadRecord) bool { return r.Object == workload })
-	if at < 0 {
-		return ""
+// newCause describes a group. paths has the page of each workload.
+func newCause(g conclusion.Group, paths map[audit.Object]string) cause {
+	var c cause
+	c.Advice, c.IsPartial = g.Advice()
+	for _, point := range g {
+		if path := paths[point.Object]; path != "" {
+			c.Workloads = append(c.Workloads, workloadLink{point.Object, path})
+		}
 	}
-	if release := v.Records[at].Release; release != nil {
-		return workloadPath(workload, release.Namespace+"/"+release.Name)
+	c.Workloads, c.More = firstRows(c.Workloads, output.MaxListed)
+	return c
+}
+
+func entryCause(e status.Entry, paths map[audit.Object]string) cause {
+	c := newCause(e.Group, paths)
+	c.Chip = resultChip(e.Result)
+
+	first := e.Group[0]
+	switch {
+	case !e.IsConclusion:
+		c.Problem = cmp.Or(explainForbidden(e.Message), first.Problem)
+		if len(e.Group) > 1 && len(c.Workloads) == 0 && first.Object.Name != "" {
+			c.Others = e.Group[1:].Names(conclusion.SameHolds)
+		}
+	case len(e.Group) > 1:
+		c.Heading = e.Heading()
+	default:
+		c.Heading = first.Title + ": " + conclusion.Phrase(first.Conclusion)
 	}
-	return workloadPath(workload, "")
+
+	if e.Result == status.Note && isPendingNow(first.Conclusion) { // the policy is not the cause, but the Pods do not run
+		c.Chip = chip{"denied", "Pending"}
+	}
+	return c
 }
 
 // setMap adds a card for each class. If the page shows one namespace, it adds only the classes that the

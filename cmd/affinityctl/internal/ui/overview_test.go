@@ -50,3 +50,15 @@ func TestOverview_DrawsOnlyTheNodesThatAClassCanUse(t *testing.T) {
 		}
 	}
 }
+
+func TestOverview_ShowsSharedCauseOnce(t *testing.T) {
+	_, pod, _ := strings.Cut(strings.TrimPrefix(pendingPod, "---\n"), "---\n")
+	handler := serveSnapshot(t, taintedNodes+pendingPod+"---\n"+strings.Replace(pod, "name: synced", "name: second", 1))
+
+	page := call(handler, http.MethodGet, "/", "", nil).Body.String()
+	for _, once := range []string{"2 workloads cannot schedule Pods (", "Pod shop/synced</a>", "Pod shop/second</a>", `denied">Pending<`} {
+		if strings.Count(page, once) != 1 {
+			t.Errorf("want %q once: %s", once, page)
+		}
+	}
+}

@@ -16,7 +16,8 @@ import (
 func TestRecovery_EndsTheBackoffInEveryMode(t *testing.T) {
 	c := startWaiting(t)
 	c.createNamespace(t, "strict", "labels: {affinity.cozystack.io/enforce: deny}")
-	c.expect(t, 0, "deny mode would reject all new Pods in [^;]*strict", "", "affinityctl status")
+	c.expect(t, 0, "deny mode would reject all new Pods in [^;]*strict", "", "affinityctl status -o json")
+	c.expect(t, 0, "outage +OK +without the server: no new Pods in ", "", "affinityctl status")
 
 	var blocked []*metav1.PartialObjectMetadata
 	for name, fault := range map[string]struct{ begin, end func() }{

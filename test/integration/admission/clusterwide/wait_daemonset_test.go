@@ -49,7 +49,7 @@ func checkDaemonSetGuard(t *testing.T, c cluster) {
 	c.createNamespace(t, "edge", "labels: {team: edge}")
 	c.expect(t, 0, "created", `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: edge},
 spec: {nodeSelector: {pool: edge}, tolerations: [{key: edge, operator: Exists}]}}`, create)
-	c.await(t, 0, "DaemonSet's injection would be rejected without a time limit", "", "affinityctl status")
+	c.await(t, 0, "DaemonSet's injection would be rejected without a time limit", "", "affinityctl status -o json")
 	for _, set := range []string{gate, plain, selects, network, storage, critical, everywhere, withAffinity} {
 		c.expect(t, 0, "affinity.cozystack.io/injected", set, serverSideApply+" -o jsonpath={.spec.template.metadata.annotations}")
 	}

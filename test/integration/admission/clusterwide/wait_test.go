@@ -50,7 +50,8 @@ func startWaiting(t *testing.T) cluster {
 	c.awaitNodes(t, "shop", "web", "spare")
 
 	podstream.WaitUntilPodsWouldWait(t, c.Client, "guest")
-	c.await(t, 0, "would be rejected for 9 to 14 minutes in orders, shop(,| and) storage", "", "affinityctl status")
+	c.await(t, 0, "would be rejected for 9 to 14 minutes in orders, shop(,| and) storage", "", "affinityctl status -o json")
+	c.expect(t, 0, "most Pods wait 9 to 14 minutes in [0-9]+ namespaces", "", "affinityctl status")
 	return c
 }
 

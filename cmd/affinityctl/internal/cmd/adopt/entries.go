@@ -2,7 +2,6 @@ package adopt
 
 import (
 	"cmp"
-	"path"
 	"slices"
 	"strings"
 
@@ -11,13 +10,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// This file prints one entry for each workload or release that needs attention.
+// This file finds the workloads and releases that need attention, and prints each of their causes once.
 
 // entry holds the findings to print about one workload or release.
 type entry struct {
 	object audit.Object
-	pods   int
-	points []audit.Conclusion // the findings; never empty, and the first one heads the entry
+	points []audit.Conclusion    // the findings; never empty, and the first one heads the entry
+	record *audit.WorkloadRecord // nil unless the points come from an audit of the workload
 }
 
 // entriesOf returns the entries of an audit. Its notes are left to the end of the report.
@@ -26,7 +25,7 @@ func entriesOf(report *audit.Report) (entries []entry) {
 	for _, record := range report.Workloads {
 		points := pointsOf(record)
 		if len(points) > 0 {
-			entries = append(entries, entry{record.Object, record.Observed.Pods, points})
+			entries = append(entries, entry{record.Object, points, record})
 		}
 		for _, point := range points {
 			shown[point.Problem] = true
@@ -81,28 +80,52 @@ func countCapacityWarnings(entries []entry) string {
 	return conclusion.Count(warnings)
 }
 
-// entriesText formats the entries, the worst first and each after an empty line.
+// entriesText formats the causes of the entries of one namespace, which it does not name again.
 func entriesText(entries []entry, width int) string {
-	worstFirst := func(a, b entry) int {
-		return cmp.Or(a.points[0].Compare(b.points[0]), cmp.Compare(a.object.Kind, b.object.Kind), cmp.Compare(a.object.Name, b.object.Name))
+	return causesText(output.MapSlice(entries, func(e entry) entry {
+		e.object.Namespace = ""
+		return e
+	}), width)
+}
+
+// causesText formats the causes of the entries, the main one first and each after an empty line.
+func causesText(entries []entry, width int) string {
+	byName := slices.SortedStableFunc(slices.Values(entries), func(a, b entry) int {
+		return cmp.Or(cmp.Compare(a.object.Namespace, b.object.Namespace), cmp.Compare(a.object.Kind, b.object.Kind), cmp.Compare(a.object.Name, b.object.Name))
+	})
+
+	var points []conclusion.Point
+	for _, e := range byName {
+		for _, c := range e.points {
+			point := conclusion.Point{Object: e.object, Conclusion: c}
+			if e.record != nil {
+				point.Cause, point.Total = conclusion.PointOf(e.record, c).Cause, e.record.Observed.Pods
+			}
+			points = append(points, point)
+		}
 	}
 
 	var text strings.Builder
-	for _, e := range slices.SortedStableFunc(slices.Values(entries), worstFirst) {
-		text.WriteString("\n" + conclusion.Entry(e.object.Kind+" "+e.object.Name, e.pods, e.points, width))
+	for _, each := range conclusion.Entries(conclusion.GroupByCause(points), width) {
+		text.WriteString("\n" + each)
 	}
 	return text.String()
 }
 
-// underivedText formats an entry for each release that has yet to receive its class.
-func underivedText(report *audit.Report, width int) string {
-	var text strings.Builder
-	for i := range report.Releases {
-		release := &report.Releases[i]
-		if whyNotReceived := release.Underived; whyNotReceived != "" {
-			heading := "HelmRelease " + path.Base(release.Release) + ": it has not received class " + release.Class
-			text.WriteString("\n" + output.Wrap(heading, width, 4) + output.Wrap("  "+whyNotReceived, width, 4))
+// underivedText lists the releases that have yet to receive their class.
+func underivedText(reports []*Report, width int) string {
+	var points []conclusion.Point
+	for _, report := range reports {
+		for i := range report.Audit.Releases {
+			if release := &report.Audit.Releases[i]; release.Underived != "" {
+				namespace, name, _ := strings.Cut(release.Release, "/")
+				points = append(points, conclusion.Underived(namespace, name, release.Class, release.Underived))
+			}
 		}
 	}
-	return text.String()
+
+	if len(points) == 0 {
+		return ""
+	}
+	return "\n" + conclusion.Statements(conclusion.GroupByCause(points), width)
 }

@@ -14,21 +14,24 @@ import (
 )
 
 // This file prints the report of an adoption, which takes a namespace through the modes audit, warn and deny.
-// The text has an answer in its first line, an entry for each workload in the way (entries.go), and the next step.
+// The text has an answer in its first line, an entry for each cause in the way (entries.go), and the next step.
 
-// maxExemptions limits the exemptions in the text. JSON and YAML are complete.
-const maxExemptions = 3
+// maxExemptions limits the exemptions in the text, which differ only in their workload. JSON and YAML are complete.
+const maxExemptions = 2
 
 // Text formats the reports for a terminal, after a line that names the namespaces which need attention.
 func (l List[R]) Text(width int) string {
-	parts := []string{output.Wrap(l.answer(), width, 2)}
+	answer := output.Wrap(l.answer(), width, 2)
+	if reports, isAdoption := any(l.Items).([]*Report); isAdoption {
+		return answer + listText(reports, width)
+	}
+
+	parts := []string{answer}
 	governedByChart := false
 	for _, report := range l.Items {
 		if undo, isUndo := any(report).(*UndoReport); isUndo {
 			parts = append(parts, undo.itemText(width))
 			governedByChart = governedByChart || undo.GovernedByChart
-		} else {
-			parts = append(parts, report.Text(width))
 		}
 	}
 
@@ -36,6 +39,39 @@ func (l List[R]) Text(width int) string {
 		parts = append(parts, output.Wrap(listChartAdvice, width, 2))
 	}
 	return strings.Join(parts, "\n")
+}
+
+// listText formats the causes of all namespaces together, and then each next step below the namespaces that take it.
+func listText(reports []*Report, width int) string {
+	var entries []entry
+	var notes []string
+	for _, r := range reports {
+		entries = append(entries, r.entries()...)
+		for _, note := range r.Audit.Notes {
+			if !slices.Contains(notes, note) {
+				notes = append(notes, note)
+			}
+		}
+	}
+
+	var b strings.Builder
+	b.WriteString(causesText(entries, width) + underivedText(reports, width) + alternatives(reports, width))
+	for _, same := range output.GroupBy(reports, (*Report).nextStep) {
+		b.WriteString("\n")
+		for _, r := range same {
+			b.WriteString(output.Wrap(r.answer(r.entries()), width, 2))
+		}
+		b.WriteString(output.WrapLines("  "+strings.ReplaceAll(same[0].nextStep(), "\n", "\n  ")+".", width))
+	}
+
+	end := output.Notes(notes, width)
+	if !slices.ContainsFunc(reports, func(r *Report) bool { return r.changed }) {
+		end += "Nothing was changed.\n"
+	}
+	if end != "" {
+		b.WriteString("\n" + end)
+	}
+	return b.String()
 }
 
 // answer returns the first line, which names the namespaces that cannot go on.
@@ -55,7 +91,7 @@ func (l List[R]) answer() string {
 
 	total := output.Plural(len(l.Items), "namespace")
 	if len(failed) > 0 {
-		return fmt.Sprintf("%d of %s cannot go on: %s", len(failed), total, output.Some(failed, 5))
+		return output.ListLine(fmt.Sprintf("%d of %s cannot go on: ", len(failed), total), failed, 5)
 	}
 
 	if problems := countProblems(entries); problems != "" {
@@ -73,13 +109,18 @@ func (r *Report) entries() []entry { return entriesOf(r.Audit) }
 // Text formats the report for a terminal.
 func (r *Report) Text(width int) string {
 	entries := r.entries()
+	const unchanged = "Nothing was changed."
 	last := r.nextStep() + "."
-	if !r.changed {
-		last = "Nothing was changed. " + last
+	switch {
+	case r.changed:
+	case len(unchanged+" "+last) > output.MaxLine:
+		last = unchanged + "\n" + last
+	default:
+		last = unchanged + " " + last
 	}
 
-	body := entriesText(entries, width) + underivedText(r.Audit, width) + r.alternatives(width)
-	return output.Wrap(r.answer(entries), width, 2) + body + "\n" + output.Notes(r.Audit.Notes, width) + output.Wrap(last, width, 2)
+	body := entriesText(entries, width) + underivedText([]*Report{r}, width) + alternatives([]*Report{r}, width)
+	return output.Wrap(r.answer(entries), width, 2) + body + "\n" + output.Notes(r.Audit.Notes, width) + output.WrapLines(last, width)
 }
 
 // answer returns the first line: the mode of the namespace, its readiness, and the number of workloads in the way.
@@ -127,25 +168,26 @@ func describeMode(mode policy.Mode, injects bool) string {
 }
 
 // alternatives offers injection and exemptions for the Pods that deny mode would reject.
-func (r *Report) alternatives(width int) string {
-	// r.Exempt lists the Pods that would need an exemption, not those that have one.
-	if len(r.Exempt) == 0 {
-		return ""
-	}
-	// While releases are still being upgraded with their class, the denials may go away by themselves.
-	if len(r.Awaited) > 0 {
-		return ""
+func alternatives(reports []*Report, width int) string {
+	var exemptions []review.Fix
+	mayInject := false
+	for _, r := range reports {
+		// r.Exempt lists the Pods that would need an exemption, not those that have one. While releases are still being
+		// upgraded with their class, the denials may go away by themselves.
+		if len(r.Exempt) == 0 || len(r.Awaited) > 0 {
+			continue
+		}
+
+		injectionRequested := r.InjectNext || r.injectBlocked
+		mayInject = mayInject || !r.Injecting && !injectionRequested
+		for i := range r.Exempt {
+			exemptions = append(exemptions, r.Exempt[i].Fixes...)
+		}
 	}
 
 	var b strings.Builder
-	injectionRequested := r.InjectNext || r.injectBlocked
-	if !r.Injecting && !injectionRequested {
+	if mayInject {
 		b.WriteString("\n" + output.Wrap("With --inject, the server adds the class to Pods that lack it.", width, 2))
-	}
-
-	var exemptions []review.Fix
-	for i := range r.Exempt {
-		exemptions = append(exemptions, r.Exempt[i].Fixes...)
 	}
 	if len(exemptions) > 0 {
 		b.WriteString("\n" + output.Wrap("Only for a workload that must stay outside its class:", width, 2))
@@ -179,7 +221,7 @@ func (r *Report) firstObstacle() string {
 	lost := r.releasesWithLostClass()
 	switch {
 	case len(r.BlockedBy) > 0:
-		return "It was placed together with namespaces whose Pods cannot move yet. First fix those, or leave them out: " + output.Some(r.BlockedBy, 5)
+		return output.ListLine("It was placed together with namespaces whose Pods cannot move yet. First fix those, or leave them out: ", r.BlockedBy, 5)
 
 	// Recreated Pods might not run, whatever the mode. If a class has no nodes, the more specific advice for
 	// that replaces the general one for Pending Pods.
@@ -188,21 +230,22 @@ func (r *Report) firstObstacle() string {
 	case problems[audit.PendingInClass] > 0 && !r.hasEmptyClass(), problems[audit.RejectedByAdmission] > 0:
 		return "First fix the problems listed above, which apply in any mode"
 	case r.hasEmptyClass():
-		return "First add nodes to the classes listed above, or name other classes; restarted Pods would stay Pending in any mode. If their node pools scale from zero, add --allow-empty-class"
+		return "First add nodes to the classes listed above, or name other classes. If their node pools scale from zero, add --allow-empty-class"
 	case r.hasRiskyRestart():
 		return "First make a restart of the workloads listed above safe, or go on anyway with --force"
 
 	// The namespace cannot get its first enforce label. r.Ends lists the exemptions that would then stop applying.
 	case len(r.Ends) > 0:
-		return "Exemptions do not apply to the service accounts of a namespace with the enforce label. First remove them from AffinityExemption " + output.Some(r.Ends, 5) + ", and check the effect with affinityctl impact -f FILE"
+		return "Exemptions do not apply to the service accounts of a namespace with the enforce label.\n" +
+			"First remove them from AffinityExemption " + output.Some(r.Ends, 5) + ", and check the effect with affinityctl impact -f FILE"
 	case !r.isGoverned():
 		return "First fix what is denied in every mode or could not be evaluated; affinityctl audit -n " + r.Audit.Namespace + " --mode audit lists it"
 
 	// Some releases do not have their class yet.
 	case len(lost) > 0:
-		return "First fix these releases, whose class is missing or not allowed: " + output.Some(lost, 5)
+		return output.ListLine("First fix these releases, whose class is missing or not allowed: ", lost, 5)
 	case len(r.Awaited) > 0:
-		return "These releases are getting their class or being upgraded; run this again when they are ready: " + output.Some(r.Awaited, 5)
+		return output.ListLine("These releases are getting their class or being upgraded; run this again when they are ready: ", r.Awaited, 5)
 	case r.awaitsOtherNamespace():
 		return "A release in another namespace is changing the class of these Pods; run this again when it is ready"
 
@@ -210,7 +253,8 @@ func (r *Report) firstObstacle() string {
 	case r.blocked() || r.injectBlocked:
 		return "First fix the problems listed above"
 	case r.precedesFence() && r.mayBlockRecovery():
-		return "Keep the namespace in its present mode: in deny mode, the admission server may be unable to recover from an outage. If the server does not need the workloads listed above, go on with --force"
+		return "Keep the namespace in its present mode: in deny mode, the admission server may be unable to recover from an outage.\n" +
+			"If the server does not need the workloads listed above, go on with --force"
 	}
 	return ""
 }

@@ -40,8 +40,8 @@ are evaluated as they would be after injection. Run this command before you swit
 to deny, and after a rollout. It changes nothing. To see what the enforce label would change
 in a namespace, including for its node agents, use "affinityctl adopt".
 
-The first line is the answer. An entry follows for each workload with a finding, such as
-Pods that would be denied, are Pending because of their class, or run outside it.
+The first line is the answer. Each cause follows once, with the workloads whose Pods
+would be denied, are Pending because of their class, or run outside it.
 "affinityctl help fail-on" lists the findings, and the Pods that are skipped.
 
 The command reads with your credentials, and lists Pods and releases in pages. For
@@ -90,12 +90,13 @@ func (o *command) run(cmd *cobra.Command) error {
 		return err
 	}
 
+	report.failed = report.fails(o.failOn)
 	if o.Format.Format == policyReportFormat {
 		err = report.writePolicyReports(cmd.OutOrStdout())
 	} else {
 		err = o.Format.Write(cmd.OutOrStdout(), report)
 	}
-	if err == nil && report.fails(o.failOn) {
+	if err == nil && report.failed {
 		return exit.Error{Code: exit.CodeNegative}
 	}
 	return err

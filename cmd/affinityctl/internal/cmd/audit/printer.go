@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -26,16 +25,20 @@ import (
 // A release is "underived" if it names a class but has not received it. The output calls such releases, and the
 // problems that no workload's entry covers, "other findings".
 
-// Text formats the report for a terminal: the answer, an entry for each workload and release, and the counts.
+// Text formats the report for a terminal: the answer, an entry for each cause, and the count of Pods.
 func (r Report) Text(width int) string {
-	sections := []string{output.Wrap(r.headline(), width, 2)}
+	sections := []string{output.WrapLines(r.headline(), width)}
 	for _, entries := range []string{r.workloadEntries(width), r.otherEntries(width)} {
 		if entries != "" {
 			sections = append(sections, entries)
 		}
 	}
 
-	end := output.Notes(r.otherNotes(), width) + r.counts(width) + output.Wrap(r.scope(), width, 2)
+	count := conclusion.CountPods(r.Summary.Pods, r.Summary.Verdicts)
+	if r.Summary.Outside > 0 {
+		count += fmt.Sprintf("; %d on a node outside their class", r.Summary.Outside)
+	}
+	end := output.Notes(r.otherNotes(), width) + output.Wrap(count, width, 2) + output.WrapLines(r.scope(), width)
 	return strings.Join(append(sections, end), "\n")
 }
 
@@ -45,20 +48,23 @@ func (r Report) headline() string {
 	others := len(r.otherProblems()) + r.Summary.Underived
 
 	text := conclusion.Headline(workloads)
+	var caveats []string
 	allWouldRun := conclusion.Count(workloads) == ""
 	switch {
 	case others > 0 && allWouldRun:
 		text = "Every workload would run, but see " + output.Plural(others, "other finding")
 	case others > 0:
-		text += "; see also " + output.Plural(others, "other finding")
+		caveats = append(caveats, "see also "+output.Plural(others, "other finding"))
 	}
 	if r.Summary.Unread() {
 		text += "; some input could not be read"
+	} else if r.failed && !conclusion.Fails(workloads...) { // --fail-on selects something that blocks no Pod
+		text = "The audit fails: " + strings.ToLower(text[:1]) + text[1:]
 	}
-	return fmt.Sprintf("%s; evaluated in %s mode.", text, r.mode)
+	return conclusion.Answer(text, append(caveats, fmt.Sprintf("evaluated in %s mode", r.mode))...)
 }
 
-// workloadEntries has an entry for each workload that needs attention, the worst first.
+// workloadEntries has an entry for each cause that needs attention, the main one first.
 func (r Report) workloadEntries(width int) string {
 	podFindings := map[audit.Object][]audit.Finding{} // by workload
 	for i := range r.Releases {
@@ -67,35 +73,43 @@ func (r Report) workloadEntries(width int) string {
 		}
 	}
 
-	worstFirst := slices.SortedStableFunc(slices.Values(r.Workloads), func(a, b *audit.WorkloadRecord) int {
-		return cmp.Or(a.Conclusion.Compare(b.Conclusion), cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
+	byName := slices.SortedStableFunc(slices.Values(r.Workloads), func(a, b *audit.WorkloadRecord) int {
+		return cmp.Or(cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
 	})
-
-	var b strings.Builder
-	for _, record := range worstFirst {
-		// A workload that is fine in itself gets an entry only if one of its Pods has a finding. For example, an
-		// exemption may allow that Pod outside its class.
-		listed := podFindings[record.Object]
-		isFine := !conclusion.NeedsEntry(record)
-		if isFine && len(listed) == 0 {
-			continue
-		}
-
-		b.WriteString(conclusion.Entry(conclusion.Title(record), record.Observed.Pods, conclusion.Points(record), width))
-		if isFine { // the conclusion does not explain the entry, so the first Pod's finding does
-			b.WriteString(output.Wrap("  "+adviceOn(&listed[0]).Problem, width, 4))
-		}
-
-		// A Pod without an owner is its own workload. Listing it again helps only if that adds its node.
-		isOnlyItself := record.Object.Kind == "Pod" && len(listed) == 1 && !listed[0].Outside
-		if len(listed) > 0 && !isOnlyItself {
-			b.WriteString(output.Wrap("  Pods: "+podNames(listed), width, 4))
-		}
-		if release := record.Release; release != nil {
-			b.WriteString(output.Wrap("  release: "+release.Namespace+"/"+release.Name, width, 4))
-		}
+	var points []conclusion.Point
+	for _, record := range byName {
+		points = append(points, pointsOf(record, podFindings[record.Object])...)
 	}
-	return b.String()
+	return strings.Join(conclusion.Entries(conclusion.GroupByCause(points), width), "")
+}
+
+// pointsOf returns what the report says about a workload. listed has the findings about its Pods.
+func pointsOf(record *audit.WorkloadRecord, listed []audit.Finding) []conclusion.Point {
+	// A workload that is fine in itself gets an entry only if one of its Pods has a finding. For example, an
+	// exemption may allow that Pod outside its class.
+	isFine := !conclusion.NeedsEntry(record)
+	if isFine && len(listed) == 0 {
+		return nil
+	}
+
+	// A Pod without an owner is its own workload. Listing it again helps only if that adds its node.
+	var details []string
+	isOnlyItself := record.Object.Kind == "Pod" && len(listed) == 1 && !listed[0].Outside
+	if len(listed) > 0 && !isOnlyItself {
+		details = append(details, podNames(listed))
+	}
+	if release := record.Release; release != nil {
+		details = append(details, "release: "+release.Namespace+"/"+release.Name)
+	}
+
+	return output.MapSlice(conclusion.Points(record), func(c audit.Conclusion) conclusion.Point {
+		if isFine { // the conclusion does not explain the entry, so the first Pod's finding does
+			c.Problem = strings.TrimPrefix(c.Problem+"; "+adviceOn(&listed[0]).Problem, "; ")
+		}
+		point := conclusion.PointOf(record, c)
+		point.Details = details
+		return point
+	})
 }
 
 // otherProblems returns the problems that are not among the findings of a workload.
@@ -117,22 +131,23 @@ func (r Report) otherProblems() (others []audit.Problem) {
 
 // otherEntries lists the findings about releases and other objects.
 func (r Report) otherEntries(width int) string {
-	var b strings.Builder
+	var points []conclusion.Point
 	for _, p := range r.otherProblems() {
-		subject := cmp.Or(p.Workload, p.Objects[0]) // a problem of a release has no Workload
-		b.WriteString(output.Wrap(fmt.Sprintf("%s: %s: %s", conclusion.Name(subject), p.Reason, p.Problem), width, 2))
-		if affected := AffectedObjects(&p, subject); affected != "" {
-			b.WriteString(output.Wrap("  affects: "+affected, width, 4))
+		point := conclusion.Point{Object: cmp.Or(p.Workload, p.Objects[0]), Conclusion: p.Conclusion()} // a problem of a release has no Workload
+		point.Advice = audit.Advice{Problem: fmt.Sprintf("%s: %s: %s", conclusion.Name(point.Object), p.Reason, p.Problem), Fixes: p.Fixes}
+		if affected := AffectedObjects(&p, point.Object); affected != "" {
+			point.Details = []string{affected}
 		}
-		b.WriteString(output.Fix(p.Fixes, "  ", width))
+		points = append(points, point)
 	}
 
 	for i := range r.Releases {
 		if release := &r.Releases[i]; release.Underived != "" {
-			b.WriteString(output.Wrap(fmt.Sprintf("HelmRelease %s: class %s not received: %s", release.Release, release.Class, release.Underived), width, 2))
+			namespace, name, _ := strings.Cut(release.Release, "/")
+			points = append(points, conclusion.Underived(namespace, name, release.Class, release.Underived))
 		}
 	}
-	return b.String()
+	return conclusion.Statements(conclusion.GroupByCause(points), width)
 }
 
 // otherNotes returns the notes that the entries do not repeat.
@@ -142,26 +157,6 @@ func (r Report) otherNotes() []string {
 		notes = append(notes, note)
 	}
 	return notes
-}
-
-// counts formats the summary.
-func (r Report) counts(width int) string {
-	var b strings.Builder
-	s := r.Summary
-	b.WriteString(output.Wrap(fmt.Sprintf("Pods: %d (%d allowed, %d denied, %d warned, %d without a class, %d unknown), %d on a node outside their class",
-		s.Pods, s.Allowed, s.Denied, s.Warned, s.NotGoverned, s.Unknown, s.Outside), width, 2))
-
-	if s.Missing+s.Underived > 0 {
-		b.WriteString(output.Wrap(fmt.Sprintf("Missing Pods that would be denied: %d. Releases that have not received their class: %d", s.Missing, s.Underived), width, 2))
-	}
-	if len(s.Problems) > 0 {
-		var counts []string
-		for _, reason := range slices.Sorted(maps.Keys(s.Problems)) {
-			counts = append(counts, fmt.Sprintf("%d %s", s.Problems[reason], reason))
-		}
-		b.WriteString(output.Wrap("Other problems: "+strings.Join(counts, ", "), width, 2))
-	}
-	return b.String()
 }
 
 // Listing implements output.List. It has a row for each object with a finding or problem.
@@ -211,11 +206,10 @@ func (r Report) Listing() output.Listing {
 	return listing
 }
 
-// scope names the namespaces that were read, so that an empty report is not mistaken for a clean
-// cluster.
+// scope says if only one namespace was read, so that an empty report is not mistaken for a clean cluster.
 func (r Report) scope() string {
 	if r.Namespace == "" {
-		return "All namespaces were read"
+		return ""
 	}
 	return fmt.Sprintf("Only namespace %s was read; use -A for all namespaces", r.Namespace)
 }
@@ -231,10 +225,13 @@ func adviceOn(f *audit.Finding) audit.Advice {
 	return f.Advice
 }
 
-// AffectedObjects lists the first objects that a problem affects, apart from its subject.
+// AffectedObjects returns a line that lists the objects that a problem affects apart from its subject, or "".
 func AffectedObjects(p *audit.Problem, subject audit.Object) string {
 	others := slices.DeleteFunc(slices.Clone(p.Objects), func(o audit.Object) bool { return o == subject })
-	return output.Some(output.MapSlice(others, func(o audit.Object) string { return o.Kind + " " + o.Name }), audit.Shown)
+	if len(others) == 0 {
+		return ""
+	}
+	return output.ListLine("affects: ", output.MapSlice(others, func(o audit.Object) string { return o.Kind + " " + o.Name }), audit.Shown)
 }
 
 // podNames lists the Pods of a group. It adds the node of each Pod that is outside its class.
@@ -247,7 +244,7 @@ func podNames(group []audit.Finding) string {
 		}
 		all = append(all, name)
 	}
-	return output.Some(all, audit.Shown)
+	return output.ListLine("Pods: ", all, audit.Shown)
 }
 
 // writePolicyReports prints the findings as a List of PolicyReports.

@@ -13,7 +13,8 @@ type Report struct {
 	// Conclusions says of each workload whether it is all right.
 	Conclusions []conclusion.Workload `json:"conclusions,omitempty"`
 
-	mode policy.Mode // in which the Pods were evaluated
+	mode   policy.Mode // in which the Pods were evaluated
+	failed bool        // --fail-on selects one of its findings
 }
 
 // fails reports whether --fail-on selects a conclusion, or one of the Pods and releases that the summary counts.

@@ -31,10 +31,11 @@ func New() *cobra.Command {
 		Long: `Show each workload with its AffinityClass, the state of its Pods, and the worst verdict
 that they and its Pod templates would get if they were created now. The workloads of a
 Flux HelmRelease share one row. Other workloads show the Helm release or Argo CD
-application that their metadata names. Lines below a row give the cause and the fix of
-each problem. With the KIND/NAME of a workload, the name of a HelmRelease, or "-" for the
-workloads without one, also list each Pod and template. Under the alias "releases",
--o name prints only HelmReleases. Nothing is changed.
+application that their metadata names. A cause that several workloads share is printed
+once above the table, and any other below its row, each with its fix. With the KIND/NAME
+of a workload, the name of a HelmRelease, or "-" for the workloads without one, also list
+each Pod and template. Under the alias "releases", -o name prints only HelmReleases.
+Nothing is changed.
 
 The command reads all namespaces with your credentials, or only the one from -n. If you
 may not read all namespaces, it reads the namespace of the current context. For --snapshot,

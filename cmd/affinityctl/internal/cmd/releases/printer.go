@@ -18,12 +18,18 @@ func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 
 // Listing has a row for each HelmRelease, and for each workload that has none.
 func (r *Report) Listing() output.Listing {
+	shared := r.sharedCauses()
 	listing := output.Listing{
 		Header: []string{"NAMESPACE", "NAME", "APPLICATION", "CLASS", "VERDICT", "PODS", "STATE", "DENIED", "OUTSIDE", "PROBLEMS", "SOURCE"},
 		Wide:   4, // only -o wide shows the last four columns
 		Title:  r.headline(),
 		Empty:  "No workloads found.",
 		Notes:  r.Notes,
+
+		Preface: shared.text,
+	}
+	if r.incomplete {
+		listing.Empty = "Some input could not be read, and the rest has no workloads."
 	}
 
 	// A HelmRelease gets one row for all its workloads, unless the user asked for workloads by name. Otherwise
@@ -34,7 +40,7 @@ func (r *Report) Listing() output.Listing {
 		one := &r.Releases[i]
 		isHelmRelease := one.Name != "" // an entry without a name holds what belongs to no release
 		if isHelmRelease && !r.byWorkload {
-			listing.Rows = append(listing.Rows, one.row(groups[groupKey{one.Namespace, one.Name}]))
+			listing.Rows = append(listing.Rows, one.row(groups[groupKey{one.Namespace, one.Name}], shared))
 			continue
 		}
 		for _, p := range one.Parts {
@@ -48,7 +54,7 @@ func (r *Report) Listing() output.Listing {
 		if isInReleaseRow {
 			continue
 		}
-		row := w.row(parts[w.Object])
+		row := w.row(parts[w.Object], shared)
 		if !r.namesOnlyReleases {
 			row.Names = output.Names(groupKindOf(w.Object).Group, w.Object.Kind, w.Object.Name)
 		}
@@ -68,24 +74,43 @@ func (r *Report) headline() string {
 		return classNotReceived || len(one.ownFindings()) > 0
 	}
 	allWouldRun := conclusion.Count(all) == "" // Count describes only the workloads that would not
-	if allWouldRun && slices.ContainsFunc(r.Releases, hasFindings) {
-		return "Every workload would run, but see the findings about releases."
+	text := conclusion.Headline(all)
+	switch {
+	case allWouldRun && slices.ContainsFunc(r.Releases, hasFindings):
+		text = "Every workload would run, but see the findings about releases"
+	case allWouldRun && r.incomplete:
+		return "Some input could not be read; no problems were found in the rest."
 	}
-	return conclusion.Headline(all) + "."
+	if r.incomplete {
+		return conclusion.Answer(text, "some input could not be read")
+	}
+	return text + "."
 }
 
 // ownFindings returns the findings about the release itself, without those about its workloads.
 func (r *Release) ownFindings() []ObjectFinding { return r.Findings(nil) }
 
 // pointRows returns the lines below a row: the conclusion about the workload, and then its other findings.
-func (w *Workload) pointRows(prefix string) []output.Row {
-	return output.MapSlice(w.Points, func(c audit.Conclusion) output.Row {
-		return output.Row{Note: prefix + conclusion.Phrase(c) + ": " + c.Problem, Fixes: c.Fixes}
-	})
+func (w *Workload) pointRows(prefix string, shared sharedCauses) (rows []output.Row) {
+	for _, c := range w.Points {
+		if !shared.keys[conclusion.PointOf(w.record, c).Key()] {
+			rows = append(rows, causeRow(prefix+conclusion.Phrase(c), c.Advice))
+		}
+	}
+	return rows
+}
+
+// causeRow returns the lines for one cause. A long one starts below its heading.
+func causeRow(heading string, advice audit.Advice) output.Row {
+	note := heading + ": " + advice.Problem
+	if len("  "+note) > output.MaxLine {
+		note = heading + ":\n    " + advice.Problem
+	}
+	return output.Row{Note: note, Fixes: advice.Fixes}
 }
 
 // row returns the row of a workload. parts has a line for each Pod or template that is listed below it.
-func (w *Workload) row(parts []string) output.Row {
+func (w *Workload) row(parts []string, shared sharedCauses) output.Row {
 	var counts Release // counts the verdicts in the same way as for a release
 	for _, s := range w.standings {
 		counts.add(s)
@@ -106,14 +131,14 @@ func (w *Workload) row(parts []string) output.Row {
 			cmp.Or(w.ClassSource, "-"),
 		},
 		Note: strings.Join(slices.Concat(parts, counts.countLines()), "\n  "),
-		More: w.pointRows(""),
+		More: w.pointRows("", shared),
 	}
 }
 
 // row returns the row of a release, which also covers its workloads.
-func (r *Release) row(workloads []Workload) output.Row {
+func (r *Release) row(workloads []Workload, shared sharedCauses) output.Row {
 	var lines []string
-	if r.Underived != "" {
+	if r.Underived != "" && !shared.keys[r.underivedPoint().Key()] {
 		lines = append(lines, "class not received: "+r.Underived)
 	}
 	for _, other := range r.OtherClasses {
@@ -124,12 +149,19 @@ func (r *Release) row(workloads []Workload) output.Row {
 	}
 	lines = append(lines, r.countLines()...)
 
-	causes := output.MapSlice(r.ownFindings(), func(f ObjectFinding) output.Row {
-		return output.Row{Note: fmt.Sprintf("%s: %s %s: %s", f.Reason, f.Object.Kind, f.Object.Name, f.Problem), Fixes: f.Fixes}
-	})
+	var causes []output.Row
+	findings := r.ownFindings()
+	for _, f := range findings {
+		if !shared.keys[f.point().Key()] {
+			causes = append(causes, causeRow(fmt.Sprintf("%s: %s %s", f.Reason, f.Object.Kind, f.Object.Name), f.Advice))
+		}
+	}
+
+	problems := len(findings)
 	var states []string
 	for _, w := range workloads {
-		causes = append(causes, w.pointRows(w.Object.Kind+" "+w.Object.Name+": ")...)
+		problems += len(w.Points)
+		causes = append(causes, w.pointRows(w.Object.Kind+" "+w.Object.Name+": ", shared)...)
 		if !slices.Contains(states, string(w.State)) {
 			states = append(states, string(w.State))
 		}
@@ -146,7 +178,7 @@ func (r *Release) row(workloads []Workload) output.Row {
 			output.JoinOrDash(states),
 			strconv.Itoa(r.Denied),
 			strconv.Itoa(r.Outside),
-			strconv.Itoa(len(causes)),
+			strconv.Itoa(problems),
 			cmp.Or(string(r.Source), "-"),
 		},
 		Names: output.Names(lineage.HelmRelease.Group, lineage.HelmRelease.Kind, r.Name),
@@ -172,7 +204,7 @@ func (r *Release) countLines() (lines []string) {
 		lines = append(lines, fmt.Sprintf("prefers the default class %s: %s", preferred.Class, preferred))
 	}
 	if r.Spared > 0 {
-		lines = append(lines, fmt.Sprintf("%d violate their class or tenant but are admitted", r.Spared))
+		lines = append(lines, fmt.Sprintf("%d admitted despite a violation", r.Spared))
 	}
 	return lines
 }

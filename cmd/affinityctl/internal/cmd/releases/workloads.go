@@ -49,6 +49,7 @@ type Workload struct {
 	// Points has the Conclusion and then the other Findings, if they need a line.
 	Points []audit.Conclusion `json:"-"`
 
+	record    *audit.WorkloadRecord
 	standings []*audit.Standing
 }
 
@@ -93,6 +94,7 @@ func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
 		Verdict:       VerdictOf(record),
 		Conclusion:    record.Conclusion,
 		Outcome:       record.Outcome,
+		record:        record,
 		standings:     record.Standings,
 	}
 	for _, f := range record.Findings {

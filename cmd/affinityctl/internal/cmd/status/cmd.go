@@ -21,7 +21,8 @@ func New() *cobra.Command {
 		Use:   "status",
 		Short: "Show whether it is working, and what needs attention",
 		Long: `Show whether the server is working, and what needs attention. The first line is
-the answer. Each problem follows with its fix, and then the result of each check:
+the answer. Each cause follows once, with the workloads that it hits and its fix, and
+then the result of each check:
 
   server       its replicas are available
   certificate  it is valid for at least three more days

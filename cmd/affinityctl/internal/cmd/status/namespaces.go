@@ -75,22 +75,21 @@ func (r *Report) checkNamespaces(st *state.State, findings []policycheck.Finding
 }
 
 // leadWithFindings starts the summary with the objects that need attention, so that the rest of it is
-// not read as the problem.
-func (c *Check) leadWithFindings() {
-	var names []string
+// not read as the problem. It returns those objects.
+func (c *Check) leadWithFindings() (faulty []audit.Object) {
 	for _, f := range c.Findings {
-		if f.Object != nil && (f.Result == Warning || f.Result == Problem) {
-			names = append(names, conclusion.Name(*f.Object))
+		if f.Object != nil && (f.Result == Warning || f.Result == Problem) && !slices.Contains(faulty, *f.Object) {
+			faulty = append(faulty, *f.Object)
 		}
 	}
-	names = slices.Compact(slices.Sorted(slices.Values(names)))
 
 	switch {
-	case len(names) == 1:
-		c.Summary = names[0] + " needs attention; in total: " + c.Summary
-	case len(names) > 1:
-		c.Summary = fmt.Sprintf("%d need attention; in total: %s", len(names), c.Summary)
+	case len(faulty) == 1:
+		c.Summary = conclusion.Name(faulty[0]) + " needs attention; in total: " + c.Summary
+	case len(faulty) > 1:
+		c.Summary = fmt.Sprintf("%d need attention; in total: %s", len(faulty), c.Summary)
 	}
+	return faulty
 }
 
 func (c *Check) addPolicyFindings(findings ...policycheck.Finding) {

@@ -91,7 +91,7 @@ var waitCauses = map[decisions.Reason]struct{ cause, fix string }{
 	nextPodDiffers: {cause: "the next Pod may not match the decision for the running ones, because their template has changed or they were changed after injection"},
 	reservedNodes: {
 		"the Pods set spec.nodeName or tolerate a taint in reservedNodes.taints",
-		"if you trust the namespace and it has no injected DaemonSet, give it the label " + policy.EnforceLabel + "=warn, so that its Pods are admitted unchecked during an outage",
+		"if you trust the namespace and it has no injected DaemonSet, label it " + policy.EnforceLabel + "=warn, which admits its Pods unchecked",
 	},
 	noPods:    {cause: "no running Pod shows which decision to replay"},
 	newJobs:   {cause: "each run of a CronJob is a new Job"},
@@ -151,6 +151,7 @@ func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, serve
 	}
 
 	c := newCheck(outageCheck, OK, "%d of %s in deny mode could replace their Pods without the server", covered, output.Plural(len(active), "active workload"))
+	c.effects = []string{fmt.Sprintf("%d of %s in deny mode could replace their Pods", covered, output.Plural(len(active), "workload"))}
 	switch {
 	case selectorsForbidden && len(waiting) > 0:
 		c.add(Finding{Result: NotChecked, Reason: "Unread", Message: "no permission to read the fail-static selectors, which may cover more workloads"})
@@ -165,18 +166,36 @@ func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, serve
 
 // mergeOutageCheck adds the result for one chart value to the outage check, which they all share.
 func mergeOutageCheck(checks []Check, part Check) []Check {
+	if part.effects == nil {
+		part.effects = []string{part.Summary}
+	}
+
 	at := slices.IndexFunc(checks, func(c Check) bool { return c.Name == outageCheck })
 	if at < 0 {
-		return append(checks, part)
+		at, checks = len(checks), append(checks, Check{Name: outageCheck, Result: OK})
 	}
 
 	merged := &checks[at]
-	merged.Summary += "; " + part.Summary
+	merged.Summary = strings.TrimPrefix(merged.Summary+"; "+part.Summary, "; ")
+	merged.effects = append(merged.effects, part.effects...)
 	merged.Result = worse(merged.Result, part.Result)
 	for _, f := range part.Findings {
 		merged.add(f)
 	}
+
+	merged.Brief = strings.Join(merged.effects, "; ")
+	if merged.Brief != merged.Summary {
+		merged.Brief = "without the server: " + merged.Brief
+	}
 	return checks
+}
+
+// describeNamespaces names one namespace, and counts several.
+func describeNamespaces(names []string) string {
+	if len(names) == 1 {
+		return names[0]
+	}
+	return output.Plural(len(names), "namespace")
 }
 
 // outageUnread returns the outage check for input that could not be read.

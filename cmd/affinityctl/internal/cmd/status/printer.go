@@ -13,28 +13,16 @@ import (
 
 // These limits keep the text on about one screen. JSON and YAML are complete.
 const (
-	maxNamespaceRows    = 10
-	maxFindingsPerCheck = 5
-	maxStoppedWorkloads = 20
+	maxNamespaceRows  = 10
+	maxCausesPerCheck = 5
+	maxStoppingCauses = 20
 )
 
 // Text formats the answer, what needs attention, the checks and the namespaces.
 func (r *Report) Text(width int) string {
-	var findings strings.Builder
-	isStopped := r.StoppedFilter()
-	urgency := func(c Check) int { // only a problem, such as that of the server, comes before Pending or denied Pods
-		if c.Result != Problem && slices.ContainsFunc(c.Findings, isStopped) {
-			return 2*rank(Problem) - 1
-		}
-		return 2 * rank(c.Result)
-	}
-	for _, c := range slices.SortedStableFunc(slices.Values(r.Checks), func(a, b Check) int { return urgency(b) - urgency(a) }) {
-		r.writeFindings(&findings, &c, isStopped, width)
-	}
-
-	sections := []string{output.Wrap(r.answer(), width, 2)}
-	if findings.Len() > 0 {
-		sections = append(sections, findings.String())
+	sections := []string{output.WrapLines(r.answer(), width)}
+	if entries := r.entriesText(width); entries != "" {
+		sections = append(sections, entries)
 	}
 	sections = append(sections, r.checkTable(width))
 	if len(r.Namespaces) > 0 {
@@ -54,7 +42,12 @@ func (r *Report) checkTable(width int) string {
 	var b strings.Builder
 	for _, c := range r.Checks {
 		lead := fmt.Sprintf("%-*s  %-*s  ", nameWidth, c.Name, resultWidth, c.Result)
-		b.WriteString(output.Wrap(lead+c.Summary, width, len(lead)))
+		summary := cmp.Or(c.Brief, c.Summary)
+		isRepeated := slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Message == summary })
+		if isRepeated && len(lead+summary) > output.MaxLine {
+			summary = "see above"
+		}
+		b.WriteString(output.Wrap(lead+summary, width, len(lead)))
 	}
 	return b.String()
 }
@@ -73,91 +66,74 @@ func (r *Report) namespaceTable(width int) string {
 	return text
 }
 
-// findingsByWorkload groups the findings about the same workload. Any other finding is its own group.
-func (c *Check) findingsByWorkload() (groups [][]Finding) {
-	index := map[audit.Object]int{}
-	for _, f := range c.Findings {
-		isAboutWorkload := f.Workload != audit.Object{}
-		if at, known := index[f.Workload]; known && isAboutWorkload {
-			groups[at] = append(groups[at], f)
-			continue
-		}
-		index[f.Workload] = len(groups)
-		groups = append(groups, []Finding{f})
+// entriesText formats the Entries. The causes that stop Pods and those of each check have separate limits, so that none
+// hides another. A user who tries out a setting, as with --reserved-nodes=deny, needs to see all that it would affect.
+func (r *Report) entriesText(width int) string {
+	type list struct {
+		check     string
+		isStopped bool
 	}
-	return groups
-}
+	printed, omitted := map[list]int{}, map[string]int{}
 
-// writeFindings prints one entry for each workload: the scan's conclusion if it has one, or else its worst
-// finding. Of the workload's other findings, it prints only the reasons. Stopped workloads come first.
-func (r *Report) writeFindings(b *strings.Builder, c *Check, isStopped func(Finding) bool, width int) {
-	var stopped, others [][]Finding
-	for _, group := range c.findingsByWorkload() {
-		if slices.ContainsFunc(group, isStopped) {
-			stopped = append(stopped, group)
+	var b strings.Builder
+	for _, e := range r.Entries(nil) {
+		limit := maxCausesPerCheck
+		if e.IsStopped {
+			limit = maxStoppingCauses
+		}
+		if in := (list{e.check, e.IsStopped}); printed[in] < limit || r.assumesSettings {
+			printed[in]++
+			b.WriteString(e.text(width))
 		} else {
-			others = append(others, group)
+			omitted[e.check] += len(e.Group)
 		}
 	}
 
-	// Each list has its own limit, so that neither hides the other. A user who tries out a setting, as with
-	// --reserved-nodes=deny, needs to see all that it would affect.
-	total := len(stopped) + len(others)
-	if !r.assumesSettings {
-		stopped, others = stopped[:min(len(stopped), maxStoppedWorkloads)], others[:min(len(others), maxFindingsPerCheck)]
-	}
-	groups := slices.Concat(stopped, others)
-
-	// Only the workloads check prints conclusions, and not those that say that a workload runs.
-	records := map[audit.Object]*audit.WorkloadRecord{}
-	for _, record := range r.Records {
-		if c.Name == workloadsCheck && record.Conclusion.Result != audit.ResultRuns {
-			records[record.Object] = record
+	for _, c := range r.Checks {
+		if omitted[c.Name] > 0 {
+			fmt.Fprintf(&b, "and %d more about %s; -o yaml lists all\n", omitted[c.Name], c.Name)
 		}
 	}
-
-	for _, group := range groups {
-		f := group[0] // Run has sorted the findings, worst first
-		if record := records[f.Workload]; record != nil {
-			points := conclusion.Points(record) // the conclusion, followed by the other findings
-			b.WriteString(conclusion.Entry(string(f.Result)+": "+conclusion.Title(record), record.Observed.Pods, points[:1], width))
-			writeOtherReasons(b, f.Workload, output.MapSlice(points[1:], func(c audit.Conclusion) string { return string(c.Reason) }), width)
-			continue
-		}
-
-		// A finding may only repeat the summary of its check, such as "expires in 2d". That makes sense only beside
-		// the name of the check.
-		if f.Message == c.Summary {
-			f.Problem = c.Name + ": " + f.Problem
-		}
-		b.WriteString(output.Wrap(fmt.Sprintf("%s: %s", f.Result, f.Problem), width, 2) + output.Fix(f.Fixes, "  ", width))
-		writeOtherReasons(b, f.Workload, output.MapSlice(group[1:], func(f Finding) string { return f.Reason }), width)
-	}
-	if total > len(groups) {
-		fmt.Fprintf(b, "and %d more about %s; -o yaml lists all\n", total-len(groups), c.Name)
-	}
+	return b.String()
 }
 
-func writeOtherReasons(b *strings.Builder, w audit.Object, reasons []string, width int) {
-	if len(reasons) > 0 {
-		text := fmt.Sprintf("  also: %s; see affinityctl why -n %s %s/%s", output.JoinShort(slices.Compact(reasons)), w.Namespace, strings.ToLower(w.Kind), w.Name)
-		b.WriteString(output.Wrap(text, width, 8))
+// text formats an entry. Of the other findings about its workloads, it prints only the reasons.
+func (e Entry) text(width int) string {
+	format := e.Statement
+	if e.IsConclusion {
+		format = e.Entry
 	}
+	text := format(string(e.Result)+": ", width)
+	if len(e.also) == 0 {
+		return text
+	}
+
+	w := e.alsoOf
+	reasons := output.MapSlice(output.GroupBy(e.also, func(reason string) string { return reason }), func(same []string) string { return same[0] })
+	also := fmt.Sprintf("  also: %s; see affinityctl why -n %s %s/%s", output.JoinShort(reasons), w.Namespace, strings.ToLower(w.Kind), w.Name)
+	return text + output.Wrap(also, width, 8)
 }
 
 // answer is the headline, with the scope and the checks that did not run in full.
 func (r *Report) answer() string {
-	text := r.Headline()
+	var caveats []string
 	if r.assumesSettings {
-		text += "; the settings in the flags were assumed"
+		caveats = append(caveats, "the settings in the flags were assumed")
 	}
 	if !r.coversAllNamespaces() {
-		text += "; only namespace " + r.Namespace + " was read"
+		caveats = append(caveats, "only namespace "+r.Namespace+" was read")
 	}
+
+	headline := r.Headline()
+	answer := conclusion.Answer(headline, caveats...)
 	if incomplete := r.Incomplete(); len(incomplete) > 0 {
-		text += "; not fully checked: " + strings.Join(incomplete, ", ")
+		// After a problem, this is not worth a line of its own, because the table of checks has it too.
+		full := conclusion.Answer(headline, append(caveats, "not fully checked: "+strings.Join(incomplete, ", "))...)
+		if r.Result != Problem || len(full) <= output.MaxLine {
+			return full
+		}
 	}
-	return text + "."
+	return answer
 }
 
 // Headline counts the conclusions about workloads, and then the other problems and warnings. It has no full stop.
@@ -195,21 +171,13 @@ func (r *Report) Headline() string {
 	return text
 }
 
-// countOtherFindings counts the findings by result, except those about a workload whose conclusion the
+// countOtherFindings counts the objects of the Entries by result, except the workloads whose conclusions the
 // headline already counts.
 func (r *Report) countOtherFindings() map[Result]int {
-	isCounted := map[audit.Object]bool{}
-	for _, w := range r.Conclusions {
-		isCounted[w.Object] = w.Result != audit.ResultRuns
-	}
-
 	counts := map[Result]int{}
-	for _, c := range r.Checks {
-		for _, group := range c.findingsByWorkload() {
-			isInHeadline := c.Name == workloadsCheck && isCounted[group[0].Workload]
-			if !isInHeadline {
-				counts[group[0].Result]++
-			}
+	for _, e := range r.Entries(nil) {
+		if !e.IsConclusion {
+			counts[e.Result] += len(e.Group)
 		}
 	}
 	return counts
@@ -224,25 +192,4 @@ func (r *Report) Incomplete() (names []string) {
 		}
 	}
 	return names
-}
-
-// text returns a summary such as "5 Pods: 4 allowed, 1 denied".
-func (p *Pods) text() string {
-	verdicts := []struct {
-		count int
-		word  string
-	}{{p.Allowed, "allowed"}, {p.Warned, "warned"}, {p.Denied, "denied"}, {p.Unknown, "unknown"}, {p.NotGoverned, "without a class"}}
-
-	var parts []string
-	for _, each := range verdicts {
-		if each.count > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", each.count, each.word))
-		}
-	}
-
-	total := output.Plural(p.Total, "Pod")
-	if len(parts) == 0 {
-		return total
-	}
-	return total + ": " + strings.Join(parts, ", ")
 }

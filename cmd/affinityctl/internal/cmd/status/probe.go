@@ -37,8 +37,7 @@ func (r *Report) probeWebhook(ctx context.Context, cluster *source.Cluster, in *
 	if err != nil {
 		return failedCheck("webhook", Unknown, "ProbeFailed", err.Error(), "try again")
 	}
-	fix := fmt.Sprintf("check the server's Pods in namespace %s, its certificate, and that the API server can reach its Service; "+
-		"if Pods cannot wait for the repair, follow docs/operations/outages.md", in.namespace)
+	fix := fmt.Sprintf("check the server's Pods, certificate and Service in namespace %s; if Pods cannot wait, follow docs/operations/outages.md", in.namespace)
 
 	// 1. Send the Pod to one governed namespace after another, until a result is conclusive.
 	// The initial result stays if there is no governed namespace.

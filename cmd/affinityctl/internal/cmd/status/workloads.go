@@ -49,28 +49,20 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool) Check {
 	// The creator of a Pod without an owner has seen its denial, and nothing shows that the Pod is still wanted.
 	r.hasRecentDenials = slices.ContainsFunc(workloads.Findings, func(f Finding) bool { return isRecentDenial(f) && f.Object.Kind != "Pod" })
 
-	workloads.Summary = r.Pods.text()
+	workloads.Summary = conclusion.CountPods(r.Pods.Total, r.Pods.Verdicts)
 	if podsUnread && r.Pods.Total == 0 {
 		workloads.Summary = "the Pods could not be read"
 	}
 	if len(r.Blocked) > 0 {
 		workloads.Summary = fmt.Sprintf("%d blocked; %s", len(r.Blocked), workloads.Summary)
 	}
+	if r.WorkloadsPending > 0 { // their Pods count as allowed
+		workloads.Brief = fmt.Sprintf("%d with Pending Pods; %s", r.WorkloadsPending, workloads.Summary)
+	}
 	return workloads
 }
 
 func isRecentDenial(f Finding) bool { return f.Reason == string(audit.PodsDenied) }
-
-// StoppedFilter returns a function that reports whether a finding is about a workload whose Pods are Pending or denied
-// now. Such a finding may be only a note, because its Result reports whether the policy is the cause.
-func (r *Report) StoppedFilter() func(Finding) bool {
-	stopped := map[audit.Object]bool{}
-	for _, w := range r.Records {
-		isDenied := w.Conclusion.Result == audit.ResultDenied && conclusion.Fails(w.Conclusion)
-		stopped[w.Object] = isDenied || w.Observed.Pending > 0
-	}
-	return func(f Finding) bool { return stopped[f.Workload] || isRecentDenial(f) }
-}
 
 // countVerdicts fills r.Pods and r.WorkloadsByVerdict.
 func (r *Report) countVerdicts(scan *audit.Scan) {

@@ -1,0 +1,173 @@
+package status
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
+)
+
+// This file selects, groups and orders the findings for the text report and the overview of the web UI.
+
+// Entry is one cause, with the objects that it hits.
+type Entry struct {
+	conclusion.Group
+	Finding // the worst one about the first object
+
+	// IsConclusion is true if the Group has the scan's conclusions about workloads. Otherwise each Problem names its object.
+	IsConclusion bool
+	// IsStopped is true if Pods are Pending or denied now. The Result may still be a Note, if the policy is not the cause.
+	IsStopped bool
+
+	check string
+	// also has the reasons of the other findings about the objects, and alsoOf is the first object that has one.
+	also   []string
+	alsoOf audit.Object
+}
+
+// Entries returns what needs attention, the most urgent first. It leaves out the objects whose worst finding is omitted,
+// unless that function is nil.
+func (r *Report) Entries(omitted func(Finding) bool) []Entry {
+	records := map[audit.Object]*audit.WorkloadRecord{}
+	for _, record := range r.Records {
+		records[record.Object] = record
+	}
+
+	var single []Entry
+	for i := range r.Checks {
+		c := &r.Checks[i]
+		for _, findings := range c.findingsByWorkload() {
+			e := newEntry(c, findings, records[findings[0].Workload])
+			needsNoAction := e.Result == Note && !e.IsConclusion && !e.IsStopped && len(e.Fixes) == 0
+			if !needsNoAction && (omitted == nil || !omitted(e.Finding)) {
+				single = append(single, e)
+			}
+		}
+	}
+
+	entries := output.MapSlice(output.GroupBy(single, Entry.key), mergeEntries)
+	entries = slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return slices.ContainsFunc(entries, e.isCoveredBy) })
+	slices.SortStableFunc(entries, func(a, b Entry) int {
+		return cmp.Or(a.urgency()-b.urgency(), rank(b.Result)-rank(a.Result), len(b.Group)-len(a.Group))
+	})
+	return entries
+}
+
+// findingsByWorkload groups the findings about the same workload. Any other finding is its own group.
+func (c *Check) findingsByWorkload() (groups [][]Finding) {
+	index := map[audit.Object]int{}
+	for _, f := range c.Findings {
+		isAboutWorkload := f.Workload != audit.Object{}
+		if at, known := index[f.Workload]; known && isAboutWorkload {
+			groups[at] = append(groups[at], f)
+			continue
+		}
+		index[f.Workload] = len(groups)
+		groups = append(groups, []Finding{f})
+	}
+	return groups
+}
+
+// newEntry returns the entry for one object: the scan's conclusion if it has one, or else its worst finding. record is
+// nil unless the object is a scanned workload.
+func newEntry(c *Check, worstFirst []Finding, record *audit.WorkloadRecord) Entry {
+	f := worstFirst[0]
+	e := Entry{Finding: f, check: c.Name, alsoOf: f.Workload, IsStopped: isStopped(record) || slices.ContainsFunc(worstFirst, isRecentDenial)}
+
+	if record != nil && c.Name == workloadsCheck && record.Conclusion.Result != audit.ResultRuns {
+		e.IsConclusion = true
+		e.Group = conclusion.Group{conclusion.PointOf(record, record.Conclusion)}
+		e.also = output.MapSlice(conclusion.Points(record)[1:], func(c audit.Conclusion) string { return string(c.Reason) })
+		return e
+	}
+
+	point := conclusion.Point{Object: f.Workload}
+	point.Advice = audit.Advice{Problem: cmp.Or(f.Problem, f.Message), Fixes: f.Fixes}
+	if f.Object != nil {
+		point.Object = cmp.Or(f.Workload, *f.Object)
+	}
+	// A finding may only repeat the summary of its check, such as "expires in 2d". That makes sense only beside
+	// the name of the check.
+	if f.Message == c.Summary {
+		point.Problem = c.Name + ": " + point.Problem
+	}
+	e.Group = conclusion.Group{point}
+	e.also = output.MapSlice(worstFirst[1:], func(f Finding) string { return f.Reason })
+	return e
+}
+
+// isStopped reports whether the Pods of a workload, which may be nil, are Pending or denied now.
+func isStopped(w *audit.WorkloadRecord) bool {
+	if w == nil {
+		return false
+	}
+	isDenied := w.Conclusion.Result == audit.ResultDenied && conclusion.Fails(w.Conclusion)
+	return isDenied || w.Observed.Pending > 0
+}
+
+type entryKey struct {
+	conclusion.CauseKey
+	check  string
+	result Result // empty for conclusions, whose heading counts each result
+}
+
+func (e Entry) key() entryKey {
+	key := entryKey{CauseKey: e.Group[0].Key(), check: e.check}
+	if !e.IsConclusion {
+		key.result = e.Result
+	}
+	return key
+}
+
+func mergeEntries(same []Entry) Entry {
+	slices.SortStableFunc(same, func(a, b Entry) int { return cmp.Or(rank(b.Result)-rank(a.Result), a.Compare(b.Group)) })
+	merged := same[0]
+	for _, e := range same[1:] {
+		if len(merged.also) == 0 {
+			merged.alsoOf = e.alsoOf
+		}
+		merged.Group = append(merged.Group, e.Group...)
+		merged.also = append(merged.also, e.also...)
+		merged.IsStopped = merged.IsStopped || e.IsStopped
+	}
+	return merged
+}
+
+// classFaults has, for each finding about a class, the cause that it becomes for the Pods of that class.
+var classFaults = map[string]audit.CauseKind{
+	policycheck.ReasonNoNodes:           audit.CauseNoNode,
+	policycheck.ReasonNoReadyNodes:      audit.CauseCordon,
+	policycheck.ReasonNodesNotTolerated: audit.CauseTaint,
+}
+
+// isCoveredBy reports whether e is about a fault of a class, and an entry about workloads explains and fixes that fault.
+func (e Entry) isCoveredBy(other Entry) bool {
+	kind, isClassFault := classFaults[e.Reason]
+	point := other.Group[0]
+	if !isClassFault || point.Cause == nil || rank(other.Result) < rank(e.Result) {
+		return false
+	}
+
+	fixesClass := len(point.Fixes) > 0 && point.Fixes[0].Actor == fix.Admin && !point.Fixes[0].LeavesClass
+	return fixesClass && point.Cause.Kind == kind && slices.Equal(point.Cause.Classes, []string{e.Group[0].Object.Name})
+}
+
+// urgency is lowest for the entries that come first.
+func (e Entry) urgency() int {
+	isAboutPolicy := slices.Contains([]string{"namespaces", "classes", workloadsCheck}, e.check)
+	switch {
+	case e.Result == Problem && !isAboutPolicy: // a broken installation can cause all the others
+		return 0
+	case e.Result == Problem && e.IsStopped:
+		return 1
+	case e.Result == Problem:
+		return 2
+	case e.IsStopped:
+		return 3
+	}
+	return 4
+}
