@@ -74,7 +74,7 @@ var commandCases = []commandCase{
 	{"maintain n1", 4, noNode, ""},
 	{"export vap", 4, `cannot list resource "tenants"`, ""},
 	{"ui --snapshot none.yaml", 2, "none.yaml", ""}, // test/integration/admission/envtest tests the UI itself
-	{"check -f " + files + "deployment.yaml --classes " + files + "classes --class dc1", 0, "1 allowed", ""},
+	{"check -f " + files + "deployment.yaml --classes " + files + "classes --class dc1", 0, "The check passes: 1 object is allowed", ""},
 	{"deliver --chart ../../../../charts/examples/web", 0, "annotations", ""},
 	{"replay " + files + "reviews.jsonl", 0, "0 changed", ""},
 	{"version", 0, "affinityctl", ""},

@@ -297,7 +297,7 @@ func BenchmarkCheck_Releases(b *testing.B) {
 			enterRepo(b, input)
 			for b.Loop() {
 				code, out, errs := clitest.Invoke(b, "", slices.Concat(repoArgs, []string{"--charts", ".charts"})...)
-				if code != 0 || !strings.Contains(out, fmt.Sprintf("%d allowed", 2*count)) {
+				if code != 0 || !strings.Contains(out, fmt.Sprintf("%d objects are allowed", 2*count)) {
 					b.Fatal(out, errs)
 				}
 			}
