@@ -9,6 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 )
 
+var platformKeys = []string{corev1.LabelArchStable, corev1.LabelOSStable}
+
 // OtherPlatforms returns labels such as "kubernetes.io/arch=arm64" for the architectures and operating systems that a
 // class lacks, and that have a node without a taint which would stop its Pods. A Pod that only prefers the class can run
 // on such a node, where its image may not work.
@@ -18,7 +20,7 @@ func OtherPlatforms(class *affinityclass.Class, nodes []*corev1.Node) (labels []
 		return blockersOfAll(class, []*corev1.Node{node}) == nil
 	})
 
-	for _, key := range []string{corev1.LabelArchStable, corev1.LabelOSStable} {
+	for _, key := range platformKeys {
 		own := labelValues(members, key)
 		for _, value := range labelValues(reachable, key) {
 			// Only the selector shows the platform of a class that has no nodes now.

@@ -31,16 +31,17 @@ func (r *Reviewer) defaultWarnings(ctx context.Context, class *AffinityClass, co
 	if class.Spec.Exclusive != nil {
 		warn("it reserves its nodes, so it is the default only in the namespaces that may use them")
 	}
-	if platforms := taints.OtherPlatforms(compiled, r.knownNodes()); len(platforms) > 0 {
-		// The check comes before the advice, so that a clipped warning never has only the advice.
-		warn("Pods that only prefer this default can run on nodes with %s; after you check the effect with affinityctl impact -f FILE, "+
-			"give those nodes a taint that the class does not tolerate", joinNames(platforms))
-	}
 
 	policies, err := sources.Watched(ctx, r.Policies, "")
 	if err != nil {
 		warn("could not check where it becomes the default; run: affinityctl status")
 		return warnings
+	}
+
+	nodes := r.knownNodes()
+	if platforms := taints.OtherPlatforms(compiled, nodes); len(platforms) > 0 {
+		advice := taints.AdviceForOtherPlatforms(platforms, policies.Without(class.Name), nodes)
+		warn("Pods that only prefer this default can run on nodes with %s; %s", joinNames(platforms), advice)
 	}
 
 	// The remaining warnings are about the policy as it will be with this class.

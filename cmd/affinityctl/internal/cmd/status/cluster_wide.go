@@ -137,9 +137,10 @@ func (r *Report) checkDefaultClass(c *Check, st *state.State) {
 	}
 
 	class, _ := st.Policy().Class(defaults[0]) // only valid classes are defaults
-	if platforms := taints.OtherPlatforms(class, state.Objects[*corev1.Node](st, state.Node)); len(platforms) > 0 {
+	nodes := state.Objects[*corev1.Node](st, state.Node)
+	if platforms := taints.OtherPlatforms(class, nodes); len(platforms) > 0 {
 		c.addClassFinding(audit.SeverityWarning, defaults[0], "OtherPlatformUntainted", "is the default, but Pods that only prefer it can run on nodes with "+output.JoinShort(platforms),
-			"give those nodes a taint that the class does not tolerate; check the effect first with affinityctl impact -f FILE")
+			taints.AdviceForOtherPlatforms(platforms, st.Policy(), nodes))
 	}
 
 	var uninjected []string

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
@@ -51,6 +52,9 @@ func reservedNodeFixes(c *inventory.Cluster, restarts restarts, f *diagnose.Fact
 		return fixes
 	}
 	if node := c.Node(f.Item.Node); onlyTaintHelps && lacksTaint(node, f.Class) {
+		if firstStep := taints.AdviceBeforeTainting(f.Class, c.Policy(), c.Nodes()); firstStep != "" {
+			return []fix.Fix{{Kind: fix.TaintNodes, Actor: fix.Admin, Text: firstStep}}
+		}
 		return []fix.Fix{TaintFix(f.Class, []*corev1.Node{node})} // the next scan can then predict the restart
 	}
 	return []fix.Fix{restarts.fixFor(w)}
@@ -59,11 +63,11 @@ func reservedNodeFixes(c *inventory.Cluster, restarts restarts, f *diagnose.Fact
 // TaintFix returns the fix that adds the taints of an exclusive class to those of its nodes that lack them. A taint
 // affects the Pods of every namespace, so the fix's command is a dry run.
 func TaintFix(class *affinityclass.Class, nodes []*corev1.Node) review.Fix {
-	var taints []string
+	var added []string
 	for _, taint := range class.ExclusiveTaints() {
-		taints = append(taints, taint.String())
+		added = append(added, taint.String())
 	}
-	f := fix.Fix{Kind: fix.TaintNodes, Actor: fix.Admin, Text: fmt.Sprintf("taint the nodes of class %q with %s", class.Name(), strings.Join(taints, " and "))}
+	f := fix.Fix{Kind: fix.TaintNodes, Actor: fix.Admin, Text: fmt.Sprintf("taint the nodes of class %q with %s", class.Name(), strings.Join(added, " and "))}
 
 	var names []string
 	var cost string
@@ -79,7 +83,7 @@ func TaintFix(class *affinityclass.Class, nodes []*corev1.Node) review.Fix {
 
 	// WithDryRun builds the command for f.Object, so the first node goes there and the others are arguments.
 	f.Object = fix.Object{Kind: state.Node.Kind, Name: names[0]}
-	f = fixbuilder.WithDryRun(withCost(f, cost), "taint --overwrite", slices.Concat(names[1:], taints)...)
+	f = fixbuilder.WithDryRun(withCost(f, cost), "taint --overwrite", slices.Concat(names[1:], added)...)
 	f.Object = fix.Object{} // the fix may be about several nodes
 	return f
 }
