@@ -68,7 +68,9 @@ func stripStorageClass(c *storagev1.StorageClass) {
 }
 
 func stripCSINode(n *storagev1.CSINode) {
+	created := n.CreationTimestamp
 	stripMetaExcept(&n.ObjectMeta, corev1.MigratedPluginsAnnotationKey)
+	n.CreationTimestamp = created // a scan gives a new node time to start its storage plugins
 }
 
 func stripCSIDriver(d *storagev1.CSIDriver) {

@@ -11,7 +11,8 @@ import (
 const (
 	// VolumeOutsideClass means that no node of the class can reach a bound volume. For StatefulSets and known
 	// operators, the check also covers claims that no Pod currently mounts. If the class has no nodes, check its selector.
-	// Otherwise name a class that reaches all the volumes, and move the data only if there is none. Then replace the Pending Pod.
+	// If it allows the zone of the volume, add a node there. Otherwise name a class that reaches all the volumes, and move
+	// the data only if there is none. Then replace the Pending Pod.
 	// See docs/troubleshooting.md#replace-a-pending-pod. The finding is only a warning while `audit` or
 	// `warn` mode admits the Pod outside its class. `impact` also warns about unmounted claims that belong to no workload.
 	//
@@ -30,6 +31,12 @@ const (
 	//
 	// Fails on: `pending`.
 	PendingInClass review.Reason = "PendingInClass"
+
+	// DriverMissing means that a Pod has a node, but cannot start, because that node lacks the CSI driver of one of its
+	// volumes. It is not reported for a node that is not ready, or that joined in the last five minutes.
+	//
+	// Fails on: `pending`.
+	DriverMissing review.Reason = "DriverMissing"
 
 	// MayStayPending means that a recreated Pod would find its class full at the moment, or would be kept
 	// Pending by its template's own constraints for the class. `adopt` also reports a Pod that may take

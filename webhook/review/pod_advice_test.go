@@ -69,6 +69,9 @@ func adviceReviewer(t *testing.T, namespace policy.Namespace, options review.Opt
 // maxMessageBytes limits a whole denial: 256 bytes for the cause and the first fix, and half as many for the second.
 const maxMessageBytes = 384
 
+// ifItCan is the first fix for a class that the namespace may not use.
+const ifItCan = "if it can run on the nodes of another class, name that class"
+
 // Each case checks the first fix. If that patches the workload, the result must be admitted without a
 // warning.
 func TestAdvice_FirstFix(t *testing.T) {
@@ -117,15 +120,16 @@ func TestAdvice_FirstFix(t *testing.T) {
 		"misspelled, in template":         {injects: true, podMeta: "annotations: {affinity.cozystack.io/class: DC2}", reason: review.ClassMalformed, kind: fix.NameClass},
 		"misspelled, in a fence":          {injects: true, allowed: "dc1,europe", class: "eruope", reason: review.FenceBroken, kind: fix.NameClass, says: "class=europe"},
 		"misspelled, exclusive":           {injects: true, allowed: "dc1,gpu", class: "gpus", reason: review.FenceBroken, kind: fix.NameClass},
-		"not allowed":                     {injects: true, allowed: "dc1", class: "europe", reason: review.FenceBroken, kind: fix.NameClass},
+		"not allowed":                     {injects: true, allowed: "dc1", class: "europe", reason: review.FenceBroken, kind: fix.ChooseClass, says: ifItCan, second: "add europe to annotation"},
 		"near a reserved class":           {injects: true, class: "gpus", reason: review.ClassNotFound, kind: fix.ChooseClass},
 		"unknown, default first":          {injects: true, defaultClass: "dc2", class: "x86", reason: review.ClassNotFound, kind: fix.ChooseClass, says: "choose a class (dc2, arm, "},
-		"cpu is not gpu":                  {injects: true, allowed: "dc1,gpu", class: "cpu", reason: review.FenceBroken, kind: fix.ChooseClass, says: "(dc1)"},
+		"cpu is not gpu":                  {injects: true, allowed: "dc1,gpu", class: "cpu", reason: review.FenceBroken, kind: fix.ChooseClass, says: ifItCan, second: "add cpu to annotation"},
 		"allowed, but missing":            {injects: true, allowed: "dc1,dc3", class: "dc3", reason: review.ClassNotFound, kind: fix.CreateClass},
 		"against its release":             {injects: true, labels: flux, class: "dc2", reason: review.ClassesConflict, kind: fix.ChooseClass},
-		"reserved, without a list":        {injects: true, class: "gpu", reason: review.ClassReserved, kind: fix.ChooseClass, second: grant},
-		"reserved, with a list":           {injects: true, allowed: "dc1", class: "gpu", pod: gpu, reason: review.FenceBroken, kind: fix.StayInside, second: "add gpu to annotation"},
-		"unlisted, and selected":          {allowed: "dc1", class: "europe", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.RemoveConstraint, second: "add europe to annotation"},
+		"reserved, without a list":        {injects: true, class: "gpu", reason: review.ClassReserved, kind: fix.ChooseClass, says: ifItCan, second: grant},
+		"reserved, with a list":           {injects: true, allowed: "dc1", class: "gpu", pod: gpu, reason: review.FenceBroken, kind: fix.ChooseClass, says: ifItCan, second: "add gpu to annotation"},
+		"reserved, and no other class":    {injects: true, allowed: "dc3", class: "gpu", reason: review.FenceBroken, kind: fix.StayInside, second: "add gpu to annotation"},
+		"unlisted, and selected":          {allowed: "dc1", class: "europe", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.ChooseClass, says: ifItCan, second: "add europe to annotation"},
 		"toleration":                      {pod: "tolerations: [{key: gpu, operator: Exists}, {key: spot}]", reason: review.ClassReserved, kind: fix.RemoveToleration, spec: `{"tolerations":[{"key":"spot"}]}`},
 		"toleration that it needs":        {pod: gpu + ", tolerations: [{key: gpu, operator: Exists}]", reason: review.ClassReserved, kind: fix.RemoveConstraint, says: "without nvidia.com/gpu", second: grant, hasNoPatch: true},
 		"toleration and a claim":          {pod: "tolerations: [{key: gpu, operator: Exists}], volumes: [{persistentVolumeClaim: {claimName: data}}]", reason: review.ClassReserved, kind: fix.RemoveToleration, says: "unless its volumes", second: grant, hasNoPatch: true},
@@ -247,7 +251,7 @@ func TestAdvice_NearestClassOfApplication(t *testing.T) {
 	for _, tt := range []struct{ allowed, class, want string }{
 		{"", "eruope", `use class "europe"`},
 		{"dc1,europe", "eruope", `use class "europe"`},
-		{"dc1", "eruope", "name an allowed class"},
+		{"dc1", "eruope", ifItCan},
 		{"", "gpus", "create it"},
 	} {
 		app := fromYAML[review.Application](t, "spec: {affinityClass: "+tt.class+"}")

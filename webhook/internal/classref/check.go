@@ -32,7 +32,7 @@ func CheckGranted(namespace string, r *Ref, policies *policy.Snapshot) *verdict.
 		return nil
 	}
 	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassReserved, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: r.Field,
-		Problem: r.String() + " is reserved for other namespaces", Fixes: append(verdict.ByUser(nameAnother), Grant(namespace, r.Class))}
+		Problem: r.String() + " is reserved for other namespaces", Fixes: append(verdict.ByUser(IfAnotherSuits), Grant(namespace, r.Class))}
 }
 
 // CheckExists returns a denial if the class is missing, invalid or being deleted.
@@ -58,7 +58,7 @@ func CheckAllowed(namespace string, r *Ref, policies *policy.Snapshot) *verdict.
 	if nearest := Nearest(r.Class, tenancy, policies); nearest != nil {
 		byUser = []fix.Fix{useClass(nearest)}
 	} else if len(tenancy.Allowed) > 0 {
-		byUser = verdict.ByUser("name an allowed class")
+		byUser = verdict.ByUser(IfAnotherSuits)
 	}
 	return NotAllowed(r, tenancy, "its namespace allows", append(byUser, Allow(namespace, r.Class, tenancy)))
 }

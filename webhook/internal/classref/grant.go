@@ -19,6 +19,10 @@ const GrantField = "spec.exclusive.namespaces"
 // UseAnotherNamespace is the alternative to Allow in a namespace that allows no class at all.
 var UseAnotherNamespace = fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "run it in another namespace"}
 
+// IfAnotherSuits is the advice that precedes Grant and Allow. It names no class, because another one may lack the
+// devices or the architecture that the program needs.
+const IfAnotherSuits = "if it can run on the nodes of another class, name that class"
+
 // Grant returns the fix that lists a namespace in an exclusive class. It has no patch, because a merge patch
 // would have to repeat the names of the other namespaces.
 func Grant(namespace, class string) fix.Fix {

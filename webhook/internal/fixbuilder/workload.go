@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 )
 
@@ -177,4 +178,14 @@ func (w Workload) ChooseClass(naming fix.Fix, classes []*affinityclass.Class) fi
 		text += w.Source
 	}
 	return fix.Fix{Kind: fix.ChooseClass, Actor: naming.Actor, Text: text, Object: object, Field: naming.Field, LeavesClass: naming.LeavesClass}
+}
+
+// ReplaceClass is like ChooseClass for a workload that needs a class which its namespace may not use. It lists no
+// classes: an admin may only have forgotten the grant, and nothing shows on which other nodes the program can run.
+func (w Workload) ReplaceClass(naming fix.Fix) fix.Fix {
+	text := classref.IfAnotherSuits
+	if naming.Object == w.Object {
+		text += w.Source
+	}
+	return fix.Fix{Kind: fix.ChooseClass, Actor: naming.Actor, Text: text, Object: naming.Object, Field: naming.Field, LeavesClass: naming.LeavesClass}
 }

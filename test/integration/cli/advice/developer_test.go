@@ -36,7 +36,7 @@ func pendingCases() []pendingCase {
 		apart         = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: pool, labelSelector: {matchLabels: {app: app}}}]}}"
 	)
 	return []pendingCase{
-		{name: "empty-class", apply: statefulSet(names("empty")), fix: "as an admin, check the selector of the class; if it is right, add or label a node that matches pool=empty"},
+		{name: "empty-class", apply: statefulSet(names("empty")), fix: "as an admin, correct the selector of the class, or add a node with pool=empty"},
 		{name: "outdated-injection", apply: statefulSet(names("empty")), then: "kubectl annotate --overwrite -n $NS statefulset app " + prefix + "class=dc2",
 			fix: "delete the Pending Pods", follow: deletePending},
 		{name: "corrected-template", apply: statefulSet(names("dc2"), huge), then: lowerRequests, fix: "delete the Pending Pods", follow: deletePending},

@@ -96,8 +96,14 @@ func (f *Search) Choose(classes []*affinityclass.Class) []fix.Fix {
 	if owner := f.ClassOwner; owner != nil && target.Kind != state.Pod.Kind && verdict.FixObject(owner) != target.Object {
 		target = fixbuilder.Workload{Object: verdict.FixObject(owner), Source: fixbuilder.SourceOf(owner, f.Release)}
 	}
-	choice := target.ChooseClass(target.NameClass("", podNamesClass), classes)
-	choice.LeavesClass = len(f.ownClasses()) > 0
+	naming := target.NameClass("", podNamesClass)
+	naming.LeavesClass = len(f.ownClasses()) > 0
+	if f.LacksGrant {
+		return []fix.Fix{f.ThenReplacePending(target.ReplaceClass(naming))}
+	}
+
+	choice := target.ChooseClass(naming, classes)
+	choice.LeavesClass = naming.LeavesClass
 	if choice.LeavesClass {
 		choice.Text = fmt.Sprintf("if it may leave %s, %s", f.Limit, choice.Text)
 	}

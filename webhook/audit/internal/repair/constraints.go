@@ -157,13 +157,15 @@ func (f *Search) Tolerate(reported ...string) []fix.Fix {
 		return !slices.ContainsFunc(constraints.Untolerated(node, chosen), isOld)
 	}
 
+	mustNotTolerate := func(t corev1.Taint) bool { return fixbuilder.MustNotTolerate(t, f.ownClasses()...) }
+
 	nodes := f.selectedNodes()
 	tried := map[string]bool{}
 	for _, node := range nodes {
 		blocking := f.untolerated(node)
 		names := fixbuilder.TaintNames(blocking)
 		list := strings.Join(names, " and ")
-		if list == "" || tried[list] || len(tried) == maxTrials || !isChosen(node) || slices.ContainsFunc(blocking, fixbuilder.MustNotTolerate) {
+		if list == "" || tried[list] || len(tried) == maxTrials || !isChosen(node) || slices.ContainsFunc(blocking, mustNotTolerate) {
 			continue
 		}
 		tried[list] = true

@@ -34,6 +34,8 @@ type Search struct {
 	Injects   bool                     // the server would inject a class that the workload names
 	Tolerated []corev1.Toleration      // those of its existing Pods and stored templates
 	HasClaims bool
+	// LacksGrant is true if the workload needs a class that its namespace may not use. No fix then lists other classes.
+	LacksGrant bool
 
 	Nodes  []*corev1.Node
 	Policy *policy.Snapshot

@@ -85,17 +85,16 @@ func (a *adviser) suitableClasses() []*affinityclass.Class {
 	return a.workingClasses(relaxed, classes)
 }
 
-// classFixes returns the fixes that put the Pod into one of the suitable classes. old is the class that it
-// replaces, if any.
+// firstClassFixes returns the fixes that put a Pod without a class into one of the suitable classes.
 //
 // A verdict sees only one Pod, which is too little to pick a class, so the fix normally leaves the choice to a person.
 // It names a class only if the allow-list has no other, and the nodes of that class are not reserved.
-func (a *adviser) classFixes(suitable []*affinityclass.Class, old string) []fix.Fix {
-	hasNoChoice := a.Tenancy.Restricted && len(a.usableClasses()) == 1
+func (a *adviser) firstClassFixes(suitable []*affinityclass.Class) []fix.Fix {
+	hasNoChoice := len(a.usableClasses()) == 1
 	if hasNoChoice && len(suitable) == 1 && len(suitable[0].ExclusiveTaints()) == 0 {
-		return a.moveFixes(suitable[0], old)
+		return a.moveFixes(suitable[0], "")
 	}
-	return []fix.Fix{a.chooseSuitable(suitable, old)}
+	return []fix.Fix{a.chooseSuitable(suitable, "")}
 }
 
 // chooseSuitable is chooseFix for the result of suitableClasses, in which the Pod may have to give up a constraint.
@@ -123,14 +122,16 @@ func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix 
 		return a.workload.ChooseClass(fix.Fix{Field: a.workload.Path(affinityclass.NodeSelectorField)}, classes)
 	}
 
+	return a.namingWorkload().ChooseClass(a.exampleNaming(classes[0], old), classes)
+}
+
+// exampleNaming returns a fix that shows who names a class instead of old, and where. Any class will do as the example.
+func (a *adviser) exampleNaming(class *affinityclass.Class, old string) fix.Fix {
 	// Do not advise replacing a default, because it is right for the namespace's other Pods.
-	replaced := old
 	if a.Classes.Origins[old] == gather.FromDefault {
-		replaced = ""
+		old = ""
 	}
-	// ChooseClass takes from this fix only who names the class and where, so any of the classes will do.
-	example := a.nameClass(classes[0], replaced)
-	return a.namingWorkload().ChooseClass(example, classes)
+	return a.nameClass(class, old)
 }
 
 // isDefault reports whether one of the Pod's classes is a default, either its own or that of its release.

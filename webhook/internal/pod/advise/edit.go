@@ -30,8 +30,8 @@ const (
 
 // podEdit is a change to a Pod's scheduling fields. Its methods copy the maps and slices that they change.
 type podEdit struct {
-	before, after  decoded.Pod
-	getsExclusions bool // as in editTarget
+	before, after                    decoded.Pod
+	getsExclusions, needsTolerations bool // as in editTarget
 
 	removedPairs    map[string]string                // nodeSelector entries that conflict with a class
 	removedAffinity []corev1.NodeSelectorRequirement // required node affinity that conflicts with a class
@@ -50,6 +50,8 @@ type editTarget struct {
 	nodes   func() []*corev1.Node // those of the classes; nil if they are not considered
 	// getsExclusions is set if injection will keep the edited Pod off reserved nodes, so it can keep its tolerations.
 	getsExclusions bool
+	// needsTolerations is set if the Pod selects a pool that is reserved for it, so the edit must not remove a toleration.
+	needsTolerations bool
 	// injected is what the Pod gets by injection if there are no classes to compute that from. It may be nil.
 	injected *affinityclass.Injection
 }
@@ -78,7 +80,7 @@ func (t editTarget) lacksNodeFor(constraints affinityclass.Constraints) bool {
 // For example, a Pod with the nodeSelector {zone: a, disk: ssd} must get a class that selects zone=b. The edit
 // removes zone=a and keeps disk=ssd. It also adds zone=b, unless injection is assumed to do that.
 func planEdit(pod decoded.Pod, target editTarget, reserved []*affinityclass.Class, assumeInjection bool) *podEdit {
-	e := &podEdit{before: pod, after: pod, getsExclusions: target.getsExclusions}
+	e := &podEdit{before: pod, after: pod, getsExclusions: target.getsExclusions, needsTolerations: target.needsTolerations}
 	injection, err := affinityclass.Inject(decoded.Core(&e.after), target.classes...)
 
 	// Remove more and more of the Pod's own constraints, until the classes can be added. Only a contradiction starts
@@ -168,7 +170,7 @@ func (e *podEdit) avoid(reserved []*affinityclass.Class, injection *affinityclas
 			return slices.Contains(e.before.Spec.Tolerations, t) && namesTaintOf(t, class)
 		}
 		remaining := slices.DeleteFunc(slices.Clone(admitted.Spec.Tolerations), isRemovable)
-		if _, intrudes := asked.Intrudes(class, remaining); !intrudes {
+		if _, intrudes := asked.Intrudes(class, remaining); !intrudes && !e.needsTolerations {
 			e.removeTolerations(isRemovable)
 			continue
 		}

@@ -52,6 +52,11 @@ func (a *adviser) leavePool(name string) []fix.Fix {
 		return a.replaceClass(a.Compiled[len(a.Compiled)-1].Name())
 	}
 
+	if a.describeRuntimeClassRequest(name) != "" { // to remove the RuntimeClass would take the Pod out of its sandbox
+		f := fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "if another RuntimeClass suits it, name that one", Field: a.workload.Path("spec.runtimeClassName")}
+		return []fix.Fix{a.thenRecreateGatedPod(a.workload.Edit(f, nil))}
+	}
+
 	var requests []string
 	field := affinityclass.TolerationsField
 	asked := affinityclass.Ask(a.written.Spec.Constraints)
@@ -76,13 +81,13 @@ func (a *adviser) leavePool(name string) []fix.Fix {
 }
 
 // replaceClass returns the fix that names another class instead of one whose nodes the Pod may not use. It returns nil if
-// no class suits the Pod.
+// the namespace may use no class.
 func (a *adviser) replaceClass(old string) []fix.Fix {
-	suitable := a.suitableClasses()
-	if len(suitable) == 0 {
+	usable := a.usableClasses()
+	if len(usable) == 0 {
 		return nil
 	}
-	return []fix.Fix{a.chooseSuitable(suitable, old)}
+	return []fix.Fix{a.namingWorkload().ReplaceClass(a.exampleNaming(usable[0], old))}
 }
 
 // fenceHasNodeOf reports whether a known node of a class is also in an allowed class.

@@ -117,7 +117,7 @@ func isInEveryClass(classes []*affinityclass.Class, node *corev1.Node) bool {
 func describeTaints(d *gather.Description, matcher *nodeMatcher, class string) string {
 	nodes := d.Caches.Nodes()
 	isInClass := func(node *corev1.Node) bool { return isInEveryClass(d.Compiled, node) }
-	shared := slices.DeleteFunc(fixbuilder.SharedTaints(nodes, isInClass), fixbuilder.MustNotTolerate)
+	shared := slices.DeleteFunc(fixbuilder.SharedTaints(nodes, isInClass), func(t corev1.Taint) bool { return fixbuilder.MustNotTolerate(t, d.Compiled...) })
 	ifTolerated := *matcher
 	ifTolerated.tolerations = slices.Concat(matcher.tolerations, fixbuilder.Tolerations(shared))
 	list := func(all []corev1.Taint) string {

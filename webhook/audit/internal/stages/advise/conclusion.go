@@ -48,10 +48,13 @@ func (a *adviser) findFixesForUnschedulable() map[*admit.Workload][]fix.Fix {
 		}
 
 		obstacle := a.Obstacle(deciding.Item)
-		if obstacle.Kind == diagnose.NoFit {
+		switch source := deciding.Item.TemplateOrSelf(); {
+		case hasForbiddenClass(a.Cluster, source):
+			fixes[w] = a.fixesForPendingViolator(source, source.Review.NextVerdict)
+		case obstacle.Kind == diagnose.NoFit:
 			obstacle.Kind = diagnose.Unschedulable
 			fixes[w] = a.offer(deciding.Item, a.findFixes(&obstacle, nil))
-		} else if obstacle.Kind == diagnose.None && w.Kind == inventory.StatefulSet && deciding.Item.IsOlder() {
+		case obstacle.Kind == diagnose.None && w.Kind == inventory.StatefulSet && deciding.Item.IsOlder():
 			// A StatefulSet does not replace a Pending Pod when its template is corrected.
 			replace := a.replacePending(targetOf(a.Cluster, deciding.Item), unschedulablePods(w))
 			replace.Text += ", which have an older template"
@@ -65,7 +68,10 @@ func (a *adviser) findFixesForUnschedulable() map[*admit.Workload][]fix.Fix {
 func describeUnschedulable(d *diagnose.Diagnosis, it *admit.Item) Advice {
 	obstacle := d.Obstacle(it)
 	switch obstacle.Kind {
-	case diagnose.None: // only the Pod's status explains why it is Pending
+	case diagnose.None: // only the Pod's verdict or its status explains why it is Pending
+		if source := it.TemplateOrSelf(); hasForbiddenClass(d.Cluster, source) {
+			return newAdvice("it finds no node, and " + OfVerdict(source.Review.NextVerdict).Problem)
+		}
 		return newAdvice("the scheduler reports: " + it.Unschedulable)
 	case diagnose.AwaitsAutoscaler:
 		return newAdvice(describeScaling(&obstacle))

@@ -66,9 +66,7 @@ func (a *adviser) correctKnownMistakes(it *admit.Item) (fixes []fix.Fix) {
 	v := source.Review.Verdict
 
 	if source.HasComplaint() && v.Admits() {
-		for _, f := range OfVerdict(v).Fixes {
-			fixes = append(fixes, w.thenReplacePending(f))
-		}
+		fixes = a.fixesForPendingViolator(source, v)
 	}
 	for _, m := range v.Facts.Mistakes {
 		m.Fix.Text, m.Fix.Field = m.Problem+"; "+m.Fix.Text, m.Field

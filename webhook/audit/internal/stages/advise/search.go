@@ -152,6 +152,7 @@ func (a *adviser) newSearch(f *diagnose.Fact, source *admit.Item) *repair.Search
 		Injection:  f.Item.Current().NextInjection(),
 		Injects:    namespaceInjects || source.Injected,
 		HasClaims:  len(f.Item.Claims) > 0,
+		LacksGrant: f.Remedy.Forbidden != nil,
 		Nodes:      a.StartedNodes(), // so that no fix tolerates a startup taint
 		Policy:     c.State.Policy(),
 		Runs:       func(pod *corev1.Pod) bool { return a.tryEdit(source, pod) != restart.Pending },

@@ -12,7 +12,6 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
-	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
 // This file compares a Pod with nodes as if they ran no other Pods. That is much cheaper than a simulation.
@@ -29,7 +28,7 @@ func suitsPod(d *Diagnosis, pod *corev1.Pod) func(*corev1.Node) bool {
 
 // findBlockingTaints returns the taints that keep a new Pod off the allowed nodes that would otherwise suit it.
 // It returns nil for a Pod that names its node, because the other Pods of its workload share the result.
-func findBlockingTaints(d *Diagnosis, it *admit.Item) []string {
+func findBlockingTaints(d *Diagnosis, it *admit.Item) []corev1.Taint {
 	failure := d.Restarts.Of(it).Failure
 	if failure.Cause.Kind != restart.CauseTaint || len(affinityclass.PinnedNodes(&failure.Pod.Spec)) > 0 {
 		return nil
@@ -45,7 +44,7 @@ func findBlockingTaints(d *Diagnosis, it *admit.Item) []string {
 			blocking = append(blocking, constraints.Untolerated(node, failure.Pod.Spec.Tolerations)...)
 		}
 	}
-	return fixbuilder.TaintNames(blocking)
+	return blocking
 }
 
 // gainsNode reports whether a node suits a Pod only after a change. If the Nodes were not read, it reports whether

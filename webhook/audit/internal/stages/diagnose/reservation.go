@@ -7,6 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
@@ -83,6 +85,44 @@ func (s *remedySearch) findReservedDevice() *ReservedDevice {
 		}
 		if found != nil {
 			return found
+		}
+	}
+	return nil
+}
+
+// findForbiddenPool returns a class that the namespace may not use, if the Pod's own node constraints and devices rule
+// out all nodes that it may use, but not those of that class. Like findReservedDevice, it returns nil in the server.
+func (s *remedySearch) findForbiddenPool() *affinityclass.Class {
+	if !s.noNodeSuits || s.Cluster.InServer || !s.item.Governed {
+		return nil
+	}
+
+	matches := constraints.NewMatcher(s.uninjected)
+	devices := fixbuilder.DevicesOf(&s.uninjected.Spec)
+	wanted := slices.DeleteFunc(slices.Clone(s.Cluster.Nodes()), func(node *corev1.Node) bool {
+		lacks := func(device string) bool {
+			return node.Status.Allocatable.Name(corev1.ResourceName(device), "").IsZero()
+		}
+		return !matches(node) || slices.ContainsFunc(devices, lacks)
+	})
+
+	policies := s.Cluster.Policy()
+	allowed := nodelimit.Limit{Fence: true, Classes: lookup.ExistingClasses(policies, s.tenancy.Allowed)}
+	mayUse := func(node *corev1.Node) bool {
+		reserves := func(class *affinityclass.Class) bool { return class.Has(node) && !s.tenancy.Entitles(class.Name()) }
+		return (!s.tenancy.Restricted || allowed.Has(node)) && !slices.ContainsFunc(policies.Exclusive(), reserves)
+	}
+	if slices.ContainsFunc(wanted, mayUse) {
+		return nil
+	}
+
+	// A reservation comes first, because no other class opens its nodes.
+	for _, class := range slices.Concat(policies.Exclusive(), lookup.ExistingClasses(policies, policies.Names())) {
+		if classref.MayName(s.tenancy, class) || !slices.ContainsFunc(wanted, class.Has) {
+			continue
+		}
+		if injection, err := affinityclass.Inject(s.uninjected, class); err == nil && s.opensNode(injection) {
+			return class
 		}
 	}
 	return nil

@@ -81,6 +81,7 @@ var rules = map[Kind]struct {
 	PendingWithoutClass:   {ResultPending, "PendingAnyway", Note, Note},
 	PendingUntilChange:    {ResultPending, "PendingAnyway", Note, Note},
 	PendingUntilRecreated: {ResultPending, ReasonPendingInClass, Problem, Problem},
+	DriverMissing:         {ResultPending, "DriverMissing", Problem, Problem},
 	AwaitsVolume:          {ResultUnknown, ReasonSchedulingUnknown, Note, Note}, // the volume may be only seconds away
 
 	Stale:        {ResultStale, "StaleConstraints", Warning, Warning},
@@ -187,13 +188,15 @@ func (f *Finding) ByPolicy() bool {
 	switch f.Kind {
 	case CannotMove, CannotStart, CannotRestart, CreateFailed:
 		return false // these rank above Note because they need attention, but they also happen without a class
+	case DriverMissing:
+		return f.Limit.HasClasses()
 	}
 	return f.Severity != Note
 }
 
 // IsObserved reports whether the finding is about a Pod that is Pending now.
 func (f *Finding) IsObserved() bool {
-	return f.Result() == ResultPending && f.Item != nil && f.Item.IsUnschedulable()
+	return f.Result() == ResultPending && f.Item != nil && (f.Item.IsUnschedulable() || f.Kind == DriverMissing)
 }
 
 // SpecificReason returns the reason of the verdict that the finding is about, or else its own Reason.

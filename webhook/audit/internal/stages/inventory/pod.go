@@ -43,12 +43,13 @@ type PodDetails struct {
 	Ends          time.Time // the deletionTimestamp
 	// FullSpec has every field of the spec that affects scheduling. It is nil for the template of an operator's resource,
 	// which is incomplete, and for a Pod that is too large to decode.
-	FullSpec   *corev1.PodSpec
-	Generation int64
-	Hook       bool // it is a Helm hook
-	Unready    bool // its Ready condition is not true
-	AwaitsData bool // Velero has restored it, and has yet to fill its volumes
-	autoscaled bool // the Vertical Pod Autoscaler sets its requests
+	FullSpec      *corev1.PodSpec
+	Generation    int64
+	Hook          bool // it is a Helm hook
+	Unready       bool // its Ready condition is not true
+	MayAwaitMount bool // it is Pending, and nothing shows that its volumes are mounted
+	AwaitsData    bool // Velero has restored it, and has yet to fill its volumes
+	autoscaled    bool // the Vertical Pod Autoscaler sets its requests
 }
 
 // autoscalerAnnotation marks the Pods that the Vertical Pod Autoscaler has admitted.
@@ -76,6 +77,7 @@ func (p *Pod) readIdentity(whole *corev1.Pod) {
 	const maxMessageLength = 512
 	p.Unschedulable = ""
 	p.Unready = false
+	p.MayAwaitMount = whole.Status.Phase == corev1.PodPending
 	for i := range whole.Status.Conditions {
 		c := &whole.Status.Conditions[i]
 		switch {
@@ -83,6 +85,8 @@ func (p *Pod) readIdentity(whole *corev1.Pod) {
 			p.Unschedulable = bounded.Shorten(cmp.Or(c.Message, c.Reason), maxMessageLength)
 		case c.Type == corev1.PodReady && c.Status != corev1.ConditionTrue:
 			p.Unready = true
+		case c.Type == corev1.PodReadyToStartContainers && c.Status == corev1.ConditionTrue:
+			p.MayAwaitMount = false
 		}
 	}
 

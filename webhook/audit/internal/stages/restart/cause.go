@@ -2,10 +2,12 @@ package restart
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
@@ -126,7 +128,7 @@ func causeOf(admitted *admit.Admission, next admit.Replica, limit nodelimit.Limi
 			c.Term = reason.Short[0].Resource
 		}
 	case CauseSelector:
-		c.Term = constraints.Describe(admitted.NextPod(next, admit.WithoutPolicy))
+		c.Term = constraints.Describe(withUnmatchedConstraints(admitted.NextPod(next, admit.WithoutPolicy), admitted.Cluster.Nodes(), limit))
 	case CauseVolume:
 		if reason.Stage == stageCSIDriver {
 			c.LacksDriver, c.Term = true, reason.Term
@@ -145,6 +147,21 @@ func causeOf(admitted *admit.Admission, next admit.Replica, limit nodelimit.Limi
 		c.Taints = taintsOfProviders(admitted.Cluster.Nodes(), limit, pod, reason.Short[0])
 	}
 	return c
+}
+
+// withUnmatchedConstraints returns a Pod with only the nodeSelector entries that no node of a limit has. If there are none,
+// only a combination or the node affinity can be at fault, and it returns the Pod as it is.
+func withUnmatchedConstraints(pod *corev1.Pod, nodes []*corev1.Node, limit nodelimit.Limit) *corev1.Pod {
+	unmatched := maps.Clone(pod.Spec.NodeSelector)
+	maps.DeleteFunc(unmatched, func(key, value string) bool {
+		return slices.ContainsFunc(nodes, func(node *corev1.Node) bool {
+			return limit.Has(node) && labels.Set(node.Labels).Has(key) && node.Labels[key] == value
+		})
+	})
+	if len(unmatched) == 0 {
+		return pod
+	}
+	return &corev1.Pod{Spec: corev1.PodSpec{NodeSelector: unmatched}}
 }
 
 // taintsOfProviders returns the taints that keep a Pod off the nodes of a limit that have enough of a resource. It

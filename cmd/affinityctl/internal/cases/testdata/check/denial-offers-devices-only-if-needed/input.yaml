@@ -5,16 +5,16 @@
 ---
 {apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: gpu}, spec: {nodeSelector: {pool: gpu}}}
 ---
-{apiVersion: v1, kind: Node, metadata: {name: gpu, labels: {pool: gpu}}, status: {allocatable: {nvidia.com/gpu: "1"}}}
+{apiVersion: v1, kind: Node, metadata: {name: gpu, labels: {pool: gpu, disk: ssd}}, status: {allocatable: {nvidia.com/gpu: "1"}}}
 ---
 {apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: vm}, spec: {nodeSelector: {pool: vm}}}
 ---
 {apiVersion: v1, kind: Node, metadata: {name: vm, labels: {pool: vm}}, status: {allocatable: {devices.kubevirt.io/kvm: "1"}}}
 ---
-{apiVersion: v1, kind: Pod, metadata: {name: plain, namespace: shop, annotations: {affinity.cozystack.io/class: absent}}, spec: {containers: [{name: c, image: app}]}}
+{apiVersion: v1, kind: Pod, metadata: {name: plain, namespace: shop}, spec: {containers: [{name: c, image: app}]}}
 ---
-{apiVersion: v1, kind: Pod, metadata: {name: requests, namespace: shop, annotations: {affinity.cozystack.io/class: absent}}, spec: {containers: [{name: c, image: app, resources: {limits: {nvidia.com/gpu: 1}}}]}}
+{apiVersion: v1, kind: Pod, metadata: {name: requests, namespace: shop}, spec: {containers: [{name: c, image: app, resources: {limits: {nvidia.com/gpu: 1}}}]}}
 ---
-{apiVersion: v1, kind: Pod, metadata: {name: selects, namespace: shop, annotations: {affinity.cozystack.io/class: absent}}, spec: {containers: [{name: c, image: app}], nodeSelector: {pool: gpu}}}
+{apiVersion: v1, kind: Pod, metadata: {name: selects, namespace: shop}, spec: {containers: [{name: c, image: app}], nodeSelector: {disk: ssd}}}
 ---
-{apiVersion: v1, kind: Pod, metadata: {name: confined, namespace: ml, annotations: {affinity.cozystack.io/class: absent}}, spec: {containers: [{name: c, image: app}]}}
+{apiVersion: v1, kind: Pod, metadata: {name: confined, namespace: ml}, spec: {containers: [{name: c, image: app}]}}
