@@ -80,6 +80,7 @@ func TestImpact_ExpiringToleration(t *testing.T) {
 		{"a shorter limit", node + hour, minute, warns, expires},
 		{"a new class", node, minute, warns, expires},
 		{"the node gets the taint", queueNode("") + minute, node, warns, expires},
+		{"it becomes a default", node + minute, "Namespace/builds: {metadata: {annotations: {affinity.cozystack.io/default-class: queue}}}", warns, expires},
 		{"a wildcard", node + forever, tolerates(wildcard), warns, expires},
 		{"an empty reservation", queueClass("null", reserves), minute, warns, "of its reserved nodes for only 60 seconds"},
 		{"an empty NodePool", nodePool + forever, minute, warns, "of NodePool queue for only 60 seconds"},

@@ -123,6 +123,8 @@ func TestImpact_MissingCSIDriver(t *testing.T) {
 	scaled := func(replicas int) string {
 		return clitest.Object("apps/v1", "Deployment", "web", "", fmt.Sprintf("spec: {replicas: %d, template: {spec: {containers: [{name: a}], %s}}}", replicas, mounts))
 	}
+	const notOld = "nodeSelectorTerms: [{matchExpressions: [{key: karpenter.sh/nodepool, operator: NotIn, values: [old]}]}]"
+	everywhere := clitest.Class("old", "nodeSelectorTerms: [{matchExpressions: [{key: karpenter.sh/nodepool, operator: Exists}]}]")
 	opensOldB := zonalClass("old", "old", "tolerations: [{key: t}]")
 	checked := "{apiVersion: storage.k8s.io/v1, kind: CSIDriver, metadata: {name: disk.example.com}, spec: {preventPodSchedulingIfMissing: true}}"
 	tainted := zonalNode("old", "b", "taints: [{key: t, effect: NoSchedule}]")
@@ -140,6 +142,7 @@ func TestImpact_MissingCSIDriver(t *testing.T) {
 		{"a CronJob gains such a node", with(append(mixed, idle)...), move, 1, mayLack},
 		{"a Deployment without replicas gains one", with(append(mixed, scaled(0))...), move, 1, mayLack},
 		{"a Deployment starts", with(append(mixed, move, scaled(0))...), scaled(1), 1, mayLack},
+		{"an idle workload leaves a node that works", with(append(mixed, idle, everywhere)...), clitest.Class("old", notOld), 1, mayLack},
 		{"a new workload", with(append(mixed, move)...), idle, 1, mayLack},
 		{"an idle workload gains a second one", with(idle, tainted, csiNode("old-b", "other"), zonalNode("old", "c", ""), csiNode("old-c", "other")), opensOldB, 1, "node old-b lacks"},
 
@@ -148,6 +151,7 @@ func TestImpact_MissingCSIDriver(t *testing.T) {
 		{"the scheduler avoids the node", with(append(second, checked)...), move, 0, onlyMoves},
 		{"the node has no CSINode", with(db, zonalNode("third", "a", "")), zonalClass("old", "third", ""), 0, onlyMoves},
 		{"the node loses its taint", with(db, tainted, csiNode("old-b", "other")), zonalNode("old", "b", "taints: []"), 0, "The change is safe"},
+		{"a node of an idle workload is cordoned", with(append(mixed, idle, everywhere)...), zonalNode("old", "a", "unschedulable: true"), 0, "The change is safe"},
 		{"an idle workload had the risk", with(append(mixed, move, idle)...), zonalClass("old", "new", "tolerations: [{key: t}]"), 0, "The change is safe"},
 		{"an idle workload gets a new image", with(append(mixed, move, idle)...), strings.Replace(idle, "{name: a}", "{name: a, image: b}", 1), 0, "The change is safe"},
 		{"the scheduler keeps an idle workload off the node", with(append(mixed, idle, checked)...), move, 0, "The change is safe"},

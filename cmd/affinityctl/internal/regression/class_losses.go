@@ -54,13 +54,20 @@ func (c comparison) findUnusableNewClasses(known []Finding) (found []Finding) {
 	return found
 }
 
-// findEarlierEvictions warns about each class whose Pods would newly be evicted when a toleration expires, or sooner
-// than before.
+// findEarlierEvictions warns about each class whose Pods would be evicted when a toleration expires, if that limit is new
+// or shorter, or if the class becomes the default of a namespace.
 func (c comparison) findEarlierEvictions() (found []Finding) {
+	isNewDefault := map[string]bool{}
+	for name, is := range c.after.plain.Namespaces {
+		if was := c.before.plain.Namespaces[name]; was == nil || was.Unnamed.Class != is.Unnamed.Class {
+			isNewDefault[is.Unnamed.Class] = true
+		}
+	}
+
 	for _, name := range c.after.policies.Names() {
 		at := slices.IndexFunc(c.after.pools[name].expiries, func(is policycheck.Expiry) bool {
 			wasAsShort := func(was policycheck.Expiry) bool { return was.Taint == is.Taint && was.Seconds <= is.Seconds }
-			return !slices.ContainsFunc(c.before.pools[name].expiries, wasAsShort)
+			return isNewDefault[name] || !slices.ContainsFunc(c.before.pools[name].expiries, wasAsShort)
 		})
 		if at >= 0 && c.after.isReported(name) {
 			found = append(found, Finding{Finding: c.after.pools[name].expiries[at].Finding(name), phrase: "would have its Pods evicted"})

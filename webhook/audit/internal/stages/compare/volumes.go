@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -47,19 +48,34 @@ func volumeAccessOf(scan Scan, obstacle *diagnose.Fact) volumeAccess {
 	return volumesReachable
 }
 
-// markNewDriverGap sets the Unknown of each Assessment after the change, if a workload without a running Pod can newly
-// get a node that lacks one of its CSI drivers. If the change starts the workload, every such node counts.
-func markNewDriverGap(before, after []Assessment, oldGaps, gaps []restart.DriverGap) {
+// markDriverRisk sets the Unknown of each Assessment after the change, if a workload without a running Pod becomes more
+// likely to get a node that lacks one of its CSI drivers.
+func markDriverRisk(in *Sides, s *inventory.Subject, before, after []Assessment) {
+	was, is := in.Before.drivers[s.AsStored()], in.After.drivers[s]
+	if is.Gaps == nil {
+		return
+	}
+
+	// An old gap counts too if the change starts the workload, or moves it off nodes that work. To delete, cordon or
+	// taint such a node is no move: routine maintenance must not fail for a risk that exists anyway.
+	left := was.Working.Difference(is.Working)
+	for _, node := range in.Nodes {
+		if node.Before != nil {
+			left.Delete(node.Before.Name)
+		}
+	}
 	c := Change{Before: before[0], After: after[0]}
-	at := slices.IndexFunc(gaps, func(gap restart.DriverGap) bool { return c.startsWorkload() || !slices.Contains(oldGaps, gap) })
+	countsAll := c.startsWorkload() || len(left) > 0
+
+	at := slices.IndexFunc(is.Gaps, func(gap restart.DriverGap) bool { return countsAll || !slices.Contains(was.Gaps, gap) })
 	couldNotStart := c.Before.Has(diagnose.ResultDenied) && !c.startsWorkload()
 	if at < 0 || couldNotStart || c.After.Has(diagnose.ResultPending) {
 		return
 	}
 
-	advice := advise.OfDoubt(gaps[at].Doubt())
+	advice := advise.OfDoubt(is.Gaps[at].Doubt())
 	advice.Fixes = []fix.Fix{{Kind: fix.Correct, Actor: fix.Admin, Text: "first run that driver on every node that the workload can use"}}
 	for i := range after {
-		after[i].setUnknown(advice, doubtedPod{driverGap: gaps[at]})
+		after[i].setUnknown(advice, doubtedPod{driverGap: is.Gaps[at]})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"k8s.io/component-helpers/storage/volume"
 	"k8s.io/utils/ptr"
@@ -27,11 +28,10 @@ const stageCSIDriver = "csi_driver"
 // a move exposes a running Pod to some that do.
 //
 // A workload without a running Pod has nothing with which one scan could compare its nodes. checkDrivers returns its
-// gaps instead, so that package compare can find those that a change adds.
-func (s Simulator) checkDrivers(p *plan, with admit.Variant, result *placement.RestartResult) (ofFirstPods []DriverGap) {
+// DriverRisk instead, so that package compare can find whether a change adds to that.
+func (s Simulator) checkDrivers(p *plan, with admit.Variant, result *placement.RestartResult) (ofFirstPods DriverRisk) {
 	startsFirstPods := p.trigger == Idle || !slices.ContainsFunc(p.workload.Pods(), (*admit.Item).IsScheduled)
 	reasons := make([]*placement.Reason, len(p.steps))
-	seen := map[DriverGap]bool{}
 	failures := 0
 	var doubt string
 	for i, r := range p.steps {
@@ -39,18 +39,14 @@ func (s Simulator) checkDrivers(p *plan, with admit.Variant, result *placement.R
 			continue
 		}
 
-		gaps, someNodeWorks := s.findDriverGaps(r, with)
+		gaps, working := s.findDriverGaps(r, with)
 		switch {
 		case len(gaps) == 0:
-		case !someNodeWorks:
+		case len(working) == 0:
 			reasons[i] = &placement.Reason{Stage: stageCSIDriver, Term: gaps[0].driver, Rule: gaps[0].String()}
 			failures++
 		case startsFirstPods:
-			for _, gap := range gaps {
-				if !seen[gap] {
-					ofFirstPods, seen[gap] = append(ofFirstPods, gap), true
-				}
-			}
+			ofFirstPods.add(gaps, working)
 		case r.oldPodRuns() && doubt == "":
 			doubt = s.describeNewRisk(p, r, with, gaps)
 		}
@@ -77,25 +73,46 @@ func (g DriverGap) Doubt() string {
 	return "it may get a node on which its volume cannot be mounted: " + g.String()
 }
 
-// findDriverGaps compares the drivers of a new Pod with its possible nodes.
-func (s Simulator) findDriverGaps(r step, with admit.Variant) (gaps []DriverGap, someNodeWorks bool) {
+// DriverRisk describes a workload whose new Pods can get both nodes with their CSI drivers and nodes without them. It is
+// zero for any other workload.
+type DriverRisk struct {
+	Gaps    []DriverGap
+	Working sets.Set[string] // the nodes that have the drivers
+}
+
+func (r *DriverRisk) add(gaps []DriverGap, working []string) {
+	if r.Working == nil {
+		r.Working = sets.New[string]()
+	}
+	r.Working.Insert(working...)
+
+	known := sets.New(r.Gaps...)
+	r.Gaps = append(r.Gaps, slices.DeleteFunc(gaps, known.Has)...)
+}
+
+// findDriverGaps splits the possible nodes of a new Pod by whether they have its drivers. It returns no nodes if the Pod
+// needs no driver.
+func (s Simulator) findDriverGaps(r step, with admit.Variant) (gaps []DriverGap, working []string) {
 	pod, drivers := s.neededDrivers(r, with)
 	if len(drivers) == 0 {
-		return nil, true
+		return nil, nil
 	}
 
 	cluster, planner := s.Admitted.Cluster, planner{s.Admitted}
 	storage := cluster.State.Placement().NewOverlay(0).Storage
 	canUse := s.newNodeFilter(pod)
 	for _, node := range cluster.Nodes() {
+		if !canUse(node) {
+			continue
+		}
 		driver := volumes.MissingDriver(storage.Node(node.Name), drivers)
 		if driver == "" || planner.losesTaint(node) { // the storage plugin may start once a taint is gone
-			someNodeWorks = someNodeWorks || canUse(node)
-		} else if canUse(node) {
+			working = append(working, node.Name)
+		} else {
 			gaps = append(gaps, DriverGap{node: node.Name, driver: driver})
 		}
 	}
-	return gaps, someNodeWorks
+	return gaps, working
 }
 
 // describeNewRisk returns the doubt about the first gap that is new for the running Pod of a step, or "". A Pod that may

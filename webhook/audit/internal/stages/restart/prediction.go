@@ -41,9 +41,9 @@ type Prediction struct {
 	// Doubt says why the Phase of its workload could not be determined. RoomDoubt is set instead if more free resources
 	// would remove the doubt.
 	Doubt, RoomDoubt string
-	// DriverGaps has the nodes without a CSI driver that a workload with no running Pod can get, if it has other nodes
-	// too. They do not affect the Phase. Only the Prediction that OfWorkload returns has them.
-	DriverGaps []DriverGap
+	// DriverRisk is set only for a CronJob or a workload with no running Pod, in the Prediction that OfWorkload returns.
+	// It does not affect the Phase.
+	DriverRisk DriverRisk
 
 	Victims []inventory.Object // the Pods that its workload would preempt
 	Harm    Harm               // what happens to the Victims
