@@ -14,7 +14,7 @@ const layoutFaults = `(() => {
 	if (document.documentElement.scrollWidth > document.documentElement.clientWidth) add("wider than the screen", document.body);
 
 	// Only a graph and the table of a preview may scroll sideways.
-	for (const element of all("main *")) {
+	for (const element of all("#live *")) {
 		const scrolls = getComputedStyle(element).overflowX === "auto" && element.scrollWidth > element.clientWidth;
 		if (scrolls && !element.querySelector(".graph, .matrix")) add("cut", element);
 	}
