@@ -15,6 +15,6 @@ func inspectStep() step {
 		observe("Which Pods would be denied if they were created now?",
 			"affinityctl audit -A", shows("Deployment shop/proxy is missing 2 Pods", "0 denied", "0 on a node outside their class")).exits(1),
 		observe("Where would the Pods go if this node were drained?",
-			"affinityctl drain dc1-a | head -4", shows("Drain of dc1-a: ", "need to move")),
+			"affinityctl drain dc1-a | head -4", shows("The drain of dc1-a ")),
 	}}
 }

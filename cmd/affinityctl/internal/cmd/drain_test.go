@@ -65,12 +65,12 @@ func TestDrain_ModeFromClasses(t *testing.T) {
 		args         []string
 		want         string
 	}{
-		{"one class does not set it", "every class of the node must set wholeNodeReservation", func(s string) string { return s }, nil, "Placeholder, drain-sized"},
+		{"one class does not set it", "every class of the node must set wholeNodeReservation", func(s string) string { return s }, nil, "A drain-sized one"},
 		{"every class sets it", "the other class does not contain the node", func(s string) string { return strings.Replace(s, "type: m4", "type: m8", 1) }, nil,
-			"Placeholder, whole-node (set by every class of the node: dc1)"},
-		{"flag disables it", "the flag overrides the classes", func(s string) string { return strings.Replace(s, "type: m4", "type: m8", 1) }, []string{"--whole-node=false"}, "Placeholder, drain-sized:"},
-		{"flag enables it", "the flag overrides the classes", func(s string) string { return s }, []string{"--whole-node"}, "Placeholder, whole-node:"},
-		{"no class, no whole node", "the default is off", func(string) string { return "" }, nil, "Placeholder, drain-sized:"},
+			"Every class of the node asks for a whole-node placeholder: dc1"},
+		{"flag disables it", "the flag overrides the classes", func(s string) string { return strings.Replace(s, "type: m4", "type: m8", 1) }, []string{"--whole-node=false"}, "A drain-sized one"},
+		{"flag enables it", "the flag overrides the classes", func(s string) string { return s }, []string{"--whole-node"}, "A whole-node one"},
+		{"no class, no whole node", "the default is off", func(string) string { return "" }, nil, "A drain-sized one"},
 	}
 	text, err := os.ReadFile(clitest.DrainClasses)
 	if err != nil {
@@ -106,7 +106,7 @@ func TestDrain_EmptyNode(t *testing.T) {
 	t.Parallel()
 	snapshot := elsewhereOnly
 	code, out, errs := clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-")
-	if code != 0 || out != "Drain of n1: no Pod needs to move, so nothing is reserved.\n" {
+	if code != 0 || out != "The drain of n1 can go ahead: no Pod needs to move.\n" {
 		t.Errorf("exit code %d, stderr %q, got %q", code, errs, out)
 	}
 	code, out, errs = clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-", "-o", "manifest", "--image", "pause")
@@ -131,9 +131,14 @@ spec: {nodeName: n1, containers: [{name: a, resources: {requests: {example.com/g
 	for _, tt := range []struct {
 		args []string
 		code int
-	}{{nil, 0}, {[]string{"--require-absorb"}, 1}, {[]string{"-o", "manifest", "--image", "pause"}, 1}} {
+		want string
+	}{
+		{nil, 0, "The placeholder cannot request example.com/gpu: the node has none left"},
+		{[]string{"--require-absorb"}, 1, "The placeholder cannot request example.com/gpu: the node has none left"},
+		{[]string{"-o", "manifest", "--image", "pause"}, 1, "example.com/gpu: the node's allocatable minus its DaemonSet and static Pods is 0, so none can be reserved"},
+	} {
 		code, out, errs := clitest.Invoke(t, snapshot, append([]string{"drain", "n1", "--snapshot", "-"}, tt.args...)...)
-		if code != tt.code || !strings.Contains(out+errs, "example.com/gpu: the node's allocatable minus its DaemonSet and static Pods is 0, so none can be reserved") {
+		if code != tt.code || !strings.Contains(out+errs, tt.want) {
 			t.Errorf("%v: exit code %d, stderr %q, got %q", tt.args, code, errs, out)
 		}
 	}
@@ -327,10 +332,9 @@ spec: {nodeName: n1, containers: [{name: a}]}
 
 func TestDrain_PlaceholderStaysInClass(t *testing.T) {
 	t.Parallel()
-	const restricted = "The placeholder requires zone=a because shop/a does: it fits on 1 node instead of 2, excluding n3. Use --no-require-same to lift this restriction."
-	code, out, errs := clitest.Invoke(t, zones, "drain", "n1", "--snapshot", "-")
-	if code != 0 || errs != "" || !strings.Contains(out, restricted) {
-		t.Errorf("exit code %d, stderr %q, want %q in\n%s", code, errs, restricted, out)
+	const restricted = `[.absorb[].node] == ["n2"] and (.narrowing[0] | [.label, .value, .boundBy, .excluded]) == ["zone", "a", "shop/a", ["n3"]]`
+	if errs := clitest.ExpectJSON(t, zones, 0, restricted, "drain", "n1", "--snapshot", "-"); errs != "" {
+		t.Errorf("stderr: %s", errs)
 	}
 
 	const unrestricted = `[.absorb[].node] == ["n2", "n3"] and .excluded == []`
@@ -369,7 +373,7 @@ spec: {nodeName: n1, resources: {cpu: 2}}
 func TestDrain_OnlyMachines(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, onlyMachine, "drain", "n1", "--snapshot", "-")
-	if code != 0 || errs != "" || !strings.HasPrefix(out, "Drain of n1: 1 Machine needs to move.\n") || !strings.Contains(out, "shop/vm could go to n2") {
+	if code != 0 || errs != "" || !strings.HasPrefix(out, "The drain of n1 can go ahead: 1 Machine needs to move") || !strings.Contains(out, "shop/vm would go to n2") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
 	code, out, errs = clitest.Invoke(t, onlyMachine, "drain", "n1", "--snapshot", "-", "-o", "manifest", "--image", "pause")
@@ -419,9 +423,9 @@ func TestDrain_StrandedPods(t *testing.T) {
 	for _, format := range []string{"text", "manifest"} {
 		code, out, errs := clitest.Invoke(t, onlyMachine+stranded, "drain", "n1", "--snapshot", "-", "-o", format, "--image", "pause")
 		for _, want := range []string{
-			"These fit on no existing node, and not on a new node like n1 either:", "  shop/pinned: nodeSelector kubernetes.io/hostname=n1 not satisfied",
-			"Machines must move too, and a placeholder Pod reserves no capacity for them:",
-			"note: delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: shop/free, shop/pinned",
+			"Pod shop/pinned: no other node fits", "  1 node(s): nodeSelector kubernetes.io/hostname=n1 not satisfied", "  A new node would not help either.",
+			"note: move the Machines yourself: kubectl drain does not move them, and a placeholder reserves nothing for them",
+			"note: delete the placeholder before the drain, or give it a low priority with --priority-class",
 		} {
 			if code != 0 || errs != "" || !strings.Contains(out, want) {
 				t.Errorf("-o %s: exit code %d, stderr %q, lacks %q:\n%s", format, code, errs, want, out)
@@ -433,7 +437,7 @@ func TestDrain_StrandedPods(t *testing.T) {
 func TestDrain_ClassesDisagreeOnWholeNode(t *testing.T) {
 	t.Parallel()
 	_, out, _ := clitest.Invoke(t, "", "drain", "n1", "--snapshot", clitest.DrainSnapshot, "--snapshot", clitest.DrainClasses)
-	if want := "AffinityClass dc1 sets wholeNodeReservation but m4 does not; use --whole-node to reserve a whole node for this drain"; !strings.Contains(out, want) {
+	if want := "AffinityClass dc1 sets wholeNodeReservation but m4 does not; reserve a whole node with --whole-node"; !strings.Contains(out, want) {
 		t.Errorf("lacks %q:\n%s", want, out)
 	}
 }

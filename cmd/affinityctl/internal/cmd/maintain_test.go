@@ -64,11 +64,18 @@ func TestMaintain_WholeClass(t *testing.T) {
 	text := editedSnapshot(t, "nodeName: n1\n", "nodeName: n1\n      nodeSelector: {rack: r1}\n", "nodeName: n2\n", "nodeName: n2\n      nodeSelector: {rack: r1}\n", "nodeName: n3\n", "nodeName: n3\n      nodeSelector: {rack: r1}\n") +
 		"---\napiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: first}\nspec: {nodeSelector: {rack: r1}}\n"
 	_, out, errs := clitest.Invoke(t, text, "maintain", "--class", "first", "-f", "-")
-	for _, want := range []string{"Use --rolling. The plan is blocked only because it cordons all the nodes at once:\n  Pod shop/mq-0 on n3: fits on no node", "note: the plan includes every node of AffinityClass first, so its Pods have no other node to go to\n", "note: more Pods would fit with --rolling"} {
-		if !strings.Contains(out, want) {
-			t.Errorf("no %q in\n%s%s", want, out, errs)
-		}
+	const want = `The maintenance of 3 nodes is blocked only because it cordons them all at once: Pod shop/mq-0 fits on no other node.
+
+Pod shop/mq-0: no other node fits
+  the plan cordons nodes that it could use
+  2 node(s): nodeSelector rack=r1 not satisfied
+  fix: let the waiting nodes take Pods with --rolling
+`
+	if !strings.HasPrefix(out, want) {
+		t.Errorf("no %q in\n%s%s", want, out, errs)
 	}
+	const notes = `any(.notes[]; contains("includes every node of AffinityClass first")) and any(.notes[]; contains("would fit with --rolling"))`
+	clitest.ExpectJSON(t, text, 0, notes, "maintain", "--class", "first", "-f", "-")
 	const everyPodMoves = `.cost | .moves == 5 and .twice == 1 and .unplaced == 0`
 	clitest.ExpectJSON(t, text, 0, everyPodMoves, "maintain", "--class", "first", "--rolling", "-f", "-")
 	if code, _, errs := clitest.Invoke(t, text, "maintain", "--class", "frst", "-f", "-"); code != exit.CodeUsage || !strings.Contains(errs, `--class "frst": AffinityClass not found; did you mean "first"?`) {
@@ -95,7 +102,7 @@ func TestMaintain_Resume(t *testing.T) {
 	t.Parallel()
 	begun := editedSnapshot(t, "labels: {kubernetes.io/hostname: n2, rack: r1}}", "labels: {kubernetes.io/hostname: n2, rack: r1}}\n    spec: {unschedulable: true}")
 	code, out, errs := clitest.Invoke(t, begun, "maintain", "-l", "rack=r1", "--resume", "-f", "-")
-	if code != 0 || errs != "" || !strings.Contains(out, "Maintenance of 1 node, 1 at a time.\nAlready done: n1, n3.\n") || strings.Contains(out, "   cordon") {
+	if code != 0 || errs != "" || !strings.Contains(out, "The maintenance of 1 node can go ahead, 1 at a time.\nAlready done: n1, n3.\n") || strings.Contains(out, "   cordon") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
 }
@@ -121,9 +128,9 @@ func TestMaintain_ForbiddenKinds(t *testing.T) {
 
 func TestMaintain_PendingPods(t *testing.T) {
 	t.Parallel()
-	code, out, errs := clitest.Invoke(t, editedSnapshot(t, "      nodeName: n5\n", ""), "maintain", "n1", "-f", "-")
-	if code != 0 || errs != "" || !strings.Contains(out, "note: 1 Pod without a node may use free capacity first") {
-		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
+	const want = `any(.notes[]; startswith("1 Pod without a node may use free capacity first"))`
+	if errs := clitest.ExpectJSON(t, editedSnapshot(t, "      nodeName: n5\n", ""), 0, want, "maintain", "n1", "-f", "-"); errs != "" {
+		t.Errorf("stderr: %s", errs)
 	}
 }
 

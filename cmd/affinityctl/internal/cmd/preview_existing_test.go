@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-// headlines returns the unindented lines of the output: one per Pod, and the notes.
+// headlines returns the unindented lines of the output: the answer, one per result, and the notes.
 func headlines(text string) []string {
 	var lines []string
 	for line := range strings.Lines(text) {
@@ -44,14 +44,14 @@ func TestPreview_ExistingObjects(t *testing.T) {
 		code    int
 		want    []string
 	}{
-		{"a Pod's own resources are freed", pods, []string{"pod/db"}, 0, []string{"Pod shop/db: Fits, 2 of 4 nodes, KubeScheduler would choose node-a (2 nodes tied)"}},
-		{"its node is left out", pods, []string{"pods/db", "--elsewhere"}, 0, []string{"Pod shop/db: Fits, 1 of 3 nodes, KubeScheduler would choose node-b"}},
-		{"a Machine", machines, []string{"machine/old"}, 0, []string{"Machine shop/old: Fits, 1 of 2 nodes, LeastLoaded would choose node-a"}},
-		{"a Machine without its node", machines, []string{"machine/old", "--elsewhere"}, 1, []string{"Machine shop/old: Unsatisfiable, 0 of 1 nodes"}},
+		{"a Pod's own resources are freed", pods, []string{"pod/db"}, 0, []string{"Pod shop/db can be scheduled.", "Pod shop/db: Fits, 2 of 4 nodes, KubeScheduler would choose node-a (2 nodes tied)"}},
+		{"its node is left out", pods, []string{"pods/db", "--elsewhere"}, 0, []string{"Pod shop/db can be scheduled.", "Pod shop/db: Fits, 1 of 3 nodes, KubeScheduler would choose node-b"}},
+		{"a Machine", machines, []string{"machine/old"}, 0, []string{"Machine shop/old can be scheduled.", "Machine shop/old: Fits, 1 of 2 nodes, LeastLoaded would choose node-a"}},
+		{"a Machine without its node", machines, []string{"machine/old", "--elsewhere"}, 1, []string{"Machine shop/old cannot be scheduled.", "Machine shop/old: Unsatisfiable, 0 of 1 nodes"}},
 		{"pending Pods in the scheduler's order", pods, []string{"--pending"}, 3, []string{
-			"Pod shop/first: Fits, 2 of 4 nodes, KubeScheduler would choose node-b",
-			"Pod shop/earlier: Fits, 1 of 4 nodes, KubeScheduler would choose node-b",
+			"1 of 3 waiting Pods cannot be scheduled.",
 			"Pod shop/later: NoCapacity, 0 of 4 nodes, 2 cpu short",
+			"Pod shop/first, shop/earlier would go to node-b.",
 			"note: skipped 1 Pod(s) that are blocked by scheduling gates",
 		}},
 	} {
@@ -67,7 +67,7 @@ func TestPreview_ExistingObjects(t *testing.T) {
 func TestPreview_NothingPending(t *testing.T) {
 	t.Parallel()
 	code, out, _ := clitest.Invoke(t, "", "preview", "--pending", "--snapshot", clitest.PreviewSnapshot)
-	if code != 0 || !strings.Contains(out, "no Pod or Machine is waiting for a node") {
+	if code != 0 || out != "No Pod or Machine is waiting for a node.\n" {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 	nodesOnly := clitest.WriteFile(t, "apiVersion: v1\nkind: Node\nmetadata: {name: a}\n")
@@ -102,7 +102,7 @@ func TestPreview_ExistingWorkloadWithSnapshotOnStdin(t *testing.T) {
 	t.Parallel()
 	const dir = "internal/cases/testdata/preview/attached-disk/"
 	code, out, errs := clitest.Invoke(t, clitest.ReadSnapshot(t, dir+"snapshot.yaml"), "preview", "-f", dir+"change.yaml", "--snapshot", "-")
-	if code != 1 || !strings.HasPrefix(out, "Deployment notes/wiki: ") || strings.Contains(out, "Fits") {
+	if code != 1 || !strings.HasPrefix(out, "The Pods cannot all run: Deployment notes/wiki could not restart.\n\nDeployment notes/wiki: ") || strings.Contains(out, "Fits") {
 		t.Errorf("exit code %d:\n%s%s", code, out, errs)
 	}
 }

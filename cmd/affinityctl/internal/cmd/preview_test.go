@@ -169,7 +169,7 @@ func TestPreview_MisspelledMachineValue(t *testing.T) {
 	const set = `{apiVersion: kairon.zyvor.dev/v1, kind: MachineSet, metadata: {name: web}, spec: {replicas: 2, template: {spec: {placement: {tolerations: [{operator: Exist}]}}}}}`
 	const said = `unknown value "spec.template.spec.placement.tolerations[0].operator: Exist": did you mean "Exists"?`
 	code, out, errs := clitest.Invoke(t, set, "preview", "-f", "-", "--snapshot", clitest.KaironSnapshot)
-	if code != 0 || !strings.Contains(errs, said) || !strings.Contains(out, "web-1") {
+	if code != 0 || !strings.Contains(errs, said) || !strings.HasPrefix(out, "MachineSet default/web can run 2 Machines.") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
 	if code, _, errs := clitest.Invoke(t, set, "preview", "-f", "-", "--snapshot", clitest.KaironSnapshot, "--strict"); code != 2 || !strings.Contains(errs, said) {

@@ -45,7 +45,7 @@ type PodModel struct {
 	policyErrors map[string]error // by namespace; an entry is nil if its policy was loaded without error
 	applied      []appliedObject
 	notes        []string
-	denials      map[*corev1.Pod]*audit.Advice // by the Pod of a request that the webhook denies
+	outcomes     map[*corev1.Pod]*outcome // by the Pod of a request
 }
 
 // NewPodModel returns a PodModel for a State that s has loaded with its Namespaces. It adds the
@@ -57,7 +57,7 @@ func (s *Source) NewPodModel(ctx context.Context, st *state.State, owners *Snaps
 		source:       s,
 		state:        st,
 		policyErrors: map[string]error{},
-		denials:      map[*corev1.Pod]*audit.Advice{},
+		outcomes:     map[*corev1.Pod]*outcome{},
 	}
 
 	if len(s.Files) > 0 {
@@ -124,44 +124,47 @@ func (m *PodModel) Requests(d *manifest.Document, sample nextpod.Sample, copies 
 		}
 	}
 
-	var denial *audit.Advice // the first one among the copies
+	var all outcome // of all copies, with the first denial
 	isExistingPod := template == nil && d.Object.UID != ""
 	if !isExistingPod {
 		copies.Admit = func(pod *corev1.Pod) podmodel.Result {
 			uninjected := nextpod.Sample{Pod: nextpod.WithoutInjection(sample.Pod), SameTemplate: sample.SameTemplate}
 			nextpod.Build(pod, nextpod.Spec{Sample: uninjected}, m.state) // FromObject sets the controller's fields
-			result, denied := m.admit(pod, template)
-			denial = cmp.Or(denial, denied)
-			return result
+			return m.admit(pod, template, &all)
 		}
 	}
 
 	requests, ok, err := placement.FromObject(d.JSON, copies)
 	for _, request := range requests {
-		m.recordDenial(request, denial)
+		m.outcomes[request.Pod] = &all
 	}
 	return requests, ok, err
 }
 
 // Request returns the request for a Pod that is about to be created. It takes ownership of pod.
 func (m *PodModel) Request(pod *corev1.Pod) (*placement.Request, error) {
-	var denial *audit.Advice
-	request, err := placement.FromAdmittedPod(pod, func(pod *corev1.Pod) (result podmodel.Result) {
-		result, denial = m.admit(pod, nil)
-		return result
-	})
+	var admitted outcome
+	request, err := placement.FromAdmittedPod(pod, func(pod *corev1.Pod) podmodel.Result { return m.admit(pod, nil, &admitted) })
 	if err != nil {
 		return nil, err
 	}
-	m.recordDenial(request, denial)
+	m.outcomes[request.Pod] = &admitted
 	return request, nil
 }
 
-// recordDenial keeps the webhook's denial of a request for Rejection. denial may be nil.
-func (m *PodModel) recordDenial(request *placement.Request, denial *audit.Advice) {
-	if denial != nil {
-		m.denials[request.Pod] = denial
+// outcome is what admission did to a Pod, in words that are the same for all Pods of a workload.
+type outcome struct {
+	denial  *audit.Advice // nil unless the webhook denies the Pod
+	remarks []string
+}
+
+// Remarks returns the notes on the admission of a request that a user can act on. Unlike the request's own notes,
+// they leave out the injected classes and the name of the Pod.
+func (m *PodModel) Remarks(r *placement.Request) []string {
+	if admitted := m.outcomes[r.Pod]; admitted != nil {
+		return admitted.remarks
 	}
+	return nil
 }
 
 // Notes returns what could not be read for the requests so far, and what was assumed instead.
@@ -169,8 +172,8 @@ func (m *PodModel) Notes() []string { return m.notes }
 
 // Rejection explains why the Pod of a request would not be created. It is zero if the Pod is admitted.
 func (m *PodModel) Rejection(r *placement.Request) audit.Advice {
-	if denial := m.denials[r.Pod]; denial != nil {
-		return *denial
+	if admitted := m.outcomes[r.Pod]; admitted != nil && admitted.denial != nil {
+		return *admitted.denial
 	}
 	return audit.Advice{Problem: r.Admission.Rejected}
 }
@@ -182,8 +185,10 @@ func (m *PodModel) note(text string) {
 }
 
 // admit modifies a new Pod as admission would. template is the one from which the Pod was built, or nil for a bare
-// Pod. denial is nil unless the webhook denies the Pod.
-func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) (result podmodel.Result, denial *audit.Advice) {
+// Pod. admit adds its findings to admitted.
+func (m *PodModel) admit(pod *corev1.Pod, template *review.Template, admitted *outcome) podmodel.Result {
+	builtIn := review.Predict(pod.DeepCopy(), template, m.state, nil) // shows which notes are not the webhook's
+
 	// review.Predict calls the webhook but does not return its verdict, so capture that to explain a denial.
 	var verdict review.Verdict
 	var capturing func(*review.Request) review.Verdict
@@ -194,16 +199,28 @@ func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) (result pod
 		}
 	}
 
-	result = review.Predict(pod, template, m.state, capturing)
-	if verdict.Kind == review.Denied {
-		denial = &audit.Advice{
+	result := review.Predict(pod, template, m.state, capturing)
+	remarks := slices.DeleteFunc(builtIn.Notes, func(note string) bool { return !slices.Contains(result.Notes, note) })
+	problem := cmp.Or(verdict.Problem, verdict.Message)
+	switch {
+	case verdict.Kind == review.Denied && admitted.denial == nil:
+		admitted.denial = &audit.Advice{
 			Problem: fmt.Sprintf("the affinity webhook denies it (%s): %s", verdict.Reason, verdict.Problem),
 			Fixes:   audit.AdviceOf(&verdict).Fixes,
+		}
+	case verdict.Kind == review.Warned:
+		remarks = append(remarks, fmt.Sprintf("the affinity webhook warns in namespace %s: %s", pod.Namespace, problem))
+	case slices.Contains(result.Unread, review.UnreadVerdict):
+		remarks = append(remarks, fmt.Sprintf("the affinity webhook's verdict is unknown (%s): %s", verdict.Reason, problem))
+	}
+	for _, remark := range remarks {
+		if !slices.Contains(admitted.remarks, remark) {
+			admitted.remarks = append(admitted.remarks, remark)
 		}
 	}
 
 	m.noteMissingInput(pod, &result)
-	return result, denial
+	return result
 }
 
 // webhookFor returns the function that stands in for the server when a Pod is created, or nil if the server would not

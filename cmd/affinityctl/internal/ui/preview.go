@@ -13,10 +13,11 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/preview"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file builds the web UI page that shows the nodes on which a Pod can be scheduled. The page has a card for each
-// Pod, and a table with a column for each Pod and a row for each node. In the report, an Item is one Pod. Its Matrix
+// result, and a table with a column for each Pod and a row for each node. In the report, an Item is one Pod. Its Matrix
 // has a row for each node, its Candidates are the nodes on which it fits, and its Winner is the node that it would get.
 
 // previewChip returns the chip for a preview's verdict.
@@ -69,31 +70,31 @@ type cell struct {
 type previewView struct {
 	preview.Report
 	pages
+	Answer    string
 	Rows      []nodeRow
 	More      int // Pods that are not in the table
 	Submitted bool
 }
 
-// previewCard is the result for a Pod, and for the following ones that are denied for the same cause.
+// previewCard is the result for a Pod, and for the others that have the same result.
 type previewCard struct {
 	*preview.Item
+	Cause  summary.Cause
 	Others int
+	Nodes  []string // that the scheduler would choose
 }
 
 // Cards returns the results to show above the table.
-func (v *previewView) Cards() (cards []previewCard) {
-	for i := range v.Items {
-		item := &v.Items[i]
-		last := len(cards) - 1
-		isDenied := isRejected(item) && item.Problem != ""
-		repeatsLastCard := last >= 0 && item.Problem == cards[last].Problem && slices.Equal(item.Fixes, cards[last].Fixes)
-		if isDenied && repeatsLastCard {
-			cards[last].Others++
-		} else {
-			cards = append(cards, previewCard{Item: item})
-		}
-	}
-	return cards
+func (v *previewView) Cards() []previewCard {
+	return output.MapSlice(v.Groups(), func(same []*preview.Item) previewCard {
+		nodes, _ := firstRows(preview.Destinations(same), pageSize)
+		return previewCard{Item: same[0], Cause: preview.Cause(same), Others: len(same) - 1, Nodes: nodes}
+	})
+}
+
+// RemarkTexts returns the remarks, without the flags that they recommend.
+func (v *previewView) RemarkTexts() []string {
+	return output.MapSlice(v.Remarks, func(note summary.Note) string { return note.Text })
 }
 
 // isRejected reports whether the API server or the webhook would refuse to create the Pod.
@@ -154,6 +155,7 @@ func fillPreview(req *viewRequest, q query) (any, error) {
 		return nil, err
 	}
 	v.Report = report
+	v.Answer = report.Headline()
 
 	// Keep only the Pods. The page shows the conclusion about a whole workload in a separate card.
 	v.Items = slices.DeleteFunc(slices.Clone(v.Items), func(item preview.Item) bool { return item.IsWorkload })

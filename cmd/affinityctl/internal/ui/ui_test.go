@@ -27,6 +27,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -82,13 +83,9 @@ func decodeReport(options any, text string) output.Report {
 	case preview.Options:
 		into = &preview.Report{}
 	case drain.Options:
-		var hidden struct{ Suggests drain.Suggestions } // not part of a report's JSON
-		if err := json.Unmarshal([]byte(text), &hidden); err != nil {
-			panic(err)
-		}
-		into = &drain.Report{Suggests: hidden.Suggests}
+		into = &drain.Report{Summary: decodeSummary(text)}
 	case maintain.Options:
-		into = &maintain.Report{}
+		into = &maintain.Report{Summary: decodeSummary(text)}
 	case impact.Options:
 		into = &impact.Report{ImpactReport: &audit.ImpactReport{}}
 	default:
@@ -98,6 +95,15 @@ func decodeReport(options any, text string) output.Report {
 		panic(err)
 	}
 	return into
+}
+
+// decodeSummary returns the key "summary", which is not part of a report's JSON.
+func decodeSummary(text string) summary.Summary {
+	var hidden struct{ Summary summary.Summary }
+	if err := json.Unmarshal([]byte(text), &hidden); err != nil {
+		panic(err)
+	}
+	return hidden.Summary
 }
 
 // QuotaKey returns the part of the token before the first dot.

@@ -1,13 +1,19 @@
 # Reserves capacity for the drain of n1 (drain-sized). Cordon the node first, so that this
 # Pod is scheduled elsewhere. Delete it when you evict the node's Pods.
-# The drain is blocked by PodDisruptionBudgets:
-#   shop/db currently allows no evictions: shop/db-1
+# The drain of n1 is blocked: PodDisruptionBudget shop/db forbids an eviction, and Pod shop/db-1 fits on no other node.
+# PodDisruptionBudget shop/db: currently allows no evictions
+#   Add a ready replica, or relax the budget.
+# Pod shop/db-1: no other node fits
+#   2 node(s): pod anti-affinity app=web on kubernetes.io/hostname not satisfied
+#   1 node(s): cpu requests 1500m, only 1 free
+#   A new node of the same type would help.
+#   Nodes that fit only the placeholder: n2, n3
+# note: delete the placeholder before the drain, or give it a low priority with --priority-class
+# note: admission may change or deny the placeholder; not read: PriorityClass low
 # note: the snapshot lacks PriorityClass low: priority 0 is assumed
 # note: the snapshot has no ResourceQuotas: quotas are not checked
 # note: the snapshot has no PriorityClasses: add priorityclasses to it
 # note: these controllers were not found, so their Pods are assumed to be recreated as they run now: ReplicaSet shop/log, StatefulSet shop/db
-# note: admission may change or deny the placeholder; not read: PriorityClass low
-# note: delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: shop/db-1, shop/log-1
 apiVersion: v1
 kind: Pod
 metadata:

@@ -50,9 +50,9 @@ func TestEveryView_DemoSnapshot(t *testing.T) {
 		"/tenants":                  "every Pod must run on nodes of dc1 or dc2",
 		"/denials":                  "shop/proxy ContractBroken",
 		"/drain?node=dc1-a":         "memory and can be scheduled on",
-		"/drain?class=dc1":          "the plan includes every node of AffinityClass dc1",
+		"/drain?class=dc1":          "The maintenance of 3 nodes",
 		"/impact?what=class&of=dc1&to=topology.kubernetes.io/zone%3Ddc2":                                                                        "topology.kubernetes.io/zone=dc2",
-		"/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: dc1", "tenant-acme", "shop").Replace(previewManifest)): "Pod shop/search-0 Fits",
+		"/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: dc1", "tenant-acme", "shop").Replace(previewManifest)): "Deployment shop/search can run 3 Pods",
 	} {
 		do(t, tab, chromedp.Navigate(base+path))
 		if text := pageText(t, tab); !strings.Contains(text, want) {

@@ -60,7 +60,7 @@ func TestDrain_GroupsProblemsAndOffersOptions(t *testing.T) {
 	tab := openTab(t, screens[0])
 	base := logIn(t, tab, startUI(t, "--snapshot", fixtureFile(t)))
 	do(t, tab, chromedp.Navigate(base+"/drain?node=fra1-a,fra1-b,fra1-c,fra2-a,fra2-b&parallel=4"))
-	const group = "Pod tenant-acme/postgres-5d8f-0 on fra1-a, Pod tenant-acme/postgres-5d8f-1 on fra1-a"
+	const group = "Pod tenant-acme/postgres-5d8f-0, tenant-acme/postgres-5d8f-1"
 	assertShows(t, tab, "the plan", group, "tenant-acme-shop/cart-5d8f-0 fits on no node")
 	assertAccessible(t, tab, screens[0], "the plan")
 	follow(t, tab, `a.action[href*="rolling"]`)

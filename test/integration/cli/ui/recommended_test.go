@@ -34,8 +34,8 @@ func TestViews_RecommendedInstallation(t *testing.T) {
 	}{
 		{"overview", "/", chromedp.CaptureScreenshot(), []string{"4 Allowed", "1 Denied", "shop/reports", "gpu reserved", "server OK", "outage OK"}},
 		{"application", "/applications/shop/-?workload=Deployment/reports", wholePage, []string{"new Pods would be denied", "spec.exclusive.namespaces", "gpu-1"}},
-		{"maintenance", "/drain?node=standard-1,gpu-1&placeholder-namespace=ml", wholePage, []string{"The plan is blocked", "Pod shop/reports-", "Cordon"}},
-		{"preview", "/preview?manifest=" + url.QueryEscape(string(search)), wholePage, []string{"Pod shop/search-0 Fits", "from 3 candidates"}},
+		{"maintenance", "/drain?node=standard-1,gpu-1&placeholder-namespace=ml", wholePage, []string{"The maintenance of 2 nodes is blocked", "Pod shop/reports-", "Cordon"}},
+		{"preview", "/preview?manifest=" + url.QueryEscape(string(search)), wholePage, []string{"Deployment shop/search can run", "The scheduler would choose"}},
 	} {
 		do(t, tab, chromedp.Navigate(base+view.path))
 		awaitText(t, tab, view.shows...)

@@ -37,9 +37,9 @@ var expectedViews = []struct {
 	{"/classes/frankfurt", []string{"7 nodes", "nodeSelector: topology.kubernetes.io/region: fra", "tenant-acme-shop/cart"}},
 	{"/tenants", []string{"tenant-acme-shop deny frankfurt", "frankfurt from tenant-acme", "every Pod must run on nodes of fast-disk or frankfurt"}},
 	{"/denials", []string{"Current denials", "tenant-acme/reports FenceBroken Denied", "14 times", "Deployment/reports", "Current warnings", "Resolved denials", "ContractBroken Denied Resolved"}},
-	{"/preview?manifest=" + url.QueryEscape(previewManifest), []string{"Pod tenant-acme/search-0 Fits", "chosen", "fra1-d"}},
-	{"/drain?node=fra1-b", []string{"3 Pods must be rescheduled", "cart-5d8f-0 fits", "The drain of fra1-b is blocked. What blocks the drain Denied its replacement would be denied", "Pod tenant-acme/reports-5d8f-0"}},
-	{"/drain?node=fra1-b,fra2-b,fra1-c", []string{"The plan is blocked", "Pod tenant-acme/reports-5d8f-0 on fra1-b Fix:", "moves", "Reserve", "Cordon", "cart-5d8f-0"}},
+	{"/preview?manifest=" + url.QueryEscape(previewManifest), []string{"Deployment tenant-acme/search can run 3 Pods", "Pod tenant-acme/search-0 and 2 more Fits", "chosen", "fra1-d"}},
+	{"/drain?node=fra1-b", []string{"3 Pods must be rescheduled", "cart-5d8f-0 fits", "The drain of fra1-b is blocked: ", "Denied Pod tenant-acme/reports-5d8f-0: its replacement would be denied"}},
+	{"/drain?node=fra1-b,fra2-b,fra1-c", []string{"The maintenance of 3 nodes is blocked", "Pod tenant-acme/reports-5d8f-0: its replacement would be denied", "Fix:", "moves", "Reserve", "Cordon", "cart-5d8f-0"}},
 	{"/impact?what=class&of=frankfurt&to=topology.kubernetes.io/zone%3Dfra1", []string{"The change fails the check", "Pending if recreated", "cart", "Allowed", "Denied"}},
 }
 

@@ -58,6 +58,35 @@ func TestMaintenanceScript_RunsInShell(t *testing.T) {
 	}
 }
 
+// A taint that is added to a whole pool blocks its maintenance. If the user says that the maintenance removes the
+// taint, the script must evict no Pod until that has happened.
+func TestMaintenanceScript_StopsIfTaintStays(t *testing.T) {
+	addNodes(t, inPool("spot-1", "spot"))
+	create(t, service("export", "spot", "500m", 1))
+	t.Cleanup(func() { remove(t, "export") })
+	awaitBound(t, "export", "spot-1", 1)
+	addNodes(t, inPool("spot-2", "spot"))
+	ready(t, "spot-1")
+	ready(t, "spot-2")
+	program(t, "kubectl", nil, "taint", "nodes", "spot-1", "spot-2", "example.com/lifecycle=spot:NoSchedule")
+
+	args := []string{"maintain", "spot-1", "spot-2", "--image", "example.com/pause:1", "-n", space}
+	if report := string(program(t, "affinityctl", nil, args...)); !strings.Contains(report, "is blocked") || !strings.Contains(report, "--maintenance-taint example.com/lifecycle") {
+		t.Errorf("the report does not name the taint:\n%s", report)
+	}
+
+	plan := program(t, "affinityctl", nil, append(args, "--maintenance-taint", "example.com/lifecycle", "--require-absorb", "-o", "script")...)
+	if _, err := run(t, plan); err == nil || !strings.Contains(err.Error(), "\nSTOP: the taint") || strings.Contains(err.Error(), "evicting") {
+		t.Fatalf("the script went on although the taint is still there: %v", err)
+	}
+
+	program(t, "kubectl", nil, "taint", "nodes", "spot-2", "example.com/lifecycle-")
+	if _, err := run(t, plan); err != nil {
+		t.Fatal(err)
+	}
+	awaitBound(t, "export", "spot-2", 1)
+}
+
 // Removing the cordon commands simulates a scheduler that has not seen the cordon yet.
 func checkScriptStopsOnLateCordon(t *testing.T, plan []byte) {
 	t.Helper()

@@ -89,13 +89,7 @@ func (r *Report) addCapacityBlockers() {
 		for _, pod := range budget.Pods {
 			forPod := budget // the message names only this Pod
 			forPod.Pods = []string{pod}
-			r.Blockers = append(r.Blockers, Blocker{Pod: pod, Reason: ReasonBudget, Message: "PodDisruptionBudget " + budget.Budget + forPod.Describe()})
+			r.Blockers = append(r.Blockers, Blocker{Pod: pod, Reason: ReasonBudget, Message: "PodDisruptionBudget " + budget.Budget + " " + forPod.Describe()})
 		}
 	}
-}
-
-// PodBlockers returns the blockers other than NoPlace and Budget. A new node or waiting may resolve those
-// two, and reports show them with their details.
-func (r *Report) PodBlockers() []Blocker {
-	return slices.DeleteFunc(slices.Clone(r.Blockers), func(b Blocker) bool { return b.Reason == ReasonNoPlace || b.Reason == ReasonBudget })
 }

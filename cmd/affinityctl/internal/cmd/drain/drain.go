@@ -7,7 +7,9 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file runs "affinityctl drain", which simulates a node drain and sizes a placeholder Pod that
@@ -58,19 +60,18 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {                             // it can only be surge.ErrNoNode
 		return nil, fmt.Errorf("node %q not found", node)
 	}
-	inputIsComplete := loaded.complete()
+	unread := loaded.unreadNotes()
 
 	// 3. Choose the placeholder's size. Without --limit, the node's NodePool limits it.
 	mode, classes, modeNotes := o.ChooseMode(loaded.State, candidate.Node)
 	var limitNotes []string
 	if limit == nil {
-		isInNodePool := candidate.Node.Labels[surge.PoolLabel] != ""
-		if isInNodePool && loaded.Unread("", state.NodePool) != nil { // the pool's limit is unknown
-			inputIsComplete = false
-		}
 		limit, limitNotes, err = PoolLimit(loaded.State, candidate.Node)
 		if err != nil {
 			return nil, err
+		}
+		if loaded.Unread("", state.NodePool) != nil { // if the node is in a pool, its limit is unknown
+			unread = append(unread, limitNotes...)
 		}
 	}
 
@@ -95,10 +96,12 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 
 	// 5. Build the report.
-	notes := slices.Concat(coverageNotes, modeNotes, limitNotes, predictor.Notes())
+	notes := slices.Concat(coverageNotes, output.MapSlice(modeNotes, summary.Note.String), limitNotes, predictor.Notes())
 	report := newReport(simulation, predictor.Unreplaced, classes, notes)
-	report.Suggests = Suggestions{WholeNode: modeNotes, PriorityClass: preemptionNotes(simulation)}
-	report.Certain = report.isCovered(simulation) && inputIsComplete
+	report.conclude(simulation, predictor, unread)
+
+	inputNotes := slices.DeleteFunc(slices.Concat(coverageNotes, limitNotes), func(note string) bool { return slices.Contains(unread, note) })
+	report.Summary.Notes = slices.Concat(report.placeholderNotes(simulation, predictor), modeNotes, summary.Notes(caveats(simulation), inputNotes, predictor.Remarks()))
 	return report, nil
 }
 

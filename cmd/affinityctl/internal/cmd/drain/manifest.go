@@ -3,13 +3,13 @@ package drain
 import (
 	"fmt"
 	"io"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file prints the manifest of the placeholder Pod, which reserves capacity for the Pods that a
@@ -34,17 +34,13 @@ func (r *Report) WriteManifest(w io.Writer) error {
 	return err
 }
 
-// manifestComments returns the blockers, Machines, label restrictions and notes as YAML comments,
-// for users who see only the manifest.
+// manifestComments returns the Summary as YAML comments, for users who see only the manifest.
 func (r *Report) manifestComments() string {
-	var b strings.Builder
-	r.printBlockers(&b)
-	r.printMachines(&b)
-	r.printBoundLabels(&b)
-	for _, note := range r.Notes {
-		fmt.Fprintf(&b, "note: %s\n", note)
-	}
-	return output.Comments(b.String())
+	var p summary.Printer
+	p.Line(0, r.Summary.Headline)
+	p.Causes(r.Summary.Causes)
+	p.Notes(r.Summary.Notes)
+	return output.Comments(p.String())
 }
 
 // ManifestContent converts a placeholder Pod to the fields that kubectl should apply.

@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // PlaceholderOptions describe the placeholder Pod that reserves capacity for a drain.
@@ -54,7 +55,7 @@ func (r *PlaceholderOptions) NewPlaceholder(src *source.Source) (surge.Placehold
 // ChooseMode returns the placeholder size for a node: the sum of the evicted Pods' requests (DrainSized), or
 // the node's whole capacity (WholeNode). --whole-node takes precedence over the node's AffinityClasses.
 // ChooseMode also returns the classes that selected whole-node mode, or a note if the classes disagree.
-func (r *PlaceholderOptions) ChooseMode(read *state.State, node *corev1.Node) (mode surge.Mode, classes, notes []string) {
+func (r *PlaceholderOptions) ChooseMode(read *state.State, node *corev1.Node) (mode surge.Mode, classes []string, notes []summary.Note) {
 	var whole bool
 	if r.WholeNode != nil {
 		whole = *r.WholeNode
@@ -87,7 +88,7 @@ func (r *PlaceholderOptions) CheckPriorityClass(read *state.State) error {
 
 // classesRequireWholeNode reports whether the node is in a class, and every class that contains it sets
 // wholeNodeReservation. It also returns the sorted classes that set it, and a note if others do not.
-func classesRequireWholeNode(read *state.State, node *corev1.Node) (whole bool, wholeNodeClasses, notes []string) {
+func classesRequireWholeNode(read *state.State, node *corev1.Node) (whole bool, wholeNodeClasses []string, notes []summary.Note) {
 	var others []string
 	for _, class := range state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass) {
 		if compiled, err := affinityclass.Compile(class); err != nil || !compiled.Has(node) {
@@ -101,8 +102,8 @@ func classesRequireWholeNode(read *state.State, node *corev1.Node) (whole bool, 
 	}
 
 	if len(wholeNodeClasses) > 0 && len(others) > 0 {
-		notes = []string{fmt.Sprintf("AffinityClass %s sets wholeNodeReservation but %s does not; use --whole-node to reserve a whole node for this drain",
-			strings.Join(wholeNodeClasses, ", "), strings.Join(others, ", "))}
+		text := fmt.Sprintf("AffinityClass %s sets wholeNodeReservation but %s does not; reserve a whole node", strings.Join(wholeNodeClasses, ", "), strings.Join(others, ", "))
+		notes = []summary.Note{{Text: text, Flag: "--whole-node"}}
 	}
 	return len(wholeNodeClasses) > 0 && len(others) == 0, wholeNodeClasses, notes
 }

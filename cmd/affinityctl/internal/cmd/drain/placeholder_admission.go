@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // reasonPlaceholderDenied marks the denial of a placeholder. It is no Blocker, because a drain needs no placeholder.
@@ -39,24 +40,37 @@ func (p *Predictor) AdmitPlaceholder(placeholder *corev1.Pod) (*placement.Reques
 
 	if best.problem != "" {
 		// The webhook's own fixes, such as a grant, would change the policy for good for the sake of a temporary Pod.
-		best.request.Admission.Rejected = fmt.Sprintf("it cannot be created in namespace %s (%s), because %s; to reserve capacity, %s",
-			placeholder.Namespace, reasonPlaceholderDenied, best.problem, p.suggestNamespace(placeholder))
+		other := p.findUsableNamespace(placeholder)
+		fix := "use -n " + other
+		if other == "" {
+			fix = "choose another namespace with -n"
+		}
+		denial := fmt.Sprintf("it cannot be created in namespace %s (%s), because %s; to reserve capacity, %s", placeholder.Namespace, reasonPlaceholderDenied, best.problem, fix)
+		best.request.Admission.Rejected = denial
+
+		text := "no placeholder for these Pods can be created in namespace " + placeholder.Namespace + "; choose another"
+		p.deniedPlaceholders[denial] = summary.Note{Text: text, Flag: "-n", Value: other}
 	}
 	*placeholder = *best.pod
 	return best.request, nil
 }
 
-// suggestNamespace returns the fix for a denied placeholder. It tries the namespaces of the evicted Pods.
-func (p *Predictor) suggestNamespace(placeholder *corev1.Pod) string {
+// DeniedPlaceholderNote returns the short form of a denial from AdmitPlaceholder.
+func (p *Predictor) DeniedPlaceholderNote(denial string) summary.Note {
+	return p.deniedPlaceholders[denial]
+}
+
+// findUsableNamespace returns a namespace of the evicted Pods that admits a denied placeholder, or "".
+func (p *Predictor) findUsableNamespace(placeholder *corev1.Pod) string {
 	namespaces := sets.New(output.MapSlice(p.evicted, (*corev1.Pod).GetNamespace)...)
 	for _, namespace := range sets.List(namespaces) {
 		moved := placeholder.DeepCopy()
 		moved.Namespace = namespace
 		if best, err := p.findBestVariant(moved); err == nil && best.problem == "" {
-			return "use -n " + namespace
+			return namespace
 		}
 	}
-	return "choose another namespace with -n"
+	return ""
 }
 
 // findBestVariant returns the usable variant of a placeholder that keeps the most of its nodes. If there is none, it

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -39,7 +40,9 @@ type Predictor struct {
 	errors  sets.Set[string] // why some replacements could not be predicted
 	// These hold the notes on what admission did. A note is uncertain if some input of its replacement was not read.
 	uncertainNotes, certainNotes []string
-	scopeUnread                  bool // the Namespaces or the settings of the server were not read
+	remarks                      []string                // those notes, for the Summary
+	deniedPlaceholders           map[string]summary.Note // by the denial
+	scopeUnread                  bool                    // the Namespaces or the settings of the server were not read
 }
 
 // NewPredictor predicts the replacements of the Pods on the given nodes, and sets the nodes'
@@ -64,6 +67,8 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 		absent:       sets.New[string](),
 		scopeUnread:  src.Settings == nil || read.Held(state.Namespace) == 0,
 		errors:       sets.New[string](),
+
+		deniedPlaceholders: map[string]summary.Note{},
 	}
 
 	autoscalers := readAutoscalers(ctx, src, snapshot)
@@ -134,6 +139,7 @@ func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
 		admission.Unread = append(admission.Unread, unread)
 	}
 
+	p.remarks = append(p.remarks, p.model.Remarks(request)...)
 	if len(admission.Unread) > 0 {
 		p.uncertainNotes = append(p.uncertainNotes, admission.Notes...)
 	} else {
@@ -170,7 +176,14 @@ func (p *Predictor) Notes() []string {
 	// The notes about uncertain replacements come first, so that truncation keeps them.
 	uncertain := sets.New(p.uncertainNotes...)
 	certain := sets.New(p.certainNotes...).Difference(uncertain)
-	notes := append(sets.List(uncertain), sets.List(certain)...)
+	return p.notesAfter(append(sets.List(uncertain), sets.List(certain)...))
+}
+
+// Remarks is like Notes, but has only the notes that a user can act on.
+func (p *Predictor) Remarks() []string { return p.notesAfter(sets.List(sets.New(p.remarks...))) }
+
+// notesAfter truncates the notes about admission, and adds those about the input.
+func (p *Predictor) notesAfter(notes []string) []string {
 	if more := len(notes) - output.MaxListed; more > 0 {
 		notes = append(notes[:output.MaxListed], "and "+output.Plural(more, "more note")+" about the admission of the replacements")
 	}

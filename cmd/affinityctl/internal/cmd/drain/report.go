@@ -4,12 +4,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file defines the report of "affinityctl drain". The placeholder is an idle Pod that is created before a
 // drain, to reserve capacity for the evicted Pods. A Machine is a Kairon virtual machine. The report answers two
 // questions: which nodes fit the placeholder (Absorb and Excluded), and where the evicted Pods would go without
-// one (Elsewhere). report_builder.go fills it in.
+// one (Elsewhere). report_builder.go fills it in, and summary.go draws the conclusion from both.
 
 // Report is the result of a simulated drain. Quantities are in canonical form.
 type Report struct {
@@ -36,15 +37,13 @@ type Report struct {
 	Unmodelled []Unmodelled `json:"unmodelled"` // what was not evaluated
 	Unmanaged  []string     `json:"unmanaged"`  // Pods that no controller will recreate
 	Notes      []string     `json:"notes"`      // missing input and assumptions
-	Suggests   Suggestions  `json:"-"`
 
+	Summary summary.Summary `json:"-"`
 	// Certain is true if every Pod fits and everything that could block the drain was read.
 	Certain bool `json:"-"`
 
 	mode        surge.Mode
 	modeClasses []string // the AffinityClasses that selected the mode, if any
-	exclusions  []string // the reasons of Excluded, with the number of nodes for each
-	doubtful    bool     // a Pod that seems to fit has constraints that were not checked
 }
 
 // Placeholder describes the Pod that reserves capacity for the evicted Pods.
@@ -56,7 +55,7 @@ type Placeholder struct {
 	Denied    string   `json:"denied,omitempty"` // why admission would reject the placeholder
 
 	pod       *corev1.Pod
-	overQuota string // why a ResourceQuota would reject the placeholder, or ""
+	overQuota bool // a ResourceQuota would reject the placeholder
 }
 
 // Refused is a requested resource that the placeholder cannot reserve.
@@ -72,17 +71,6 @@ type Host struct {
 	Pods []Pod  `json:"pods"`
 }
 
-// refused returns the evicted Pods that do not fit on the node.
-func (h *Host) refused() []Pod {
-	var refused []Pod
-	for _, pod := range h.Pods {
-		if pod.Verdict == VerdictRefused {
-			refused = append(refused, pod)
-		}
-	}
-	return refused
-}
-
 // Pod is the result of placing one evicted Pod on a node together with the others.
 type Pod struct {
 	Pod     string      `json:"pod"`
@@ -93,8 +81,6 @@ type Pod struct {
 	// Blocking is the conflicting Pod, and Term is the violated constraint.
 	Blocking string `json:"blocking,omitempty"`
 	Term     string `json:"term,omitempty"`
-
-	explanation string // for a Pod that a Host refuses: the reason in plain words, and what would help
 }
 
 // Excluded is a node that does not fit the placeholder.
@@ -124,8 +110,6 @@ type NewNode struct {
 	// Types has the same result for the other instance types in the node's NodePool. It is set only
 	// if some Pod does not fit on a node of the same type.
 	Types []NewType `json:"types,omitempty"`
-
-	refusedMachines []string
 }
 
 // NewType is the result for a new node of another instance type, modelled on an existing node.

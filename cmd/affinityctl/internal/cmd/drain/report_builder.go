@@ -51,21 +51,16 @@ func newReport(sim *surge.Report, unreplaced []Unreplaced, modeClasses, notes []
 		Budgets:    output.MapSlice(sim.Holds, NewBudget),
 		Unmodelled: unmodelled(sim),
 		Unmanaged:  keyStrings(sim.Unmanaged),
-		Notes:      output.NonNil(slices.Concat(notes, assumptions(sim))),
+		Notes:      output.NonNil(slices.Concat(notes, caveats(sim), details(sim))),
 
 		mode:        sim.Mode,
 		modeClasses: modeClasses,
-		exclusions:  size.Why,
-		doubtful:    slices.ContainsFunc(sim.Elsewhere, func(p surge.Place) bool { return p.Preview.Doubtful() && !p.Nowhere() }),
 	}
 
 	if sim.Placeholder != nil {
 		r.Placeholder = &Placeholder{
 			Name: sim.Placeholder.Name, Requests: output.Quantities(size.Requests), Tolerates: ToleratedTaints(sim.Placeholder),
-			Denied: size.Denied, pod: sim.Placeholder,
-		}
-		if size.OverQuota != nil {
-			r.Placeholder.overQuota = size.OverQuota.String()
+			Denied: size.Denied, pod: sim.Placeholder, overQuota: size.OverQuota != nil,
 		}
 	}
 	r.addCapacityBlockers()
@@ -118,36 +113,10 @@ func newHost(sim *surge.Report, h surge.Host, names []string) Host {
 		pod := Pod{Pod: names[i], Verdict: VerdictAccepted}
 		if because, ok := why[key]; ok {
 			pod = refusedPod(because)
-			pod.explanation = fmt.Sprintf("%s (%s)", describeReason(because.Reason), sim.Remedy(&because))
 		}
 		host.Pods = append(host.Pods, pod)
 	}
 	return host
-}
-
-// describeReason formats a filter failure. For anti-affinity it names the Pod that has the term.
-func describeReason(reason *placement.Reason) string {
-	if reason.Stage != placement.StageAntiAffinity || reason.Blocking.Name == "" {
-		return reason.String()
-	}
-	term := shortTopologyKey(reason.TopologyKey) + " anti-affinity"
-	if reason.Existing {
-		return fmt.Sprintf("the %s of %s excludes it", term, reason.Blocking)
-	}
-	return fmt.Sprintf("its %s conflicts with %s", term, reason.Blocking)
-}
-
-func shortTopologyKey(key string) string {
-	switch key {
-	case v1.LabelHostname:
-		return "hostname"
-	case v1.LabelTopologyZone:
-		return "zone"
-	case v1.LabelTopologyRegion:
-		return "region"
-	default:
-		return key
-	}
 }
 
 func refusedPod(r surge.Refused) Pod {
@@ -233,46 +202,41 @@ func unmodelled(sim *surge.Report) []Unmodelled {
 func newNodeResult(sim *surge.Report) NewNode {
 	takes := func(t *surge.Twin) int { return len(sim.Leaving) - len(t.Refused) }
 	n := NewNode{Takes: takes(sim.New), Refused: output.MapSlice(sim.New.Refused, refusedPod)}
-	n.refusedMachines = output.MapSlice(sim.New.Machines, func(m surge.Refused) string { return m.Pod.String() })
 	for _, t := range sim.Types {
 		n.Types = append(n.Types, NewType{t.Type, t.Like, takes(t), output.MapSlice(t.Refused, refusedPod)})
 	}
 	return n
 }
 
-// preemptionNotes returns a note if some evicted Pods cannot preempt the placeholder.
-func preemptionNotes(sim *surge.Report) []string {
-	cannotPreempt := sim.Equals() // the Pods whose priority is not above that of the placeholder
-	if len(cannotPreempt) == 0 || sim.Size().Denied != "" {
-		return nil
-	}
-	return []string{"delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: " + output.JoinShort(keyStrings(cannotPreempt))}
-}
-
-// assumptions returns notes about what the simulation assumed and what limits the placeholder.
-func assumptions(sim *surge.Report) []string {
-	size := sim.Size()
-
-	var notes []string
+// caveats returns the notes about the simulation that every format shows.
+func caveats(sim *surge.Report) (notes []string) {
 	// Standing is the node of a placeholder that an earlier run created, and Earlier is its name.
 	if sim.Standing != "" {
 		notes = append(notes, fmt.Sprintf("Pod %s is already on %s: it is assumed to be this placeholder from an earlier run, and is ignored", sim.Earlier, sim.Standing))
 	}
+	if unread := sim.Size().Unread; len(unread) > 0 {
+		notes = append(notes, PlaceholderUnreadNote(unread))
+	}
+	for _, resource := range sim.Size().Unlimited() {
+		notes = append(notes, fmt.Sprintf("no %s is reserved: the node does not report it, or has none left after its DaemonSets and static Pods", resource))
+	}
+	return notes
+}
+
+// details returns the notes that the Summary covers in other words, or that call for no action.
+func details(sim *surge.Report) (notes []string) {
+	size := sim.Size()
 	if over := size.OverQuota; over != nil {
 		notes = append(notes, fmt.Sprintf("the placeholder exceeds a ResourceQuota of its namespace: %s", over))
 	}
-	if unread := size.Unread; len(unread) > 0 {
-		notes = append(notes, PlaceholderUnreadNote(unread))
-	}
 	if size.Headroom == surge.InsufficientHeadroom {
-		notes = append(notes, "the placeholder exceeds the limit, so no node would be provisioned for it: "+output.FormatQuantities(output.Quantities(size.Short), "")+" short")
+		notes = append(notes, exceededLimitNote(size))
 	}
 	if len(sim.Marks) > 0 {
 		notes = append(notes, "the placeholder does not tolerate these taints, which no other node has; a new node has them too, unless --maintenance-taint names them: "+output.JoinShort(sim.Marks))
 	}
-	notes = append(notes, preemptionNotes(sim)...)
-	for _, resource := range size.Unlimited() {
-		notes = append(notes, fmt.Sprintf("no %s is reserved: the node does not report it, or has none left after its DaemonSets and static Pods", resource))
+	if cannotPreempt := sim.Equals(); len(cannotPreempt) > 0 && size.Denied == "" {
+		notes = append(notes, "delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: "+output.JoinShort(keyStrings(cannotPreempt)))
 	}
 	if len(sim.Terminating) > 0 {
 		notes = append(notes, "terminating Pods are included, because they may be recreated: "+output.JoinShort(keyStrings(sim.Terminating)))
@@ -280,45 +244,6 @@ func assumptions(sim *surge.Report) []string {
 	return notes
 }
 
-// isCovered reports whether every Pod and Machine can be evicted and is certain to fit. That requires all of
-// the following:
-//
-//   - No Blocker or PodDisruptionBudget stops an eviction.
-//   - No quota rejects a Pod or the placeholder.
-//   - No Pod has unchecked constraints.
-//   - Each Pod fits on every node that fits the placeholder. If there is no such node, each Pod fits on some
-//     existing node.
-func (r *Report) isCovered(sim *surge.Report) bool {
-	size := sim.Size()
-	needsNewNode := len(size.Absorb) == 0 // no existing node fits the placeholder
-	anyPod := func(matches func(surge.Place) bool) bool { return slices.ContainsFunc(sim.Elsewhere, matches) }
-
-	// Every eviction must be allowed, and every Machine must have a node.
-	if len(r.PodBlockers()) > 0 || slices.ContainsFunc(r.Budgets, func(b Budget) bool { return b.Stops }) {
-		return false
-	}
-	if slices.ContainsFunc(r.Machines, func(e Elsewhere) bool { return e.Verdict != VerdictPlaced }) {
-		return false
-	}
-
-	// The placeholder must be possible, and every node that fits it must accept all Pods.
-	if needsNewNode && size.Headroom == surge.InsufficientHeadroom {
-		return false
-	}
-	cannotReserve := len(size.Refused) > 0 || size.OverQuota != nil
-	if cannotReserve || len(size.Unplaced) > 0 {
-		return false
-	}
-
-	// Quotas and unchecked constraints apply on the placeholder's node too.
-	if anyPod(func(p surge.Place) bool { return p.OverQuota() != nil || p.Preview.Doubtful() }) {
-		return false
-	}
-
-	if !needsNewNode {
-		return true
-	}
-	// No existing node fits the placeholder, so the Pods must fit without it.
-	isUnplaced := func(p surge.Place) bool { return p.Node == "" }
-	return !anyPod(isUnplaced)
+func exceededLimitNote(size *surge.Size) string {
+	return "the placeholder exceeds the limit, so no node would be provisioned for it: " + output.FormatQuantities(output.Quantities(size.Short), "") + " short"
 }

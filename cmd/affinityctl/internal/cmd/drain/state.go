@@ -81,15 +81,13 @@ func (s *drainState) coverageNotes() ([]string, error) {
 	return append(s.coverage.Notes(s.State), s.missingKindNotes()...), nil
 }
 
-// complete reports whether everything that could block a drain was read. Only a snapshot can be
-// incomplete here. For a cluster, loadState fails instead.
-func (s *drainState) complete() bool {
+// unreadNotes describes the missing input that could block a drain. Only a snapshot can be incomplete
+// here. For a cluster, loadState fails instead.
+func (s *drainState) unreadNotes() []string {
 	if !s.isSnapshot() {
-		return true
+		return nil
 	}
-	hasAllKinds := len(s.missingKindNotes()) == 0
-	hasAllNamespaces := len(s.coverage.NamespaceNotes(s.State)) == 0
-	return hasAllKinds && hasAllNamespaces
+	return append(s.missingKindNotes(), s.coverage.NamespaceNotes(s.State)...)
 }
 
 func (s *drainState) missingKindNotes() (notes []string) {

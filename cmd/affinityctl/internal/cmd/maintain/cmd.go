@@ -34,9 +34,8 @@ it, the order of the nodes, the placeholder Pods that reserve capacity, where Po
 Machines go, and how many rounds of evictions the PodDisruptionBudgets need. Nothing is
 changed: -o script prints the kubectl commands for you to run.
 
-All selected nodes are cordoned at the start, so that no Pod moves twice. For comparison,
-the plan also shows the cost of draining the nodes in the order given and cordoning each
-only just before its drain.
+All selected nodes are cordoned at the start, so that no Pod moves twice. Their taints
+stay after the maintenance, unless they are transient or --maintenance-taint names them.
 
 See "affinityctl help drain-verdicts" and "affinityctl help snapshots".
 

@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file runs "affinityctl maintain", which plans the maintenance of several nodes. Before each drain, the
@@ -108,17 +109,19 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 
 	report := newReport(plan, predictor, o.Parallel, nodes.done, unread, notes)
 	report.removedTaints = removedTaints
-	report.Suggests = drain.Suggestions{Rolling: rollingNotes, PriorityClass: preemptionNotes(plan)}
 
-	// 5. Try --rolling before recommending it, because moving a Pod twice can fail its Job.
+	// 5. Sum it up. Try --rolling before recommending it, because moving a Pod twice can fail its Job.
+	s := &summarizer{report: report, question: q, predictor: predictor}
 	if len(rollingNotes) > 0 {
 		q.Rolling = true
 		rolling, err := maintenance.Make(q)
 		if err != nil {
 			return nil, err
 		}
-		report.NeedsRolling = len(newReport(rolling, predictor, o.Parallel, nil, nil, nil).Stops) == 0
+		s.rolling = newReport(rolling, predictor, o.Parallel, nil, nil, nil)
 	}
+	report.Summary = s.summarize(unread)
+	report.Summary.Notes = append(s.placeholderNotes(), summary.Notes(removedTaintNotes(removedTaints), limitNotes, admissionNotes(plan), inputNotes, predictor.Remarks())...)
 	return report, nil
 }
 

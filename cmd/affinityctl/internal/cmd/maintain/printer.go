@@ -7,92 +7,65 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
-// Text formats the plan, wrapped to width.
+// Text formats the answer, its causes and the steps of the plan, wrapped to width.
 func (r *Report) Text(width int) string {
-	var b strings.Builder
-	line := func(indent int, format string, values ...any) {
-		b.WriteString(output.Wrap(strings.Repeat(" ", indent)+fmt.Sprintf(format, values...), width, indent+2))
-	}
-
-	line(0, "%s", r.headline())
-	problems := r.Uncertain // set only if nothing blocks the plan
-	if len(r.Stops) > 0 {
-		problems = output.MapSlice(r.Stops, func(s Stop) string { return s.String() })
-	}
-	for _, problem := range problems[:min(output.MaxListed, len(problems))] {
-		line(2, "%s", problem)
-	}
-	if more := len(problems) - output.MaxListed; more > 0 {
-		line(2, "and %d more; use -o json to list all", more)
-	}
+	p := &summary.Printer{Width: width}
+	p.Line(0, r.Summary.Headline)
 	if len(r.Done) > 0 {
-		line(0, "Already done: %s.", output.JoinShort(r.Done))
+		p.Line(0, summary.List("Already done: ", r.Done, "."))
+	}
+	if len(r.Summary.Causes) > 0 {
+		p.Line(0, "")
+		p.Causes(r.Summary.Causes)
 	}
 
 	for i := range r.Steps {
-		line(0, "")
-		r.Steps[i].print(i+1, line)
+		p.Line(0, "")
+		r.Steps[i].print(p, i+1)
 	}
 
-	line(0, "")
-	line(0, "Total: %s.", r.Cost.String())
-	line(0, "For comparison, in the order given and cordoning each node just before its drain: %s.", r.Given.String())
-	if len(r.Notes) > 0 {
-		line(0, "")
-	}
-	return b.String() + output.Notes(r.Notes, width)
+	p.Line(0, "")
+	p.Line(0, "Total: "+r.Cost.String()+".")
+	p.Notes(r.Summary.Notes)
+	return p.String()
 }
 
-func (r *Report) headline() string {
-	nodes := 0
-	for i := range r.Steps {
-		nodes += len(r.Steps[i].Nodes)
-	}
-	text := fmt.Sprintf("Maintenance of %s, %d at a time.", output.Plural(nodes, "node"), r.Parallel)
-	switch {
-	case r.NeedsRolling:
-		text += " Use --rolling. The plan is blocked only because it cordons all the nodes at once:"
-	case len(r.Stops) > 0:
-		text += " The plan is blocked:"
-	case !r.Works:
-		text += " The plan is uncertain:"
-	}
-	return text
-}
-
-// print writes the actions of one step and the destination of each Pod and Machine.
-func (s *Step) print(number int, line func(indent int, format string, values ...any)) {
-	line(0, "%d. %s: %s", number, strings.Join(s.Nodes, ", "), s.summary())
+// print writes the actions of one step, and the destination of each Pod and Machine that has one.
+func (s *Step) print(p *summary.Printer, number int) {
+	p.Line(0, summary.List(fmt.Sprintf("%d. ", number), s.Nodes, ": "+s.summary()))
 	if len(s.Cordon) > 0 {
-		line(3, "cordon %s until maintenance is done", strings.Join(s.Cordon, ", "))
+		p.Line(3, summary.List("cordon ", s.Cordon, " until maintenance is done"))
 	}
-	for _, p := range s.Placeholders {
-		if p.Denied != "" {
-			line(3, "skip placeholder %s: %s", p.Name, p.Denied)
-			continue
+	for _, placeholder := range s.Placeholders {
+		if placeholder.Denied == "" {
+			p.Line(3, placeholder.describe("reserve "+output.FormatQuantities(placeholder.Requests, "one Pod slot")+" with placeholder "+placeholder.Name))
 		}
-		line(3, "reserve %s with placeholder %s%s", output.FormatQuantities(p.Requests, "one Pod slot"), p.Name, p.describeHosts())
 	}
 
-	moves := slices.Concat(s.Pods, s.Machines)
+	moves := slices.DeleteFunc(slices.Concat(s.Pods, s.Machines), func(m Move) bool { return m.Node == "" || m.Unmanaged })
 	for _, move := range moves[:min(output.MaxListed, len(moves))] {
-		line(3, "%s %s", move.Name, move.destination())
+		p.Line(3, move.Name+" "+move.destination())
 	}
 	if more := len(moves) - output.MaxListed; more > 0 {
-		line(3, "and %d more", more)
+		p.Line(3, fmt.Sprintf("and %d more", more))
+	}
+	if blocked := len(s.Pods) + len(s.Machines) - len(moves); blocked > 0 {
+		p.Line(3, fmt.Sprintf("%d cannot move", blocked))
 	}
 
 	if len(s.Unreplaced) > 0 {
-		line(3, "evicted and not replaced: %s", output.JoinShort(output.MapSlice(s.Unreplaced, func(p drain.Unreplaced) string { return p.Pod })))
+		p.Line(3, summary.List("evicted and not replaced: ", output.MapSlice(s.Unreplaced, func(p drain.Unreplaced) string { return p.Pod }), ""))
 	}
 	if pods := s.emptyDirPods(); len(pods) > 0 {
-		line(3, "emptyDir data is deleted: %s", output.JoinShort(pods))
+		p.Line(3, summary.List("emptyDir data is deleted: ", pods, ""))
 	}
-	for i := range s.Budgets {
-		budget := &s.Budgets[i]
-		line(3, "PodDisruptionBudget %s%s", budget.Budget, budget.Describe())
+	for _, budget := range s.Budgets {
+		if !budget.Stops {
+			p.Line(3, fmt.Sprintf("step %d takes %d rounds of evictions for PodDisruptionBudget %s", number, budget.Rounds, budget.Budget))
+		}
 	}
 }
 
@@ -115,36 +88,37 @@ func (s *Step) summary() string {
 	return drain.CountMovers(len(s.Pods), len(s.Machines))
 }
 
-func (p *Reservation) describeHosts() string {
+// describe adds where the placeholder fits to a text that names it.
+func (p *Reservation) describe(text string) string {
 	switch {
 	case p.Refused != "":
-		return ", which exceeds a quota: " + p.Refused
+		return text + ", which exceeds a quota: " + p.Refused
 	case p.Stands != "": // the node of a placeholder from an earlier run
-		return ", which already exists on " + p.Stands
+		return text + ", which already exists on " + p.Stands
 	case len(p.Hosts) == 0:
-		return ", which needs a new node"
+		return text + ", which needs a new node"
+	case len(p.Hosts) == 1:
+		return text + ", which fits on " + p.Hosts[0]
 	}
-	return ", which fits on " + output.JoinShort(p.Hosts)
+	return text + ", which fits on " + output.Plural(len(p.Hosts), "node")
 }
 
 // destination describes where a Pod or Machine goes, and whether that is certain.
 func (p *Move) destination() string {
 	others := ""
 	if more := p.Hosts - 1; more > 0 { // Hosts counts the nodes that fit, including p.Node
-		others = fmt.Sprintf(" or %s", output.Plural(more, "other node"))
+		others = " or " + output.Plural(more, "other node")
 	}
-	switch p.Verdict {
-	case drain.VerdictPlaced:
+
+	switch {
+	case p.Unmanaged:
+		return "is not recreated"
+	case p.Verdict == drain.VerdictPlaced:
 		return "goes to " + p.Node + others
-	case drain.VerdictMayBePlaced:
-		text := "may go to " + p.Node + others
-		if len(p.Unknown) > 0 {
-			text += " (" + strings.Join(p.Unknown, "; ") + ")"
-		}
-		return text
-	default:
-		return "fits on no node"
+	case p.Verdict == drain.VerdictMayBePlaced:
+		return "may go to " + p.Node + others
 	}
+	return "fits on no node"
 }
 
 // String formats the cost as one line.
@@ -154,9 +128,6 @@ func (c *Cost) String() string {
 		repeats = output.Plural(c.Twice, "object") + " moved more than once"
 	}
 	parts := []string{output.Plural(c.Moves, "move") + ", " + repeats, output.Plural(c.Rounds, "round") + " of evictions"}
-	if c.Unplaced > 0 {
-		parts = append(parts, fmt.Sprintf("%d without a node", c.Unplaced))
-	}
 	return strings.Join(append(parts, "peak reservation: "+output.FormatQuantities(c.Reserved, "none")), "; ")
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file converts the result of package maintenance to the report of "affinityctl maintain". A placeholder
@@ -18,18 +19,17 @@ import (
 
 // Report is a maintenance plan for several nodes.
 type Report struct {
-	Works     bool              `json:"works"`               // true if everything is certain to fit, nothing blocks the plan, and all input was read
-	Stops     []Stop            `json:"stops"`               // what currently blocks the plan
-	Uncertain []string          `json:"uncertain,omitempty"` // why a plan that nothing blocks may still fail
-	Done      []string          `json:"done"`                // nodes that --resume treats as done
-	Parallel  int               `json:"parallel"`            // number of nodes maintained at a time
-	Steps     []Step            `json:"steps"`               // groups of nodes, in the order of their maintenance
-	Cost      Cost              `json:"cost"`                // moves, rounds of evictions and peak reservation of the plan
-	Given     Cost              `json:"given"`               // cost in the order given, cordoning each node just before its drain
-	Notes     []string          `json:"notes"`               // missing input and assumptions
-	Suggests  drain.Suggestions `json:"-"`
-	// NeedsRolling is true if the plan is blocked, and would not be with --rolling.
-	NeedsRolling bool `json:"-"`
+	Works     bool     `json:"works"`               // true if everything is certain to fit, nothing blocks the plan, and all input was read
+	Stops     []Stop   `json:"stops"`               // what currently blocks the plan
+	Uncertain []string `json:"uncertain,omitempty"` // why a plan that nothing blocks may still fail
+	Done      []string `json:"done"`                // nodes that --resume treats as done
+	Parallel  int      `json:"parallel"`            // number of nodes maintained at a time
+	Steps     []Step   `json:"steps"`               // groups of nodes, in the order of their maintenance
+	Cost      Cost     `json:"cost"`                // moves, rounds of evictions and peak reservation of the plan
+	Given     Cost     `json:"given"`               // cost in the order given, cordoning each node just before its drain
+	Notes     []string `json:"notes"`               // missing input and assumptions
+
+	Summary summary.Summary `json:"-"`
 
 	plan          *maintenance.Plan
 	removedTaints []string // keys of the taints that the user's maintenance must remove
@@ -73,6 +73,8 @@ type Move struct {
 	Unknown []string `json:"unknown,omitempty"` // constraints that were not checked, and kinds that were not read
 	// EmptyDir is true if the Pod has an emptyDir volume, whose data the eviction deletes.
 	EmptyDir bool `json:"emptyDir,omitempty"`
+	// Unmanaged is true if no controller recreates the Pod.
+	Unmanaged bool `json:"-"`
 
 	doubt string // why the Verdict may not be Placed
 }
@@ -91,7 +93,7 @@ type Cost struct {
 // uncertain.
 func newReport(plan *maintenance.Plan, predictor *drain.Predictor, parallel int, done, unread, notes []string) *Report {
 	r := &Report{
-		Stops:    findStops(plan),
+		Stops:    findStops(plan, predictor),
 		Done:     output.NonNil(done),
 		Parallel: parallel,
 		Steps:    output.MapSlice(plan.Steps, newStep),
@@ -131,7 +133,7 @@ func newReport(plan *maintenance.Plan, predictor *drain.Predictor, parallel int,
 
 // notReplacedStop returns the Stop for a Pod whose eviction makes its Job or workflow fail.
 func notReplacedStop(pod drain.Unreplaced) Stop {
-	return Stop{Kind: "Pod", Name: pod.Pod, Node: pod.Node, Reason: drain.ReasonNotReplaced, Message: pod.Why}
+	return Stop{Kind: "Pod", Name: pod.Pod, Node: pod.Node, Reason: drain.ReasonNotReplaced, Message: pod.Why, cause: pod.Cause()}
 }
 
 // uncertainMoves returns a reason for each move that is not certain to succeed.
@@ -191,15 +193,16 @@ const maxOtherHosts = 10
 func newMove(p maintenance.Place) Move {
 	others := slices.DeleteFunc(slices.Clone(p.Hosts), func(host string) bool { return host == p.Node })
 	m := Move{
-		Name:     p.Object.String(),
-		From:     p.From,
-		Verdict:  verdictOf(&p),
-		Node:     p.Node,
-		Hosts:    len(p.Hosts),
-		Others:   others[:min(maxOtherHosts, len(others))],
-		Unknown:  p.Preview.Unknown(),
-		EmptyDir: p.EmptyDir,
-		doubt:    describeDoubt(&p),
+		Name:      p.Object.String(),
+		From:      p.From,
+		Verdict:   verdictOf(&p),
+		Node:      p.Node,
+		Hosts:     len(p.Hosts),
+		Others:    others[:min(maxOtherHosts, len(others))],
+		Unknown:   p.Preview.Unknown(),
+		EmptyDir:  p.EmptyDir,
+		Unmanaged: p.Unmanaged,
+		doubt:     describeDoubt(&p),
 	}
 	if !isPlaced(&p) {
 		m.Reasons = p.Preview.Reasons()
@@ -263,38 +266,39 @@ type Stop struct {
 	Node    string `json:"node,omitempty"` // current node of the Pod or Machine
 	Reason  string `json:"reason"`         // NoPlace, Unmanaged, Returns, Denied, NotReplaced or Budget
 	Message string `json:"message"`
+
+	cause summary.Cause
+	place *maintenance.Place // of a Pod or Machine that must move
 }
 
 // findStops lists the objects that block a plan.
-func findStops(plan *maintenance.Plan) []Stop {
+func findStops(plan *maintenance.Plan, predictor *drain.Predictor) []Stop {
 	found := []Stop{}
 	for i := range plan.Steps {
 		for _, place := range plan.Steps[i].Places {
-			found = append(found, placeStops(&place)...)
+			found = append(found, placeStops(&place, predictor)...)
 		}
 		for _, hold := range plan.Steps[i].Holds {
 			budget := drain.NewBudget(hold)
 			if !budget.Stops { // it only slows the drain
 				continue
 			}
-			// The description is meant to follow the budget's name, so it starts with a space or a colon.
-			message := strings.TrimLeft(budget.Describe(), ": ")
-			found = append(found, Stop{Kind: "PodDisruptionBudget", Name: budget.Budget, Reason: drain.ReasonBudget, Message: message})
+			found = append(found, Stop{Kind: "PodDisruptionBudget", Name: budget.Budget, Reason: drain.ReasonBudget, Message: budget.Describe(), cause: budget.Cause()})
 		}
 	}
 	return found
 }
 
 // placeStops returns the reasons why one evicted Pod or Machine blocks the plan.
-func placeStops(p *maintenance.Place) []Stop {
+func placeStops(p *maintenance.Place, predictor *drain.Predictor) []Stop {
 	kind := "Pod"
 	if p.Machine {
 		kind = "Machine"
 	}
 
 	var found []Stop
-	add := func(reason, message string) {
-		found = append(found, Stop{Kind: kind, Name: p.Object.String(), Node: p.From, Reason: reason, Message: message})
+	add := func(message string, cause summary.Cause) {
+		found = append(found, Stop{Kind: kind, Name: p.Object.String(), Node: p.From, Reason: cause.Reason, Message: message, cause: cause, place: p})
 	}
 
 	// A denial or a spec.nodeName on a drained node already explains why no node fits.
@@ -302,14 +306,18 @@ func placeStops(p *maintenance.Place) []Stop {
 	explained := blocker != nil && (blocker.Reason == drain.ReasonDenied || p.Request.NodeName != "")
 	if !isPlaced(p) && !explained {
 		why := cmp.Or(p.Preview.Aggregate(), "every node is selected for maintenance")
-		add(drain.ReasonNoPlace, "fits on no node"+drain.DescribeAlternatives(p.Hosts)+": "+why)
+		alternatives := "wherever the other Pods go"
+		if len(p.Hosts) > 0 {
+			alternatives = "unless the other Pods are placed differently (" + output.JoinShort(p.Hosts) + ")"
+		}
+		add("fits on no node, "+alternatives+": "+why, drain.NoPlaceCause(p.Object.String(), p.Preview, p.Hosts))
 	}
 
 	if p.Unmanaged {
-		add("Unmanaged", "it has no controller to recreate it, so kubectl drain refuses to evict it")
+		add("it has no controller to recreate it, so kubectl drain refuses to evict it", drain.UnmanagedCause(p.Object.String()))
 	}
 	if blocker != nil {
-		add(blocker.Reason, blocker.Message)
+		add(blocker.Message, predictor.BlockerCause(blocker, p.Request))
 	}
 	return found
 }

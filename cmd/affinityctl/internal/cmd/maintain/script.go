@@ -35,11 +35,14 @@ case $- in *i*) ;; *) set -e ;; esac
 func (r *Report) WriteScript(w io.Writer, kubectlFlags []string) error {
 	s := &script{kubectl: output.ShellWords(append([]string{"kubectl"}, kubectlFlags...)...)}
 
-	fmt.Fprintf(&s.text, scriptHeader, output.Line(r.headline()))
+	fmt.Fprintf(&s.text, scriptHeader, output.Line(r.Summary.Headline))
 	for i := range r.Stops {
 		s.note("BLOCKED: %s", r.Stops[i].String())
 	}
-	for _, note := range r.Notes {
+	for _, doubt := range r.Uncertain {
+		s.note("UNCERTAIN: %s", doubt)
+	}
+	for _, note := range r.Summary.Notes {
 		s.note("note: %s", note)
 	}
 
@@ -85,7 +88,7 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 			s.note("skip placeholder %s: %s", p.Name, p.Denied)
 			continue
 		}
-		if err := s.reserve(&plan.Placeholders[i], report.Placeholders[i].describeHosts()); err != nil {
+		if err := s.reserve(&plan.Placeholders[i], &report.Placeholders[i]); err != nil {
 			return err
 		}
 		s.checkNotCordoned(&plan.Placeholders[i], plan.Cordon)
@@ -98,7 +101,7 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 	}
 	for i := range report.Budgets {
 		budget := &report.Budgets[i]
-		s.note("PodDisruptionBudget %s%s", budget.Budget, budget.Describe())
+		s.note("PodDisruptionBudget %s %s", budget.Budget, budget.Describe())
 	}
 	for _, pod := range report.emptyDirPods() {
 		s.note("WARNING: %s loses the data in its emptyDir volumes", pod)
@@ -120,7 +123,7 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 
 // reserve appends commands that create a placeholder and wait until it is scheduled. A placeholder
 // from an earlier run is deleted first.
-func (s *script) reserve(p *maintenance.Placeholder, hosts string) error {
+func (s *script) reserve(p *maintenance.Placeholder, report *Reservation) error {
 	content, err := drain.ManifestContent(p.Pod)
 	if err != nil {
 		return err
@@ -130,7 +133,7 @@ func (s *script) reserve(p *maintenance.Placeholder, hosts string) error {
 		return err
 	}
 
-	s.note("placeholder for the Pods of %s%s", p.For, hosts)
+	s.note("%s", report.describe("placeholder for the Pods of "+p.For))
 	if p.Stands != "" { // the node of the placeholder from an earlier run
 		s.delete(p)
 	}

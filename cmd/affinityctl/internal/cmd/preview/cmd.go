@@ -30,7 +30,8 @@ func New() *cobra.Command {
 		Short: "Show which nodes Pods can be scheduled on, and why not on the others",
 		Long: `Show which nodes the Pods of manifests or of an existing workload can be scheduled on,
 which node the scheduler would choose, and why the other nodes are ruled out. Each Pod is
-previewed as it would be created, with its injected class. Nothing is changed.
+previewed as it would be created, with its injected class. Pods with the same result are
+grouped, unless you add --explain. Nothing is changed.
 
 See "affinityctl help previews" for the Pods that are placed, and "affinityctl help
 snapshots" for --snapshot.

@@ -147,6 +147,7 @@ func (r *Report) overrule(record *audit.WorkloadRecord, verdict placement.Verdic
 	item := newInterner().item(withoutNodes)
 	item.Advice = record.Conclusion.Advice
 	item.IsWorkload = true
+	item.workload = record.Object
 
 	r.Items = slices.DeleteFunc(r.Items, isOfWorkload)
 	r.Items = slices.Insert(r.Items, first, item)

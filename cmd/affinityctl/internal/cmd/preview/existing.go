@@ -108,14 +108,10 @@ func (e *existingObjects) keepIfPending(kind schema.GroupKind, object client.Obj
 
 // notes returns the notes for --pending.
 func (e *existingObjects) notes() []string {
-	var notes []string
-	if e.pending && len(e.found) == 0 {
-		notes = append(notes, "no Pod or Machine is waiting for a node")
+	if e.gated == 0 {
+		return nil
 	}
-	if e.gated > 0 {
-		notes = append(notes, fmt.Sprintf("skipped %d Pod(s) that are blocked by scheduling gates", e.gated))
-	}
-	return notes
+	return []string{fmt.Sprintf("skipped %d Pod(s) that are blocked by scheduling gates", e.gated)}
 }
 
 // requests returns a placement request for each selected object, oldest first, as if it were

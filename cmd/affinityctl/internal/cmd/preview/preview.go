@@ -14,7 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file runs "affinityctl preview", which reports the nodes that Pods can be scheduled on.
@@ -95,7 +97,13 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		loaded.unlisted = append(loaded.unlisted, "Karpenter's NodePools were not evaluated: "+err.Error())
 	}
 
-	report.Notes = slices.Concat(existing.notes(), admissionNotes(requests), loaded.notes())
+	report.pending = o.Pending
+	if o.Pending && len(ranked) == 0 {
+		report.Notes = []string{"no Pod or Machine is waiting for a node"}
+	}
+	inputNotes := loaded.notes()
+	report.Notes = slices.Concat(report.Notes, existing.notes(), admissionNotes(requests), output.MapSlice(inputNotes, summary.Note.String))
+	report.Remarks = append(inputNotes, summary.Notes(existing.notes(), loaded.admissionRemarks(requests))...)
 	report.Incomplete = o.isIncomplete(loaded, len(ranked))
 	return report, nil
 }
@@ -204,6 +212,17 @@ func admissionNotes(requests []*placement.Request) (notes []string) {
 		}
 	}
 	return notes
+}
+
+// admissionRemarks returns those of the admissionNotes that a user can act on.
+func (s *previewState) admissionRemarks(requests []*placement.Request) (remarks []string) {
+	if s.model == nil {
+		return nil
+	}
+	for _, r := range requests {
+		remarks = append(remarks, s.model.Remarks(r)...)
+	}
+	return remarks
 }
 
 // checkNodes rejects a --node that does not exist, so that a typo is not reported as a Pod that fits

@@ -11,84 +11,108 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
-// This file prints a preview. Several lines are about binary affinity, which is an annotation in which a Pod names
-// the tags of other Pods that it wants to run with, or away from.
-
-// isPlainRejection reports whether admission rejects the Pod, and --explain has not asked for details by node.
-func (i *Item) isPlainRejection() bool { return i.Rejected != "" && len(i.Matrix) == 0 }
-
-// Text formats the conclusions about existing workloads, and then the verdict, reasons and candidate nodes of each Pod.
+// Text formats the answer, and then the Pods by their result. A single Pod, and every Pod with --explain, also gets
+// its candidate nodes and their scores.
 func (r *Report) Text(width int) string {
-	var items []string
+	p := &summary.Printer{Width: width}
+	p.Line(0, r.Headline())
+
+	// The notes say what an incomplete preview has left out.
+	notesComeFirst := r.Incomplete && r.Worst() == placement.Fits
+	if notesComeFirst {
+		p.Notes(r.Remarks)
+	}
+	if len(r.Items) > 0 {
+		p.Line(0, "")
+	}
+
 	for _, record := range r.Records {
 		onlyConclusion := conclusion.Points(record)[:1] // the other points are the workload's further findings
-		items = append(items, conclusion.Entry(conclusion.Name(record.Object), record.Observed.Pods, onlyConclusion, width))
+		p.WriteString(conclusion.Entry(conclusion.Name(record.Object), record.Observed.Pods, onlyConclusion, width))
 	}
 
-	shown := map[string]bool{} // rejections, which the Pods of a workload share
-	for i := range r.Items {
-		item := &r.Items[i]
-		// Such an item stands for the scan's conclusion, which the loop above has printed.
-		if item.IsWorkload {
-			continue
+	var causes []summary.Cause
+	var fitting [][]*Item
+	for _, group := range r.Groups() {
+		first := group[0]
+		isDetailed := len(first.Matrix) > 0 || len(r.Items) == 1 && first.Rejected == "" && !first.Running
+		switch {
+		case isDetailed:
+			for _, item := range group {
+				item.print(p)
+			}
+		case first.Verdict == placement.Fits:
+			fitting = append(fitting, group)
+		default:
+			causes = append(causes, first.limitObstacles(Cause(group)))
 		}
-
-		text := item.text(width)
-		if item.isPlainRejection() && !shown[item.Rejected] {
-			shown[item.Rejected] = true
-			text += output.Wrap("  "+item.Problem, width, 4) + output.Fix(item.Fixes, "  ", width)
-		}
-		items = append(items, text)
 	}
-	return strings.Join(items, "\n") + output.Notes(r.Notes, width)
+	p.Causes(causes)
+	for _, group := range fitting {
+		printFitting(p, group)
+	}
+
+	if !notesComeFirst {
+		p.Notes(r.Remarks)
+	}
+	return p.String()
 }
 
-func (i *Item) text(width int) string {
-	title := output.Title(i.Object.Kind, i.Object.Namespace, i.Object.Name) + ": "
-	switch {
-	case i.Running:
-		return output.Wrap(title+"Fits, keeps running on "+i.Winner, width, 4)
-	case i.isPlainRejection():
-		return output.Wrap(title+verdictText(i.Verdict)+", it would not be created", width, 4)
+// printFitting says where the Pods of one workload would run.
+func printFitting(p *summary.Printer, group []*Item) {
+	first := group[0]
+	cause := Cause(group)
+	const maxNames = 2
+	subject := first.Object.Kind + " " + output.Some(cause.Names, maxNames)
+	if workload := first.workloadTitle(); workload != "" && len(group) > 1 {
+		subject = output.Plural(len(group), first.Object.Kind) + " of " + workload
 	}
 
-	lines := append([]string{}, i.Reasons...)
-	isLimited := i.maxReasons > 0
-	if isLimited && len(lines) > i.maxReasons {
-		more := len(lines) - i.maxReasons
-		lines = append(lines[:i.maxReasons], fmt.Sprintf("and %d more; use --reasons all to show them", more))
+	switch nodes := Destinations(group); {
+	case first.Running:
+		p.Line(0, summary.List(subject+" would keep running on ", nodes, "."))
+	case len(nodes) == 0: // another scheduler chooses the node
+		p.Line(0, subject+" would fit.")
+	default:
+		p.Line(0, summary.List(subject+" would go to ", nodes, "."))
 	}
-	lines = append(lines, i.unknown...)
-	if i.OldPods > 0 {
-		lines = append(lines, fmt.Sprintf("the rollout stalls: %d old Pod(s) keep running until new ones are available; a higher maxUnavailable would delete them first", i.OldPods))
+	p.Explain(&cause)
+}
+
+// limitObstacles applies --reasons.
+func (i *Item) limitObstacles(cause summary.Cause) summary.Cause {
+	if more := len(cause.Obstacles) - i.maxReasons; i.maxReasons > 0 && more > 0 {
+		cause.Obstacles = cause.Obstacles[:i.maxReasons]
+		cause.Details = slices.Insert(slices.Clone(cause.Details), 0, fmt.Sprintf("and %d more; use --reasons all", more))
 	}
-	if len(i.NodePools) > 0 {
-		lines = append(lines, "only existing nodes were checked; Karpenter may add one from NodePool "+strings.Join(i.NodePools, ", "))
+	return cause
+}
+
+// print writes the verdict on one Pod, why nodes reject it, and its candidates.
+func (i *Item) print(p *summary.Printer) {
+	cause := i.cause()
+	if len(i.Candidates) > 0 {
+		cause.Obstacles = output.MapSlice(i.Reasons, func(reason string) summary.Obstacle { return summary.Obstacle{Text: reason} })
 	}
 	if i.UnmodelledPoints > 0 && len(i.Candidates) > 1 {
-		lines = append(lines, fmt.Sprintf("scoring plugins that are not modelled can change a score by up to %d points", i.UnmodelledPoints))
+		cause.Details = append(cause.Details, fmt.Sprintf("scoring plugins that are not modelled can change a score by up to %d points", i.UnmodelledPoints))
 	}
-	lines = append(lines, i.noEffectLines()...)
-	if len(i.FirstOfGroup) > 0 {
-		lines = append(lines, fmt.Sprintf("the Pod requires its own tag %s, which no scheduled Pod in its namespace has yet; start the group with a Pod that has the tag but does not require it, or use prefer_with_tag",
-			strings.Join(i.FirstOfGroup, ", ")))
-	}
+	cause = i.limitObstacles(cause)
 
-	var b strings.Builder
-	b.WriteString(output.Wrap(title+i.headline(), width, 4))
-	for _, line := range lines {
-		b.WriteString(output.Wrap("  "+line, width, 4))
-	}
-	return b.String() + i.candidateTable(width) + i.explainTable(width)
+	p.Line(0, i.Object.Kind+" "+i.name()+": "+i.describeVerdict())
+	p.Explain(&cause)
+	p.WriteString(i.candidateTable(p.Width) + i.explainTable(p.Width))
 }
 
-func (i *Item) headline() string {
-	text := fmt.Sprintf("%s, %d of %d nodes", verdictText(i.Verdict), i.CandidateCount, i.total)
-	if i.Scheduler != "" {
-		text += fmt.Sprintf("; uses scheduler %s, so only the standard filters were checked", i.Scheduler)
+func (i *Item) describeVerdict() string {
+	if i.Running {
+		return "Fits, keeps running on " + i.Winner
 	}
+
+	text := fmt.Sprintf("%s, %d of %d nodes", verdictText(i.Verdict), i.CandidateCount, i.total)
 	if i.Winner != "" {
 		text += fmt.Sprintf(", %s would choose %s", i.Profile, i.Winner)
 	}
@@ -97,9 +121,6 @@ func (i *Item) headline() string {
 	}
 	if i.Shortfall != "" {
 		text += ", " + i.Shortfall + " short"
-	}
-	if i.Full != "" {
-		text += ", " + i.Full
 	}
 	return text
 }
@@ -110,17 +131,6 @@ func verdictText(v placement.Verdict) string {
 		return "may fit"
 	}
 	return string(v)
-}
-
-// noEffectLines explains why the Pod's binary affinity preferences could not take effect.
-func (i *Item) noEffectLines() []string {
-	switch {
-	case i.Informative: // the preferences could take effect, or the Pod has none
-		return nil
-	case i.AffineNode != "": // the node that the Pod prefers most is not a candidate
-		return []string{fmt.Sprintf("binary affinity has no effect: %s (%s)", i.InformativeReason, i.AffineNode)}
-	}
-	return []string{"binary affinity has no effect: " + i.InformativeReason}
 }
 
 // candidateTable lists the best candidates. If the Pod has binary affinity preferences, it also

@@ -8,6 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -25,6 +26,10 @@ type Report struct {
 
 	// Incomplete is true if something that could change the verdict was not evaluated.
 	Incomplete bool `json:"-"`
+	// Remarks has the Notes that a user can act on.
+	Remarks []summary.Note `json:"-"`
+
+	pending bool // the items are those that wait for a node
 }
 
 // Item is the preview of one Pod or Machine, or of the rollout of an existing workload.
@@ -63,11 +68,12 @@ type Item struct {
 	// IsWorkload is true if the item stands for all Pods of a workload, and only repeats its conclusion.
 	IsWorkload bool `json:"-"`
 
-	workload   audit.Object // the object in the manifests that the Pod comes from
-	needsNode  *corev1.Pod  // the Pod, if it fits nowhere and a new node could help
-	total      int          // number of nodes considered
-	unknown    []string     // lines of text output that say what was not evaluated or not read
-	maxReasons int          // number of reasons in text output; 0 for all
+	workload   audit.Object       // the object in the manifests that the Pod comes from
+	needsNode  *corev1.Pod        // the Pod, if it fits nowhere and a new node could help
+	total      int                // number of nodes considered
+	unknown    []string           // lines of text output that say what was not evaluated or not read
+	obstacles  []summary.Obstacle // set if there is no candidate
+	maxReasons int                // number of reasons in text output; 0 for all
 }
 
 // Candidate is a node that passes all filters. Candidates are listed best first.
@@ -161,6 +167,9 @@ func (in *interner) item(p *placement.Preview) Item {
 		Reasons:           output.NonNil(p.AllReasons()),
 		total:             p.Total,
 		unknown:           p.Unknown(),
+	}
+	if len(p.Candidates) == 0 {
+		i.obstacles = summary.Obstacles(p)
 	}
 	if p.Shortfall != nil {
 		i.Shortfall = p.Shortfall.Short()

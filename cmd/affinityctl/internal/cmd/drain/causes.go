@@ -1,0 +1,181 @@
+package drain
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
+)
+
+// This file describes the causes that a drain and a maintenance plan have in common, and sums them up for a headline.
+
+// Reasons of the causes that are no Blocker.
+const (
+	// ReasonUnmanaged means that no controller recreates the Pod.
+	ReasonUnmanaged = "Unmanaged"
+	// ReasonMayNotFit means that the replacement has a node, but is not certain to get it.
+	ReasonMayNotFit = "MayNotFit"
+	// ReasonUnread means that some input is missing.
+	ReasonUnread = "Unread"
+
+	reasonUnusableNode  = "UnusableNode" // a node fits the placeholder, but not the Pod
+	reasonNoPlaceholder = "NoPlaceholder"
+)
+
+// phrase describes a Reason in a headline: for one object, and for several.
+type phrase struct{ reason, one, many string }
+
+// phrases is in the order in which causes are reported. A Pod without a controller comes first, because it is lost.
+// Pods that fit nowhere can have many causes, so they come last among the blockers, where they hide no other.
+var phrases = []phrase{
+	{ReasonUnmanaged, "has no controller", "have no controller"},
+	{ReasonDenied, "could not be recreated", "could not be recreated"},
+	{ReasonNotReplaced, "would fail its Job or workflow", "would fail their Jobs or workflows"},
+	{ReasonReturns, "may return despite the cordon", "may return despite the cordon"},
+	{ReasonBudget, "forbids an eviction", "forbid evictions"},
+	{ReasonNoPlace, "fits on no other node", "fit on no other node"},
+	{ReasonMayNotFit, "may not fit elsewhere", "may not fit elsewhere"},
+	{reasonUnusableNode, "fits elsewhere, but not on every node that a placeholder may reserve", "fit elsewhere, but not on every node that a placeholder may reserve"},
+	{reasonNoPlaceholder, "no capacity can be reserved", ""},
+	{ReasonUnread, "some input is missing", ""},
+}
+
+// rank returns the position of a cause's reason in phrases.
+func rank(c summary.Cause) int {
+	return slices.IndexFunc(phrases, func(p phrase) bool { return p.reason == c.Reason })
+}
+
+// GroupCauses merges equal causes, and puts them in the order of a report.
+func GroupCauses(causes []summary.Cause) []summary.Cause {
+	groups := summary.Group(causes)
+	slices.SortStableFunc(groups, func(a, b summary.Cause) int {
+		return cmp.Or(cmp.Compare(a.Severity, b.Severity), rank(a)-rank(b), len(b.Names)-len(a.Names))
+	})
+	return groups
+}
+
+// Headline completes the start of a sentence with the worst of the causes, as far as they fit on the line.
+// causes is a result of GroupCauses, and is not empty.
+func Headline(start string, causes []summary.Cause) string {
+	worst := slices.DeleteFunc(slices.Clone(causes), func(c summary.Cause) bool { return c.Severity != causes[0].Severity })
+
+	var text string
+	var lastNames []string
+	for _, same := range output.GroupBy(worst, func(c summary.Cause) string { return c.Reason + " " + c.Kind }) {
+		var names []string
+		for _, c := range same {
+			names = append(names, c.Names...)
+		}
+		names = sets.List(sets.New(names...))
+
+		wordings := headlineClauses(&same[0], names, slices.Equal(names, lastNames))
+		if text != "" {
+			wordings = output.MapSlice(wordings, func(clause string) string { return text + ", and " + clause })
+		}
+		at := slices.IndexFunc(wordings, func(wording string) bool { return len(start+wording) < output.MaxLine })
+		if at < 0 && text != "" {
+			break
+		}
+		text, lastNames = wordings[max(at, 0)], names
+	}
+	return start + text + "."
+}
+
+// headlineClauses returns the clause of a headline for the objects that share the reason of a cause, and then its
+// shorter forms. areKnown is true if the previous clause is about the same objects.
+func headlineClauses(c *summary.Cause, names []string, areKnown bool) []string {
+	says := phrases[rank(*c)]
+	count := output.Plural(len(names), c.Kind)
+	switch {
+	case len(names) == 0:
+		return []string{says.one}
+	case len(names) == 1 && areKnown:
+		return []string{"it " + says.one}
+	case len(names) == 1:
+		return []string{c.Kind + " " + names[0] + " " + says.one, count + " " + says.one}
+	case c.Reason == ReasonUnmanaged:
+		return []string{c.Kind + " " + output.Some(names, 1) + " " + says.many, count + " " + says.many}
+	}
+	return []string{count + " " + says.many}
+}
+
+func podCause(severity summary.Severity, reason, pod, problem string) summary.Cause {
+	return summary.Cause{Severity: severity, Reason: reason, Kind: "Pod", Names: []string{pod}, Problem: problem}
+}
+
+// UnmanagedCause describes a Pod without a controller.
+func UnmanagedCause(pod string) summary.Cause {
+	return podCause(summary.Blocking, ReasonUnmanaged, pod, "kubectl drain evicts such a Pod only if forced, and nothing recreates it")
+}
+
+// BlockerCause describes a result of ReplacementBlocker. A denial loses the name of its Pod, so that the Pods of a
+// workload share the cause.
+func (p *Predictor) BlockerCause(b *Blocker, replacement *placement.Request) summary.Cause {
+	cause := podCause(summary.Blocking, b.Reason, b.Pod, b.Message)
+	cause.Kind = replacement.Object.Kind
+	if b.Reason == ReasonDenied {
+		rejection := p.model.Rejection(replacement)
+		cause.Problem = "its replacement would be denied"
+		cause.Details = []string{rejection.Problem}
+		cause.Fixes = rejection.Fixes
+	}
+	return cause
+}
+
+// NoPlaceCause describes a Pod or Machine for which the simulation found no node. possible lists the nodes that could
+// fit it if the other Pods were placed differently.
+func NoPlaceCause(name string, preview *placement.Preview, possible []string) summary.Cause {
+	cause := podCause(summary.Blocking, ReasonNoPlace, name, "no other node fits")
+	cause.Kind = preview.Object.Kind
+	cause.Obstacles = summary.Obstacles(preview)
+	if len(possible) > 0 {
+		cause.Problem = "no node fits after the other Pods move"
+	}
+	return cause
+}
+
+// UnreadCauses converts notes about missing input that could block a drain.
+func UnreadCauses(notes []string) []summary.Cause {
+	return output.MapSlice(notes, func(note string) summary.Cause {
+		return summary.Cause{Severity: summary.Uncertain, Reason: ReasonUnread, Problem: "Missing input: " + note}
+	})
+}
+
+// Cause describes the loss of the Pod.
+func (u Unreplaced) Cause() summary.Cause {
+	if u.Fails {
+		return podCause(summary.Blocking, ReasonNotReplaced, u.Pod, u.Why)
+	}
+	return podCause(summary.Harmless, ReasonNotReplaced, u.Pod, "no other node is needed, because "+u.Why)
+}
+
+// Cause describes how the budget blocks or slows evictions.
+func (b Budget) Cause() summary.Cause {
+	cause := summary.Cause{Severity: summary.Blocking, Reason: ReasonBudget, Kind: "PodDisruptionBudget", Names: []string{b.Budget}, Problem: b.effect()}
+	if !b.Stops {
+		cause.Severity = summary.Harmless
+	} else if b.Why == surge.TooFew {
+		cause.Details = []string{"Add a ready replica, or relax the budget."}
+	}
+	return cause
+}
+
+// Describe explains how the budget blocks or slows the eviction of its Pods. The text follows the budget's name.
+func (b Budget) Describe() string { return b.effect() + ": " + output.JoinShort(b.Pods) }
+
+func (b Budget) effect() string {
+	if !b.Stops {
+		return fmt.Sprintf("allows %d of %d evictions at once, so it takes %d rounds", b.Allowed, len(b.Pods), b.Rounds)
+	}
+	return cmp.Or(map[string]string{
+		surge.TooFew: "currently allows no evictions",
+		surge.Stale:  "allows no evictions until its status catches up with its spec",
+		surge.Shared: "selects the same Pods as another budget, so their eviction always fails",
+	}[b.Why], b.Why)
+}

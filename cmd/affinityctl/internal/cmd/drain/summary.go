@@ -1,0 +1,256 @@
+package drain
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
+)
+
+// This file decides whether a node can be drained. It joins the two results of the simulation, where the evicted Pods
+// fit and where the placeholder fits, into one list of causes. The headline and the exit status follow from that list.
+
+// maxNamedHosts limits the nodes that a remark about the placeholder names.
+const maxNamedHosts = 2
+
+// conclude sets Certain, and the headline and causes of the Summary. unread describes the missing input that could
+// block the drain.
+func (r *Report) conclude(sim *surge.Report, predictor *Predictor, unread []string) {
+	var causes []summary.Cause
+	for _, pod := range r.Unmanaged {
+		causes = append(causes, UnmanagedCause(pod))
+	}
+	for _, place := range slices.Concat(sim.Elsewhere, sim.Machines) {
+		causes = append(causes, placeCauses(sim, predictor, &place)...)
+	}
+	causes = GroupCauses(slices.Concat(causes, output.MapSlice(r.Unreplaced, Unreplaced.Cause), output.MapSlice(r.Budgets, Budget.Cause),
+		placeholderCauses(sim), UnreadCauses(unread)))
+
+	// A Pod without a controller does not count, because the user can force its eviction.
+	r.Certain = !slices.ContainsFunc(causes, func(c summary.Cause) bool { return c.Severity != summary.Harmless && c.Reason != ReasonUnmanaged })
+	r.Summary.Causes = causes
+	r.Summary.Headline = r.headline()
+}
+
+func (r *Report) headline() string {
+	subject := "The drain of " + r.Candidate
+	causes := r.Summary.Causes
+	isContended := func(e Elsewhere) bool { return e.Verdict == VerdictContended }
+
+	switch {
+	case !r.Certain && causes[0].Severity == summary.Blocking:
+		return Headline(subject+" is blocked: ", causes)
+	case !r.Certain:
+		return Headline(subject+" is uncertain: ", causes)
+	case len(r.Unmanaged) > 0:
+		return Headline(subject+" can go ahead only if forced: ", causes)
+	case len(r.Elsewhere)+len(r.Machines) == 0:
+		return subject + " can go ahead: no Pod needs to move."
+	case slices.ContainsFunc(r.Elsewhere, isContended):
+		return subject + " can go ahead, but its Pods fit only if the scheduler packs them well."
+	}
+	return subject + " can go ahead: " + CountMovers(len(r.Elsewhere), len(r.Machines)) + ", and there is room."
+}
+
+// placeCauses returns what keeps an evicted Pod or Machine from another node, or may keep it.
+func placeCauses(sim *surge.Report, predictor *Predictor, place *surge.Place) (causes []summary.Cause) {
+	name := place.Pod.String()
+	if blocker := ReplacementBlocker(name, place.Request, place.Returns); blocker != nil {
+		causes = append(causes, predictor.BlockerCause(blocker, place.Request))
+		if blocker.Reason == ReasonDenied || place.Request.NodeName != "" {
+			return causes // that explains why no node fits
+		}
+	}
+
+	hosts, refusals := findRefusingHosts(sim, place)
+	switch {
+	case place.Node == "":
+		causes = append(causes, unplacedCause(sim, place, hosts))
+	case len(hosts) > 0:
+		causes = append(causes, unusableNodeCause(sim, hosts, refusals))
+	}
+
+	if place.Preview.Doubtful() && !place.Nowhere() {
+		cause := podCause(summary.Uncertain, ReasonMayNotFit, name, strings.Join(place.Preview.Unknown(), "; "))
+		cause.Kind = place.Preview.Object.Kind
+		causes = append(causes, cause)
+	}
+	return causes
+}
+
+// findRefusingHosts returns the nodes that fit the placeholder but not an evicted Pod, and the reason of each.
+func findRefusingHosts(sim *surge.Report, place *surge.Place) (hosts []string, refusals []surge.Refused) {
+	if isMachine(place) {
+		return nil, nil
+	}
+
+	for _, host := range sim.Hosts {
+		_, fitsPlaceholder := slices.BinarySearch(sim.Size().Absorb, host.Node)
+		at := slices.IndexFunc(host.Refused, func(r surge.Refused) bool { return r.Pod == place.Pod })
+		if fitsPlaceholder && at >= 0 {
+			hosts = append(hosts, host.Node)
+			refusals = append(refusals, host.Refused[at])
+		}
+	}
+	return hosts, refusals
+}
+
+func isMachine(place *surge.Place) bool { return place.Request.Pod == nil }
+
+// unplacedCause describes a Pod or Machine that found no node, and says whether a new one would help.
+func unplacedCause(sim *surge.Report, place *surge.Place, refusingHosts []string) summary.Cause {
+	cause := NoPlaceCause(place.Pod.String(), place.Preview, place.Possible)
+	if fitsWithTheOthers := len(sim.Size().Absorb) > 0 && len(refusingHosts) == 0; fitsWithTheOthers && !place.Nowhere() && !isMachine(place) {
+		cause.Severity = summary.Harmless
+		cause.Details = []string{"It fits wherever the placeholder fits."}
+		return cause
+	}
+
+	// refusal returns why a new node rejects the Pod or Machine, or nil.
+	refusal := func(twin *surge.Twin) *placement.Reason {
+		refused := twin.Refused
+		if isMachine(place) {
+			refused = twin.Machines
+		}
+		if at := slices.IndexFunc(refused, func(r surge.Refused) bool { return r.Pod == place.Pod }); at >= 0 {
+			return refused[at].Reason
+		}
+		return nil
+	}
+	reason := refusal(sim.New)
+	otherType := slices.IndexFunc(sim.Types, func(twin *surge.Twin) bool { return refusal(twin) == nil })
+
+	switch {
+	case reason == nil:
+		cause.Details = []string{"A new node of the same type would help."}
+		if len(refusingHosts) > 0 {
+			cause.Option = wholeNodeOption(sim, place.Pod.String())
+		}
+	case otherType >= 0:
+		cause.Details = []string{fmt.Sprintf("A new node of type %s would help.", sim.Types[otherType].Type)}
+	case slices.ContainsFunc(cause.Obstacles, func(o summary.Obstacle) bool { return o.Stage == reason.Stage }):
+		cause.Details = []string{"A new node would not help either."}
+	default:
+		cause.Details = []string{"A new node would not help either: " + reason.Summary()}
+	}
+
+	if len(refusingHosts) > 0 {
+		cause.Details = append(cause.Details, "Nodes that fit only the placeholder: "+output.Some(refusingHosts, maxNamedHosts))
+	}
+	if reason != nil && reason.Stage == placement.StageTaints && len(sim.Marks) > 0 {
+		cause.Option = summary.Note{Text: "if a new node lacks that taint, name it", Flag: "--maintenance-taint", Value: sim.Marks[0]}
+	}
+	return cause
+}
+
+// unusableNodeCause describes a Pod that fits on some node, but not on all that fit the placeholder. refusals is
+// parallel to hosts.
+func unusableNodeCause(sim *surge.Report, hosts []string, refusals []surge.Refused) summary.Cause {
+	pod := refusals[0].Pod.String()
+	cause := podCause(summary.Uncertain, reasonUnusableNode, pod, "may not fit where the placeholder lands")
+	cause.Option = wholeNodeOption(sim, pod)
+
+	positions := make([]int, len(hosts))
+	for i := range positions {
+		positions[i] = i
+	}
+	for _, same := range output.GroupBy(positions, func(i int) string { return refusals[i].Reason.Stage }) {
+		first := &refusals[same[0]]
+		nodes := output.MapSlice(same, func(i int) string { return hosts[i] })
+		cause.Details = append(cause.Details, summary.List(describeReason(first.Reason)+" rules out ", nodes, "; "+sim.Remedy(first)))
+	}
+	return cause
+}
+
+// describeReason names the constraint behind a filter failure, in words that hold for all nodes that fail that filter.
+func describeReason(reason *placement.Reason) string {
+	switch {
+	case reason.Stage == placement.StageResources:
+		return "a lack of free " + reason.Short[0].Resource
+	case reason.Stage != placement.StageAntiAffinity || reason.TopologyKey == "":
+		return fmt.Sprintf("%q", reason.Summary())
+	}
+
+	scope := strings.TrimPrefix(strings.TrimPrefix(reason.TopologyKey, "topology."), corev1.ResourceDefaultNamespacePrefix)
+	if reason.Existing {
+		return "the " + scope + " anti-affinity of other Pods"
+	}
+	return "its " + scope + " anti-affinity"
+}
+
+// wholeNodeOption recommends a whole-node placeholder, if every node that fits one would also fit the Pod.
+func wholeNodeOption(sim *surge.Report, pod string) summary.Note {
+	whole := sim.WholeNode
+	isPossible := sim.Mode != surge.WholeNode && whole.Reserves() && whole.OverQuota == nil && whole.Headroom != surge.InsufficientHeadroom
+	newNodeFits := len(whole.Absorb) > 0 || len(sim.New.Refused) == 0
+	if !isPossible || !newNodeFits || slices.Contains(keyStrings(whole.Unplaced), pod) {
+		return summary.Note{}
+	}
+
+	if len(whole.Absorb) == 0 {
+		return summary.Note{Text: "if an autoscaler adds nodes, reserve a whole one", Flag: "--whole-node"}
+	}
+	return summary.Note{Text: "reserve a whole node", Flag: "--whole-node"}
+}
+
+// placeholderCauses returns why no capacity can be reserved. A denial is not among them, because the user can choose
+// another namespace.
+func placeholderCauses(sim *surge.Report) (causes []summary.Cause) {
+	add := func(severity summary.Severity, problem string) {
+		causes = append(causes, summary.Cause{Severity: severity, Reason: reasonNoPlaceholder, Problem: problem})
+	}
+
+	size := sim.Size()
+	for _, refused := range size.Refused {
+		add(summary.Uncertain, fmt.Sprintf("The placeholder cannot request %s: the node has none left beside its DaemonSet and static Pods.", refused.Resource))
+	}
+	if size.OverQuota != nil {
+		add(summary.Uncertain, "The placeholder exceeds a quota, so even a new node would not help: "+size.OverQuota.String())
+	}
+	if size.Headroom == surge.InsufficientHeadroom && len(size.Absorb) == 0 {
+		add(summary.Uncertain, exceededLimitNote(size))
+	}
+	return causes
+}
+
+// placeholderNotes returns what the user should know before creating the placeholder.
+func (r *Report) placeholderNotes(sim *surge.Report, predictor *Predictor) (notes []summary.Note) {
+	if len(r.Machines) > 0 {
+		notes = summary.Notes([]string{"move the Machines yourself: kubectl drain does not move them, and a placeholder reserves nothing for them"})
+	}
+	if r.Placeholder == nil {
+		return notes
+	}
+	if denied := r.Placeholder.Denied; denied != "" {
+		return append(notes, predictor.DeniedPlaceholderNote(denied))
+	}
+
+	for _, n := range r.Narrowing {
+		excludes := " " + n.Label + "=" + n.Value + " excludes "
+		isUseful := func(p surge.Place) bool {
+			return p.Pod.String() != n.BoundBy && slices.ContainsFunc(p.Preview.Candidates, func(c placement.Candidate) bool { return slices.Contains(n.Excluded, c.Node) })
+		}
+
+		switch {
+		case len(n.Excluded) == 0:
+		case n.BoundBy != "" && len(r.Absorb) == 0 && slices.ContainsFunc(sim.Elsewhere, isUseful):
+			notes = append(notes, summary.Note{Text: summary.List("the label"+excludes, n.Excluded, "; "+n.BoundBy+" needs it, but other Pods do not; ignore it"), Flag: "--no-require-same"})
+		case n.BoundBy != "":
+		case n.Required:
+			notes = append(notes, summary.Note{Text: summary.List("requiring"+excludes, n.Excluded, "; a new node needs that label too")})
+		case r.WholeNode:
+			text := summary.List("if new nodes always have "+n.Label+"="+n.Value+", exclude ", n.Excluded, "")
+			notes = append(notes, summary.Note{Text: text, Flag: "--require-same", Value: n.Label})
+		}
+	}
+	if len(sim.Equals()) > 0 {
+		notes = append(notes, summary.Note{Text: "delete the placeholder before the drain, or give it a low priority", Flag: "--priority-class"})
+	}
+	return notes
+}

@@ -1,0 +1,213 @@
+package preview
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// This file sums up a preview, for the text report and the web UI. Several lines are about binary affinity, which is an
+// annotation in which a Pod names the tags of other Pods that it wants to run with, or away from.
+
+// Headline says in one sentence whether the Pods can be scheduled.
+func (r *Report) Headline() string {
+	allFit := r.Worst() == placement.Fits
+
+	// An item that stands for a workload has no number of Pods.
+	isOverruled := slices.ContainsFunc(r.Items, func(i Item) bool { return i.IsWorkload })
+	switch {
+	case allFit && r.Incomplete:
+		return "The preview is incomplete: something that could change the answer was not evaluated."
+	case len(r.Items) == 0 && r.pending:
+		return "No Pod or Machine is waiting for a node."
+	case len(r.Items) == 0:
+		return "There is nothing to schedule."
+	case isOverruled && allFit:
+		return "All Pods can run."
+	case isOverruled:
+		return "The Pods cannot all run: " + r.countFailingWorkloads() + "."
+	}
+	return r.countResults()
+}
+
+// countResults says how many of the Pods fit. It speaks of their workload if they all have the same.
+func (r *Report) countResults() string {
+	count := map[summary.Severity]int{}
+	rejected := 0
+	for i := range r.Items {
+		count[r.Items[i].severity()]++
+		if r.Items[i].Rejected != "" {
+			rejected++
+		}
+	}
+	total, unfit, doubtful := len(r.Items), count[summary.Blocking], count[summary.Uncertain]
+
+	first := &r.Items[0]
+	pods := r.countItems()
+	subject := output.Title(first.Object.Kind, first.Object.Namespace, first.Object.Name)
+	hasOtherWorkload := slices.ContainsFunc(r.Items, func(i Item) bool { return i.workload != first.workload })
+	if workload := first.workloadTitle(); workload != "" && !hasOtherWorkload {
+		switch {
+		case rejected == total:
+			return fmt.Sprintf("%s cannot run: its Pods would be rejected.", workload)
+		case unfit == total:
+			return fmt.Sprintf("%s cannot run %s: no node fits.", workload, pods)
+		case unfit > 0:
+			return fmt.Sprintf("%s can run only %d of %s.", workload, total-unfit, pods)
+		case doubtful > 0:
+			return fmt.Sprintf("It is uncertain whether %s can run %s.", workload, pods)
+		}
+		return fmt.Sprintf("%s can run %s.", workload, pods)
+	}
+
+	if affected := cmp.Or(unfit, doubtful, total); affected < total {
+		subject = fmt.Sprintf("%d of %s", affected, pods)
+	} else if total > 1 {
+		subject = "The " + pods
+	}
+	switch {
+	case rejected > 0 && rejected == unfit:
+		return subject + " would be rejected."
+	case unfit > 0:
+		return subject + " cannot be scheduled."
+	case doubtful > 0:
+		return subject + " may not fit: some constraints were not checked."
+	}
+	return subject + " can be scheduled."
+}
+
+// countItems returns a phrase such as "3 Pods".
+func (r *Report) countItems() string {
+	kind := r.Items[0].Object.Kind
+	if slices.ContainsFunc(r.Items, func(i Item) bool { return i.Object.Kind != kind }) {
+		return fmt.Sprintf("%d Pods and Machines", len(r.Items))
+	}
+	if r.pending {
+		kind = "waiting " + kind
+	}
+	return output.Plural(len(r.Items), kind)
+}
+
+// countFailingWorkloads names the workload that does not fit, or counts them.
+func (r *Report) countFailingWorkloads() string {
+	failing := slices.DeleteFunc(slices.Clone(r.Items), func(i Item) bool { return i.Verdict == placement.Fits })
+	workloads := output.GroupBy(failing, func(i Item) audit.Object { return i.workload })
+	at := slices.IndexFunc(r.Records, func(record *audit.WorkloadRecord) bool { return record.Object == failing[0].workload })
+	if len(workloads) > 1 || at < 0 {
+		return "there is a problem with " + output.Plural(len(workloads), "workload")
+	}
+	return conclusion.Name(r.Records[at].Object) + " " + conclusion.CountPhrase(r.Records[at].Conclusion)
+}
+
+// workloadTitle names the workload that the Pod or Machine comes from, or returns "" if it has none.
+func (i *Item) workloadTitle() string {
+	if i.workload.Kind == "" || i.workload.Kind == i.Object.Kind {
+		return ""
+	}
+	return output.Title(i.workload.Kind, i.workload.Namespace, i.workload.Name)
+}
+
+// Groups returns the Pods and Machines that have the same result, those that do not fit first. Those that fit are
+// grouped by workload. The items that only repeat the conclusion about a workload are left out.
+func (r *Report) Groups() [][]*Item {
+	var items []*Item
+	for i := range r.Items {
+		if !r.Items[i].IsWorkload {
+			items = append(items, &r.Items[i])
+		}
+	}
+
+	groups := output.GroupBy(items, func(i *Item) string {
+		cause := i.cause()
+		if i.Verdict == placement.Fits {
+			return fmt.Sprint(cause.Key(), i.workloadTitle(), i.Running)
+		}
+		return cause.Key()
+	})
+	slices.SortStableFunc(groups, func(a, b []*Item) int { return cmp.Or(cmp.Compare(a[0].severity(), b[0].severity()), len(b)-len(a)) })
+	return groups
+}
+
+// Cause returns what the items of one of the Groups have in common.
+func Cause(group []*Item) summary.Cause {
+	cause := summary.Group(output.MapSlice(group, (*Item).cause))[0]
+	shortfall := group[0].Shortfall
+	if shortfall != "" && !slices.ContainsFunc(group, func(i *Item) bool { return i.Shortfall != shortfall }) {
+		cause.Problem += ", " + shortfall + " short"
+	}
+	return cause
+}
+
+func (i *Item) severity() summary.Severity {
+	switch i.Verdict {
+	case placement.Fits:
+		return summary.Harmless
+	case placement.MayFit:
+		return summary.Uncertain
+	}
+	return summary.Blocking
+}
+
+// cause describes the result, without what differs between the Pods of a workload.
+func (i *Item) cause() summary.Cause {
+	c := summary.Cause{Severity: i.severity(), Kind: i.Object.Kind, Names: []string{i.name()}, Problem: verdictText(i.Verdict)}
+	if i.Rejected != "" {
+		c.Problem += ", it would not be created"
+		c.Details = []string{cmp.Or(i.Problem, i.Rejected)}
+		c.Fixes = i.Fixes
+		return c
+	}
+
+	if i.CandidateCount == 0 && !i.Running {
+		c.Problem += fmt.Sprintf(", 0 of %d nodes", i.total)
+	}
+	c.Obstacles = i.obstacles
+	if i.Full != "" {
+		c.Details = append(c.Details, i.Full)
+	}
+	c.Details = append(c.Details, i.unknown...)
+	if i.Scheduler != "" {
+		c.Details = append(c.Details, "it uses scheduler "+i.Scheduler+", so only the standard filters were checked")
+	}
+	if i.OldPods > 0 {
+		c.Details = append(c.Details, fmt.Sprintf("the rollout stalls with %s still running; a higher maxUnavailable would delete old Pods first", output.Plural(i.OldPods, "old Pod")))
+	}
+	if len(i.NodePools) > 0 {
+		c.Details = append(c.Details, summary.List("only existing nodes were checked; Karpenter may add one from NodePool ", i.NodePools, ""))
+	}
+	if len(i.FirstOfGroup) > 0 {
+		c.Details = append(c.Details, "it requires its own tag "+strings.Join(i.FirstOfGroup, ", ")+", which no scheduled Pod in its namespace has yet",
+			"start the group with a Pod that has the tag but does not require it, or use prefer_with_tag")
+	}
+
+	// InformativeReason says why the Pod's preferences could not take effect, and AffineNode is the node that it prefers.
+	if !i.Informative && i.InformativeReason != "" {
+		text := "binary affinity has no effect: " + i.InformativeReason
+		if i.AffineNode != "" {
+			text += " (" + i.AffineNode + ")"
+		}
+		c.Details = append(c.Details, text)
+	}
+	return c
+}
+
+func (i *Item) name() string {
+	return strings.TrimPrefix(i.Object.Namespace+"/"+i.Object.Name, "/")
+}
+
+// Destinations returns the distinct nodes that the scheduler would choose for the items, in their order.
+func Destinations(items []*Item) (nodes []string) {
+	for _, same := range output.GroupBy(items, func(i *Item) string { return i.Winner }) {
+		if node := same[0].Winner; node != "" {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}

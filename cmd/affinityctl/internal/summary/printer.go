@@ -1,0 +1,99 @@
+package summary
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+const (
+	maxCauses = 20
+	// maxRepeatedText is the length up to which repeating an obstacle is shorter than referring to it.
+	maxRepeatedText = 40
+)
+
+// List joins as many names as fit on an indented line between before and after, and counts the rest.
+func List(before string, names []string, after string) string {
+	const indentation = 6 // enough for "note: "
+	shown := output.MaxListed
+	for shown > 1 && indentation+len(before+output.Some(names, shown)+after) > output.MaxLine {
+		shown--
+	}
+	return before + output.Some(names, shown) + after
+}
+
+// Printer builds a text report.
+type Printer struct {
+	strings.Builder
+	Width int // of the terminal; 0 for none
+
+	printedObstacles []string
+}
+
+// Line escapes and prints a line. Without a terminal, a line that is too long continues after its last clause that fits.
+func (p *Printer) Line(indent int, text string) {
+	margin := strings.Repeat(" ", indent)
+	for p.Width == 0 && len(margin+text) > output.MaxLine {
+		end := findBreak(text[:output.MaxLine-len(margin)])
+		if end < 0 {
+			break
+		}
+		p.WriteString(output.Wrap(margin+text[:end], 0, 0))
+		margin, text = strings.Repeat(" ", indent+2), text[end+1:]
+	}
+	p.WriteString(output.Wrap(margin+text, p.Width, indent+2))
+}
+
+// findBreak returns the position of the space at which a line is best broken, or -1.
+func findBreak(line string) int {
+	for _, separator := range []string{"; ", ": ", ", "} {
+		if at := strings.LastIndex(line, separator); at > len(line)/3 {
+			return at + 1
+		}
+	}
+	return strings.LastIndex(line, " ")
+}
+
+// Causes prints an entry for each cause, up to a limit.
+func (p *Printer) Causes(causes []Cause) {
+	for i := range causes[:min(maxCauses, len(causes))] {
+		c := &causes[i]
+		if c.Kind == "" {
+			p.Line(0, c.Problem)
+		} else {
+			p.Line(0, List(c.Kind+" ", c.Names, ": "+c.Problem))
+		}
+		p.Explain(c)
+	}
+	if more := len(causes) - maxCauses; more > 0 {
+		p.Line(0, fmt.Sprintf("and %s; -o json lists all", output.Plural(more, "more cause")))
+	}
+}
+
+// Explain prints the indented lines of a cause.
+func (p *Printer) Explain(c *Cause) {
+	for _, o := range c.Obstacles {
+		if o.Stage != "" && len(o.Text) > maxRepeatedText && slices.Contains(p.printedObstacles, o.Text) {
+			o.Text = strings.ReplaceAll(o.Stage, "_", " ") + ", as above"
+		}
+		p.printedObstacles = append(p.printedObstacles, o.Text)
+		p.Line(2, o.String())
+	}
+	for _, detail := range c.Details {
+		p.Line(2, detail)
+	}
+
+	p.WriteString(output.Fix(c.Fixes, "  ", p.Width))
+	if c.Option.Text != "" {
+		p.Line(2, "fix: "+c.Option.String())
+	}
+}
+
+// Notes prints notes.
+func (p *Printer) Notes(notes []Note) {
+	for _, note := range notes {
+		p.Line(0, "note: "+note.String())
+	}
+}

@@ -1,0 +1,105 @@
+// Package summary holds the answer of a simulation, which is a drain, a maintenance plan or a preview. The text
+// report and the web UI show the same Summary. Its texts name no flag, so that the web UI can offer a link instead.
+package summary
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/fix"
+)
+
+// Summary is the answer, its causes with the most important one first, and the notes that a user can act on.
+type Summary struct {
+	Headline string
+	Causes   []Cause
+	Notes    []Note
+}
+
+// Severity is the effect of a Cause on the answer.
+type Severity int
+
+// The severities, from the worst.
+const (
+	Blocking Severity = iota
+	Uncertain
+	Harmless
+)
+
+// Cause is a problem, with the objects that have it.
+type Cause struct {
+	Severity  Severity
+	Reason    string   // a short identifier, such as NoPlace
+	Kind      string   // of the objects; empty if the problem concerns no object
+	Names     []string // namespace/name
+	Problem   string
+	Obstacles []Obstacle
+	Details   []string
+	Fixes     []fix.Fix
+	Option    Note // another way to run the command that avoids the problem; optional
+}
+
+// Note is a remark, which may recommend an option of the command.
+type Note struct {
+	Text        string // if Flag is set, it ends with the action that the flag performs
+	Flag, Value string
+}
+
+// String returns the note for the command line.
+func (n Note) String() string {
+	if n.Flag == "" {
+		return n.Text
+	}
+	return strings.TrimSpace(n.Text + " with " + n.Flag + " " + n.Value)
+}
+
+// Notes converts texts that recommend no option, and drops the repeated ones.
+func Notes(lists ...[]string) (notes []Note) {
+	seen := map[string]bool{}
+	for _, text := range slices.Concat(lists...) {
+		if !seen[text] {
+			seen[text] = true
+			notes = append(notes, Note{Text: text})
+		}
+	}
+	return notes
+}
+
+// Key is equal for causes that Group merges. Only the first obstacle counts, and the fixes do not, because
+// they name each workload.
+func (c *Cause) Key() string {
+	obstacle := ""
+	if len(c.Obstacles) > 0 {
+		obstacle = c.Obstacles[0].Rule
+	}
+	return fmt.Sprintf("%d %q %q", c.Severity, []string{c.Reason, c.Kind, c.Problem, obstacle, c.Option.String()}, c.Details)
+}
+
+// Group merges the causes that have the same Key.
+func Group(causes []Cause) []Cause {
+	return output.MapSlice(output.GroupBy(causes, func(c Cause) string { return c.Key() }), merge)
+}
+
+func merge(same []Cause) Cause {
+	merged := same[0]
+	merged.Names = nil
+	seen := map[string]bool{} // a rolling plan can evict a Pod twice
+	sameFixes := true
+	for _, c := range same {
+		for _, name := range c.Names {
+			if !seen[name] {
+				seen[name] = true
+				merged.Names = append(merged.Names, name)
+			}
+		}
+		merged.Obstacles = commonObstacles(merged.Obstacles, c.Obstacles)
+		sameFixes = sameFixes && output.Fix(c.Fixes, "", 0) == output.Fix(merged.Fixes, "", 0)
+	}
+
+	if !sameFixes {
+		merged.Details = append(slices.Clone(merged.Details), "The fix is for the first of them.")
+	}
+	return merged
+}
