@@ -87,10 +87,11 @@ type shownCause struct {
 
 // Causes returns what blocks the drain or the plan, or makes it uncertain.
 func (v *drainView) Causes() []shownCause {
+	const maxNames = 3 // the page lists every Pod further down
 	kinds := map[summary.Severity]string{summary.Blocking: "denied", summary.Uncertain: "warned", summary.Harmless: "kept"}
 	causes, _ := firstRows(v.Summary.Causes, pageSize)
 	return output.MapSlice(causes, func(c summary.Cause) shownCause {
-		return shownCause{c, chip{kinds[c.Severity], c.Reason}, c.Kind + " " + output.Some(c.Names, maxGraphRows)}
+		return shownCause{c, chip{kinds[c.Severity], c.Reason}, c.Kind + " " + output.Some(c.Names, maxNames)}
 	})
 }
 
