@@ -13,7 +13,7 @@ func inspectStep() step {
 		observe("Which classes exist, and what uses them?",
 			"affinityctl classes", rows(3, "Deny")),
 		observe("Which Pods would be denied if they were created now?",
-			"affinityctl audit -A", shows("Deployment shop/proxy is missing 2 Pods", "0 denied", "0 on a node outside their class")).exits(1),
+			"affinityctl audit -A", shows("Problems found: 1 workload would be denied", "Deployment shop/proxy is missing 2 Pods"), lacks("outside their class")).exits(1),
 		observe("Where would the Pods go if this node were drained?",
 			"affinityctl drain dc1-a | head -4", shows("The drain of dc1-a ")),
 	}}

@@ -2,7 +2,6 @@ package ui
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
@@ -108,35 +107,4 @@ func standChip(s audit.Stand) chip {
 // partChip returns the chip for the verdict on a Pod or Pod template.
 func partChip(p *releases.Part) chip {
 	return standChip(audit.Stand{Verdict: p.Verdict, Reason: p.Reason, Message: p.Message})
-}
-
-// messageGroup is a message with the objects that it applies to.
-type messageGroup struct {
-	audit.Advice
-	State   chip
-	Objects []string
-}
-
-// ObjectNames lists up to maxGraphRows of the group's objects, and counts the rest.
-func (s *messageGroup) ObjectNames() string { return output.Some(s.Objects, maxGraphRows) }
-
-// messageGroups lists each distinct message once, in the order of first appearance.
-type messageGroups struct {
-	Groups []messageGroup
-	More   int // objects whose message is left out, because there are more than pageSize groups
-}
-
-// add adds objects to the group that has the same state and advice, or to a new one.
-func (m *messageGroups) add(state chip, advice audit.Advice, objects ...string) {
-	at := slices.IndexFunc(m.Groups, func(g messageGroup) bool {
-		return g.Problem == advice.Problem && slices.Equal(g.Fixes, advice.Fixes) && g.State == state
-	})
-	switch {
-	case at >= 0:
-		m.Groups[at].Objects = append(m.Groups[at].Objects, objects...)
-	case len(m.Groups) < pageSize:
-		m.Groups = append(m.Groups, messageGroup{advice, state, slices.Clone(objects)})
-	default:
-		m.More += len(objects)
-	}
 }

@@ -19,8 +19,12 @@ const layoutFaults = `(() => {
 		if (scrolls && !element.querySelector(".graph, .matrix")) add("cut", element);
 	}
 
-	for (const feed of all("table + .feed")) {
-		if (feed.getBoundingClientRect().top - feed.previousElementSibling.getBoundingClientRect().bottom < 4) add("touches a table", feed);
+	for (const list of all("* + .feed, * + .steps")) {
+		if (list.getBoundingClientRect().top - list.previousElementSibling.getBoundingClientRect().bottom < 4) add("touches what is above it", list);
+	}
+
+	for (const button of all(".action")) {
+		if (button.getClientRects().length > 1) add("button on two lines", button);
 	}
 
 	for (const cell of all("td[data-is=Addresses]")) {

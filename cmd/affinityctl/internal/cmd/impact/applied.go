@@ -18,11 +18,11 @@ func (o *Options) checkApplication(d *manifest.Document, namespace string) error
 	var err error
 	switch {
 	case o.Delete:
-		err = fmt.Errorf("deleting %s affects only its own Pods; --delete is for classes, exemptions, Tenants, Namespaces and Nodes", object)
+		err = fmt.Errorf("deleting %s affects only its own Pods; only the deletion of classes, exemptions, Tenants, Namespaces and Nodes is simulated", object)
 	case fileHasNoNamespace && namespace == "": // kubectl would use the namespace of its current context
-		err = fmt.Errorf("%s %s has no namespace; set metadata.namespace or use -n", object.Kind, object.Name)
+		err = fmt.Errorf("%s %s has no namespace; set metadata.namespace, or select a namespace", object.Kind, object.Name)
 	case namespace != "" && object.Namespace != namespace:
-		err = fmt.Errorf("%s is not in namespace %s, which -n selects", object, namespace)
+		err = fmt.Errorf("%s is not in namespace %s, which is selected", object, namespace)
 	default:
 		return nil
 	}
