@@ -31,6 +31,7 @@ func misspelledClasses(classes []string) string {
 }
 
 func TestReports_PrintSharedCauseOnceAndHideNoOther(t *testing.T) {
+	t.Parallel()
 	snapshot := misspelledClasses(append(strings.Fields(strings.Repeat("genral ", 25)), "zzz"))
 	for _, command := range []string{"status", "audit", "workloads"} {
 		_, out, errs := clitest.InvokeVerbatim(t, snapshot, command, "--snapshot", "-")
@@ -53,6 +54,7 @@ func TestReports_PrintSharedCauseOnceAndHideNoOther(t *testing.T) {
 }
 
 func TestStatus_LimitsCausesAfterGrouping(t *testing.T) {
+	t.Parallel()
 	var classes []string
 	for letter := 'a'; letter <= 'v'; letter++ {
 		classes = append(classes, "absent-"+string(letter), "absent-"+string(letter))
@@ -61,5 +63,23 @@ func TestStatus_LimitsCausesAfterGrouping(t *testing.T) {
 	_, out, _ := clitest.InvokeVerbatim(t, misspelledClasses(classes), "status", "--snapshot", "-")
 	if strings.Count(out, "Problem: 2 workloads would be denied") != 20 || !strings.Contains(out, "and 4 more about workloads") {
 		t.Errorf("want 20 of the 22 causes, and a count of the other workloads:\n%s", out)
+	}
+}
+
+func TestAdopt_PrintsCauseOfSeveralNamespacesOnce(t *testing.T) {
+	t.Parallel()
+	snapshot := misspelledClasses([]string{"genral", "genral"})
+	cluster := clitest.Serve(t, clitest.WebManifest)
+	for _, namespace := range []string{"blog", "wiki"} {
+		for object := range strings.SplitSeq(strings.ReplaceAll(snapshot, "shop", namespace), "---\n") {
+			cluster.Add(t, []byte(object))
+		}
+	}
+
+	code, out, errs := clitest.Invoke(t, "", "adopt", "blog", "wiki", "--kubeconfig", cluster.Kubeconfig(t, "blog"))
+	for _, once := range []string{"4 workloads would be denied", `"genral" not found`, "Namespace blog is", "Namespace wiki is", "Nothing was changed"} {
+		if code != 1 || strings.Count(out, once) != 1 {
+			t.Errorf("exit status %d, want 1 and %q once:\n%s%s", code, once, out, errs)
+		}
 	}
 }

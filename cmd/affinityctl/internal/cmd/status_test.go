@@ -294,3 +294,15 @@ func TestStatus_AssumedSettingsOfferNoRestart(t *testing.T) {
 		}
 	}
 }
+
+func TestStatus_StartsWithUnreachableServer(t *testing.T) {
+	t.Parallel()
+	s := scenario{
+		replace: []string{webSelector, "containers: [{name: web}]"},
+		dryRun:  `failed calling webhook "mutate-pod.affinity.cozystack.io": failed to call webhook: Post "https://server/mutate-pod": connection refused`,
+	}
+	const want = "Problems found: the webhook check fails, 1 workload would be denied.\n\nProblem: webhook: the API server cannot call it: connection refused\n"
+	if _, out, _ := clitest.Invoke(t, "", "status", "--kubeconfig", s.serve(t)); !strings.HasPrefix(out, want) {
+		t.Errorf("want the start %q:\n%s", want, out)
+	}
+}

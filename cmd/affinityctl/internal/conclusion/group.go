@@ -105,8 +105,8 @@ func GroupByCause(points []Point) (groups []Group) {
 
 	for _, same := range output.GroupBy(points, Point.Key) {
 		byObject := output.GroupBy(same, func(p Point) audit.Object { return p.Object })
-		if len(byObject) == 1 { // the entry of one object has room for all that is known about it
-			groups = append(groups, output.MapSlice(same, func(p Point) Group { return Group{p} })...)
+		if len(byObject) == 1 {
+			groups = append(groups, splitOwn(same)...)
 			continue
 		}
 
@@ -116,6 +116,19 @@ func GroupByCause(points []Point) (groups []Group) {
 	}
 
 	slices.SortStableFunc(groups, Group.Compare)
+	return groups
+}
+
+// splitOwn returns a group for each of the Points that one object has with one cause, such as its Pending Pods and its
+// next Pod. A later Point keeps its Problem only if that is about another volume, or has no Cause to compare.
+func splitOwn(same []Point) (groups []Group) {
+	for i, p := range same {
+		isRepeated := i > 0 && p.Cause != nil && (p.Cause.Kind != audit.CauseVolume || strings.Contains(same[0].Problem, p.Problem))
+		if isRepeated {
+			p.Problem = ""
+		}
+		groups = append(groups, Group{p})
+	}
 	return groups
 }
 

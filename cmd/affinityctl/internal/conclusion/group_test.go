@@ -90,6 +90,11 @@ Deployment shop/a: new Pods would be denied (Reason)
 Deployment shop/c: new Pods would be denied (Reason)
   it requests 2 in eu-1b
 `},
+		"one workload has one cause twice": {[]Point{lackingRoom("a", "small"), lackingRoom("a", "small")}, `
+Deployment shop/a: new Pods would be denied (Reason)
+  small has no room for a
+  also: new Pods would be denied (Reason)
+`},
 		"a full class is one cause": {[]Point{lackingRoom("a", "small"), lackingRoom("b", "small"), lackingRoom("c", "large"), deniedPoint("shop", "c", "another cause")}, `
 2 workloads would be denied (Reason)
   Deployment shop/a, shop/b

@@ -156,11 +156,14 @@ func (e Entry) isCoveredBy(other Entry) bool {
 	return fixesClass && point.Cause.Kind == kind && slices.Equal(point.Cause.Classes, []string{e.Group[0].Object.Name})
 }
 
+func (e Entry) isInstallationProblem() bool {
+	return e.Result == Problem && !slices.Contains([]string{"namespaces", "classes", workloadsCheck}, e.check)
+}
+
 // urgency is lowest for the entries that come first.
 func (e Entry) urgency() int {
-	isAboutPolicy := slices.Contains([]string{"namespaces", "classes", workloadsCheck}, e.check)
 	switch {
-	case e.Result == Problem && !isAboutPolicy: // a broken installation can cause all the others
+	case e.isInstallationProblem(): // it can cause all the others
 		return 0
 	case e.Result == Problem && e.IsStopped:
 		return 1

@@ -136,18 +136,30 @@ func (r *Report) answer() string {
 	return answer
 }
 
-// Headline counts the conclusions about workloads, and then the other problems and warnings. It has no full stop.
+// Headline names the broken parts of the installation, counts the conclusions about workloads, and then the other
+// problems and warnings. It has no full stop.
 func (r *Report) Headline() string {
-	others := r.countOtherFindings()
+	var parts []string
+	others := map[Result]int{}
+	for _, e := range r.Entries(nil) {
+		switch failure := "the " + e.check + " check fails"; {
+		case e.IsConclusion:
+		case !e.isInstallationProblem():
+			others[e.Result] += len(e.Group)
+		case !slices.Contains(parts, failure):
+			parts = append(parts, failure)
+		}
+	}
+
 	workloads := output.MapSlice(r.Conclusions, func(w conclusion.Workload) audit.Conclusion { return w.Conclusion })
 	counts := conclusion.Count(workloads)
-
-	// After a count of workloads, the remaining findings are called "other" problems and warnings.
-	adjective := ""
-	parts := []string{}
 	if counts != "" {
-		adjective = "other "
 		parts = append(parts, counts)
+	}
+
+	adjective := ""
+	if len(parts) > 0 {
+		adjective = "other "
 	}
 	if others[Problem] > 0 {
 		parts = append(parts, output.Plural(others[Problem], adjective+"problem"))
@@ -169,18 +181,6 @@ func (r *Report) Headline() string {
 		text += ", " + output.Plural(others[Warning], adjective+"warning")
 	}
 	return text
-}
-
-// countOtherFindings counts the objects of the Entries by result, except the workloads whose conclusions the
-// headline already counts.
-func (r *Report) countOtherFindings() map[Result]int {
-	counts := map[Result]int{}
-	for _, e := range r.Entries(nil) {
-		if !e.IsConclusion {
-			counts[e.Result] += len(e.Group)
-		}
-	}
-	return counts
 }
 
 // Incomplete returns the names of the checks that did not run in full.

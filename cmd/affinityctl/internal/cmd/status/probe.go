@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -115,6 +116,9 @@ func probePod(namespace string) *corev1.Pod {
 	}
 }
 
+// failedCallPrefix matches what the API server puts before the cause of a failed call: the webhook's name and its URL.
+var failedCallPrefix = regexp.MustCompile(`^.*failed to call webhook: (Post "[^"]*": )?`)
+
 // podProbeResult interprets the response to the dry run of probePod. Our webhook denies that Pod, so a
 // denial by our webhook is the healthy result, and success is a problem. The function has to match the text
 // of the error, because the API server names the webhook or policy nowhere else.
@@ -137,7 +141,10 @@ func podProbeResult(err error, namespace, fix string) Check {
 	case deniedByUs:
 		return newCheck(name, OK, "it answered a dry run in namespace %s", namespace)
 	case callFailed, deniedAsUnseen:
-		return failedCheck(name, Problem, "WebhookUnreachable", "the API server cannot call it: "+text, fix)
+		const problem = "the API server cannot call it: "
+		c := failedCheck(name, Problem, "WebhookUnreachable", problem+text, fix)
+		c.Findings[0].Problem = problem + failedCallPrefix.ReplaceAllString(text, "")
+		return c
 	case deniedByRBAC:
 		return newCheck(name, NotChecked, "a dry run needs permission to create Pods in a governed namespace")
 	case deniedByAdmission:
