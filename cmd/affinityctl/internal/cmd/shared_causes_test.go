@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"sigs.k8s.io/yaml"
+
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
@@ -72,7 +74,11 @@ func TestAdopt_PrintsCauseOfSeveralNamespacesOnce(t *testing.T) {
 	cluster := clitest.Serve(t, clitest.WebManifest)
 	for _, namespace := range []string{"blog", "wiki"} {
 		for object := range strings.SplitSeq(strings.ReplaceAll(snapshot, "shop", namespace), "---\n") {
-			cluster.Add(t, []byte(object))
+			text, err := yaml.YAMLToJSON([]byte(object))
+			if err != nil {
+				t.Fatal(err)
+			}
+			cluster.Add(t, text)
 		}
 	}
 

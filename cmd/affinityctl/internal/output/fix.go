@@ -2,6 +2,7 @@ package output
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -19,7 +20,7 @@ func Fix(fixes []review.Fix, indent string, width int) (text string) {
 			}
 		}
 
-		text += Wrap(indent+label+instruction, width, len(indent+label))
+		text += Instruction(indent+label, instruction, width)
 		switch {
 		case f.Command != "":
 			text += indent + "run: " + escapeLine(f.Command) + "\n"
@@ -28,6 +29,15 @@ func Fix(fixes []review.Fix, indent string, width int) (text string) {
 		}
 	}
 	return text
+}
+
+// Instruction formats the text of a fix after a label. If the line would be too long, a later step gets its own.
+func Instruction(label, text string, width int) string {
+	first, later, hasSteps := strings.Cut(text, "; then ")
+	if !hasSteps || len(label+text) <= MaxLine {
+		return Wrap(label+text, width, len(label))
+	}
+	return Wrap(label+first+";", width, len(label)) + Wrap(strings.Repeat(" ", len(label))+"then "+later, width, len(label))
 }
 
 // Ways returns the fixes that a report shows: the best one, and those among which only the reader can choose. After the

@@ -185,7 +185,7 @@ func podLists(changes []*audit.ImpactChange) []string {
 	for _, same := range output.GroupBy(changes, labelOfPod) {
 		if label := labelOfPod(same[0]); label != "" {
 			pods := output.MapSlice(same, func(c *audit.ImpactChange) string { return c.Object.Name })
-			lines = append(lines, label+": "+output.Some(slices.Compact(pods), audit.Shown))
+			lines = append(lines, output.ListLine(label+": ", slices.Compact(pods), audit.Shown))
 		}
 	}
 	return lines
