@@ -110,7 +110,7 @@ func (r *response) contradictions() (found []string) {
 		check(strings.Contains(r.text, "do not delete it") && deleteNow.MatchString(r.text), "it advises both to keep and to delete a Pod")
 	case "preview":
 		check(hasFailure && r.code == 0, "a workload that cannot run does not fail")
-		check(hasFailure && strings.Contains(headline, ": Fits"), "the headline says that it fits")
+		check(hasFailure && saysFits.MatchString(headline), "the headline says that it fits")
 	case "adopt", "impact":
 		check(goAhead.MatchString(headline) && r.code != 0, "the headline says to go ahead, but the command fails")
 		check(hasProblem && goAhead.MatchString(headline), "the headline denies a problem")
@@ -130,6 +130,9 @@ func (r *response) contradictions() (found []string) {
 	}
 	return found
 }
+
+// saysFits matches the headlines of a preview in which every Pod fits.
+var saysFits = regexp.MustCompile(`^\S+ \S+ (fits[:,]|can run \d)|can be scheduled|^All Pods can run`)
 
 // refusals lists the reasons for which a command may print no report.
 var refusals = map[string]struct {
@@ -201,6 +204,7 @@ func TestAgreementRules_CanFail(t *testing.T) {
 		{"why", 0, "Deployment shop/web: new Pods would run", pending},
 		{"why", 0, "PendingInClass\n  do not delete it yet\n  fix: delete the Pending Pods", pending},
 		{"preview", 0, "Pod shop/web-0: Fits", pending},
+		{"preview", 1, "Deployment shop/web fits, but new Pods would stay Pending (PendingInClass).", pending},
 		{"adopt", 1, "Nothing blocks the 2 namespaces below.", pending},
 		{"impact", 1, "The change is safe: it affects no existing workload.", pending},
 	} {

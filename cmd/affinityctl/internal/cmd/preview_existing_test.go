@@ -102,7 +102,7 @@ func TestPreview_ExistingWorkloadWithSnapshotOnStdin(t *testing.T) {
 	t.Parallel()
 	const dir = "internal/cases/testdata/preview/attached-disk/"
 	code, out, errs := clitest.Invoke(t, clitest.ReadSnapshot(t, dir+"snapshot.yaml"), "preview", "-f", dir+"change.yaml", "--snapshot", "-")
-	if code != 1 || !strings.HasPrefix(out, "The Pods cannot all run: Deployment notes/wiki could not restart.\n\nDeployment notes/wiki: ") || strings.Contains(out, "Fits") {
+	if code != 1 || !strings.HasPrefix(out, "Deployment notes/wiki cannot run all its Pods: new Pods would stay Pending.\n\nits rollout would stall") || strings.Contains(out, "Fits") {
 		t.Errorf("exit code %d:\n%s%s", code, out, errs)
 	}
 }

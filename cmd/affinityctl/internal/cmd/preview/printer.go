@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // Text formats the answer, and then the Pods by their result. A single Pod, and every Pod with --explain, also gets
@@ -29,10 +30,7 @@ func (r *Report) Text(width int) string {
 		p.Line(0, "")
 	}
 
-	for _, record := range r.Records {
-		onlyConclusion := conclusion.Points(record)[:1] // the other points are the workload's further findings
-		p.WriteString(conclusion.Entry(conclusion.Name(record.Object), record.Observed.Pods, onlyConclusion, width))
-	}
+	r.printConclusions(p)
 
 	var causes []summary.Cause
 	var fitting [][]*Item
@@ -59,6 +57,26 @@ func (r *Report) Text(width int) string {
 		p.Notes(r.Remarks)
 	}
 	return p.String()
+}
+
+// printConclusions explains the conclusions about existing workloads. The headline already names a single one.
+func (r *Report) printConclusions(p *summary.Printer) {
+	if len(r.Records) == 1 {
+		c := r.Records[0].Conclusion
+		if c.Problem != "" {
+			p.Line(0, c.Problem)
+		}
+		p.Explain(&summary.Cause{Fixes: c.Fixes})
+		return
+	}
+
+	var points []conclusion.Point
+	for _, record := range r.Records {
+		if record.Conclusion.Result != audit.ResultRuns {
+			points = append(points, conclusion.PointOf(record, record.Conclusion))
+		}
+	}
+	p.WriteString(strings.Join(conclusion.Entries(conclusion.GroupByCause(points), p.Width), ""))
 }
 
 // printFitting says where the Pods of one workload would run.

@@ -16,23 +16,48 @@ import (
 // This file sums up a preview, for the text report and the web UI. Several lines are about binary affinity, which is an
 // annotation in which a Pod names the tags of other Pods that it wants to run with, or away from.
 
-// Headline says in one sentence whether the Pods can be scheduled.
+// Headline says in one sentence whether the Pods can be scheduled. If the manifests change exactly one existing
+// workload, it includes the conclusion about that workload.
 func (r *Report) Headline() string {
+	answer := r.answer()
+	if len(r.Records) != 1 {
+		return answer + "."
+	}
+
+	record := r.Records[0]
+	name, phrase := conclusion.Name(record.Object), conclusion.Phrase(record.Conclusion)
+	switch {
+	case slices.ContainsFunc(r.Items, func(i Item) bool { return i.workload != record.Object }):
+		return answer + "; " + name + ": " + phrase + "."
+	case r.Incomplete:
+		return answer + "; " + phrase + "."
+	case r.Worst() == placement.Fits && record.Conclusion.Result == audit.ResultRuns:
+		return name + " fits: its " + phrase + "."
+	case r.Worst() == placement.Fits:
+		return name + " fits, but " + phrase + "."
+	case r.Items[0].IsWorkload:
+		return name + " cannot run all its Pods: " + phrase + "."
+	}
+	return answer + "; " + phrase + "."
+}
+
+// answer returns the start of the Headline, without a full stop.
+func (r *Report) answer() string {
 	allFit := r.Worst() == placement.Fits
 
 	// An item that stands for a workload has no number of Pods.
 	isOverruled := slices.ContainsFunc(r.Items, func(i Item) bool { return i.IsWorkload })
 	switch {
 	case allFit && r.Incomplete:
-		return "The preview is incomplete: something that could change the answer was not evaluated."
+		return "The preview is incomplete: something that could change the answer was not evaluated"
 	case len(r.Items) == 0 && r.pending:
-		return "No Pod or Machine is waiting for a node."
+		return "No Pod or Machine is waiting for a node"
 	case len(r.Items) == 0:
-		return "There is nothing to schedule."
+		return "There is nothing to schedule"
 	case isOverruled && allFit:
-		return "All Pods can run."
+		return "All Pods can run"
 	case isOverruled:
-		return "The Pods cannot all run: " + r.countFailingWorkloads() + "."
+		return "Some Pods cannot run"
 	}
 	return r.countResults()
 }
@@ -56,15 +81,15 @@ func (r *Report) countResults() string {
 	if workload := first.workloadTitle(); workload != "" && !hasOtherWorkload {
 		switch {
 		case rejected == total:
-			return fmt.Sprintf("%s cannot run: its Pods would be rejected.", workload)
+			return fmt.Sprintf("%s cannot run: its Pods would be rejected", workload)
 		case unfit == total:
-			return fmt.Sprintf("%s cannot run %s: no node fits.", workload, pods)
+			return fmt.Sprintf("%s cannot run %s: no node fits", workload, pods)
 		case unfit > 0:
-			return fmt.Sprintf("%s can run only %d of %s.", workload, total-unfit, pods)
+			return fmt.Sprintf("%s can run only %d of %s", workload, total-unfit, pods)
 		case doubtful > 0:
-			return fmt.Sprintf("It is uncertain whether %s can run %s.", workload, pods)
+			return fmt.Sprintf("It is uncertain whether %s can run %s", workload, pods)
 		}
-		return fmt.Sprintf("%s can run %s.", workload, pods)
+		return fmt.Sprintf("%s can run %s", workload, pods)
 	}
 
 	if affected := cmp.Or(unfit, doubtful, total); affected < total {
@@ -74,13 +99,13 @@ func (r *Report) countResults() string {
 	}
 	switch {
 	case rejected > 0 && rejected == unfit:
-		return subject + " would be rejected."
+		return subject + " would be rejected"
 	case unfit > 0:
-		return subject + " cannot be scheduled."
+		return subject + " cannot be scheduled"
 	case doubtful > 0:
-		return subject + " may not fit: some constraints were not checked."
+		return subject + " may not fit: some constraints were not checked"
 	}
-	return subject + " can be scheduled."
+	return subject + " can be scheduled"
 }
 
 // countItems returns a phrase such as "3 Pods".
@@ -93,17 +118,6 @@ func (r *Report) countItems() string {
 		kind = "waiting " + kind
 	}
 	return output.Plural(len(r.Items), kind)
-}
-
-// countFailingWorkloads names the workload that does not fit, or counts them.
-func (r *Report) countFailingWorkloads() string {
-	failing := slices.DeleteFunc(slices.Clone(r.Items), func(i Item) bool { return i.Verdict == placement.Fits })
-	workloads := output.GroupBy(failing, func(i Item) audit.Object { return i.workload })
-	at := slices.IndexFunc(r.Records, func(record *audit.WorkloadRecord) bool { return record.Object == failing[0].workload })
-	if len(workloads) > 1 || at < 0 {
-		return "there is a problem with " + output.Plural(len(workloads), "workload")
-	}
-	return conclusion.Name(r.Records[at].Object) + " " + conclusion.CountPhrase(r.Records[at].Conclusion)
 }
 
 // workloadTitle names the workload that the Pod or Machine comes from, or returns "" if it has none.
