@@ -103,8 +103,8 @@ func (c *problemCase) run(t *testing.T) {
 		t.Fatalf("the first fix has the kind %s, want %s", fix.Kind, c.kind)
 	}
 	change, _, _ := strings.Cut(fix.Text, "; this restarts its Pods") // only a scan adds the cost of an edit
-	if c.kind == "ChooseClass" && c.candidates == "" {                // only a scan tries the classes, so it may list fewer
-		_, change, _ = strings.Cut(change, ")")
+	if _, afterList, hasList := strings.Cut(change, ")"); hasList && c.kind == "ChooseClass" && c.candidates == "" {
+		change = afterList // only a scan tries the classes, so it may list fewer
 	}
 	if message := c.denial(n); message != "" && !strings.Contains(message, change) {
 		t.Errorf("the server names another fix: %s", message)
