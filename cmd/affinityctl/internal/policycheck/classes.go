@@ -99,7 +99,11 @@ func checkClass(st *state.State, class *v1alpha1.AffinityClass, used bool, start
 
 	if counts.Untainted > 0 {
 		problem := fmt.Sprintf("reserves its nodes, but any Pod can run on %s without its taints", output.Plural(int(counts.Untainted), "node"))
-		add(audit.SeverityProblem, ReasonNodesUntainted, problem, audit.TaintFix(compiled, nodes))
+		taint := audit.TaintFix(compiled, nodes)
+		if firstStep := taints.AdviceBeforeTainting(compiled, st.Policy(), nodes); firstStep != "" {
+			taint.Text, taint.Command = firstStep, ""
+		}
+		add(audit.SeverityProblem, ReasonNodesUntainted, problem, taint)
 	}
 	if missing := taints.FindMissingToleration(compiled, started); missing != nil {
 		add(audit.SeverityWarning, ReasonNodesNotTolerated, missing.Problem, correct(missing.Fix))

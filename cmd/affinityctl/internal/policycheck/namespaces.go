@@ -27,7 +27,7 @@ const reasonUnknownMode = "UnknownMode"
 const ReasonDefaultNotAllowed = "DefaultNotAllowed"
 
 // changeDefault is the fix for a default class that its namespace may not use.
-var changeDefault = correct("name a class that it may use in its annotation " + policy.DefaultClassAnnotation)
+var changeDefault = correct("if its Pods can run on the nodes of another class, name that class in its annotation " + policy.DefaultClassAnnotation)
 
 // namespace has the settings of a namespace.
 type namespace struct {

@@ -90,7 +90,9 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Explanations {
 	for i, f := range d.Findings {
 		advice := a.describe(f)
 		findsNoNode := f.Cause != nil || f.Kind == diagnose.PendingWithoutClass
-		if findsNoNode {
+		// Only scalesFromZero promises that its class gets a node with the device, so the grant is worth mentioning.
+		mayNeedGrant := f.Growth.NewKind && f.Remedy.Device != nil && f.Remedy.Forbidden != nil
+		if findsNoNode || mayNeedGrant {
 			advice.Fixes = a.findFixes(f.Fact, advice.Fixes)
 		}
 		advice.Fixes = a.offer(f.Item, advice.Fixes)
