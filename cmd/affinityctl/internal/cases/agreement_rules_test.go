@@ -132,7 +132,7 @@ func (r *response) contradictions() (found []string) {
 }
 
 // saysFits matches the headlines of a preview in which every Pod fits.
-var saysFits = regexp.MustCompile(`^\S+ \S+ (fits[:,]|can run \d)|can be scheduled|^All Pods can run`)
+var saysFits = regexp.MustCompile(`^\S+ \S+ (fits[:;]|can run \d)|can be scheduled|^All Pods can run`)
 
 // refusals lists the reasons for which a command may print no report.
 var refusals = map[string]struct {
@@ -204,7 +204,7 @@ func TestAgreementRules_CanFail(t *testing.T) {
 		{"why", 0, "Deployment shop/web: new Pods would run", pending},
 		{"why", 0, "PendingInClass\n  do not delete it yet\n  fix: delete the Pending Pods", pending},
 		{"preview", 0, "Pod shop/web-0: Fits", pending},
-		{"preview", 1, "Deployment shop/web fits, but new Pods would stay Pending (PendingInClass).", pending},
+		{"preview", 1, "Deployment shop/web fits; new Pods would stay Pending (PendingInClass).", pending},
 		{"adopt", 1, "Nothing blocks the 2 namespaces below.", pending},
 		{"impact", 1, "The change is safe: it affects no existing workload.", pending},
 	} {

@@ -97,6 +97,19 @@ func TestPreview_ExistingObjectsInvalidUsage(t *testing.T) {
 	}
 }
 
+func TestPreview_ExplainsExistingWorkloadOnce(t *testing.T) {
+	t.Parallel()
+	spec := "nodeSelector: {zone: a}, " + cpu("1")
+	workload := controller("ReplicaSet", spec, "selector: {matchLabels: {app: app}}", "")
+	snapshot := threeNodes + namespace("shop", injecting, "affinity.cozystack.io/default-class: dc2") + workload + running("ReplicaSet", "", spec)
+	change := strings.Replace(workload, "spec: {template", "spec: {replicas: 2, template", 1)
+
+	code, out, errs := clitest.Invoke(t, change, "preview", "-f", "-", "--snapshot", clitest.WriteFile(t, snapshot))
+	if code != 1 || !strings.HasPrefix(out, "ReplicaSet shop/app ") || strings.Count(out, "conflicts with") != 1 {
+		t.Errorf("exit code %d, want 1 and the denial once:\n%s%s", code, out, errs)
+	}
+}
+
 // The preview and the scan of the change both read the snapshot.
 func TestPreview_ExistingWorkloadWithSnapshotOnStdin(t *testing.T) {
 	t.Parallel()

@@ -35,6 +35,10 @@ func (r *Report) Text(width int) string {
 	var causes []summary.Cause
 	var fitting [][]*Item
 	for _, group := range r.Groups() {
+		if group = r.withoutExplained(group); len(group) == 0 {
+			continue
+		}
+
 		first := group[0]
 		isDetailed := len(first.Matrix) > 0 || len(r.Items) == 1 && first.Rejected == "" && !first.Running
 		switch {
@@ -77,6 +81,17 @@ func (r *Report) printConclusions(p *summary.Printer) {
 		}
 	}
 	p.WriteString(strings.Join(conclusion.Entries(conclusion.GroupByCause(points), p.Width), ""))
+}
+
+// withoutExplained drops the Pods whose failure the conclusion about their workload explains, unless --explain is set.
+func (r *Report) withoutExplained(group []*Item) []*Item {
+	return slices.DeleteFunc(group, func(i *Item) bool {
+		explains := func(record *audit.WorkloadRecord) bool {
+			result := record.Conclusion.Result
+			return record.Object == i.workload && (result == audit.ResultDenied || result == audit.ResultPending)
+		}
+		return i.severity() == summary.Blocking && len(i.Matrix) == 0 && slices.ContainsFunc(r.Records, explains)
+	})
 }
 
 // printFitting says where the Pods of one workload would run.

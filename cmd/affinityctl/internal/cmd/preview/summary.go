@@ -34,7 +34,9 @@ func (r *Report) Headline() string {
 	case r.Worst() == placement.Fits && record.Conclusion.Result == audit.ResultRuns:
 		return name + " fits: its " + phrase + "."
 	case r.Worst() == placement.Fits:
-		return name + " fits, but " + phrase + "."
+		return name + " fits; " + phrase + "."
+	case !slices.ContainsFunc(r.Items, func(i Item) bool { return i.IsWorkload || i.severity() != summary.Blocking }):
+		return name + " cannot run: " + phrase + "."
 	case r.Items[0].IsWorkload:
 		return name + " cannot run all its Pods: " + phrase + "."
 	}
