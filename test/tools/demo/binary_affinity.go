@@ -16,7 +16,7 @@ func binaryAffinityStep() step {
 			"kubectl wait --for=condition=Available deployment/sessions \\\n  -n shop --timeout=60s", shows("condition met")),
 		observe("affinityctl lists the objects that still use weights.",
 			"affinityctl binary find -n shop",
-			shows("Deployment shop/sessions ", asBinary, "4 weighted")).exits(1),
+			shows("Deployment shop/sessions ", asBinary, "Weights remain in 4 of 4")).exits(1),
 		observe("This Pod requires a neighbour with a tag that no Pod has. It is rejected with 409 Conflict instead of staying Pending.",
 			"kubectl create -f pod-report.yaml",
 			shows("(Conflict)", "affinity_constraints", "require_with_tag ledger: no Pod on the node has this tag")).exits(1),

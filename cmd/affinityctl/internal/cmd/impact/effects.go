@@ -19,18 +19,8 @@ type Effect struct {
 
 // Effects returns one Effect for each cause of harm, the worst first, and then one for each harmless result.
 func (r Report) Effects() []Effect {
-	var harmed, unharmed []*entry
-	for _, affected := range regression.ByWorkload(r.ImpactReport) {
-		if e := (&entry{affected}); e.getsWorse() {
-			harmed = append(harmed, e)
-		} else {
-			unharmed = append(unharmed, e)
-		}
-	}
-
-	groups := slices.Concat(
-		output.GroupBy(harmed, (*entry).groupKey),
-		output.GroupBy(unharmed, func(e *entry) string { return e.effect() + "\n" + e.Worst.Effect }))
+	harmed, unharmed := r.entries()
+	groups := slices.Concat(output.GroupBy(harmed, (*entry).groupKey), output.GroupBy(unharmed, (*entry).harmlessKey))
 	return output.MapSlice(groups, func(same []*entry) Effect { return group(same).effect() })
 }
 
@@ -43,10 +33,8 @@ func (g group) effect() Effect {
 	case len(g) == 1:
 		effect.Lines, effect.Fixes = first.details(), first.Worst.Fixes
 	default:
-		// The correction covers all workloads. The other fixes are those of the example.
-		shared := first.sharedFixes()
 		effect.Lines = g.details()
-		effect.Fixes = mergeFixes(g, func(e *entry) (audit.Correction, []fix.Fix) { return e.Worst.Correction, shared })
+		effect.Fixes = mergeFixes(g, func(e *entry) (audit.Correction, []fix.Fix) { return e.Worst.Correction, e.sharedFixes() }, fixesAlike)
 	}
 	effect.Lines = output.MapSlice(effect.Lines, sentence)
 	return effect

@@ -23,15 +23,7 @@ func (r Report) Text(width int) string {
 		start += output.Wrap(sentence(opening.String()), width, 2)
 	}
 
-	var harmed, unharmed []*entry
-	for _, affected := range regression.ByWorkload(r.ImpactReport) {
-		if e := (&entry{affected}); e.getsWorse() {
-			harmed = append(harmed, e)
-		} else {
-			unharmed = append(unharmed, e)
-		}
-	}
-
+	harmed, unharmed := r.entries()
 	sections := append([]string{start}, r.findingSections(audit.SeverityProblem, "Problem", width)...)
 	for _, same := range output.GroupBy(harmed, (*entry).groupKey) {
 		sections = append(sections, group(same).text(width))
@@ -51,6 +43,18 @@ func (r Report) Text(width int) string {
 	return strings.Join(sections, "\n")
 }
 
+// entries returns the affected workloads, the worst first.
+func (r Report) entries() (harmed, unharmed []*entry) {
+	for _, affected := range regression.ByWorkload(r.ImpactReport) {
+		if e := (&entry{affected}); e.getsWorse() {
+			harmed = append(harmed, e)
+		} else {
+			unharmed = append(unharmed, e)
+		}
+	}
+	return harmed, unharmed
+}
+
 // Headline gives the Verdict in one sentence.
 func (r Report) Headline() string {
 	verdict := r.Verdict()
@@ -68,11 +72,13 @@ type FindingGroup struct {
 }
 
 // FindingGroups returns one entry for each cause of the Findings.
-func (r Report) FindingGroups() (groups []FindingGroup) {
+func (r Report) FindingGroups() []FindingGroup { return r.findingGroups(fixesAlike) }
+
+func (r Report) findingGroups(ifDifferent string) (groups []FindingGroup) {
 	for _, same := range output.GroupBy(r.Findings, regression.Finding.GroupKey) {
 		others := output.MapSlice(same[1:], func(f regression.Finding) string { return conclusion.Name(f.Object) })
 		g := FindingGroup{same[0], strings.TrimPrefix(output.ListLine(conclusion.SameHolds, others, maxNamed), conclusion.SameHolds)}
-		g.Fixes = mergeFixes(same, func(f regression.Finding) (audit.Correction, []fix.Fix) { return f.Correction, f.Fixes })
+		g.Fixes = mergeFixes(same, func(f regression.Finding) (audit.Correction, []fix.Fix) { return f.Correction, f.Fixes }, ifDifferent)
 		groups = append(groups, g)
 	}
 	return groups
@@ -80,7 +86,7 @@ func (r Report) FindingGroups() (groups []FindingGroup) {
 
 // findingSections returns one section for each of the FindingGroups that have a severity.
 func (r Report) findingSections(severity audit.Severity, label string, width int) (sections []string) {
-	for _, g := range r.FindingGroups() {
+	for _, g := range r.findingGroups(seeYAML) {
 		if g.Severity != severity {
 			continue
 		}
