@@ -72,6 +72,11 @@ func (c *cluster) compare(generate func(*namespace, int) change) {
 		c.apply(change)
 	}
 	c.clearServerCaches()
+	for i := range predictions {
+		if c.confirmLosses(predictions[i].losses) {
+			predictions[i].hasOtherFinding = true
+		}
+	}
 	statusBefore := c.status()
 	c.recreatePods()
 	statusAfter := c.status()

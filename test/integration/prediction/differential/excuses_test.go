@@ -31,6 +31,7 @@ const (
 	needsAnotherClass      excuse = "excused: the reported workload runs only in another class"
 	pendingUntilRestart    excuse = "excused: the reported Pod is Pending until a restart gives it a toleration"
 	repackedClass          excuse = "excused: the workload kept its nodes, but the test's own restart of it found no room"
+	plainPodOverQuota      excuse = "excused: a quota rejected the plain Pod that would confirm a finding"
 )
 
 // The counts that the limits refer to.
@@ -56,6 +57,7 @@ var excuseLimits = map[excuse]struct {
 	needsAnotherClass:      {2, allAnswers},
 	pendingUntilRestart:    {1, allAnswers},
 	repackedClass:          {1, allAnswers},
+	plainPodOverQuota:      {1, allAnswers},
 }
 
 // minExcuseLimit is the limit in a run that is too small for a share to mean anything.

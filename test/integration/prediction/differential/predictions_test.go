@@ -23,6 +23,7 @@ type prediction struct {
 	failed     bool              // the exit status is 1
 	// hasOtherFinding is true if impact reports a result for which it fails although new Pods would run.
 	hasOtherFinding bool
+	losses          []loss
 }
 
 type objectName struct{ Namespace, Name string }
@@ -89,21 +90,8 @@ func (all conclusions) hasOtherFinding() bool {
 	return false
 }
 
-// findings are about classes and namespaces.
-type findings []struct{ Severity string }
-
-// hasProblem reports whether impact fails whatever happens to the workloads, as for a class that can start no Pod.
-func (all findings) hasProblem() bool {
-	for _, f := range all {
-		if f.Severity == "problem" {
-			return true
-		}
-	}
-	return false
-}
-
 type impactReport struct {
-	Findings    findings
+	Findings    []finding
 	Conclusions conclusions
 	Changes     []struct {
 		Object        objectName
@@ -140,7 +128,8 @@ func (c *cluster) predict(n *namespace, change change) prediction {
 	var report impactReport
 	p.failed = c.affinityctl(c.manifest(change), &report, "impact", "-f", "-", "-n", n.object.Name)
 	p.addImpact(&report)
-	p.hasOtherFinding = report.Conclusions.hasOtherFinding() || report.Findings.hasProblem()
+	p.hasOtherFinding = report.Conclusions.hasOtherFinding()
+	p.losses = c.readLosses(report.Findings)
 	return p
 }
 

@@ -26,6 +26,7 @@ type answer struct {
 	isBlocked bool
 	// hasOtherFinding is true if impact or adopt --undo reports a result for which it fails although new Pods would run.
 	hasOtherFinding bool
+	losses          []loss
 }
 
 func (s *scenario) answerOf(command string) *answer {
@@ -89,7 +90,7 @@ func (a *answer) addProblem(workload objectName, reason, severity, message strin
 }
 
 type changesReport struct {
-	Findings    findings
+	Findings    []finding
 	Conclusions conclusions
 	Changes     []struct {
 		Workload      objectName
@@ -98,7 +99,7 @@ type changesReport struct {
 }
 
 func (a *answer) addChanges(report *changesReport) {
-	a.hasOtherFinding = report.Conclusions.hasOtherFinding() || report.Findings.hasProblem()
+	a.hasOtherFinding = report.Conclusions.hasOtherFinding()
 	for _, change := range report.Changes {
 		note(a.evicted, change.Workload, change.After.Evicted)
 		a.addVerdict(change.Workload, change.After.Verdict, change.After.Message)
@@ -134,6 +135,7 @@ func (c *cluster) predictScenario(s *scenario) {
 	a := s.answerOf("impact")
 	a.failed = c.ask(s, admin, &changes, args...)
 	a.addChanges(&changes)
+	a.losses = c.readLosses(changes.Findings)
 
 	if args = c.adoptionArgs(s); args == nil {
 		return

@@ -174,6 +174,9 @@ func (c *cluster) runScenarios(all []*scenario) {
 	}).evicted()
 	for i, s := range all {
 		c.checkEvictions(s, evicted)
+		if a := s.answers["impact"]; a != nil && !s.repaired && c.confirmLosses(a.losses) {
+			a.hasOtherFinding = true
+		}
 		if !c.isGoverned(s) {
 			continue // the advice would reverse the change, so it is asked for in step 4
 		}
