@@ -50,6 +50,7 @@ func buildPreview(o *cluster.Overlay, r *Request, options Options) *Preview {
 
 	// Filter the nodes. The plugins record in the cycle what they could not read or evaluate.
 	stages, feasible := filter.Run(c, filter.WithQuotas(c), considered, filter.Options{Explain: options.Explain})
+	filter.DoubtMissingDrivers(c, feasible)
 
 	// Collect what the preview does not cover: kinds that were not read, and filters and scores that are not modelled.
 	unmodelledScores, points := score.Unmodelled(c, p.Profile)

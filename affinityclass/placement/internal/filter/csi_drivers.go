@@ -1,0 +1,31 @@
+package filter
+
+import (
+	"slices"
+
+	storagev1 "k8s.io/api/storage/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
+)
+
+// DoubtMissingDrivers records in the cycle each CSI driver that the Pod needs and one of its feasible nodes lacks. This
+// is no filter, because kube-scheduler may choose that node, and the Pod then never starts.
+//
+// A node without a CSINode is not checked. Neither is a driver that no node has, because it may be the name of a
+// provisioner that is no CSI driver.
+func DoubtMissingDrivers(c *cluster.Cycle, feasible []*cluster.NodeInfo) {
+	if len(c.Pod.Volumes) == 0 {
+		return
+	}
+
+	// An empty CSINode, unlike nil, makes in-tree volumes count as CSI volumes.
+	for driver := range countByDriver((&nodeVolumeLimits{Cycle: c}).requestedVolumes(&storagev1.CSINode{})) {
+		lacksDriver := func(n *cluster.NodeInfo) bool {
+			csiNode := c.Storage.Node(n.Name)
+			return csiNode != nil && cluster.FindNodeDriver(csiNode, driver) == nil
+		}
+		if slices.ContainsFunc(feasible, lacksDriver) && c.Storage.Serves(driver) {
+			c.Unsure("whether the scheduler picks a node without the CSI driver " + driver)
+		}
+	}
+}
