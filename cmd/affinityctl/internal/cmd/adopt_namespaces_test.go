@@ -283,8 +283,8 @@ func TestAdopt_UndoNamesWorkloadsThatLoseTheirClass(t *testing.T) {
 			kubeconfig := serveForUndo(t, clitest.TwoZones("", test.namespace, other, db))
 
 			code, out, errs := clitest.Invoke(t, "", "adopt", "shop", "other", "--undo", "--platform-all=warn", "--platform-inject", "--kubeconfig", kubeconfig)
-			isNamed := strings.Count(out, "StatefulSet db: class dc1") == 1
-			if code != 0 || isNamed != test.loses || strings.HasPrefix(out, "Nothing blocks") == test.loses {
+			isNamed := strings.Count(out, "class dc1: StatefulSet shop/db") == 1
+			if code != 0 || isNamed != test.loses || strings.HasPrefix(out, "Enforcement can be turned off in all 2 namespaces.\n") == test.loses {
 				t.Errorf("exit status %d:\n%s%s", code, out, errs)
 			}
 		})

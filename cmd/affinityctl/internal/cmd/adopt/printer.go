@@ -21,24 +21,11 @@ const maxExemptions = 2
 
 // Text formats the reports for a terminal, after a line that names the namespaces which need attention.
 func (l List[R]) Text(width int) string {
-	answer := output.Wrap(l.answer(), width, 2)
 	if reports, isAdoption := any(l.Items).([]*Report); isAdoption {
-		return answer + listText(reports, width)
+		return output.Wrap(l.answer(), width, 2) + listText(reports, width)
 	}
-
-	parts := []string{answer}
-	governedByChart := false
-	for _, report := range l.Items {
-		if undo, isUndo := any(report).(*UndoReport); isUndo {
-			parts = append(parts, undo.itemText(width))
-			governedByChart = governedByChart || undo.GovernedByChart
-		}
-	}
-
-	if governedByChart && !slices.ContainsFunc(l.Items, R.failed) {
-		parts = append(parts, output.Wrap(listChartAdvice, width, 2))
-	}
-	return strings.Join(parts, "\n")
+	reports, _ := any(l.Items).([]*UndoReport)
+	return undoReports(reports).text(width)
 }
 
 // listText formats the causes of all namespaces together, and then each next step below the namespaces that take it.
@@ -78,15 +65,11 @@ func listText(reports []*Report, width int) string {
 func (l List[R]) answer() string {
 	var failed []string
 	var entries []entry
-	losses := 0
 	for _, report := range l.Items {
 		if report.failed() {
 			failed = append(failed, report.namespace())
 		}
 		entries = append(entries, report.entries()...)
-		if undo, isUndo := any(report).(*UndoReport); isUndo {
-			losses += len(undo.LosesClass)
-		}
 	}
 
 	total := output.Plural(len(l.Items), "namespace")
@@ -98,8 +81,8 @@ func (l List[R]) answer() string {
 		return "The " + total + " below can go on, but in deny mode " + problems + "."
 	}
 
-	if warnings := warningClause(losses, entries); warnings != "" {
-		return "The " + total + " below can go on" + warnings + "."
+	if warnings := countCapacityWarnings(entries); warnings != "" {
+		return "The " + total + " below can go on, but " + warnings + "."
 	}
 	return "Nothing blocks the " + total + " below."
 }

@@ -39,6 +39,8 @@ type undoPlan struct {
 	namespace *corev1.Namespace
 	labels    map[string]*string // a nil value removes the label
 	report    *UndoReport
+	// unchecked names the releases whose charts lose the tolerations of a class.
+	unchecked []string
 }
 
 // Undo reports the fields that the server derived in the namespaces. With Apply it removes each
@@ -86,6 +88,7 @@ func Undo(ctx context.Context, src *source.Source, o Options, namespaces []*core
 	if err := o.refuseHarmfulPlans(ctx, src, plans); err != nil {
 		return nil, errors.Join(append(errs, err)...)
 	}
+	warnAboutCharts(src.Stderr, plans)
 
 	// 3. Carry out the plans. One that was refused changes nothing, and only reports why.
 	var reports []*UndoReport
@@ -127,7 +130,7 @@ func planUngoverning(ctx context.Context, src *source.Source, c client.Client, n
 		labels[policy.InjectLabel] = nil
 		report.StopsInjection = true
 	}
-	return &undoPlan{namespace, labels, report}, nil
+	return &undoPlan{namespace: namespace, labels: labels, report: report}, nil
 }
 
 // planStoppingInjection plans to turn off injection and leave the namespace governed. It refuses the plan if deny

@@ -113,7 +113,7 @@ func classRemovals(record *audit.WorkloadRecord) (fixes []fix.Fix) {
 			fixes = append(fixes, newFix("remove the annotation "+policy.ClassAnnotation+" from spec.jobTemplate.metadata of %s"))
 		}
 		if annotations[affinityclass.InjectedAnnotation] != "" {
-			fixes = append(fixes, newFix("the template of %s keeps its injected constraints; to drop them, replace it from its manifest, which must first tolerate the taints of its nodes"))
+			fixes = append(fixes, newFix("the template of %s keeps its injected constraints; to drop them, replace it from a manifest that tolerates its nodes' taints"))
 		}
 	}
 

@@ -104,6 +104,10 @@ func (o *Options) predictUndo(ctx context.Context, src *source.Source, plans []*
 	changes := output.MapSlice(plans, func(p *undoPlan) audit.Change {
 		return audit.Change{Kind: state.Namespace, Object: p.changedNamespace()}
 	})
+	for _, plan := range plans {
+		plan.unchecked = plan.findDeliveredTolerations(in)
+	}
+
 	before := baseline{policy: in.State().Policy(), nodes: state.Objects[*corev1.Node](in.State(), state.Node)}
 	in.OnScan.Before = func(scan *audit.Scan) { before.scan = scan }
 

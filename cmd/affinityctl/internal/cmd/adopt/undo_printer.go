@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/regression"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // This file prints the result of "affinityctl adopt --undo". Three fields of an UndoReport can refuse the change.
@@ -19,81 +20,203 @@ import (
 // running Pods. Blocking is set only with --inject, and is the audit that shows what deny mode would reject without injection.
 
 // Text formats the report for a terminal.
-func (r *UndoReport) Text(width int) string {
-	text := r.itemText(width)
-	if r.GovernedByChart && !r.failed() {
-		text += "\n" + output.Wrap("Nothing was changed. --apply cannot work yet, because "+r.chartAdvice()+".", width, 4)
+func (r *UndoReport) Text(width int) string { return undoReports{r}.text(width) }
+
+// undoReports has the reports of one command. They are printed together, so that each cause appears once.
+type undoReports []*UndoReport
+
+func (all undoReports) filter(keep func(*UndoReport) bool) undoReports {
+	return slices.DeleteFunc(slices.Clone(all), func(r *UndoReport) bool { return !keep(r) })
+}
+
+func (all undoReports) text(width int) string {
+	refused := all.filter((*UndoReport).failed)
+	accepted := all.filter(func(r *UndoReport) bool { return !r.failed() && r.hasWork() })
+	if len(refused)+len(accepted) == 0 {
+		return output.Wrap(all.nothingToUndo(), width, 2)
+	}
+
+	var b strings.Builder
+	b.WriteString(output.Wrap(all.answer(refused, accepted), width, 2))
+	if len(all) == 1 {
+		b.WriteString(entriesText(all.entries(), width))
+	} else {
+		b.WriteString(causesText(all.entries(), width))
+	}
+
+	listWidth := cmp.Or(width, output.MaxLine) // these lists are never shortened, so wrap them in a pipe too
+	b.WriteString(all.classLossText(listWidth))
+	for _, r := range accepted {
+		b.WriteString(r.removalsText(listWidth))
+	}
+	b.WriteString(accepted.remainingText(listWidth))
+
+	if end := all.closingLines(refused, accepted); end != nil {
+		b.WriteString("\n" + output.WrapLines(strings.Join(end, "\n"), width))
+	}
+	return b.String()
+}
+
+// hasWork reports whether the undo changes the namespace, or leaves something to the user.
+func (r *UndoReport) hasWork() bool {
+	return r.RemovesLabel || r.StopsInjection || r.GovernedByChart || len(r.Releases)+len(r.Annotations)+len(r.Remaining) > 0
+}
+
+func (all undoReports) nothingToUndo() string {
+	if all[0].injectionOnly {
+		return "Nothing to undo: injection is not on in " + all.place(all) + "."
+	}
+	return "Nothing to undo in " + all.place(all) + ": there is no label " + policy.EnforceLabel + ", and no derived field."
+}
+
+// place names some of the namespaces, as in "namespace shop" or "2 of 5 namespaces".
+func (all undoReports) place(some undoReports) string {
+	total := output.Plural(len(all), "namespace")
+	switch {
+	case len(some) == 1:
+		return "namespace " + some[0].Namespace
+	case len(some) == len(all):
+		return "all " + total
+	}
+	return fmt.Sprintf("%d of %s", len(some), total)
+}
+
+// answer returns the first line.
+func (all undoReports) answer(refused, accepted undoReports) string {
+	subject := "Enforcement"
+	if all[0].injectionOnly {
+		subject = "Injection"
+	}
+
+	if len(refused) > 0 {
+		counts := conclusion.Count(output.MapSlice(refused.entries(), func(e entry) audit.Conclusion { return e.points[0] }))
+		return fmt.Sprintf("%s stays on in %s: without it, %s.", subject, all.place(refused), cmp.Or(counts, "a restart is not known to be safe"))
+	}
+
+	state := "can be turned off"
+	if accepted[0].Applied {
+		state = "is off"
+	}
+	classLosses := 0
+	for _, r := range accepted {
+		classLosses += len(r.LosesClass)
+	}
+	return fmt.Sprintf("%s %s in %s%s.", subject, state, all.place(all), warningClause(classLosses, accepted.entries()))
+}
+
+func (all undoReports) entries() (entries []entry) {
+	for _, r := range all {
+		entries = append(entries, r.entries()...)
+	}
+	return entries
+}
+
+// classLossText names every workload that loses its class. The list is never shortened, because it cannot be computed
+// again after an uninstall.
+func (all undoReports) classLossText(width int) string {
+	byClass := map[string][]string{}
+	for _, r := range all {
+		for _, loss := range r.LosesClass {
+			byClass[loss.Class] = append(byClass[loss.Class], conclusion.Name(loss.Workload))
+		}
+	}
+	if len(byClass) == 0 {
+		return ""
+	}
+
+	text := "\n" + output.Wrap("These workloads get their class by injection. Without it, their new Pods may run on other nodes:", width, 4)
+	for _, class := range slices.Sorted(maps.Keys(byClass)) {
+		text += output.Wrap("  class "+class+": "+strings.Join(byClass[class], ", "), width, 4)
+	}
+	return text + output.Wrap("  fix: to keep a workload where it is, copy the constraints of its class into its Pod template", width, 4)
+}
+
+// removalsText lists what was removed from a Namespace and its releases, or what --apply would remove.
+func (r *UndoReport) removalsText(width int) string {
+	verb := "Would remove"
+	if r.Applied {
+		verb = "Removed"
+	}
+
+	var lines []string
+	if fields := r.namespaceFields(); len(fields) > 0 {
+		lines = append(lines, fmt.Sprintf("%s from Namespace %s: %s", verb, r.Namespace, strings.Join(fields, ", ")))
+	}
+	for _, release := range r.Releases {
+		lines = append(lines, fmt.Sprintf("%s from HelmRelease %s/%s: %s", verb, r.Namespace, release.Name, strings.Join(release.Fields, ", ")))
+		if release.Upgrades {
+			lines = append(lines, "  Flux then upgrades the release, which may restart its Pods.")
+		}
+	}
+
+	if lines == nil {
+		return ""
+	}
+	return "\n" + output.WrapLines(strings.Join(lines, "\n"), width)
+}
+
+// remainingText lists the edits that are left to the user, each with its workloads.
+func (all undoReports) remainingText(width int) string {
+	type edit struct{ text, workload string }
+	var edits []edit
+	for _, r := range all {
+		for _, f := range r.Remaining {
+			object := audit.Object{Kind: f.Object.Kind, Namespace: f.Object.Namespace, Name: f.Object.Name}
+			edits = append(edits, edit{conclusion.ForEach(object, []fix.Fix{f})[0].Text, conclusion.Name(object)})
+		}
+	}
+	if edits == nil {
+		return ""
+	}
+
+	text := "\n" + output.Wrap("These workloads still have a class, which no longer applies. Change their manifests too:", width, 4)
+	for _, same := range output.GroupBy(edits, func(e edit) string { return e.text }) {
+		text += output.Wrap("  "+strings.Join(output.MapSlice(same, func(e edit) string { return e.workload }), ", "), width, 4)
+		text += output.Wrap("    fix: "+same[0].text, width, 6)
 	}
 	return text
 }
 
-// listChartAdvice ends a List in which nothing fails and the chart governs a namespace.
-const listChartAdvice = "Nothing was changed. --apply works only after you have uninstalled the chart, " +
-	"or added the namespaces that platformNamespaces governs to the chart value excludedNamespaces."
+// closingLines says whether anything was changed, and what to do next.
+func (all undoReports) closingLines(refused, accepted undoReports) (lines []string) {
+	add := func(line string) {
+		if !slices.Contains(lines, line) {
+			lines = append(lines, line)
+		}
+	}
 
-// itemText is Text without the advice about the chart, which a List prints only once.
-func (r *UndoReport) itemText(width int) string {
-	changesLabels := r.RemovesLabel || r.StopsInjection
+	for _, r := range refused {
+		if r.Blocking != nil {
+			for _, note := range r.Blocking.Notes {
+				add("note: " + note)
+			}
+		}
+	}
+	if slices.ContainsFunc(accepted, func(r *UndoReport) bool { return r.StopsInjection }) {
+		add("Running Pods keep their injected constraints until they are recreated.")
+	}
+
+	governed := accepted.filter(func(r *UndoReport) bool { return r.GovernedByChart })
+	isApplied := slices.ContainsFunc(accepted, func(r *UndoReport) bool { return r.Applied })
 	switch {
-	case r.failed():
-		return r.refusalText(width)
-	case r.injectionOnly && !r.StopsInjection:
-		return output.Wrap(fmt.Sprintf("Injection is not on in namespace %s. Nothing to undo.", r.Namespace), width, 2)
-	case !changesLabels && !r.GovernedByChart && len(r.Releases)+len(r.Annotations)+len(r.Remaining) == 0:
-		return output.Wrap(fmt.Sprintf("Namespace %s has no %s label and no derived fields. Nothing to undo.", r.Namespace, policy.EnforceLabel), width, 2)
-	}
-	return r.changesText(width)
-}
-
-// changesText lists the changes that were made, or that --apply would make.
-func (r *UndoReport) changesText(width int) string {
-	var b strings.Builder
-	line := func(format string, args ...any) { b.WriteString(output.Wrap(fmt.Sprintf(format, args...), width, 4)) }
-
-	state := "can be turned off"
-	verb := "Would remove"
-	if r.Applied {
-		state = "is off"
-		verb = "Removed"
-	}
-	line("%s %s in namespace %s%s.", r.subject(), state, r.Namespace, warningClause(len(r.LosesClass), r.entries()))
-	b.WriteString(r.classLossText(width) + entriesText(r.entries(), width))
-
-	if removed := r.namespaceFields(); len(removed) > 0 {
-		b.WriteString("\n")
-		line("%s from Namespace %s:", verb, r.Namespace)
-		for _, field := range removed {
-			line("  %s", field)
+	case len(refused) > 0:
+		if isApplied {
+			add("Nothing was changed in " + all.place(refused) + ".")
+		} else {
+			add("Nothing was changed.")
 		}
-	}
-
-	for _, release := range r.Releases {
-		b.WriteString("\n")
-		line("%s from HelmRelease %s/%s: %s", verb, r.Namespace, release.Name, strings.Join(release.Fields, ", "))
-		if release.Upgrades {
-			line("  Flux then upgrades the release, which may restart its Pods.")
+		for _, r := range refused {
+			add(r.nextStep())
 		}
+	case len(governed) > 0:
+		add("Nothing was changed. --apply works only after you have uninstalled the chart, or added " + all.place(governed) + " to its value excludedNamespaces.")
+		if slices.ContainsFunc(governed, func(r *UndoReport) bool { return r.RemovesLabel }) {
+			add("To only return a namespace to the chart's mode, remove its label " + policy.EnforceLabel + ".")
+		}
+	case !isApplied:
+		add("Nothing was changed. Add --apply to make these changes.")
 	}
-
-	if len(r.Remaining) > 0 {
-		b.WriteString("\n")
-		line("These workloads still have a class, which no longer applies. Change their manifests too:")
-	}
-	for i := range r.Remaining {
-		b.WriteString(output.Fix(r.Remaining[i:], "  ", width)) // Fix prints only the first of a list
-	}
-
-	offersApply := !r.Applied && !r.GovernedByChart
-	if r.StopsInjection || offersApply {
-		b.WriteString("\n")
-	}
-	if r.StopsInjection {
-		line("Running Pods keep their injected constraints until they are recreated.")
-	}
-	if offersApply {
-		line("Nothing was changed. Add --apply to make these changes.")
-	}
-	return b.String()
+	return lines
 }
 
 // warningClause ends a headline with the number of workloads that lose their class or may lack room, if there are any.
@@ -112,22 +235,6 @@ func warningClause(classLosses int, entries []entry) string {
 	return ", but " + strings.Join(warnings, ", and ")
 }
 
-// classLossText names every workload that loses its class. The list is never shortened, because it cannot be computed
-// again after an uninstall.
-func (r *UndoReport) classLossText(width int) string {
-	if len(r.LosesClass) == 0 {
-		return ""
-	}
-
-	var b strings.Builder
-	b.WriteString("\n" + output.Wrap("These workloads get their class by injection. Without it, their new Pods may run on other nodes:", width, 4))
-	for _, loss := range r.LosesClass {
-		b.WriteString(output.Wrap(fmt.Sprintf("  %s %s: class %s", loss.Workload.Kind, loss.Workload.Name, loss.Class), width, 4))
-	}
-	b.WriteString(output.Wrap("  fix: to keep a workload where it is, copy the constraints of its class into its Pod template", width, 4))
-	return b.String()
-}
-
 // chartAdvice says how to stop governing a namespace that the chart governs.
 func (r *UndoReport) chartAdvice() string {
 	advice := fmt.Sprintf("the chart value platformNamespaces governs namespace %s; %s", r.Namespace, platformAdvice)
@@ -135,13 +242,6 @@ func (r *UndoReport) chartAdvice() string {
 		advice += "; to only return to the chart's mode, remove the label " + policy.EnforceLabel
 	}
 	return advice
-}
-
-func (r *UndoReport) subject() string {
-	if r.injectionOnly {
-		return "Injection"
-	}
-	return "Enforcement"
 }
 
 // namespaceFields lists what is removed from the Namespace.
@@ -214,20 +314,6 @@ func (r *UndoReport) strandedEntries() (entries []entry) {
 	return entries
 }
 
-// refusalText explains why nothing is undone.
-func (r *UndoReport) refusalText(width int) string {
-	entries := r.entries()
-	conclusions := output.MapSlice(entries, func(e entry) audit.Conclusion { return e.points[0] })
-	counts := conclusion.Count(conclusions)
-	answer := fmt.Sprintf("%s stays on in namespace %s: without it, %s.", r.subject(), r.Namespace, cmp.Or(counts, "a restart is not known to be safe"))
-
-	notes := ""
-	if r.Blocking != nil {
-		notes = output.Notes(r.Blocking.Notes, width)
-	}
-	return output.Wrap(answer, width, 2) + entriesText(entries, width) + r.classLossText(width) + "\n" + notes + output.Wrap("Nothing was changed. "+r.nextStep(), width, 2)
-}
-
 // nextStep tells the user what to do about a refusal.
 func (r *UndoReport) nextStep() string {
 	const includeRisks = false // count only the Pods that would be denied or stay Pending
@@ -237,5 +323,5 @@ func (r *UndoReport) nextStep() string {
 	case len(r.LosesPods) == 0 && r.Stranded.Stranded(includeRisks) == nil: // no Pod is certain to fail; only preemption or doubt remains
 		return "Fix that first, or go on anyway with --force."
 	}
-	return "First make the workloads listed above independent of the namespace's classes, for example by adding a toleration to their templates."
+	return "First make the workloads listed above independent of their classes."
 }

@@ -2,6 +2,7 @@ package adopt
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -92,6 +94,35 @@ func copyTolerations(workload audit.Object, tolerations []corev1.Toleration) []f
 		Text:   "add " + strings.Join(output.MapSlice(tolerations, formatToleration), ", ") + " to the tolerations in its manifest",
 		Object: fix.Object{Group: group, Kind: workload.Kind, Namespace: workload.Namespace, Name: workload.Name},
 	}}
+}
+
+// findDeliveredTolerations returns the releases from whose charts the plan takes a class that has tolerations. The scan
+// sees only the templates that the charts have rendered with that class.
+func (p *undoPlan) findDeliveredTolerations(in *source.Inventory) (names []string) {
+	for _, release := range in.Releases() {
+		isUpgraded := func(r UndoneRelease) bool { return r.Name == release.Name && r.Upgrades }
+		if release.Namespace != p.namespace.Name || !slices.ContainsFunc(p.report.Releases, isUpgraded) {
+			continue
+		}
+
+		class, err := in.State().Policy().Class(policy.OfRelease(release).Class)
+		if err == nil && len(class.Scheduling().Tolerations) > 0 {
+			names = append(names, release.Namespace+"/"+release.Name)
+		}
+	}
+	return names
+}
+
+// warnAboutCharts states that the check has assumed that the charts of the plans need no delivered toleration.
+func warnAboutCharts(stderr io.Writer, plans []*undoPlan) {
+	var names []string
+	for _, plan := range plans {
+		names = append(names, plan.unchecked...)
+	}
+	if names != nil {
+		fmt.Fprintln(stderr, output.Line(output.ListLine("warning: charts are not rendered, so Pods may stay Pending without the tolerations delivered to HelmRelease ", names, output.MaxListed)))
+		fmt.Fprintln(stderr, "  fix: first add the tolerations of its class to the values of each release")
+	}
 }
 
 // lastingTolerations returns the injected tolerations without which a taint could keep a Pod off a node for good.

@@ -1,0 +1,89 @@
+package cmd_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+)
+
+// undoTeams returns a namespace with the Deployment web for each name. Its template has the given spec, and its
+// class edge has one tainted node.
+func undoTeams(spec string, names ...string) []string {
+	objects := []string{
+		"{apiVersion: v1, kind: Node, metadata: {name: n1}, status: {allocatable: {pods: '99'}}}",
+		"{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {pool: edge}}, spec: {taints: [{key: edge, effect: NoSchedule}]}, status: {allocatable: {pods: '99'}}}",
+		clitest.Class("edge", "nodeSelector: {pool: edge}, tolerations: [{key: edge, operator: Exists}]"),
+		"{apiVersion: v1, kind: Namespace, metadata: {name: plain}}",
+	}
+	for _, name := range names {
+		objects = append(objects,
+			fmt.Sprintf("{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {%s}}}", name, clitest.Injecting),
+			fmt.Sprintf(`{apiVersion: apps/v1, kind: Deployment, metadata: {name: web, namespace: %s, uid: %[1]s, annotations: {affinity.cozystack.io/class: edge}},
+  spec: {replicas: 0, template: {spec: {%s}}}}`, name, spec))
+	}
+	return objects
+}
+
+func TestAdopt_UndoPrintsEachCauseOnce(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct{ spec, namespaces, want string }{
+		"refused": {"nodeSelector: {pool: edge}", "a b plain", `
+Enforcement stays on in 2 of 3 namespaces: without it, 2 workloads could not restart.
+
+2 workloads could not restart
+  Deployment a/web, b/web
+  every node that suits it has a taint that it does not tolerate (edge:NoSchedule)
+  fix: add {key: "edge", operator: Exists} to the tolerations in its manifest
+
+These workloads get their class by injection. Without it, their new Pods may run on other nodes:
+  class edge: Deployment a/web, Deployment b/web
+  fix: to keep a workload where it is, copy the constraints of its class into its Pod template
+
+Nothing was changed.
+First make the workloads listed above independent of their classes.
+`},
+		"accepted": {"", "a b plain", `
+Enforcement can be turned off in all 3 namespaces, but the new Pods of 2 workloads would lose their class.
+
+These workloads get their class by injection. Without it, their new Pods may run on other nodes:
+  class edge: Deployment a/web, Deployment b/web
+  fix: to keep a workload where it is, copy the constraints of its class into its Pod template
+
+Would remove from Namespace a: label affinity.cozystack.io/enforce, injection (label affinity.cozystack.io/inject)
+
+Would remove from Namespace b: label affinity.cozystack.io/enforce, injection (label affinity.cozystack.io/inject)
+
+These workloads still have a class, which no longer applies. Change their manifests too:
+  Deployment a/web, Deployment b/web
+    fix: remove the annotation affinity.cozystack.io/class from each of these workloads
+
+Running Pods keep their injected constraints until they are recreated.
+Nothing was changed. Add --apply to make these changes.
+`},
+		"nothing to undo": {"", "plain", `
+Nothing to undo in namespace plain: there is no label affinity.cozystack.io/enforce, and no derived field.
+`},
+	} {
+		args := append([]string{"adopt", "--undo", "--kubeconfig", serveForUndo(t, undoTeams(test.spec, "a", "b")...)}, strings.Fields(test.namespaces)...)
+		if _, out, errs := clitest.Invoke(t, "", args...); "\n"+out != test.want {
+			t.Errorf("%s: got\n%s%s\nwant%s", name, out, errs, test.want)
+		}
+	}
+}
+
+func TestAdopt_UndoWarnsAboutDeliveredTolerations(t *testing.T) {
+	t.Parallel()
+	edge := clitest.Class("edge", "nodeSelector: {zone: dc2}, tolerations: [{key: edge, operator: Exists}]")
+
+	for class, warns := range map[string]bool{"edge": true, "dc1": false} {
+		release := strings.Replace(clitest.Release(class, "", clitest.Ready), "spec: {chart:", "spec: {values: {_scheduling: {affinityClass: "+class+"}}, chart:", 1)
+		kubeconfig := serveForUndo(t, clitest.TwoZones(clitest.Injecting, "", edge, release))
+
+		code, out, errs := clitest.Invoke(t, "", "adopt", "shop", "--undo", "--kubeconfig", kubeconfig)
+		if code != 0 || strings.Contains(errs, "tolerations delivered to HelmRelease shop/app") != warns {
+			t.Errorf("class %s: exit status %d, want 0 and a warning: %t\n%s%s", class, code, warns, out, errs)
+		}
+	}
+}
