@@ -44,6 +44,16 @@ func TestImpact_OtherPlatform(t *testing.T) {
 	}
 }
 
+func TestImpact_ReplacementOnOtherPlatform(t *testing.T) {
+	t.Parallel()
+	node := func(zone, arch string) string {
+		return strings.Replace(zonalNode("old", zone, ""), "labels: {", "labels: {kubernetes.io/arch: "+arch+", ", 1)
+	}
+
+	objects := []string{node("a", "amd64"), node("b", "arm64"), classOfPool("old", "old", ""), settledSet("db", "1", "", "old-a")}
+	expectReport(t, objects, node("a", "amd64"), "impact --delete -f -", 0, "that the images run on nodes with kubernetes.io/arch=arm64")
+}
+
 func TestImpact_RuntimeClassFromAnotherWebhook(t *testing.T) {
 	t.Parallel()
 	const (

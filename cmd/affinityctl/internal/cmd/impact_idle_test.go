@@ -173,6 +173,7 @@ func TestImpact_IdleClusterReportsEachCauseOnce(t *testing.T) {
 		{"renamed taint", "", "Node/arm-1: " + tainted, "", fails, "keep the taint arch=arm64:NoSchedule on node arm-1, and do not add"},
 		{"class and node", "", "Node/arm-1: " + tainted + ", AffinityClass/arm64: {spec: {tolerations: null}}", "", fails, `do not change class "arm64" or its nodes`},
 		{"default of another platform", "", "Namespace/builds: {metadata: {annotations: {affinity.cozystack.io/default-class: arm64}}}", "", warns, "images may not run on its nodes with kubernetes.io/arch=arm64"},
+		{"untainted platform", "", "Node/arm-1: {spec: {taints: []}}", "", warns, "node arm-1 has kubernetes.io/arch=arm64 and no taint"},
 		{"deleted node", "", "Node/eu-1: {}", "--delete", fails, "keep node eu-1"},
 		{"default", "", setsDefault("builds", "cj"), "", fails, `keep "ci" as the default class for namespace builds`},
 		{"empty default", emptyClass, setsDefault("builds", "fast"), "", fails, "scalesFromZero"},

@@ -40,6 +40,7 @@ func (r *Differences) comparePlatforms(in *Sides) {
 		}
 		losesInjection := was.isInjected && !is.isInjected
 		if was.class == is.class && !losesInjection {
+			c.notePlatformOfReplacement(in, was, is)
 			continue
 		}
 
@@ -59,6 +60,19 @@ func (r *Differences) comparePlatforms(in *Sides) {
 		default:
 			c.Effect = cmp.Or(c.Effect, "check that the images run on nodes with "+platform)
 		}
+	}
+}
+
+// notePlatformOfReplacement adds a note if a Pod on a deleted node can be replaced on a platform on which its workload
+// does not run yet.
+func (c *Change) notePlatformOfReplacement(in *Sides, was, is *footprint) {
+	if !c.After.details().nodeIsDeleted || c.Effect == "" {
+		return
+	}
+
+	present := in.Before.Access.selectNodes(func(node *corev1.Node) bool { return was.runsOn.Has(node.Name) })
+	if platform := taints.GainedPlatform(nil, present, in.After.Access.selectNodes(is.mayUseNext)); platform != "" {
+		c.Effect += "; check that the images run on nodes with " + platform
 	}
 }
 
