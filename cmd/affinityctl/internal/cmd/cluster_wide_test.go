@@ -64,7 +64,7 @@ affinity.cozystack.io/injected: '{"classes":["gpu"],"sources":{"gpu":"annotation
 		{running, "status --snapshot - --platform-all=warn", 0, "Pods do not get it where injection is off: shop"},
 		{helper(""), "status --snapshot - --reserved-nodes=warn" + all, 0, "create an AffinityExemption"},
 		{elsewhere, "check -f -", 0, ""},
-		{elsewhere, "check -f - --platform-all=deny --platform-inject", 0, "1 object has no class"},
+		{elsewhere, "check -f - --platform-all=deny --platform-inject", 0, "1 has no class"},
 		{tolerant, "check -f - --platform-all=deny --platform-inject", 0, "avoids the reserved nodes of gpu, a preference for the default class general"},
 		{strings.Replace(tolerant, "shop", "new", 1), "check -f - --platform-all=deny", 1, "Namespace new is not in the input"},
 		{tolerant, "audit -A --snapshot - --mode deny", 1, "it tolerates the taint"},

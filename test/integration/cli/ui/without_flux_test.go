@@ -136,7 +136,7 @@ func TestViews_ClusterWithoutFlux(t *testing.T) {
 			{"/nodes/dc1-a", []string{"shop/db StatefulSet dc1 db-0 db-1"}},
 			{"/preview?object=deployment/legacy&namespace=shop", []string{"legacy-0 and 1 more", "Fix:"}},
 			{"/drain?node=gpu-a", []string{"1 Pod must be rescheduled"}},
-			{"/impact?what=label&of=gpu-a&to=pool-", []string{"shop/train", "Pods left outside its class: train-", "Pending if recreated"}},
+			{"/impact?what=label&of=gpu-a&to=pool-", []string{"shop/train", "Pods that no longer match their node: train-", "Pending if recreated"}},
 		} {
 			do(t, tab, chromedp.Navigate(base+view.path))
 			awaitText(t, tab, view.shows...)
