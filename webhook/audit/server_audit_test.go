@@ -122,7 +122,7 @@ const nodeJoinsClass = `{"metadata":{"name":"out","labels":{"pool":"c"}}}`
 
 func TestForetell_OversizedNamespaceDoesNotHideOthers(t *testing.T) {
 	lines, err := newReplica(t, "deny", "pods", repeatJSON(40, podWithTolerations(16_000)), func() {}).Foretell(t.Context(), state.Node, []byte(nodeJoinsClass), false)
-	for _, want := range []string{"1 could not be evaluated", "in namespace tenant-b would no longer be denied", "namespace tenant-a was only partly evaluated"} {
+	for _, want := range []string{"1 could not be evaluated", "Pod p in namespace tenant-b would no longer be outside the class", "namespace tenant-a was only partly evaluated"} {
 		if !strings.Contains(strings.Join(lines, "\n"), want) {
 			t.Errorf("%q does not contain %q: %v", lines, want, err)
 		}
