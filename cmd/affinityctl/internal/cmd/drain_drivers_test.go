@@ -40,3 +40,22 @@ func TestPredictions_DoubtNodeWithoutDriver(t *testing.T) {
 		}
 	}
 }
+
+func TestDrain_NotesOtherPlatform(t *testing.T) {
+	t.Parallel()
+	const note = "can move only to nodes with kubernetes.io/arch=arm64, so check that their images run there: shop/db-0"
+
+	for arch, hasNote := range map[string]bool{"arm64": true, "amd64": false} {
+		cluster := strings.NewReplacer(
+			"kind: Node, metadata: {name: n1", "kind: Node, metadata: {labels: {kubernetes.io/arch: amd64}, name: n1",
+			"kind: Node, metadata: {name: n2", "kind: Node, metadata: {labels: {kubernetes.io/arch: "+arch+"}, name: n2",
+		).Replace(clusterWithDrivers("{name: disk}"))
+
+		for _, command := range []string{"drain", "maintain"} {
+			code, out, errs := clitest.Invoke(t, cluster, command, "n1", "--require-absorb", "--snapshot", "-")
+			if code != 0 || strings.Contains(out, note) != hasNote {
+				t.Errorf("%s with a node of %s: exit status %d, want 0 and a note: %t\n%s%s", command, arch, code, hasNote, out, errs)
+			}
+		}
+	}
+}

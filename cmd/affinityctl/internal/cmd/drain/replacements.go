@@ -103,6 +103,7 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 			p.Unreplaced = append(p.Unreplaced, newUnreplaced(pod, outcomes[pod]))
 		}
 	}
+	p.notePlatforms(nodes)
 	return p, ctx.Err()
 }
 
