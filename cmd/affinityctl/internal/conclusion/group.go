@@ -64,6 +64,9 @@ func (p Point) Key() CauseKey {
 	switch c := p.Cause; {
 	case c != nil:
 		key.cause = fmt.Sprint(c.Kind, c.Classes, c.Term)
+		if c.Kind == audit.CauseVolume && len(p.Fixes) > 0 { // a lost zone needs a node, and a local volume another class
+			key.cause += string(p.Fixes[0].Kind)
+		}
 	case p.Problem == "":
 		key.cause = Phrase(p.Conclusion)
 	default:
@@ -276,7 +279,7 @@ func (g Group) Entry(label string, width int) string {
 
 	text := output.Wrap(label+g.Heading(), width, 4) + output.Wrap(g.Names("  "), width, 4)
 	if advice, _ := g.Advice(); advice.Problem != "" {
-		text += output.Wrap("  "+advice.Problem, width, 4)
+		text += output.WrapClauses("  "+advice.Problem, width, 4)
 	}
 	return text + g.fixText(width)
 }
@@ -290,14 +293,14 @@ func objectEntry(label string, points []Point, width int) string {
 
 func (p Point) detailText(width int) (text string) {
 	for _, line := range p.Details {
-		text += output.Wrap("  "+line, width, 4)
+		text += output.WrapClauses("  "+line, width, 4)
 	}
 	return text
 }
 
 // Statement is like Entry for findings whose Problem is a whole sentence that names the object.
 func (g Group) Statement(label string, width int) string {
-	text := output.Wrap(label+g[0].Problem, width, 2) + g[0].detailText(width)
+	text := output.WrapClauses(label+g[0].Problem, width, 2) + g[0].detailText(width)
 	if len(g) > 1 && g[0].Object.Name != "" {
 		text += output.Wrap(g[1:].Names(SameHolds), width, 4)
 	}

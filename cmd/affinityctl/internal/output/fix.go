@@ -2,7 +2,6 @@ package output
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -20,7 +19,7 @@ func Fix(fixes []review.Fix, indent string, width int) (text string) {
 			}
 		}
 
-		text += Instruction(indent+label, instruction, width)
+		text += WrapClauses(indent+label+instruction, width, len(indent+label))
 		switch {
 		case f.Command != "":
 			text += indent + "run: " + escapeLine(f.Command) + "\n"
@@ -29,15 +28,6 @@ func Fix(fixes []review.Fix, indent string, width int) (text string) {
 		}
 	}
 	return text
-}
-
-// Instruction formats the text of a fix after a label. If the line would be too long, a later step gets its own.
-func Instruction(label, text string, width int) string {
-	first, later, hasSteps := strings.Cut(text, "; then ")
-	if !hasSteps || len(label+text) <= MaxLine {
-		return Wrap(label+text, width, len(label))
-	}
-	return Wrap(label+first+";", width, len(label)) + Wrap(strings.Repeat(" ", len(label))+"then "+later, width, len(label))
 }
 
 // Ways returns the fixes that a report shows: the best one, and those among which only the reader can choose. After the

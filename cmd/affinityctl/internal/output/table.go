@@ -77,7 +77,13 @@ func formatNote(note string, width int) string {
 	if note == "" {
 		return ""
 	}
-	return WrapLines("  "+note+"\n", width)
+
+	var b strings.Builder
+	for line := range strings.SplitSeq("  "+note, "\n") {
+		indent := len(line) - len(strings.TrimLeft(line, " "))
+		b.WriteString(WrapClauses(line, width, indent+2))
+	}
+	return b.String()
 }
 
 // WrapLines wraps each line to width, and indents its continuation further than the line itself.
@@ -124,6 +130,21 @@ func Wrap(line string, width, indent int) string {
 		text.WriteString(word)
 	}
 	return text.String() + "\n"
+}
+
+// WrapClauses is like Wrap for a cause or a fix, whose length depends on the names in it. Piped output may be searched,
+// so with a width of 0 it breaks only a line that exceeds MaxLine, and only after a whole clause.
+func WrapClauses(line string, width, indent int) string {
+	const minLine = 32 // longer than the margin, so that the rest gets shorter
+	if width == 0 && len(line) > MaxLine {
+		for _, separator := range []string{"; ", ", and ", ": ", ", "} { // the strongest first
+			if at := strings.LastIndex(line[:MaxLine], separator); at > minLine {
+				margin := strings.Repeat(" ", min(indent, minLine))
+				return Wrap(line[:at+1], 0, 0) + WrapClauses(margin+line[at+2:], 0, indent)
+			}
+		}
+	}
+	return Wrap(line, width, indent)
 }
 
 // wordPattern matches a word and its leading spaces. A comma also ends a word, so that

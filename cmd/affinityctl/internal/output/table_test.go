@@ -81,3 +81,16 @@ func TestWrap_AllocatesLinearly(t *testing.T) {
 		t.Errorf("%d bytes for a line of %d", taken, len(line))
 	}
 }
+
+func TestWrapClauses_BreaksPipedLineOnlyBetweenClauses(t *testing.T) {
+	clause := strings.Repeat("word ", 19) + "end" // two of them exceed MaxLine
+	for _, tt := range []struct{ name, line, want string }{
+		{"a line that fits", clause + "; more", clause + "; more\n"},
+		{"two clauses", clause + "; " + clause, clause + ";\n  " + clause + "\n"},
+		{"one clause", clause + " " + clause, clause + " " + clause + "\n"},
+	} {
+		if got := output.WrapClauses(tt.line, 0, 2); got != tt.want {
+			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}

@@ -32,28 +32,9 @@ type Printer struct {
 	printedObstacles []string
 }
 
-// Line escapes and prints a line. Without a terminal, a line that is too long continues after its last clause that fits.
+// Line escapes and prints a line.
 func (p *Printer) Line(indent int, text string) {
-	margin := strings.Repeat(" ", indent)
-	for p.Width == 0 && len(margin+text) > output.MaxLine {
-		end := findBreak(text[:output.MaxLine-len(margin)])
-		if end < 0 {
-			break
-		}
-		p.WriteString(output.Wrap(margin+text[:end], 0, 0))
-		margin, text = strings.Repeat(" ", indent+2), text[end+1:]
-	}
-	p.WriteString(output.Wrap(margin+text, p.Width, indent+2))
-}
-
-// findBreak returns the position of the space at which a line is best broken, or -1.
-func findBreak(line string) int {
-	for _, separator := range []string{"; ", ": ", ", "} {
-		if at := strings.LastIndex(line, separator); at > len(line)/3 {
-			return at + 1
-		}
-	}
-	return strings.LastIndex(line, " ")
+	p.WriteString(output.WrapClauses(strings.Repeat(" ", indent)+text, p.Width, indent+2))
 }
 
 // Causes prints an entry for each cause, up to a limit.

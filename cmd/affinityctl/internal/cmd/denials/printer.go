@@ -29,7 +29,7 @@ func (r *Report) Listing() output.Listing {
 	for _, group := range GroupByCause(r.Denials) {
 		rows := output.MapSlice(group, tableRow)
 		explained := group.Points().Explain()
-		rows[0].Note, rows[0].Fixes, rows[0].More = splitClauses(explained.Note), explained.Fixes, explained.More
+		rows[0].Note, rows[0].Fixes, rows[0].More = explained.Note, explained.Fixes, explained.More
 		list.Rows = append(list.Rows, rows...)
 	}
 	return list
@@ -45,13 +45,4 @@ func tableRow(d Denial) output.Row {
 		row.Names = append(row.Names, output.Names(unknownGroup, kind, name)...)
 	}
 	return row
-}
-
-// splitClauses gives each clause of a long note its own line. The message of an Event has a cause and its fixes in one
-// sentence.
-func splitClauses(note string) string {
-	if len("  "+note) <= output.MaxLine {
-		return note
-	}
-	return strings.ReplaceAll(note, "; ", ";\n  ")
 }

@@ -47,7 +47,6 @@ type Fact struct {
 	HasPinnedVolume bool
 
 	Class   *affinityclass.Class // OnReservedNode, Stale: the class for which the nodes are reserved
-	Driver  string               // DriverMissing
 	Err     error                // in a Conclusion: the failed read that makes a prediction unknown
 	Mistake *review.Mistake      // ReleaseKeyMistake, and KeyIgnored unless Source is set
 	Source  string               // KeyIgnored, NamespaceUngoverned: where the ignored class is named, in the verdict's words

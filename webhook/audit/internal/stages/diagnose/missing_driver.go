@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/volumes"
 )
 
@@ -30,7 +31,10 @@ func checkDrivers(d *Diagnosis, it *admit.Item) {
 	}
 
 	if driver := volumes.MissingDriver(csiNode, driversOf(d, it)); driver != "" {
-		d.add(Fact{Kind: DriverMissing, Item: it, Limit: d.LimitOf(it), Driver: driver, Observed: true})
+		limit := d.LimitOf(it)
+		cause := restart.NewCause(restart.CauseVolume, limit)
+		cause.LacksDriver, cause.Term = true, driver
+		d.add(Fact{Kind: DriverMissing, Item: it, Limit: limit, Cause: cause, Observed: true})
 	}
 }
 
