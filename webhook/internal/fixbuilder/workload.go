@@ -28,6 +28,8 @@ type Workload struct {
 	Source string
 	// Unsaved is set for an object from a file, which no kubectl command can change.
 	Unsaved bool
+	// InTitle is set if a report names the object above the fix. The denial of a Pod names only that Pod.
+	InTitle bool
 }
 
 // StandsAlone reports whether a Pod with these owners is no replica of them. A Pod, a Service or a ConfigMap has no
@@ -172,7 +174,10 @@ func (w Workload) ChooseClass(naming fix.Fix, classes []*affinityclass.Class) fi
 
 	text := "choose a class (" + cmp.Or(ListClasses(names), seeAll) + ")"
 	if place != "" {
-		text += fmt.Sprintf(", and name it in %s of %s %s", place, object.Kind, object.Name)
+		text += ", and name it in " + place
+		if object != w.Object || !w.InTitle {
+			text += fmt.Sprintf(" of %s %s", object.Kind, object.Name)
+		}
 	}
 	if object == w.Object {
 		text += w.Source

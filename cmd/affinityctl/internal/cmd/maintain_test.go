@@ -67,7 +67,7 @@ func TestMaintain_WholeClass(t *testing.T) {
 	const want = `The maintenance of 3 nodes is blocked only because it cordons them all at once: Pod shop/mq-0 fits on no other node.
 
 Pod shop/mq-0: no other node fits
-  the plan cordons nodes that it could use
+  other nodes that suit it are cordoned for this maintenance
   2 node(s): nodeSelector rack=r1 not satisfied
   fix: let the waiting nodes take Pods with --rolling
 `

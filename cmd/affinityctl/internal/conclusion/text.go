@@ -111,7 +111,7 @@ func Entry(title string, pods int, points []audit.Conclusion, width int) string 
 	for _, c := range points {
 		b.WriteString(output.Wrap(prefix+phraseFor(c, affectedPods(c.Pods, pods)), width, 4))
 		if c.Problem != "" {
-			b.WriteString(output.Wrap("  "+c.Problem, width, 4))
+			b.WriteString(output.WrapClauses("  "+c.Problem, width, 4))
 		}
 
 		fix := output.Fix(c.Fixes, "  ", width)

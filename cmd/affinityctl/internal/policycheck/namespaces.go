@@ -98,7 +98,9 @@ func (n *namespace) check(st *state.State, excluded bool, scan *audit.Scan) (fou
 		if severity, problem := n.whyNotEnforced(); problem != "" {
 			fixes := governFix(n.name, scan)
 			if excluded {
-				fixes = []fix.Fix{{Kind: fix.Correct, Actor: fix.Admin, Text: "remove its settings, or take it out of the chart value excludedNamespaces or providerNamespaces"}}
+				fixes = []fix.Fix{correct("remove its settings, or take it out of the chart value excludedNamespaces or providerNamespaces")}
+			} else if strings.HasPrefix(n.name, "kube-") { // deny mode could stop the cluster's own Pods
+				fixes = []fix.Fix{correct("remove its settings, because it is a system namespace")}
 			}
 			found = append(found, n.finding(severity, "NotEnforced", "", problem, fixes...))
 		}

@@ -61,7 +61,7 @@ func (r Report) headline() string {
 	} else if r.failed && !conclusion.Fails(workloads...) { // --fail-on selects something that blocks no Pod
 		text = "The audit fails: " + strings.ToLower(text[:1]) + text[1:]
 	}
-	return conclusion.Answer(text, append(caveats, fmt.Sprintf("evaluated in %s mode", r.mode))...)
+	return conclusion.Answer(text, append(caveats, fmt.Sprintf("evaluated as if in %s mode", r.mode))...)
 }
 
 // workloadEntries has an entry for each cause that needs attention, the main one first.

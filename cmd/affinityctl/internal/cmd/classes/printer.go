@@ -277,7 +277,7 @@ func (c *Detail) Text(width int) string {
 		{"Default", defaultText},
 		{"Description", c.Description},
 		{"Selector", c.selector()},
-		{"Action", string(c.Action)},
+		{"Action", string(c.Action) + ", if a Pod violates the class"},
 	}
 	fields = append(fields, c.optionalFields()...)
 	fields = append(fields,

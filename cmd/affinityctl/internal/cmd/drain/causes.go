@@ -41,7 +41,7 @@ var phrases = []phrase{
 	{ReasonBudget, "forbids an eviction", "forbid evictions"},
 	{ReasonNoPlace, "fits on no other node", "fit on no other node"},
 	{ReasonMayNotFit, "may not fit elsewhere", "may not fit elsewhere"},
-	{reasonUnusableNode, "fits elsewhere, but not on every node that a placeholder may reserve", "fit elsewhere, but not on every node that a placeholder may reserve"},
+	{reasonUnusableNode, "fits elsewhere now, but a placeholder may reserve a node that it cannot use", "fit elsewhere now, but a placeholder may reserve a node that they cannot use"},
 	{reasonNoPlaceholder, "no capacity can be reserved", ""},
 	{ReasonUnread, "some input is missing", ""},
 }

@@ -54,13 +54,15 @@ func (r *Report) printDestinations(p *summary.Printer, kind string, evicted []El
 	p.Line(0, summary.List(subject+" would go to ", slices.Compact(nodes), "."))
 }
 
+// PlaceholderDefinition precedes the details of a placeholder, because the term is ours.
+const PlaceholderDefinition = "A placeholder is an optional idle Pod that reserves capacity."
+
 // printPlaceholder says where the placeholder fits, and compares its two sizes.
 func (r *Report) printPlaceholder(p *summary.Printer) {
-	const definition = "A placeholder is an optional idle Pod that reserves capacity."
-	subject := definition + " A " + string(r.mode) + " one"
+	subject := PlaceholderDefinition + " A " + string(r.mode) + " one"
 	switch {
 	case r.Placeholder.Denied != "" || r.Placeholder.overQuota:
-		p.Line(0, definition)
+		p.Line(0, PlaceholderDefinition)
 	case len(r.Absorb) == 0:
 		p.Line(0, subject+" needs a new node.")
 	default:

@@ -153,7 +153,7 @@ func unplacedCause(sim *surge.Report, place *surge.Place, refusingHosts []string
 // parallel to hosts.
 func unusableNodeCause(sim *surge.Report, hosts []string, refusals []surge.Refused) summary.Cause {
 	pod := refusals[0].Pod.String()
-	cause := podCause(summary.Uncertain, reasonUnusableNode, pod, "may not fit where the placeholder lands")
+	cause := podCause(summary.Uncertain, reasonUnusableNode, pod, "it can move if you create no placeholder Pod to reserve capacity")
 	cause.Option = wholeNodeOption(sim, pod)
 
 	positions := make([]int, len(hosts))

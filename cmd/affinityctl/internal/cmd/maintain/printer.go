@@ -21,6 +21,9 @@ func (r *Report) Text(width int) string {
 		p.Line(0, "")
 		p.Causes(r.Summary.Causes)
 	}
+	if slices.ContainsFunc(r.Steps, func(s Step) bool { return len(s.Placeholders) > 0 }) {
+		p.Line(0, drain.PlaceholderDefinition)
+	}
 
 	for i := range r.Steps {
 		p.Line(0, "")

@@ -87,7 +87,7 @@ func (s *summarizer) explain(stop Stop) summary.Cause {
 		cause.Obstacles = slices.Insert(slices.Clone(cause.Obstacles), at, summary.Obstacle{Stage: "the plan", Rule: text, Text: text})
 	}
 
-	const cordoned = "the plan cordons nodes that it could use"
+	const cordoned = "other nodes that suit it are cordoned for this maintenance"
 	taint := findStayingTaint(s.question, stop.place)
 	switch {
 	case taint != nil:

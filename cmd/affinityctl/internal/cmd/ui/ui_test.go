@@ -172,7 +172,7 @@ func TestUI_FindingLinksToWorkload(t *testing.T) {
 	// The workloads of the first snapshot have a HelmRelease, and that of the second has none.
 	for _, snapshot := range []string{clitest.ShopSnapshot, "internal/cases/testdata/why/stuck-rollout-blames-old-class/cluster.yaml"} {
 		at, _ := startUI(t, "--snapshot", snapshot)
-		links := regexp.MustCompile(`<a href="([^"]+)">Show (\w+) `).FindAllStringSubmatch(fetchView(t, at, "/"), -1)
+		links := regexp.MustCompile(`Show <a href="([^"]+)">(\w+) `).FindAllStringSubmatch(fetchView(t, at, "/"), -1)
 		if len(links) == 0 {
 			t.Errorf("%s: no finding has a link", snapshot)
 		}

@@ -51,7 +51,7 @@ func (w target) isPod() bool { return w.Object.Kind == state.Pod.Kind }
 
 // editable describes where the workload's Pods can be edited.
 func (w target) editable() fixbuilder.Workload {
-	found := fixbuilder.Workload{Object: fixObject(w.Object), Unsaved: w.unsaved}
+	found := fixbuilder.Workload{Object: fixObject(w.Object), Unsaved: w.unsaved, InTitle: true}
 	if t := w.Template(); t != nil {
 		found.Template = t.Path()
 	}
