@@ -191,6 +191,8 @@ func (w Workload) ReplaceClass(naming fix.Fix) fix.Fix {
 	text := classref.IfAnotherSuits
 	if naming.Object == w.Object {
 		text += w.Source
+	} else if naming.Object.Name != "" {
+		text += fmt.Sprintf(" on %s %s", naming.Object.Kind, naming.Object.Name)
 	}
 	return fix.Fix{Kind: fix.ChooseClass, Actor: naming.Actor, Text: text, Object: naming.Object, Field: naming.Field, LeavesClass: naming.LeavesClass}
 }

@@ -30,7 +30,7 @@ func (c comparison) findOpenedPlatform(reported []Finding) []Finding {
 
 		f := newWarning(audit.Object{APIVersion: "v1", Kind: state.Node.Kind, Name: node.Name}, reasonNewPlatform, "", audit.Advice{
 			Problem: "node " + node.Name + " has " + platform + " and no taint, so it can get Pods whose images may not run there",
-			Fixes:   []fix.Fix{{Kind: fix.TaintNodes, Actor: fix.Admin, Text: "taint the nodes of that platform, unless all images run there"}},
+			Fixes:   []fix.Fix{{Kind: fix.TaintNodes, Actor: fix.Admin, Text: "unless all images run there, keep a taint on those nodes, which the classes that use them must tolerate first"}},
 		})
 		f.phrase = "would be open to Pods of another platform"
 		return []Finding{f}

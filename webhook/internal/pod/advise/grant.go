@@ -60,7 +60,7 @@ func (a *adviser) leavePool(name string) []fix.Fix {
 	var requests []string
 	field := affinityclass.TolerationsField
 	asked := affinityclass.Ask(a.written.Spec.Constraints)
-	if class, err := a.Policy.Class(name); err == nil && len(asked.Breaks(class)) == 0 {
+	if class, err := a.Caches.Policy.Class(name); err == nil && len(asked.Breaks(class)) == 0 {
 		requests = append(requests, "selector")
 		field = affinityclass.NodeSelectorField
 	}
