@@ -175,7 +175,7 @@ func (w Workload) ChooseClass(naming fix.Fix, classes []*affinityclass.Class) fi
 	text := "choose a class (" + cmp.Or(ListClasses(names), seeAll) + ")"
 	if place != "" {
 		text += ", and name it in " + place
-		if object != w.Object || !w.InTitle {
+		if isKnown := object == w.Object && w.InTitle && w.Source == ""; !isKnown { // a chart or a repository has other objects too
 			text += fmt.Sprintf(" of %s %s", object.Kind, object.Name)
 		}
 	}

@@ -121,8 +121,8 @@ func enforcementWarnings(namespaces []Namespace) (warnings []string) {
 			warnings = append(warnings, output.ListLine(text, names, maxNamed))
 		}
 	}
-	warn("only deny mode enforces allowed classes; run affinityctl adopt for ", unenforced)
-	warn("only a governed namespace gets its default class; run affinityctl adopt for ", ungoverned)
+	warn("only deny mode enforces allowed classes; run affinityctl adopt NAMESPACE for ", unenforced)
+	warn("only a governed namespace gets its default class; run affinityctl adopt NAMESPACE for ", ungoverned)
 	warn("could not determine the mode of namespaces that were not read: ", unread)
 	return warnings
 }
