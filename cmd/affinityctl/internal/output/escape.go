@@ -71,18 +71,6 @@ func Line(text string) string { return Visible(strings.Join(strings.Fields(text)
 // so a printer need not escape what it passes to them.
 func escapeLine(text string) string { return Visible(strings.ReplaceAll(text, "\n", " ")) }
 
-// Fprintf is fmt.Fprintf for a printer that writes its own line breaks. Only format can end a line:
-// the values are escaped.
-func Fprintf(b *strings.Builder, format string, values ...any) {
-	escaped := slices.Clone(values)
-	for i, value := range values {
-		if text := fmt.Sprint(value); escapeLine(text) != text {
-			escaped[i] = escapeLine(text)
-		}
-	}
-	fmt.Fprintf(b, format, escaped...)
-}
-
 // Message prints a warning or a note, which may contain untrusted text, on the standard error w.
 func Message(w io.Writer, format string, values ...any) {
 	const continuationIndent = 2

@@ -70,13 +70,13 @@ var commandCases = []commandCase{
 	{"workloads -A", 4, `cannot list resource "tenants"`, ""},
 	{"workloads -A", 4, "select your namespace with -n", ""},
 	{"tenants", 4, `cannot list resource "tenants"`, ""},
-	{"status", 1, "only namespace tenant-shop was read", ""},
+	{"status", 1, "namespace tenant-shop was read", ""},
 	{"maintain n1", 4, noNode, ""},
 	{"export vap", 4, `cannot list resource "tenants"`, ""},
 	{"ui --snapshot none.yaml", 2, "none.yaml", ""}, // test/integration/admission/envtest tests the UI itself
 	{"check -f " + files + "deployment.yaml --classes " + files + "classes --class dc1", 0, "The check passes: 1 object is allowed", ""},
 	{"deliver --chart ../../../../charts/examples/web", 0, "annotations", ""},
-	{"replay " + files + "reviews.jsonl", 0, "0 changed", ""},
+	{"replay " + files + "reviews.jsonl", 0, "Nothing changes in 1 recorded review", ""},
 	{"version", 0, "affinityctl", ""},
 }
 
