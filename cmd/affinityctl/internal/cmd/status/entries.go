@@ -106,7 +106,12 @@ func isStopped(w *audit.WorkloadRecord) bool {
 		return false
 	}
 	isDenied := w.Conclusion.Result == audit.ResultDenied && conclusion.Fails(w.Conclusion)
-	return isDenied || w.Observed.Pending > 0
+	return isDenied || hasPendingPods(w)
+}
+
+// hasPendingPods reports whether Pods of a workload find no node, or cannot start on theirs.
+func hasPendingPods(w *audit.WorkloadRecord) bool {
+	return w.Observed.Pending > 0 || w.Conclusion.Observed
 }
 
 type entryKey struct {

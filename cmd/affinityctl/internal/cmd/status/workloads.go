@@ -81,7 +81,7 @@ func (r *Report) countVerdicts(scan *audit.Scan) {
 	r.WorkloadsByVerdict = map[review.Kind]int{}
 	for _, record := range scan.Workloads {
 		verdict := releases.VerdictOf(record)
-		if verdict != review.Denied && record.Observed.Pending > 0 {
+		if verdict != review.Denied && hasPendingPods(record) {
 			r.WorkloadsPending++
 		} else if len(record.Standings) > 0 {
 			r.WorkloadsByVerdict[verdict]++
