@@ -177,7 +177,7 @@ func (all undoReports) remainingText(width int) string {
 	return text
 }
 
-// closingLines says whether anything was changed, and what to do next.
+// closingLines reports whether anything was changed, and what to do next.
 func (all undoReports) closingLines(refused, accepted undoReports) (lines []string) {
 	add := func(line string) {
 		if !slices.Contains(lines, line) {

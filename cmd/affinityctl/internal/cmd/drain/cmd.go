@@ -32,7 +32,7 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "drain NODE",
 		Short: "Show where the Pods of a drained node can go, and size a placeholder for them",
-		Long: `Simulate the drain of a node. The report says whether the drain can go ahead, and what
+		Long: `Simulate the drain of a node. The report shows whether the drain can go ahead, and what
 blocks it. It also describes a placeholder: an idle Pod that reserves capacity for the
 evicted Pods. -o json lists, for each node that fits it, which of them could run there.
 Nothing is changed or evicted. -o manifest prints the placeholder; apply it after you

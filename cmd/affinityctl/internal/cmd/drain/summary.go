@@ -103,7 +103,7 @@ func findRefusingHosts(sim *surge.Report, place *surge.Place) (hosts []string, r
 
 func isMachine(place *surge.Place) bool { return place.Request.Pod == nil }
 
-// unplacedCause describes a Pod or Machine that found no node, and says whether a new one would help.
+// unplacedCause describes a Pod or Machine that found no node, and reports whether a new one would help.
 func unplacedCause(sim *surge.Report, place *surge.Place, refusingHosts []string) summary.Cause {
 	cause := NoPlaceCause(place.Pod.String(), place.Preview, place.Possible)
 	if fitsWithTheOthers := len(sim.Size().Absorb) > 0 && len(refusingHosts) == 0; fitsWithTheOthers && !place.Nowhere() && !isMachine(place) {

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
-// This file says whether a plan can go ahead, and groups what blocks it by cause.
+// This file reports whether a plan can go ahead, and groups what blocks it by cause.
 
 // summarizer holds what explains a plan.
 type summarizer struct {

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Text says whether any outcome differs. It has one entry for each change of verdict and class, with the message of
+// Text reports whether any outcome differs. It has one entry for each change of verdict and class, with the message of
 // the first Pod.
 func (r *Report) Text(width int) string {
 	var b strings.Builder

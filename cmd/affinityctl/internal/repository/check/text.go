@@ -75,7 +75,7 @@ func rankOf(verdict review.Kind) int {
 	return slices.IndexFunc(verdictPhrases, func(p verdictPhrase) bool { return p.verdict == verdict })
 }
 
-// headline says whether the check passes, and counts the objects by their worst verdict.
+// headline reports whether the check passes, and counts the objects by their worst verdict.
 func (r *Report) headline() string {
 	worst := map[audit.Object]int{}
 	for i := range r.Results {
