@@ -28,6 +28,13 @@ func measureImpact(ctx context.Context, baseline string) error {
 	}
 	defer os.RemoveAll(dir)
 	snapshot := filepath.Join(dir, "snapshot.json")
+	ctl, err := copyProgram("bin/affinityctl", dir)
+	if err != nil {
+		return err
+	}
+	if baseline, err = copyProgram(baseline, dir); err != nil {
+		return err
+	}
 
 	// The change drops the toleration of a class.
 	const change = `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"pool-0"},"spec":{"nodeSelector":{"pool":"pool-0"},"tolerations":[]}}`
@@ -48,7 +55,7 @@ func measureImpact(ctx context.Context, baseline string) error {
 		if err != nil {
 			return err
 		}
-		ours, err := measure("bin/affinityctl")
+		ours, err := measure(ctl)
 		if err != nil {
 			return err
 		}

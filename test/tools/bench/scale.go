@@ -43,6 +43,14 @@ func measureScale(ctx context.Context, size scaleSize, statusBaseline string) (e
 	if err != nil {
 		return err
 	}
+	if ctl, err = copyProgram(ctl, cp.Dir()); err != nil {
+		return err
+	}
+	if statusBaseline != "" {
+		if statusBaseline, err = copyProgram(statusBaseline, cp.Dir()); err != nil {
+			return err
+		}
+	}
 	kubectl, err := controlplane.Binary("kubectl")
 	if err != nil {
 		return err

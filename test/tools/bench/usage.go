@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"time"
 )
@@ -17,6 +18,27 @@ import (
 type usage struct {
 	wall, cpu time.Duration
 	peakMiB   float64 // resident memory
+}
+
+// copyProgram copies the program at path to a new directory in dir, and returns the path of the copy. Resident memory
+// depends on how a program's file entered the page cache: affinityctl takes about 10 MiB more if the linker has just
+// written it. Copies of two builds are therefore comparable where the originals are not.
+func copyProgram(path, dir string) (string, error) {
+	path, err := exec.LookPath(path)
+	if err != nil {
+		return "", err
+	}
+	program, err := os.ReadFile(path)
+	if err != nil {
+		return "", err
+	}
+
+	dir, err = os.MkdirTemp(dir, "program")
+	if err != nil {
+		return "", err
+	}
+	copied := filepath.Join(dir, filepath.Base(path))
+	return copied, os.WriteFile(copied, program, 0o700)
 }
 
 // medianRun calls measure several times, and returns the run with the median wall time.
