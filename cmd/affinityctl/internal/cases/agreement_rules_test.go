@@ -95,6 +95,7 @@ func (r *response) contradictions() (found []string) {
 	saysProblem := strings.HasPrefix(headline, "Problems found")
 
 	check(allClear.MatchString(headline) && hasFinding, "the headline is all clear, but a workload is not shown to run")
+	check(strings.HasPrefix(headline, "No problems found") && r.code != 0, "the headline is all clear, but the command fails")
 	switch r.name() {
 	case "status":
 		check(hasProblem && !saysProblem, "the headline omits a problem")

@@ -89,6 +89,9 @@ func CountPods(total int, v audit.Verdicts) string {
 	return strings.TrimSuffix(output.Plural(total, "Pod")+": "+strings.Join(parts, ", "), ": ")
 }
 
+// UnreadHeadline replaces "No problems found" in a report that fails only because it lacks some input.
+const UnreadHeadline = "Some input could not be read; no problems were found in the rest"
+
 // Headline summarizes the conclusions in one sentence, without a full stop. It says "No problems found" only if
 // every workload is shown to run.
 func Headline(all []audit.Conclusion) string {

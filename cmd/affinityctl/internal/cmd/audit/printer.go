@@ -56,9 +56,13 @@ func (r Report) headline() string {
 	case others > 0:
 		caveats = append(caveats, "see also "+output.Plural(others, "other finding"))
 	}
-	if r.Summary.Unread() {
+
+	switch {
+	case r.Summary.Unread() && allWouldRun && others == 0:
+		text = conclusion.UnreadHeadline
+	case r.Summary.Unread():
 		text += "; some input could not be read"
-	} else if r.failed && !conclusion.Fails(workloads...) { // --fail-on selects something that blocks no Pod
+	case r.failed && !conclusion.Fails(workloads...): // --fail-on selects something that blocks no Pod
 		text = "The audit fails: " + strings.ToLower(text[:1]) + text[1:]
 	}
 	return conclusion.Answer(text, append(caveats, fmt.Sprintf("evaluated as if in %s mode", r.mode))...)

@@ -79,7 +79,7 @@ func (r *Report) headline() string {
 	case allWouldRun && slices.ContainsFunc(r.Releases, hasFindings):
 		text = "Every workload would run, but see the findings about releases"
 	case allWouldRun && r.incomplete:
-		return "Some input could not be read; no problems were found in the rest."
+		return conclusion.UnreadHeadline + "."
 	}
 	if r.incomplete {
 		return conclusion.Answer(text, "some input could not be read")
