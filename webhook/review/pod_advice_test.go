@@ -66,6 +66,30 @@ func adviceReviewer(t *testing.T, namespace policy.Namespace, options review.Opt
 	return review.New(w.begin, namedOnly{w}, options)
 }
 
+// A tenant may be unable to read the classes, so its selectors must not discover those that it may not use.
+func TestAdvice_HidesClassThatSelectorMatches(t *testing.T) {
+	for _, defaultClass := range []string{"", "dc1"} {
+		reviewer := adviceReviewer(t, policy.Namespace{Inject: true, AllowedClasses: "dc1", DefaultClass: defaultClass}, review.Options{})
+		denial := func(zone string) string {
+			req, err := review.NewTemplate("shop", "apps", fmt.Appendf(nil,
+				`{"kind":"Deployment","metadata":{"name":"web","uid":"u"},"spec":{"template":{"spec":{"nodeSelector":{"zone":%q}}}}}`, zone))
+			if err != nil {
+				t.Fatal(err)
+			}
+			req.BeforeMutation = true
+			v := reviewer.Pod(t.Context(), req)
+			if v.Reason != review.FenceBroken {
+				t.Fatalf("zone %s: got the reason %s, want FenceBroken", zone, v.Reason)
+			}
+			return strings.Replace(v.Message, "zone="+zone, "zone=ZONE", 1)
+		}
+
+		if ofClass, ofNone := denial("dc2"), denial("us"); ofClass != ofNone {
+			t.Errorf("with the default %q, the zone of a class gets\n%s\nbut another zone gets\n%s", defaultClass, ofClass, ofNone)
+		}
+	}
+}
+
 // maxMessageBytes limits a whole denial: 256 bytes for the cause and the first fix, and half as many for the second.
 const maxMessageBytes = 384
 
@@ -97,50 +121,49 @@ func TestAdvice_FirstFix(t *testing.T) {
 
 		hasNoPatch bool // only the author knows what to write instead
 	}{
-		"no injection":                      {class: "dc1", reason: review.ContractBroken, kind: fix.EnableInjection, command: inject},
-		"Flux":                              {labels: flux, reason: review.ContractBroken, kind: fix.DeliverToPods},
-		"Flux without Pod labels":           {labels: flux, noPodDelivery: true, reason: review.ContractBroken, kind: fix.EnableInjection, command: inject},
-		"own selector":                      {injects: true, allowed: "dc1,gpu", class: "dc1", pod: "nodeSelector: {zone: dc2, disk: ssd}", reason: review.FenceBroken, kind: fix.RemoveConstraint, spec: `{"nodeSelector":{"disk":null,"zone":null}}`},
-		"own selector, by hand":             {class: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.RemoveConstraint, spec: `{"nodeSelector":{"zone":"dc1"}}`},
-		"selector against terms":            {class: "europe", pod: "nodeSelector: {zone: us}", reason: review.ContractBroken, kind: fix.RemoveConstraint},
-		"selector of Kueue":                 {class: "dc1", podMeta: kueue, pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.ChangeQueue},
-		"toleration of Kueue":               {podMeta: kueue, pod: "tolerations: [{key: gpu, operator: Exists}]", reason: review.ClassReserved, kind: fix.ChangeQueue},
-		"no class":                          {injects: true, allowed: "dc1", reason: review.FenceBroken, kind: fix.NameClass, says: "class=dc1"},
-		"no class, several fit":             {injects: true, allowed: "dc1,dc2", reason: review.FenceBroken, kind: fix.ChooseClass},
-		"another architecture":              {injects: true, class: "arm", pod: "nodeSelector: {arch: x86}", reason: review.ContractBroken, kind: fix.ChooseClass},
-		"another architecture, no choice":   {injects: true, allowed: "arm", class: "arm", pod: "nodeSelector: {arch: x86}", reason: review.FenceBroken, kind: fix.StayInside, second: "create or allow a class"},
-		"no class, empty pool":              {injects: true, allowed: "bare,gpu", reason: review.FenceBroken, kind: fix.ChooseClass},
-		"no class, GPU":                     {injects: true, allowed: "arm,dc1,gpu", pod: gpu, reason: review.FenceBroken, kind: fix.ChooseClass},
-		"no class, selector":                {injects: true, allowed: "dc1,dc2", pod: "nodeSelector: {disk: ssd}", reason: review.FenceBroken, kind: fix.ChooseClass, says: "(dc2)"},
-		"no class, conflict":                {injects: true, allowed: "dc1", pod: "nodeSelector: {zone: us}", reason: review.FenceBroken, kind: fix.RemoveConstraint},
-		"no class, selects a forbidden one": {injects: true, allowed: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.RemoveConstraint, says: "if it can run elsewhere", second: "add dc2 to annotation", hasNoPatch: true},
-		"no class, by hand":                 {allowed: "dc1,gpu", pod: gpu, reason: review.FenceBroken, kind: fix.ChooseClass},
-		"misspelled":                        {injects: true, class: "eruope", reason: review.ClassNotFound, kind: fix.NameClass, says: "class=europe"},
-		"misspelled, by hand":               {class: "dc-1", reason: review.ClassNotFound, kind: fix.NameClass},
-		"misspelled, Helm":                  {injects: true, class: "eruope", annotations: "meta.helm.sh/release-name: web", reason: review.ClassNotFound, kind: fix.NameClass},
-		"misspelled, in template":           {injects: true, podMeta: "annotations: {affinity.cozystack.io/class: DC2}", reason: review.ClassMalformed, kind: fix.NameClass},
-		"misspelled, in a fence":            {injects: true, allowed: "dc1,europe", class: "eruope", reason: review.FenceBroken, kind: fix.NameClass, says: "class=europe"},
-		"misspelled, exclusive":             {injects: true, allowed: "dc1,gpu", class: "gpus", reason: review.FenceBroken, kind: fix.NameClass},
-		"not allowed":                       {injects: true, allowed: "dc1", class: "europe", reason: review.FenceBroken, kind: fix.ChooseClass, says: ifItCan, second: "add europe to annotation"},
-		"near a reserved class":             {injects: true, class: "gpus", reason: review.ClassNotFound, kind: fix.ChooseClass},
-		"unknown, default first":            {injects: true, defaultClass: "dc2", class: "x86", reason: review.ClassNotFound, kind: fix.ChooseClass, says: "choose a class (dc2, arm, "},
-		"cpu is not gpu":                    {injects: true, allowed: "dc1,gpu", class: "cpu", reason: review.FenceBroken, kind: fix.ChooseClass, says: ifItCan, second: "add cpu to annotation"},
-		"allowed, but missing":              {injects: true, allowed: "dc1,dc3", class: "dc3", reason: review.ClassNotFound, kind: fix.CreateClass},
-		"against its release":               {injects: true, labels: flux, class: "dc2", reason: review.ClassesConflict, kind: fix.ChooseClass},
-		"reserved, without a list":          {injects: true, class: "gpu", reason: review.ClassReserved, kind: fix.ChooseClass, says: ifItCan, second: grant},
-		"reserved, with a list":             {injects: true, allowed: "dc1", class: "gpu", pod: gpu, reason: review.FenceBroken, kind: fix.ChooseClass, says: ifItCan, second: "add gpu to annotation"},
-		"reserved, and no other class":      {injects: true, allowed: "dc3", class: "gpu", reason: review.FenceBroken, kind: fix.StayInside, second: "add gpu to annotation"},
-		"unlisted, and selected":            {allowed: "dc1", class: "europe", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.ChooseClass, says: ifItCan, second: "add europe to annotation"},
-		"toleration":                        {pod: "tolerations: [{key: gpu, operator: Exists}, {key: spot}]", reason: review.ClassReserved, kind: fix.RemoveToleration, spec: `{"tolerations":[{"key":"spot"}]}`},
-		"toleration that it needs":          {pod: gpu + ", tolerations: [{key: gpu, operator: Exists}]", reason: review.ClassReserved, kind: fix.RemoveConstraint, says: "without nvidia.com/gpu", second: grant, hasNoPatch: true},
-		"toleration and a claim":            {pod: "tolerations: [{key: gpu, operator: Exists}], volumes: [{persistentVolumeClaim: {claimName: data}}]", reason: review.ClassReserved, kind: fix.RemoveToleration, says: "unless its volumes", second: grant, hasNoPatch: true},
-		"wildcard toleration":               {daemonSet: true, pod: "tolerations: [{operator: Exists}]", reason: review.ClassReserved, kind: fix.AddConstraints},
-		"wildcard, injected class":          {daemonSet: true, injects: true, class: "dc1", pod: "nodeSelector: {zone: dc1}, tolerations: [{operator: Exists}]", podMeta: `annotations: {affinity.cozystack.io/injected: '{"classes":["dc1"],"nodeSelector":{"zone":"dc1"}}'}`, reason: review.ClassReserved, kind: fix.Recreate},
-		"pinned":                            {injects: true, class: "dc1", pod: "nodeName: n2", reason: review.ContractBroken, kind: fix.RemoveConstraint, spec: `{"nodeName":null}`},
-		"pinned, by hand":                   {allowed: "dc1", pod: "nodeName: n2", reason: review.FenceBroken, kind: fix.RemoveConstraint, spec: `{"nodeName":null,"nodeSelector":{"zone":"dc1"}}`},
-		"DaemonSet, tainted class":          {daemonSet: true, class: "arm", reason: review.ContractBroken, kind: fix.AddConstraints, spec: `{"nodeSelector":{"arch":"arm"},"tolerations":[{"key":"arch","value":"arm","effect":"NoSchedule"}]}`},
-		"DaemonSet, two classes":            {daemonSet: true, injects: true, allowed: "dc1,dc2", reason: review.FenceBroken, kind: fix.Recreate},
-		"DaemonSet, by hand":                {daemonSet: true, allowed: "dc1,dc2", reason: review.FenceBroken, kind: fix.AddConstraints},
+		"no injection":                    {class: "dc1", reason: review.ContractBroken, kind: fix.EnableInjection, command: inject},
+		"Flux":                            {labels: flux, reason: review.ContractBroken, kind: fix.DeliverToPods},
+		"Flux without Pod labels":         {labels: flux, noPodDelivery: true, reason: review.ContractBroken, kind: fix.EnableInjection, command: inject},
+		"own selector":                    {injects: true, allowed: "dc1,gpu", class: "dc1", pod: "nodeSelector: {zone: dc2, disk: ssd}", reason: review.FenceBroken, kind: fix.RemoveConstraint, spec: `{"nodeSelector":{"disk":null,"zone":null}}`},
+		"own selector, by hand":           {class: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.RemoveConstraint, spec: `{"nodeSelector":{"zone":"dc1"}}`},
+		"selector against terms":          {class: "europe", pod: "nodeSelector: {zone: us}", reason: review.ContractBroken, kind: fix.RemoveConstraint},
+		"selector of Kueue":               {class: "dc1", podMeta: kueue, pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.ChangeQueue},
+		"toleration of Kueue":             {podMeta: kueue, pod: "tolerations: [{key: gpu, operator: Exists}]", reason: review.ClassReserved, kind: fix.ChangeQueue},
+		"no class":                        {injects: true, allowed: "dc1", reason: review.FenceBroken, kind: fix.NameClass, says: "class=dc1"},
+		"no class, several fit":           {injects: true, allowed: "dc1,dc2", reason: review.FenceBroken, kind: fix.ChooseClass},
+		"another architecture":            {injects: true, class: "arm", pod: "nodeSelector: {arch: x86}", reason: review.ContractBroken, kind: fix.ChooseClass},
+		"another architecture, no choice": {injects: true, allowed: "arm", class: "arm", pod: "nodeSelector: {arch: x86}", reason: review.FenceBroken, kind: fix.StayInside, second: "create or allow a class"},
+		"no class, empty pool":            {injects: true, allowed: "bare,gpu", reason: review.FenceBroken, kind: fix.ChooseClass},
+		"no class, GPU":                   {injects: true, allowed: "arm,dc1,gpu", pod: gpu, reason: review.FenceBroken, kind: fix.ChooseClass},
+		"no class, selector":              {injects: true, allowed: "dc1,dc2", pod: "nodeSelector: {disk: ssd}", reason: review.FenceBroken, kind: fix.ChooseClass, says: "(dc2)"},
+		"no class, conflict":              {injects: true, allowed: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.RemoveConstraint},
+		"no class, by hand":               {allowed: "dc1,gpu", pod: gpu, reason: review.FenceBroken, kind: fix.ChooseClass},
+		"misspelled":                      {injects: true, class: "eruope", reason: review.ClassNotFound, kind: fix.NameClass, says: "class=europe"},
+		"misspelled, by hand":             {class: "dc-1", reason: review.ClassNotFound, kind: fix.NameClass},
+		"misspelled, Helm":                {injects: true, class: "eruope", annotations: "meta.helm.sh/release-name: web", reason: review.ClassNotFound, kind: fix.NameClass},
+		"misspelled, in template":         {injects: true, podMeta: "annotations: {affinity.cozystack.io/class: DC2}", reason: review.ClassMalformed, kind: fix.NameClass},
+		"misspelled, in a fence":          {injects: true, allowed: "dc1,europe", class: "eruope", reason: review.FenceBroken, kind: fix.NameClass, says: "class=europe"},
+		"misspelled, exclusive":           {injects: true, allowed: "dc1,gpu", class: "gpus", reason: review.FenceBroken, kind: fix.NameClass},
+		"not allowed":                     {injects: true, allowed: "dc1", class: "europe", reason: review.FenceBroken, kind: fix.ChooseClass, says: ifItCan, second: "add europe to annotation"},
+		"near a reserved class":           {injects: true, class: "gpus", reason: review.ClassNotFound, kind: fix.ChooseClass},
+		"unknown, default first":          {injects: true, defaultClass: "dc2", class: "x86", reason: review.ClassNotFound, kind: fix.ChooseClass, says: "choose a class (dc2, arm, "},
+		"cpu is not gpu":                  {injects: true, allowed: "dc1,gpu", class: "cpu", reason: review.FenceBroken, kind: fix.ChooseClass, says: ifItCan, second: "add cpu to annotation"},
+		"allowed, but missing":            {injects: true, allowed: "dc1,dc3", class: "dc3", reason: review.ClassNotFound, kind: fix.CreateClass},
+		"against its release":             {injects: true, labels: flux, class: "dc2", reason: review.ClassesConflict, kind: fix.ChooseClass},
+		"reserved, without a list":        {injects: true, class: "gpu", reason: review.ClassReserved, kind: fix.ChooseClass, says: ifItCan, second: grant},
+		"reserved, with a list":           {injects: true, allowed: "dc1", class: "gpu", pod: gpu, reason: review.FenceBroken, kind: fix.ChooseClass, says: ifItCan, second: "add gpu to annotation"},
+		"reserved, and no other class":    {injects: true, allowed: "dc3", class: "gpu", reason: review.FenceBroken, kind: fix.StayInside, second: "add gpu to annotation"},
+		"unlisted, and selected":          {allowed: "dc1", class: "europe", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.ChooseClass, says: ifItCan, second: "add europe to annotation"},
+		"toleration":                      {pod: "tolerations: [{key: gpu, operator: Exists}, {key: spot}]", reason: review.ClassReserved, kind: fix.RemoveToleration, spec: `{"tolerations":[{"key":"spot"}]}`},
+		"toleration that it needs":        {pod: gpu + ", tolerations: [{key: gpu, operator: Exists}]", reason: review.ClassReserved, kind: fix.RemoveConstraint, says: "without nvidia.com/gpu", second: grant, hasNoPatch: true},
+		"toleration and a claim":          {pod: "tolerations: [{key: gpu, operator: Exists}], volumes: [{persistentVolumeClaim: {claimName: data}}]", reason: review.ClassReserved, kind: fix.RemoveToleration, says: "unless its volumes", second: grant, hasNoPatch: true},
+		"wildcard toleration":             {daemonSet: true, pod: "tolerations: [{operator: Exists}]", reason: review.ClassReserved, kind: fix.AddConstraints},
+		"wildcard, injected class":        {daemonSet: true, injects: true, class: "dc1", pod: "nodeSelector: {zone: dc1}, tolerations: [{operator: Exists}]", podMeta: `annotations: {affinity.cozystack.io/injected: '{"classes":["dc1"],"nodeSelector":{"zone":"dc1"}}'}`, reason: review.ClassReserved, kind: fix.Recreate},
+		"pinned":                          {injects: true, class: "dc1", pod: "nodeName: n2", reason: review.ContractBroken, kind: fix.RemoveConstraint, spec: `{"nodeName":null}`},
+		"pinned, by hand":                 {allowed: "dc1", pod: "nodeName: n2", reason: review.FenceBroken, kind: fix.RemoveConstraint, spec: `{"nodeName":null,"nodeSelector":{"zone":"dc1"}}`},
+		"DaemonSet, tainted class":        {daemonSet: true, class: "arm", reason: review.ContractBroken, kind: fix.AddConstraints, spec: `{"nodeSelector":{"arch":"arm"},"tolerations":[{"key":"arch","value":"arm","effect":"NoSchedule"}]}`},
+		"DaemonSet, two classes":          {daemonSet: true, injects: true, allowed: "dc1,dc2", reason: review.FenceBroken, kind: fix.Recreate},
+		"DaemonSet, by hand":              {daemonSet: true, allowed: "dc1,dc2", reason: review.FenceBroken, kind: fix.AddConstraints},
 		"DaemonSet, our selector": {daemonSet: true, injects: true, class: "dc1", pod: "nodeSelector: {zone: dc2}", podMeta: `annotations: {affinity.cozystack.io/injected: '{"classes":["dc2"],"nodeSelector":{"zone":"dc2"}}'}`,
 			reason: review.ContractBroken, kind: fix.Recreate},
 		"own affinity": {injects: true, class: "dc1", pod: "affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: NotIn, values: [dc1]}, {key: disk, operator: Exists}]}]}}}",
@@ -153,7 +176,7 @@ func TestAdvice_FirstFix(t *testing.T) {
 		"default, one class satisfied":   {injects: true, defaultClass: "dc1", allowed: "dc1,dc2", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.RemoveConstraint, second: "class=dc2"},
 		"default, two classes satisfied": {injects: true, defaultClass: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.RemoveConstraint, second: "(dc2, europe)"},
 		"default, no class satisfied":    {injects: true, defaultClass: "dc1", pod: "nodeSelector: {zone: us}", reason: review.ContractBroken, kind: fix.RemoveConstraint, second: "create a class"},
-		"default, and the fence agrees":  {injects: true, defaultClass: "dc1", allowed: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.RemoveConstraint, second: "add dc2 to annotation"},
+		"default, and the fence agrees":  {injects: true, defaultClass: "dc1", allowed: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.RemoveConstraint},
 	} {
 		t.Run(name, func(t *testing.T) {
 			reviewer := adviceReviewer(t, policy.Namespace{Inject: tt.injects, AllowedClasses: tt.allowed, DefaultClass: tt.defaultClass}, review.Options{NoPodDelivery: tt.noPodDelivery})

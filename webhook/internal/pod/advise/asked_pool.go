@@ -6,8 +6,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/webhook/internal/classref"
-	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 )
 
@@ -58,18 +56,6 @@ func (a *adviser) selectsOwnPool() bool {
 	return slices.ContainsFunc(a.Caches.Policy.Exclusive(), func(pool *affinityclass.Class) bool {
 		return a.reservedClass(pool.Name()) == nil && len(asked.Breaks(pool)) == 0
 	})
-}
-
-// selectedForbiddenClass returns a class that the namespace may not use, if the Pod's own constraints select only its
-// nodes. Otherwise it returns "".
-func (a *adviser) selectedForbiddenClass() string {
-	asked := affinityclass.Ask(a.written.Spec.Constraints)
-	for _, class := range lookup.ExistingClasses(a.Caches.Policy, a.Caches.Policy.Names()) {
-		if !classref.MayName(a.Tenancy, class) && len(asked.Breaks(class)) == 0 {
-			return class.Name()
-		}
-	}
-	return ""
 }
 
 // describeRuntimeClassRequest says how the Pod's RuntimeClass asks for a reserved pool, in words that the name of the pool
