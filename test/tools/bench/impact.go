@@ -28,13 +28,6 @@ func measureImpact(ctx context.Context, baseline string) error {
 	}
 	defer os.RemoveAll(dir)
 	snapshot := filepath.Join(dir, "snapshot.json")
-	ctl, err := copyProgram("bin/affinityctl", dir)
-	if err != nil {
-		return err
-	}
-	if baseline, err = copyProgram(baseline, dir); err != nil {
-		return err
-	}
 
 	// The change drops the toleration of a class.
 	const change = `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"pool-0"},"spec":{"nodeSelector":{"pool":"pool-0"},"tolerations":[]}}`
@@ -55,12 +48,12 @@ func measureImpact(ctx context.Context, baseline string) error {
 		if err != nil {
 			return err
 		}
-		ours, err := measure(ctl)
+		ours, err := measure("bin/affinityctl")
 		if err != nil {
 			return err
 		}
-		fmt.Printf("%d reservations: %.2f s of CPU time (%.2f times the baseline), %.0f MiB (%.2f times)\n",
-			reservations, ours.cpu.Seconds(), ours.cpu.Seconds()/old.cpu.Seconds(), ours.peakMiB, ours.peakMiB/old.peakMiB)
+		fmt.Printf("%d reservations: %.2f s of CPU time (%.2f times the baseline), %.0f MiB (anonymous memory: %.2f times)\n",
+			reservations, ours.cpu.Seconds(), ours.cpu.Seconds()/old.cpu.Seconds(), ours.peakMiB, ours.dataMiB/old.dataMiB)
 	}
 	return nil
 }

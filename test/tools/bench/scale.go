@@ -43,14 +43,6 @@ func measureScale(ctx context.Context, size scaleSize, statusBaseline string) (e
 	if err != nil {
 		return err
 	}
-	if ctl, err = copyProgram(ctl, cp.Dir()); err != nil {
-		return err
-	}
-	if statusBaseline != "" {
-		if statusBaseline, err = copyProgram(statusBaseline, cp.Dir()); err != nil {
-			return err
-		}
-	}
 	kubectl, err := controlplane.Binary("kubectl")
 	if err != nil {
 		return err
@@ -117,14 +109,14 @@ func (c *scaleCluster) compareStatus(ctx context.Context, ctl, baseline string, 
 			return fmt.Errorf("affinityctl status: %w", err)
 		}
 		cpu = append(cpu, ours.cpu.Seconds()/old.cpu.Seconds())
-		memory = append(memory, ours.peakMiB/old.peakMiB)
+		memory = append(memory, ours.dataMiB/old.dataMiB)
 	}
 
 	summarize := func(ratios []float64) string {
 		slices.Sort(ratios)
 		return fmt.Sprintf("%.2f (%.2f to %.2f)", ratios[pairs/2], ratios[0], ratios[pairs-1])
 	}
-	fmt.Printf("affinityctl status divided by the baseline, median of %d pairs: CPU time %s, memory %s\n", pairs, summarize(cpu), summarize(memory))
+	fmt.Printf("affinityctl status divided by the baseline, median of %d pairs: CPU time %s, anonymous memory %s\n", pairs, summarize(cpu), summarize(memory))
 	return nil
 }
 

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"time"
 )
@@ -18,27 +17,10 @@ import (
 type usage struct {
 	wall, cpu time.Duration
 	peakMiB   float64 // resident memory
-}
 
-// copyProgram copies the program at path to a new directory in dir, and returns the path of the copy. Resident memory
-// depends on how a program's file entered the page cache: affinityctl takes about 10 MiB more if the linker has just
-// written it. Copies of two builds are therefore comparable where the originals are not.
-func copyProgram(path, dir string) (string, error) {
-	path, err := exec.LookPath(path)
-	if err != nil {
-		return "", err
-	}
-	program, err := os.ReadFile(path)
-	if err != nil {
-		return "", err
-	}
-
-	dir, err = os.MkdirTemp(dir, "program")
-	if err != nil {
-		return "", err
-	}
-	copied := filepath.Join(dir, filepath.Base(path))
-	return copied, os.WriteFile(copied, program, 0o700)
+	// dataMiB is the peak of the anonymous resident memory, by which two builds are compared. It omits the pages of the
+	// program's file, which vary by tens of MiB with the way that the file entered the page cache.
+	dataMiB float64
 }
 
 // medianRun calls measure several times, and returns the run with the median wall time.
@@ -61,11 +43,15 @@ func readUsage(pid int, start time.Time) (usage, error) {
 		return usage{}, err
 	}
 	const tick = 10 * time.Millisecond
-	var kib, user, system int64
+	var peakKiB, dataKiB, user, system int64
 	_, peak, _ := bytes.Cut(status, []byte("VmHWM:"))
+	_, data, _ := bytes.Cut(status, []byte("RssAnon:"))
 	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:]) // see proc_pid_stat(5)
-	_, err := fmt.Sscan(fmt.Sprintf("%s %s %s", fields[11], fields[12], peak), &user, &system, &kib)
-	return usage{time.Since(start), time.Duration(user+system) * tick, float64(kib) / 1024}, err
+	_, peakErr := fmt.Sscan(fmt.Sprintf("%s %s %s", fields[11], fields[12], peak), &user, &system, &peakKiB)
+	_, dataErr := fmt.Sscan(string(data), &dataKiB)
+
+	u := usage{wall: time.Since(start), cpu: time.Duration(user+system) * tick, peakMiB: float64(peakKiB) / 1024, dataMiB: float64(dataKiB) / 1024}
+	return u, errors.Join(peakErr, dataErr)
 }
 
 // runCommand runs a command, which must succeed. It polls the peak memory, because the figure that
@@ -75,15 +61,17 @@ func runCommand(command *exec.Cmd) (usage, error) {
 	if err := command.Start(); err != nil {
 		return usage{}, err
 	}
-	exited, peak := make(chan error), 0.0
+	var u usage
+	exited := make(chan error)
 	go func() { exited <- command.Wait() }()
 	for {
 		select {
 		case err := <-exited:
-			return usage{time.Since(start), command.ProcessState.UserTime() + command.ProcessState.SystemTime(), peak}, err
+			u.wall, u.cpu = time.Since(start), command.ProcessState.UserTime()+command.ProcessState.SystemTime()
+			return u, err
 		case <-time.After(10 * time.Millisecond):
 			if now, err := readUsage(command.Process.Pid, start); err == nil { // it fails once the process has exited
-				peak = now.peakMiB
+				u.peakMiB, u.dataMiB = now.peakMiB, max(u.dataMiB, now.dataMiB)
 			}
 		}
 	}
