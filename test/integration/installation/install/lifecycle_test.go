@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// previousChart is release 0.14.0, and previousProfile has the values that it recommends.
-	previousChart   = "testdata/affinity-webhook-67a04d1a.tgz"
+	// previousChart is release 0.15.0, and previousProfile has the values that it recommends.
+	previousChart   = "testdata/affinity-webhook-24ea85f0.tgz"
 	previousProfile = "--set=platformNamespaces.all=true,platformNamespaces.inject=true,reservedNodes.mode=deny,waitForServer=true"
 	currentProfile  = "--values=../../../../" + platform.ClusterProfile
 )
