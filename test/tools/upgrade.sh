@@ -13,9 +13,7 @@ here=linux/$(go env GOARCH)
 git clone --quiet --shared --no-checkout . "$work/source"
 git -C "$work/source" checkout --quiet --detach "$(git rev-parse "$from^{commit}")"
 # The release tool reads files of its own commit, so the older commit is built with its own tool.
-tool=$work/source/cmd/release
-[ -d "$tool" ] || tool=$work/source/test/tools/release # up to 0.11.0
-go -C "$tool" build -buildvcs=false -o "$work/release" .
+go -C "$work/source/cmd/release" build -buildvcs=false -o "$work/release" .
 (cd "$work/source" && "$work/release" make v0.0.0-before "$work/before" cozystack "$here")
 bin/release make v0.0.0-now "$work/now" cozystack "$here"
 AFFINITYCLASS_RELEASE_BEFORE=$work/before AFFINITYCLASS_RELEASE=$work/now go test -count=1 -v -run '^TestRollout_UpgradeAndRollback$' ./test/integration/availability/fault

@@ -7,29 +7,16 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
-// StaticParameter returns a namespace's entry in the ConfigMap of the static admission policy. An
-// entry has up to three fields, separated by semicolons:
+// StaticParameter returns a namespace's entry in the ConfigMap of the exported admission policy. An
+// entry has up to two fields, separated by a semicolon:
 //
 //  1. The selectors, as in Static.Selectors.
 //  2. The taint keys that its Pods must not tolerate, as in ReservedTaintKeys, separated by commas.
-//  3. The Namespace annotations from which the entry was computed: the default class, and then a
-//     slash and the allowed classes if they are set. Namespaces can change while the server is
-//     down, and the fail-static policy then ignores the entry.
 //
-// They are one entry so that a partial update cannot keep one field without the others. policies
-// must not be newer than the selectors.
+// They are one entry so that a partial update cannot keep one field without the other.
 func StaticParameter(policies *policy.Snapshot, namespace, selectors string) string {
-	settings, _ := policies.Namespace(namespace)
-	annotations := settings.DefaultClass
-	if settings.Restricted {
-		annotations += "/" + settings.AllowedClasses
-	}
-
 	entry := selectors + ";" + strings.Join(ReservedTaintKeys(policies, namespace), ",")
-	if annotations == "" {
-		return strings.TrimSuffix(entry, ";")
-	}
-	return entry + ";" + annotations
+	return strings.TrimSuffix(entry, ";")
 }
 
 // ReservedTaintKeys returns the sorted taint keys of the exclusive classes that a namespace is not

@@ -6,59 +6,17 @@ import (
 	"slices"
 	"strings"
 
-	apivalidation "k8s.io/apimachinery/pkg/api/validation"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
-	"github.com/cozystack/affinityclass/webhook/internal/patch"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
-// This file supports fail-static mode, in which an admission policy checks node selectors while the
-// server is unavailable. It has two parts. Mark tells that policy which Pods the server has seen. computeStatic finds,
-// for each namespace, the nodeSelectors that the policy may accept. A namespace is restricted if it has an allow-list,
-// and its fence is the nodes of the classes in that list.
-
-// StaticMark is the annotation that the mutating webhook sets on a new Pod. With failStatic, an
-// admission policy validates the Pods that lack it. Forging it gains nothing, because a Pod that has
-// it must pass the validating webhook.
-const StaticMark = decoded.StaticMark
-
-// markLabel repeats the annotation `affinity.cozystack.io/asked` as a label, which lets the fail-static
-// policies skip marked Pods. Do not select on it.
-//
-// The policy's objectSelector uses it, because the API server checks that selector before it needs the
-// policy's parameters. It has its own prefix, because older servers warn about unknown keys under ours.
-//
-// Type: label. On: Pod. Set by: server.
-//
-//reference:table pod-keys
-const markLabel = "webhook.affinity.cozystack.io/asked"
-
-// Mark returns the patch that sets StaticMark and its label. It also removes the label that hands a Pod
-// to the replay policies, because the server decides on this Pod itself.
-func Mark(req *Request) []PatchOp {
-	meta := &req.Pod.Metadata
-	const value = "true"
-
-	// patch.Map changes only the keys in its last argument. It removes those that have no wanted value.
-	labelOps := patch.Map("labels", meta.Labels, map[string]string{markLabel: value}, LabelSet{markLabel, decoded.ReplayedLabel})
-
-	size := len(StaticMark) + len(value)
-	for key, text := range meta.Annotations {
-		size += len(key) + len(text)
-	}
-	if size > apivalidation.TotalAnnotationSizeLimitB {
-		return labelOps // the API server would reject the Pod, and the label alone counts as the mark
-	}
-
-	annotationOps := patch.Map("annotations", meta.Annotations, map[string]string{StaticMark: value}, LabelSet{StaticMark})
-	return append(annotationOps, labelOps...)
-}
+// This file finds, for each namespace, the nodeSelectors that the policy of affinityctl export vap may accept. A
+// namespace is restricted if it has an allow-list, and its fence is the nodes of the classes in that list.
 
 // Static is the part of the policy that can be enforced with a Pod's nodeSelector alone, for example
 // by a ValidatingAdmissionPolicy.

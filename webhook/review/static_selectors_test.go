@@ -120,10 +120,8 @@ func TestStatic_PodDeliveryNeedsTheServer(t *testing.T) {
 
 func TestStaticParameter_Fields(t *testing.T) {
 	for want, namespace := range map[string]policy.Namespace{
-		"zone=dc1;gpu":          {},
-		"zone=dc1;gpu;dc1":      {DefaultClass: "dc1"},
-		"zone=dc1;gpu;/":        {Restricted: true},
-		"zone=dc1;;dc1/dc1,gpu": {DefaultClass: "dc1", Restricted: true, AllowedClasses: "dc1,gpu"},
+		"zone=dc1;gpu": {},
+		"zone=dc1":     {Restricted: true, AllowedClasses: "dc1,gpu"},
 	} {
 		namespace.Mode = policy.Deny
 		if got := review.StaticParameter(newExclusiveCase(t).classes.WithNamespace("shop", namespace), "shop", "zone=dc1"); got != want {

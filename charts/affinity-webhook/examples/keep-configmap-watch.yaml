@@ -1,5 +1,4 @@
 # Apply this with the output of `affinityctl export vap`, and keep it when you delete that policy.
-# With failStatic, the chart installs its own copy.
 #
 # kube-apiserver stops watching ConfigMaps once no bound admission policy has one as its parameter,
 # and does not resume until it restarts. This policy keeps the watch running. It matches no request.

@@ -28,18 +28,17 @@ var BinaryField = sync.OnceValue(func() *field.Path { return binaryaffinity.Path
 // KueueQueueLabel marks a workload that Kueue manages.
 const KueueQueueLabel = "kueue.x-k8s.io/queue-name"
 
-// StaticMark marks a Pod that passed through the mutating webhook. It is set in `deny` mode, and in every
-// mode with `failStatic` or `waitForServer`, whose admission policies check the Pods that lack the mark. In `deny`
+// MarkAnnotation marks a Pod that passed through the mutating webhook. It is set in `deny` mode, and in every
+// mode with `waitForServer`, whose admission policy checks the Pods that lack the mark. In `deny`
 // mode, forging it gains nothing, because a Pod that has it must pass the validating webhook.
 //
 // Type: annotation. On: Pod. Set by: server.
 //
 //reference:table pod-keys
-const StaticMark = "affinity.cozystack.io/asked"
+const MarkAnnotation = "affinity.cozystack.io/asked"
 
-// ReplayedLabel marks, with the value `"true"`, a Pod that was admitted during an outage by an earlier
-// decision. The server removes it from new Pods, so a controller must not select on it. See
-// docs/operations/fail-static.md.
+// ReplayedLabel marks a Pod that release 0.15.0 or earlier admitted during an outage. It has no effect, and
+// the server removes it from new Pods in `deny` mode.
 //
 // Type: label. On: Pod. Set by: admission policy.
 //

@@ -113,7 +113,7 @@ var ownKeys = []ownKey{
 	{name: delivery.RecordAnnotation, typ: annotationKey, on: onAnyKind, hidden: true},
 	{name: binaryaffinity.TranslatedAnnotation, typ: annotationKey, on: onAnyKind, hidden: true},
 	{name: affinityclass.InjectedAnnotation, typ: annotationKey, on: onAnyKind &^ onNamespace, hidden: true},
-	{name: decoded.StaticMark, typ: annotationKey, on: onAnyKind, hidden: true},
+	{name: decoded.MarkAnnotation, typ: annotationKey, on: onAnyKind, hidden: true},
 	{name: decoded.ReplayedLabel, typ: labelKey, on: onPod, hidden: true},
 	{name: placement.RecordsLabel, typ: labelKey, on: onOther, hidden: true},
 	{name: placement.RecordsAnnotation, typ: annotationKey, on: onOther, hidden: true},

@@ -24,7 +24,7 @@ matchConditions:
     expression: request.operation == 'CREATE' || object.spec.?tolerations != oldObject.spec.?tolerations
 variables:
   - name: entry
-    expression: params.?data[?request.namespace].orValue('none').split(';', 3)
+    expression: params.?data[?request.namespace].orValue('none').split(';')
   - name: selectors
     expression: variables.entry[0]
   - name: reserved

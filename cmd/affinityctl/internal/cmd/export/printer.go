@@ -17,7 +17,7 @@ import (
 
 // This file prints the manifests of the exported ValidatingAdmissionPolicy.
 
-// staticPolicy is the spec of the ValidatingAdmissionPolicy. The chart has a generated copy.
+// staticPolicy is the spec of the ValidatingAdmissionPolicy.
 //
 //go:embed policy.yaml
 var staticPolicy []byte
@@ -82,7 +82,7 @@ func writeVAP(w io.Writer, paramNamespace string, static review.Static, modeOf f
 }
 
 // describeFallback describes how the policy treats a namespace without a common selector. entry is the
-// namespace's value in the parameter ConfigMap, in the form "selectors;reserved taint keys;Namespace annotations";
+// namespace's value in the parameter ConfigMap, in the form "selectors;reserved taint keys";
 // see review.StaticParameter. Only the selectors limit the Pods to classes. An entry without selectors still keeps
 // them from tolerating the taints of exclusive classes.
 func describeFallback(entry string) string {

@@ -36,7 +36,8 @@ func findLeftovers(ctx context.Context, clients kubernetes.Interface, configurat
 			// The chart turns a condition off by setting its expression to "true".
 			case condition.Expression == "true":
 			case condition.Name == "asked-when-it-was-created":
-				// This condition is safe only while the fail-static policy validates the Pods that it skips. The
+				// Keep this case until the release after 0.16.0, because another field manager can keep the expression
+				// of 0.15.0. It is safe only while the fail-static policy validates the Pods that it skips. The
 				// webhook "validate-pod<suffix>" has the policy binding "<mainName>-fail-static<suffix>". If the
 				// user may not read that binding, nothing is reported.
 				suffix := strings.TrimPrefix(name, "validate-pod")
