@@ -180,11 +180,6 @@ func (d *Delivery) readValuesAnnotation(text string) error {
 	return d.Validate()
 }
 
-// Differs is Outdated for a release in a namespace without injection.
-func (c Config) Differs(chart string, annotations map[string]string, given bool) bool {
-	return c.Outdated(Target{Chart: chart, Annotations: annotations, Given: given})
-}
-
 // Outdated reports whether a release's class appears to have been delivered differently from how it
 // would be delivered now. False positives are possible; call Deliver for an exact answer.
 func (c Config) Outdated(t Target) bool {

@@ -412,7 +412,7 @@ func TestDeliver_WarnsWhenValuesFromListIsReplaced(t *testing.T) {
 }
 
 // After a configuration change, Differs must find each release that still uses the old delivery.
-func TestConfig_Differs(t *testing.T) {
+func TestConfig_Outdated(t *testing.T) {
 	const config = "deliveries:\n- {chart: traefik, delivery: values, values: {nodeSelector: nodeSelector}}\n- {chart: redis, delivery: postRenderer}\n- {chart: own, delivery: none}"
 	now, err := delivery.ReadConfig([]byte(config))
 	if err != nil {
@@ -443,7 +443,8 @@ func TestConfig_Differs(t *testing.T) {
 			for key, value := range tt.notes {
 				notes[key] = value
 			}
-			if got := now.Differs(tt.chart, notes, strings.Contains(string(release.Values), delivery.SchedulingKey)); got != tt.want {
+			target := delivery.Target{Chart: tt.chart, Annotations: notes, Given: strings.Contains(string(release.Values), delivery.SchedulingKey)}
+			if got := now.Outdated(target); got != tt.want {
 				t.Errorf("got %t of %s", got, release.Values)
 			}
 		})

@@ -165,7 +165,7 @@ func anyNode(object []byte) (*placement.Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	return w.AnyNode()
+	return w.AnyNode(nil)
 }
 
 func TestReadWorkload_KindWithoutTemplate(t *testing.T) {

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Fails if the project has unreachable functions. Product code must be reachable from a
-# program or from the exported API of a public package, which includes deprecated
-# forwarders; a call from a test does not count.
+# program or from the exported API of a public package; a call from a test does not count.
 #
 # With --test-support, it checks instead that the test support is reachable from a test.
 set -euo pipefail

@@ -75,7 +75,7 @@ func daemonSetRequest(t *testing.T, set string) *placement.Request {
 	if err != nil {
 		t.Fatal(err)
 	}
-	request, err := w.AnyNode()
+	request, err := w.AnyNode(nil)
 	if err != nil {
 		t.Fatal(err)
 	}

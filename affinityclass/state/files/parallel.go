@@ -10,7 +10,7 @@ import (
 
 // This file converts the documents of manifest files concurrently.
 
-// Work defines how Parallel and Visit convert each document. Both functions must be safe for
+// Work defines how Visit converts each document. Both functions must be safe for
 // concurrent use.
 type Work[T any] struct {
 	// Reduce converts one document to a result.
@@ -32,21 +32,8 @@ type job[T any] struct {
 // jobsPerWorker limits how many chunks are read ahead for each worker.
 const jobsPerWorker = 2
 
-// Parallel decodes the objects in all paths on all processors, and returns the results of
-// work.Reduce in input order. Only the chunks in progress are kept in memory.
-func Parallel[T any](s Source, paths []string, work Work[T]) ([]T, error) {
-	var all []T
-	err := Visit(s, paths, work, func(results []T) error {
-		all = append(all, results...)
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	return all, nil
-}
-
-// Visit is like Parallel, but passes the results to take in input order instead of collecting them.
+// Visit decodes the objects in all paths on all processors, and passes the results of work.Reduce to take
+// in input order. Only the chunks in progress are kept in memory.
 //
 // One goroutine splits the files into chunks, and a worker for each processor decodes them. The calling
 // goroutine waits for each chunk in turn.

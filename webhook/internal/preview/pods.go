@@ -64,7 +64,7 @@ func (r *Previewer) placementRequests(draft *Draft) (*previewPods, error) {
 
 	count, hasCount := w.Count()
 	if !hasCount { // a DaemonSet
-		request, err := w.AnyNodeAdmitted(admit)
+		request, err := w.AnyNode(admit)
 		return &previewPods{requests: []*placement.Request{request}, count: 1, perNode: true}, err
 	}
 

@@ -249,10 +249,8 @@ func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
 
 // AnyNode returns one request for a DaemonSet's Pod that is not tied to a node. The candidates of
 // its preview are the nodes that would run the Pod, so one preview replaces one per node.
-func (w *Workload) AnyNode() (*PodInfo, error) { return w.AnyNodeAdmitted(nil) }
-
-// AnyNodeAdmitted is like AnyNode, and models admission as Copies.Admit does.
-func (w *Workload) AnyNodeAdmitted(admit AdmitFunc) (*PodInfo, error) {
+// admit models admission as Copies.Admit does, and may be nil.
+func (w *Workload) AnyNode(admit AdmitFunc) (*PodInfo, error) {
 	w.prepareTemplate(Copies{Admit: admit})
 	return w.buildRequest(0, AnyNode)
 }

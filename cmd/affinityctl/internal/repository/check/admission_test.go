@@ -16,7 +16,7 @@ func checkText(t testing.TB, text string) *check.Report {
 	t.Helper()
 	kinds := check.NewKinds(workload.Operators(), false)
 	source := files.Source{Namespace: "shop", Stdin: strings.NewReader(text)}
-	items, err := files.Parallel(source, []string{"-"}, files.Work[check.Item]{Reduce: kinds.Item, Number: (*check.Item).Number})
+	items, err := readItems(source, kinds, "-")
 	if err != nil {
 		t.Fatal(err)
 	}

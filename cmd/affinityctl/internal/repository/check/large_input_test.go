@@ -67,8 +67,7 @@ func deployment(b *bytes.Buffer, random *rand.Rand, i int) {
 func checkFiles(tb testing.TB, paths []string) *check.Report {
 	tb.Helper()
 	kinds := check.NewKinds(workload.Operators(), false)
-	work := files.Work[check.Item]{Reduce: kinds.Item, Number: (*check.Item).Number}
-	items, err := files.Parallel(files.Source{Namespace: "default"}, paths, work)
+	items, err := readItems(files.Source{Namespace: "default"}, kinds, paths...)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -87,8 +86,7 @@ func TestItem_DropsDocumentText(t *testing.T) {
 	}
 	before := liveHeap()
 	kinds := check.NewKinds(workload.Operators(), false)
-	items, err := files.Parallel(files.Source{Namespace: "default"}, []string{file},
-		files.Work[check.Item]{Reduce: kinds.Item, Number: (*check.Item).Number})
+	items, err := readItems(files.Source{Namespace: "default"}, kinds, file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +125,7 @@ func TestRun_KeepsFileOrder(t *testing.T) {
 	}
 }
 
-func TestParallel_ErrorPosition(t *testing.T) {
+func TestVisit_ErrorPosition(t *testing.T) {
 	text := string(largeInput(40)) + "---\na: b\n  c: d\n---\n" + string(largeInput(40))
 	line := strings.Count(text[:strings.Index(text, "a: b")], "\n") + 2
 	file := filepath.Join(t.TempDir(), "broken.yaml")
@@ -135,8 +133,17 @@ func TestParallel_ErrorPosition(t *testing.T) {
 		t.Fatal(err)
 	}
 	kinds := check.NewKinds(workload.Operators(), false)
-	_, err := files.Parallel(files.Source{}, []string{file}, files.Work[check.Item]{Reduce: kinds.Item, Number: (*check.Item).Number})
+	_, err := readItems(files.Source{}, kinds, file)
 	if want := fmt.Sprintf("%s: document 42, line %d: ", file, line); err == nil || !strings.HasPrefix(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
 	}
+}
+
+func readItems(source files.Source, kinds *check.Kinds, paths ...string) (items []check.Item, err error) {
+	work := files.Work[check.Item]{Reduce: kinds.Item, Number: (*check.Item).Number}
+	err = files.Visit(source, paths, work, func(read []check.Item) error {
+		items = append(items, read...)
+		return nil
+	})
+	return items, err
 }
