@@ -2,10 +2,8 @@ package nodes
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -13,7 +11,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
@@ -93,12 +90,8 @@ func TestInstallation_ChangesUnderLoad(t *testing.T) {
 	step(t, "drain", c.lossless(c.drain))
 	step(t, "node cut off", c.cutOffNode)
 	step(t, "API server restart", c.restartAPIServer)
-	step(t, "failStatic on", c.lossless(upgrade("--set=failStatic=true")))
-	step(t, "failStatic off", c.lossless(upgrade("--set=failStatic=false")))
-	step(t, "failStatic on again", c.lossless(upgrade("--set=failStatic=true")))
 	step(t, "outage", c.outage)
 	step(t, "cluster-wide settings", c.changeClusterWideSettings)
-	step(t, "failStatic off again", c.lossless(upgrade("--set=failStatic=false")))
 	step(t, "new certificate", c.lossless(func(t *testing.T) {
 		c.kubectl(t, "delete", "secret", release+"-helm-tls", "--namespace", namespace)
 		upgrade()(t)
@@ -106,26 +99,13 @@ func TestInstallation_ChangesUnderLoad(t *testing.T) {
 	step(t, "rollback of the certificate", c.lossless(rollBack))
 	step(t, "uninstall", c.uninstall)
 
-	for _, failStatic := range []bool{false, true} {
-		value := fmt.Sprint("failStatic=", failStatic)
-		c.helm(t, "install", previousChart, helmProvider, previousImage, "--set="+value)
-		podstream.WaitUntilEnforced(t, c, podstream.All())
+	c.helm(t, "install", previousChart, helmProvider, previousImage)
+	podstream.WaitUntilEnforced(t, c, podstream.All())
+	step(t, "upgrade", c.lossless(upgrade(image)))
+	step(t, "rollback", c.lossless(rollBack))
+	c.run(t, "bin/helm", "uninstall", release)
+	c.waitForNoReplica(t)
 
-		// Each of these changes needs replicas that have an annotation.
-		for annotation, change := range map[string]string{"marks-pods": fmt.Sprint("failStatic=", !failStatic), "reserves-nodes": "reservedNodes.mode=deny"} {
-			if c.pods(t, namespace)[0].Annotations["affinity-webhook/"+annotation] != "" {
-				continue
-			}
-			_, err := output(c.command("bin/helm", "upgrade", release, chart, "--reset-then-reuse-values", image, "--set="+change))
-			if err == nil || !strings.Contains(err.Error(), "Take two steps") {
-				t.Fatalf("an upgrade that also sets %s: got %v, want a refusal", change, err)
-			}
-		}
-		step(t, "upgrade with "+value, c.lossless(upgrade(image)))
-		step(t, "rollback with "+value, c.lossless(rollBack))
-		c.run(t, "bin/helm", "uninstall", release)
-		c.waitForNoReplica(t)
-	}
 	step(t, "upgrade with the profile", func(t *testing.T) { c.upgradeWithProfile(t, previousImage, image) })
 }
 
@@ -247,79 +227,28 @@ func (c *cluster) restartAPIServer(t *testing.T) {
 	}
 }
 
-// outage stops all replicas while failStatic is on. The stream leaves out the Pod that has no owner and
-// needs injection, which is meant to wait.
+// outage stops all replicas. The namespaces in deny mode then admit no violating Pod.
 func (c *cluster) outage(t *testing.T) {
-	replays := c.kubectl(t, "get", "crd/affinityreplays.cozystack.io", "--ignore-not-found") != ""
-	original := c.pods(t, podstream.Injecting)[0]
-	waitUntil(t, "the leader has published its decisions", func() error {
-		if !strings.Contains(c.kubectl(t, "get", "configmap", release+"-fail-static", "--namespace", namespace, "--output=jsonpath={.data}"), podstream.Fenced) {
-			return errors.New("the ConfigMap has no selector")
-		}
-		if replays && !strings.Contains(c.kubectl(t, "get", "affinityreplays", "--namespace", podstream.Injecting, "--output=json"), string(original.OwnerReferences[0].UID)) {
-			return errors.New("no AffinityReplay has the workload")
-		}
-		return nil
-	})
-	probes := append(podstream.Violating(), podstream.Selecting(podstream.Fenced))
-	var stopping, stopped time.Time
-	results := podstream.During(c, probes, streamInterval, func() {
-		stopping = time.Now()
+	podstream.Check(t, podstream.During(c, podstream.Violating(), streamInterval, func() {
 		c.kubectl(t, "scale", deployment, "--namespace", namespace, "--replicas=0")
 		c.waitForNoReplica(t)
-		stopped = time.Now()
-		if replays {
-			c.checkReplacedByReplay(t, &original)
-		} else {
-			t.Log("NOT RUN: replay, which this version of Kubernetes does not support")
-		}
 		c.checkAlertSeries(t)
 		c.kubectl(t, "scale", deployment, "--namespace", namespace, fmt.Sprint("--replicas=", replicas))
 		c.waitForRollout(t)
-	})
-
-	// A request fails if the server stops between mutating and validating its Pod: see
-	// docs/operations/fail-static.md#what-it-admits. The valid probe sends one request at a time, so each replica
-	// that stops can interrupt only one.
-	interrupted := 0
-	podstream.Check(t, results, func(r podstream.Result) bool {
-		whileStopping := r.Answered.After(stopping) && r.Sent.Before(stopped)
-		failedValidation := r.Lost() && strings.Contains(r.Err.Error(), `failed calling webhook "validate-pod.affinity.cozystack.io"`)
-		if !whileStopping || !failedValidation {
-			return false
-		}
-		interrupted++
-		return interrupted <= replicas
-	})
+	}), nil)
 	podstream.WaitUntilEnforced(t, c, podstream.All())
-}
-
-func (c *cluster) checkReplacedByReplay(t *testing.T, original *corev1.Pod) {
-	objects.Must(t, c.Delete(t.Context(), original, client.GracePeriodSeconds(0)))
-	waitUntil(t, "the workload has a new Pod with its class", func() error {
-		for _, pod := range c.pods(t, original.Namespace) {
-			if pod.UID != original.UID && pod.Spec.NodeSelector[corev1.LabelOSStable] == "linux" {
-				return nil
-			}
-		}
-		return errors.New("it has none")
-	})
 }
 
 // checkAlertSeries checks that the API server counts failed calls in the series that the alert
 // AffinityWebhookUnreachable selects.
 func (c *cluster) checkAlertSeries(t *testing.T) {
-	for _, series := range []string{
-		`apiserver_admission_webhook_rejection_count\{error_type="calling_webhook_error",name="validate-pod.affinity.cozystack.io"`,
-		`apiserver_admission_webhook_fail_open_count\{name="mutate-pod.affinity.cozystack.io"`,
-	} {
-		waitUntil(t, "the API server counts the failed calls", func() error {
-			if !regexp.MustCompile(series).MatchString(c.kubectl(t, "get", "--raw=/metrics")) {
-				return fmt.Errorf("it has no series %s", series)
-			}
-			return nil
-		})
-	}
+	const series = `apiserver_admission_webhook_rejection_count{error_type="calling_webhook_error",name="mutate-pod.affinity.cozystack.io"`
+	waitUntil(t, "the API server counts the failed calls", func() error {
+		if !strings.Contains(c.kubectl(t, "get", "--raw=/metrics"), series) {
+			return fmt.Errorf("it has no series %s", series)
+		}
+		return nil
+	})
 }
 
 func (c *cluster) waitForNoReplica(t *testing.T) {

@@ -79,7 +79,7 @@ func newProbe(name string, valid bool, namespace, os string) Probe {
 	return Probe{name, valid, pod}
 }
 
-// Selecting returns a valid Pod that selects its class, so that fail-static can admit it too.
+// Selecting returns a valid Pod that selects its class, so that it needs no injection.
 func Selecting(namespace string) Probe { return newProbe("selecting", true, namespace, "linux") }
 
 // Injected returns a valid Pod that only the server can admit, because it needs injection.

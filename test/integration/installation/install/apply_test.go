@@ -7,16 +7,13 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/openapi"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -45,11 +42,11 @@ type syncer struct {
 
 func newSyncer(t *testing.T) *syncer {
 	t.Helper()
-	// The CRDs and the policy that keeps the ConfigMap watch outlive each test, so Helm must create
-	// them, or later tests could not install the chart. They stay after the uninstall.
+	// The CRDs outlive each test, so Helm must create them, or later tests could not install the chart.
+	// They stay after the uninstall.
 	s := &syncer{user: newInstaller(t)}
 	if !keptObjectsAreCurrent {
-		s.user.install(currentChart, "--set=certificates.provider=helm,failStatic=true,failStaticReplay=false")
+		s.user.install(currentChart, helmProvider)
 		s.user.shell("helm uninstall " + platform.Server)
 		keptObjectsAreCurrent = true
 	}
@@ -113,32 +110,14 @@ func stored(t *testing.T, rendered *unstructured.Unstructured) *unstructured.Uns
 	return live
 }
 
-// supportsReplay is false if the cluster is too old for replay, as in make test-oldest.
-func supportsReplay(t *testing.T) bool {
-	t.Helper()
-	_, err := cluster.Client.RESTMapper().RESTMapping(schema.GroupKind{Group: "admissionregistration.k8s.io", Kind: "MutatingAdmissionPolicy"}, "v1")
-	if meta.IsNoMatchError(err) {
-		t.Log("the cluster has no MutatingAdmissionPolicy, so failStatic runs without replay")
-		return false
-	}
-	objects.Must(t, err)
-	return true
-}
-
-// replayIfSupported returns the value that turns replay on, if the cluster supports it.
-func replayIfSupported(t *testing.T) string {
-	t.Helper()
-	return "failStaticReplay=" + strconv.FormatBool(supportsReplay(t))
-}
-
 func TestApply_SecondSyncFindsNoDifference(t *testing.T) {
-	const optionalObjects = "failStatic=true,podLabels=false,policyReports=true,placementRecords.enabled=true,reviewRecords.enabled=true," +
+	const optionalObjects = "podLabels=false,policyReports=true,placementRecords.enabled=true,reviewRecords.enabled=true," +
 		"dashboard.enabled=true,platformNamespaces.labelKey=platform.example.org/tenant,ui.enabled=true,ui.from[0].ipBlock.cidr=192.0.2.0/24," +
 		"networkPolicy.enabled=true,networkPolicy.apiServer[0].ipBlock.cidr=192.0.2.0/24"
 	for way, flags := range map[string][]string{clientSide: nil, serverSide: {"--server-side", "--field-manager=platform"}} {
 		t.Run(way, func(t *testing.T) {
 			s := newSyncer(t)
-			s.sync(t, way, optionalObjects, replayIfSupported(t))
+			s.sync(t, way, optionalObjects)
 			if _, err := s.user.try(asList(t, s.applied), "kubectl", append([]string{"diff", "--filename=-"}, flags...)...); err != nil {
 				t.Errorf("a dry run finds a difference: %v", err)
 			}
@@ -204,10 +183,9 @@ func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
 		values        string
 		platformIsOff bool
 	}{
-		{values: "failStatic=true"},
-		{values: "podLabels=false"},
-		{values: "podLabels=false,platformNamespaces.inject=true,failStatic=true," + replayIfSupported(t)},
 		{values: "platformNamespaces.mode=audit", platformIsOff: true},
+		{values: "podLabels=false"},
+		{values: "podLabels=false,platformNamespaces.inject=true"},
 		{values: "platformNamespaces.labelKey=,excludedNamespaces={by-platform}", platformIsOff: true},
 		{values: "previews.enabled=false,server.tenantSource=helmreleases,protectParentTenants=false,gkeAutopilot=true"},
 	}
@@ -217,14 +195,7 @@ func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
 
 	s := newSyncer(t)
 	s.user.createEventually(fencedNamespaces)
-	released, err := platform.RenderedChart(t.Context(), releasedChart, []string{defaults, "failStatic=true"}, "webhook/validating.yaml")
-	objects.Must(t, err)
-	// The platform's entries have moved to a configuration of their own, so the first server-side sync leaves the
-	// released ones in place. Like those of a running installation, they trust the server's CA.
-	for _, webhook := range released[0].Object["webhooks"].([]any) {
-		objects.Must(t, unstructured.SetNestedField(webhook.(map[string]any), s.caBundle, "clientConfig", "caBundle"))
-	}
-	s.apply(t, clientSide, released)
+	s.apply(t, clientSide, s.failStaticWebhooks(t, defaults))
 
 	step := func(way string, platformIsOff bool, values ...string) {
 		passed := t.Run(way+" "+strings.Join(values, ","), func(t *testing.T) {
@@ -250,8 +221,16 @@ func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
 	}
 }
 
-// checkMatchConditions checks that each rendered webhook is stored with exactly its conditions. An unused one
-// must be stored with its selector instead, which matches no namespace.
+// failStaticWebhooks returns the validating webhooks of 0.15.0 with failStatic, whose condition skips unmarked Pods.
+func (s *syncer) failStaticWebhooks(t *testing.T, values ...string) []*unstructured.Unstructured {
+	t.Helper()
+	rendered, err := platform.RenderedChart(t.Context(), failStaticChart, append(values, s.certificate, "failStatic=true"), "webhook/validating.yaml")
+	objects.Must(t, err)
+	return rendered
+}
+
+// checkMatchConditions checks that each rendered webhook is stored with exactly its conditions, apart from those that
+// are always true. An unused one must be stored with its selector instead, which matches no namespace.
 func checkMatchConditions(t *testing.T, rendered []*unstructured.Unstructured) {
 	t.Helper()
 	conditions := func(configuration *unstructured.Unstructured) map[string]map[string]any {
@@ -261,7 +240,9 @@ func checkMatchConditions(t *testing.T, rendered []*unstructured.Unstructured) {
 			byName := map[string]any{}
 			list, _ := webhook.(map[string]any)["matchConditions"].([]any)
 			for _, condition := range list {
-				byName[condition.(map[string]any)["name"].(string)] = condition
+				if fields := condition.(map[string]any); fields["expression"] != "true" {
+					byName[fields["name"].(string)] = condition
+				}
 			}
 			path, _, _ := unstructured.NestedString(webhook.(map[string]any), "clientConfig", "service", "path")
 			if path == "/" {
@@ -319,9 +300,7 @@ func TestStatus_NamesLeftoverCondition(t *testing.T) {
 	startServer(t)
 	checkFence(t, "by-label")
 
-	failStatic, err := platform.Rendered(t.Context(), []string{s.certificate, "failStatic=true"}, "webhook/validating.yaml")
-	objects.Must(t, err)
-	objects.Must(t, cluster.Apply(t.Context(), failStatic...))
+	objects.Must(t, cluster.Apply(t.Context(), s.failStaticWebhooks(t)...))
 	harness.Eventually(t, func() error {
 		return cluster.Client.Create(t.Context(), podInZone("by-label", "dc2", nil), client.DryRunAll)
 	})

@@ -87,10 +87,6 @@ func (u *installer) install(chart string, flags ...string) string {
 		_, err := u.try("", "helm", "uninstall", platform.Server, "--ignore-not-found")
 		objects.Must(u.t, err)
 	})
-	// The policy that keeps the ConfigMap watch outlives each test. If an earlier test has set these labels with
-	// another field manager, they conflict with a chart of another version.
-	u.kubectl("label", "validatingadmissionpolicy,validatingadmissionpolicybinding",
-		"--field-selector=metadata.name="+platform.Server+"-configmap-watch", "app.kubernetes.io/version-", "helm.sh/chart-")
 	out, err := u.try("", "helm", append([]string{"install", platform.Server, chart, "--create-namespace"}, flags...)...)
 	objects.Must(u.t, err)
 	return out

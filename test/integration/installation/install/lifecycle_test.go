@@ -58,7 +58,6 @@ func TestLifecycle_RecommendedInstallation(t *testing.T) {
 	step("upgrade", "warn", always, func(u *installer) { u.upgrade(helmProvider, currentProfile) })
 	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
 	step("deny mode", "deny", whileWaiting, upgradeWith("--set=platformNamespaces.mode=deny"))
-	step("failStatic", "deny", whileWaiting, upgradeWith("--set=failStatic=true"))
 	step("new certificate", "deny", whileWaiting, renewCertificate)
 	step("rollback to the previous release", "warn", always, func(u *installer) { u.shell("helm rollback " + platform.Server + " 1") })
 

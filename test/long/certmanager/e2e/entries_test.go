@@ -117,7 +117,7 @@ type release struct {
 }
 
 // commonValues leave out the CRDs, which take most of Helm's time.
-const commonValues = "--set=crds.install=false,failStaticReplay=false"
+const commonValues = "--set=crds.install=false"
 
 func (w *world) installRelease(t *testing.T, program, chart, values string) *release {
 	t.Helper()
