@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -169,17 +170,13 @@ func (s *watchStore) watch(ctx context.Context, options metav1.ListOptions) (wat
 // retryWhileNotServed repeats a request while the API server reports that the kind does not exist.
 // The cached objects are kept meanwhile, because an API server that is starting reports the same.
 func (s *watchStore) retryWhileNotServed(ctx context.Context, request func() error) error {
-	for {
+	return wait.PollUntilContextCancel(ctx, retryInterval, true, func(context.Context) (bool, error) {
 		err := request()
-		if !apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) {
-			return err
+		if apierrors.IsNotFound(err) || meta.IsNoMatchError(err) {
+			return false, nil
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(retryInterval):
-		}
-	}
+		return true, err
+	})
 }
 
 // buildListRequest returns an empty list of the kind, and the reflector's options with the kind's field selector.

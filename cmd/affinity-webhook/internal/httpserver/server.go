@@ -15,6 +15,7 @@ import (
 
 	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/apimachinery/pkg/util/wait"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/certwatcher"
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
@@ -127,20 +128,17 @@ func (s *Server) serve(ctx context.Context, listener net.Listener) error {
 // waitForCertificate waits until the certificate can be loaded, and returns nil if ctx ends first.
 // The issuer may be slower than the server, and exiting would put the Pod into CrashLoopBackOff.
 func (s *Server) waitForCertificate(ctx context.Context) *certwatcher.CertWatcher {
+	var watcher *certwatcher.CertWatcher
 	var lastError string
-	for {
-		watcher, err := certwatcher.New(filepath.Join(s.certDir, "tls.crt"), filepath.Join(s.certDir, "tls.key"))
-		if err == nil {
-			return watcher
-		}
-		if lastError != err.Error() {
+	// The only error is the end of ctx, which leaves watcher nil.
+	_ = wait.PollUntilContextCancel(ctx, time.Second, true, func(context.Context) (bool, error) {
+		var err error
+		watcher, err = certwatcher.New(filepath.Join(s.certDir, "tls.crt"), filepath.Join(s.certDir, "tls.key"))
+		if err != nil && err.Error() != lastError {
 			lastError = err.Error()
 			s.log.Info("waiting for the certificate", "error", lastError)
 		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(time.Second):
-		}
-	}
+		return err == nil, nil
+	})
+	return watcher
 }
