@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"slices"
 
 	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/client-go/util/cert"
 )
 
 // ClientAuth decides which clients may call the webhooks. It matters because the server trusts
@@ -63,13 +63,9 @@ func (c *ClientAuth) configureTLS(config *tls.Config) {
 
 // verify checks a client's certificate chain and its name. It reads the CA each time, so a new CA needs no restart.
 func (c *ClientAuth) verify(chain []*x509.Certificate) error {
-	text, err := os.ReadFile(c.CAFile)
+	roots, err := cert.NewPool(c.CAFile)
 	if err != nil {
 		return fmt.Errorf("read --client-ca: %w", err)
-	}
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(text) {
-		return fmt.Errorf("read --client-ca: %s: the file holds no PEM certificate", c.CAFile)
 	}
 
 	intermediates := x509.NewCertPool()

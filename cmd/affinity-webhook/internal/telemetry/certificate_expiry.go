@@ -1,14 +1,11 @@
 package telemetry
 
 import (
-	"crypto/x509"
-	"encoding/pem"
-	"errors"
-	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/client-go/util/cert"
 )
 
 // newCertificateExpiry exports the seconds until the serving certificate expires, which are negative
@@ -25,17 +22,9 @@ func newCertificateExpiry(dir string) prometheus.Collector {
 
 // CertificateExpiry returns when the serving certificate in dir expires.
 func CertificateExpiry(dir string) (time.Time, error) {
-	text, err := os.ReadFile(filepath.Join(dir, "tls.crt"))
+	chain, err := cert.CertsFromFile(filepath.Join(dir, "tls.crt"))
 	if err != nil {
 		return time.Time{}, err
 	}
-	block, _ := pem.Decode(text)
-	if block == nil {
-		return time.Time{}, errors.New("the file holds no PEM certificate")
-	}
-	leaf, err := x509.ParseCertificate(block.Bytes)
-	if err != nil {
-		return time.Time{}, err
-	}
-	return leaf.NotAfter, nil
+	return chain[0].NotAfter, nil
 }
