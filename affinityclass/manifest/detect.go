@@ -7,6 +7,10 @@ import (
 	"io"
 	"regexp"
 	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/runes"
+	"golang.org/x/text/transform"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
@@ -17,13 +21,15 @@ import (
 // Examples are CI workflows, Helm values and JSON patches.
 //
 // A document looks like an object if it has two of the top-level fields of an object or a List, in
-// any case. A manifest with a misspelled field or a syntax error is therefore not foreign, and
-// reading it reports the mistake.
+// any case. A manifest with a misspelled field, a syntax error or an unsupported encoding is therefore
+// not foreign, and reading it reports the mistake.
 //
 // The configuration of a tool such as Talos or Skaffold is foreign although it has two such fields. It is
 // recognized by an apiVersion that Kubernetes cannot have, together with the lack of both spec and items.
 func IsForeign(in io.Reader) (bool, error) {
-	text := bufio.NewReaderSize(NewTextReader(in), sniffBytes)
+	// Without zero bytes and invalid bytes, the field names are visible in an unsupported encoding too.
+	unreadable := runes.Predicate(func(r rune) bool { return r == 0 || r == utf8.RuneError })
+	text := bufio.NewReaderSize(transform.NewReader(NewTextReader(in), runes.Remove(unreadable)), sniffBytes)
 	start, err := text.Peek(sniffBytes)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return false, err
@@ -49,10 +55,13 @@ func IsForeign(in io.Reader) (bool, error) {
 			return false, nil
 		case err != nil:
 			return false, err
-		case looksLikeObject(piece.text):
+		}
+
+		isObject, isEmpty := classifyDocument(piece.text)
+		if isObject {
 			return false, nil
 		}
-		hasDocument = true
+		hasDocument = hasDocument || !isEmpty
 	}
 }
 
@@ -66,7 +75,7 @@ const (
 
 var (
 	topLevelField = regexp.MustCompile(`(?m)^["']?` + objectFields + `["']?:`)
-	anyField      = regexp.MustCompile(`(?m)(?:^|[{,\s])["']?` + objectFields + `["']?\s*:`)
+	anyField      = regexp.MustCompile(`(?m)(?:^|[{,\s\x{85}\x{2028}\x{2029}])["']?` + objectFields + `["']?\s*:`)
 
 	toolVersionLine  = regexp.MustCompile(`(?m)^apiVersion: *["']?` + toolVersion)
 	toolVersionValue = regexp.MustCompile(`^"` + toolVersion + `"$`)
@@ -82,12 +91,16 @@ func countObjectFields(pattern *regexp.Regexp, text []byte) int {
 	return len(names)
 }
 
-// looksLikeObject reports whether a document has minObjectFields of the top-level fields of an object.
-func looksLikeObject(text []byte) bool {
+// classifyDocument reports whether a document has minObjectFields of the top-level fields of an object, and
+// whether the parser finds it empty.
+func classifyDocument(text []byte) (isObject, isEmpty bool) {
 	const firstLine = 1
 	values, _, err := parseValues(text, firstLine)
 	if err != nil { // a manifest with a syntax error still has the field names
-		return countObjectFields(anyField, text) >= minObjectFields
+		return countObjectFields(anyField, text) >= minObjectFields, false
+	}
+	if len(values) == 1 && values[0].isEmpty() {
+		return false, true
 	}
 
 	for _, value := range values {
@@ -103,8 +116,8 @@ func looksLikeObject(text []byte) bool {
 			names.WriteString(name + ":\n")
 		}
 		if countObjectFields(topLevelField, names.Bytes()) >= minObjectFields {
-			return true
+			return true, false
 		}
 	}
-	return false
+	return false, false
 }

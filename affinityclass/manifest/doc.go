@@ -2,9 +2,10 @@
 // position and line of each object and each error.
 //
 // It accepts multi-document YAML, concatenated JSON values, and Lists in either format, encoded as
-// UTF-8 or UTF-16. YAML is converted by the same library that kubectl uses, and integers keep their
-// full precision. Empty documents are skipped. Validation is minimal: an object needs an apiVersion
-// and a kind, its metadata fields must have the right types, and it must fit in [MaxObjectBytes].
+// UTF-8, or as UTF-16 with a byte order mark. YAML is converted by the same library that kubectl uses,
+// and integers keep their full precision. Empty documents are skipped. Validation is minimal: an object
+// needs an apiVersion and a kind, its metadata fields must have the right types, and it must fit in
+// [MaxObjectBytes].
 //
 // [Index] implements lineage.Getter over the objects that were read.
 //

@@ -1,87 +1,76 @@
 package manifest
 
 import (
-	"bufio"
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
+	"unicode/utf8"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
 
-// This file converts the encodings and line ends in which manifests are saved.
-
-// NewTextReader returns a reader of in as UTF-8 with LF or CRLF line ends.
+// NewTextReader returns a reader of in as UTF-8. Like kubectl, it decodes UTF-16 that starts with a byte
+// order mark, and drops the mark.
 //
-// Like kubectl, it accepts UTF-8 and UTF-16, drops a leading byte order mark, and replaces invalid
-// bytes with U+FFFD. It also accepts UTF-16 without a byte order mark, and CR as a line end.
-func NewTextReader(in io.Reader) io.Reader { return &textReader{in: in} }
-
-// textReader detects the encoding on the first read, so that creating it does not block.
-type textReader struct{ in, decoded io.Reader }
-
-var errUTF32 = errors.New("the file is encoded as UTF-32; save it as UTF-8 or UTF-16")
-
-func (r *textReader) Read(p []byte) (int, error) {
-	if r.decoded == nil {
-		decoded, err := newDecodingReader(r.in)
-		if err != nil {
-			return 0, err
-		}
-		r.decoded = decoded
-	}
-	return r.decoded.Read(p)
+// Other input passes unchanged. A UTF-8 decoder would replace invalid bytes, which could then not be reported.
+func NewTextReader(in io.Reader) io.Reader {
+	return transform.NewReader(in, unicode.BOMOverride(transform.Nop))
 }
 
-// newDecodingReader detects the encoding from the first four bytes of in, and returns a reader that converts it.
-func newDecodingReader(in io.Reader) (io.Reader, error) {
-	buffered := bufio.NewReaderSize(in, 64<<10)
-	start, err := buffered.Peek(4)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, err
-	}
+// ErrLineEnds is the error for YAML documents that are separated by line ends other than LF and CRLF. The YAML
+// parser also accepts CR, U+0085, U+2028 and U+2029, but kubectl, Helm and kustomize split documents only at LF.
+var ErrLineEnds = errors.New("the file has line ends other than LF or CRLF, so its documents cannot be separated; save it with LF or CRLF line ends")
 
-	isUTF32 := bytes.HasPrefix(start, []byte("\xff\xfe\x00\x00")) || bytes.HasPrefix(start, []byte("\x00\x00\xfe\xff"))
-	if isUTF32 {
-		return nil, errUTF32
-	}
+var (
+	errZeroByte    = errors.New("the line contains a zero byte, as UTF-32 and UTF-16 without a byte order mark do; save the file as UTF-8")
+	errInvalidUTF8 = errors.New("the line is not valid UTF-8; save the file as UTF-8")
+)
 
-	// A manifest starts with ASCII characters, so in UTF-16 every second byte is zero.
-	encoding := unicode.UTF8
-	switch {
-	case len(start) == 4 && start[0] != 0 && start[1] == 0 && start[3] == 0:
-		encoding = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
-	case len(start) == 4 && start[0] == 0 && start[1] != 0 && start[2] == 0:
-		encoding = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
+// CheckText returns an error, with its line, if YAML text has an unsupported encoding, or line ends
+// that would hide a document. It is for files such as Helm values; a Reader makes its own checks.
+func CheckText(text []byte) error {
+	line := 0
+	for row := range bytes.Lines(text) {
+		line++
+		switch {
+		case bytes.IndexByte(row, 0) >= 0:
+			return fmt.Errorf("line %d: %w", line, errZeroByte)
+		case !utf8.Valid(row):
+			return fmt.Errorf("line %d: %w", line, errInvalidUTF8)
+		case bytes.Contains(row, []byte("---")) && hasUnusualLineBreak(bytes.TrimRight(row, "\r\n")):
+			return fmt.Errorf("line %d: %w", line, ErrLineEnds)
+		}
 	}
-
-	decoder := unicode.BOMOverride(encoding.NewDecoder()) // a byte order mark takes precedence
-	return lineEndReader{bufio.NewReader(transform.NewReader(buffered, decoder))}, nil
+	return nil
 }
 
-// lineEndReader replaces each CR that no LF follows with LF.
-type lineEndReader struct{ in *bufio.Reader }
-
-func (r lineEndReader) Read(p []byte) (int, error) {
-	n, err := r.in.Read(p)
-
-	rest := p[:n]
-	for {
-		at := bytes.IndexByte(rest, '\r')
-		if at < 0 {
-			return n, err
-		}
-
-		// If the CR is the last byte read, an LF may still follow. Peek reports an error such as io.EOF only once,
-		// so it becomes the error of this Read.
-		next := rest[at+1:]
-		if len(next) == 0 && err == nil {
-			next, err = r.in.Peek(1)
-		}
-		if len(next) == 0 || next[0] != '\n' {
-			rest[at] = '\n'
-		}
-		rest = rest[at+1:]
+// parseUTF8 is parseValues for text that may not be valid UTF-8. Invalid bytes are an error in a key or a value,
+// which replacing them would change. They are accepted in a comment, as they are by kubectl.
+func parseUTF8(text []byte, line int) (values []rawValue, errLine int, err error) {
+	if utf8.Valid(text) {
+		return parseValues(text, line)
 	}
+
+	replacement := []byte(string(utf8.RuneError))
+	values, errLine, err = parseValues(bytes.ToValidUTF8(text, replacement), line)
+	for _, value := range values {
+		if bytes.Contains(value.json, replacement) {
+			return nil, line + firstInvalidLine(text), errInvalidUTF8
+		}
+	}
+	return values, errLine, err
+}
+
+// firstInvalidLine returns the index, from 0, of the first line with content that is not valid UTF-8.
+func firstInvalidLine(text []byte) int {
+	index := 0
+	for row := range bytes.Lines(text) {
+		if hasContent(row) && !utf8.Valid(row) {
+			return index
+		}
+		index++
+	}
+	return 0
 }

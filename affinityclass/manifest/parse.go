@@ -30,6 +30,9 @@ type rawValue struct {
 	depth            int      // number of enclosing Lists
 }
 
+// isEmpty reports whether the value comes from an empty document.
+func (v rawValue) isEmpty() bool { return bytes.Equal(bytes.TrimSpace(v.json), []byte("null")) }
+
 // parseValues parses text as a sequence of JSON values or, failing that, as one YAML document. A YAML
 // flow mapping also starts with a brace, so the first character does not decide. line is the line of the file at
 // which text starts. errLine is the line of the file at which err was found.
@@ -72,6 +75,9 @@ func parseYAMLValue(text []byte, line int) (values []rawValue, errLine int, err 
 	}
 	if err == nil && mayHaveTrailingContent(text, converted) {
 		err = checkTrailingContent(text)
+	}
+	if errors.Is(err, ErrLineEnds) {
+		return nil, line, err
 	}
 	if err != nil {
 		offset, cause := diagnoseYAML(text, err)
@@ -145,8 +151,9 @@ func checkTrailingContent(text []byte) error {
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	err := decoder.Decode(&yaml.Node{})
 	if err == nil {
-		// A second value must not exist, so the only good result is io.EOF.
-		err = cmp.Or(decoder.Decode(&yaml.Node{}), errors.New("unexpected second YAML document; put each --- on its own line"))
+		// A second value must not exist, so the only good result is io.EOF. The splitter has cut the text at each
+		// marker that starts a line, so a second document follows a line end that the splitter does not know.
+		err = cmp.Or(decoder.Decode(&yaml.Node{}), ErrLineEnds)
 	}
 	if errors.Is(err, io.EOF) {
 		return nil

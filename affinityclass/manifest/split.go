@@ -102,7 +102,10 @@ func (s *splitter) next() (chunk, error) {
 			row, err = s.readRestOfLine(row, MaxObjectBytes)
 		}
 
-		// 2. Stop at the size limit, at the end of the stream, or at the end of the document.
+		// 2. Stop at a zero byte, at the size limit, at the end of the stream, or at the end of the document.
+		if bytes.IndexByte(row, 0) >= 0 {
+			return chunk{line: s.line}, errZeroByte
+		}
 		if len(doc.text)+len(row) > MaxObjectBytes {
 			return chunk{line: cmp.Or(doc.line, s.line)}, ErrTooLarge
 		}
@@ -169,7 +172,9 @@ func (s *splitter) appendLine(doc *partialDocument, row []byte) {
 	switch {
 	case isMarker(row, "..."):
 		s.afterJSONList = false
-		return
+		if !hasContent(row[len("..."):]) {
+			return
+		}
 	case isMarker(row, "---"):
 		s.afterJSONList = false
 		if doc.hasMarker { // the previous document was empty, so start again
@@ -290,11 +295,16 @@ func isDocumentMarker(row []byte) bool { return isMarker(row, "---") || isMarker
 func isBlank(b byte) bool { return b == ' ' || b == '\t' || b == '\r' || b == '\n' }
 
 // hasContent reports whether a line is more than white space, a comment, a
-// directive or a bare marker.
+// directive or a bare marker. A comment or directive also ends at an unusual line break, such as CR. A
+// line with such a break counts as content, so that the parser decides whether the document is empty.
 func hasContent(row []byte) bool {
 	if isMarker(row, "---") {
 		row = row[len("---"):]
 	}
 	row = bytes.TrimSpace(row)
-	return len(row) > 0 && row[0] != '#' && row[0] != '%'
+	if len(row) == 0 {
+		return false
+	}
+	isCommentOrDirective := row[0] == '#' || row[0] == '%'
+	return !isCommentOrDirective || hasUnusualLineBreak(row)
 }

@@ -36,7 +36,7 @@ func (t Text) Documents() ([]Document, error) {
 		t.text = append([]byte(`{"kind":"List"}`), t.text...)
 	}
 
-	values, errLine, err := parseValues(t.text, t.line)
+	values, errLine, err := parseUTF8(t.text, t.line)
 	if err != nil {
 		return nil, &Error{File: t.file, Index: 1, Line: errLine, Err: err}
 	}

@@ -63,11 +63,13 @@ func TestBuild_RejectsFileThatKustomizeReadsInPart(t *testing.T) {
 		text     string
 		rejected bool
 	}{
-		"LF":          {two, false},
-		"CRLF":        {strings.ReplaceAll(two, "\n", "\r\n"), false},
-		"CR":          {strings.ReplaceAll(two, "\n", "\r"), true},
-		"UTF-16":      {"\xff\xfe" + strings.Join(strings.Split(two, ""), "\x00") + "\x00", true},
-		"end markers": {strings.ReplaceAll(two, "---", "..."), true},
+		"LF":                 {two, false},
+		"CRLF":               {strings.ReplaceAll(two, "\n", "\r\n"), false},
+		"CR":                 {strings.ReplaceAll(two, "\n", "\r"), true},
+		"UTF-16":             {"\xff\xfe" + strings.Join(strings.Split(two, ""), "\x00") + "\x00", true},
+		"CR after a comment": {strings.ReplaceAll("# a\n"+two, "\n", "\r"), true},
+		"U+2028":             {strings.ReplaceAll(two, "\n", "\u2028"), true},
+		"end markers":        {strings.ReplaceAll(two, "---", "..."), true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := writeFiles(t, map[string]string{"kustomization.yaml": "resources: [pods.yaml]", "pods.yaml": test.text}, "")

@@ -133,7 +133,8 @@ func (f *localFiles) prepareResource(path string, text []byte) ([]byte, error) {
 	// Kustomize splits the raw bytes at "\n---", and silently reads only the first document of each part.
 	// Detect that by counting the documents with our own reader. A single document cannot be lost in this way.
 	documents, err := manifest.Read(path, bytes.NewReader(text))
-	if err == nil && len(documents) > max(1, len(objects)) {
+	hasMoreObjects := err == nil && len(documents) > max(1, len(objects))
+	if hasMoreObjects || errors.Is(err, manifest.ErrLineEnds) {
 		return nil, fmt.Errorf("%s: kustomize would ignore some objects of this file; save it as UTF-8 with LF or CRLF line ends, and separate its documents with ---", f.display(path))
 	}
 
