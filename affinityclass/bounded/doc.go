@@ -2,7 +2,7 @@
 //
 //   - [Unmarshal] decodes JSON with a limit on the number of list and map elements, since a tiny
 //     element in the text can become a large Go value.
-//   - [YAMLToJSON] limits alias expansion.
+//   - [YAMLToJSON] and [CheckAliases] limit alias expansion.
 //   - [Shallow] and [Shape] filter JSON streams by depth and by field.
 //   - [SlowQuantity] and [IsExpensiveQuantity] detect quantities that are slow to parse.
 //   - [Shorten] and [JoinTruncated] limit text that is copied into messages.

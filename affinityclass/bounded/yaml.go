@@ -20,7 +20,7 @@ const nodeSize = Repeated / Elements
 // YAMLToJSON converts YAML to JSON. It fails if aliases add more than Repeated bytes. Use this
 // function or YAMLToJSONStrict for all untrusted YAML.
 func YAMLToJSON(text []byte) ([]byte, error) {
-	if err := checkAliases(text); err != nil {
+	if err := CheckAliases(text); err != nil {
 		return nil, err
 	}
 	return sigsyaml.YAMLToJSON(text)
@@ -28,14 +28,15 @@ func YAMLToJSON(text []byte) ([]byte, error) {
 
 // YAMLToJSONStrict is like YAMLToJSON but also rejects duplicate keys.
 func YAMLToJSONStrict(text []byte) ([]byte, error) {
-	if err := checkAliases(text); err != nil {
+	if err := CheckAliases(text); err != nil {
 		return nil, err
 	}
 	return sigsyaml.YAMLToJSONStrict(text)
 }
 
-// checkAliases returns an error if the aliases in text add more than Repeated bytes.
-func checkAliases(text []byte) error {
+// CheckAliases returns an error if the aliases in text add more than Repeated bytes. Call it before
+// passing untrusted YAML to a library that does its own conversion.
+func CheckAliases(text []byte) error {
 	if bytes.IndexByte(text, '&') < 0 || bytes.IndexByte(text, '*') < 0 {
 		return nil // an alias (*) needs an anchor (&)
 	}

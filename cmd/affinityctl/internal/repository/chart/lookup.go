@@ -1,12 +1,12 @@
 package chart
 
 import (
-	"cmp"
 	"encoding/base64"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/fluxcd/pkg/apis/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -114,13 +114,13 @@ func (l *Lookup) find(apiVersion, kind, namespace, name string) (map[string]any,
 }
 
 // readValuesSource returns the text that a spec.valuesFrom entry refers to.
-func (l *Lookup) readValuesSource(from *valuesReference, namespace string) (text string, found bool, err error) {
+func (l *Lookup) readValuesSource(from *meta.ValuesReference, namespace string) (text string, found bool, err error) {
 	object, err := l.find("v1", from.Kind, namespace, from.Name)
 	if err != nil {
 		return "", false, fmt.Errorf("read %s %s/%s: %w", from.Kind, namespace, from.Name, err)
 	}
 
-	key := cmp.Or(from.ValuesKey, "values.yaml")
+	key := from.GetValuesKey()
 	for _, field := range []string{"stringData", "data", "binaryData"} {
 		data, _ := object[field].(map[string]any)
 		text, hasKey := data[key].(string)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 
+	"github.com/fluxcd/pkg/apis/meta"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
@@ -52,20 +53,20 @@ type releaseSpec struct {
 	Chart struct {
 		Spec flux.ChartSpec `json:"spec"`
 	} `json:"chart"`
-	ChartRef           flux.Reference    `json:"chartRef"`
-	Install            helmAction        `json:"install"`
-	Upgrade            helmAction        `json:"upgrade"`
-	Rollback           helmAction        `json:"rollback"`
-	Uninstall          helmAction        `json:"uninstall"`
-	Test               helmTests         `json:"test"`
-	CommonMetadata     flux.Metadata     `json:"commonMetadata"`
-	PostRenderStrategy string            `json:"postRenderStrategy"`
-	ReleaseName        string            `json:"releaseName"`
-	TargetNamespace    string            `json:"targetNamespace"`
-	KubeConfig         map[string]any    `json:"kubeConfig"`
-	Values             map[string]any    `json:"values"`
-	ValuesFrom         []valuesReference `json:"valuesFrom"`
-	PostRenderers      []kustomization   `json:"postRenderers"`
+	ChartRef           flux.Reference         `json:"chartRef"`
+	Install            helmAction             `json:"install"`
+	Upgrade            helmAction             `json:"upgrade"`
+	Rollback           helmAction             `json:"rollback"`
+	Uninstall          helmAction             `json:"uninstall"`
+	Test               helmTests              `json:"test"`
+	CommonMetadata     flux.Metadata          `json:"commonMetadata"`
+	PostRenderStrategy string                 `json:"postRenderStrategy"`
+	ReleaseName        string                 `json:"releaseName"`
+	TargetNamespace    string                 `json:"targetNamespace"`
+	KubeConfig         map[string]any         `json:"kubeConfig"`
+	Values             map[string]any         `json:"values"`
+	ValuesFrom         []meta.ValuesReference `json:"valuesFrom"`
+	PostRenderers      []kustomization        `json:"postRenderers"`
 
 	userValues map[string]any // the values without the class
 }

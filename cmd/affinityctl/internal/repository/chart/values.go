@@ -2,14 +2,19 @@ package chart
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
-	"strings"
 
+	"github.com/fluxcd/pkg/apis/meta"
+	"github.com/fluxcd/pkg/chartutil"
+	"github.com/go-logr/logr"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"helm.sh/helm/v4/pkg/strvals"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
@@ -51,16 +56,6 @@ func cloneValues(values map[string]any) map[string]any {
 	return copied
 }
 
-// valuesReference is an element of spec.valuesFrom.
-type valuesReference struct {
-	Kind       string `json:"kind"`
-	Name       string `json:"name"`
-	ValuesKey  string `json:"valuesKey"`
-	TargetPath string `json:"targetPath"`
-	Optional   bool   `json:"optional"`
-	Literal    bool   `json:"literal"`
-}
-
 // platformSecret is the Secret in each namespace in which Cozystack stores values for its charts.
 const platformSecret = "cozystack-values"
 
@@ -71,14 +66,14 @@ func (l *Lookup) PlatformValues(paths []string, namespace string) (map[string]an
 		return readValues(paths, nil)
 	}
 
-	text, found, err := l.readValuesSource(&valuesReference{Kind: "Secret", Name: platformSecret}, namespace)
+	text, found, err := l.readValuesSource(&meta.ValuesReference{Kind: "Secret", Name: platformSecret}, namespace)
 	if err != nil || !found {
 		return nil, err
 	}
 
 	values, err := parseValues(text)
-	if err != nil { // do not wrap err, which may quote the Secret
-		return nil, fmt.Errorf("values from Secret %s/%s: the content is not valid Helm values", namespace, platformSecret)
+	if err != nil {
+		return nil, valuesError("Secret", namespace, platformSecret, err)
 	}
 	return values, nil
 }
@@ -117,81 +112,64 @@ func (p *Platform) mergeValues(c *Chart, spec *releaseSpec, namespace string) (e
 
 // valuesSource is a spec.valuesFrom entry and the text that it refers to.
 type valuesSource struct {
-	valuesReference
+	meta.ValuesReference
 	text string
 }
 
-// composeValues merges the platform's values, each source and the inline values, in increasing
-// precedence.
-//
-// The documentation of helm-controller says that a targetPath overrides the inline values, but it does so only in one
-// case. To get the same result, composeValues takes the same steps:
-//
-//  1. For a source with a targetPath, mergeOver merges the inline values into the values so far, and sets the path.
-//  2. After the last source, the inline values are merged again, which normally undoes an override.
-//
-// The exception comes from loader.MergeMaps. It copies a nested map that both sides have, but shares one that only one
-// side has. Setting a path in a map that is shared with the inline values changes them too, so step 2 cannot undo it.
-// A targetPath therefore wins only if it is inside a map of the inline values, at any depth, that the values so far
-// lack. That normally holds only for the first targetPath, because step 1 adds all those maps.
-//
-// For example, with the inline values {db: {host: a}, port: 1}, a first targetPath db.host overrides the host. The
-// targetPath port has no effect, because the last merge restores the inline value.
+// composeValues merges the sources and the inline values with helm-controller's own function, over the platform's
+// values.
 func composeValues(platform map[string]any, sources []valuesSource, inline map[string]any, namespace string) (map[string]any, error) {
-	values := map[string]any{}
-	inline = cloneValues(inline)
+	var references []meta.ValuesReference
+	for _, source := range sources {
+		references = append(references, source.ValuesReference)
 
-	for i := range sources {
-		from := &sources[i]
-		merged, err := from.mergeOver(values, inline)
-		if err != nil {
-			return nil, fmt.Errorf("values from %s %s/%s: %w", from.Kind, namespace, from.Name, redactSecretError(&from.valuesReference, err))
+		// Flux does not limit alias expansion. It does not parse the text for a targetPath as YAML.
+		if source.TargetPath == "" {
+			if err := bounded.CheckAliases([]byte(source.text)); err != nil {
+				return nil, valuesError(source.Kind, namespace, source.Name, err)
+			}
 		}
-		values = merged
 	}
 
-	return loader.MergeMaps(cloneValues(platform), loader.MergeMaps(values, inline)), nil
-}
-
-// mergeOver returns the values of the earlier sources with this source applied. Setting a targetPath may modify
-// inline; see composeValues.
-func (s *valuesSource) mergeOver(earlier, inline map[string]any) (map[string]any, error) {
-	if s.TargetPath != "" {
-		merged := loader.MergeMaps(earlier, inline)
-		err := s.setTargetPath(merged)
-		return merged, err
+	// Flux may modify the inline values when it sets a targetPath.
+	values, err := chartutil.ChartValuesFromReferences(context.Background(), logr.Discard(),
+		valuesClient{sources: sources}, namespace, cloneValues(inline), references...)
+	if failed, ok := errors.AsType[*chartutil.ErrValuesReference](err); ok {
+		return nil, valuesError(failed.Kind, namespace, failed.Name.Name, cmp.Or[error](failed.Err, failed.Reason))
 	}
-
-	own, err := parseValues(s.text)
 	if err != nil {
 		return nil, err
 	}
-	return loader.MergeMaps(earlier, own), nil
+	return loader.MergeMaps(cloneValues(platform), values), nil
 }
 
-// setSyntax matches the characters that have a meaning in the value of helm --set.
-var setSyntax = regexp.MustCompile(`[\\,\[\]{}]`)
-
-// setTargetPath sets the value as helm --set does. The value is always a string if it is in quotes, or if the entry
-// has "literal: true".
-func (s *valuesSource) setTargetPath(values map[string]any) error {
-	assignment := s.TargetPath + "="
-	if s.Literal {
-		return strvals.ParseIntoString(assignment+setSyntax.ReplaceAllString(s.text, `\$0`), values)
-	}
-	if isQuoted(s.text) {
-		return strvals.ParseIntoString(assignment+strings.Trim(s.text, `"'`), values)
-	}
-	return strvals.ParseInto(assignment+s.text, values)
+// valuesClient serves the sources to Flux as ConfigMaps and Secrets. It implements only Get, because Flux calls no
+// other method.
+type valuesClient struct {
+	client.Client
+	sources []valuesSource
 }
 
-// isQuoted reports whether the text starts and ends with the same quotation mark.
-func isQuoted(text string) bool {
-	if text == "" {
-		return false
+// Get fills the object with every key that a source reads from it, because Flux gets each object only once.
+func (c valuesClient) Get(_ context.Context, key client.ObjectKey, object client.Object, _ ...client.GetOption) error {
+	switch object := object.(type) {
+	case *corev1.ConfigMap:
+		object.Data = sourceData[string](c.sources, "ConfigMap", key.Name)
+	case *corev1.Secret:
+		object.Data = sourceData[[]byte](c.sources, "Secret", key.Name)
 	}
-	first, last := text[0], text[len(text)-1]
-	return first == last && (first == '"' || first == '\'')
+	return nil
+}
+
+// sourceData returns the texts of the sources that refer to one object, by key.
+func sourceData[T string | []byte](sources []valuesSource, kind, name string) map[string]T {
+	data := map[string]T{}
+	for _, source := range sources {
+		if source.Kind == kind && source.Name == name {
+			data[source.GetValuesKey()] = T(source.text)
+		}
+	}
+	return data
 }
 
 // parseValues parses untrusted YAML values.
@@ -204,10 +182,11 @@ func parseValues(text string) (values map[string]any, err error) {
 	return values, err
 }
 
-// redactSecretError replaces a parse error for a Secret, because the error may quote its content.
-func redactSecretError(from *valuesReference, err error) error {
-	if from.Kind == "Secret" {
-		return errors.New("the content is not valid Helm values")
+// valuesError returns the error for invalid values in a ConfigMap or Secret. For a Secret it omits the cause, which
+// may quote the content.
+func valuesError(kind, namespace, name string, cause error) error {
+	if kind == "Secret" {
+		cause = errors.New("the content is not valid Helm values")
 	}
-	return err
+	return fmt.Errorf("values from %s %s/%s: %w", kind, namespace, name, cause)
 }
