@@ -15,7 +15,7 @@ func ReadDeliveryConfig(file string) (delivery.Config, error) {
 	if file == "" {
 		return delivery.Config{}, nil
 	}
-	text, err := ReadText(file)
+	text, err := ReadYAML(file)
 	if err != nil {
 		return delivery.Config{}, fmt.Errorf("read the configuration: %w", err)
 	}

@@ -133,7 +133,19 @@ func (s Source) openFile(file string, visit func(name string, text io.Reader) er
 	return visit(name, text)
 }
 
-// ReadText returns the content of a text file as UTF-8. See manifest.NewTextReader.
+// ReadYAML is ReadText for a YAML file that is not a manifest. It also applies manifest.CheckText.
+func ReadYAML(file string) ([]byte, error) {
+	text, err := ReadText(file)
+	if err != nil {
+		return nil, err
+	}
+	if err := manifest.CheckText(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return text, nil
+}
+
+// ReadText returns the content of a text file, decoded by manifest.NewTextReader.
 func ReadText(file string) ([]byte, error) {
 	opened, err := os.Open(file)
 	if err != nil {

@@ -32,16 +32,24 @@ func Convert(src *source.Source, o ConvertOptions) (*ConvertReport, error) {
 		return convertValue(*o.Value)
 	}
 
-	name, text, err := o.read(src.Stdin)
+	name, content, err := o.read(src.Stdin)
 	if err != nil {
 		return nil, err
+	}
+	text, err := io.ReadAll(manifest.NewTextReader(bytes.NewReader(content)))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	looksLikeManifests := bytes.Contains(text, []byte("apiVersion"))
 	if looksLikeManifests {
 		return convertManifests(src.Stderr, name, text)
 	}
 
-	report, err := convertValue(string(text))
+	if err := manifest.CheckText(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	// Parse a value without decoding it, as the server does, which rejects a byte order mark.
+	report, err := convertValue(string(content))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}

@@ -47,7 +47,7 @@ func proposeValuesDelivery(c *chart.Chart) (map[string]string, error) {
 
 // readDeliveryFile returns the annotations in a file written by the deliver command.
 func readDeliveryFile(file string) (map[string]string, error) {
-	text, err := files.ReadText(file)
+	text, err := files.ReadYAML(file)
 	if err != nil {
 		return nil, fmt.Errorf("--delivery must be pod, scheduling, values, postRenderer, none or a readable file: %w", err)
 	}

@@ -236,7 +236,7 @@ func sameFile(a, b string) bool {
 func loadCustomKinds(paths []string) (*workload.Table, error) {
 	table := workload.Operators()
 	for _, file := range paths {
-		text, err := files.ReadText(file)
+		text, err := files.ReadYAML(file)
 		if err != nil {
 			return nil, err
 		}

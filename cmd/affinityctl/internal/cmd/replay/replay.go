@@ -10,6 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
@@ -99,7 +100,7 @@ func (r *Report) replayFile(ctx context.Context, file string, override func(*pol
 
 	var snapshot *policy.Snapshot
 	var options review.Options
-	lines := json.NewDecoder(text)
+	lines := json.NewDecoder(manifest.NewTextReader(text))
 	for at := 1; ; at++ {
 		var line review.Line
 

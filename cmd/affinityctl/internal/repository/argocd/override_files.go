@@ -9,6 +9,7 @@ import (
 	kjson "sigs.k8s.io/json"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
 )
@@ -74,6 +75,9 @@ func (s *source) override(text []byte) error {
 // readOverride converts an override file to a JSON merge patch. Argo CD ignores the case of the field names in
 // such a file, and Image Updater writes forceString as forcestring.
 func readOverride(text []byte) ([]byte, error) {
+	if err := manifest.CheckText(text); err != nil {
+		return nil, err
+	}
 	converted, err := bounded.YAMLToJSON(text)
 	if err != nil {
 		return nil, err

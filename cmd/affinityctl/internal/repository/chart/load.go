@@ -14,6 +14,7 @@ import (
 	helmchart "helm.sh/helm/v4/pkg/chart/v2"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/kustomize"
@@ -136,6 +137,9 @@ func (d *defaultValues) applyTo(c *helmchart.Chart) error {
 		text, err := d.readFile(c, name)
 		if errors.Is(err, fs.ErrNotExist) && d.ignoreMissing {
 			continue
+		}
+		if err == nil {
+			err = manifest.CheckText(text)
 		}
 		if err != nil {
 			return fmt.Errorf("valuesFiles: %s: %w", name, err)

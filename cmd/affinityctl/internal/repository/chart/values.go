@@ -25,7 +25,7 @@ import (
 func readValues(paths, set []string) (map[string]any, error) {
 	values := map[string]any{}
 	for _, file := range paths {
-		text, err := files.ReadText(file)
+		text, err := files.ReadYAML(file)
 		if err != nil {
 			return nil, err
 		}
