@@ -26,10 +26,18 @@ type ClientAuth struct {
 	NetworkPolicy bool
 }
 
-// Validate rejects allowed names without a CA, because they would not be enforced.
+// Validate rejects allowed names without a CA, because they would not be enforced. It also rejects a CA file that
+// cannot be used. Otherwise the replica would become ready, replace a working one, and reject every client.
 func (c *ClientAuth) Validate() error {
-	if c.CAFile == "" && len(c.AllowedNames) > 0 {
-		return errors.New("--client-allowed-names needs --client-ca")
+	if c.CAFile == "" {
+		if len(c.AllowedNames) > 0 {
+			return errors.New("--client-allowed-names needs --client-ca")
+		}
+		return nil
+	}
+
+	if _, err := cert.NewPool(c.CAFile); err != nil {
+		return fmt.Errorf("read --client-ca: %w", err)
 	}
 	return nil
 }
