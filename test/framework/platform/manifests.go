@@ -52,8 +52,8 @@ func Manifests(dir string) ([]*unstructured.Unstructured, error) {
 	return objects, nil
 }
 
-// Rendered returns the objects that the given templates of the server's chart produce. Each value
-// has the syntax of helm's --set.
+// Rendered returns the objects that the given templates of the server's chart produce. The values
+// override LabelledOnly, and each has the syntax of helm's --set.
 func Rendered(ctx context.Context, values []string, templates ...string) ([]*unstructured.Unstructured, error) {
 	return Options{Values: values}.Render(ctx, templates...)
 }
@@ -64,10 +64,13 @@ func (o Options) Render(ctx context.Context, templates ...string) ([]*unstructur
 	if err != nil {
 		return nil, err
 	}
+	if !o.ChartDefaults {
+		o.ValuesFiles = append([]string{LabelledOnly}, o.ValuesFiles...)
+	}
 	return o.renderChart(ctx, filepath.Join(root, "charts", Server), templates)
 }
 
-// RenderedChart is Rendered for the chart in any directory or archive.
+// RenderedChart is Rendered for the chart in any directory or archive. The values override that chart's defaults.
 func RenderedChart(ctx context.Context, chart string, values []string, templates ...string) ([]*unstructured.Unstructured, error) {
 	return Options{Values: values}.renderChart(ctx, chart, templates)
 }

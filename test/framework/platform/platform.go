@@ -36,7 +36,7 @@ func init() {
 	utilruntime.Must(tenantv1.AddToScheme(scheme.Scheme))
 }
 
-// Options configures an installation. The zero value runs one server with the chart's defaults.
+// Options configures an installation. The zero value runs one server with the values in LabelledOnly.
 type Options struct {
 	Flags []string // appended to the server's flags; the last of two equal flags wins
 	Env   []string // extra environment of the server process
@@ -49,6 +49,8 @@ type Options struct {
 	// ValuesFiles are files of chart values, which Values override. A relative path starts at the
 	// repository's root.
 	ValuesFiles []string
+	// ChartDefaults leaves out LabelledOnly, which otherwise comes before ValuesFiles.
+	ChartDefaults bool
 }
 
 // Platform is an installed affinity webhook.
@@ -68,7 +70,7 @@ func Install(ctx context.Context, cp *controlplane.ControlPlane, options Options
 	if err != nil {
 		return nil, err
 	}
-	if len(options.Values) > 0 || len(options.ValuesFiles) > 0 {
+	if options.ChartDefaults || len(options.Values) > 0 || len(options.ValuesFiles) > 0 {
 		return p, p.installValues(ctx, options)
 	}
 	if err := p.Serve(ctx, options); err != nil {
@@ -109,7 +111,7 @@ func (p *Platform) installPrerequisites(ctx context.Context) error {
 	if err := p.Apply(ctx, loopbackService()); err != nil {
 		return err
 	}
-	for _, dir := range []string{"config/crd", "test/cluster/crd", "config/rbac", "config/readers", "config/policy"} {
+	for _, dir := range []string{"config/crd", "test/cluster/crd"} {
 		objects, err := Manifests(dir)
 		if err != nil {
 			return err
@@ -117,6 +119,14 @@ func (p *Platform) installPrerequisites(ctx context.Context) error {
 		if err := p.Apply(ctx, objects...); err != nil {
 			return err
 		}
+	}
+
+	objects, err := Rendered(ctx, nil, "rbac/*", "readers/*", "policy/*")
+	if err != nil {
+		return err
+	}
+	if err := p.Apply(ctx, objects...); err != nil {
+		return err
 	}
 	return p.waitForCRDs(ctx)
 }
@@ -132,7 +142,7 @@ func (p *Platform) Webhooks(ctx context.Context, url string) error {
 
 // Configure is Webhooks without the wait, for a server that is not running.
 func (p *Platform) Configure(ctx context.Context, url string) error {
-	objects, err := Manifests("config/webhook")
+	objects, err := Rendered(ctx, nil, "webhook/*")
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
-	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 func main() {
@@ -47,7 +46,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("demo", flag.ContinueOnError)
 	dir := flags.String("dir", "", "directory for the control plane's files (default: .demo in the repository)")
 	tourName := flags.String("tour", "short", "tour to play: short, long for more on Flux releases and tenants, or none for a cluster without classes and workloads")
-	values := flags.String("values", "", "`file` of chart values to use in place of the tour's (default: "+platform.ClusterProfile+", but none for the long tour)")
+	values := flags.String("values", "", "`file` of chart values to use in place of the tour's")
 	if err := flags.Parse(args); err != nil {
 		return fmt.Errorf("%w\n%s", err, usage)
 	}

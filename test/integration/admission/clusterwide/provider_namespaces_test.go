@@ -8,8 +8,8 @@ import (
 
 func TestProviderNamespaces_RecommendedInstallation(t *testing.T) {
 	c := startWith(t, platform.Options{
-		ValuesFiles: []string{platform.ClusterProfile},
-		Values:      []string{"excludedNamespaces={excluded}", "namespaceLabels.users={system:serviceaccount:storage:provisioner}"},
+		ChartDefaults: true,
+		Values:        []string{"excludedNamespaces={excluded}", "namespaceLabels.users={system:serviceaccount:storage:provisioner}"},
 	})
 	for _, name := range []string{"plain", "excluded", "local-path-storage", "gmp-system"} {
 		c.createNamespace(t, name, "")

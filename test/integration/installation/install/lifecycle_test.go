@@ -20,7 +20,6 @@ const (
 	// previousChart is release 0.15.0, and previousProfile has the values that it recommends.
 	previousChart   = "testdata/affinity-webhook-24ea85f0.tgz"
 	previousProfile = "--set=platformNamespaces.all=true,platformNamespaces.inject=true,reservedNodes.mode=deny,waitForServer=true"
-	currentProfile  = "--values=../../../../" + platform.ClusterProfile
 )
 
 // Only the recommended values govern this namespace.
@@ -55,7 +54,7 @@ func TestLifecycle_RecommendedInstallation(t *testing.T) {
 	always := append(podstream.All(), podstream.Selecting("unlabelled"))
 	whileWaiting := append(slices.Clone(always), podstream.Injected("unlabelled"), podstream.Intruding(corev1.NamespaceDefault))
 
-	step("upgrade", "warn", always, func(u *installer) { u.upgrade(helmProvider, currentProfile) })
+	step("upgrade", "warn", always, func(u *installer) { u.upgrade(helmProvider) })
 	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
 	step("deny mode", "deny", whileWaiting, upgradeWith("--set=platformNamespaces.mode=deny"))
 	step("new certificate", "deny", whileWaiting, renewCertificate)
