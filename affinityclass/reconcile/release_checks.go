@@ -209,7 +209,7 @@ func (r *checkReconciler) findProblem(ctx context.Context, release *lineage.Obje
 	if len(violations) == 0 {
 		return "", "", err
 	}
-	return TemplatesViolateClass, fmt.Sprintf("the release is ready, but AffinityClass %q is violated by %d of its Pod templates, so deny mode rejects their next Pods, for example during a drain: %s",
+	return TemplatesViolateClass, fmt.Sprintf("the release is ready, but AffinityClass %q is violated by %d of its Pod templates, so standard and deny mode reject their next Pods, for example during a drain: %s",
 		in.class, len(violations), violations[0]), err
 }
 

@@ -1,6 +1,7 @@
 package decide_test
 
 import (
+	stdcmp "cmp"
 	"encoding/json"
 	"errors"
 	"testing"
@@ -60,18 +61,28 @@ type pod struct {
 	noReserved    bool // the class gpu does not exist
 	newAffinity   bool // its node affinity has an operator of a newer Kubernetes
 	newToleration bool // so has its toleration of the taint gpu
+
+	namespaceMode  policy.Mode // in the policy; the default is deny
+	clusterDefault string
+	restored       bool // it has Velero's label
+	hasOwner       bool
+	byAdmin        bool
+	confirms       bool // the cached data has rejected it
 }
 
 func (p pod) describe(t *testing.T) *gather.Description {
 	t.Helper()
 	policies := policy.New().WithNamespace("shop", policy.Namespace{
-		Mode: policy.Deny, Inject: !p.noInjection, Unlabelled: p.unlabelled,
+		Mode: stdcmp.Or(p.namespaceMode, policy.Deny), Inject: !p.noInjection, Unlabelled: p.unlabelled,
 		Restricted: p.allowed != "", AllowedClasses: p.allowed, DefaultClass: p.defaultClass,
 	})
 	for name, spec := range classSpecs {
 		class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: name}}
 		if err := json.Unmarshal([]byte(spec), &class.Spec); err != nil {
 			t.Fatal(err)
+		}
+		if name == p.clusterDefault {
+			class.Annotations = map[string]string{policy.IsDefaultClassAnnotation: "true"}
 		}
 		policies = policies.With(class)
 	}
@@ -111,6 +122,12 @@ func (p pod) describe(t *testing.T) *gather.Description {
 		terms := &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchFields: byName}}}
 		req.Pod.Spec.Affinity = &affinityclass.Affinity{NodeAffinity: &affinityclass.NodeAffinity{Required: terms}}
 	}
+	if p.restored {
+		req.Pod.Metadata.Labels = map[string]string{"velero.io/restore-name": "nightly"}
+	}
+	if p.hasOwner {
+		req.Pod.Metadata.OwnerReferences = []metav1.OwnerReference{{Kind: "ReplicaSet", Name: "web"}}
+	}
 	req.Pod.Spec.Host = p.host
 	if p.template != "" {
 		req.Kind = gather.PodTemplate
@@ -120,7 +137,7 @@ func (p pod) describe(t *testing.T) *gather.Description {
 		p.owners = lineage.Unmanaged{}
 	}
 	d := gather.Describe(req, &gather.Settings{}, p.owners)
-	d.PolicyErr = p.policyErr
+	d.PolicyErr, d.CreatorIsAdmin, d.ConfirmsDenial = p.policyErr, p.byAdmin, p.confirms
 	if p.policyErr == nil {
 		d = d.WithPolicy(policies)
 	}

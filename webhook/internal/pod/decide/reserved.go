@@ -74,10 +74,10 @@ func ReachedReservations(d *gather.Description, tolerations []corev1.Toleration)
 // AddedTolerations decides on an update that adds tolerations to a Pod.
 func AddedTolerations(d *gather.Description, added []corev1.Toleration) Decision {
 	if d.PolicyErr != nil {
-		return enforce(d, policyUnreadable(d.PolicyErr))
+		return enforce(d, baseMode(d), policyUnreadable(d.PolicyErr))
 	}
 	if violations := ReachedReservations(d, added); len(violations) > 0 {
-		return enforce(d, Finding{Kind: verdict.Denied, Reason: verdict.ClassReserved, Action: v1alpha1.Deny, Violations: violations})
+		return enforce(d, baseMode(d), Finding{Kind: verdict.Denied, Reason: verdict.ClassReserved, Action: v1alpha1.Deny, Violations: violations})
 	}
 	return asDecision(Finding{Kind: verdict.NotGoverned, Reason: verdict.Unchanged})
 }

@@ -68,10 +68,10 @@ func (r *Reads) Cached(d *Description) *Description {
 
 // Live describes the Pod of a cached description again, with its owners, releases, classes, Tenants and
 // pinned node read from the API server. If the owner is unresolved, the policy stays the cached one, and
-// OwnerSearch reads it live.
+// OwnerSearch reads it live. Standard mode can deny such a Pod for its class, and therefore always reads the policy.
 func (r *Reads) Live(cached *Description) *Description {
 	d := r.describe(cached.Request, r.liveOwners())
-	if d.Owners.Unresolved {
+	if d.Owners.Unresolved && !cached.InStandardMode() {
 		return d.WithPolicy(cached.Policy) // the verdict is about the owner, which was read live
 	}
 	d = r.withLivePolicy(d)
