@@ -1,7 +1,6 @@
 suite: the Pods with nodeName that fail closed
 templates:
   - webhook/validating.yaml
-values: [../values-cluster.yaml]
 tests:
   - it: leaves them to the timed policy
     documentSelector: &configuration {path: metadata.name, value: RELEASE-NAME-affinity-webhook-reserved-nodes}

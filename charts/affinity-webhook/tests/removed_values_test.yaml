@@ -11,7 +11,7 @@ tests:
   - it: refuses values that turn it on
     set: {failStatic: true}
     asserts:
-      - failedTemplate: {errorPattern: failStatic was removed}
+      - failedTemplate: {errorPattern: 'With the chart of 0.15.0, set failStatic=false'}
 
   - it: refuses to turn it off in the same upgrade
     set: {failStatic: false}
@@ -25,4 +25,4 @@ tests:
           metadata: {name: affinity-webhook, namespace: affinity-system}
           spec: {template: {spec: {containers: [{args: [--fail-static=affinity-system/affinity-webhook-fail-static]}]}}}
     asserts:
-      - failedTemplate: {errorPattern: failStatic was removed}
+      - failedTemplate: {errorPattern: 'With the chart of 0.15.0, set failStatic=false'}
