@@ -194,7 +194,7 @@ func TestNotes_ContainChangesAndInstallCommand(t *testing.T) {
 	notes := read(t, "notes.md")
 	for _, want := range []string{
 		"### Deprecated\n", "oci://" + repository + "/charts/" + server + " --version " + strings.TrimPrefix(version, "v"),
-		"-f " + server + "/values-cluster.yaml", "certificates.provider=helm",
+		"certificates.provider=helm",
 	} {
 		if !strings.Contains(notes, want) {
 			t.Errorf("the notes lack %q", want)

@@ -25,7 +25,7 @@ const (
 	recommendedInstallation = "[the recommended installation](../quickstart.md#1-install)"
 )
 
-var installCommand = regexp.MustCompile(`(?m)^make install HELM_FLAGS='([^']*)'$`)
+var installCommand = regexp.MustCompile(`(?m)^make install(?: HELM_FLAGS='([^']*)')?$`)
 
 // installation is a server and the chart values that it runs with.
 type installation struct {
@@ -40,7 +40,7 @@ func installFromPage(t *testing.T, cp *controlplane.ControlPlane, page string) *
 	if len(commands) != 1 {
 		t.Fatalf("%s has %d install commands, want 1", page, len(commands))
 	}
-	options := withHelmFlags(t, platform.Options{}, strings.Fields(commands[0][1]), "")
+	options := withHelmFlags(t, platform.Recommended(), strings.Fields(commands[0][1]), "")
 	installed, err := platform.Install(t.Context(), cp, options)
 	if err != nil {
 		t.Fatal(err)

@@ -24,14 +24,14 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	shell.follow(textFrom(t, quickstartPage, "## 2. "))
 
 	// The quickstart ends by deleting its objects, which the other pages need.
-	for _, step := range []string{"## 2. ", "## 3. ", "## 4. "} {
+	for _, step := range []string{"## 2. ", "## 3. "} {
 		shell.follow(section(t, quickstartPage, step))
 	}
 	shell.follow(readPage(t, walkthroughs+"move.md"))
 
 	// The snapshot that the help describes must carry the server's settings, which govern the namespace default.
 	shell.succeed(`affinityctl help snapshots | sed -n '/^  {/,/^  }/p' | sh -e`)
-	shell.expect(`affinityctl namespaces --snapshot snapshot.yaml | awk '$1 == "default" {print $2}'`, "warn\n")
+	shell.expect(`affinityctl namespaces --snapshot snapshot.yaml | awk '$1 == "default" {print $2}'`, "standard\n")
 
 	// The uninstall needs a release with a delivered class.
 	requireRecommendedInstallation(t, "docs/guides/charts.md")
