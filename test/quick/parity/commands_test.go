@@ -129,6 +129,9 @@ func (w *scenario) compareWhyStored(t *testing.T, s *server, all []*evaluation, 
 func (w *scenario) compareAudit(t *testing.T, s *server, all []*evaluation, tally *tally) {
 	byMode := map[policy.Mode][]*evaluation{}
 	for _, j := range all {
+		if known, _ := s.state.Policy().Namespace(j.key.Namespace); known.Mode == policy.Standard {
+			continue // audit assumes a label, and none selects this mode
+		}
 		mode := s.mode(j.key.Namespace)
 		byMode[mode] = append(byMode[mode], j)
 	}

@@ -64,3 +64,14 @@ func TestExportVAP_UsesPublishedDeliveries(t *testing.T) {
 		}
 	}
 }
+
+func TestExportVAP_OnlyWarnsInStandardMode(t *testing.T) {
+	t.Parallel()
+	cluster := clitest.Serve(t, clitest.ShopSnapshot)
+	cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"team","annotations":{"affinity.cozystack.io/allowed-classes":"dc1"}}}`))
+
+	code, out, errs := clitest.Invoke(t, "", "export", "vap", "--platform-all=standard", "--kubeconfig", cluster.Kubeconfig(t, "team"))
+	if code != 0 || !strings.Contains(out, "- team\n") || !strings.Contains(out, "validationActions:\n  - Warn\n") {
+		t.Errorf("exit code %d, stderr %q; want a binding that warns in\n%s", code, errs, out)
+	}
+}

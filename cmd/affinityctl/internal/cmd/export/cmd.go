@@ -41,7 +41,8 @@ namespace, and the namespace's default and allowed classes. The Pod must not nam
 by annotation, nor tolerate the taints of reserved nodes that the namespace may not use.
 The server would admit such a Pod too, provided that it can read the Pod's
 owners and they name no class. Any other Pod is denied, warned about or audited according
-to the namespace's mode, even if the server would admit it.
+to the namespace's mode, even if the server would admit it. In standard mode, the policy
+only warns, because it would also deny node agents and every Pod that names a class.
 
 If no single nodeSelector satisfies all applications in a namespace, for example because
 they run in two datacenters, or if classes are injected there, the namespace is listed in

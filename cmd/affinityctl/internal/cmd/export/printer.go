@@ -31,7 +31,8 @@ const vapHeader = `# Admits a Pod if its nodeSelector satisfies the classes of a
 # affinity, are covered by an AffinityExemption, have a class annotation, a binary affinity value or
 # a nodeName, tolerate the taint key of reserved nodes that their namespace may not use, or
 # have labels that name a HelmRelease in another namespace. It does not check a Pod's owners, so it
-# does not enforce a class that an owner names. It injects nothing.
+# does not enforce a class that an owner names. It injects nothing. For a namespace in standard
+# mode, it only warns; label the namespace affinity.cozystack.io/enforce=deny to deny there.
 `
 
 type object = map[string]any
