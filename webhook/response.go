@@ -48,6 +48,11 @@ func verdictResponse(uid types.UID, v *review.Verdict) response {
 			Details: &metav1.StatusDetails{Kind: v.Facts.Subject.Kind, Name: v.Facts.Subject.Name, Causes: v.Causes},
 		}
 	}
+
+	// The API server turns this field into the header Retry-After, without which client-go does not retry.
+	if v.Reason == review.PolicyChanged {
+		r.Status.Details.RetryAfterSeconds = 1
+	}
 	return r
 }
 

@@ -12,7 +12,7 @@ import (
 
 // reviewReservedNodes evaluates a request that is ReservedNodesOnly. old is nil unless it is an update.
 func reviewReservedNodes(ctx context.Context, g *gather.Gatherer, req *Request, old *Pod) Verdict {
-	kind := req.kind()
+	kind := req.kindForValidation()
 	if old != nil {
 		// Removing the last gate lets the Pod be scheduled, so all its tolerations count. Any other update can
 		// reach reserved nodes only by adding tolerations. It is a TolerationChange, even if it adds none.

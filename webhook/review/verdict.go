@@ -51,6 +51,7 @@ const (
 	ClassDerived    = verdict.ClassDerived    // Allowed: a release that has its derived fields
 	ClassUnderived  = verdict.ClassUnderived  // Unknown 503: a release that lacks its derived fields
 	ClassAwaited    = verdict.ClassAwaited    // Unknown 503: a Pod of a release whose class is not known yet
+	PolicyChanged   = verdict.PolicyChanged   // Denied 429: a Pod that was mutated under an older policy
 	ClassPermitted  = verdict.ClassPermitted  // Allowed: an application
 	ClassMalformed  = verdict.ClassMalformed  // Denied 400
 	ClassNotFound   = verdict.ClassNotFound   // Denied 409 for a Pod, else 403

@@ -32,6 +32,9 @@ func describeFinding(d *gather.Description, finding *decide.Finding) *verdict.De
 		return &verdict.Denial{Code: http.StatusServiceUnavailable,
 			Problem: "the AffinityClass of its release is not known yet, because an object in the release's spec.valuesFrom did not exist",
 			Fixes:   verdict.ByUser("create that object, or name the class in the release's " + classref.ValuesField)}
+	case verdict.PolicyChanged:
+		return &verdict.Denial{Code: http.StatusTooManyRequests,
+			Problem: "an AffinityClass or the settings of its namespace changed while it was being admitted", Fixes: verdict.Retry()}
 	case verdict.ClassMalformed, verdict.ClassNotFound, verdict.ClassInvalid:
 		return describeUnusableClass(d, finding.Reason)
 	}

@@ -95,5 +95,11 @@ func (d *Decision) NeedsLiveRead() bool {
 	return d.Kind == verdict.Denied || excusedByMode || rejectedForSyntax
 }
 
+// Retry returns the decision on a denied Pod that was mutated under an older policy. It is not Unknown, which the
+// handler for reserved nodes would admit.
+func Retry() Decision {
+	return asDecision(Finding{Kind: verdict.Denied, Reason: verdict.PolicyChanged})
+}
+
 // asDecision returns the decision for a finding to which no waiver applies.
 func asDecision(f Finding) Decision { return Decision{Kind: f.Kind, Reason: f.Reason, Finding: f} }

@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/sources"
@@ -25,6 +26,8 @@ type Gatherer struct {
 	ReadNode     func(ctx context.Context, namespace, name string) (*corev1.Node, error)
 	BoundVolumes func(ctx context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error)
 	IsAdmin      func(ctx context.Context, namespace string, user decoded.Creator) bool
+	// ReplacedPolicies is nil if no denial asks for a retry.
+	ReplacedPolicies func() []*policy.Snapshot
 	// RecordedNeighbours, if set, is used in place of State when a review is replayed.
 	RecordedNeighbours *Neighbours
 }
@@ -44,6 +47,8 @@ type Reads struct {
 	owners    sources.Reads  // reads owners through the cache; nil until cachedOwners is called
 	live      lineage.Getter // reads owners from the API server; nil until liveOwners is called
 	isAdmin   *bool          // nil until IsAdmin is called
+
+	livePolicy *policy.Snapshot // the result of the last call of readLivePolicy
 }
 
 // Begin starts a review in a namespace.
@@ -132,13 +137,19 @@ func (r *Reads) describe(req *Request, get lineage.Getter) *Description {
 }
 
 func (r *Reads) withLivePolicy(d *Description) *Description {
-	policies, err := r.from.Policies.Live(r.ctx, r.namespace, neededClasses(d))
+	policies, err := r.readLivePolicy(neededClasses(d))
 	if err != nil {
 		return withPolicyErr(d, err)
 	}
 	d = d.WithPolicy(policies)
 	d.Lookups.Node = r.nodeLookup(fromAPIServer)
 	return d
+}
+
+func (r *Reads) readLivePolicy(classes []string) (*policy.Snapshot, error) {
+	policies, err := r.from.Policies.Live(r.ctx, r.namespace, classes)
+	r.livePolicy = policies
+	return policies, err
 }
 
 func withPolicyErr(d *Description, err error) *Description {

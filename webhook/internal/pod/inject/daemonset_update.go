@@ -25,7 +25,7 @@ import (
 // object and old are the JSON of the submitted and the stored DaemonSet.
 func KeepStoredTemplate(d *gather.Description, stored *decoded.Pod, object, old []byte) ([]patch.Op, bool) {
 	record := affinityclass.RecordedInjection(stored.Metadata.Annotations)
-	if d.ChangesClass || lacksNamedClass(d, record) || !isIntact(stored, record) {
+	if d.ChangesClass || lacksNamedClass(d, record) || !IsIntact(stored, record) {
 		return nil, false
 	}
 
@@ -63,9 +63,9 @@ func lacksNamedClass(d *gather.Description, record *affinityclass.Injection) boo
 	return !isInherited || !hasPreviousClass
 }
 
-// isIntact reports whether a template still has everything that its record lists. An apply during an outage can
+// IsIntact reports whether a Pod or template still has everything that its record lists. An apply during an outage can
 // replace a field and leave the record.
-func isIntact(template *decoded.Pod, record *affinityclass.Injection) bool {
+func IsIntact(template *decoded.Pod, record *affinityclass.Injection) bool {
 	if record == nil {
 		return true
 	}
