@@ -3,11 +3,13 @@ package webhook
 import (
 	"encoding/json"
 	"net/http"
+	"slices"
 
 	jsonv2 "github.com/go-json-experiment/json"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -86,10 +88,27 @@ func patchResponse(config *Config, uid types.UID, ops []review.PatchOp) response
 
 // denialResponse denies a request without a verdict. code must be at least 400: the API server
 // treats a denial with a lower code as a webhook error.
-func denialResponse(uid types.UID, code int32, reason metav1.StatusReason, message string) response {
+func denialResponse(uid types.UID, code int32, reason metav1.StatusReason, text string) response {
 	return response{UID: uid, Status: &metav1.Status{
-		Status: metav1.StatusFailure, Code: code, Reason: reason, Message: message,
+		Status: metav1.StatusFailure, Code: code, Reason: reason, Message: text,
 	}}
+}
+
+// makePrintable replaces the control characters in a denial. It repeats what the author of an object wrote, and
+// reaches the terminals of other users through Events and status conditions.
+func makePrintable(status *metav1.Status) {
+	status.Message = message.Printable(status.Message)
+	details := status.Details
+	if details == nil {
+		return
+	}
+
+	details.Kind, details.Name = message.Printable(details.Kind), message.Printable(details.Name)
+	details.Causes = slices.Clone(details.Causes) // they belong to the verdict
+	for i := range details.Causes {
+		cause := &details.Causes[i]
+		cause.Field, cause.Message = message.Printable(cause.Field), message.Printable(cause.Message)
+	}
 }
 
 func writeResponse(w http.ResponseWriter, r response) error {

@@ -26,7 +26,8 @@ func Clip(warning string) string { return bounded.Shorten(warning, MaxWarningLen
 // Quoted truncates user input that a message repeats. It does not add quotation marks.
 func Quoted(chosen string) string { return bounded.Shorten(chosen, MaxQuotedLength) }
 
-// Printable replaces control characters, because the API server drops a warning that has one.
+// Printable replaces control characters, because the API server drops a warning that has one, and a terminal
+// obeys those in a denial.
 func Printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
