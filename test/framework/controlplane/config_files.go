@@ -78,6 +78,11 @@ func (cp *ControlPlane) writeFiles() error {
 			return fmt.Errorf("write %s of the control plane: %w", name, err)
 		}
 	}
+	if cp.options.WebhookClientCertificate {
+		if err := cp.writeAdmissionConfig(); err != nil {
+			return err
+		}
+	}
 	return cp.writeKubeconfigs()
 }
 

@@ -111,6 +111,9 @@ func (cp *ControlPlane) apiServerArguments() []string {
 	if cp.options.Audit {
 		args = append(args, "--audit-policy-file="+cp.path("audit-policy.yaml"), "--audit-log-path="+cp.AuditLog())
 	}
+	if cp.options.WebhookClientCertificate {
+		args = append(args, "--admission-control-config-file="+cp.path(admissionConfigFile))
+	}
 	return append(args, cp.servingArguments(APIServer)...)
 }
 

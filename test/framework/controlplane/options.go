@@ -37,6 +37,8 @@ type Options struct {
 	// Audit makes the API server log every request to AuditLog at the Metadata level, which
 	// includes annotations.
 	Audit bool
+	// WebhookClientCertificate makes the API server present a certificate of CA to every admission webhook.
+	WebhookClientCertificate bool
 	// Detach keeps the control plane running after the current process exits. Any process can
 	// stop it with Stop(Dir). A signal during Start still stops it.
 	Detach bool

@@ -57,6 +57,9 @@ func (p *Platform) Process(name string, options Options) (controlplane.Process, 
 		fmt.Sprintf("--health-probe-bind-address=127.0.0.1:%d", ports[2]),
 		"--cert-dir=" + p.certificates, "--leader-elect", "--leader-election-namespace=" + Namespace,
 	}
+	if ca := p.ControlPlane.WebhookClientCA(); ca != "" {
+		flags = append(flags, "--client-ca="+ca)
+	}
 	return controlplane.Process{
 		Name: name, Path: binary, Args: append(flags, options.Flags...),
 		Env:   append([]string{"KUBECONFIG=" + kubeconfig}, options.Env...),

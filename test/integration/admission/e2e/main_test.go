@@ -5,6 +5,8 @@
 // change that it makes. A test is parallel if it uses only namespaces, classes and nodes of its own.
 // It is serial if it stops the server, changes shared objects, or counts nodes or API calls.
 //
+// The server requires client certificates, so its responses have names.
+//
 // API calls are counted in the API server's audit log or in the HTTP transport. Timings are only
 // compared with other timings from the same run.
 package e2e_test
@@ -29,7 +31,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	harness.Main(m, &cp, controlplane.Options{Audit: true}, setUpCluster)
+	harness.Main(m, &cp, controlplane.Options{Audit: true, WebhookClientCertificate: true}, setUpCluster)
 }
 
 func setUpCluster(ctx context.Context) error {

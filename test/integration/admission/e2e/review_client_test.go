@@ -23,9 +23,18 @@ var webhookClient = sync.OnceValue(func() *http.Client {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(cp.CA().CertPEM())
 	return &http.Client{Transport: &http.Transport{
-		TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}, ForceAttemptHTTP2: true,
+		TLSClientConfig: &tls.Config{RootCAs: roots, GetClientCertificate: clientCertificate, MinVersion: tls.VersionTLS12}, ForceAttemptHTTP2: true,
 	}}
 })
+
+func clientCertificate(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+	pair, err := cp.CA().IssueClient("test")
+	if err != nil {
+		return nil, err
+	}
+	certificate, err := tls.X509KeyPair(pair.Cert, pair.Key)
+	return &certificate, err
+}
 
 // reviewOf returns the AdmissionReview that the API server would send for creating the Pod.
 func reviewOf(t testing.TB, pod *corev1.Pod) []byte {

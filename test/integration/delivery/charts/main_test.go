@@ -24,7 +24,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	harness.Main(m, &cp, controlplane.Options{}, setUp)
+	harness.Main(m, &cp, controlplane.Options{WebhookClientCertificate: true}, setUp)
 }
 
 func setUp(ctx context.Context) error {
