@@ -64,7 +64,9 @@ func ValidateTenant(config Config) http.Handler {
 		}
 		old, _ := rawOld.decode() // ignore the error, so that a malformed stored Tenant can be fixed or deleted
 
-		return config.Reviewer.Tenant(ctx, &review.TenantRequest{Namespace: req.Namespace, Object: object, Old: old, DryRun: req.DryRun}), nil
+		return config.Reviewer.Tenant(ctx, &review.TenantRequest{
+			Namespace: req.Namespace, Object: object, Old: old, DryRun: req.DryRun, HideNames: hidesNames(ctx),
+		}), nil
 	}
 	// The nil failurePolicy denies a request that cannot be evaluated.
 	return newHandler(&config, nil, newEndpoint(withReporting(&config, tenantResource.Resource, decide)))

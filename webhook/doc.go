@@ -5,4 +5,6 @@
 // log, metrics, audit annotations and Events. They make no placement decision and do not read from
 // the cluster. When a request cannot be evaluated, for example under overload, the handlers for
 // deny mode deny it, and those for warn and audit mode admit it with a warning.
+//
+// Only an authenticated caller gets the names of nodes and other objects; see Config.IsAuthenticated.
 package webhook

@@ -67,6 +67,7 @@ func newServer(get getter) *server {
 		Labels:   append(review.ApplicationLabels(), review.ClassLabels()...),
 		Recorder: s.recorder, Metrics: webhook.NewMetrics(s.registry),
 		Limits: webhook.DefaultLimits(), Log: logr.Discard(),
+		IsAuthenticated: func(*http.Request) bool { return true },
 	}
 	return s
 }

@@ -157,7 +157,7 @@ func checkVolumes(ctx context.Context, config *Config, facts review.Facts, find 
 		config.Log.Info("could not check whether the class can reach the volumes", "object", facts.Subject, "error", bounded.Shorten(err.Error(), maxErrorBytes))
 	}
 
-	verdict := review.VolumeVerdict(facts, conflicts, err)
+	verdict := review.VolumeVerdict(facts, conflicts, err, hidesNames(ctx))
 	hasProblem := verdict.Wrong()
 	if hasProblem && !facts.DryRun {
 		config.Recorder.Record(&verdict)

@@ -66,8 +66,8 @@ func TestClass_WarnsAboutEdit(t *testing.T) {
 		"the description":        {pools("a") + reserved, pools("a") + reserved + ", description: fast", nil},
 		"other nodes":            {"nodeSelector: {pool: a}", pools("b, c"), []string{"join: 2, that leave: 1; only new Pods"}},
 		"a wider reservation":    {pools("a") + reserved, pools("a, b") + reserved, []string{"affinityctl impact", "its fixes for Pending Pods"}},
-		"a narrower reservation": {pools("a, b") + reserved, pools("a") + reserved, []string{"join: 0, that leave: 1", "no longer reserves these nodes: node-b"}},
-		"no reservation":         {pools("a, b") + reserved, pools("a, b"), []string{"no longer reserves these nodes: node-a, node-b"}},
+		"a narrower reservation": {pools("a, b") + reserved, pools("a") + reserved, []string{"join: 0, that leave: 1", "nodes that it no longer reserves: node-b"}},
+		"no reservation":         {pools("a, b") + reserved, pools("a, b"), []string{"nodes that it no longer reserves: node-a, node-b"}},
 	} {
 		old := fromYAML[review.AffinityClass](t, "{metadata: {name: fast}, spec: {"+tt.old+"}}")
 		edited := fromYAML[review.AffinityClass](t, "{metadata: {name: fast}, spec: {"+tt.edited+"}}")
@@ -141,7 +141,7 @@ func TestClass_WarnsWhereADefaultDoesNotApply(t *testing.T) {
 		"marked false":               {review.ClassRequest{Object: marked("general", "false", 2021)}, uninjected, ""},
 		"marked with another value":  {review.ClassRequest{Object: marked("general", "yes", 2021)}, uninjected, `unless its value is "true"`},
 		"reserved nodes":             {review.ClassRequest{Object: reserved}, uninjected, "only in the namespaces that may use them"},
-		"no injection":               {review.ClassRequest{Object: general}, uninjected, "it is off in: shop"},
+		"no injection":               {review.ClassRequest{Object: general}, uninjected, "where it is off: shop"},
 		"a newer default":            {review.ClassRequest{Object: general}, uninjected.With(newer), "newer, applies; remove the annotation from general"},
 		"deleted, with an older one": {review.ClassRequest{Old: general}, policy.New(general, older), "will get class older"},
 	} {

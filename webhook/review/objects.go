@@ -47,3 +47,13 @@ type ClassRequest = class.Request
 // Draft is a Pod or workload from a server-side dry run, for which a placement preview is wanted.
 // The preview may modify Pod.
 type Draft = preview.Draft
+
+// PreviewDetail says how much the preview of a Draft shows.
+type PreviewDetail = preview.Detail
+
+// The values of PreviewDetail.
+const (
+	PreviewCounts = preview.Counts // how many nodes fit
+	PreviewScores = preview.Scores // also the best scores with their terms
+	PreviewNames  = preview.Names  // node names and reasons
+)

@@ -122,7 +122,7 @@ func TestPreview_SeesThePodThatWouldBeCreated(t *testing.T) {
 		"rollout":            {true, fmt.Sprintf(large, "new"), "stalls with 2 old", stored},
 		"unchanged template": {true, fmt.Sprintf(large, "old"), "2 of 2 Pods", stored},
 	} {
-		draft := &review.Draft{Namespace: "shop", Workload: classedDeployment("local", tt.spec), OldWorkload: tt.old, All: true}
+		draft := &review.Draft{Namespace: "shop", Workload: classedDeployment("local", tt.spec), OldWorkload: tt.old, Detail: review.PreviewNames}
 		if got := admissionReviewer(t, tt.inject, nil, objects...).Preview(draft); len(got) == 0 || !strings.Contains(got[0], tt.want) {
 			t.Errorf("%s: got %q, want %q in the first line", name, got, tt.want)
 		}

@@ -160,18 +160,17 @@ func leadsTo(outcome lineage.Outcome, owner lineage.Ref) bool {
 
 // VolumeVerdict returns a verdict with one warning per conflict and a message for an Event. err is
 // the error of the check, which adds a warning that the check is incomplete.
-func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error) Verdict {
-	const (
-		maxListed = 3
-		effect    = "a Pod that mounts it stays Pending"
-	)
+//
+// With hideNames, the warnings only count the conflicts, because the location of a local volume is the name of a node.
+// The Event keeps the names, because reading it needs a permission in the namespace.
+func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error, hideNames bool) Verdict {
+	const effect = "a Pod that mounts it stays Pending"
 	v := Verdict{Kind: Warned, Reason: VolumeOutsideClass, Facts: facts}
 	title := verdict.Title(facts.Subject)
 
-	for _, conflict := range conflicts[:min(len(conflicts), maxListed)] {
-		v.Warnings = append(v.Warnings, message.Clip(message.Printable(conflict.String())))
-	}
 	if len(conflicts) > 0 {
+		v.Warnings = describeConflicts(conflicts, facts, hideNames)
+
 		condition := "its class cannot reach its volume"
 		advice := "check that the class has nodes, or choose a class that includes the volume"
 		if conflicts[0].Taint != "" {
@@ -194,4 +193,21 @@ func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error) Verdict 
 		v.Warnings = append(v.Warnings, message.Clip(title+": could not determine whether it can reach all of its volumes; check with affinityctl audit"))
 	}
 	return v
+}
+
+// describeConflicts returns a warning for each of the first conflicts, or with hideNames one that counts them.
+func describeConflicts(conflicts []volume.Conflict, facts Facts, hideNames bool) (warnings []string) {
+	if hideNames {
+		command := "affinityctl audit -n " + facts.Subject.Namespace
+		if facts.DryRun { // the change is not stored, so an audit would find nothing
+			command = "affinityctl impact -f FILE"
+		}
+		return []string{message.Clip("claims that are bound to a volume which its Pods cannot reach: " + message.Count(len(conflicts), command))}
+	}
+
+	const maxListed = 3
+	for _, conflict := range conflicts[:min(len(conflicts), maxListed)] {
+		warnings = append(warnings, message.Clip(message.Printable(conflict.String())))
+	}
+	return warnings
 }

@@ -76,8 +76,9 @@ func classChangeStep() step {
 
 func classInUseStep() step {
 	return step{"A class that is in use cannot be deleted", []action{
-		change("The database and the tenant still use dc2. The error lists them.",
-			"kubectl delete affinityclass dc2", shows("(Conflict)", "HelmRelease shop/db", "Tenant tenant-root/acme")).exits(1),
+		change("The database and the tenant still use dc2. The error counts them.",
+			"kubectl delete affinityclass dc2", shows("(Conflict)", "run affinityctl classes dc2 -o wide"), lacks("shop/db"), lacks("acme")).exits(1),
+		observe("That command lists them.", "affinityctl classes dc2 -o wide", shows("shop/db", "acme")),
 	}}
 }
 

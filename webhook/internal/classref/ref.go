@@ -20,13 +20,13 @@ type Ref struct {
 	Why   string // why the value is not a valid class name; empty if it is
 	// Unread describes a valuesFrom source that might name a class but could not be read.
 	Unread string
-	// Hidden is set if the name comes from a Secret. It is then shown only if such a class exists.
+	// Hidden is set if the value may be confidential, as in a Secret. It is then shown only if such a class exists.
 	Hidden bool
 	// Source says where a Pod's class is named, if not on its release.
 	Source string
 }
 
-// Hide marks the reference as coming from a Secret, and drops an invalid value so that it is never
+// Hide marks the reference as confidential, and drops an invalid value so that it is never
 // shown.
 func (r *Ref) Hide() {
 	r.Hidden = true

@@ -13,8 +13,8 @@ import (
 	"k8s.io/client-go/util/cert"
 )
 
-// ClientAuth decides which clients may call the webhooks. It matters because the server trusts
-// the contents of an AdmissionReview, including the user that it names.
+// ClientAuth decides which clients may call the webhooks. It matters because the server cannot
+// verify the contents of an AdmissionReview, such as the user that it names.
 type ClientAuth struct {
 	// CAFile holds the CA that signs client certificates. If it is empty, any client is accepted.
 	CAFile string
@@ -50,7 +50,7 @@ func (c *ClientAuth) logMode(log logr.Logger) {
 	case c.NetworkPolicy:
 		log.Info("not requiring client certificates; relying on a NetworkPolicy to protect the webhook port")
 	default:
-		log.Info("WARNING: the webhook port accepts and trusts requests from any client; set --client-ca or use a NetworkPolicy")
+		log.Info("WARNING: the webhook port accepts requests from any client; set --client-ca or use a NetworkPolicy")
 	}
 }
 
@@ -92,13 +92,19 @@ func (c *ClientAuth) verify(chain []*x509.Certificate) error {
 	return nil
 }
 
+// IsAuthenticated reports whether the client of a request has presented a certificate of the CA. An invalid
+// certificate would have failed the handshake.
+func (c *ClientAuth) IsAuthenticated(r *http.Request) bool {
+	return c.CAFile != "" && r.TLS != nil && len(r.TLS.PeerCertificates) > 0
+}
+
 // requireCertificate rejects requests without a client certificate, without reading their body.
 func (c *ClientAuth) requireCertificate(path string, next http.Handler, unauthorized prometheus.Counter) http.Handler {
 	if c.CAFile == "" || slices.Contains(c.ExemptPaths, path) {
 		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
+		if !c.IsAuthenticated(r) {
 			unauthorized.Inc()
 			w.Header().Set("Connection", "close")
 			http.Error(w, "a client certificate is required; configure the API server to present one to this webhook", http.StatusUnauthorized)

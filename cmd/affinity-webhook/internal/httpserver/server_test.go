@@ -18,7 +18,8 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/harness"
 )
 
-// testServer is a Server on loopback whose only handler counts the requests that reach it.
+// testServer is a Server on loopback whose handler counts the requests that reach it. Its exempt path answers
+// 203 to a client that is not authenticated.
 type testServer struct {
 	dir          string
 	url          string
@@ -59,7 +60,11 @@ func startServer(t *testing.T, names ...string) *testServer {
 	ctx, stop := context.WithCancel(t.Context())
 	s.unauthorized, s.drainer, s.stop = server.unauthorized, &server.drainer, stop
 	server.Register("/hook", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { s.handled++ }))
-	server.Register("/hook/exempt", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	server.Register("/hook/exempt", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !auth.IsAuthenticated(r) {
+			w.WriteHeader(http.StatusNonAuthoritativeInfo)
+		}
+	}))
 	done := make(chan error, 1)
 	go func() { done <- server.Start(ctx) }()
 	t.Cleanup(func() {
@@ -161,8 +166,21 @@ func TestServer_AcceptsOnlyClientsOfTheCA(t *testing.T) {
 func TestServer_ExemptPathNeedsNoCertificate(t *testing.T) {
 	s := startServer(t)
 	s.url += "/exempt"
-	if got := s.call(t, nil, ""); got != "200 OK" {
-		t.Errorf("got %s", got)
+	if got := s.call(t, nil, ""); got != "203 Non-Authoritative Information" {
+		t.Errorf("a client without a certificate got %s, want it served but not authenticated", got)
+	}
+
+	ours := newAuthority(t, "clients")
+	s.writeFile(t, "clients.crt", ours.CertPEM())
+	if got := s.call(t, ours, "kube-apiserver"); got != "200 OK" {
+		t.Errorf("a client with a certificate got %s, want it authenticated", got)
+	}
+}
+
+func TestClientAuth_AuthenticatesNobodyWithoutACA(t *testing.T) {
+	request := &http.Request{TLS: &tls.ConnectionState{PeerCertificates: []*x509.Certificate{{}}}}
+	if auth := (ClientAuth{NetworkPolicy: true}); auth.IsAuthenticated(request) {
+		t.Error("a certificate that no CA has verified counts as authentication")
 	}
 }
 

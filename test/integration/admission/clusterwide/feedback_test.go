@@ -33,7 +33,8 @@ accessModes: [ReadWriteOnce], local: {path: /data}, claimRef: {namespace: feedba
 nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: In, values: [general]}]}]}}}}`, create)
 		c.expect(t, 0, "created", `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {namespace: feedback, name: data},
 spec: {accessModes: [ReadWriteOnce], volumeName: feedback, resources: {requests: {storage: 1Gi}}}}`, create)
-		c.await(t, 0, "^Warning: claim data is bound to volume feedback", "", annotate+"spare --dry-run=server")
+		c.await(t, 0, `^Warning: claims that are bound to a volume .*: 1 \(for names, run affinityctl impact -f FILE\)`, "", annotate+"spare --dry-run=server")
+		c.expect(t, 1, "Claim data is bound to volume feedback", fmt.Sprintf(database, "spare"), "affinityctl impact -f -")
 		c.expect(t, 0, "deleted", "", "kubectl delete -n feedback clusters.postgresql.cnpg.io/db pod/db-0")
 	})
 	t.Run("an edit of a class that leaves a taint untolerated", func(t *testing.T) {

@@ -15,7 +15,8 @@ import (
 // This file warns about changes to the default class of the cluster. It uses the cached policy.
 
 // defaultWarnings describes the ways in which a class that is marked as the default will not work as one.
-func (r *Reviewer) defaultWarnings(ctx context.Context, class *AffinityClass, compiled *affinityclass.Class) (warnings []string) {
+func (r *Reviewer) defaultWarnings(ctx context.Context, req *Request, compiled *affinityclass.Class) (warnings []string) {
+	class := req.Object
 	warn := func(format string, values ...any) {
 		warnings = append(warnings, message.Clip("AffinityClass "+class.Name+": "+fmt.Sprintf(format, values...)))
 	}
@@ -59,7 +60,8 @@ func (r *Reviewer) defaultWarnings(ctx context.Context, class *AffinityClass, co
 		}
 	}
 	if len(uninjected) > 0 {
-		warn("Pods get the default only where injection is on; it is off in: %s", joinNames(uninjected))
+		warn("Pods get the default only where injection is on; namespaces where it is off: %s",
+			message.NamesOrCount(uninjected, len(uninjected), req.HideNames, "affinityctl status"))
 	}
 	return warnings
 }

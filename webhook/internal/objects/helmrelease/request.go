@@ -38,6 +38,9 @@ type Request struct {
 	ClassOrigin string
 	// InstalledChart is the chart name in the status.history of Old, if it has one.
 	InstalledChart string
+	// HideValues treats a ConfigMap that spec.valuesFrom refers to with a targetPath like a Secret. Such a reference takes
+	// the whole content of any key as the class, so a denial that quotes it would let the caller read every ConfigMap.
+	HideValues bool
 
 	valuesFromClass *classref.Ref // the class from valuesFrom; nil until it is read
 	skippedEntry    string        // a valuesFrom entry that is not read but might name a class

@@ -115,7 +115,7 @@ func (r *Reviewer) readValuesFrom(ctx context.Context, req *Request, parent *par
 			continue
 		}
 
-		ref, err := r.readReference(ctx, req.Namespace, from, field, &valuesLeft)
+		ref, err := r.readReference(ctx, req, from, field, &valuesLeft)
 		switch {
 		case err != nil && strict:
 			return valuesUnread(field, err)
@@ -152,8 +152,8 @@ func (r *Reviewer) Taken(ctx context.Context, req *Request) (string, error) {
 //
 // A required entry that does not exist is not an error, because the object may be created after the release. The
 // result is then a Ref with only Unread set.
-func (r *Reviewer) readReference(ctx context.Context, namespace string, from *ValuesReference, field string, valuesLeft *int) (*classref.Ref, error) {
-	text, err := r.Values.Values(ctx, namespace, *from)
+func (r *Reviewer) readReference(ctx context.Context, req *Request, from *ValuesReference, field string, valuesLeft *int) (*classref.Ref, error) {
+	text, err := r.Values.Values(ctx, req.Namespace, *from)
 	switch {
 	case errors.Is(err, ErrNoValues) && from.Optional:
 		return nil, nil
@@ -175,7 +175,8 @@ func (r *Reviewer) readReference(ctx context.Context, namespace string, from *Va
 	}
 
 	ref := classref.Read(field+": "+classKey, class)
-	if from.Kind == secretKind {
+	readsAnyKey := from.TargetPath != ""
+	if from.Kind == secretKind || req.HideValues && readsAnyKey {
 		ref.Hide()
 	}
 	return &ref, nil
@@ -285,7 +286,7 @@ func (d *derivation) missingClassWarnings(title string) []string {
 	return nil
 }
 
-// hiddenClass is the verdict for a value in a Secret that matches no cached class. The value could
+// hiddenClass is the verdict for a confidential value that matches no cached class. The value could
 // be anything, so it is neither shown nor sent to the API server. A class that was just created
 // reaches the cache soon.
 func hiddenClass(r *classref.Ref) *verdict.Denial {

@@ -12,6 +12,12 @@ import (
 
 // This file warns about the child tenants and releases that lose a class through a change to a Tenant.
 
+// The commands that list what a verdict only counts.
+const (
+	listTenants  = "affinityctl tenants"
+	listReleases = "affinityctl workloads"
+)
+
 // Releases lists the cached HelmReleases of the given namespaces.
 type Releases interface {
 	Releases(namespaces []string) []*lineage.Object
@@ -49,13 +55,15 @@ func (r *Reviewer) narrowingWarnings(req *Request, before *policy.Snapshot) []st
 	title := verdict.Title(req.subject())
 	var warnings []string
 	if len(tenants) > 0 {
-		warnings = append(warnings, message.Clip(title+": these child tenants name classes that it no longer allows, and lose them: "+joinNames(tenants)))
+		warnings = append(warnings, message.Clip(title+": child tenants that name classes which it no longer allows, and lose them: "+
+			message.NamesOrCount(tenants, len(tenants), req.HideNames, listTenants)))
 	}
 	if r.Releases == nil {
 		warnings = append(warnings, message.Clip(title+": could not determine whether releases use a removed class, because HelmReleases were not read"))
 	}
 	if len(releases) > 0 {
-		warnings = append(warnings, message.Clip(title+": the class of these releases is no longer allowed, and their new Pods will be denied: "+joinNames(releases)))
+		warnings = append(warnings, message.Clip(title+": releases whose class is no longer allowed, and whose new Pods will be denied: "+
+			message.NamesOrCount(releases, len(releases), req.HideNames, listReleases)))
 	}
 	return warnings
 }
@@ -89,8 +97,8 @@ func (r *Reviewer) orphanedReleaseWarnings(req *Request, namespace string) []str
 	if len(names) == 0 {
 		return nil
 	}
-	return []string{message.Clip(fmt.Sprintf("%s: it is in use: without it no AffinityClass is allowed in namespace %s, and new Pods of these releases will be denied: %s",
-		verdict.Title(req.subject()), namespace, joinNames(names)))}
+	return []string{message.Clip(fmt.Sprintf("%s: it is in use: without it no AffinityClass is allowed in namespace %s; releases whose new Pods will be denied: %s",
+		verdict.Title(req.subject()), namespace, message.NamesOrCount(names, len(names), req.HideNames, listReleases+" -n "+namespace)))}
 }
 
 func (r *Reviewer) releasesIn(namespace string) []*lineage.Object {

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/fix"
@@ -34,6 +33,8 @@ type Request struct {
 	Namespace   string
 	Object, Old *Tenant
 	DryRun      bool
+	// HideNames makes the verdict count the affected child tenants and releases, instead of naming them.
+	HideNames bool
 }
 
 // Subtenants lists the Tenants in a namespace with a live read. It returns up to limit sorted names
@@ -207,7 +208,7 @@ func (r *Reviewer) tenantDeletion(ctx context.Context, req *Request) verdict.Ver
 		return v
 	}
 	return verdict.Deny(v, &verdict.Denial{Kind: verdict.Denied, Reason: verdict.TenantInUse, Code: http.StatusForbidden, Cause: verdict.CauseReferrer,
-		Problem: "it has child tenants: " + bounded.JoinTruncated(names, message.MaxNamed, total), Fixes: verdict.ByUser("delete them first")})
+		Problem: "it has child tenants: " + message.NamesOrCount(names, total, req.HideNames, listTenants), Fixes: verdict.ByUser("delete them first")})
 }
 
 // checkAllowedByParents returns a denial if a Tenant names a class that its parent tenants do not
