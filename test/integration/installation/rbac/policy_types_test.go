@@ -34,6 +34,12 @@ func checkPolicyTypes(t *testing.T, world *platform.Platform) {
 				rule.Resources[i] = strings.TrimSuffix(resource, "/status")
 			}
 		}
+		// Nor does it type-check a wildcard, so the copy names one of the kinds that match.
+		for i := range policy.Spec.MatchConstraints.ResourceRules {
+			if rule := &policy.Spec.MatchConstraints.ResourceRules[i].Rule; rule.APIGroups[0] == "*" {
+				rule.APIGroups, rule.APIVersions, rule.Resources = []string{""}, []string{"v1"}, []string{"configmaps"}
+			}
+		}
 		if err := world.Client.Create(t.Context(), &policy); err != nil {
 			t.Fatal(err)
 		}
