@@ -165,3 +165,6 @@ func (s *Standing) Advice() Advice { return s.Workload.advice.OnItem(s.item) }
 // RefusedOwner returns the kind of an owner that the server may not read, if that is the cause of the verdict.
 // It returns "" if there is another cause, such as the caller's own RBAC permissions.
 func (s *Standing) RefusedOwner() string { return s.item.ForbiddenOwner() }
+
+// HasIgnoredClass reports whether a class is named for its workload on an owner that the server may not read, or above it.
+func (s *Standing) HasIgnoredClass() bool { return s.item.Workload.IgnoredClass != nil }

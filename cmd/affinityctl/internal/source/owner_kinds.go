@@ -15,16 +15,13 @@ import (
 	"k8s.io/component-helpers/auth/rbac/validation"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file finds out which kinds of owners the admission server may read. The server follows a Pod's owners to find
 // its class. The user may have wider RBAC permissions than the server, so without this check the CLI could admit a Pod
 // whose owner the server cannot read.
-
-// ownerKindsSelector selects the ClusterRoles that list the kinds of owners the server may read.
-const ownerKindsSelector = "affinity.cozystack.io/owner-kinds=true"
 
 // OwnerKindChecker returns a function that fails for a kind of owner that the server's RBAC
 // permissions do not cover. It uses the server's ClusterRoles and its published settings. If neither
@@ -50,13 +47,13 @@ func (c *Cluster) OwnerKindChecker(ctx context.Context) func(schema.GroupKind) e
 	}
 }
 
-// listOwnerRules returns the rules of the ClusterRoles that ownerKindsSelector selects, or nil if the user may not list them.
+// listOwnerRules returns the rules of the ClusterRoles with settings.OwnerKindsLabel, or nil if the user may not list them.
 func (c *Cluster) listOwnerRules(ctx context.Context) (rules []rbacv1.PolicyRule, err error) {
 	reader, err := rbac.NewForConfig(c.Config)
 	if err != nil {
 		return nil, err
 	}
-	roles, err := reader.ClusterRoles().List(ctx, metav1.ListOptions{LabelSelector: ownerKindsSelector})
+	roles, err := reader.ClusterRoles().List(ctx, metav1.ListOptions{LabelSelector: settings.OwnerKindsLabel + "=true"})
 	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
 		return nil, nil
 	}
@@ -101,7 +98,7 @@ func (c *Cluster) checkOwnerKind(kind schema.GroupKind, rules func() ([]rbacv1.P
 	if !isKnownToBeForbidden {
 		return rulesErr
 	}
-	return fmt.Errorf("its owner's kind %s is %w to the affinity webhook; ask the platform admin to add it to the chart value extraOwnerKinds", kind, lineage.ErrForbidden)
+	return audit.ForbiddenKindError{Kind: kind, Resource: served.Resource.GroupResource()}
 }
 
 // OwnerKinds returns the served kinds that the server may read as owners, according to its published settings.

@@ -2,6 +2,7 @@ package owners
 
 import (
 	"context"
+	"fmt"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -59,3 +60,15 @@ type RefusalError struct {
 }
 
 func (e RefusalError) Unwrap() error { return e.error }
+
+// ForbiddenKindError says that the server's RBAC permissions do not cover a kind.
+type ForbiddenKindError struct {
+	Kind     schema.GroupKind
+	Resource schema.GroupResource
+}
+
+func (e ForbiddenKindError) Error() string {
+	return fmt.Sprintf("its owner's kind %s is %v to the affinity webhook; ask the platform admin to add it to the chart value extraOwnerKinds", e.Kind, lineage.ErrForbidden)
+}
+
+func (ForbiddenKindError) Unwrap() error { return lineage.ErrForbidden }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/evaluate"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -40,6 +41,8 @@ type Workload struct {
 	// PluginAnnotations has the keys of the Namespace annotations with which an optional admission plugin would
 	// change or reject its next Pod.
 	PluginAnnotations []string
+	// IgnoredClass is set if a class is named for its Pods where the server may not read it.
+	IgnoredClass *evaluate.IgnoredClass
 }
 
 // Templates returns its Pod templates. An operator's resource can have several.

@@ -49,7 +49,7 @@ type Entry struct {
 	Advice  Advice
 	Details []string // further causes of the same kind, such as the volumes of other replicas
 
-	direct   Advice // the advice before forScenario adapts it
+	direct   Advice // the advice before withOwnerPermission and forScenario adapt it
 	sentence string // direct on one line, by which the findings are sorted
 }
 
@@ -107,13 +107,17 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Explanations {
 			advice = a.withNextStep(f.Item, advice)
 		}
 		advice = r.awaitingData.protect(f.Item, advice)
+		direct := advice
+		if f.Kind != diagnose.KeyIgnored { // a misspelled key is a fault in any class
+			advice = r.withOwnerPermission(f.Item, advice)
+		}
 
 		advised := &Entry{
 			Finding:  f,
 			Advice:   forScenario(r.cluster, f.Group.Namespace, advice),
 			Details:  detailsOf(f),
-			direct:   advice,
-			sentence: Sentence(advice),
+			direct:   direct,
+			sentence: Sentence(direct),
 		}
 		if f.Kind == diagnose.QueuedByKueue {
 			aboutKueue = append(aboutKueue, advised)

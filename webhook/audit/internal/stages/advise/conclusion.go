@@ -21,7 +21,8 @@ func (r *Explanations) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Ad
 	case diagnose.Unschedulable:
 		advice := describeUnschedulable(d, deciding.Item)
 		advice.Fixes = r.unschedulable[w]
-		return r.awaitingData.protect(deciding.Item, newAdviser(d, noTrials).withNextStep(deciding.Item, advice))
+		advice = newAdviser(d, noTrials).withNextStep(deciding.Item, advice)
+		return r.withOwnerPermission(deciding.Item, r.awaitingData.protect(deciding.Item, advice))
 	case diagnose.AwaitsAutoscaler:
 		return describeUnschedulable(d, deciding.Item)
 	case diagnose.RoomInDoubt:

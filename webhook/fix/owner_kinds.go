@@ -1,0 +1,18 @@
+package fix
+
+import (
+	"fmt"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+)
+
+// AddOwnerKinds returns the fix that lets the server read the resources as owners. The message of the chart's
+// readable-owner.yaml has the same words.
+func AddOwnerKinds(resources ...schema.GroupResource) Fix {
+	entries := make([]string, len(resources))
+	for i, r := range resources {
+		entries[i] = fmt.Sprintf("{group: %s, resources: [%s]}", r.Group, r.Resource)
+	}
+	return Fix{Kind: Correct, Actor: Admin, Text: "add " + strings.Join(entries, " and ") + " to the chart value extraOwnerKinds"}
+}
