@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -54,6 +55,11 @@ func (s *Source) WarnOfAssumedSettings() {
 	}
 }
 
+// IsSettings reports whether an object is the ConfigMap with the server's settings.
+func IsSettings(object *lineage.Object) bool {
+	return object.GroupKind == audit.ConfigMap && object.Namespace == settings.Namespace && object.Name == settings.Name
+}
+
 // findSettings returns the first copy of the server's ConfigMap in the Files, or an empty ConfigMap.
 func (s *Source) findSettings() (*corev1.ConfigMap, error) {
 	// Parsing a large snapshot is slow, so leave out the files that do not contain the name of the ConfigMap.
@@ -72,7 +78,7 @@ func (s *Source) findSettings() (*corev1.ConfigMap, error) {
 	configMap := &corev1.ConfigMap{}
 	errFound := errors.New("found") // ends the search
 	err := candidates.EachDocument(func(d *manifest.Document) error {
-		if d.Object.GroupKind != audit.ConfigMap || d.Object.Namespace != settings.Namespace || d.Object.Name != settings.Name {
+		if !IsSettings(d.Object) {
 			return nil
 		}
 		if err := json.Unmarshal(d.JSON, configMap); err != nil {

@@ -71,6 +71,9 @@ func (o *Options) readInputs(ctx context.Context, flags *source.Source) (*inputs
 	if err := in.readContext(reader, o); err != nil {
 		return nil, err
 	}
+	if in.ReadableOwners, err = in.newOwnerPredictor(ctx, flags, o.Live); err != nil {
+		return nil, err
+	}
 	if err := in.readManifests(ctx, reader, flags.Files); err != nil {
 		return nil, o.explainReadError(err)
 	}
@@ -115,6 +118,7 @@ func (in *inputs) readContext(reader files.Source, o *Options) error {
 	// A CustomResourceDefinition in any of these files adds an API that charts see in Capabilities.APIVersions.
 	for _, d := range slices.Concat(definitions, in.Given, in.lookups) {
 		in.Kinds.APIs.Add(&d)
+		in.Kinds.Owners.Add(&d)
 	}
 	return nil
 }

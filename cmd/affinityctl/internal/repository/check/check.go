@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -37,6 +38,8 @@ type Input struct {
 	Inject  bool          // injection is on in every namespace
 	// Deliveries is the server's configuration of how classes reach charts.
 	Deliveries delivery.Config
+	// ReadableOwners is nil if the server's settings are not known. Run sets its NamespaceLabels.
+	ReadableOwners *readableowner.Predictor
 
 	// ChartClass replaces Class when charts are rendered. The releases then carry the class of --class, so ChartClass
 	// governs only the Pods that their release does not reach, such as those in another namespace.
@@ -156,6 +159,7 @@ func (in *Input) newChecker(ctx context.Context, documents []manifest.Document) 
 		owners:        newOwnerIndex(documents),
 		noteNamespace: noteNamespace,
 	}
+	c.readableOwners = in.ownerPredictorFor(documents)
 	c.Evaluator = audit.NewEvaluator(st, review.Files(c.owners), &in.Kinds.Kinds, options)
 	// A second evaluator applies ChartClass directly. It finds no owners, so no release can change the class.
 	if in.ChartClass != "" {

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -39,6 +40,8 @@ type checker struct {
 	values        valuesSources
 	owners        *ownerIndex
 	installed     map[types.NamespacedName]bool // the releases whose objects are in the input
+
+	readableOwners *readableowner.Predictor // nil if the server's settings are not known
 }
 
 // evaluate returns the results of an item, with its warnings and notes. It evaluates the object itself first, and
@@ -50,6 +53,9 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 	report := &Report{}
 	if item.invalid {
 		report.addOmissions(item, item.omissions)
+		return report, nil
+	}
+	if rejected := c.addUnreadableKind(ctx, report, item); rejected {
 		return report, nil
 	}
 

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -51,7 +52,9 @@ type Kinds struct {
 	// Flux Kustomization.
 	KeepValues bool
 	// APIs holds the CustomResourceDefinitions of all Items.
-	APIs   CustomAPIs
+	APIs CustomAPIs
+	// Owners holds what all Items say about the kinds that the server may read.
+	Owners readableowner.Input
 	strict bool
 }
 
@@ -62,10 +65,11 @@ func NewKinds(custom *workload.Table, strict bool) *Kinds {
 }
 
 // Item reduces a document to an Item. An error gives the position of the invalid object.
-// If the document is a CustomResourceDefinition, Item also records it in k.APIs.
+// Item also records the document in k.APIs and k.Owners, if it concerns them.
 func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	document = withoutSOPSMetadata(document)
 	k.APIs.Add(document)
+	k.Owners.Add(document)
 
 	item := Item{document: *document}
 	item.Omit(checkDocumentFields(document))

@@ -1,0 +1,157 @@
+// Package readableowner predicts the admission policy in the chart's readable-owner.yaml, which rejects a new class on
+// a custom resource that the server may not read.
+//
+// The chart publishes the resources that the policy skips, and the server those that it may read. The package predicts
+// nothing if either is unknown, so it raises no alarm for an installation that lacks the policy.
+package readableowner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// KindUnreadable means that a custom resource names a new class, and the server may not read its kind. The
+// admission policy `readable-owner` rejects it. See docs/reference/operators.md#other-operators.
+//
+// Code: 403. Fix: Add the entry in the message to the chart value `extraOwnerKinds`.
+//
+//reference:table affinityctl
+const KindUnreadable review.Reason = "KindUnreadable"
+
+// restoreLabel is on every object that Velero has restored.
+const restoreLabel = "velero.io/restore-name"
+
+// Predictor predicts the policy for the objects of one input.
+type Predictor struct {
+	Settings *settings.Settings // may be nil
+	Scope    policy.Scope
+	Input    *Input
+	// Stored returns the stored version of an object, or nil if the object is new.
+	Stored func(context.Context, *lineage.Object) (*lineage.Object, error)
+	// NamespaceLabels returns the labels that a namespace has when the object is written.
+	NamespaceLabels func(ctx context.Context, name string) (map[string]string, error)
+
+	// Mapper and Refusal are nil without a cluster. Refusal is as in audit.Options. It sees a new permission before
+	// the server publishes it.
+	Mapper  meta.RESTMapper
+	Refusal func(schema.GroupKind) error
+}
+
+// Predict returns the policy's verdict on applying an object, which is Denied or Warned. It returns nil if the policy
+// has no objection.
+func (p *Predictor) Predict(ctx context.Context, written *lineage.Object) (*review.Verdict, error) {
+	class := written.Annotations[policy.ClassAnnotation]
+	if p.Settings == nil || p.Settings.UncheckedKinds == nil || class == "" || len(written.Owners) > 0 {
+		return nil, nil
+	}
+	served := p.resolve(written.GroupKind)
+	if !p.isUnreadable(written.GroupKind, served) {
+		return nil, nil
+	}
+
+	object := *written
+	mode := p.Scope.AllMode
+	if served.clusterScoped {
+		object.Namespace = "" // the reader of files has given it the default namespace
+	} else {
+		labels, err := p.NamespaceLabels(ctx, object.Namespace)
+		if err != nil {
+			return nil, undetermined(&object, err)
+		}
+		mode, _ = p.Scope.ModeOf(object.Namespace, labels)
+	}
+	if mode == "" {
+		return nil, nil
+	}
+
+	var stored *lineage.Object
+	if object.Name != "" { // an object with a generated name is always new
+		var err error
+		if stored, err = p.Stored(ctx, &object); err != nil {
+			return nil, undetermined(&object, err)
+		}
+	}
+	isRestored := stored == nil && object.Labels[restoreLabel] != ""
+	isOwnedOrUnchanged := stored != nil && (len(stored.Owners) > 0 || stored.Annotations[policy.ClassAnnotation] == class)
+	if isRestored || isOwnedOrUnchanged {
+		return nil, nil
+	}
+	return newVerdict(&object, served, mode), nil
+}
+
+// resource describes how the API server serves a kind.
+type resource struct {
+	schema.GroupResource
+	clusterScoped bool
+	guessed       bool // neither the input nor a cluster defines the kind
+}
+
+func (p *Predictor) resolve(kind schema.GroupKind) resource {
+	if defined, ok := p.Input.resourceOf(kind); ok {
+		return defined
+	}
+	if p.Mapper != nil {
+		if mapping, err := p.Mapper.RESTMapping(kind); err == nil {
+			return resource{GroupResource: mapping.Resource.GroupResource(), clusterScoped: mapping.Scope.Name() == meta.RESTScopeNameRoot}
+		}
+	}
+
+	plural, _ := meta.UnsafeGuessKindToResource(kind.WithVersion(""))
+	return resource{GroupResource: plural.GroupResource(), guessed: true}
+}
+
+// isUnreadable reports whether the policy checks a kind, and the server is known to have no permission for it.
+func (p *Predictor) isUnreadable(kind schema.GroupKind, served resource) bool {
+	lists := []settings.Resources{p.Settings.UncheckedKinds, p.Settings.ReadableKinds, p.Input.granted()}
+	for _, list := range lists {
+		// A guessed plural may be wrong, so the kind may be any resource of its group.
+		if list.Has(served.GroupResource) || served.guessed && len(list[kind.Group]) > 0 {
+			return false
+		}
+	}
+
+	if p.Refusal != nil {
+		if _, err := p.Mapper.RESTMapping(kind); err == nil { // Refusal passes a kind that is not served yet
+			return errors.Is(p.Refusal(kind), lineage.ErrForbidden)
+		}
+	}
+	return p.Settings.ReadableKindsComplete
+}
+
+func newVerdict(object *lineage.Object, served resource, mode policy.Mode) *review.Verdict {
+	permission := fix.AddOwnerKinds(served.GroupResource)
+	if served.guessed {
+		permission.Text += " (kubectl api-resources shows the exact plural)"
+	}
+	removal := fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "if this kind owns no Pods, remove the annotation " + policy.ClassAnnotation}
+
+	v := &review.Verdict{
+		Kind:    review.Denied,
+		Reason:  KindUnreadable,
+		Code:    http.StatusForbidden,
+		Problem: "its class would have no effect, because the affinity webhook may not read this kind",
+		Fixes:   []fix.Fix{permission, removal},
+		Facts:   review.Facts{Subject: review.Subject{Kind: object.Kind, Namespace: object.Namespace, Name: object.Name}},
+	}
+	v.Message = fmt.Sprintf("%s: %s; %s; or, %s", output.Title(object.Kind, object.Namespace, object.Name), v.Problem, permission, removal)
+	if mode == policy.Warn || mode == policy.Audit {
+		v.Kind, v.Code = review.Warned, 0
+	}
+	return v
+}
+
+func undetermined(object *lineage.Object, err error) error {
+	return fmt.Errorf("the affinity webhook may not read the kind of %s, and whether its class is rejected could not be determined: %w", object, err)
+}
