@@ -3,8 +3,6 @@ package outage
 import (
 	"sync"
 	"time"
-
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // After 25 warnings about an object, a controller sends only one Event in five minutes, so an outage can block a
@@ -19,13 +17,8 @@ const (
 // These limits keep the Events of one namespace from delaying the others, or from using up the leader's memory.
 const (
 	maxDuePerNamespace     = 200
-	maxBlockedPerNamespace = 2000
+	maxTrackedPerNamespace = 2000
 )
-
-type workload struct {
-	client.ObjectKey
-	kind string
-}
 
 type checks struct {
 	left      int // zero unless an outage may have blocked the workload
@@ -53,7 +46,7 @@ func (b *blockedWorkloads) add(w workload, byOutage bool) {
 
 	workloads := b.byNamespace[w.Namespace]
 	if workloads[w] == nil {
-		if len(workloads) == maxBlockedPerNamespace {
+		if len(workloads) == maxTrackedPerNamespace {
 			return
 		}
 		workloads[w] = &checks{}
@@ -77,26 +70,49 @@ func (b *blockedWorkloads) noteOutage() {
 	}
 }
 
-// due drops the workloads whose tracking has ended. It returns those to check now, and whether any is still tracked.
-func (b *blockedWorkloads) due() (due []workload, tracksAny bool) {
+// due drops the workloads whose tracking has ended, and returns those to check now. The denied ones come last, because
+// the end of an outage is unlikely to help them. It also returns how often to probe for an outage, which is zero if no
+// workload is tracked.
+func (b *blockedWorkloads) due(isDenied func(workload) bool) (due []workload, probeInterval time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
+	var dueDenied []workload
+	onlyDenials := true
 	for namespace, workloads := range b.byNamespace {
-		limit := len(due) + maxDuePerNamespace
+		var first, last []workload
 		for w, c := range workloads {
-			switch {
-			case c.left == 0 && time.Since(c.lastEvent) >= trackingTime:
+			if c.left == 0 && time.Since(c.lastEvent) >= trackingTime {
 				delete(workloads, w)
-			case c.left > 0 && time.Since(c.lastCheck) >= checkInterval && len(due) < limit:
-				due = append(due, w)
+				continue
+			}
+
+			denied := isDenied(w)
+			onlyDenials = onlyDenials && denied && c.left == 0
+			isDue := c.left > 0 && time.Since(c.lastCheck) >= checkInterval
+			switch {
+			case isDue && denied:
+				last = append(last, w)
+			case isDue:
+				first = append(first, w)
 			}
 		}
+
+		first = first[:min(len(first), maxDuePerNamespace)]
+		due = append(due, first...)
+		dueDenied = append(dueDenied, last[:min(len(last), maxDuePerNamespace-len(first))]...)
 		if len(workloads) == 0 {
 			delete(b.byNamespace, namespace)
 		}
 	}
-	return due, len(b.byNamespace) > 0
+
+	switch {
+	case len(b.byNamespace) == 0:
+		return nil, 0
+	case onlyDenials: // they can last for ever, and each probe is a review
+		return nil, checkInterval
+	}
+	return append(due, dueDenied...), roundInterval
 }
 
 // countCheck records a check of a workload that is due, and reports whether it is the first after the outage.

@@ -2,29 +2,18 @@ package outage
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/go-logr/logr"
-	appsv1 "k8s.io/api/apps/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/apimachinery/pkg/watch"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 const (
-	// roundInterval is how soon the leader notices that the server is back.
+	// roundInterval is how soon the leader notices that the server is back, or that the policy has changed.
 	roundInterval  = 5 * time.Second
 	requestTimeout = 10 * time.Second
 )
-
-// retryPatch makes a controller sync its object at once, which also restores the field. An annotation would make
-// some operators replace the object. The chart's templates/policy/workload-retry.yaml lets the server change
-// nothing else.
-const retryPatch = `{"status":{"observedGeneration":null}}`
 
 // Retrier ends the backoff of the controllers whose Pods were rejected because the server did not answer.
 //
@@ -32,31 +21,36 @@ const retryPatch = `{"status":{"observedGeneration":null}}`
 // changes. Three Pods that terminate during an outage are enough to reach the maximum within seconds. See
 // https://github.com/kubernetes/kubernetes/issues/132805.
 type Retrier struct {
-	// WatchEvents watches the Events of all namespaces.
-	WatchEvents func(context.Context, metav1.ListOptions) (watch.Interface, error)
+	WatchEvents EventWatcher
 	Client      client.Client // must not be cached
 	// Probe returns an error unless the API server reaches the server.
 	Probe func(context.Context) error
-	Log   logr.Logger
+	// Denials gets the workloads that the server has denied.
+	Denials *DenialRetrier
+	Log     logr.Logger
 
 	blocked      blockedWorkloads
+	lastProbe    time.Time
 	lastProbeErr string
 }
 
-// Run retries workloads until ctx ends. While no workload fails to create Pods, it only watches Events.
+// Run retries workloads until ctx ends. The denied ones have a goroutine of their own, so that they cannot delay the
+// retries after an outage.
 func (r *Retrier) Run(ctx context.Context) {
-	var watcher wait.Group
-	defer watcher.Wait()
-	watcher.StartWithContext(ctx, r.watchFailures)
+	var tasks wait.Group
+	defer tasks.Wait()
+	tasks.Start(func() { r.WatchEvents.forEach(ctx, r.Log, "reason=FailedCreate", r.recordFailure) })
+	tasks.Start(func() { wait.UntilWithContext(ctx, r.Denials.retryDue, roundInterval) })
 
 	wait.UntilWithContext(ctx, r.retryDue, roundInterval)
 }
 
 func (r *Retrier) retryDue(ctx context.Context) {
-	due, tracksAny := r.blocked.due()
-	if !tracksAny {
+	due, probeInterval := r.blocked.due(r.Denials.denied.isDenied)
+	if probeInterval == 0 || time.Since(r.lastProbe) < probeInterval {
 		return
 	}
+	r.lastProbe = time.Now()
 
 	// During the outage, each retry could occupy a worker of the controller for a webhook's whole timeout. The
 	// server's own ReplicaSet needs those workers too.
@@ -73,7 +67,7 @@ func (r *Retrier) retryDue(ctx context.Context) {
 	for _, w := range due {
 		err := r.retry(ctx, w)
 		if client.IgnoreNotFound(err) != nil && ctx.Err() == nil {
-			r.Log.Error(err, "could not end the backoff of a workload", "kind", w.kind, "namespace", w.Namespace, "name", w.Name)
+			r.Log.Error(err, "could not end the backoff of a workload", w.logValues()...)
 		}
 	}
 }
@@ -84,50 +78,21 @@ func (r *Retrier) retry(ctx context.Context, w workload) error {
 	defer cancel()
 
 	isFirstCheck := r.blocked.countCheck(w)
-	object := newWorkloadObject(w.kind)
-	if err := r.Client.Get(ctx, w.ObjectKey, object); err != nil {
-		return fmt.Errorf("read it: %w", err)
+	object, err := readWorkload(ctx, r.Client, w)
+	if err != nil {
+		return err
 	}
-	if !mayLackPods(object, isFirstCheck) {
+
+	// After a scale-down, the surplus Pods of a StatefulSet can hide a missing one, so the first check does not trust
+	// its status.
+	distrustsStatus := isFirstCheck && w.kind == "StatefulSet"
+	if !distrustsStatus && !mayLackPods(object) {
 		return nil
 	}
 
-	if err := r.Client.Status().Patch(ctx, object, client.RawPatch(types.MergePatchType, []byte(retryPatch))); err != nil {
-		return fmt.Errorf("patch its status: %w", err)
+	if err := endBackoff(ctx, r.Client, w.kind, object); err != nil {
+		return err
 	}
-	r.Log.Info("cleared status.observedGeneration of a workload, so that its controller retries after an outage",
-		"kind", w.kind, "namespace", w.Namespace, "name", w.Name)
+	r.Log.Info("cleared status.observedGeneration of a workload, so that its controller retries after an outage", w.logValues()...)
 	return nil
-}
-
-// newWorkloadObject returns an empty object of a kind, or nil if the kind is not retried. A Job needs no help,
-// because its controller backs off for at most a minute.
-func newWorkloadObject(kind string) client.Object {
-	switch kind {
-	case "ReplicaSet":
-		return &appsv1.ReplicaSet{}
-	case "StatefulSet":
-		return &appsv1.StatefulSet{}
-	case "DaemonSet":
-		return &appsv1.DaemonSet{}
-	}
-	return nil
-}
-
-func mayLackPods(object client.Object, isFirstCheck bool) bool {
-	switch set := object.(type) {
-	case *appsv1.ReplicaSet:
-		return set.Status.Replicas < ptr.Deref(set.Spec.Replicas, 1)
-	case *appsv1.StatefulSet:
-		// Its status can count a Pod that the controller has failed to create, but never as ready. After a
-		// scale-down, surplus Pods can also hide a missing one, so the first check does not trust the status.
-		return isFirstCheck || set.Status.ReadyReplicas < ptr.Deref(set.Spec.Replicas, 1)
-	case *appsv1.DaemonSet:
-		scheduled := set.Status.UpdatedNumberScheduled // with maxSurge, a node keeps its old Pod until it has a new one
-		if set.Spec.UpdateStrategy.Type == appsv1.OnDeleteDaemonSetStrategyType {
-			scheduled = set.Status.CurrentNumberScheduled
-		}
-		return scheduled < set.Status.DesiredNumberScheduled
-	}
-	return false
 }

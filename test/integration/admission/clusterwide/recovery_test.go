@@ -62,17 +62,10 @@ func TestRecovery_EndsTheBackoffInEveryMode(t *testing.T) {
 	})
 }
 
-// createInBackoff creates a workload during an outage. Each change of it causes a failed sync, as the changes of a
-// terminating Pod do, and doubles the controller's delay.
+// createInBackoff creates a workload during an outage, and prolongs its backoff as the changes of a terminating Pod do.
 func (c cluster) createInBackoff(t *testing.T, kind, namespace, prefix string) *metav1.PartialObjectMetadata {
 	t.Helper()
-	object := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: prefix + "-" + strings.ToLower(kind)}}
-	object.APIVersion, object.Kind = "apps/v1", kind
-	c.expect(t, 0, "created", workload(kind, namespace, object.Name, "nodeSelector: {pool: spare}"), create)
-
-	for change := range 50 {
-		patch := fmt.Appendf(nil, `{"metadata":{"labels":{"change":"%d"}}}`, change)
-		objects.Must(t, c.Client.Patch(t.Context(), object.DeepCopy(), client.RawPatch(types.MergePatchType, patch)))
-	}
-	return object
+	name := prefix + "-" + strings.ToLower(kind)
+	c.expect(t, 0, "created", workload(kind, namespace, name, "nodeSelector: {pool: spare}"), create)
+	return c.prolongBackoff(t, kind, namespace, name)
 }

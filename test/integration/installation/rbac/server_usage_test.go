@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -49,6 +50,7 @@ func TestServer_UsesEveryPermissionAndNoOther(t *testing.T) {
 	dryRunPods(t, world)
 	spreadPodWithNewClaim(t, world)
 	reportOutage(t, world)
+	createClassLate(t, world)
 	changeNamespacePolicy(t, world)
 	checkPolicyTypes(t, world)
 	checkPublishedSettings(t, world)
@@ -234,6 +236,27 @@ func reportOutage(t *testing.T, world *platform.Platform) {
 			if err := world.Client.Create(t.Context(), object); err != nil {
 				t.Fatal(err)
 			}
+		}
+	}
+}
+
+// createClassLate creates a Job and a DaemonSet before their class.
+func createClassLate(t *testing.T, world *platform.Platform) {
+	t.Helper()
+	const namespace = "late"
+	if err := world.ControlPlane.CreateNamespace(t.Context(), namespace, map[string]string{policy.EnforceLabel: "deny", policy.InjectLabel: "true"}); err != nil {
+		t.Fatal(err)
+	}
+
+	meta := metav1.ObjectMeta{Namespace: namespace, Name: "app", Annotations: map[string]string{policy.ClassAnnotation: "late"}}
+	spec := replicaSet("app", nil).Spec
+	job := &batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{Template: *spec.Template.DeepCopy()}}
+	job.Spec.Template.Annotations = map[string]string{policy.ClassAnnotation: "never"}
+	job.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever
+	set := &appsv1.DaemonSet{ObjectMeta: *meta.DeepCopy(), Spec: appsv1.DaemonSetSpec{Selector: spec.Selector, Template: spec.Template}}
+	for _, object := range []client.Object{job, set, class("late")} {
+		if err := world.Client.Create(t.Context(), object); err != nil {
+			t.Fatal(err)
 		}
 	}
 }
