@@ -6,7 +6,10 @@
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-# print_api_user prints a program that uses the whole exported API of the current module.
+# The public packages, as docs/architecture.md lists them. The self-test has only lib.
+public='/(lib|lineage|webhook/review|affinityclass(/(v1alpha1|tenant/v1alpha1|nodeset|binaryaffinity|manifest|podmodel|policy|placement(/(surge|maintenance))?))?)'
+
+# print_api_user prints a program that uses the whole exported API of the public packages.
 # deadcode treats an exported method as reachable once its type is stored in an interface,
 # and a function as reachable once it can be called through reflection. Generic functions
 # and types cannot be used without type arguments, so they are left out.
@@ -19,7 +22,7 @@ print_api_user() {
 		imports+="import p$n \"$path\""$'\n'
 		uses+=$names$'\n'
 	done < <(go list -f '{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{range .GoFiles}} {{$.Dir}}/{{.}}{{end}}{{end}}' ./... |
-		grep -vE '^[^ ]*/(internal|test)[/ ]')
+		grep -E "^$(go list -m)$public ")
 	printf 'package main\nimport "reflect"\n%svar api = []any{\n%s}\nfunc main() { reflect.ValueOf(api[0]).Call(nil) }\n' "$imports" "$uses"
 }
 
@@ -31,18 +34,18 @@ find_dead_product_code() {
 	mkdir -p bin/_apiuser
 	print_api_user >bin/_apiuser/main.go
 	"$root/bin/deadcode" -filter "^$(go list -m)" ./bin/_apiuser $(go list ./... | grep -vE '/test/|/clitest$') |
-		awk '$1 ~ /^cmd\/|(^|\/)internal\// || $NF !~ /^([A-Z][^.]*\.)?[A-Z][^.]*$/'
+		awk -v public="^$public/[^/]*$" '"/" $1 !~ public || $NF !~ /^([A-Z][^.]*\.)?[A-Z][^.]*$/'
 }
 
 # self_test checks the result on a scratch module with known live and dead functions.
 self_test() (
 	scratch=$(mktemp -d)
 	trap 'rm -rf "$scratch"' EXIT
-	cd "$scratch" && mkdir -p lib internal/private
+	cd "$scratch" && mkdir -p lib private
 	printf 'module example.com/m\ngo 1.26.0\n' >go.mod
 	printf '%s\n' 'package lib' 'type T struct{}' 'func (t *T) Method() { usedByMethod() }' 'func usedByMethod() {}' \
 		'func Exported() { usedByFunc() }' 'func usedByFunc() {}' 'func Generic[T any]() {}' 'func dead() {}' >lib/lib.go
-	printf '%s\n' 'package private' 'func Dead() {}' >internal/private/private.go
+	printf '%s\n' 'package private' 'func Dead() {}' >private/private.go
 	got=$(find_dead_product_code | awk '{print $NF}' | LC_ALL=C sort | xargs)
 	[ "$got" = "Dead dead" ] || { say "deadcode self-test: reported \"$got\", want \"Dead dead\""; exit 1; }
 )
