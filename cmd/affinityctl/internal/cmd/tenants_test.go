@@ -77,7 +77,7 @@ func TestTenants_AdvisesAdoptOnlyWhereItHelps(t *testing.T) {
 		annotatedNamespace("with-default", warning, byDefault), annotatedNamespace("ungoverned", "", byDefault), annotatedNamespace("enforced", clitest.Denying, allowed),
 		annotatedNamespace("kube-public", warning, allowed), annotatedNamespace("kube-system", "", allowed), annotatedNamespace("platform", "cozystack.io/system: 'true'", allowed))
 
-	const want = `note: only deny mode enforces allowed classes; run affinityctl adopt NAMESPACE for shop
+	const want = `note: only standard and deny mode enforce allowed classes; run affinityctl adopt NAMESPACE for shop
 note: only a governed namespace gets its default class; run affinityctl adopt NAMESPACE for ungoverned
 `
 	if _, out, errs := clitest.Invoke(t, snapshot, "tenants", "--snapshot", "-"); !strings.HasSuffix(out, want) {

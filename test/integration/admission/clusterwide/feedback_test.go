@@ -23,7 +23,7 @@ func (c cluster) checkFeedback(t *testing.T) {
 metadata: {namespace: feedback, name: db, annotations: {affinity.cozystack.io/class: %s}}}`
 			annotate = "kubectl annotate --overwrite -n feedback clusters.postgresql.cnpg.io db affinity.cozystack.io/class="
 		)
-		c.await(t, 0, `^Warning: Cluster feedback/db: AffinityClass "sprae" not found.*class=spare`, fmt.Sprintf(database, "sprae"), dryRun)
+		c.await(t, 0, `^Warning: Cluster feedback/db: its Pods will be denied: AffinityClass "sprae" not found.*class=spare`, fmt.Sprintf(database, "sprae"), dryRun)
 		c.await(t, 0, `^Warning: Cluster feedback/db: .*reserved`, fmt.Sprintf(database, "gpu"), dryRun)
 		c.expect(t, 0, "^cluster.postgresql.cnpg.io/db created$", fmt.Sprintf(database, "general"), create)
 
