@@ -28,13 +28,34 @@ import (
 
 const listPageSize = 200
 
+// findUninjectedDaemonSets lists the DaemonSets that the changes since the last list may have given a class. A class can
+// concern any namespace, and allowed classes only their own.
+func (r *DenialRetrier) findUninjectedDaemonSets(ctx context.Context, current *policy.Snapshot) error {
+	if r.listedAt == current {
+		return nil
+	}
+	if r.listedAt == nil || !current.SameClasses(r.listedAt) {
+		return r.trackUninjectedDaemonSets(ctx, metav1.NamespaceAll)
+	}
+
+	for namespace := range current.Governed() {
+		if current.SameFor(namespace, r.listedAt) || !current.Tenancy(namespace).Restricted {
+			continue
+		}
+		if err := r.trackUninjectedDaemonSets(ctx, namespace); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // trackUninjectedDaemonSets tracks the DaemonSets that lack their injection. Events do not show them all: without the
 // tolerations of its class, a DaemonSet may select no node, so that none of its Pods is denied.
-func (r *DenialRetrier) trackUninjectedDaemonSets(ctx context.Context) error {
+func (r *DenialRetrier) trackUninjectedDaemonSets(ctx context.Context, namespace string) error {
 	for next := ""; ; {
 		var page appsv1.DaemonSetList
 		pageCtx, cancel := context.WithTimeout(ctx, requestTimeout)
-		err := r.Client.List(pageCtx, &page, client.Limit(listPageSize), client.Continue(next))
+		err := r.Client.List(pageCtx, &page, client.InNamespace(namespace), client.Limit(listPageSize), client.Continue(next))
 		cancel()
 		if err != nil {
 			return fmt.Errorf("list the DaemonSets: %w", err)
@@ -56,13 +77,18 @@ func (r *DenialRetrier) trackUninjectedDaemonSets(ctx context.Context) error {
 func (r *DenialRetrier) lacksInjection(ctx context.Context, set *appsv1.DaemonSet) bool {
 	current := r.State.Policy()
 	namespace, _ := current.Namespace(set.Namespace)
-	if (namespace.Mode != policy.Deny && namespace.Mode != policy.Standard) || set.DeletionTimestamp != nil {
+	if !namespace.Mode.EnforcesClasses() || set.DeletionTimestamp != nil {
 		return false
 	}
 
 	// A DaemonSet that names no class gets the allowed classes, which may have arrived late too.
 	_, isInjected := set.Spec.Template.Annotations[affinityclass.InjectedAnnotation]
 	if !isInjected && current.Tenancy(set.Namespace).Restricted && mayLackPods(set) {
+		return true
+	}
+
+	// A DaemonSet that was restored before its class has an old injection, for which all its Pods may be denied.
+	if isInjected && review.HasNoPodOnItsNodes(&set.Status) {
 		return true
 	}
 

@@ -92,3 +92,26 @@ func TestDenialRetrier_LeavesAnInjectedTemplateWhenItsClassChanges(t *testing.T)
 		c.expectPatches(t, time.Minute)
 	})
 }
+
+func TestDenialRetrier_RepairsDaemonSetAfterALateGrant(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startRetrier(t, &appsv1.DaemonSet{ObjectMeta: namingClass("agent")})
+		allow := func(classes string) {
+			namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
+				Name:        "shop",
+				Labels:      map[string]string{policy.EnforceLabel: string(policy.Deny), policy.InjectLabel: "true"},
+				Annotations: map[string]string{policy.AllowedClassesAnnotation: classes},
+			}}
+			if err := c.state.Set(state.Namespace, namespace); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		allow("")
+		c.addClass(t, "late")
+		c.expectPatches(t, time.Hour)
+
+		allow("late")
+		c.expectPatches(t, roundInterval, "agent's template")
+	})
+}

@@ -46,12 +46,10 @@ func (r *DenialRetrier) retryDue(ctx context.Context) {
 	}
 	r.lastPolicy = current
 
-	if r.listedAt == nil || !current.SameClasses(r.listedAt) {
-		if err := r.trackUninjectedDaemonSets(ctx); err == nil {
-			r.listedAt = current
-		} else if ctx.Err() == nil {
-			r.Log.Error(err, "could not look for DaemonSets whose template lacks its class")
-		}
+	if err := r.findUninjectedDaemonSets(ctx, current); err == nil {
+		r.listedAt = current
+	} else if ctx.Err() == nil {
+		r.Log.Error(err, "could not look for DaemonSets whose template lacks its class")
 	}
 
 	// During an outage, the workloads stay due. The Retrier logs the error of the probe.

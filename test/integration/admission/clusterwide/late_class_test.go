@@ -122,6 +122,18 @@ template: {metadata: {labels: {app: job}}, spec: {restartPolicy: Never, containe
 		c.await(t, 0, `laet.* not found`, "", "kubectl get events -n strict --field-selector=involvedObject.name=agent")
 		c.await(t, 0, "^3/3/1$", "", state)
 	})
+	t.Run("a DaemonSet that is restored before its class follows that class", func(t *testing.T) {
+		const class = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: restored}, spec: {nodeSelector: {pool: %s}}}"
+		c.expect(t, 0, "created", fmt.Sprintf(class, "general"), create)
+		_, dump := c.run(t, namingClass("restored", workload("DaemonSet", "plain", "restored", "")), dryRun+" -o json")
+		dump = dump[strings.Index(dump, "{"):]
+		c.expect(t, 0, "deleted", "", "kubectl delete affinityclass restored")
+
+		c.expect(t, 0, "created", dump, create)
+		c.awaitDenial(t, "plain", "restored")
+		c.expect(t, 0, "created", fmt.Sprintf(class, "spare"), create)
+		c.awaitNodes(t, "plain", "restored", "spare")
+	})
 	t.Run("the server can change nothing else", func(t *testing.T) { checkDaemonSetPatches(t, c) })
 }
 

@@ -1,16 +1,10 @@
 package clusterwide_test
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
-
-// naming returns a manifest of pod or workload that names a class on its top-level object.
-func naming(class, manifest string) string {
-	return strings.Replace(manifest, "metadata: {", "metadata: {annotations: {affinity.cozystack.io/class: "+class+"}, ", 1)
-}
 
 // Package decide tests each row of the rule. This test checks that an installation without values applies it, and
 // that every tool reports the same result.
@@ -25,11 +19,11 @@ func TestStandardMode_NamedClassIsBinding(t *testing.T) {
 		"reserved":     {"gpu", "", "ClassReserved"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			manifest := naming(tt.class, workload("Deployment", "team", name, tt.spec))
+			manifest := namingClass(tt.class, workload("Deployment", "team", name, tt.spec))
 			for _, command := range []string{"affinityctl impact -f -", "affinityctl why -f -", c.checkCommand(t, "--platform-all=standard --platform-inject")} {
 				c.expect(t, 1, tt.reason, manifest, command)
 			}
-			c.expect(t, 1, "denied the request", naming(tt.class, pod("team", "p", tt.spec)), dryRun)
+			c.expect(t, 1, "denied the request", namingClass(tt.class, pod("team", "p", tt.spec)), dryRun)
 
 			c.expect(t, 0, "its Pods will be denied", manifest, create)
 			c.await(t, 0, name+".*denied the request", "", "kubectl get events -n team --field-selector reason=FailedCreate")
@@ -37,7 +31,7 @@ func TestStandardMode_NamedClassIsBinding(t *testing.T) {
 			c.expect(t, 1, "denied.*"+tt.reason, "", "affinityctl why -n team deployment/"+name)
 			c.expect(t, 1, tt.reason, "", "affinityctl status -n team")
 
-			c.expect(t, 0, "replaced", naming("spare", workload("Deployment", "team", name, "hostname: fixed")), "kubectl replace -f -")
+			c.expect(t, 0, "replaced", namingClass("spare", workload("Deployment", "team", name, "hostname: fixed")), "kubectl replace -f -")
 			c.awaitNodes(t, "team", name, "spare")
 		})
 	}
@@ -62,13 +56,13 @@ func TestStandardMode_NamedClassIsBinding(t *testing.T) {
 		c.expect(t, 0, "Creating debugging pod", "", "kubectl debug node/spare -n defaulted --image=i --attach=false --profile=general")
 		c.expect(t, 0, "created", workload("DaemonSet", "defaulted", "cache", "nodeSelector: {pool: spare}"), create)
 		c.awaitNodes(t, "defaulted", "cache", "spare")
-		c.expect(t, 0, "created", naming("sprae", workload("DaemonSet", "defaulted", "agent", hostPath+"nodeSelector: {pool: spare}")), create)
+		c.expect(t, 0, "created", namingClass("sprae", workload("DaemonSet", "defaulted", "agent", hostPath+"nodeSelector: {pool: spare}")), create)
 		c.awaitNodes(t, "defaulted", "agent", "spare")
 	})
 
 	t.Run("the allowed classes hold", func(t *testing.T) {
 		c.createNamespace(t, "restricted", "annotations: {affinity.cozystack.io/allowed-classes: general}")
-		c.await(t, 1, "denied the request", naming("spare", pod("restricted", "p", "")), dryRun)
+		c.await(t, 1, "denied the request", namingClass("spare", pod("restricted", "p", "")), dryRun)
 		c.expect(t, 1, "denied the request", pod("restricted", "p", "nodeName: spare"), dryRun)
 		c.expect(t, 0, "pool=<general>", pod("restricted", "p", ""), selector)
 	})
@@ -83,7 +77,7 @@ func TestStandardMode_NamedClassIsBinding(t *testing.T) {
 	t.Run("a label is lenient at once", func(t *testing.T) {
 		for _, mode := range []string{"warn", "audit"} {
 			c.expect(t, 0, "labeled", "", "kubectl label --overwrite namespace team affinity.cozystack.io/enforce="+mode)
-			c.expect(t, 0, "created", naming("sprae", pod("team", "p", "")), dryRun)
+			c.expect(t, 0, "created", namingClass("sprae", pod("team", "p", "")), dryRun)
 		}
 	})
 }
