@@ -15,6 +15,9 @@ const (
 	instanceLabel          = "app.kubernetes.io/instance"
 )
 
+// AnnotationHelmHook marks an object that Helm creates as a hook. Helm does not record its release on such an object.
+const AnnotationHelmHook = "helm.sh/hook"
+
 // The values of Deployer.Kind.
 const (
 	DeployerArgoCD = "Argo CD application"

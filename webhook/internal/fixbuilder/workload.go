@@ -9,10 +9,12 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
@@ -49,7 +51,9 @@ func SourceOf(object, release *lineage.Object) string {
 	}
 
 	deployer := lineage.DeployerOf(object.Labels, object.Annotations)
+	isStoredHook := object.Annotations[lineage.AnnotationHelmHook] != "" && object.UID != ""
 	switch {
+	case deployer == nil && isStoredHook: // Helm creates it from the chart for each run
 	case deployer == nil:
 		return ""
 	case deployer.Kind == lineage.DeployerArgoCD:
@@ -92,7 +96,7 @@ func (w Workload) Edit(f fix.Fix, podFields map[string]any) fix.Fix {
 	f.Object = w.Object
 	if w.Template == "" && !w.isPod() {
 		// The path of the template is not known, so the fix has neither a field nor a patch.
-		f.Text = fmt.Sprintf("%s for the Pods of %s %s", f.Text, w.Kind, w.Name)
+		f.Text += " " + w.describeUnknownTemplate()
 		f.Field = ""
 	} else if len(podFields) > 0 {
 		fields := map[string]any{}
@@ -108,6 +112,15 @@ func (w Workload) Edit(f fix.Fix, podFields map[string]any) fix.Fix {
 		f.Text += ", and create the " + w.Kind + " again"
 	}
 	return f
+}
+
+// describeUnknownTemplate says where to edit the Pods of an owner whose template has no known path. Only the kinds in
+// the operator table are known to hold their own settings. Those of a Certificate, for example, are in its Issuer.
+func (w Workload) describeUnknownTemplate() string {
+	if workload.Operators().Has(schema.GroupKind{Group: w.Group, Kind: w.Kind}) {
+		return fmt.Sprintf("for the Pods of %s %s", w.Kind, w.Name)
+	}
+	return fmt.Sprintf("in the Pod settings of %s %s or of an object that it refers to", w.Kind, w.Name)
 }
 
 // Annotate returns the fix that sets the class annotation of the workload itself.
