@@ -128,8 +128,9 @@ const (
 
 	// PodsDenied means that Events show that a workload's Pods are denied, although its template passes.
 	// Another webhook or a queue changes them. If the template could not be evaluated, the finding only quotes the denial.
-	// If the Pods' owner is of an unknown kind, a violation in the last 17 minutes is a warning. Any other denial in
+	// If the Pods' owner is of an unknown kind, a violation in the last 35 minutes is a warning. Any other denial in
 	// that time is a note, as for a missing class, or for a Pod that has no owner or that a Service owns.
+	// A failed HelmRelease gets the warning if no workload shows the denial, as with a hook that is a bare Pod.
 	//
 	// Fails on: `missing`, unless it is a note.
 	PodsDenied review.Reason = "PodsDenied"

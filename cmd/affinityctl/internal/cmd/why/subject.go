@@ -3,8 +3,10 @@ package why
 import (
 	"slices"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
@@ -14,6 +16,9 @@ type subject struct {
 	objects sets.Set[audit.Object] // the named Pod or workload and all descendants, even those without an item
 	items   []Item                 // the findings about their releases belong in the report too
 	release string                 // namespace/name, if the user named a release
+
+	// lineage has the named object and its owners, if it has no Pods. The Event about a denied Pod is on the top owner.
+	lineage map[lineagecmd.ObjectName]bool
 }
 
 func objectsOf(standings []*audit.Standing) sets.Set[audit.Object] {
@@ -22,6 +27,11 @@ func objectsOf(standings []*audit.Standing) sets.Set[audit.Object] {
 		objects.Insert(s.Object)
 	}
 	return objects
+}
+
+func nameOf(o audit.Object) lineagecmd.ObjectName {
+	group := schema.FromAPIVersionAndKind(o.APIVersion, o.Kind).Group
+	return lineagecmd.ObjectName{Group: group, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
 }
 
 // problemsIn returns the findings about the subject. Each lists only the objects that belong to the subject.
@@ -63,6 +73,8 @@ func (s subject) relevantObjects(p *audit.Problem, covered sets.Set[audit.Object
 			return p.Objects
 		}
 		return nil
+	case p.Reason == audit.PodsDenied && s.lineage[nameOf(p.Objects[0])]:
+		return p.Objects
 	case p.Reason == audit.NamespaceAnnotation:
 		return p.Objects[:1] // the Namespace
 	case p.Reason == audit.HookWithoutRelease && s.release != "": // the hook may belong to that release

@@ -6,14 +6,17 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// recentDenial is longer than the longest delay between two attempts of a controller with the default rate limit.
-const recentDenial = 17 * time.Minute
+// recentDenial is longer than the longest delay between two attempts of a controller. That delay is 17 minutes with the
+// default rate limit, and 30 minutes in cert-manager.
+const recentDenial = 35 * time.Minute
 
 // unusableRequests are the reasons for denying a Pod that asks for a class, or to run near other Pods, and cannot.
 // Unlike a denial after a failed read, these denials recur at every attempt.
@@ -36,10 +39,9 @@ func checkDenialEvents(d *Diagnosis) {
 	ownerless := map[string][]inventory.Object{} // by namespace
 	for _, key := range slices.SortedFunc(maps.Keys(d.Inventory.Denials), compareObjects) {
 		event := d.Inventory.Denials[key]
-		isRecent := d.Cluster.Now.Sub(event.LastTimestamp.Time) < recentDenial
 		violatesClass := admit.ViolatesClass(review.Denied, review.Reason(event.Reason))
 		isLasting := violatesClass || slices.Contains(unusableRequests, review.Reason(event.Reason))
-		if !isRecent || !isLasting || !d.Cluster.Includes(key.Namespace) {
+		if !isRecent(d, event) || !isLasting || !d.Cluster.Includes(key.Namespace) {
 			continue
 		}
 
@@ -66,6 +68,33 @@ func checkDenialEvents(d *Diagnosis) {
 	for _, namespace := range slices.Sorted(maps.Keys(ownerless)) {
 		d.addFinding(Fact{Kind: DeniedWithoutOwner}, Group{Namespace: namespace}, ownerless[namespace]...)
 	}
+}
+
+// checkReleaseDenials reports the failed releases whose denied Pod no workload shows. That is so for a hook that is a
+// bare Pod, or a Job that Helm has deleted.
+func checkReleaseDenials(d *Diagnosis) {
+	for _, release := range d.Releases {
+		object := inventory.ReleaseObject(release)
+		event := d.Inventory.Denials.Of(object)
+		if event == nil || !isRecent(d, event) {
+			continue
+		}
+
+		// The other reasons can also be those for denying an update of the release itself.
+		reason := review.Reason(event.Reason)
+		isAboutPod := reason == review.ContractBroken || reason == review.FenceBroken
+		showsDenial := func(it *admit.Item) bool {
+			owner := it.Facts().Release
+			return it.IsDenied() && owner != nil && inventory.ReleaseObject(owner) == object
+		}
+		if isAboutPod && !slices.ContainsFunc(d.Items, showsDenial) && d.Lookups.Upgrade(release).Failed {
+			d.addFinding(Fact{Kind: DeniedUnknownOwner, Event: event}, releaseGroup(release, release.Namespace), object)
+		}
+	}
+}
+
+func isRecent(d *Diagnosis, event *corev1.Event) bool {
+	return d.Cluster.Now.Sub(event.LastTimestamp.Time) < recentDenial
 }
 
 func compareObjects(a, b inventory.Object) int {
