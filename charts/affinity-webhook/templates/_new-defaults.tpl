@@ -7,7 +7,10 @@ no such choice, because Helm keeps it. For example, the values-cozystack.yaml of
 */}}
 {{- define "affinity-webhook.checkNewDefaults" -}}
 {{- $installed := lookup "apps/v1" "Deployment" .Release.Namespace (include "affinity-webhook.fullname" .) }}
-{{- if and $installed.spec (not (dig "annotations" "affinity-webhook/standard-mode" "" $installed.metadata)) }}
+{{- $hadNewDefaults := dig "metadata" "annotations" "affinity-webhook/standard-mode" "" $installed }}
+{{- $isFirstUpgrade := and $installed.spec (not $hadNewDefaults) }}
+{{- $leavesOldDefaults := and (eq $hadNewDefaults "false") (eq (include "affinity-webhook.hasNewDefaults" .) "true") }}
+{{- if or $isFirstUpgrade $leavesOldDefaults }}
 {{- $args := list }}
 {{- range $installed.spec.template.spec.containers }}{{ $args = concat $args (.args | default list) }}{{ end }}
 {{- $joined := join " " $args }}
@@ -20,7 +23,7 @@ no such choice, because Helm keeps it. For example, the values-cozystack.yaml of
 {{- if and $allMode (not (contains "--platform-all=" $joined)) }}
 {{- $added = append $added (print "--platform-all=" $allMode) }}
 {{- $keep = append $keep "platformNamespaces.all=false" }}
-{{- else if eq $allMode "standard" }}
+{{- else if and (eq $allMode "standard") (not (has "--platform-all=standard" $args)) }}
 {{- $added = append $added "--platform-all=standard" }}
 {{- $mode := regexFind "--platform-(mode|all)=[a-z]+" $joined | splitList "=" | last }}
 {{- $keep = append $keep (print "platformNamespaces.mode=" $mode) }}
@@ -46,18 +49,33 @@ no such choice, because Helm keeps it. For example, the values-cozystack.yaml of
   "\n\nFix each workload that would be denied, or label its namespace affinity.cozystack.io/enforce=warn.\n" }}
 {{- end }}
 
+{{- /* A server that is in warn mode already cannot take the first of two steps, because that mode is no choice. */}}
 {{- $upgrade := "\n\n    make install HELM_FLAGS='--set %s'\n" }}
 {{- $isReady := include "affinity-webhook.injectsEverywhere" (dict "root" . "args" $args) }}
 {{- if and (eq $allMode "standard") $isReady }}
 {{- $text = print $text "\nThen upgrade:" (printf $upgrade "platformNamespaces.mode=standard") }}
-{{- else if and (eq $allMode "standard") (not $platform.labelKey) }}
+{{- else if and (eq $allMode "standard") (not $platform.labelKey) (not (has "--platform-all=warn" $args)) }}
 {{- $text = print $text "\nThen upgrade in two steps, so that old and new replicas deny no valid Pod:" (printf $upgrade "platformNamespaces.mode=warn")
   "\nWait until the old Pods are gone, and run:" (printf $upgrade "platformNamespaces.mode=standard") }}
 {{- end }}
 {{- $text = print $text "\nTo keep the present rules, which you can change in a later upgrade, run:" (printf $upgrade (join "," $keep))
-  "\nAlso pass the REPOSITORY and HELM_FLAGS that you used before. With a published chart, add the --set flag to your helm upgrade."
-  "\nDo not run helm upgrade on the chart of a checkout, because that keeps the old image." }}
+  "\n" (include "affinity-webhook.upgradeHint" .) }}
 {{- fail $text }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/*
+Returns "false" after helm upgrade --reuse-values, which keeps the defaults of 0.15.0, and otherwise "true". Only those
+defaults have failStaticReplay. The new defaults then arrive with a later upgrade, which needs the check too.
+*/}}
+{{- define "affinity-webhook.hasNewDefaults" -}}
+{{- ne (toString .Values.failStaticReplay) "auto" }}
+{{- end }}
+
+{{/* Follows each make install command that the chart prints. The server of 0.15.0 does not start in standard mode. */}}
+{{- define "affinity-webhook.upgradeHint" -}}
+Also pass the REPOSITORY and INSTALL_NAMESPACE that you used before. make install keeps your values.
+With a published chart, pass the --set flag to helm upgrade --reset-then-reuse-values instead.
+Do not run helm upgrade on the chart of a checkout, because that keeps the old image.
 {{- end }}

@@ -108,6 +108,55 @@ tests:
     asserts:
       - failedTemplate: {errorPattern: '(?s)present rules.*--set platformNamespaces.mode=deny'}
 
+  - it: advises no step through warn mode to a server that is in it
+    kubernetesProvider:
+      scheme: *scheme
+      objects:
+        - *unrelatedPod
+        - apiVersion: apps/v1
+          kind: Deployment
+          metadata: {name: affinity-webhook, namespace: affinity-system}
+          spec: {template: {spec: {containers: [{args: [--platform-all=warn]}]}}}
+    asserts:
+      - failedTemplate: {errorPattern: 'enforce=warn.\n\nTo keep the present rules'}
+
+  - it: stops the upgrade that follows one with --reuse-values
+    kubernetesProvider:
+      scheme: *scheme
+      objects:
+        - *unrelatedPod
+        - apiVersion: apps/v1
+          kind: Deployment
+          metadata: {name: affinity-webhook, namespace: affinity-system, annotations: {affinity-webhook/standard-mode: "false"}}
+          spec: {template: {spec: {containers: [{args: []}]}}}
+    asserts:
+      - failedTemplate: {errorPattern: To keep the present rules}
+
+  - it: does not stop it in standard mode
+    kubernetesProvider:
+      scheme: *scheme
+      objects:
+        - *unrelatedPod
+        - apiVersion: apps/v1
+          kind: Deployment
+          metadata: {name: affinity-webhook, namespace: affinity-system, annotations: {affinity-webhook/standard-mode: "false"}}
+          spec: {template: {spec: {containers: [{args: [--platform-all=standard, --platform-inject, --reserved-nodes=deny, --wait-for-server]}]}}}
+    asserts:
+      - equal: {path: 'metadata.annotations["affinity-webhook/standard-mode"]', value: "true"}
+
+  - it: does not stop a second upgrade with --reuse-values
+    set: {failStaticReplay: auto}
+    kubernetesProvider:
+      scheme: *scheme
+      objects:
+        - *unrelatedPod
+        - apiVersion: apps/v1
+          kind: Deployment
+          metadata: {name: affinity-webhook, namespace: affinity-system, annotations: {affinity-webhook/standard-mode: "false"}}
+          spec: {template: {spec: {containers: [{args: []}]}}}
+    asserts:
+      - equal: {path: 'metadata.annotations["affinity-webhook/standard-mode"]', value: "false"}
+
   - it: stops no later upgrade
     kubernetesProvider:
       scheme: *scheme
