@@ -66,6 +66,8 @@ type Probe struct {
 	name  string
 	valid bool
 	pod   *corev1.Pod
+	// mayMissClass is set if the Pod may be admitted without its class.
+	mayMissClass bool
 }
 
 func newProbe(name string, valid bool, namespace, os string) Probe {
@@ -76,7 +78,7 @@ func newProbe(name string, valid bool, namespace, os string) Probe {
 	if os != "" {
 		pod.Spec.NodeSelector = map[string]string{corev1.LabelOSStable: os}
 	}
-	return Probe{name, valid, pod}
+	return Probe{name: name, valid: valid, pod: pod}
 }
 
 // Selecting returns a valid Pod that selects its class, so that it needs no injection.
@@ -84,6 +86,20 @@ func Selecting(namespace string) Probe { return newProbe("selecting", true, name
 
 // Injected returns a valid Pod that only the server can admit, because it needs injection.
 func Injected(namespace string) Probe { return newProbe("injected", true, namespace, "") }
+
+// Naming returns a valid Pod that names the class in Manifests, and needs injection. Standard mode denies it without that.
+func Naming(namespace string) Probe {
+	probe := newProbe("naming", true, namespace, "")
+	probe.pod.Annotations = map[string]string{"affinity.cozystack.io/class": "stream"}
+	return probe
+}
+
+// MayMissClass returns the probe for a change that starts or ends injection. Its Pod must be admitted, with or without
+// its class.
+func (p Probe) MayMissClass() Probe {
+	p.mayMissClass = true
+	return p
+}
 
 // Tolerating returns a Pod that tolerates every taint, and selects the nodes of an operating system. It
 // is valid for linux, and violating for one whose nodes are reserved.
@@ -134,7 +150,7 @@ func (p Probe) send(c client.Client) Result {
 	pod, result := p.pod.DeepCopy(), Result{Probe: p.name, Valid: p.valid, Sent: time.Now()}
 	result.Err = c.Create(ctx, pod, client.DryRunAll)
 	result.Answered = time.Now()
-	result.Escaped = result.Err == nil && pod.Spec.NodeSelector[corev1.LabelOSStable] != "linux"
+	result.Escaped = result.Err == nil && !p.mayMissClass && pod.Spec.NodeSelector[corev1.LabelOSStable] != "linux"
 	return result
 }
 
@@ -208,8 +224,9 @@ func Check(t *testing.T, results []Result, mayLose func(Result) bool) {
 		return n
 	}
 	valid := count(func(r Result) bool { return r.Valid })
-	t.Logf("valid Pods: %d sent, %d lost; violating Pods: %d sent, %d admitted",
-		valid, count(Result.Lost), len(results)-valid, count(func(r Result) bool { return r.Escaped }))
+	t.Logf("valid Pods: %d sent, %d lost, %d without their class; violating Pods: %d sent, %d admitted",
+		valid, count(Result.Lost), count(func(r Result) bool { return r.Valid && r.Escaped }),
+		len(results)-valid, count(func(r Result) bool { return !r.Valid && r.Escaped }))
 
 	const maxShown = 5
 	wrong := slices.DeleteFunc(slices.Clone(results), func(r Result) bool {
