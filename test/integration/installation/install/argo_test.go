@@ -22,6 +22,7 @@ import (
 // the other. In a wave it prunes first, applies roles and workloads next, and then webhook configurations and custom
 // resources by name.
 
+// recommendedValues restores the defaults that platform.Rendered turns off.
 const recommendedValues = "platformNamespaces.all=true,platformNamespaces.inject=true,reservedNodes.mode=deny,waitForServer=true"
 
 func syncWave(t *testing.T, object *unstructured.Unstructured) int {

@@ -81,7 +81,7 @@ func TestCertManager_RenderNeverDiffersFromInjectedBundle(t *testing.T) {
 			if !u.rendersBundle() {
 				t.Fatal("the released chart has rendered no caBundle")
 			}
-			u.upgrade()
+			u.upgrade("--set=platformNamespaces.mode=warn")
 			if kept := strings.Contains(storedBundles(t)["validate-pod.affinity.cozystack.io"], string(ca)); way == serverSide && !kept {
 				t.Error("the upgrade from the released chart has removed the injected CA")
 			}

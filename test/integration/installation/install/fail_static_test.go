@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cozystack/affinityclass/test/framework/harness/entries"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"
@@ -15,7 +16,7 @@ const failStaticChart = "testdata/affinity-webhook-24ea85f0.tgz"
 
 // The test takes the steps that the refusal prints.
 func TestUpgrade_RefusesFailStaticUntilItIsOff(t *testing.T) {
-	const labelledOnly = "--set=platformNamespaces.all=false,platformNamespaces.inject=false,reservedNodes.mode=off,waitForServer=false"
+	const labelledOnly = "--set=" + entries.LabelledOnly
 	u := newInstaller(t)
 	u.install(failStaticChart, helmProvider, labelledOnly, "--set=failStatic=true")
 	u.createEventually(podstream.Manifests)

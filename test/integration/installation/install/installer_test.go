@@ -150,6 +150,7 @@ metadata:
   generateName: bad-
   labels: {helm.toolkit.fluxcd.io/name: web, helm.toolkit.fluxcd.io/namespace: %s}
 spec:
+  nodeSelector: {topology.kubernetes.io/zone: dc2}
   containers: [{name: app, image: app}]
 `
 

@@ -2,6 +2,7 @@ package install
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -40,6 +41,7 @@ func TestLifecycle_RecommendedInstallation(t *testing.T) {
 	u.createEventually(podstream.Manifests + "---" + unlabelledNamespace)
 	createReservedClass(t, u)
 	waitForMode(t, "warn")
+	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
 
 	// Each change first meets the old replica, which a new one then replaces.
 	step := func(name, wantMode string, probes []podstream.Probe, change func(*installer)) {
@@ -54,8 +56,7 @@ func TestLifecycle_RecommendedInstallation(t *testing.T) {
 	always := append(podstream.All(), podstream.Selecting("unlabelled"))
 	whileWaiting := append(slices.Clone(always), podstream.Injected("unlabelled"), podstream.Intruding(corev1.NamespaceDefault))
 
-	step("upgrade", "warn", always, func(u *installer) { u.upgrade(helmProvider) })
-	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
+	step("upgrade", "standard", whileWaiting, func(u *installer) { u.upgrade(helmProvider, "--set=platformNamespaces.mode=standard") })
 	step("deny mode", "deny", whileWaiting, upgradeWith("--set=platformNamespaces.mode=deny"))
 	step("new certificate", "deny", whileWaiting, renewCertificate)
 	step("rollback to the previous release", "warn", always, func(u *installer) { u.shell("helm rollback " + platform.Server + " 1") })
@@ -71,13 +72,22 @@ func waitForMode(t *testing.T, mode string) {
 
 	violating := podInZone("unlabelled", "dc1", nil)
 	violating.Spec.NodeSelector[corev1.LabelOSStable] = "other"
-	harness.Holds(t, "a violating Pod is treated as in mode "+mode, func() bool {
-		err := cluster.Client.Create(t.Context(), violating.DeepCopy(), client.DryRunAll)
-		if mode == "deny" {
-			return apierrors.IsForbidden(err)
-		}
-		return err == nil
-	})
+	// Of the modes that deny the violating Pod, only deny mode also denies it if it looks restored from a backup.
+	restored := violating.DeepCopy()
+	restored.Labels = map[string]string{"velero.io/restore-name": "nightly"}
+
+	for pod, isDenied := range map[*corev1.Pod]bool{violating: mode != "warn", restored: mode == "deny"} {
+		harness.Eventually(t, func() error {
+			err := cluster.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll)
+			if isDenied && !apierrors.IsForbidden(err) {
+				return fmt.Errorf("want a denial in %s mode of the Pod with the labels %v, got: %w", mode, pod.Labels, err)
+			}
+			if isDenied {
+				return nil
+			}
+			return err
+		})
+	}
 }
 
 // renewCertificate replaces the certificate of the helm provider.
@@ -99,7 +109,7 @@ func checkClassesSurviveUninstall(t *testing.T, u *installer) {
 	// No finalizer protects this class, because nothing uses it.
 	original := get(t, "stream-reserved", &v1alpha1.AffinityClass{})
 	for _, command := range []string{
-		`helm upgrade affinity-webhook "$CHART" --reuse-values`,
+		`helm upgrade affinity-webhook "$CHART" --reuse-values --set=platformNamespaces.mode=standard`,
 		`helm upgrade affinity-webhook "$CHART" --reuse-values --set=crds.install=false`,
 		`helm upgrade affinity-webhook "$CHART" --reuse-values --set=crds.install=true`,
 		`helm uninstall affinity-webhook`,

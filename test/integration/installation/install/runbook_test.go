@@ -82,7 +82,7 @@ func TestOutageRunbook_OnlyTheLastResortLiftsTheGuard(t *testing.T) {
 		expect("shop", failsClosed, guarded)
 	}
 
-	u.install(currentChart, helmProvider, currentProfile)
+	u.install(currentChart, helmProvider)
 	finishRollout(t)
 	startServer(t)
 	u.createEventually(runbookPolicy)
@@ -152,11 +152,11 @@ func TestOutageRunbook_RecoversFromDeletions(t *testing.T) {
 	}
 	follow := func(heading string) {
 		t.Helper()
-		setUp := fmt.Sprintf(`CHART=$PWD/$CHART; cd %q; { cat "$CHART/values-cluster.yaml"; echo 'certificates: {provider: helm}'; } > my-values.yaml`, t.TempDir())
+		setUp := fmt.Sprintf(`CHART=$PWD/$CHART; cd %q; echo 'certificates: {provider: helm}' > my-values.yaml`, t.TempDir())
 		u.shell(setUp + "\n" + strings.Join(harness.OutageCommands(t, heading), "\n"))
 	}
 
-	u.install(currentChart, helmProvider, currentProfile)
+	u.install(currentChart, helmProvider)
 	finishRollout(t)
 	startServer(t)
 	u.createEventually(runbookPolicy)

@@ -13,7 +13,7 @@ import (
 // Each of these changes leaves the Pods of a namespace unmarked while the API server still has the old policy.
 func TestWait_RejectsNoPodWhenANamespaceLeaves(t *testing.T) {
 	u := newInstaller(t)
-	u.install(currentChart, helmProvider, currentProfile)
+	u.install(currentChart, helmProvider)
 	finishRollout(t)
 	startServer(t)
 	u.createEventually(podstream.Manifests + "---" + unlabelledNamespace)
@@ -23,6 +23,7 @@ func TestWait_RejectsNoPodWhenANamespaceLeaves(t *testing.T) {
 		podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
 		checkUnderLoad(t, values, probes, upgradeWith("--set="+values))
 		checkUnderLoad(t, "rollback", probes, rollBack)
+		finishRollout(t)
 	}
 
 	// The new replica does not mark Pods, and still runs when the value is back.
