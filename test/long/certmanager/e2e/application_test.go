@@ -48,10 +48,11 @@ func goodPod() *corev1.Pod {
 	return pod
 }
 
+// badPod contradicts that class, so injection cannot repair it.
 func badPod() *corev1.Pod {
 	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: shop, Name: "bad", Labels: fluxLabels()},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "c", Image: "i"}}},
+		Spec:       corev1.PodSpec{NodeSelector: map[string]string{zone: "dc2"}, Containers: []corev1.Container{{Name: "c", Image: "i"}}},
 	}
 }
 

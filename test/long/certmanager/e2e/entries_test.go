@@ -76,12 +76,12 @@ func switchEntries(t *testing.T, program string) {
 	for _, values := range releasedValues {
 		t.Run("from 0.6.0 with "+values, func(t *testing.T) {
 			r := w.installRelease(t, program, singleConfigurationChart, values)
-			r.upgrade(values)
-			other := ""
+			same, other := withoutNewDefaults(values), entries.LabelledOnly
 			if values == "" {
-				other = releasedValues[1]
+				other = "" // the defaults
 			}
-			r.switchAndRollBack(values, other)
+			r.upgrade(same)
+			r.switchAndRollBack(same, other)
 
 			r.upgrade(other)
 			r.helm("rollback", name, "1")
@@ -93,17 +93,23 @@ func switchEntries(t *testing.T, program string) {
 		r := w.installRelease(t, program, singleConfigurationChart, "")
 		r.helm("upgrade", name, singleConfigurationChart, "--reuse-values", "--set=reservedNodes.mode=warn")
 		r.check(singleConfigurationChart, "reservedNodes.mode=warn")
-		r.upgrade("reservedNodes.mode=warn")
+		r.upgrade(withoutNewDefaults("reservedNodes.mode=warn"))
 
 		err := r.try("rollback", name, "1")
 		if err != nil {
 			t.Logf("without the flag: %v", err)
 			r.helm("rollback", name, "3")
-			r.check(currentChart, "reservedNodes.mode=warn")
+			r.check(currentChart, withoutNewDefaults("reservedNodes.mode=warn"))
 			r.helm("rollback", name, "1", "--server-side=false")
 		}
 		r.check(singleConfigurationChart, "")
 	})
+}
+
+// withoutNewDefaults returns the values that give the current chart the entries of 0.6.0 with the released values. They
+// name a mode, because the chart otherwise stops the upgrade.
+func withoutNewDefaults(released string) string {
+	return strings.TrimSuffix(entries.LabelledOnly+",platformNamespaces.mode=standard,"+released, ",")
 }
 
 func joinValues(base, value string) string { return strings.TrimPrefix(base+","+value, ",") }
