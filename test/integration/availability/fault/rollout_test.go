@@ -22,12 +22,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	kruntime "k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -43,12 +45,16 @@ func TestRollout_UpgradeAndRollback(t *testing.T) {
 	if older == "" && newer == "" {
 		t.Skip("AFFINITYCLASS_RELEASE_BEFORE and AFFINITYCLASS_RELEASE are not set; run make test-upgrade")
 	}
-	testRollout(t, loadRelease(t, older), loadRelease(t, newer))
+
+	// The recommended installation of 0.15.0 needed these values.
+	const recommended = "platformNamespaces.all=true,platformNamespaces.inject=true,reservedNodes.mode=deny,waitForServer=true"
+	testRollout(t, loadRelease(t, older, recommended), loadRelease(t, newer))
 }
 
 // testRollout rolls two replicas from older to newer and back. Like the chart's Deployment, it
 // starts a new replica before it stops an old one. Meanwhile about 50 good and 5 bad Pods are
-// submitted per second. No good Pod may fail, and no stored object may change.
+// submitted per second. No good Pod may fail, and no stored object may change. In a namespace
+// without labels, no Pod may miss the class that it names.
 func testRollout(t *testing.T, older, newer *version) {
 	running, started := []server{mainServer()}, 0
 	roll := func(to *version, between func()) {
@@ -64,28 +70,34 @@ func testRollout(t *testing.T, older, newer *version) {
 			between()
 		}
 	}
+	mainObjects, err := platform.Rendered(t.Context(), nil)
+	objects.Must(t, err)
+	mainVersion := &version{objects: mainObjects}
 	defer func() { // Restore the main server for later tests.
-		newer.install(t, older)
+		mainVersion.install(t, &version{objects: slices.Concat(older.objects, newer.objects)})
 		objects.Must(t, cp.Restart(t.Context(), platform.Server))
 		service.remove(platform.Server)
 		service.add(platform.Server, installed.URL)
 		stopReplicas(t, slices.DeleteFunc(running, func(s server) bool { return s.name == platform.Server })...)
 	}()
-	older.install(t, newer)
+	older.install(t, mainVersion)
 	roll(older, func() {})
 
 	cached, kept := createTenantApp(t)
 	daemonSets, syncDaemonSets := createDaemonSets(t)
 	kept = append(kept, daemonSets...)
 	before := readStoredState(t, kept)
+	naming := createNamingProbes(t)
 	pace := rate.NewLimiter(55, 10)
 	creates, began := startLoadWithMix(t, typicalMix, slices.Repeat([]podSender{rateLimited(pace, createSender(cached))}, 8)...), time.Now()
 	for _, step := range [][2]*version{{older, newer}, {newer, older}} {
-		step[1].install(t, step[0])
-		roll(step[1], func() {
-			creates.waitForMore(t, 25, good, admitted)
-			syncDaemonSets()
-		})
+		podstream.Check(t, podstream.During(installed.Client, naming, 100*time.Millisecond, func() {
+			step[1].install(t, step[0])
+			roll(step[1], func() {
+				creates.waitForMore(t, 25, good, admitted)
+				syncDaemonSets()
+			})
+		}), nil)
 		if diff := cmp.Diff(before, readStoredState(t, kept)); diff != "" {
 			t.Errorf("before (-) and after (+):\n%s", diff)
 		}
@@ -112,8 +124,25 @@ func createTenantApp(t *testing.T) (app, []client.Object) {
 	exemption := &v1alpha1.AffinityExemption{ObjectMeta: metav1.ObjectMeta{Name: "upgraded"}, Spec: v1alpha1.AffinityExemptionSpec{
 		Usernames: []string{"system:serviceaccount:platform:importer"}, Namespaces: []string{"tenant-upgraded"}, Reason: "imports disks"}}
 	mustCreate(t, exemption)
+
+	// With injection, a bad Pod would get its class instead of a denial.
+	noInjection := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"labels":{%q:"false"}}}`, policy.InjectLabel))
+	objects.Must(t, installed.Client.Patch(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "tenant-upgraded"}}, noInjection))
+
 	cached := createApp(t, "tenant-upgraded", "known")
 	return cached, []client.Object{newClass("dc1"), tenant, exemption, cached.release()}
+}
+
+// createNamingProbes returns a Pod that names its class in a namespace without labels, once the server injects it.
+func createNamingProbes(t *testing.T) []podstream.Probe {
+	t.Helper()
+	class := objects.Class("stream", map[string]string{corev1.LabelOSStable: "linux"})
+	mustCreate(t, class)
+	t.Cleanup(func() { objects.Must(t, installed.Client.Delete(context.WithoutCancel(t.Context()), class)) })
+
+	probes := []podstream.Probe{podstream.Naming(createNamespace(t, "upgraded-unlabelled", nil))}
+	podstream.WaitUntilEnforced(t, installed.Client, probes)
+	return probes
 }
 
 // createDaemonSets creates a DaemonSet with a class and one without, in a restricted namespace with injection. sync
@@ -165,7 +194,7 @@ type version struct {
 	root    string
 }
 
-// currentVersion returns the chart and the server binary of this source tree.
+// currentVersion returns the default installation and the server binary of this source tree.
 func currentVersion(t *testing.T) *version {
 	t.Helper()
 	v := &version{root: t.TempDir()}
@@ -173,19 +202,19 @@ func currentVersion(t *testing.T) *version {
 	objects.Must(t, err)
 	objects.Must(t, os.Symlink(program, filepath.Join(v.root, platform.Server)))
 
-	v.objects, err = platform.Rendered(t.Context(), nil)
+	v.objects, err = platform.Recommended().Render(t.Context())
 	objects.Must(t, err)
 	return v
 }
 
-// loadRelease returns the version in a directory that `make release` wrote.
-func loadRelease(t *testing.T, folder string) *version {
+// loadRelease returns the version in a directory that `make release` wrote, with these chart values.
+func loadRelease(t *testing.T, folder string, values ...string) *version {
 	t.Helper()
 	charts, _ := filepath.Glob(filepath.Join(folder, platform.Server+"-*.tgz"))
 	if len(charts) != 1 {
 		t.Fatalf("release directory %q has %d server charts, want 1", folder, len(charts))
 	}
-	rendered, err := platform.RenderedChart(t.Context(), charts[0], nil)
+	rendered, err := platform.RenderedChart(t.Context(), charts[0], values)
 	objects.Must(t, err)
 
 	v := &version{root: t.TempDir(), objects: rendered}
