@@ -3,7 +3,6 @@ package nodes
 import (
 	"encoding/json"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 )
@@ -22,8 +22,9 @@ const (
 	// apiServerDowntime outlasts three readiness probes, but not the grace period of a node.
 	apiServerDowntime = 25 * time.Second
 
-	helmProvider = "--set=certificates.provider=helm"
-	deployment   = "deployment/" + release
+	helmProvider   = "--set=certificates.provider=helm"
+	resetThenReuse = "--reset-then-reuse-values"
+	deployment     = "deployment/" + release
 )
 
 const restrictedNamespace = `
@@ -73,14 +74,6 @@ func TestInstallation_ChangesUnderLoad(t *testing.T) {
 	previousImage := c.pushPrevious(t)
 	t.Cleanup(func() { c.removeEverything(t) })
 
-	chart, previousChart := filepath.Join(c.root, "charts", release), filepath.Join(*previous, "charts", release)
-	upgrade := func(flags ...string) func(t *testing.T) {
-		return func(t *testing.T) {
-			c.helm(t, "upgrade", append([]string{chart, "--reset-then-reuse-values"}, flags...)...)
-		}
-	}
-	rollBack := func(t *testing.T) { c.helm(t, "rollback") }
-
 	step(t, "install", c.install)
 	image := c.installedImage(t)
 	step(t, "restart", c.lossless(func(t *testing.T) {
@@ -94,22 +87,17 @@ func TestInstallation_ChangesUnderLoad(t *testing.T) {
 	step(t, "cluster-wide settings", c.changeClusterWideSettings)
 	step(t, "new certificate", c.lossless(func(t *testing.T) {
 		c.kubectl(t, "delete", "secret", release+"-helm-tls", "--namespace", namespace)
-		upgrade()(t)
+		c.helm(t, "upgrade", c.chart(), resetThenReuse)
 	}))
-	step(t, "rollback of the certificate", c.lossless(rollBack))
+	step(t, "rollback of the certificate", c.lossless(func(t *testing.T) { c.helm(t, "rollback") }))
 	step(t, "uninstall", c.uninstall)
 
-	c.helm(t, "install", previousChart, helmProvider, previousImage)
-	podstream.WaitUntilEnforced(t, c, podstream.All())
-	step(t, "upgrade", c.lossless(upgrade(image)))
-	step(t, "rollback", c.lossless(rollBack))
-	c.run(t, "bin/helm", "uninstall", release)
-	c.waitForNoReplica(t)
-
-	step(t, "upgrade with the profile", func(t *testing.T) { c.upgradeWithProfile(t, previousImage, image) })
+	step(t, "upgrade without values", func(t *testing.T) { c.upgradeWithoutValues(t, previousImage, image) })
+	step(t, "upgrade with values-cluster.yaml", func(t *testing.T) { c.upgradeWithClusterValues(t, previousImage, image) })
+	step(t, "second installation", func(t *testing.T) { c.installAgain(t, image) })
 }
 
-// install runs what make install runs. No namespace is governed yet, so the stream has only valid Pods.
+// install runs what make install runs. No class exists yet, so the stream has only valid Pods.
 func (c *cluster) install(t *testing.T) {
 	c.apply(t, restrictedNamespace)
 	probes := []podstream.Probe{podstream.Selecting(corev1.NamespaceDefault)}
@@ -263,11 +251,21 @@ func (c *cluster) waitForNoReplica(t *testing.T) {
 
 // uninstall ends enforcement, so the stream has only Pods that are valid without the server.
 func (c *cluster) uninstall(t *testing.T) {
-	probes := []podstream.Probe{podstream.Selecting(podstream.Fenced), podstream.Selecting(podstream.Injecting)}
-	podstream.Check(t, podstream.During(c, probes, streamInterval, func() {
-		c.run(t, "bin/helm", "uninstall", release)
-		c.waitForNoReplica(t)
-	}), nil)
+	probes := []podstream.Probe{podstream.Selecting(podstream.Fenced), podstream.Selecting(podstream.Injecting), podstream.Tolerating(unlabelled, "linux")}
+	podstream.Check(t, podstream.During(c, probes, streamInterval, func() { c.removeRelease(t, c.chart()) }), nil)
+}
+
+// removeRelease uninstalls the chart as the manual says. With a stored time limit, the next installation would start
+// as an outage.
+func (c *cluster) removeRelease(t *testing.T, chart string) {
+	t.Helper()
+	c.helm(t, "upgrade", chart, "--reuse-values", "--set=waitForServer=false")
+	harness.Holds(t, "the leader has withdrawn status.outage", func() bool {
+		return c.kubectl(t, "get", "namespaceaffinities", "--all-namespaces", "--output=jsonpath={..status.outage}") == ""
+	})
+
+	c.run(t, "bin/helm", "uninstall", release)
+	c.waitForNoReplica(t)
 }
 
 // removeEverything follows docs/install/server.md#uninstall, so that the test can run again in a user's cluster.

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 )
 
-// The test runs make install as the manual shows it for a local cluster: with the recommended values,
+// The test runs make install as the manual shows it for a local cluster: without values,
 // and with neither a registry nor cert-manager. testdata/kind stands in for kind.
 func TestInstall_WithoutRegistry(t *testing.T) {
 	c := connect(t)
@@ -22,7 +22,7 @@ func TestInstall_WithoutRegistry(t *testing.T) {
 	t.Cleanup(func() { c.removeEverything(t) })
 
 	path := []string{filepath.Join(c.root, "test", "nodes", "testdata"), filepath.Join(c.root, "bin"), os.Getenv("PATH")}
-	install := c.command("cmd/release/install.sh", "", "-f", filepath.Join(c.root, "charts", release, "values-cluster.yaml"))
+	install := c.command("cmd/release/install.sh", "")
 	install.Env = append(install.Environ(),
 		"KUBECONFIG="+renameContext(t, "kind-trial"),
 		"CLUSTER_DIR="+*clusterDir,
