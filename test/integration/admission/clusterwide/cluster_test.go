@@ -194,3 +194,16 @@ func (c cluster) checkOutage(t *testing.T) {
 		}
 	}
 }
+
+// annotateUnreadable names a class on an object that the server may not read. Standard mode rejects that, so the
+// namespace is in warn mode for that one write.
+func (c cluster) annotateUnreadable(t *testing.T, namespace, object, class string) {
+	t.Helper()
+	annotate := "kubectl annotate -n " + namespace + " " + object + " affinity.cozystack.io/class=" + class
+	label := "kubectl label namespace " + namespace + " affinity.cozystack.io/enforce"
+
+	c.expect(t, 1, "extraOwnerKinds", "", annotate)
+	c.expect(t, 0, "labeled", "", label+"=warn")
+	c.await(t, 0, "annotated", "", annotate)
+	c.expect(t, 0, "unlabeled", "", label+"-")
+}

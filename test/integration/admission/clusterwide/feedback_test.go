@@ -53,7 +53,7 @@ spec: {nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: Exists}]}],
 		c.createOwnedPod(t, "example.com/v1", "Stream", "streams", "clicks", "")
 		c.await(t, 0, green+".* Note: the server may not read .*Stream.example.com", "", "affinityctl status")
 
-		c.expect(t, 0, "annotated", "", "kubectl annotate -n feedback stream clicks affinity.cozystack.io/class=spare")
+		c.annotateUnreadable(t, "feedback", "stream/clicks", "spare")
 		c.expect(t, 1, "Problem: .* does not reach the Pods", "", "affinityctl status")
 		c.expect(t, 0, "deleted", "", "kubectl delete -n feedback stream/clicks pod/clicks-0 affinityclass/batch")
 	})

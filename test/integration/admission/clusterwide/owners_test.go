@@ -63,7 +63,7 @@ func (c cluster) checkOwners(t *testing.T) {
 		c.awaitNodes(t, "owners", "logs", "spare")
 
 		// The class of the Site arrives, because the DaemonSet has a copy.
-		c.expect(t, 0, "annotated", "", fmt.Sprintf(annotate, "site/top", "=spare"))
+		c.annotateUnreadable(t, "owners", "site/top", "spare")
 		c.await(t, 0, "Note: the server may not read .*Site.example.org", "", "affinityctl status")
 
 		c.expect(t, 0, "annotated", "", fmt.Sprintf(annotate, "site/top daemonset/logs", "-"))

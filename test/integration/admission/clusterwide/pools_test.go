@@ -20,7 +20,7 @@ func TestPools_SharedTaintAndSelfService(t *testing.T) {
 			c.expect(t, 0, "created", namespace(name, "annotations: {affinity.cozystack.io/default-class: gpu}"), create+" --as=developer")
 		}
 		c.await(t, 0, "pool=<gpu>", pod("preview-1", "p", ""), selector)
-		c.await(t, 0, "reserved for other.*pool=<>", pod("other", "p", ""), selector)
+		c.await(t, 1, "denied the request.*reserved for other", pod("other", "p", ""), dryRun)
 		c.expect(t, 1, "reserved for other", pod("other", "p", toleratesGPU+"nodeSelector: {pool: gpu}"), dryRun)
 		c.expect(t, 1, "permission to create AffinityClasses", "", "kubectl annotate namespace other affinity.cozystack.io/default-class- --as=developer")
 	})

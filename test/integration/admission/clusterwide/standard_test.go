@@ -20,7 +20,7 @@ func TestStandardMode_NamedClassIsBinding(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			manifest := namingClass(tt.class, workload("Deployment", "team", name, tt.spec))
-			for _, command := range []string{"affinityctl impact -f -", "affinityctl why -f -", c.checkCommand(t, "--platform-all=standard --platform-inject")} {
+			for _, command := range []string{"affinityctl impact -f -", "affinityctl why -f -", c.checkCommand(t, "--platform-all=standard --platform-inject -o json")} {
 				c.expect(t, 1, tt.reason, manifest, command)
 			}
 			c.expect(t, 1, "denied the request", namingClass(tt.class, pod("team", "p", tt.spec)), dryRun)

@@ -10,11 +10,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/entries"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // withoutPodLabels are the helm arguments that turn Pod labels off and inject platform namespaces.
-const withoutPodLabels = "--set=podLabels=false,platformNamespaces.inject=true,platformNamespaces.labelKey=" + platform
+const withoutPodLabels = "--set=" + entries.LabelledOnly + ",podLabels=false,platformNamespaces.inject=true,platformNamespaces.labelKey=" + platform
 
 // injectionCases lists governed namespaces, and whether classes are injected there.
 var injectionCases = []struct {

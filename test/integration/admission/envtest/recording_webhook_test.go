@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/entries"
 )
 
 // recordingWebhook is a stand-in for the server that records the path of each admission request.
@@ -52,7 +53,7 @@ func (s *recordingWebhook) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // installRecordingWebhook installs the chart's webhook configurations, pointed at a
-// recordingWebhook, and lets all users create Pods. helmArgs can set more chart values.
+// recordingWebhook, and lets all users create Pods. Only labels govern a namespace, unless helmArgs change that.
 func installRecordingWebhook(t *testing.T, c client.Client, helmArgs ...string) *recordingWebhook {
 	t.Helper()
 	s := &recordingWebhook{}
@@ -68,6 +69,7 @@ func installRecordingWebhook(t *testing.T, c client.Client, helmArgs ...string) 
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "scope-pods"},
 		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.GroupKind, Name: "system:authenticated"}},
 	})
+	helmArgs = append([]string{"--set=" + entries.LabelledOnly}, helmArgs...)
 	stream := renderChart(t, append(helmArgs, "--namespace", releaseNamespace, "--set", "platformNamespaces.labelKey="+platform,
 		"--show-only", "templates/webhook/mutating.yaml", "--show-only", "templates/webhook/validating.yaml")...)
 	all, err := decodeObjects(stream)

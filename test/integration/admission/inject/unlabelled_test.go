@@ -13,17 +13,17 @@ import (
 
 // A namespace without labels is served by other webhook entries than the namespaces of govern.
 
-func TestUnlabelledNamespace_GetsItsClassAndWarnings(t *testing.T) {
+func TestUnlabelledNamespace_GetsAndKeepsItsClass(t *testing.T) {
 	const namespace = "unlabelled"
 	createZoneClasses(t)
 	objects.Must(t, cp.CreateNamespace(t.Context(), namespace, nil))
 
 	applyAsPreviewed(t, namespace, "web", deployment("web", "dc1", 2, "10m"), zone, map[string]int{"dc1": 2})
 
-	out := mustRun(t, "", "kubectl", "run", "conflicting", "--image=none", "-n", namespace,
+	out, err := run(t, "", "kubectl", "run", "conflicting", "--image=none", "-n", namespace,
 		"--annotations=affinity.cozystack.io/class=dc1", `--overrides={"spec":{"nodeSelector":{"`+zone+`":"dc2"}}}`)
-	if !strings.Contains(out, "Warning") || !strings.Contains(out, `"dc1"`) {
-		t.Errorf("a Pod that violates its class got no warning: %s", out)
+	if err == nil || !strings.Contains(out, `conflicts with class "dc1"`) {
+		t.Errorf("a Pod that violates its class was not denied: %s", out)
 	}
 }
 
