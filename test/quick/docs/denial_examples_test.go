@@ -153,11 +153,28 @@ func otherDenials() map[review.Reason]func() review.Verdict {
 			request.Pod.Spec.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
 			return review.New(review.Files(nil), fakePolicies{policy.New(gpu), nil}, review.Options{}).Pod(context.Background(), request)
 		},
+		review.PolicyChanged: podMutatedBeforeEdit,
 		review.FenceBroken: func() review.Verdict {
 			return tenantReviewer().Pod(context.Background(), &review.Request{Namespace: "tenant-acme",
 				Pod: review.Pod{Metadata: review.Metadata{Name: "web-1"}}})
 		},
 	}
+}
+
+// podMutatedBeforeEdit evaluates a Pod whose class was edited between the two webhooks.
+func podMutatedBeforeEdit() review.Verdict {
+	selecting := func(value string) *policy.Snapshot {
+		return policy.New(objects.Class("near", map[string]string{zone: value})).WithNamespace("shop", policy.Namespace{Mode: policy.Deny, Inject: true})
+	}
+	before, after := selecting("dc1"), selecting("dc2")
+
+	request := &review.Request{Namespace: "shop", Mode: policy.Deny, UntrustedRecord: true}
+	request.Pod.Metadata = review.Metadata{Name: "web-1", Annotations: map[string]string{policy.ClassAnnotation: "near"}}
+	request.Pod = review.New(review.Files(nil), fakePolicies{before, nil}, review.Options{}).Mutate(context.Background(), request, nil).Pod
+	request.UntrustedRecord = false
+
+	options := review.Options{ReplacedPolicies: func() []*policy.Snapshot { return []*policy.Snapshot{before} }}
+	return review.New(review.Files(nil), fakePolicies{after, nil}, options).Pod(context.Background(), request)
 }
 
 // unreadableValues fails every read of spec.valuesFrom.

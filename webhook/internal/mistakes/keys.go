@@ -115,6 +115,7 @@ var ownKeys = []ownKey{
 	{name: affinityclass.InjectedAnnotation, typ: annotationKey, on: onAnyKind &^ onNamespace, hidden: true},
 	{name: decoded.MarkAnnotation, typ: annotationKey, on: onAnyKind, hidden: true},
 	{name: decoded.ReplayedLabel, typ: labelKey, on: onPod, hidden: true},
+	{name: keyPrefix + "class-denied", typ: annotationKey, on: onOther, hidden: true},
 	{name: placement.RecordsLabel, typ: labelKey, on: onOther, hidden: true},
 	{name: placement.RecordsAnnotation, typ: annotationKey, on: onOther, hidden: true},
 	{name: placement.LostAnnotation, typ: annotationKey, on: onOther, hidden: true},

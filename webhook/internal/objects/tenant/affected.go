@@ -98,7 +98,7 @@ func (r *Reviewer) orphanedReleaseWarnings(req *Request, namespace string) []str
 		return nil
 	}
 	return []string{message.Clip(fmt.Sprintf("%s: it is in use: without it no AffinityClass is allowed in namespace %s; releases whose new Pods will be denied: %s",
-		verdict.Title(req.subject()), namespace, message.NamesOrCount(names, len(names), req.HideNames, listReleases+" -n "+namespace)))}
+		verdict.Title(req.subject()), namespace, message.NamesOrCount(names, len(names), req.HideNames, "affinityctl workloads -n "+namespace)))}
 }
 
 func (r *Reviewer) releasesIn(namespace string) []*lineage.Object {
