@@ -126,8 +126,7 @@ func TestCIGuide_JobSurvivesChartUpdates(t *testing.T) {
 	job.run(0, "--version 1.x")
 }
 
-// The namespace has no enforce label, so the recommended installation only warns about its Pods.
-func TestCIGuide_JobFailsWhereServerOnlyWarns(t *testing.T) {
+func TestCIGuide_JobFailsOnlyWhereServerDenies(t *testing.T) {
 	job := newCIJob(t, "testdata/ci-variables")
 	const denial, warning = "::error file=apps/web.yaml,", "::warning file=apps/web.yaml,"
 
@@ -139,8 +138,8 @@ func TestCIGuide_JobFailsWhereServerOnlyWarns(t *testing.T) {
 	job.run(0, warning)
 	job.edit(".github/cluster.yaml", "affinity.cozystack.io/enforce: warn", "")
 
-	// With the server's real mode, the violation would pass.
-	job.env["SERVER_SETTINGS"] = strings.Replace(job.env["SERVER_SETTINGS"], "--platform-all=deny", "--platform-all=warn", 1)
+	// The namespace has no label again, so it follows a server that only warns.
+	job.env["SERVER_SETTINGS"] = strings.Replace(job.env["SERVER_SETTINGS"], "--platform-all=standard", "--platform-all=warn", 1)
 	job.run(0, warning)
 }
 

@@ -134,6 +134,7 @@ func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 	requireRecommendedInstallation(t, guide)
 	setUpExample(admin, "whole-cluster")
 	setUp, turnOff := splitAt(t, textFrom(t, guide, "## 1. "), "## Turn the cluster-wide")
+	turnOff, _ = splitAt(t, turnOff, "## Switch an existing installation") // the installation tests take those steps
 	admin.keepingPodSecurity(func() {
 		admin.follow(setUp)
 		admin.follow(readPage(t, walkthroughs+"helpers.md"))

@@ -3,6 +3,7 @@ package rbac_test
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 
@@ -26,6 +27,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -49,6 +51,7 @@ func TestServer_UsesEveryPermissionAndNoOther(t *testing.T) {
 	deployApplications(t, world)
 	dryRunPods(t, world)
 	spreadPodWithNewClaim(t, world)
+	restorePod(t, world)
 	reportOutage(t, world)
 	createClassLate(t, world)
 	changeNamespacePolicy(t, world)
@@ -186,6 +189,30 @@ func spreadPodWithNewClaim(t *testing.T, world *platform.Platform) {
 		err := world.Client.Create(t.Context(), pod, client.DryRunAll)
 		if spread := pod.Spec.TopologySpreadConstraints; err == nil && (len(spread) == 0 || spread[0].WhenUnsatisfiable != corev1.DoNotSchedule) {
 			return fmt.Errorf("the Pod has the spread %+v, want DoNotSchedule", spread)
+		}
+		return err
+	})
+}
+
+// restorePod copies an injected Pod after its class has moved. Only an admin's copy follows the class.
+func restorePod(t *testing.T, world *platform.Platform) {
+	t.Helper()
+	const namespace = "restored"
+	objects.Must(t, world.ControlPlane.CreateNamespace(t.Context(), namespace, map[string]string{policy.EnforceLabel: "deny", policy.InjectLabel: "true"}))
+	moving := class("moving")
+	objects.Must(t, world.Client.Create(t.Context(), moving))
+
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "db", Annotations: map[string]string{policy.ClassAnnotation: moving.Name}}}
+	pod.Spec.Containers = []corev1.Container{{Name: "main", Image: "app"}}
+	harness.Eventually(t, func() error { return world.Client.Create(t.Context(), pod, client.DryRunAll) })
+
+	move := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"nodeSelector":{"`+zone+`":"dc2"}}}`))
+	objects.Must(t, world.Client.Patch(t.Context(), moving, move))
+	harness.Eventually(t, func() error {
+		restored := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: pod.Name, Annotations: maps.Clone(pod.Annotations)}, Spec: *pod.Spec.DeepCopy()}
+		err := world.Client.Create(t.Context(), restored, client.DryRunAll)
+		if err == nil && restored.Spec.NodeSelector[zone] != "dc2" {
+			return fmt.Errorf("the restored Pod selects %v", restored.Spec.NodeSelector)
 		}
 		return err
 	})
