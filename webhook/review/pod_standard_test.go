@@ -65,3 +65,37 @@ func TestPod_StandardModeConfirmsDenials(t *testing.T) {
 		})
 	}
 }
+
+// The question is a call to the API server, so only a Pod whose verdict it could change may cause it.
+func TestPod_StandardModeAsksAboutCreatorOnlyForRestores(t *testing.T) {
+	restored := map[string]string{"velero.io/restore-name": "nightly"}
+	for name, tt := range map[string]struct {
+		mode   policy.Mode
+		class  string
+		labels map[string]string
+		want   bool
+	}{
+		"restored without its class": {policy.Standard, "dc9", restored, true},
+		"restored with its class":    {policy.Standard, "dc1", restored, false},
+		"not restored":               {policy.Standard, "dc9", nil, false},
+		"in deny mode":               {policy.Deny, "dc9", restored, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			classes := policy.New(class("dc1", "dc1")).WithNamespace("shop", policy.Namespace{Mode: tt.mode, Unlabelled: true})
+			w := &world{classes: classes, liveClasses: classes}
+			asked := false
+			reviewer := review.New(w.begin, w, review.Options{Deployers: w, IsAdmin: func(context.Context, string, review.Creator) bool {
+				asked = true
+				return false
+			}})
+
+			req := &review.Request{Namespace: "shop", Mode: tt.mode, Creator: review.Creator{Username: "velero"}}
+			req.Pod.Metadata = review.Metadata{Labels: tt.labels, Annotations: map[string]string{policy.ClassAnnotation: tt.class}}
+			req.Pod.Spec.NodeSelector = map[string]string{"zone": "dc1", "disk": "ssd"}
+			reviewer.Pod(t.Context(), req)
+			if asked != tt.want {
+				t.Errorf("asked: %t, want %t", asked, tt.want)
+			}
+		})
+	}
+}
