@@ -264,3 +264,19 @@ func TestScan_WaitingRolloutIsNotBlamedOnEarlierDenial(t *testing.T) {
 		}
 	}
 }
+
+func TestScan_WaitingStatefulSetIsNotBlamedOnEarlierDenial(t *testing.T) {
+	t.Parallel()
+	const denial = `{apiVersion: v1, kind: Event, metadata: {name: e, namespace: shop}, type: Warning, source: {component: affinity-webhook},
+  reason: ClassReserved, message: denied, lastTimestamp: "2026-01-01T00:00:00Z", involvedObject: {kind: StatefulSet, name: db}}`
+	pending := clitest.Object("v1", "Pod", "db-0", clitest.OwnedBy("apps/v1", "StatefulSet", "db"),
+		"spec: {"+inPool+"}, status: {conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: untolerated taint}]}")
+	for management, wantDenied := range map[string]bool{"OrderedReady": false, "Parallel": true} {
+		set := clitest.Object("apps/v1", "StatefulSet", "db", "",
+			"spec: {replicas: 2, podManagementPolicy: "+management+", template: {spec: {"+inPool+"}}}, status: {replicas: 1}")
+		_, found := statusFindings(t, poolWorld("", set, pending, denial, sizedNode("p1", "pool: p", tainted)))
+		if slices.Contains(found, "Problem PodsDenied") != wantDenied || !slices.Contains(found, "Problem PendingInClass") {
+			t.Errorf("%s: the findings are %v", management, found)
+		}
+	}
+}
