@@ -59,3 +59,16 @@ func TestRepair_GivesAllowedClassesInStandardMode(t *testing.T) {
 	c.patchNothing(review.RepairManager)
 	c.wantNodes("after the leader's patch", "ab")
 }
+
+// Anyone can choose that field manager, also for a create.
+func TestRepair_ManagerDoesNotAffectCreation(t *testing.T) {
+	c := newDaemonSetCase(t).with("deny named")
+	text := toJSON(t, c.manifest)
+	ctx := decoded.WithSender(t.Context(), decoded.Sender{FieldManager: review.RepairManager})
+	mutation, err := c.reviewer().MutateTemplate(ctx, c.owner.Namespace, "apps", []byte(text), nil, time.Time{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.stored = new(fromYAML[appsv1.DaemonSet](t, apply(t, text, mutation.Patch)))
+	c.wantNodes("after the creation", "b")
+}

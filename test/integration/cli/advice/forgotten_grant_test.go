@@ -50,20 +50,15 @@ func TestDeveloper_FollowsFirstFixAfterForgottenGrant(t *testing.T) {
 				return err
 			})
 			defer n.run(admin, "kubectl delete -n $NS statefulset/app", "")
-			if c.needsPool {
-				n.awaitPending()
-			} else {
-				n.awaitPods(2)
-			}
 
 			for _, actor := range []string{developer, admin} {
-				n.awaitConclusion(actor, "another class only on a condition, and then the grant", func(found finding) bool {
-					return len(found.Fixes) > 1 && strings.HasPrefix(found.Fixes[0].Text, "if it can run") &&
+				n.awaitConclusion(actor, "Denied, with another class only on a condition, and then the grant", func(found finding) bool {
+					return found.Result == "Denied" && len(found.Fixes) > 1 && strings.HasPrefix(found.Fixes[0].Text, "if it can run") &&
 						!strings.Contains(found.Fixes[0].Text, "dc1") && found.Fixes[1].Kind == fix.GrantClass
 				})
 			}
 
-			n.run(developer, "kubectl annotate --overwrite -n $NS statefulset app "+prefix+"class=dc1 && kubectl delete pods -n $NS --all", "")
+			n.run(developer, "kubectl annotate --overwrite -n $NS statefulset app "+prefix+"class=dc1", "")
 			if !c.needsPool {
 				n.awaitRunning("app", "dc1 dc1")
 				return
@@ -85,8 +80,8 @@ func (n *namespace) awaitConclusion(actor, description string, matches func(find
 	harness.Eventually(n.t, func() error {
 		var report struct{ Conclusions []finding }
 		out, err := shell(n.t.Context(), actor, n.name, "affinityctl why statefulset/app -n $NS -o json", "")
-		if err := errors.Join(err, json.Unmarshal(out, &report)); err != nil {
-			return err
+		if invalid := json.Unmarshal(out, &report); invalid != nil { // why also fails for a denied workload
+			return errors.Join(err, invalid)
 		}
 		if !matches(report.Conclusions[0]) {
 			return fmt.Errorf("the %s gets %+v, want %s", actor, report.Conclusions[0], description)

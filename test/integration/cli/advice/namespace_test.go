@@ -43,10 +43,9 @@ func (n *namespace) run(actor, line, input string) {
 	objects.Must(n.t, err)
 }
 
-// Settings that leave the mode to the installation.
 const (
-	unlabelled       = "enforce= inject="
-	withoutInjection = "enforce= inject=false"
+	unlabelled       = "enforce= inject="          // leaves the mode to the installation
+	withoutInjection = "enforce=warn inject=false" // admits Pods outside their class
 )
 
 // configure sets the labels and annotations of the namespace. An empty value leaves a label out.
