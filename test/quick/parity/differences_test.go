@@ -117,6 +117,7 @@ func uncoveredReasons() map[string]string {
 		"TenantInUse":   "a deletion",
 
 		"NodeAgent":          "the server never receives such a Pod; test/integration/admission/clusterwide compares the commands with the API server",
+		"PolicyChanged":      "it needs an edit between the two webhooks, and a command evaluates one state",
 		"RuntimeClassUnread": "the server never returns it for a Pod, which already has its RuntimeClass applied",
 	}
 }

@@ -29,7 +29,9 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	harness.Main(m, &cp, optionalPlugins(), func(ctx context.Context) error {
+	options := optionalPlugins()
+	options.WebhookClientCertificate = true // without it, a dry run shows no names
+	harness.Main(m, &cp, options, func(ctx context.Context) error {
 		installed, err := platform.Install(ctx, cp, platform.Options{})
 		if err == nil {
 			api = installed.Client
