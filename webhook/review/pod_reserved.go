@@ -13,6 +13,10 @@ import (
 // reviewReservedNodes evaluates a request that is ReservedNodesOnly. old is nil unless it is an update.
 func reviewReservedNodes(ctx context.Context, g *gather.Gatherer, req *Request, old *Pod) Verdict {
 	kind := req.kindForValidation()
+	// A restored Pod that waits is checked when it loses its gate. A failed read must not cost it its data now.
+	if old == nil && req.as(kind).HasRestoreGate() {
+		return Verdict{Kind: NotGoverned, Reason: NoClass}
+	}
 	if old != nil {
 		// Removing the last gate lets the Pod be scheduled, so all its tolerations count. Any other update can
 		// reach reserved nodes only by adding tolerations. It is a TolerationChange, even if it adds none.

@@ -1,7 +1,6 @@
 package review_test
 
 import (
-	"context"
 	"errors"
 	"testing"
 
@@ -21,12 +20,6 @@ func TestPod_StandardModeConfirmsDenials(t *testing.T) {
 	ownerIsGone := func(r *review.Request) {
 		r.Pod.Metadata.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "gone", UID: "gone", Controller: new(true)}}
 	}
-	restoredBy := func(user string) func(*review.Request) {
-		return func(r *review.Request) {
-			r.Creator.Username = user
-			r.Pod.Metadata.Labels = map[string]string{"velero.io/restore-name": "nightly"}
-		}
-	}
 
 	for name, tt := range map[string]struct {
 		cached, live *policy.Snapshot
@@ -42,16 +35,10 @@ func TestPod_StandardModeConfirmsDenials(t *testing.T) {
 		"the confirming read fails":                   {cached: withoutClass, liveErr: timeout, want: review.Unknown},
 		"it fails under the label warn":               {cached: labelled, liveErr: timeout, want: review.Warned},
 		"it fails for a Pod that the cache admits":    {cached: withClass, liveErr: timeout, change: ownerIsGone, want: review.Warned},
-		"an admin restores the Pod":                   {cached: withoutClass, live: withoutClass, change: restoredBy("admin"), want: review.Warned},
-		"an admin restores it, and the read fails":    {cached: withoutClass, liveErr: timeout, change: restoredBy("admin"), want: review.Warned},
-		"a tenant copies Velero's label":              {cached: withoutClass, live: withoutClass, change: restoredBy("tenant"), want: review.Denied},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := &world{classes: tt.cached, liveClasses: tt.live, liveClassesErr: tt.liveErr}
-			reviewer := review.New(w.begin, w, review.Options{
-				Deployers: w,
-				IsAdmin:   func(_ context.Context, _ string, user review.Creator) bool { return user.Username == "admin" },
-			})
+			reviewer := review.New(w.begin, w, review.Options{Deployers: w})
 
 			req := &review.Request{Namespace: "shop", Mode: policy.Warn}
 			req.Pod.Metadata.Annotations = map[string]string{policy.ClassAnnotation: "dc1"}
@@ -61,40 +48,6 @@ func TestPod_StandardModeConfirmsDenials(t *testing.T) {
 			}
 			if got := reviewer.Pod(t.Context(), req); got.Kind != tt.want {
 				t.Errorf("got %s (%s): %s; want %s", got.Kind, got.Reason, got.Message, tt.want)
-			}
-		})
-	}
-}
-
-// The question is a call to the API server, so only a Pod whose verdict it could change may cause it.
-func TestPod_StandardModeAsksAboutCreatorOnlyForRestores(t *testing.T) {
-	restored := map[string]string{"velero.io/restore-name": "nightly"}
-	for name, tt := range map[string]struct {
-		mode   policy.Mode
-		class  string
-		labels map[string]string
-		want   bool
-	}{
-		"restored without its class": {policy.Standard, "dc9", restored, true},
-		"restored with its class":    {policy.Standard, "dc1", restored, false},
-		"not restored":               {policy.Standard, "dc9", nil, false},
-		"in deny mode":               {policy.Deny, "dc9", restored, false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			classes := policy.New(class("dc1", "dc1")).WithNamespace("shop", policy.Namespace{Mode: tt.mode, Unlabelled: true})
-			w := &world{classes: classes, liveClasses: classes}
-			asked := false
-			reviewer := review.New(w.begin, w, review.Options{Deployers: w, IsAdmin: func(context.Context, string, review.Creator) bool {
-				asked = true
-				return false
-			}})
-
-			req := &review.Request{Namespace: "shop", Mode: tt.mode, Creator: review.Creator{Username: "velero"}}
-			req.Pod.Metadata = review.Metadata{Labels: tt.labels, Annotations: map[string]string{policy.ClassAnnotation: tt.class}}
-			req.Pod.Spec.NodeSelector = map[string]string{"zone": "dc1", "disk": "ssd"}
-			reviewer.Pod(t.Context(), req)
-			if asked != tt.want {
-				t.Errorf("asked: %t, want %t", asked, tt.want)
 			}
 		})
 	}

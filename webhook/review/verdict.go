@@ -41,6 +41,7 @@ const (
 	ContractBroken  = verdict.ContractBroken  // Denied 403, Warned, or Allowed in audit
 	Exempt          = verdict.Exempt          // Allowed
 	Gated           = verdict.Gated           // Allowed: evaluated when the last gate is removed
+	RestoreWaits    = verdict.RestoreWaits    // Warned: a restored Pod waits behind a scheduling gate
 	ClassChanging   = verdict.ClassChanging   // Allowed: satisfies the release's previous class during a change
 	FenceKept       = verdict.FenceKept       // Allowed: has no class, and is inside the fence
 	FenceBroken     = verdict.FenceBroken     // Denied 403, Warned, or Allowed in audit

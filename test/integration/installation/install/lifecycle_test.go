@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
@@ -72,15 +73,15 @@ func waitForMode(t *testing.T, mode string) {
 
 	violating := podInZone("unlabelled", "dc1", nil)
 	violating.Spec.NodeSelector[corev1.LabelOSStable] = "other"
-	// Of the modes that deny the violating Pod, only deny mode also denies it if it looks restored from a backup.
-	restored := violating.DeepCopy()
-	restored.Labels = map[string]string{"velero.io/restore-name": "nightly"}
+	// Of the modes that deny the violating Pod, only deny mode also denies it if its owner is missing.
+	orphan := violating.DeepCopy()
+	orphan.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "gone", UID: "gone"}}
 
-	for pod, isDenied := range map[*corev1.Pod]bool{violating: mode != "warn", restored: mode == "deny"} {
+	for pod, isDenied := range map[*corev1.Pod]bool{violating: mode != "warn", orphan: mode == "deny"} {
 		harness.Eventually(t, func() error {
 			err := cluster.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll)
-			if isDenied && !apierrors.IsForbidden(err) {
-				return fmt.Errorf("want a denial in %s mode of the Pod with the labels %v, got: %w", mode, pod.Labels, err)
+			if isDenied && !apierrors.IsForbidden(err) && !apierrors.IsConflict(err) {
+				return fmt.Errorf("want a denial in %s mode of the Pod with the owners %v, got: %w", mode, pod.OwnerReferences, err)
 			}
 			if isDenied {
 				return nil

@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
@@ -280,8 +281,10 @@ func createClassLate(t *testing.T, world *platform.Platform) {
 	job := &batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{Template: *spec.Template.DeepCopy()}}
 	job.Spec.Template.Annotations = map[string]string{policy.ClassAnnotation: "never"}
 	job.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever
+	restored := &corev1.Pod{ObjectMeta: *meta.DeepCopy(), Spec: spec.Template.Spec}
+	restored.Labels = map[string]string{affinityclass.RestoreLabel: "nightly"}
 	set := &appsv1.DaemonSet{ObjectMeta: *meta.DeepCopy(), Spec: appsv1.DaemonSetSpec{Selector: spec.Selector, Template: spec.Template}}
-	for _, object := range []client.Object{job, set, class("late")} {
+	for _, object := range []client.Object{job, set, restored, class("late")} {
 		if err := world.Client.Create(t.Context(), object); err != nil {
 			t.Fatal(err)
 		}

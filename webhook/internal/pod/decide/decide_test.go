@@ -64,9 +64,6 @@ type pod struct {
 
 	namespaceMode  policy.Mode // in the policy; the default is deny
 	clusterDefault string
-	restored       bool // it has Velero's label
-	hasOwner       bool
-	byAdmin        bool
 	confirms       bool // the cached data has rejected it
 }
 
@@ -122,12 +119,6 @@ func (p pod) describe(t *testing.T) *gather.Description {
 		terms := &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchFields: byName}}}
 		req.Pod.Spec.Affinity = &affinityclass.Affinity{NodeAffinity: &affinityclass.NodeAffinity{Required: terms}}
 	}
-	if p.restored {
-		req.Pod.Metadata.Labels = map[string]string{"velero.io/restore-name": "nightly"}
-	}
-	if p.hasOwner {
-		req.Pod.Metadata.OwnerReferences = []metav1.OwnerReference{{Kind: "ReplicaSet", Name: "web"}}
-	}
 	req.Pod.Spec.Host = p.host
 	if p.template != "" {
 		req.Kind = gather.PodTemplate
@@ -137,7 +128,7 @@ func (p pod) describe(t *testing.T) *gather.Description {
 		p.owners = lineage.Unmanaged{}
 	}
 	d := gather.Describe(req, &gather.Settings{}, p.owners)
-	d.PolicyErr, d.CreatorIsAdmin, d.ConfirmsDenial = p.policyErr, p.byAdmin, p.confirms
+	d.PolicyErr, d.ConfirmsDenial = p.policyErr, p.confirms
 	if p.policyErr == nil {
 		d = d.WithPolicy(policies)
 	}

@@ -117,21 +117,6 @@ func TestStandard_LenientClassesAndWaivers(t *testing.T) {
 	}.runStandard(t)
 }
 
-func TestStandard_AdmitsPodThatAnAdminRestores(t *testing.T) {
-	const velero = true
-	missing, tolerated := denied(verdict.ClassNotFound), unevaluated(verdict.ClassNotFound)
-	podCases{
-		"by Velero":                   {pod{class: "dc9", restored: velero, byAdmin: true}, tolerated},
-		"from a dump":                 {pod{annotations: recorded(`{"classes":["dc9"]}`), byAdmin: true}, tolerated},
-		"by another user":             {pod{class: "dc9", restored: velero}, missing},
-		"not restored":                {pod{class: "dc9", byAdmin: true}, missing},
-		"with an owner":               {pod{class: "dc9", restored: velero, byAdmin: true, hasOwner: true}, missing},
-		"whose recorded class exists": {pod{annotations: recorded(`{"classes":["dc1"]}`), byAdmin: true}, denied(verdict.ContractBroken, decide.OutsideClass)},
-		"whose missing class is not recorded": {
-			pod{annotations: map[string]string{policy.ClassAnnotation: "dc9", "affinity.cozystack.io/injected": `{"classes":["dc1"]}`}, byAdmin: true}, missing},
-	}.runStandard(t)
-}
-
 func TestStandard_FailedRead(t *testing.T) {
 	podCases{
 		"of the policy":            {pod{class: "dc1", policyErr: errTimeout}, unevaluated(verdict.ClassUnreadable)},
