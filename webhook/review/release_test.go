@@ -179,3 +179,33 @@ func TestRelease_DerivesClass(t *testing.T) {
 		})
 	}
 }
+
+func TestRelease_RestoredBeforeItsTenantOrClass(t *testing.T) {
+	const restored = `"velero.io/restore-name":"nightly"`
+	source := tenantWorld()
+	withoutTenant := policy.New(simple("dc1"), simple("dc2")).WithNamespace(atHome, policy.Namespace{Mode: policy.Deny, Tenant: true})
+	narrowed := source.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{"dc1"}})
+
+	for name, tt := range map[string]struct {
+		label, values string
+		target        *policy.Snapshot
+		want          string // the derived fields, or empty for a denial
+	}{
+		"a named class":             {restored, `"affinityClass":"dc2"`, withoutTenant, "dc2/explicit/"},
+		"the Tenant's default":      {restored, "", withoutTenant, "dc1/default/"},
+		"a missing class":           {restored, `"affinityClass":"dc2"`, source.classes.Without("dc2"), "dc2/explicit/"},
+		"a class that is forbidden": {restored, `"affinityClass":"dc2"`, narrowed, ""},
+		"not restored":              {`"app":"web"`, `"affinityClass":"dc2"`, withoutTenant, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			saved, _ := admit(t, source, atHome, "", `{"metadata":{"name":"web","labels":{`+tt.label+`}},"spec":{"values":{`+tt.values+`}}}`)
+			got, v := admit(t, &world{classes: tt.target, liveClasses: tt.target}, atHome, "", saved)
+			if v.Admits() != (tt.want != "") {
+				t.Fatalf("got %s: %s", v.Kind, v.Message)
+			}
+			if v.Admits() && (!strings.HasPrefix(derivedFields(t, got), tt.want) || got != saved) {
+				t.Errorf("got %s, want %s as it was saved: %s", got, tt.want, saved)
+			}
+		})
+	}
+}

@@ -82,3 +82,29 @@ func TestTenant_NarrowingNamesWhatLosesAClass(t *testing.T) {
 		}
 	}
 }
+
+func TestTenant_RestoredBeforeItsParentOrClass(t *testing.T) {
+	for name, tt := range map[string]struct {
+		namespace, class string
+		isUpdate         bool
+		want             review.Kind
+	}{
+		"its parent is missing":        {namespace: "tenant-gone", class: "dc1", want: review.Warned},
+		"its class is missing":         {namespace: "tenant-root", class: "dc9", want: review.Warned},
+		"its parent forbids the class": {namespace: "tenant-narrow", class: "dc2", want: review.Denied},
+		"an update":                    {namespace: "tenant-root", class: "dc9", isUpdate: true, want: review.Denied},
+	} {
+		w := tenantWorld()
+		w.classes = w.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "narrow", Allowed: []string{"dc1"}})
+		w.liveClasses = w.classes
+
+		req := &review.TenantRequest{Namespace: tt.namespace, Object: newTenant("lab", "", tt.class)}
+		req.Object.Labels = map[string]string{"velero.io/restore-name": "nightly"}
+		if tt.isUpdate {
+			req.Old = newTenant("lab", "")
+		}
+		if v := review.New(w.begin, w, review.Options{}).Tenant(t.Context(), req); v.Kind != tt.want {
+			t.Errorf("%s: got %s, want %s: %s", name, v.Kind, tt.want, v.Message)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/fix"
@@ -71,12 +72,24 @@ func (r *Reviewer) Tenant(ctx context.Context, req *Request) verdict.Verdict {
 			return verdict.Deny(v, verdict.PolicyUnread(err))
 		}
 		if d := req.checkClasses(live); d != nil {
-			return verdict.Deny(v, classref.Suggest(ctx, r.Policies, req.Namespace, d))
+			v = verdict.Deny(v, classref.Suggest(ctx, r.Policies, req.Namespace, d))
+			if req.isRestoredEarly(live, d) {
+				return verdict.AdmitWithWarning(v, "admitted because it is being restored")
+			}
+			return v
 		}
 	}
 
 	v.Warnings = r.narrowingWarnings(req, before)
 	return v
+}
+
+// isRestoredEarly reports whether a restored Tenant is denied only because its parent or a class is yet to be restored.
+// Velero would not try again. A forged label gains nothing, because the lists of all parents apply when they are read.
+func (req *Request) isRestoredEarly(policies *policy.Snapshot, denial *verdict.Denial) bool {
+	_, isRestored := req.Object.Labels[affinityclass.RestoreLabel]
+	lacksParent := policies.WithTenant(req.tenant()).Tenancy(req.governedNamespace()).Missing
+	return req.Old == nil && isRestored && (lacksParent || denial.Missing != "")
 }
 
 // tenant converts the object for package policy.
