@@ -19,6 +19,20 @@ func exemption(name, spec string) object {
 	return parseYAML(fmt.Sprintf("{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: %s}, spec: {reason: it cannot carry a selector, %s}}", name, spec))[0]
 }
 
+// restoreScenario has restored Pods that wait, with and without their class.
+func restoreScenario() *scenario {
+	w := &scenario{name: "restores", objects: append(classes(), namespace("shop", "affinity.cozystack.io/enforce: deny"), namespace("soft", "affinity.cozystack.io/enforce: warn"))}
+	for _, in := range []string{"shop", "soft"} {
+		for _, class := range []string{"dc1", "gone"} {
+			obj := pod(in, "of-"+class, "", "{containers: [{name: c, image: i}], schedulingGates: [{name: affinity.cozystack.io/restore}]}")
+			metadata := obj["metadata"].(object)
+			metadata["labels"], metadata["annotations"] = object{"velero.io/restore-name": "nightly"}, object{"affinity.cozystack.io/class": class}
+			w.cases = append(w.cases, &testCase{about: "restore", object: obj})
+		}
+	}
+	return w
+}
+
 // exemptionScenario has Pods created by users that exemptions name, with and without --creator.
 func exemptionScenario() *scenario {
 	w := &scenario{name: "exemptions", objects: append(classes(), namespace("shop", "affinity.cozystack.io/enforce: deny"), namespace("soft", "affinity.cozystack.io/enforce: warn"),

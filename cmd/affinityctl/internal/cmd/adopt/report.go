@@ -126,6 +126,8 @@ type UndoReport struct {
 	// LosesPods is set if nothing is undone, because these DaemonSets would lose an injected toleration at their next
 	// apply, and with it their running Pods.
 	LosesPods []conclusion.Workload `json:"losesPods,omitempty"`
+	// Waiting is set if nothing is undone, because these restored Pods wait for the server to give them their class.
+	Waiting []conclusion.Workload `json:"waiting,omitempty"`
 	// LosesClass lists the workloads that get their class by injection, so that their new Pods would no longer get it.
 	// They do not stop the undo.
 	LosesClass []ClassLoss `json:"losesClass,omitempty"`
@@ -136,7 +138,7 @@ type UndoReport struct {
 }
 
 func (r *UndoReport) failed() bool {
-	return r.Blocking != nil || r.Stranded != nil || len(r.LosesPods) > 0
+	return r.Blocking != nil || r.Stranded != nil || len(r.LosesPods) > 0 || len(r.Waiting) > 0
 }
 
 func (r *UndoReport) namespace() string { return r.Namespace }

@@ -105,6 +105,11 @@ func (it *Item) NextInjection() *affinityclass.Injection { return it.NextFacts()
 // HasComplaint reports whether the verdict names a problem, such as a denial or a violation that was tolerated.
 func (it *Item) HasComplaint() bool { return it.Message != "" }
 
+// WaitsAfterRestore reports whether a restored Pod has the server's scheduling gate, or would get it.
+func (it *Item) WaitsAfterRestore() bool {
+	return it.Reason == review.RestoreWaits
+}
+
 // IsDenied reports whether the server denies the Pod. An Unknown verdict counts as a denial if its cause is that
 // the server may not read the Pod's owner.
 func (it *Item) IsDenied() bool {

@@ -92,12 +92,13 @@ func effectOf(c *inventory.Cluster, namespace string, r *Review) *Effect {
 	v := r.Verdict
 	effect := Ungoverned(c, namespace)
 	isGoverned := effect == nil
-	hasProblem := v.Wrong()                                         // a denial, or a violation that was tolerated
-	reachesReservedNodes := v.Facts.ReservedNodesOnly && hasProblem // reserved nodes are protected in every namespace
+	hasProblem := v.Wrong()                                                 // a denial, or a violation that was tolerated
+	reachesReservedNodes := v.Facts.ReservedNodesOnly && hasProblem         // reserved nodes are protected in every namespace
+	hasRestoreGate := v.Reason == review.RestoreWaits && r.Evaluated.Stored // the gate stays if its namespace is excluded
 	switch {
 	case v.Reason == review.NodeAgent: // the API server does not send this DaemonSet's Pod to the webhook
 		effect = cmp.Or(effect, &Effect{Verdict: review.NotGoverned})
-	case isGoverned || reachesReservedNodes:
+	case isGoverned || reachesReservedNodes || hasRestoreGate:
 		effect = Governed(v)
 	}
 

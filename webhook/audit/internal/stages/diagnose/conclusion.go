@@ -53,6 +53,9 @@ func concludeAll(d *Diagnosis) {
 			ofVerdicts = append(ofVerdicts, s.prediction)
 		}
 		s.Conclusion = conclude(slices.Concat(ofVerdicts, byObject[w.Object], ofStorage[w], []*Finding{s.prediction}))
+		if s.Denied != nil && s.Denied.Kind == RestoreWaits { // a Pod that waits now matters more than any prediction
+			s.Conclusion.Finding, s.Conclusion.Outcome = s.Denied, OutcomePending
+		}
 	}
 }
 
