@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/test/framework/platform"
 	"github.com/cozystack/affinityclass/test/integration/delivery/charts"
 )
 
@@ -50,19 +51,17 @@ func TestBackup_RestoredPodsRunOnOtherNodes(t *testing.T) {
 		objects.Must(t, errors.Join(velero.rejected...))
 	}
 
-	// The Tenant lab comes before its parent, so this step is repeated.
-	admin.follow(step("### 2."))
-	complete("### 2.")
-
-	admin.succeed(`kubectl patch affinityclass general --type=merge -p '{"spec":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"nodegroup","operator":"In","values":["shared"]}]}]}}'
-kubectl patch affinityclass cache --type=merge -p '{"spec":{"nodeSelector":{"pool":null,"nodegroup":"memory"}}}'`)
-	complete("### 3.")
-	complete("### 4.")
+	// Pods come before classes, releases before Tenants, and the Tenant lab before its parent.
+	admin.succeed(`echo '{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"cache"},"spec":{"nodeSelector":{"nodegroup":"memory"}}}' | kubectl create -f -`)
 	complete("## Delivered classes")
+	admin.expect("kubectl get pod stateful-0 -n bank -o 'jsonpath={.spec.schedulingGates[*].name}'", "affinity.cozystack.io/restore")
+
+	admin.succeed(`kubectl patch affinityclass general --type=merge -p '{"spec":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"nodegroup","operator":"In","values":["shared"]}]}]}}'`)
+	complete("### 3.")
 	admin.succeed("kubectl get storageclass archive")
 
-	// The command of step 5 differs only in that it lacks the modifiers.
-	if command := strings.TrimSpace(fencedBlock.FindStringSubmatch(step("### 5."))[2]); !strings.Contains(step("## Delivered classes"), command+" --resource-modifier") {
+	// The command of step 2 differs only in that it lacks the modifiers.
+	if command := strings.TrimSpace(fencedBlock.FindStringSubmatch(step("### 2."))[2]); !strings.Contains(step("## Delivered classes"), command+" --resource-modifier") {
 		t.Errorf("the command for delivered classes does not extend %s", command)
 	}
 
@@ -76,6 +75,8 @@ kubectl patch affinityclass cache --type=merge -p '{"spec":{"nodeSelector":{"poo
 		admin.expect("kubectl get pods -l job-name=queued -o 'jsonpath={.items[*].spec.nodeName}' -n "+namespace, "nvme")
 	}
 
+	admin.expect(`kubectl get helmrelease by-default -n tenant-acme-lab -o 'jsonpath={.metadata.labels.apps\.cozystack\.io/affinity-class}'`, "fast")
+
 	// The stand-in for the database operator cannot adopt a Pod.
 	admin.succeed("kubectl delete clusters.postgresql.cnpg.io -A --all")
 	objects.Must(t, charts.Run(t.Context(), admin.server.ControlPlane, charts.Examples))
@@ -84,7 +85,43 @@ kubectl patch affinityclass cache --type=merge -p '{"spec":{"nodeSelector":{"poo
 		admin.expect("kubectl get statefulset delivered -o 'jsonpath={.spec.template.spec.nodeSelector}' -n "+namespace, `{"nodegroup":"memory"}`)
 	}
 	awaitRunning(admin, want)
-	complete("### 6.")
+	complete("### 4.")
+}
+
+func TestBackup_AdminReleasesPodsWithoutServer(t *testing.T) {
+	t.Parallel()
+	admin := startWithPools(t, nil, "pool", "fast", "cache", "other")
+	admin.succeed(`kubectl taint node fast dedicated:NoSchedule
+kubectl wait --for=create serviceaccount/default
+for class in fast cache gone; do
+	kubectl run $class --image=app -l app=$class,velero.io/restore-name=nightly \
+		--annotations='affinity.cozystack.io/injected={"classes":["'$class'"],"sources":{"'$class'":"annotation"},"nodeSelector":{"pool":"old"}}' \
+		--overrides='{"spec":{"nodeSelector":{"pool":"old"}}}'
+done`)
+	if output, err := admin.run("affinityctl adopt default --undo"); err == nil || !strings.Contains(output, "restored Pods still wait for their class") {
+		t.Errorf("adopt --undo while Pods wait: %v\n%s", err, output)
+	}
+
+	// The admission policies stay, as they do if a tool does not prune them.
+	objects.Must(t, admin.server.ControlPlane.Terminate(platform.Server))
+	admin.succeed("kubectl delete mutatingwebhookconfigurations,validatingwebhookconfigurations,clusterrolebindings -l app.kubernetes.io/name=affinity-webhook")
+	admin.await(`kubectl apply -f - <<END
+---
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: fast}, spec: {nodeSelector: {pool: fast}, tolerations: [{key: dedicated, operator: Exists}]}}
+---
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: cache},
+  spec: {nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: In, values: [cache]}]}, {matchExpressions: [{key: cache, operator: Exists}]}]}}
+END`)
+	admin.await(`kubectl patch pod fast --dry-run=server -p '{"spec":{"schedulingGates":null}}'`)
+
+	release := section(t, backupPage, "## Release Pods without the server")
+	admin.follow(release)
+	awaitRunning(admin, map[string]string{"default/fast": "fast", "default/cache": "cache"})
+	admin.expect("kubectl get pod gone -o 'jsonpath={.spec.schedulingGates[*].name}'", "affinity.cozystack.io/restore")
+
+	admin.succeed("kubectl annotate pod gone affinity.cozystack.io/class=cache")
+	admin.follow(release)
+	awaitRunning(admin, map[string]string{"default/fast": "fast", "default/cache": "cache", "default/gone": "cache"})
 }
 
 // startWithPools starts a cluster with one node for each pool. The node has the name of its pool, also as the label key.
@@ -104,7 +141,7 @@ func startWithPools(t *testing.T, velero *veleroStandIn, key string, pools ...st
 
 // expectedNodes maps each workload of the example to its node, given the nodes of the three classes.
 func expectedNodes(general, fast, cache string) map[string]string {
-	nodes := map[string]string{"tenant-acme/plain": fast, "tenant-acme-lab/plain": fast}
+	nodes := map[string]string{"tenant-acme/plain": fast, "tenant-acme-lab/plain": fast, "tenant-acme-lab/by-default": fast}
 	for _, namespace := range []string{"shop", "bank"} {
 		for _, name := range []string{"named", "released", "stateful", "bare", "operated"} {
 			nodes[namespace+"/"+name] = fast

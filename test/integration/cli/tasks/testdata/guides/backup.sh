@@ -49,6 +49,11 @@ for name in shop bank; do
 END
 done
 for name in shop bank tenant-acme tenant-acme-lab; do kubectl create deployment plain -n $name --image=app; done
+kubectl apply -n tenant-acme-lab -f - <<END
+---
+{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: by-default},
+  spec: {interval: 1h, values: {replicas: 1}, chart: {spec: {chart: web, $source}}}}
+END
 
 # A cluster-scoped object that is not part of the policy.
 kubectl apply -f - <<END
