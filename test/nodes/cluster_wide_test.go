@@ -79,7 +79,7 @@ func (c *cluster) checkRefused(t *testing.T, text string, flags ...string) {
 	}
 }
 
-// installAgain installs the defaults in a cluster that has classes already, and recovers from outages.
+// installAgain installs the defaults in a cluster that has classes already.
 func (c *cluster) installAgain(t *testing.T, image string) {
 	skipClusterWideWithoutOwnCluster(t)
 	_, _, withDefaults := clusterWideProbes()
@@ -88,7 +88,6 @@ func (c *cluster) installAgain(t *testing.T, image string) {
 	c.withClusterWideClasses(t, func() {
 		c.helmStep(t, "install", validWithoutServer, "install", c.chart(), helmProvider, image)
 		podstream.WaitUntilEnforced(t, c, withDefaults)
-		step(t, "recovery", c.recoverFromOutages)
 
 		c.helmStep(t, "waitForServer off", validWithoutServer, "upgrade", c.chart(), "--reuse-values", "--set=waitForServer=false")
 		c.helmStep(t, "waitForServer on", validWithoutServer, "rollback")

@@ -255,8 +255,7 @@ func (c *cluster) uninstall(t *testing.T) {
 	podstream.Check(t, podstream.During(c, probes, streamInterval, func() { c.removeRelease(t, c.chart()) }), nil)
 }
 
-// removeRelease uninstalls the chart as the manual says. With a stored time limit, the next installation would start
-// as an outage.
+// removeRelease uninstalls the chart as the manual says.
 func (c *cluster) removeRelease(t *testing.T, chart string) {
 	t.Helper()
 	c.helm(t, "upgrade", chart, "--reuse-values", "--set=waitForServer=false")

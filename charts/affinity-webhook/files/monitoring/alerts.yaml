@@ -12,8 +12,7 @@ groups:
           summary: No replica of the affinity webhook is running
           description: >-
             No replica of the server is up, so Pods cannot be created in namespaces in deny mode. With
-            waitForServer, other Pods that may need the server are rejected for 9 to 14 minutes, and can then start without
-            their class. See docs/operations/outages.md.
+            waitForServer, other Pods that may need the server are rejected too. See docs/operations/outages.md.
       - alert: AffinityWebhookUnreachable
         # These are metrics of the API server. It counts a failed call in one of them, by failurePolicy.
         expr: >-
@@ -26,8 +25,8 @@ groups:
           summary: The API server cannot call the affinity webhook
           description: >-
             The API server cannot call the server, although replicas may be running. Pods in deny mode are
-            rejected. With waitForServer, other Pods that may need the server are rejected for
-            9 to 14 minutes, and can then start without their class. Run affinityctl status, and check the
+            rejected. With waitForServer, other Pods that may need the server are rejected too.
+            Run affinityctl status, and check the
             certificate, the Service and the network policy. This alert works only if Prometheus scrapes the API server.
       - alert: AffinityPodsWaiting
         expr: sum(rate(apiserver_validating_admission_policy_check_total{policy=~".*-wait-for-server",enforcement_action="deny"}[5m])) > 0
@@ -37,8 +36,8 @@ groups:
         annotations:
           summary: New Pods are rejected because the affinity webhook does not answer
           description: >-
-            The server is down, is overloaded or cannot read the owners of some Pods. Those Pods are rejected for
-            9 to 14 minutes, and can then start without their class. See docs/operations/outages.md. This alert works
+            The server is down, is overloaded or cannot read the owners of some Pods. Those Pods are rejected until
+            it recovers. See docs/operations/outages.md. This alert works
             only if Prometheus scrapes the API server.
       - alert: AffinityWebhookCannotTell
         expr: sum(rate(affinity_review_total{verdict="Unknown"}[5m])) > 0

@@ -189,7 +189,7 @@ func TestWait_DeniedWorkloadStaysRejected(t *testing.T) {
 	for namespace, class := range map[string]string{"misspelled": "sprae", "malformed": "Spare!", "reserved": "gpu"} {
 		c.createNamespace(t, namespace, "")
 		c.expect(t, 0, "created", namingClass(class, workload("ReplicaSet", namespace, "web", "")), create)
-		c.await(t, 0, `"usesClasses":true.*waitUntil`, "", outageOf(namespace))
+		c.await(t, 0, `"usesClasses":true`, "", outageOf(namespace))
 	}
 	podstream.WaitUntilPodsWouldWait(t, c.Client, "misspelled")
 

@@ -2,6 +2,7 @@ package clusterwide_test
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -10,7 +11,6 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	waits      = `did not answer.* rejected until 20\S+Z, .*kubectl delete validatingadmissionpolicybinding affinity-webhook-wait-for-server`
+	waits      = `did not answer.* kubectl label namespace \S+ affinity.cozystack.io/enforce=warn .*is forbidden: exceeded quota:`
 	selectsGPU = toleratesGPU + "nodeSelector: {pool: gpu}"
 	oneOff     = "restartPolicy: Never, "
 	// blockedPort is a loopback address on which nothing listens.
@@ -50,20 +50,13 @@ func startWaiting(t *testing.T) cluster {
 	c.awaitNodes(t, "shop", "web", "spare")
 
 	podstream.WaitUntilPodsWouldWait(t, c.Client, "guest")
-	c.await(t, 0, "would be rejected for 9 to 14 minutes in orders, shop(,| and) storage", "", "affinityctl status -o json")
-	c.expect(t, 0, "most Pods wait 9 to 14 minutes in [0-9]+ namespaces", "", "affinityctl status")
+	c.await(t, 0, "would be rejected until the server is back in orders, shop(,| and) storage", "", "affinityctl status -o json")
+	c.expect(t, 0, "most Pods wait in [0-9]+ namespaces", "", "affinityctl status")
 	return c
 }
 
 func outageOf(namespace string) string {
 	return "kubectl get namespaceaffinity namespace -o jsonpath={.status.outage} -n " + namespace
-}
-
-// endWaitIn stands in for the passing of time.
-func (c cluster) endWaitIn(t *testing.T, namespace string, remaining time.Duration) {
-	t.Helper()
-	patch := fmt.Sprintf(`{"status":{"outage":{"waitUntil":%q}}}`, time.Now().Add(remaining).UTC().Format(time.RFC3339))
-	c.expect(t, 0, "patched", "", "kubectl patch namespaceaffinity namespace --type=merge -n "+namespace+" -p "+patch)
 }
 
 // pointWebhooks makes the API server call url for the entries of one template.
@@ -74,27 +67,29 @@ func (c cluster) pointWebhooks(t *testing.T, template, url string) {
 	objects.Must(t, c.Point(t.Context(), url, configurations...))
 }
 
-func TestWait_ShortOutageMisplacesNoPod(t *testing.T) {
+func TestWait_OutageMisplacesNoPod(t *testing.T) {
 	c := startWaiting(t)
 	c.await(t, 0, "^{}$", "", "kubectl get validatingadmissionpolicy affinity-webhook-wait-for-server -o jsonpath={.status.typeChecking}")
 	c.expect(t, 0, `{"apps.cozystack.io/affinity-class":"general"}$`, pod("guest", "p", ""), dryRun+" -o jsonpath={.metadata.labels}")
 
 	objects.Must(t, c.ControlPlane.Kill(platform.Server))
+	// Release 0.15.0 admitted every Pod after this time.
+	for _, namespace := range []string{"shop", "orders", "guest", "storage"} {
+		c.expect(t, 0, "patched", "", `kubectl patch namespaceaffinity namespace --type=merge -p {"status":{"outage":{"waitUntil":"2020-01-01T00:00:00Z"}}} -n `+namespace)
+	}
 	for _, waiting := range []string{
 		pod("shop", "p", ""), pod("orders", "p", ""), pod("storage", "p", ""),
 		pod("guest", "p", selectsGPU), pod("guest", "p", toleratesAll),
 		withMetadata(pod("guest", "p", ""), "annotations: {affinity.cozystack.io/class: spare}"),
 		pod("shop", "p", hostPath), pod("guest", "p", hostPath+selectsGPU), pod("guest", "p", "nodeName: spare"),
 		pod("guest", "p", oneOff+selectsGPU), pod("guest", "p", oneOff+"nodeName: gpu"), ownedBy("batch/v1", "Job", pod("shop", "p", oneOff)),
-		pod("shop", "p", oneOff+"volumes: [{name: v, persistentVolumeClaim: {claimName: v}}]"),
-		pod("shop", "p", oneOff+"volumes: [{name: v, ephemeral: {volumeClaimTemplate: {spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}}]"),
+		pod("shop", "p", oneOff), pod("shop", "p", "restartPolicy: OnFailure"), pod("orders", "p", oneOff+"nodeName: gpu"),
 	} {
 		c.expect(t, 1, waits, waiting, dryRun)
 	}
 	for _, admitted := range []string{
 		pod("guest", "p", ""), pod("guest", "p", "tolerations: [{key: gpu, operator: Exists, effect: NoExecute}]"),
-		pod("shop", "p", oneOff), pod("shop", "p", "restartPolicy: OnFailure"), pod("orders", "p", oneOff+"nodeName: gpu"),
-		ownedBy("apps/v1", "DaemonSet", pod("shop", "p", hostPath+toleratesAll)),
+		pod("guest", "p", oneOff), ownedBy("apps/v1", "DaemonSet", pod("shop", "p", hostPath+toleratesAll)),
 		pod("shop", "p", "hostNetwork: true"), pod("shop", "p", "priorityClassName: system-cluster-critical"),
 	} {
 		c.expect(t, 0, "created", admitted, dryRun)
@@ -125,27 +120,39 @@ func TestWait_ShortOutageMisplacesNoPod(t *testing.T) {
 		c.expect(t, 0, "created", pod("orders", "p", selectsGPU), dryRun)
 		c.expect(t, 0, "created", pod("guest", "p", toleratesAll), dryRun)
 	})
-	t.Run("the label and the limit end the wait", func(t *testing.T) {
+	t.Run("the printed command frees only its namespace", func(t *testing.T) {
 		objects.Must(t, c.ControlPlane.Kill(platform.Server))
-		c.expect(t, 0, "labeled", "", "kubectl label namespace shop affinity.cozystack.io/enforce=warn")
+		_, rejection := c.run(t, pod("shop", "p", ""), dryRun)
+		command := regexp.MustCompile(`kubectl label \S+ \S+ \S+`).FindString(rejection)
+		if command == "" {
+			t.Fatalf("the rejection has no command: %s", rejection)
+		}
+
+		c.expect(t, 0, "created", "", "kubectl create role owner -n shop --verb=get,patch --resource=namespaces")
+		c.expect(t, 0, "created", "", "kubectl create rolebinding owner -n shop --role=owner --user=tenant")
+		c.await(t, 1, "requires permission to create AffinityClasses", "", command+" --as=tenant")
+
+		c.expect(t, 0, "shop labeled", "", command)
 		c.await(t, 0, "created", pod("shop", "p", ""), dryRun)
-		c.endWaitIn(t, "guest", time.Second)
-		c.await(t, 0, "created", pod("guest", "p", selectsGPU), dryRun)
-		c.expect(t, 0, "created", pod("guest", "p", "nodeName: spare"), dryRun)
-		c.expect(t, 1, "time limit of waitForServer has passed in guest", "", "affinityctl status -n guest")
-		c.endWaitIn(t, "orders", time.Hour)
-		c.await(t, 0, "created", pod("orders", "p", ""), dryRun)
+		c.expect(t, 1, waits, pod("orders", "p", ""), dryRun)
+		c.expect(t, 0, "not labeled", "", command)
+
+		// The command of an old Event must not take a namespace out of deny mode.
+		c.expect(t, 0, "labeled", "", "kubectl label --overwrite namespace shop affinity.cozystack.io/enforce=deny")
+		c.expect(t, 1, `already has a value \(deny\)`, "", command)
+		c.expect(t, 0, "unlabeled", "", "kubectl label namespace shop affinity.cozystack.io/enforce-")
+		c.await(t, 1, waits, pod("shop", "p", ""), dryRun)
 	})
 	t.Run("the runbook ends the wait", func(t *testing.T) {
 		c.expect(t, 1, waits, pod("storage", "p", ""), dryRun)
-		c.expect(t, 0, "deleted", "", harness.OutageCommands(t, "## Disable enforcement")[0])
+		c.expect(t, 0, "deleted", "", harness.OutageCommands(t, "## Disable enforcement")[1])
 		c.await(t, 0, "created", pod("storage", "p", ""), dryRun)
 		c.expect(t, 1, "wait-for-server is missing.*once the server is ready", "", "affinityctl status -n storage")
 	})
 }
 
 // The leader keeps running and writing during these faults.
-func TestWait_IsNotRenewedWhileTheServerIsUnreachable(t *testing.T) {
+func TestWait_LastsWhileTheServerIsUnreachable(t *testing.T) {
 	c := startWaiting(t)
 	serveUntil := func(end time.Time) {
 		objects.Must(t, c.Issue(end))
@@ -156,41 +163,15 @@ func TestWait_IsNotRenewedWhileTheServerIsUnreachable(t *testing.T) {
 		"blocked-port":        {func() { c.pointWebhooks(t, "webhook/*", blockedPort) }, func() { c.pointWebhooks(t, "webhook/*", c.URL) }},
 		"expired-certificate": {func() { serveUntil(time.Now().Add(-time.Minute)) }, func() { serveUntil(time.Time{}) }},
 	} {
-		c.endWaitIn(t, "shop", v1alpha1.OutageWait)
 		fault.begin()
 		c.await(t, 1, waits, pod("shop", "p", ""), dryRun)
 
-		// A new namespace is due for a renewal at once. The second one is written after that renewal was tried.
-		for _, namespace := range []string{name, name + "-later"} {
-			c.createNamespace(t, namespace, "annotations: {affinity.cozystack.io/default-class: spare}")
-			c.await(t, 0, "usesClasses", "", outageOf(namespace))
-		}
-		c.expect(t, 0, `"usesClasses":true}$`, "", outageOf(name))
-		c.await(t, 1, "waitForServer has no effect in "+name, "", "affinityctl status -n "+name)
-
-		c.endWaitIn(t, "shop", time.Second)
-		c.await(t, 0, "created", pod("shop", "p", ""), dryRun)
+		c.createNamespace(t, name, "annotations: {affinity.cozystack.io/default-class: spare}")
+		c.await(t, 1, waits, pod(name, "p", ""), dryRun)
 
 		fault.end()
-		c.await(t, 0, "waitUntil", "", outageOf(name))
+		c.await(t, 0, "pool=<spare>", pod(name, "p", ""), selector)
 	}
-}
-
-// A webhook configuration without a server stands in for the other webhook. It rejects the Pods of our server, and
-// its own Pods wait for our server.
-func TestWait_EndsADeadlockWithAnotherWebhook(t *testing.T) {
-	c := startWaiting(t)
-	objects.Must(t, c.ControlPlane.Kill(platform.Server))
-	c.expect(t, 0, "created", `{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: other},
-webhooks: [{name: other.example.org, clientConfig: {url: "`+blockedPort+`"}, sideEffects: None, admissionReviewVersions: [v1],
-namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: NotIn, values: [shop]}]},
-rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]}]}`, create)
-	c.await(t, 1, "other.example.org", pod(platform.Namespace, "p", ""), dryRun)
-
-	c.expect(t, 0, "deleted", "", "kubectl delete pods --all -n shop")
-	c.await(t, 0, waits, "", "kubectl get events --field-selector=reason=FailedCreate -n shop")
-	c.endWaitIn(t, "shop", time.Second)
-	c.await(t, 0, "Running", "", "kubectl get pods -n shop")
 }
 
 func TestWait_StarvedReadsMisplaceNoPod(t *testing.T) {

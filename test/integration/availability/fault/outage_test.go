@@ -51,7 +51,7 @@ func TestOutage_ClusterStartsAndBreakGlassWorks(t *testing.T) {
 		})
 	}
 
-	removeLabel := harness.OutageCommands(t, "## Disable enforcement")[1]
+	removeLabel := harness.OutageCommands(t, "## Disable enforcement")[2]
 	for _, command := range append([]string{removeLabel}, harness.OutageCommands(t, "## Last resort")[1:]...) {
 		for part := range strings.SplitSeq(command, " && ") {
 			runKubectl(t, part)

@@ -41,7 +41,6 @@ func TestLifecycle_RecommendedInstallation(t *testing.T) {
 	u.createEventually(podstream.Manifests + "---" + unlabelledNamespace)
 	createReservedClass(t, u)
 	waitForMode(t, "warn")
-	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
 
 	// Each change first meets the old replica, which a new one then replaces.
 	step := func(name, wantMode string, probes []podstream.Probe, change func(*installer)) {
@@ -57,6 +56,7 @@ func TestLifecycle_RecommendedInstallation(t *testing.T) {
 	whileWaiting := append(slices.Clone(always), podstream.Injected("unlabelled"), podstream.Intruding(corev1.NamespaceDefault))
 
 	step("upgrade", "standard", whileWaiting, func(u *installer) { u.upgrade(helmProvider, "--set=platformNamespaces.mode=standard") })
+	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
 	step("deny mode", "deny", whileWaiting, upgradeWith("--set=platformNamespaces.mode=deny"))
 	step("new certificate", "deny", whileWaiting, renewCertificate)
 	step("rollback to the previous release", "warn", always, func(u *installer) { u.shell("helm rollback " + platform.Server + " 1") })

@@ -25,6 +25,10 @@ metadata: {name: plain}
 ---
 apiVersion: v1
 kind: Namespace
+metadata: {name: ci}
+---
+apiVersion: v1
+kind: Namespace
 metadata:
   name: shop
   labels: {affinity.cozystack.io/enforce: deny}
@@ -48,10 +52,10 @@ spec:
       containers: [{name: app, image: app}]
 `
 
-func TestOutageRunbook_OnlyTheLastResortLiftsTheGuard(t *testing.T) {
+func TestOutageRunbook_EachStepDoesWhatItSays(t *testing.T) {
 	const (
 		admitted      = "created"
-		waits         = "an admin can run: kubectl delete validatingadmissionpolicybinding affinity-webhook-wait-for-server"
+		waits         = "an admin can run: kubectl label namespace "
 		failsClosed   = `failed calling webhook "mutate-pod.`
 		guarded       = `failed calling webhook "mutate-injected-daemonset`
 		injected      = "<own edge>"
@@ -76,8 +80,10 @@ func TestOutageRunbook_OnlyTheLastResortLiftsTheGuard(t *testing.T) {
 	}
 	startOutage := func() {
 		t.Helper()
+		podstream.WaitUntilPodsWouldWait(t, cluster.Client, "ci")
 		podstream.WaitUntilPodsWouldWait(t, cluster.Client, "plain")
 		objects.Must(t, cp.Terminate(platform.Server))
+		expect("ci", "an admin can run: "+steps[0], guarded)
 		expect("plain", waits, guarded)
 		expect("shop", failsClosed, guarded)
 	}
@@ -86,7 +92,7 @@ func TestOutageRunbook_OnlyTheLastResortLiftsTheGuard(t *testing.T) {
 	finishRollout(t)
 	startServer(t)
 	u.createEventually(runbookPolicy)
-	for _, namespace := range []string{"plain", "shop"} {
+	for _, namespace := range []string{"ci", "plain", "shop"} {
 		expect(namespace, admitted, injected)
 		u.createEventually(edgeDaemonSet, "-n", namespace)
 		t.Cleanup(func() { u.kubectl("delete", "daemonset/gate", "-n", namespace) })
@@ -97,18 +103,21 @@ func TestOutageRunbook_OnlyTheLastResortLiftsTheGuard(t *testing.T) {
 	u.kubectl("wait", "--for=condition=ReplicaFailure", "deployment/web", "-n", "shop", "--timeout=2m")
 
 	u.shell(steps[0])
+	expect("ci", admitted, lostInjection)
+	expect("plain", waits, guarded)
+	u.shell(steps[1])
 	expect("plain", admitted, guarded)
 	expect("shop", failsClosed, guarded)
-	u.shell(steps[1])
+	u.shell(steps[2])
 	expect("shop", admitted, guarded)
 
 	// The backoff is still short here, so also check that the retry reaches the ReplicaSet, which ends any backoff.
-	u.shell(steps[2])
+	u.shell(steps[3])
 	for _, condition := range []string{"{.metadata.annotations.retried-at}", "{.status.replicas}=1"} {
 		u.kubectl("wait", "--for=jsonpath="+condition, "replicasets", "-l", "app=web", "-n", "shop", "--timeout=2m")
 	}
 
-	if got, want := u.shell(lastResort[0]), "plain/gate\nshop/gate\n"; got != want {
+	if got, want := u.shell(lastResort[0]), "ci/gate\nplain/gate\nshop/gate\n"; got != want {
 		t.Errorf("the runbook lists the DaemonSets %q, want %q", got, want)
 	}
 	u.shell(lastResort[1])
@@ -120,18 +129,16 @@ func TestOutageRunbook_OnlyTheLastResortLiftsTheGuard(t *testing.T) {
 	startServer(t)
 	u.shell(restore[0])
 	u.shell(restore[1])
+	u.shell(restore[2])
 	expect("plain", admitted, injected)
 	expect("shop", admitted, injected)
 	// The cluster has no nodes, so status may fail for the classes.
-	if out := u.shell(restore[2] + " || true"); !strings.Contains(out, "it answered a dry run") || strings.Contains(out, "is missing") {
+	if out := u.shell(restore[3] + " || true"); !strings.Contains(out, "it answered a dry run") || strings.Contains(out, "is missing") {
 		t.Errorf("status does not show a restored installation:\n%s", out)
 	}
 
 	// A second outage shows that the binding, the label and the guard are back.
 	startOutage()
-
-	// A stored time limit would make the next test start as an outage.
-	u.kubectl("delete", "namespaceaffinities", "--all", "--all-namespaces")
 }
 
 func TestOutageRunbook_RecoversFromDeletions(t *testing.T) {
@@ -168,7 +175,7 @@ func TestOutageRunbook_RecoversFromDeletions(t *testing.T) {
 	u.kubectl("delete", "crd/affinityclasses.cozystack.io", "--wait=false")
 	expectOutput("kubectl get affinityclass edge -o yaml", "deletionTimestamp")
 	expectOutput("affinityctl status", "outages.md#the-crd-was-deleted")
-	follow("### The CRD was deleted")
+	follow("## The CRD was deleted")
 	expectOutput("kubectl get affinityclass edge -o 'jsonpath={.status.conditions[*].type}'", "Ready") // the server watches the new CRD
 	expectInjection()
 	if out := u.shell("kubectl get affinityclass/edge crd/affinityclasses.cozystack.io -o 'jsonpath={..metadata.deletionTimestamp}'"); out != "" {
@@ -180,12 +187,8 @@ func TestOutageRunbook_RecoversFromDeletions(t *testing.T) {
 	u.kubectl("delete", "namespace", platform.Namespace, "--wait=false")
 	objects.Must(t, cp.Terminate(platform.Server))
 	expectOutput("affinityctl status", "outages.md#the-servers-namespace-was-deleted")
-	follow("### The server's namespace was deleted")
+	follow("## The server's namespace was deleted")
 	finishRollout(t)
 	startServer(t)
 	expectInjection()
-
-	// A stored time limit would make the next test start as an outage.
-	objects.Must(t, cp.Terminate(platform.Server))
-	u.kubectl("delete", "namespaceaffinities", "--all", "--all-namespaces")
 }

@@ -1,6 +1,8 @@
 package install
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -49,4 +51,45 @@ func TestWait_RejectsNoPodWhenANamespaceLeaves(t *testing.T) {
 		uninstalled = time.Now()
 	})
 	podstream.Check(t, results, func(r podstream.Result) bool { return r.Sent.Before(uninstalled) })
+}
+
+func TestWait_NewInstallationRejectsNoPodBeforeItHasRun(t *testing.T) {
+	u := newInstaller(t)
+	expectPod := func(want string) {
+		t.Helper()
+		harness.Eventually(t, func() error {
+			if out, _ := u.try("", "kubectl", "run", "probe", "-n", "unlabelled", "--image=app", "--dry-run=server"); !strings.Contains(out, want) {
+				return fmt.Errorf("want %q, got: %s", want, out)
+			}
+			return nil
+		})
+	}
+
+	u.install(currentChart, helmProvider)
+	finishRollout(t)
+	startServer(t)
+	u.createEventually(podstream.Manifests + "---" + unlabelledNamespace)
+	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
+	objects.Must(t, cp.Terminate(platform.Server))
+	expectPod("wait-for-server")
+
+	u.shell("helm uninstall " + platform.Server)
+	u.install(currentChart, helmProvider)
+	u.kubectl("wait", "--for=delete", "namespaceaffinity/namespace", "-n", "unlabelled", "--timeout=2m")
+	expectPod("created")
+
+	// Release 0.15.0 and a restore leave an object without an owner. With an owner, it shows that the policy is loaded.
+	role := u.shell("kubectl get clusterrole -o 'jsonpath={.metadata.uid}' " + platform.Server)
+	u.createEventually(fmt.Sprintf(`---
+{apiVersion: cozystack.io/v1alpha1, kind: NamespaceAffinity, status: {outage: {usesClasses: true, waitUntil: %q}},
+metadata: {name: namespace, namespace: unlabelled, ownerReferences: [{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, name: %s, uid: %q}]}}`,
+		time.Now().Add(10*time.Minute).Format(time.RFC3339), platform.Server, role))
+	expectPod("wait-for-server")
+	u.kubectl("patch", "namespaceaffinity/namespace", "-n", "unlabelled", "--type=merge", `--patch={"metadata":{"ownerReferences":null}}`)
+	expectPod("created")
+
+	startServer(t)
+	u.kubectl("wait", "--for=jsonpath={.metadata.ownerReferences[0].uid}="+role, "namespaceaffinity/namespace", "-n", "unlabelled", "--timeout=2m")
+	objects.Must(t, cp.Terminate(platform.Server))
+	expectPod("wait-for-server")
 }

@@ -1,0 +1,68 @@
+package clusterwide_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/test/framework/platform"
+)
+
+// otherWebhook returns a webhook without a server, which rejects the new Pods of some namespaces. Its Service is in home,
+// and selects the Pods of the workload hook. The Service's own label marks the Pods of the workload helper. It
+// has no address, so the API server opens no connection.
+func otherWebhook(home, rejected string) string {
+	return fmt.Sprintf(`{apiVersion: v1, kind: Service, metadata: {namespace: %s, name: hook, labels: {part-of: hook}}, spec: {selector: {app: hook}, clusterIP: None}}
+---
+{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingWebhookConfiguration, metadata: {name: %[1]s},
+webhooks: [{name: %[1]s.example.org, sideEffects: None, admissionReviewVersions: [v1], timeoutSeconds: 1,
+clientConfig: {service: {namespace: %[1]s, name: hook}},
+namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [%s]}]},
+rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]}]}`, home, rejected)
+}
+
+func TestWait_EndsADeadlockWithAnotherWebhook(t *testing.T) {
+	const (
+		ownDefault = "annotations: {affinity.cozystack.io/default-class: spare"
+		onGeneral  = "nodeSelector: {pool: general}"
+	)
+	ofHook := func(kind, namespace, spec string) string {
+		return withMetadata(ownedBy("apps/v1", kind, pod(namespace, "p", spec)), "labels: {app: hook}")
+	}
+
+	c := startWaiting(t)
+	for _, namespace := range []string{"mesh", "behind", "unrelated"} {
+		c.createNamespace(t, namespace, ownDefault+"}")
+	}
+	c.createNamespace(t, "fenced", ownDefault+", affinity.cozystack.io/allowed-classes: spare}")
+	c.await(t, 0, "pool=<spare>", pod("fenced", "p", ""), selector)
+	c.expect(t, 0, "created", workload("Deployment", "fenced", "hook", ""), create)
+	c.awaitNodes(t, "fenced", "hook", "spare")
+
+	for home, rejected := range map[string]string{"mesh": platform.Namespace, "fenced": platform.Namespace, "behind": "fenced", "unrelated": "guest"} {
+		c.expect(t, 0, "created", otherWebhook(home, rejected), create)
+	}
+	c.await(t, 0, "the webhooks that it needs in behind, fenced(,| and) mesh get no class", "", "affinityctl status")
+	c.expect(t, 0, "the webhook of Service fenced/hook would wait for each other", "", "affinityctl status")
+
+	objects.Must(t, c.ControlPlane.Kill(platform.Server))
+	c.expect(t, 1, "example.org", pod(platform.Namespace, "p", ""), dryRun)
+	c.expect(t, 0, "created", workload("Deployment", "mesh", "hook", onGeneral), create)
+	c.expect(t, 0, "created", workload("StatefulSet", "behind", "hook", onGeneral), create)
+	c.expect(t, 0, "created", strings.Replace(workload("DaemonSet", "mesh", "helper", onGeneral), "labels: {", "labels: {part-of: hook, ", 1), create)
+	c.awaitNodes(t, "mesh", "hook", "general")
+	c.awaitNodes(t, "behind", "hook", "general")
+	c.awaitNodes(t, "mesh", "helper", "general")
+
+	// No other Pod is admitted, not even one whose account may watch webhook configurations.
+	c.expect(t, 0, "deleted", "", "kubectl delete mutatingwebhookconfiguration behind")
+	c.expect(t, 0, "created", "", "kubectl create clusterrolebinding watcher --clusterrole=cluster-admin --serviceaccount=storage:default")
+	for _, waiting := range []string{
+		ownedBy("apps/v1", "ReplicaSet", pod("mesh", "p", "")), withMetadata(pod("mesh", "p", ""), "labels: {app: hook}"), ofHook("Job", "mesh", ""),
+		ofHook("ReplicaSet", "mesh", selectsGPU), ofHook("DaemonSet", "mesh", toleratesAll), ofHook("StatefulSet", "mesh", "nodeName: gpu"),
+		ofHook("ReplicaSet", "fenced", ""), ofHook("ReplicaSet", "unrelated", ""), ofHook("ReplicaSet", "storage", ""),
+	} {
+		c.await(t, 1, waits, waiting, dryRun)
+	}
+}
