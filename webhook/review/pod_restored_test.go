@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -25,6 +27,7 @@ type restoreTarget struct {
 	class     string // the spec of the class fast in YAML; empty if the class does not exist
 	isDefault bool   // fast is the cluster's default
 	namespace policy.Namespace
+	reserves  bool // the class gpu reserves the nodes with the label and the taint gpu
 	byTenant  bool // the Pod's creator is no admin
 }
 
@@ -38,6 +41,11 @@ func (c restoreTarget) reviewer(t *testing.T) *review.Reviewer {
 			fast.Annotations = map[string]string{policy.IsDefaultClassAnnotation: "true"}
 		}
 		policies = policies.With(fast)
+	}
+	if c.reserves {
+		gpu := objects.Class("gpu", nil)
+		gpu.Spec = parseYAMLAs[v1alpha1.AffinityClassSpec](t, `{nodeSelector: {gpu: a}, exclusive: {taints: [{key: gpu, effect: NoSchedule}]}}`)
+		policies = policies.With(gpu)
 	}
 	nodes := parseYAMLAs[[]*corev1.Node](t, `[{metadata: {name: a, labels: {pool: new}}},
 		{metadata: {name: b, labels: {pool: tainted}}, spec: {taints: [{key: db, effect: NoSchedule}]}}]`)
@@ -203,6 +211,8 @@ func TestRestore_AddsTheClassLater(t *testing.T) {
 		"a spread":                       {before: oldPool + spread, after: newPool + spread},
 		"other terms":                    {before: terms("old"), after: terms("new", "newer")},
 		"other terms, and a toleration":  {before: terms("old"), after: terms("new"), spec: ownToleration},
+		"a toleration, and its own term": {before: terms("old"), after: terms("new"), spec: ownToleration + ", " + requiredTerms(ownTerm)},
+		"another key, by a tenant":       {before: "nodeSelector: {group: old}", after: newPool, byTenant: true, waits: "from its backup"},
 		"another term, and its own":      {before: terms("old"), after: terms("new"), spec: requiredTerms(ownTerm)},
 		"the same terms split its own":   {before: terms("new", "newer"), after: terms("new", "newer"), spec: requiredTerms(ownTerm)},
 		"the cluster's default":          {before: oldPool, after: newPool, isDefault: true},
@@ -255,5 +265,53 @@ func TestRestore_GetsItsClassAfterInjectionWasTurnedOff(t *testing.T) {
 	ops, _ := later.reviewer(t).Ungate(t.Context(), later.request(t, waiting), nil)
 	if started := withPatch(t, waiting, ops); isWaiting(started) || started.Spec.NodeSelector["pool"] != "new" {
 		t.Errorf("the Pod has the gates %v and the selector %v", started.Spec.SchedulingGates, started.Spec.NodeSelector)
+	}
+}
+
+func TestRestore_StaysOffNodesWhoseReservationIsNotRestoredYet(t *testing.T) {
+	namespace := policy.Namespace{Mode: policy.Deny, Inject: true}
+	source := restoreTarget{class: "nodeSelectorTerms: [" + poolTerm("old") + "]", reserves: true, namespace: namespace}
+	copied := source.backUp(t, namesFast, "tolerations: [{operator: Exists}]")
+
+	target := restoreTarget{class: "nodeSelectorTerms: [" + poolTerm("new") + "]", namespace: namespace}
+	waiting := restoreTarget{namespace: namespace}.create(t, copied)
+	ops, _ := target.reviewer(t).Ungate(t.Context(), target.request(t, waiting), nil)
+
+	for name, pod := range map[string]*corev1.Pod{"before its class": withPatch(t, waiting, ops), "after its class": target.create(t, copied)} {
+		for labels, want := range map[string]bool{"{pool: new}": true, "{pool: new, gpu: a}": false} {
+			node := parseYAMLAs[corev1.Node](t, "metadata: {labels: "+labels+"}")
+			if got, _ := nodeaffinity.GetRequiredNodeAffinity(pod).Match(&node); got != want || isWaiting(pod) {
+				t.Errorf("restored %s, the Pod matches %s: %t, want %t; it has %v", name, labels, got, want, pod.Spec.Affinity)
+			}
+		}
+	}
+}
+
+// An older replica, or a timeout, can leave a restored Pod without its gate.
+func TestRestore_PodThatMissedItsGateIsSentAgain(t *testing.T) {
+	namespace := policy.Namespace{Mode: policy.Deny, Inject: true}
+	copied := restoreTarget{class: oldPool, namespace: namespace}.backUp(t, namesFast, "")
+	target := restoreTarget{namespace: namespace}
+	if v := target.reviewer(t).Pod(t.Context(), target.request(t, copied)); v.Admits() || v.Code != http.StatusTooManyRequests {
+		t.Errorf("got %s with code %d, want a denial that client-go retries", v.Kind, v.Code)
+	}
+}
+
+func TestRestore_WaitsForTheDefaultOfItsTenant(t *testing.T) {
+	record := affinityclass.InjectedAnnotation + `: '{"classes":["own"],"sources":{"own":"default"},"nodeSelector":{"pool":"old"}}'`
+	pod := parseYAMLAs[corev1.Pod](t, "{metadata: {labels: {velero.io/restore-name: nightly}, annotations: {"+record+"}}, spec: {"+oldPool+"}}")
+	general := objects.Class("general", map[string]string{"pool": "new"})
+	general.Annotations = map[string]string{policy.IsDefaultClassAnnotation: "true"}
+
+	for namespace, want := range map[string]bool{"tenant-acme": true, "shop": false} {
+		policies := policy.New().With(general).WithNamespace(namespace, policy.Namespace{Mode: policy.Deny, Inject: true})
+		w := &world{classes: policies, liveClasses: policies}
+		reviewer := review.New(w.begin, w, review.Options{State: review.NotAsked{}, IsAdmin: func(context.Context, string, review.Creator) bool { return true }})
+
+		req := restoreTarget{}.request(t, &pod)
+		req.Namespace = namespace
+		if got := isWaiting(withPatch(t, &pod, reviewer.Mutate(t.Context(), req, nil).Patch)); got != want {
+			t.Errorf("the Pod in %s waits: %t, want %t", namespace, got, want)
+		}
 	}
 }

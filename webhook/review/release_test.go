@@ -180,6 +180,17 @@ func TestRelease_DerivesClass(t *testing.T) {
 	}
 }
 
+func TestRelease_RestoredBeforeItsParent(t *testing.T) {
+	const child = `{"metadata":{"name":"web","labels":{%s"helm.toolkit.fluxcd.io/name":"parent","apps.cozystack.io/affinity-class":"dc2"},
+		"annotations":{"affinity.cozystack.io/class-source":"parent"}},"spec":{}}`
+	for label, want := range map[string]string{`"velero.io/restore-name":"nightly",`: "dc2/parent/", "": "dc1/default/"} {
+		got, v := admit(t, tenantWorld(), atHome, "", strings.Replace(child, "%s", label, 1))
+		if !v.Admits() || !strings.HasPrefix(derivedFields(t, got), want) {
+			t.Errorf("with the label %q: got %s and %s, want %s", label, v.Kind, derivedFields(t, got), want)
+		}
+	}
+}
+
 func TestRelease_RestoredBeforeItsTenantOrClass(t *testing.T) {
 	const restored = `"velero.io/restore-name":"nightly"`
 	source := tenantWorld()

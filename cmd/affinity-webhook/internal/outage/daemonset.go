@@ -88,7 +88,7 @@ func (r *DenialRetrier) lacksInjection(ctx context.Context, set *appsv1.DaemonSe
 	}
 
 	// A DaemonSet that was restored before its class has an old injection, for which all its Pods may be denied.
-	if isInjected && review.HasNoPodOnItsNodes(&set.Status) {
+	if isInjected && review.HasNoPodOnItsNodes(set.Labels, &set.Status) {
 		return true
 	}
 

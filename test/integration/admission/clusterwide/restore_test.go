@@ -48,6 +48,8 @@ func (c cluster) checkRestoredPodsWait(t *testing.T) {
 	c.await(t, 1, "^Problems found: 1 workload cannot start restored Pods yet", "", "affinityctl status -n deny")
 
 	c.expect(t, 0, "created", classOnPool("restored", "old"), clientSideApply)
+	c.expect(t, 0, "created", withMetadata(workload("DaemonSet", "deny", "agent", ""),
+		"labels: {velero.io/restore-name: nightly}, annotations: {affinity.cozystack.io/class: restored}"), create)
 	c.await(t, 0, `class "restored" has no nodes`, "", "kubectl get events -n standard")
 	_, report := c.run(t, "", "affinityctl why replicaset/db -n standard")
 	if !strings.Contains(report, `restored Pods cannot start yet (RestoreWaits)`) || strings.Contains(report, "delete") || strings.Contains(report, "would be denied") {
@@ -59,6 +61,7 @@ func (c cluster) checkRestoredPodsWait(t *testing.T) {
 		c.awaitNodes(t, namespace, "db", "spare")
 		c.expect(t, 0, "gates=<>,pool=<spare>", "", gatesAndPool(namespace, "db"))
 	}
+	c.awaitNodes(t, "deny", "agent", "spare")
 }
 
 func (c cluster) checkDeniedRestoreWaits(t *testing.T) {

@@ -14,6 +14,8 @@ import (
 // This file explains what a restored Pod waits for. No fix here replaces the Pod, because Velero fills a volume only
 // through the Pod that it has created.
 
+const orNameClass = "; if that is gone for good, name another class in the Pod's own annotation " + policy.ClassAnnotation
+
 var (
 	nameClassOnPod = fix.Fix{Kind: fix.ChooseClass, Actor: fix.User, LeavesClass: true,
 		Text: "name a class that the Pod may use in the Pod's own annotation " + policy.ClassAnnotation}
@@ -31,6 +33,9 @@ func OnWait(o *Outcome, wait decide.Wait) verdict.Verdict {
 	}
 
 	cause, fixes := describeWait(o, wait)
+	if len(w.Pod.Spec.Claims) > 0 && fixes[0].Text != restoreAgain.Text {
+		fixes[0].Text += "; keep the Pod, because a replacement would start on an empty volume"
+	}
 	v := w.deny(&verdict.Denial{Problem: "the restored Pod waits because " + cause, Fixes: fixes})
 	if wait.Cause == decide.ReadFailed {
 		v.Facts.Err = wait.Err
@@ -51,13 +56,13 @@ func describeWait(o *Outcome, wait decide.Wait) (cause string, fixes []fix.Fix) 
 	case decide.ReleaseClassUnset:
 		return "the class of its release is not known yet", verdict.ByUser("let the restore finish, or create the objects in the release's spec.valuesFrom")
 	case decide.ClassMissing:
-		return class + " does not exist", []fix.Fix{byAdmin(fix.CreateClass, "let the restore finish, or create the class"), nameClassOnPod}
+		return class + " does not exist", []fix.Fix{byAdmin(fix.CreateClass, "let the restore finish, or create the class"+orNameClass)}
 	case decide.ClassEmpty:
-		return class + " has no nodes", []fix.Fix{byAdmin(fix.AddNodes, "add nodes, point the class at other nodes, or set its scalesFromZero")}
+		return class + " has no nodes", []fix.Fix{byAdmin(fix.AddNodes, "correct the selector of the class, or add a node that it selects; if an autoscaler adds those nodes, set the class's scalesFromZero")}
 	case decide.ClassTainted:
 		return "every node of " + class + " has a taint that the Pod does not tolerate", verdict.ByAdmin("add the tolerations to the class")
 	case decide.ClassLost:
-		return "it had a class, and would now get none", []fix.Fix{byAdmin(fix.CreateClass, "let the restore finish, or set the default class that it had"), nameClassOnPod}
+		return "it had a class, and would now get none", []fix.Fix{byAdmin(fix.CreateClass, "let the restore finish, or set the default class that it had"+orNameClass)}
 	case decide.DefaultLost:
 		optOut := fix.Fix{Kind: fix.Correct, Actor: fix.User, LeavesClass: true, Text: "to start it on any node, give the Pod an empty annotation " + policy.ClassAnnotation}
 		return "it preferred the nodes of a default class, and there is no default and no such node",
@@ -68,7 +73,7 @@ func describeWait(o *Outcome, wait decide.Wait) (cause string, fixes []fix.Fix) 
 		return describePostponedDenial(o)
 	}
 	return "the server has not removed its gate yet", []fix.Fix{byAdmin(fix.Inspect,
-		"if that lasts, read the Pod's Events, and see docs/operations/backup.md#release-pods-without-the-server")}
+		"if that lasts, read the Pod's Events; if the server is gone, follow docs/operations/backup.md#release-pods-without-the-server")}
 }
 
 // describePostponedDenial returns the cause for which validation would deny the Pod, with the fixes that keep the Pod.

@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
@@ -53,6 +54,8 @@ type Injected struct {
 // ErrTermsCannotChange means that a Pod needs other node affinity terms than an update can give it.
 var ErrTermsCannotChange = errors.New("an update cannot add or remove a term of a Pod's required node affinity")
 
+var errOldConstraints = errors.New("the Pod has node constraints from its backup that an update cannot remove, and no node of its class has them")
+
 // FindWait returns what a restored Pod waits for in every mode. admitted says whether validation would admit the
 // injected Pod.
 func FindWait(d *gather.Description, injected Injected, admitted bool) Wait {
@@ -61,7 +64,7 @@ func FindWait(d *gather.Description, injected Injected, admitted bool) Wait {
 		return Wait{Cause: ReadFailed, Err: err}
 	}
 	switch {
-	case d.Tenancy.Missing:
+	case d.Tenancy.Missing, mayAwaitTenantDefault(d):
 		return Wait{Cause: TenantMissing}
 	case d.Classes.Awaited:
 		return Wait{Cause: ReleaseClassUnset}
@@ -81,6 +84,9 @@ func FindWait(d *gather.Description, injected Injected, admitted bool) Wait {
 	if !admitted {
 		return Wait{Cause: WouldBeDenied}
 	}
+	if d.LosesRestoreGate && keepsUnmatchedConstraints(d, injected) {
+		return Wait{Cause: ClassNotAddable, Err: errOldConstraints}
+	}
 
 	// 4. It would be admitted without the class that it had. A new Pod then keeps its old constraints, which is enough
 	// if a node has them. A Pod that has waited may have lost them, and must not start with neither.
@@ -94,6 +100,23 @@ func FindWait(d *gather.Description, injected Injected, admitted bool) Wait {
 		return Wait{Cause: ClassLost}
 	}
 	return Wait{}
+}
+
+// mayAwaitTenantDefault reports whether a Pod would get the cluster's default instead of the default that it had, in a
+// namespace that has the name of a tenant's. Until its Tenant is restored, only a label shows that it has one.
+func mayAwaitTenantDefault(d *gather.Description) bool {
+	if !d.HadClass() || d.Tenancy.Tenant || !d.Tenancy.DefaultByCluster || len(tenantv1.Path(d.Namespace)) < 2 {
+		return false
+	}
+	had := d.Record.Classes[0]
+	getsDefault := d.Optional != nil || d.Classes.Origins[d.Tenancy.Default] == gather.FromDefault
+	return getsDefault && d.Record.Sources[had] == gather.FromDefault && had != d.Tenancy.Default
+}
+
+// keepsUnmatchedConstraints reports whether what is left of an earlier injection would keep the Pod Pending.
+func keepsUnmatchedConstraints(d *gather.Description, injected Injected) bool {
+	keepsSome := d.HadClass() && len(injected.Classes) > 0 && (d.Record.NodeAffinity != nil || len(d.Record.NodeSelector) > 0)
+	return keepsSome && !slices.ContainsFunc(injected.Classes, (*affinityclass.Class).ScalesFromZero) && !someNode(d, selectedBy(injected.Pod))
 }
 
 // findUnusableNodes returns a Wait if the Pod could run on no node of a class that is injected, or of the default that
