@@ -96,7 +96,7 @@ func overusedExcuses(counts map[string]int) (messages []string) {
 // The scheduler lists the reasons of all nodes, so its message names a shortage even if a new taint is the cause.
 // The Pending Pod must therefore still select and tolerate every node that the workload could use before.
 func lacksRoom(failure string, usableBefore, usableNow sets.Set[string]) bool {
-	if strings.Contains(failure, "exceeded quota") {
+	if strings.Contains(failure, "exceeded quota: ") {
 		return true // the Pod was not created, so no node is involved
 	}
 
@@ -117,7 +117,7 @@ func (c *cluster) hasShortage(w *restarted) bool {
 // does a Pod that is too large for each of its nodes. pod is nil if the controller could not create it.
 func isShortage(failure string, pod *corev1.Pod, nodes []corev1.Node) bool {
 	if pod == nil {
-		return strings.Contains(failure, "exceeded quota")
+		return strings.Contains(failure, "exceeded quota: ")
 	}
 
 	usable := matchingNodes(pod, nodes)

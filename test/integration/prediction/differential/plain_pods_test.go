@@ -165,7 +165,7 @@ func (c *cluster) tryPod(pod *corev1.Pod) string {
 	result := c.shell(admin, "kubectl create -f -", manifest)
 	switch {
 	case result.status == 0:
-	case strings.Contains(result.stderr, "exceeded quota"):
+	case strings.Contains(result.stderr, "exceeded quota: "):
 		return overQuota
 	case strings.Contains(result.stderr, `affinity.cozystack.io" denied the request`):
 		return denied
