@@ -100,10 +100,13 @@ func (c *cluster) coldStartBesideWebhook(t *testing.T) {
 	c.kubectl(t, "wait", "namespaceaffinity/namespace", "--namespace", meshNamespace,
 		"--for=jsonpath={.status.outage.neededByServer[0].name}=hook", "--timeout="+waitTimeout.String())
 
-	// The other webhook goes down first, so that it rejects the server's new Pods.
+	// The server goes down first, and then the other webhook. The last command deletes their Pending replacements. If the
+	// server's Pods were still terminating then, each change of their status would double the backoff of their
+	// ReplicaSet, and the recovery could take 17 minutes.
 	c.kubectl(t, "cordon", allNodes)
-	c.kubectl(t, "delete", "pods", "--all", "--namespace", meshNamespace)
-	c.kubectl(t, "delete", "pods", "--all", "--namespace", namespace)
+	for _, name := range []string{namespace, coldNamespace, meshNamespace} {
+		c.kubectl(t, "delete", "pods", "--all", "--namespace", name)
+	}
 	c.kubectl(t, "delete", "pods", "--all", "--all-namespaces")
 	waitUntil(t, "each webhook rejects Pods", func() error {
 		conditions := func(namespace string) string {
