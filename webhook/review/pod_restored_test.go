@@ -12,12 +12,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -313,5 +315,23 @@ func TestRestore_WaitsForTheDefaultOfItsTenant(t *testing.T) {
 		if got := isWaiting(withPatch(t, &pod, reviewer.Mutate(t.Context(), req, nil).Patch)); got != want {
 			t.Errorf("the Pod in %s waits: %t, want %t", namespace, got, want)
 		}
+	}
+}
+
+func TestRestore_StartsAlthoughItsNewOwnerIsUnreadable(t *testing.T) {
+	target := restoreTarget{namespace: policy.Namespace{Mode: policy.Standard, Unlabelled: true, Inject: true}}
+	copied := restoreTarget{class: oldPool, namespace: target.namespace}.backUp(t, namesFast, "")
+	delete(copied.Annotations, policy.ClassAnnotation) // its owner has named the class
+	waiting := target.create(t, copied)
+	waiting.OwnerReferences = []metav1.OwnerReference{{APIVersion: "example.com/v1", Kind: "Database", Name: "db", UID: "db", Controller: new(true)}}
+
+	policies := policy.New().With(objects.Class("fast", map[string]string{"pool": "new"})).With(simple("dc1")).WithNamespace("shop", target.namespace)
+	w := &world{
+		classes: policies, liveClasses: policies, failing: map[string]error{"Database": lineage.ErrForbidden},
+		cached: map[string]*lineage.Object{"HelmRelease/unrelated": release("unrelated", "dc1")},
+	}
+	ops, v := review.New(w.begin, w, review.Options{State: review.NotAsked{}, Deployers: w}).Ungate(t.Context(), target.request(t, waiting), nil)
+	if pool := withPatch(t, waiting, ops).Spec.NodeSelector["pool"]; pool != "new" {
+		t.Errorf("the Pod selects the pool %q: %s", pool, v.Problem)
 	}
 }

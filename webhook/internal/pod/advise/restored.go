@@ -8,6 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
@@ -56,7 +57,11 @@ func describeWait(o *Outcome, wait decide.Wait) (cause string, fixes []fix.Fix) 
 	case decide.ReleaseClassUnset:
 		return "the class of its release is not known yet", verdict.ByUser("let the restore finish, or create the objects in the release's spec.valuesFrom")
 	case decide.ClassMissing:
-		return class + " does not exist", []fix.Fix{byAdmin(fix.CreateClass, "let the restore finish, or create the class"+orNameClass)}
+		otherwise := orNameClass
+		if o.Pod.Classes.Origins[wait.Class] == gather.FromRelease {
+			otherwise = "; if that is gone for good, name another class on the Pod's HelmRelease"
+		}
+		return class + " does not exist", []fix.Fix{byAdmin(fix.CreateClass, "let the restore finish, or create the class"+otherwise)}
 	case decide.ClassEmpty:
 		return class + " has no nodes", []fix.Fix{byAdmin(fix.AddNodes, "correct the selector of the class, or add a node that it selects; if an autoscaler adds those nodes, set the class's scalesFromZero")}
 	case decide.ClassTainted:
@@ -83,7 +88,7 @@ func describePostponedDenial(o *Outcome) (cause string, fixes []fix.Fix) {
 
 	first := restoreAgain
 	switch {
-	case len(o.Pod.Forbidden) > 0:
+	case len(o.Pod.Forbidden) > 0, len(o.Pod.Classes.Names) == 0 && o.Decision.Finding.Reason == verdict.FenceBroken:
 		first = nameClassOnPod
 	case len(o.Decision.Finding.Violations) == 0: // such as a required neighbour or an owner that is yet to come
 		first.Text = "let the restore finish; if the Pod still waits, follow docs/operations/backup.md#if-a-restored-pod-waits"
