@@ -3,13 +3,17 @@ package audit
 import (
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
 
 	"github.com/go-json-experiment/json"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -50,9 +54,54 @@ func applyRelease(ctx context.Context, st *state.State, evaluator *Evaluator, w 
 	release.SetGeneration(stored.GetGeneration())
 	if !reflect.DeepEqual(release.Object["spec"], stored.Object["spec"]) {
 		release.SetGeneration(stored.GetGeneration() + 1)
-		r.caveats = append(r.caveats, fmt.Sprintf("Flux will install or upgrade %s. Its chart was not rendered; run affinityctl check --chart DIR --classes FILE --class CLASS to see whether its Pods satisfy the class", w.sent.Object))
+		r.add(describeUpgrade(w.sent.Object, stored, release))
 	}
 	return r, st.Set(state.HelmRelease, release)
+}
+
+// describeUpgrade says what is not known about a release whose spec changes. The scan predicts a change of its class from
+// its present Pods. What any other input does to those Pods, only rendering the chart would show.
+func describeUpgrade(object *lineage.Object, stored, release *unstructured.Unstructured) remarks {
+	isNew := stored.GetName() == ""
+	before, after := chartInput(stored), chartInput(release)
+	if isSuspended, _ := after["suspend"].(bool); isSuspended { // to suspend a release changes no Pod, unlike resuming it
+		before["suspend"] = true
+	}
+
+	switch {
+	case isNew || !equality.Semantic.DeepEqual(before, after):
+		const format = "the chart of %s was not rendered. For a full answer, pass the output of helm template in its place"
+		return remarks{notes: []string{fmt.Sprintf(format, object)}}
+	case stored.GetLabels()[policy.ClassLabel] != release.GetLabels()[policy.ClassLabel]:
+		const format = "Flux will upgrade %s. Its chart was not rendered; run affinityctl check --chart DIR --classes FILE --class CLASS to see whether its Pods satisfy the class"
+		return remarks{caveats: []string{fmt.Sprintf(format, object)}}
+	}
+	return remarks{}
+}
+
+// chartInput returns the spec of a release without its class, and without the fields that are known to change no Pod.
+func chartInput(release *unstructured.Unstructured) map[string]any {
+	spec := map[string]any{}
+	if own, isMap := release.Object["spec"].(map[string]any); isMap {
+		maps.Copy(spec, own)
+	}
+
+	// Delivering no class reverts the recorded delivery. The fields come from JSON, so they can be encoded and decoded.
+	delivered := delivery.Release{Record: release.GetAnnotations()[delivery.RecordAnnotation]}
+	delivered.Values, _ = json.Marshal(spec["values"])
+	delivered.PostRenderers, _ = json.Marshal(spec["postRenderers"])
+	restored, _ := (&delivery.Delivery{Form: delivery.Scheduling}).Deliver(delivered, nil)
+
+	var values map[string]any
+	var postRenderers []any
+	_, _ = json.Unmarshal(restored.Values, &values), json.Unmarshal(restored.PostRenderers, &postRenderers)
+	delete(values, "affinityClass")
+	spec["values"], spec["postRenderers"] = values, postRenderers
+
+	for _, key := range []string{"interval", "timeout", "maxHistory", "dependsOn"} {
+		delete(spec, key)
+	}
+	return spec
 }
 
 // admitRelease runs the mutating and then the validating review of a release. It returns the mutated release in JSON,

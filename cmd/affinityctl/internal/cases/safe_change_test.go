@@ -131,10 +131,10 @@ func (c *proposedChange) run(t *testing.T, flags ...string) (int, string) {
 	return code, out
 }
 
-// predict returns the report of impact. A change counts as safe if it passes the gate of the guides, and the report
+// predict returns the report of impact. A change counts as safe if it passes, and the report
 // warns of nothing but restarts.
 func (c *proposedChange) predict(t *testing.T) (report string, isSafe bool) {
-	code, out := c.run(t, "--fail-on", "-outside,-foreign,+capacity")
+	code, out := c.run(t)
 	passes := code == 0 && !strings.Contains(out, "Warning after the change")
 	return out, passes || strings.HasPrefix(out, "The change is safe")
 }

@@ -51,7 +51,7 @@ func TestImpact_HeadlineGivesExitStatusAndFirstFixOpensNothing(t *testing.T) {
 			checkFirstFixes(t, report, c.generated)
 
 			isSafe := false
-			for n, failOn := range []string{"+capacity,+stuck", "-outside,-foreign", "denied,unknown", "none"} {
+			for n, failOn := range []string{"+outside,+foreign,+stuck", "-capacity", "denied,unknown", "none"} {
 				code, text := c.run(t, "--fail-on", failOn)
 				headline, _, _ := strings.Cut(text, "\n")
 				verdict, _, _ := strings.Cut(headline, ":")

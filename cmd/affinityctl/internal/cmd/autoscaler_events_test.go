@@ -149,7 +149,7 @@ func TestAutoscalerEvents_CorrectedClass(t *testing.T) {
 	}
 	corrected := classOfPool("web", "big", "")
 
-	out := expectReport(t, append(objects, classOfPool("web", "general", "")), corrected, "impact -f - --fail-on -outside", 0, "")
+	out := expectReport(t, append(objects, classOfPool("web", "general", "")), corrected, "impact -f -", 0, "")
 	out += expectReport(t, append(objects, corrected), "", "status -n shop", 1, "fix: delete the Pending Pods")
 	if strings.Contains(out, noMachine) {
 		t.Errorf("a report applies the refusal to the corrected class: %s", out)

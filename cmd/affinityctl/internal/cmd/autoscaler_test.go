@@ -77,25 +77,29 @@ func TestAutoscaler_Impact(t *testing.T) {
 		code    int
 		want    string
 	}{
-		{"a volume in an empty zone", []string{target, growing, onZonalDisk}, move(onZonalDisk), 0, newKind},
+		{"a volume in an empty zone", []string{target, growing, onZonalDisk}, move(onZonalDisk), 1, newKind},
 		{"the selector excludes that zone", []string{target, classOfPool("new", "new", grows+terms(zoneLabel, "a")), onZonalDisk}, move(onZonalDisk), 1, fails},
 		{"a local volume", []string{target, growing, onLocalDisk}, move(onLocalDisk), 1, fails},
 		{"a taint on the present nodes", []string{zonalNode("new", "a", "taints: [{key: t, effect: NoSchedule}]"), growing, db}, move(db), 1, fails},
-		{"the last node is being removed", []string{zonalNode("new", "a", "taints: [{key: ToBeDeletedByClusterAutoscaler, effect: NoSchedule}]"), growing, db}, move(db), 0, "may add one"},
+		{"the last node is being removed", []string{zonalNode("new", "a", "taints: [{key: ToBeDeletedByClusterAutoscaler, effect: NoSchedule}]"), growing, db}, move(db), 1, "may add one"},
 
 		{"an edit takes a needed zone", []string{zonalDB}, classOfPool("old", "old", grows+terms(zoneLabel, "a")), 1, "keep the selector karpenter.sh/nodepool=old"},
 		{"an edit misspells it", []string{zonalDB}, classOfPool("old", "old", grows+terms(zoneLabel, "a, bb")), 1, "keep the selector karpenter.sh/nodepool=old"},
-		{"an edit adds a zone", []string{db}, classOfPool("old", "old", grows+threeZones+terms(zoneLabel, "a, b, c")), 0, newKind},
+		{"an edit adds a zone", []string{db}, classOfPool("old", "old", grows+threeZones+terms(zoneLabel, "a, b, c")), 1, newKind},
 		{"minDomains exceeds the zones", []string{db}, classOfPool("old", "old", grows+threeZones+terms(zoneLabel, "a, b")), 1, fails},
 		{"an edit empties a class that lacks a zone", []string{target, classOfPool("new", "new", grows+threeZones), settledSet("db", "1", "", "new-a", "new-a")}, classOfPool("new", "nwe", grows+threeZones), 1, fails},
 		{"an edit keeps the nodes of a Pod that is too large", []string{target, growing, pendingInPool("9")}, classOfPool("new", "new", grows+terms(zoneLabel, "a")), 0, "The change is safe"},
 		{"a misspelled topology key", []string{db}, classOfPool("old", "old", grows+"topologySpread: [{topologyKey: zoen}]"), 1, fails},
 
-		{"only the victim's class grows", []string{target, growing, urgent, batch}, classOfPool("old", "new", ""), 0, "passes with warnings: 1 workload may lack room"},
+		{"only the victim's class grows", []string{target, growing, urgent, batch}, classOfPool("old", "new", ""), 1, "the effect of the change: 1 workload may lack room"},
 		{"only the preemptor's class grows", []string{target, fixed, urgent, batch}, classOfPool("old", "new", grows), 1, "would preempt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			expectReport(t, slices.Concat(common, tt.objects), tt.change, "impact -f - --fail-on -outside", tt.code, tt.want)
+			expectReport(t, slices.Concat(common, tt.objects), tt.change, "impact -f -", tt.code, tt.want)
+
+			if onlyLacksRoom := tt.want == newKind || tt.want == "may add one"; onlyLacksRoom {
+				expectReport(t, slices.Concat(common, tt.objects), tt.change, "impact -f - --fail-on -capacity", 0, tt.want)
+			}
 		})
 	}
 }

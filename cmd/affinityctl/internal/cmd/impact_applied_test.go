@@ -54,18 +54,18 @@ func TestImpact_Predictions(t *testing.T) {
 		{"an allow-list", deny(free), shop("annotations: {affinity.cozystack.io/allowed-classes: dc1}"), "db", "Denied FenceBroken", 1, 0},
 		{"turning injection on", clitest.TwoZones(clitest.Denying, defaultDC1, free), shop("labels: {affinity.cozystack.io/inject: 'true'}"), "db", "Allowed ContractKept dc1 injected", 0, 0},
 		{"turning injection off", injected, shop("labels: {affinity.cozystack.io/inject: null}"), "db-0", "Denied ContractBroken dc1", 1, 0},
-		{"another default under injection", injected, shop("annotations: {affinity.cozystack.io/default-class: dc2}"), "db-0", "Allowed ContractKept dc2 injected outside", 1, 0},
+		{"another default under injection", injected, shop("annotations: {affinity.cozystack.io/default-class: dc2}"), "db-0", "Allowed ContractKept dc2 injected outside", 0, 0},
 		{"a release leaves its volume behind", deny(clitest.Release("dc2", "", clitest.Ready), member, clitest.VolumeIn("dc2")), release("dc1"), "db-0", "Allowed ClassChanging dc1 pending", 1, 0},
 		{"a release can reach its volume", deny(clitest.Release("dc2", "", clitest.Ready), member, clitest.VolumeIn("dc1, dc2")), release("dc1"), "db-0", "Allowed ClassChanging dc1", 0, 0},
 		{"a release names a missing class", deny(clitest.Release("dc2", "", clitest.Ready), member, clitest.VolumeIn("dc2")), release("dc9"), "db-0", "", 1, 1},
-		{"a new release", deny(free), strings.Replace(release("dc1"), "metadata:", "spec: {interval: 5m}, metadata:", 1), "app", "Allowed ClassDerived dc1", 0, 0},
+		{"a new release", deny(free), strings.Replace(release("dc1"), "metadata:", "spec: {interval: 5m}, metadata:", 1), "app", "Allowed ClassDerived dc1", 1, 0},
 		{"a workload changes only its annotation", deny(annotated, clitest.VolumeIn("dc1, dc2")), workload("db", ""), "db-0", "Denied ContractBroken dc1 outside", 1, 0},
 		{"a workload changes its template too", deny(annotated, clitest.VolumeIn("dc1, dc2")), workload("db", "spec: {template: {spec: {"+inDC1+"}}}"), "db-0", "Allowed ContractKept dc1", 0, 0},
 		{"a workload leaves its volume behind", deny(annotated, clitest.VolumeIn("dc2")), workload("db", "spec: {template: {spec: {"+inDC1+"}}}"), "db-0", "Allowed ContractKept dc1 pending", 1, 0},
 		{"a new workload", deny(free), workload("new", "spec: {template: {spec: {}}}"), "new", "Denied ContractBroken dc1", 1, 0},
 		{"the selector of an unused class", deny(free), clitest.Class("dc1", inDC2), "db-0", "", 0, 0},
 		{"a delivered selector", strings.Replace(deny(free), "{name: dc1},", "{name: dc1}, status: {deliveredReleases: 1},", 1), clitest.Class("dc1", inDC2), "db-0", "", 1, 1},
-		{"a selector of other nodes", injected, clitest.Class("dc1", inDC2), "db-0", "Allowed ContractKept dc1 injected outside effect", 1, 0},
+		{"a selector of other nodes", injected, clitest.Class("dc1", inDC2), "db-0", "Allowed ContractKept dc1 injected outside effect", 0, 0},
 		{"a wider selector", injected, clitest.Class("dc1", inAnyZone), "db-0", "Allowed ContractKept dc1 injected effect", 0, 0},
 		{"an exclusive class and a toleration", deny(clitest.StatefulSet("", tolerant, tolerant, "n1")), exclusive, "db-0", "Denied ClassReserved", 1, 0},
 		{"an exclusive class and a Pod on its node", deny(free), exclusive, "db-0", "NotGoverned NoRelease reserved", 1, 0},
@@ -88,11 +88,40 @@ func TestImpact_Predictions(t *testing.T) {
 						}
 					}
 				}
-				if got != tt.want || code != tt.code || len(report.Rejected) != tt.rejected || len(report.Notes) > 0 {
+				isUnrendered := tt.name == "a new release"
+				if got != tt.want || code != tt.code || len(report.Rejected) != tt.rejected || (len(report.Notes) > 0) != isUnrendered {
 					t.Errorf("%s: got %q and exit code %d, want %q and %d: %+v", from[0], got, code, tt.want, tt.code, report)
 				}
 			}
 		})
+	}
+}
+
+func TestImpact_ReleaseThatIsNotRendered(t *testing.T) {
+	t.Parallel()
+	const safe, undetermined = "The change is safe", "For a full answer, pass the output of helm template in its place"
+	release := func(fields string) string {
+		return strings.Replace(clitest.Release("dc1", "", clitest.Ready), "spec: {", "spec: {"+fields, 1)
+	}
+	const stored = "interval: 5m, values: {image: {tag: v1}, _scheduling: {affinityClass: dc1}}, "
+	snapshot := clitest.WriteFile(t, clitest.TwoZones(clitest.Denying, "", release(stored), clitest.StatefulSet(clitest.InRelease, inDC1, inDC1, "n1")))
+
+	for name, tt := range map[string]struct {
+		change string
+		code   int
+		want   string
+	}{
+		"nothing changes":    {release(stored), 0, safe},
+		"another interval":   {release(strings.Replace(stored, "5m", "1h", 1)), 0, safe},
+		"it is suspended":    {release(stored + "suspend: true, "), 0, safe},
+		"another image":      {release(strings.Replace(stored, "v1", "v2", 1)), 1, undetermined},
+		"another version":    {strings.Replace(release(stored), "chart: app", "chart: app, version: 2.0.0", 1), 1, undetermined},
+		"a new postRenderer": {release(stored + "postRenderers: [{kustomize: {images: [{name: a, newTag: v2}]}}], "), 1, undetermined},
+	} {
+		code, out, errs := clitest.Invoke(t, tt.change, "impact", "-f", "-", "--snapshot", snapshot)
+		if code != tt.code || !strings.Contains(out, tt.want) {
+			t.Errorf("%s: exit status %d, want %d and %q:\n%s%s", name, code, tt.code, tt.want, out, errs)
+		}
 	}
 }
 

@@ -39,7 +39,7 @@ func TestImpact_OtherPlatform(t *testing.T) {
 			template, _, _ := strings.Cut(db, "\n---\n")
 			objects := []string{node("old", "arm64"), node("new", tt.otherArch), classOfPool("old", "old", ""), tt.otherClass, db}
 			change := strings.NewReplacer("class: old", "class: "+tt.class, "uid: db, ", "").Replace(template)
-			expectReport(t, objects, change, "impact -f - --fail-on -outside", tt.code, tt.want)
+			expectReport(t, objects, change, "impact -f -", tt.code, tt.want)
 		})
 	}
 }

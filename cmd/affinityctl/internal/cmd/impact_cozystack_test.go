@@ -21,15 +21,16 @@ func TestImpact_ApplicationThroughItsRelease(t *testing.T) {
 	for _, tt := range []struct {
 		name, application, spec string
 		code, rejected          int
-		strandsPod              bool
+		strandsPod, unrendered  bool
 	}{
-		{"another class", "orders", "spec: {affinityClass: dc1}", 1, 0, true},
-		{"the same class", "orders", "spec: {affinityClass: dc2, replicas: 3}", 0, 0, false},
-		{"a removed class gives the default", "orders", "spec: {replicas: 3}", 1, 0, true},
-		{"a missing class", "orders", "spec: {affinityClass: dc9}", 1, 1, false},
-		{"a new application", "new", "spec: {affinityClass: dc1}", 0, 0, false},
-		{"a new application without a spec", "new", "", 0, 0, false},
-		{"a new application with a missing class", "new", "spec: {affinityClass: dc9}", 1, 1, false},
+		{"another class", "orders", "spec: {affinityClass: dc1}", 1, 0, true, false},
+		{"the same class", "orders", "spec: {affinityClass: dc2}", 0, 0, false, false},
+		{"the same class and a new value", "orders", "spec: {affinityClass: dc2, replicas: 3}", 1, 0, false, true},
+		{"a removed class gives the default", "orders", "spec: {replicas: 3}", 1, 0, true, true},
+		{"a missing class", "orders", "spec: {affinityClass: dc9}", 1, 1, false, false},
+		{"a new application", "new", "spec: {affinityClass: dc1}", 1, 0, false, true},
+		{"a new application without a spec", "new", "", 1, 0, false, true},
+		{"a new application with a missing class", "new", "spec: {affinityClass: dc9}", 1, 1, false, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -41,7 +42,7 @@ func TestImpact_ApplicationThroughItsRelease(t *testing.T) {
 				for _, c := range report.Changes {
 					strandsPod = strandsPod || c.Object.Name == "db-0" && c.After.Pending != ""
 				}
-				if code != tt.code || len(report.Rejected) != tt.rejected || strandsPod != tt.strandsPod || len(report.Notes) > 0 {
+				if code != tt.code || len(report.Rejected) != tt.rejected || strandsPod != tt.strandsPod || (len(report.Notes) > 0) != tt.unrendered {
 					t.Errorf("%s: exit code %d: %+v", from[0], code, report)
 				}
 			}

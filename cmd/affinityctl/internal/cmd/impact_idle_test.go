@@ -122,6 +122,8 @@ func TestImpact_IdleClusterGrid(t *testing.T) {
 			addsEmptyClass := edit.Name == "class-created-before-its-nodes" // no Pod loses anything, but it could be a typo
 			if len(edit.Losses) == 0 && !addsEmptyClass {
 				want = regression.Passes
+			} else if editsEmptyClass := strings.HasPrefix(edit.Name, "empty-class-"); editsEmptyClass { // no node shows the loss
+				want = regression.Undetermined
 			} else if edit.Intent == "mistake" {
 				want = regression.Fails
 			}
@@ -190,10 +192,10 @@ func TestImpact_IdleClusterReportsEachCauseOnce(t *testing.T) {
 
 		{"NodePool's taint", nodePool, "AffinityClass/burst: {spec: {tolerations: null}}", "", fails, "taint burst:NoSchedule of NodePool burst"},
 		{"NodePool confirms", nodePool, "AffinityClass/burst: {spec: {nodeSelector: {karpenter.sh/nodepool: burst}}}", "", safe, ""},
-		{"NodePool and a spread key", nodePool, spreads("burst", "topologyKey: typo"), "", warns, "unknown label typo"},
+		{"NodePool and a spread key", nodePool, spreads("burst", "topologyKey: typo"), "", regression.Undetermined, "unknown label typo"},
 		{"a growing class gets minDomains", "AffinityClass/ci: {spec: {scalesFromZero: true}}", spreads("ci", "topologyKey: topology.kubernetes.io/zone, minDomains: 3"), "", safe, ""},
 		{"a growing class loses a domain", spreads("ci", "topologyKey: topology.kubernetes.io/zone, minDomains: 2"),
-			"AffinityClass/ci: {spec: {scalesFromZero: true}}, Node/ci-2: " + tainted, "", warns, "that its minDomains needs"},
+			"AffinityClass/ci: {spec: {scalesFromZero: true}}, Node/ci-2: " + tainted, "", regression.Undetermined, "that its minDomains needs"},
 		{"scale-down", "AffinityClass/eu: {spec: {scalesFromZero: true}}", "Node/eu-1: {}", "--delete", safe, ""},
 
 		{"-n with the class", "", dropsToleration, "-n ml", fails, "new Pods of class gpu"},

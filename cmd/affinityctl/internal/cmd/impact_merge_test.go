@@ -41,7 +41,8 @@ func runImpactCases(t *testing.T, cases []impactCase) {
 				code, _, _ := clitest.Invoke(t, tt.change, append(args, "--fail-on", finding)...)
 				return code == 0
 			})
-			if strings.Join(found, ",") != tt.findings || code != min(1, len(found)) {
+			fails := slices.ContainsFunc(found, func(finding string) bool { return finding != "outside" })
+			if strings.Join(found, ",") != tt.findings || (code == 1) != fails {
 				t.Errorf("exit code %d and findings %q, want %q:\n%s%s", code, found, tt.findings, out, errs)
 			}
 			if err := clitest.CheckJQ(cmp.Or(tt.want, "."), out); err != nil {

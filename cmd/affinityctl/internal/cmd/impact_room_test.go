@@ -34,11 +34,11 @@ func settledSet(name, cpu, spec string, nodes ...string) string {
 func TestImpact_NodesAndRoom(t *testing.T) {
 	t.Parallel()
 	const (
-		taint  = "taints: [{key: t, effect: NoSchedule}]"
-		urgent = "priorityClassName: urgent, priority: 9"
-		apart  = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: db}}}]}}"
-		warns  = "The change passes with warnings: 1 workload may lack room"
-		fails  = "The change fails the check"
+		taint       = "taints: [{key: t, effect: NoSchedule}]"
+		urgent      = "priorityClassName: urgent, priority: 9"
+		apart       = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: db}}}]}}"
+		mayLackRoom = "Could not determine the effect of the change: 1 workload may lack room"
+		fails       = "The change fails the check"
 	)
 	class := func(name, pool, spec string) string {
 		return clitest.Class(name, "nodeSelector: {karpenter.sh/nodepool: "+pool+"}, "+spec)
@@ -75,16 +75,16 @@ func TestImpact_NodesAndRoom(t *testing.T) {
 		want    string
 	}{
 		{"a fixed pool is full", []string{target, db, batch}, move, 1, fails},
-		{"a NodePool is full", []string{target, db, batch, pool("cpu: 8", "")}, move, 0, warns},
+		{"a NodePool is full", []string{target, db, batch, pool("cpu: 8", "")}, move, 1, mayLackRoom},
 		{"a NodePool is at its limit", []string{target, db, batch, pool("cpu: 4", "")}, move, 1, fails},
 		{"the nodes of a NodePool are tainted", []string{zonalNode("new", "a", taint), db, pool("", "")}, move, 1, fails},
-		{"they are only starting", []string{zonalNode("new", "a", taint), db, pool("", "startupTaints: [{key: t, effect: NoSchedule}]")}, move, 0, warns},
-		{"a NodePool can add the missing zone", []string{target, zonalDB, pool("", "")}, move, 0, warns},
+		{"they are only starting", []string{zonalNode("new", "a", taint), db, pool("", "startupTaints: [{key: t, effect: NoSchedule}]")}, move, 1, mayLackRoom},
+		{"a NodePool can add the missing zone", []string{target, zonalDB, pool("", "")}, move, 1, mayLackRoom},
 		{"it cannot", []string{target, zonalDB, pool("", "requirements: [{key: topology.kubernetes.io/zone, operator: In, values: [a]}]")}, move, 1, `keep the selector karpenter.sh/nodepool=old in class "old"`},
 
 		{"a victim finds no node", []string{target, urgentDB, batch}, move, 1, "1 workload would preempt other Pods"},
-		{"a victim runs again", []string{target, zonalNode("new", "b", ""), urgentDB, settledSet("batch", "2", "", "new-a", "new-b")}, move, 0, warns},
-		{"a NodePool grows for a victim", []string{target, urgentDB, batch, pool("", "")}, move, 0, warns},
+		{"a victim runs again", []string{target, zonalNode("new", "b", ""), urgentDB, settledSet("batch", "2", "", "new-a", "new-b")}, move, 1, mayLackRoom},
+		{"a NodePool grows for a victim", []string{target, urgentDB, batch, pool("", "")}, move, 1, mayLackRoom},
 
 		{"an unknown workload keeps its nodes", []string{unmodelled, db}, inZones("a, b"), 0, "The change is safe"},
 		{"an unknown workload loses a node", []string{unmodelled, db}, inZones("a"), 1, "1 workload could not be evaluated"},
@@ -96,7 +96,7 @@ func TestImpact_NodesAndRoom(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			snapshot := clitest.WriteFile(t, "---\n"+strings.Join(slices.Concat(common, tt.objects), "\n---\n"))
-			args := []string{"impact", "-f", "-", "--snapshot", snapshot, "--fail-on", "-outside"}
+			args := []string{"impact", "-f", "-", "--snapshot", snapshot}
 
 			const maxLines = 12
 			code, out, errs := clitest.Invoke(t, tt.change, args...)
@@ -104,9 +104,9 @@ func TestImpact_NodesAndRoom(t *testing.T) {
 				t.Errorf("exit code %d, want %d and %q once in at most %d lines:\n%s%s", code, tt.code, tt.want, maxLines, out, errs)
 			}
 
-			strict, _, _ := clitest.Invoke(t, tt.change, append(args, "--fail-on", "+capacity")...)
-			if shouldFail := tt.code == 1 || tt.want == warns; shouldFail != (strict == 1) {
-				t.Errorf("with +capacity: exit code %d", strict)
+			trusting, _, _ := clitest.Invoke(t, tt.change, append(args, "--fail-on", "-capacity")...)
+			if shouldFail := tt.code == 1 && tt.want != mayLackRoom; shouldFail != (trusting == 1) {
+				t.Errorf("with -capacity: exit code %d", trusting)
 			}
 		})
 	}
@@ -115,9 +115,9 @@ func TestImpact_NodesAndRoom(t *testing.T) {
 func TestImpact_RolloutAfterScaleUp(t *testing.T) {
 	t.Parallel()
 	const (
-		spec  = "nodeSelector: {karpenter.sh/nodepool: old}, containers: [{name: a, ports: [{containerPort: 80, hostPort: 80}]}]"
-		warns = "it can scale up, but its next rollout needs room for one more Pod"
-		safe  = "The change is safe"
+		spec        = "nodeSelector: {karpenter.sh/nodepool: old}, containers: [{name: a, ports: [{containerPort: 80, hostPort: 80}]}]"
+		mayLackRoom = "it can scale up, but its next rollout needs room for one more Pod"
+		safe        = "The change is safe"
 	)
 	web := strings.Replace(runningDeployment("web", spec), "nodeName: n1", "nodeName: old-a", 1)
 	scaled := func(fields string) string {
@@ -126,8 +126,8 @@ func TestImpact_RolloutAfterScaleUp(t *testing.T) {
 	second := zonalNode("old", "b", "")
 
 	runPoolCases(t, []poolCase{
-		{"it takes the last node", []string{web, second}, scaled("replicas: 2"), 0, warns},
-		{"it starts from zero", []string{scaled("replicas: 0"), second}, scaled("replicas: 2"), 0, warns},
+		{"it takes the last node", []string{web, second}, scaled("replicas: 2"), 1, mayLackRoom},
+		{"it starts from zero", []string{scaled("replicas: 0"), second}, scaled("replicas: 2"), 1, mayLackRoom},
 		{"a node remains", []string{web, second, zonalNode("old", "c", "")}, scaled("replicas: 2"), 0, safe},
 		{"an old Pod may stop first", []string{web, second}, scaled("replicas: 2, strategy: {rollingUpdate: {maxUnavailable: 1}}"), 0, safe},
 		{"the replicas stay", []string{web}, scaled("replicas: 1"), 0, safe},

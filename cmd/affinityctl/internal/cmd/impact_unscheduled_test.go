@@ -60,12 +60,12 @@ func TestImpact_UnscheduledPodKeepsItsConstraints(t *testing.T) {
 			cluster.Add(t, []byte(nodePool))
 
 			args := []string{"impact", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "")}
-			code, out, errs := clitest.Invoke(t, test.change, append(args, "--fail-on", "-outside,-foreign")...)
+			code, out, errs := clitest.Invoke(t, test.change, args...)
 			if (code != 0) != strings.HasPrefix(test.nodes, "reserved") {
 				t.Errorf("exit status %d without the finding outside:\n%s%s", code, out, errs)
 			}
 
-			code, out, errs = clitest.Invoke(t, test.change, args...)
+			code, out, errs = clitest.Invoke(t, test.change, append(args, "--fail-on", "+outside")...)
 
 			isRight := code == 0
 			if test.nodes != "" {

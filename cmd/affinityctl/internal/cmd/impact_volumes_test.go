@@ -56,7 +56,7 @@ func (c poolCase) check(t *testing.T, forbidden ...string) {
 		sources = append(sources, "--snapshot="+clitest.WriteFile(t, world))
 	}
 	if c.change != "" {
-		command = []string{"impact", "-f", "-", "--fail-on=-outside"}
+		command = []string{"impact", "-f", "-"}
 		cluster := clitest.ServeWithStorage(t, "")
 		for kind, resource := range map[string]string{"CSINode": "csinodes", "CSIDriver": "csidrivers", "VolumeAttachment": "volumeattachments", "StorageClass": "storageclasses"} {
 			cluster.Serve(chains.Kind{GroupVersionKind: storagev1.SchemeGroupVersion.WithKind(kind), Resource: resource, ClusterScoped: true})
@@ -84,7 +84,7 @@ func runPoolCases(t *testing.T, cases []poolCase) {
 }
 
 // onlyMoves is the headline of a harmless move.
-const onlyMoves = "The change passes with warnings: 1 workload must restart to move (accepted by --fail-on)."
+const onlyMoves = "The change passes with warnings: 1 workload must restart to move."
 
 // diskClaim returns a claim that is bound to a volume of the driver disk.example.com. zone is empty for any zone.
 func diskClaim(name, metadata, zone string) string {

@@ -20,7 +20,7 @@ func buildPod(name, cpu, node, metadata string) string {
 
 func TestImpact_RunningBuilds(t *testing.T) {
 	t.Parallel()
-	const moves, fails = "with warnings: 2 workloads must restart to move (accepted by --fail-on).", "The change fails the check"
+	const moves, fails = "with warnings: 2 workloads must restart to move.", "The change fails the check"
 	builds := strings.Join([]string{zonalNode("old", "b", ""), buildPod("one", "3", "old-a", ""), buildPod("two", "3", "old-b", "")}, "\n---\n")
 	edited := func(spec string) string { return strings.ReplaceAll(builds, "restartPolicy: Never", spec) }
 	target, move := zonalNode("new", "a", ""), zonalClass("old", "new", "")

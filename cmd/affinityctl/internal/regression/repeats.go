@@ -15,10 +15,13 @@ func (f *Finding) isAboutClass() bool { return f.Object.Kind == state.AffinityCl
 
 // mergeFindings joins the findings about reservations, the losses, and the new problems of status.
 func (c comparison) mergeFindings(reservations, losses, problems []Finding) []Finding {
-	// A reservation explains a warning about its class. Without nodes, it also explains a failure.
+	// A reservation that fails the check explains a doubt about its class. Without nodes, it also explains a failure.
 	for _, r := range reservations {
+		explainsDoubt := r.Severity == audit.SeverityProblem || r.isDoubt
 		explainsFailure := r.Severity == audit.SeverityProblem && len(c.after.pools[r.Class].missing) == 0
-		losses = slices.DeleteFunc(losses, func(f Finding) bool { return f.Object == r.Object && (f.isDoubt || f.failOn != "" && explainsFailure) })
+		losses = slices.DeleteFunc(losses, func(f Finding) bool {
+			return f.Object == r.Object && (f.isDoubt && explainsDoubt || f.failOn != "" && explainsFailure)
+		})
 	}
 
 	// If a reserved node's taint is replaced, restoring it is not enough: the new taint would still stop the class.
@@ -88,10 +91,10 @@ func (f *Finding) repeats(w *Affected, failOn []string) bool {
 	switch isLoss := f.phrase != ""; {
 	case f.failOn != "":
 		return has(f.failOn)
+	case f.isDoubt: // a user who trusts the autoscaler accepts "capacity", but not a misspelled selector
+		return has("pending")
 	case slices.Contains(failOn, "stuck") && !has(failOn...):
 		return false
-	case f.isDoubt:
-		return has("pending", "capacity")
 	case isLoss:
 		return has("pending", "denied", "warned")
 	}
