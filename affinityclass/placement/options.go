@@ -35,6 +35,9 @@ type Options struct {
 	// Retry makes Rank try a request once more after the others are placed, if it found no node and its affinity or
 	// spread depends on other Pods. If it then fits, the new preview takes the place of the first.
 	Retry bool
+	// Preempt makes Rank evict Pods of a lower priority for a Pod that finds no node, as kube-scheduler does. The
+	// preview lists them in Victims.
+	Preempt bool
 }
 
 func (o Options) overlay(s *Snapshot) *cluster.Overlay { return o.configure(s.NewOverlay(o.Limit)) }

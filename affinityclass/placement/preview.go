@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
@@ -29,6 +31,9 @@ type Preview struct {
 	// OldPods is set for a Pod without candidates. It counts the old Pods of its workload that keep
 	// running, because the rollout may not delete them until new Pods are available.
 	OldPods int
+
+	// Victims lists the Pods that are preempted to make room for this one. It is set only with Options.Preempt.
+	Victims []types.NamespacedName
 
 	Winner string // empty when no candidate is left
 	Tied   int    // number of candidates that share first place, including the winner

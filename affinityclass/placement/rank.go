@@ -14,7 +14,7 @@ import (
 // Rank places the requests one at a time, by descending priority and then in the order given. Each
 // request sees the placements and quota usage of the earlier ones. The previews are returned in
 // placement order, ending with the first that exceeds Options.Limit. Preview.Index identifies the
-// request. Rank does not preempt Pods or modify the snapshot.
+// request. Rank does not modify the snapshot, and preempts Pods only with Options.Preempt.
 func Rank(s *Snapshot, requests []*Request, options Options) []*Preview {
 	return rankInOverlay(options.overlay(s), requests, options)
 }
@@ -34,8 +34,12 @@ func byPriority(s *cluster.Snapshot, requests []*Request) []int {
 func rankInOverlay(o *cluster.Overlay, requests []*Request, options Options) []*Preview {
 	previews := make([]*Preview, 0, len(requests))
 	progress := rolloutTracker{}
+	preemption := newPreemption(o)
 	for _, i := range byPriority(o.Snapshot, requests) {
 		p := progress.preview(o, requests[i], options)
+		if options.Preempt && p.Assumed() == "" && !p.Running && !p.Cut {
+			p = cmp.Or(preemption.previewAfterPreemption(requests[i], options), p)
+		}
 		p.Index = i
 		previews = append(previews, p)
 		if p.Cut { // Options.Limit was exceeded

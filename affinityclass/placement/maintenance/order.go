@@ -103,6 +103,7 @@ func maxRounds(holds []surge.Hold) int {
 func (p *planner) compareCosts(a, b *Cost) int {
 	return cmp.Or(
 		cmp.Compare(a.Unplaced, b.Unplaced),
+		cmp.Compare(a.Preempts, b.Preempts),
 		cmp.Compare(a.Moves, b.Moves),
 		cmp.Compare(a.Rounds, b.Rounds),
 		cmp.Compare(p.dominantShare(a.Reserved), p.dominantShare(b.Reserved)),

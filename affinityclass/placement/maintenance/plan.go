@@ -116,7 +116,11 @@ type Cost struct {
 	Moves    int // evictions of Pods and Machines
 	Twice    int // Pods and Machines that move more than once
 	Unplaced int // Pods and Machines that fit on no node after eviction
+	Preempts int // Pods that fit only by preempting others
 	Rounds   int // sequential eviction rounds
 	// Reserved is the largest reservation of any step.
 	Reserved placement.Amounts
 }
+
+// WithoutRoom counts the Pods and Machines that find no free room.
+func (c *Cost) WithoutRoom() int { return c.Unplaced + c.Preempts }

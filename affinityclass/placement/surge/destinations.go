@@ -59,7 +59,7 @@ func (p *Place) Class() Class {
 func (a *auditor) placeEvicted() {
 	names, all := a.allEvicted()
 	places := make([]Place, len(all))
-	for _, preview := range a.drained.Rank(all, placement.Options{Retry: true}) {
+	for _, preview := range a.drained.Rank(all, placement.Options{Retry: true, Preempt: true}) {
 		place := Place{Pod: names[preview.Index], Node: preview.Assumed(), Preview: preview, Request: all[preview.Index]}
 		place.Returns = Returns(place.Request, a.candidate.Node.Name)
 

@@ -42,24 +42,23 @@ func TestDrain_NodePoolLimit(t *testing.T) {
 	for _, tt := range []struct {
 		name, snapshot string
 		args           []string
-		code           int
 		want           string // a jq expression
 		usesPool       bool   // a note names the NodePool as the source of the limit
 	}{
-		{"within the limit", with("10"), nil, 0, isSufficient, true},
-		{"over the limit", with(`"8"`), []string{"--require-absorb"}, 1, lacksCPU, true},
-		{"the flag overrides the pool", with("8"), []string{"--limit", "cpu=16"}, 0, isSufficient, false},
-		{"a pool without limits", strings.Replace(with("1"), "{limits: {cpu: 1, memory: 100Gi}}", "{}", 1), nil, 0, `.compare.drainSized | .requests.cpu == "2" and .headroom == null`, false},
-		{"the node limit is reached", with("10, nodes: 2"), []string{"--require-absorb"}, 1, lacksNode, true},
-		{"one more node is allowed", with("10, nodes: 3"), nil, 0, isSufficient, true},
-		{"the status has no node count", strings.Replace(with("10, nodes: 1"), `, nodes: "2"`, "", 1), nil, 0, lacksNode, true},
-		{"a node limit in the flag", with("10"), []string{"--limit", "nodes=4", "--in-use", "nodes=4"}, 0, lacksNode, false},
-		{"a static pool", strings.Replace(with("10"), "{limits:", "{replicas: 2, limits:", 1), nil, 0, lacksNode, true},
-		{"a pool that is not ready", strings.Replace(with("10"), "status: {resources", "status: {conditions: [{type: Ready, status: Unknown}], resources", 1), nil, 0, lacksNode, true},
+		{"within the limit", with("10"), nil, isSufficient, true},
+		{"over the limit", with(`"8"`), nil, lacksCPU, true},
+		{"the flag overrides the pool", with("8"), []string{"--limit", "cpu=16"}, isSufficient, false},
+		{"a pool without limits", strings.Replace(with("1"), "{limits: {cpu: 1, memory: 100Gi}}", "{}", 1), nil, `.compare.drainSized | .requests.cpu == "2" and .headroom == null`, false},
+		{"the node limit is reached", with("10, nodes: 2"), nil, lacksNode, true},
+		{"one more node is allowed", with("10, nodes: 3"), nil, isSufficient, true},
+		{"the status has no node count", strings.Replace(with("10, nodes: 1"), `, nodes: "2"`, "", 1), nil, lacksNode, true},
+		{"a node limit in the flag", with("10"), []string{"--limit", "nodes=4", "--in-use", "nodes=4"}, lacksNode, false},
+		{"a static pool", strings.Replace(with("10"), "{limits:", "{replicas: 2, limits:", 1), nil, lacksNode, true},
+		{"a pool that is not ready", strings.Replace(with("10"), "status: {resources", "status: {conditions: [{type: Ready, status: Unknown}], resources", 1), nil, lacksNode, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			want := fmt.Sprintf(`(%s) and any(.notes[]; contains("NodePool general")) == %t`, tt.want, tt.usesPool)
-			clitest.ExpectJSON(t, tt.snapshot, tt.code, want, append([]string{"drain", "n1", "--snapshot", "-"}, tt.args...)...)
+			clitest.ExpectJSON(t, tt.snapshot, 1, want, append([]string{"drain", "n1", "--snapshot", "-"}, tt.args...)...)
 		})
 	}
 
@@ -89,7 +88,7 @@ func TestDrain_NodePoolsForbidden(t *testing.T) {
 	cluster.Serve(chains.Kind{GroupVersionKind: state.NodePool.WithVersion("v1"), Resource: "nodepools", ClusterScoped: true})
 	cluster.Forbid("nodepools")
 	code, out, errs := clitest.Invoke(t, "", "drain", "n1", "--kubeconfig", cluster.Kubeconfig(t, ""))
-	if code != 0 || errs != "" || !strings.Contains(out, "NodePool general was not read: the placeholder is not checked against its limit") {
+	if code != 1 || errs != "" || !strings.Contains(out, "NodePool general was not read: the placeholder is not checked against its limit") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
 }
@@ -110,7 +109,7 @@ spec: {nodeName: n2, containers: [{name: a}]}
 `
 	snapshot := strings.Replace(strings.Replace(pooled, "LIMIT", "100", 1), `cpu: "2"`, `cpu: "6"`, 1) + large
 	code, out, errs := clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-")
-	if want := "A new node of type m16 would help."; code != 0 || errs != "" || !strings.Contains(out, want) || strings.Contains(out, "would not help") {
+	if want := "A new node of type m16 would help."; code != 1 || errs != "" || !strings.Contains(out, want) || strings.Contains(out, "would not help") {
 		t.Errorf("exit code %d, stderr %q, want %q in\n%s", code, errs, want, out)
 	}
 }

@@ -32,10 +32,10 @@ func TestDrain_AnswersFirst(t *testing.T) {
 	}{
 		{"everything fits", movedToB + replicaSet("web", cpu("100m")), 0,
 			"can go ahead: 2 Pods need to move, and there is room.", []string{"would go to n3"}, []string{"injected"}},
-		{"a Pod without a controller gets no node", shop + bare, 0,
-			"can go ahead only if forced: Pod shop/debug has no controller.", []string{"nothing recreates it"}, []string{"would go to"}},
+		{"a Pod without a controller gets no node", shop + bare, 1,
+			"is blocked: Pod shop/debug has no controller.", []string{"nothing recreates it"}, []string{"would go to"}},
 		{"a Pod without a controller in an uncertain drain", shop + bare + replicaSet("web", "schedulingGroup: {}, "+cpu("100m")), 1,
-			"is uncertain: 2 Pods may not fit elsewhere.", []string{"nothing recreates it"}, nil},
+			"is blocked: Pod shop/debug has no controller.", []string{"nothing recreates it", "not evaluated: spec.schedulingGroup"}, nil},
 		{"a node of the placeholder has the host port in use", shop + portHolder + replicaSet("web", cpu("100m")) + running("ReplicaSet", "", hostPort("100m")), 0,
 			"can go ahead: 3 Pods need to move, and there is room.", []string{"note: if you create a placeholder, it may reserve a node that shop/app-0 cannot use:\n", "rules out n2"}, nil},
 		{"other Pods may fill the only node with a free port", shop + portHolder + replicaSet("web", cpu("600m")) + running("ReplicaSet", "", hostPort("700m")), 1,
@@ -48,7 +48,7 @@ func TestDrain_AnswersFirst(t *testing.T) {
 			"can go ahead: 4 Pods need to move, and there is room.", []string{"--no-require-same"}, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			code, out, errs := clitest.Invoke(t, tt.snapshot, "drain", "n1", "--snapshot", "-", "--require-absorb")
+			code, out, errs := clitest.Invoke(t, tt.snapshot, "drain", "n1", "--snapshot", "-")
 			if code != tt.code || !strings.HasPrefix(out, "The drain of n1 "+tt.headline+"\n") {
 				t.Errorf("exit code %d, want %d and the headline %q:\n%s%s", code, tt.code, tt.headline, out, errs)
 			}

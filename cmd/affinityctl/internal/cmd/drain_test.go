@@ -20,13 +20,13 @@ func TestDrain_Golden(t *testing.T) {
 		code int
 		file string
 	}{
-		{"text", nil, 0, "drain.txt"},
-		{"whole node", []string{"--whole-node"}, 0, "drain-whole.txt"},
-		{"whole node with a required label", []string{"--whole-node", "--require-same", "node.kubernetes.io/instance-type"}, 0, "drain-same.txt"},
-		{"limit", []string{"--limit", "cpu=16,memory=1Ti", "--in-use", "cpu=13"}, 0, "drain-limit.txt"},
-		{"JSON", []string{"-o", "json"}, 0, "drain.json"},
+		{"text", nil, 1, "drain.txt"},
+		{"whole node", []string{"--whole-node"}, 1, "drain-whole.txt"},
+		{"whole node with a required label", []string{"--whole-node", "--require-same", "node.kubernetes.io/instance-type"}, 1, "drain-same.txt"},
+		{"limit", []string{"--limit", "cpu=16,memory=1Ti", "--in-use", "cpu=13"}, 1, "drain-limit.txt"},
+		{"JSON", []string{"-o", "json"}, 1, "drain.json"},
 		{"manifest", []string{"-o", "manifest", "--priority-class", "low", "-n", "surge", "--image", "example.com/pause:3"}, 0, "drain-manifest.yaml"},
-		{"require-absorb with a Pod that does not fit", []string{"--require-absorb"}, 1, "drain.txt"},
+		{"without require-absorb", []string{"--require-absorb=false"}, 0, "drain.txt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, "", append([]string{"drain", "n1", "--snapshot", clitest.DrainSnapshot}, tt.args...)...)
@@ -79,7 +79,7 @@ func TestDrain_ModeFromClasses(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, tt.classes(string(text)), append([]string{"drain", "n1", "--snapshot", clitest.DrainSnapshot, "--snapshot", "-"}, tt.args...)...)
-			if code != 0 || errs != "" || !strings.Contains(out, tt.want) {
+			if code != 1 || errs != "" || !strings.Contains(out, tt.want) {
 				t.Errorf("%s: exit code %d, stderr %q, want %q in\n%s", tt.reason, code, errs, tt.want, out)
 			}
 		})
@@ -133,8 +133,8 @@ spec: {nodeName: n1, containers: [{name: a, resources: {requests: {example.com/g
 		code int
 		want string
 	}{
-		{nil, 0, "the placeholder cannot request example.com/gpu: the node has none left"},
-		{[]string{"--require-absorb"}, 1, "the placeholder cannot request example.com/gpu: the node has none left"},
+		{nil, 1, "the placeholder cannot request example.com/gpu: the node has none left"},
+		{[]string{"--require-absorb=false"}, 0, "the placeholder cannot request example.com/gpu: the node has none left"},
 		{[]string{"-o", "manifest", "--image", "pause"}, 1, "example.com/gpu: the node's allocatable minus its DaemonSet and static Pods is 0, so none can be reserved"},
 	} {
 		code, out, errs := clitest.Invoke(t, snapshot, append([]string{"drain", "n1", "--snapshot", "-"}, tt.args...)...)
@@ -215,7 +215,7 @@ spec:
   containers: [{name: a}]
   affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: zone, namespaceSelector: {matchLabels: {a: b}}}]}}
 `
-	for _, format := range []string{"text", "json", "manifest"} {
+	for format, wantCode := range map[string]int{"text": 1, "json": 1, "manifest": 0} {
 		code, out, errs := clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-", "-o", format, "--image", "pause")
 		for _, want := range []string{
 			"the snapshot lacks Namespace default, shop: affinity terms with a non-empty namespaceSelector are assumed not to match there",
@@ -224,7 +224,7 @@ spec:
 			"the snapshot has no PodDisruptionBudgets: one could still block the drain",
 			"Pod default/surge-n1 is already on n2: it is assumed to be this placeholder",
 		} {
-			if code != 0 || errs != "" || !strings.Contains(out, want) {
+			if code != wantCode || errs != "" || !strings.Contains(out, want) {
 				t.Errorf("-o %s: exit code %d, stderr %q, lacks %q:\n%s", format, code, errs, want, out)
 			}
 		}
@@ -251,7 +251,7 @@ status: {allocatable: {cpu: "4", pods: "9"}}
 ---
 apiVersion: v1
 kind: Pod
-metadata: {name: b, namespace: shop}
+metadata: {name: b, namespace: shop, ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: b, controller: true}]}
 spec: {nodeName: n1, containers: [{name: b}]}
 `
 	for _, tt := range []struct {
@@ -263,7 +263,7 @@ spec: {nodeName: n1, containers: [{name: b}]}
 		{"Pod exceeds quota", quota("shop", "3"), 1, `[.elsewhere[] | [.pod, .verdict]] == [["shop/b", "Nowhere"]]`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if errs := clitest.ExpectJSON(t, snapshot+tt.quota, tt.code, tt.want, "drain", "n1", "--snapshot", "-", "--require-absorb"); errs != "" {
+			if errs := clitest.ExpectJSON(t, snapshot+tt.quota, tt.code, tt.want, "drain", "n1", "--snapshot", "-"); errs != "" {
 				t.Errorf("stderr: %s", errs)
 			}
 		})
@@ -301,7 +301,7 @@ func TestDrain_Machine(t *testing.T) {
 func TestDrain_PriorityClass(t *testing.T) {
 	t.Parallel()
 	for class, want := range map[string]int{"high": 0, "system-node-critical": 0, "hihg": 2} {
-		code, _, errs := clitest.Invoke(t, "", "drain", "node-a", "--snapshot", clitest.PreviewSnapshot, "--priority-class", class)
+		code, _, errs := clitest.Invoke(t, "", "drain", "node-a", "--snapshot", clitest.PreviewSnapshot, "--require-absorb=false", "--priority-class", class)
 		if code != want || want != 0 && !strings.Contains(errs, `PriorityClass "hihg" not found`) {
 			t.Errorf("%s: exit code %d, %s", class, code, errs)
 		}
@@ -338,12 +338,12 @@ spec: {nodeName: n1, containers: [{name: a}]}
 func TestDrain_PlaceholderStaysInClass(t *testing.T) {
 	t.Parallel()
 	const restricted = `[.absorb[].node] == ["n2"] and (.narrowing[0] | [.label, .value, .boundBy, .excluded]) == ["zone", "a", "shop/a", ["n3"]]`
-	if errs := clitest.ExpectJSON(t, zones, 0, restricted, "drain", "n1", "--snapshot", "-"); errs != "" {
+	if errs := clitest.ExpectJSON(t, zones, 1, restricted, "drain", "n1", "--snapshot", "-"); errs != "" {
 		t.Errorf("stderr: %s", errs)
 	}
 
 	const unrestricted = `[.absorb[].node] == ["n2", "n3"] and .excluded == []`
-	if errs := clitest.ExpectJSON(t, zones, 0, unrestricted, "drain", "n1", "--snapshot", "-", "--no-require-same"); errs != "" {
+	if errs := clitest.ExpectJSON(t, zones, 1, unrestricted, "drain", "n1", "--snapshot", "-", "--no-require-same"); errs != "" {
 		t.Errorf("stderr: %s", errs)
 	}
 }
@@ -425,14 +425,14 @@ spec: {nodeName: n1, containers: [{name: a}]}
 
 func TestDrain_StrandedPods(t *testing.T) {
 	t.Parallel()
-	for _, format := range []string{"text", "manifest"} {
+	for format, wantCode := range map[string]int{"text": 1, "manifest": 0} {
 		code, out, errs := clitest.Invoke(t, onlyMachine+stranded, "drain", "n1", "--snapshot", "-", "-o", format, "--image", "pause")
 		for _, want := range []string{
 			"Pod shop/pinned: no other node fits", "  1 node(s): nodeSelector kubernetes.io/hostname=n1 not satisfied", "  A new node would not help either.",
 			"note: move the Machines yourself: kubectl drain does not move them, and a placeholder reserves nothing for them",
 			"note: delete the placeholder before the drain, or give it a low priority with --priority-class",
 		} {
-			if code != 0 || errs != "" || !strings.Contains(out, want) {
+			if code != wantCode || errs != "" || !strings.Contains(out, want) {
 				t.Errorf("-o %s: exit code %d, stderr %q, lacks %q:\n%s", format, code, errs, want, out)
 			}
 		}
@@ -488,8 +488,8 @@ func TestDrain_InvalidMachine(t *testing.T) {
 			want = `.machines[0] | .pod == "other/m" and .node == "n2"`
 		}
 
-		fromFile := clitest.ExpectJSON(t, "", 0, want, "drain", "n1", "--snapshot", clitest.WriteFile(t, text))
-		fromCluster := clitest.ExpectJSON(t, "", 0, want, "drain", "n1", "--kubeconfig", apiserver.New(t, text).Kubeconfig(t, ""))
+		fromFile := clitest.ExpectJSON(t, "", 1, want, "drain", "n1", "--snapshot", clitest.WriteFile(t, text))
+		fromCluster := clitest.ExpectJSON(t, "", 1, want, "drain", "n1", "--kubeconfig", apiserver.New(t, text).Kubeconfig(t, ""))
 		if !strings.Contains(fromFile, tt.warns) {
 			t.Errorf("%+v: stderr %q", tt, fromFile)
 		}

@@ -75,7 +75,7 @@ Pod shop/mq-0: no other node fits
 		t.Errorf("no %q in\n%s%s", want, out, errs)
 	}
 	const notes = `any(.notes[]; contains("includes every node of AffinityClass first")) and any(.notes[]; contains("would fit with --rolling"))`
-	clitest.ExpectJSON(t, text, 0, notes, "maintain", "--class", "first", "-f", "-")
+	clitest.ExpectJSON(t, text, 1, notes, "maintain", "--class", "first", "-f", "-")
 	const everyPodMoves = `.cost | .moves == 5 and .twice == 1 and .unplaced == 0`
 	clitest.ExpectJSON(t, text, 0, everyPodMoves, "maintain", "--class", "first", "--rolling", "-f", "-")
 	if code, _, errs := clitest.Invoke(t, text, "maintain", "--class", "frst", "-f", "-"); code != exit.CodeUsage || !strings.Contains(errs, `--class "frst": AffinityClass not found; did you mean "first"?`) {
@@ -117,7 +117,7 @@ func TestMaintain_ForbiddenKinds(t *testing.T) {
 	if code != exit.CodeNegative || errs != "" || !strings.Contains(out, "poddisruptionbudgets were not read: one could still block a drain (") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
-	if code, out, _ := clitest.Invoke(t, "", "maintain", "n1", "--kubeconfig", config, "-o", "script", "--image", "pause"); code != 0 || !strings.Contains(out, "\nkubectl --kubeconfig="+config+" --context=") {
+	if code, out, _ := clitest.Invoke(t, "", "maintain", "n1", "--kubeconfig", config, "-o", "script", "--image", "pause"); code != exit.CodeNegative || !strings.Contains(out, "\nkubectl --kubeconfig="+config+" --context=") {
 		t.Errorf("exit code %d, the script does not select the cluster:\n%s", code, out)
 	}
 	cluster.Forbid("pods")
@@ -186,10 +186,10 @@ func runScript(t *testing.T, script string) (string, error) {
 }
 
 // A shell at the end of a pipe does not wait for the exit code.
-func TestMaintain_RequireAbsorbSuppressesScript(t *testing.T) {
+func TestMaintain_ScriptOfBlockedPlanFails(t *testing.T) {
 	t.Parallel()
-	code, out, errs := clitest.Invoke(t, "", "maintain", "n1", "n3", "-f", clitest.DrainSnapshot, "--require-absorb", "-o", "script", "--image", "pause")
-	if code != 1 || out != "" || !strings.Contains(errs, "use -o text for details") {
+	code, out, errs := clitest.Invoke(t, "", "maintain", "n1", "n3", "-f", clitest.DrainSnapshot, "-o", "script", "--image", "pause")
+	if code != 1 || !strings.Contains(out, "set FORCE=1") || !strings.Contains(errs, "use -o text for details") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }
@@ -197,7 +197,7 @@ func TestMaintain_RequireAbsorbSuppressesScript(t *testing.T) {
 // A script is usually redirected to a file, where nobody sees its comments.
 func TestMaintain_ScriptOfBlockedPlanWarns(t *testing.T) {
 	t.Parallel()
-	code, out, errs := clitest.Invoke(t, "", "maintain", "n1", "n3", "-f", clitest.DrainSnapshot, "-o", "script", "--image", "pause")
+	code, out, errs := clitest.Invoke(t, "", "maintain", "n1", "n3", "-f", clitest.DrainSnapshot, "--require-absorb=false", "-o", "script", "--image", "pause")
 	if code != 0 || !strings.Contains(out, "# BLOCKED") || !strings.Contains(errs, "warning: the plan is blocked or uncertain") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}

@@ -55,7 +55,7 @@ func TestDrain_PredictsFailingJobs(t *testing.T) {
 	var said struct {
 		Blockers []struct{ Pod, Reason string }
 	}
-	if err := json.Unmarshal(program(t, "affinityctl", nil, "drain", node, "-o", "json"), &said); err != nil {
+	if err := json.Unmarshal(program(t, "affinityctl", nil, "drain", node, "--require-absorb=false", "-o", "json"), &said); err != nil {
 		t.Fatal(err)
 	}
 	old := map[string]bool{}

@@ -45,7 +45,7 @@ func checkForecast(t *testing.T, want forecast, input []byte, args ...string) {
 		Blockers, Stops []struct{ Reason string }
 	}
 	for _, command := range []string{"drain", "maintain"} {
-		out := program(t, "affinityctl", input, append([]string{command, "-o", "json"}, args...)...)
+		out := program(t, "affinityctl", input, append([]string{command, "--require-absorb=false", "-o", "json"}, args...)...)
 		if err := json.Unmarshal(out, &said); err != nil {
 			t.Fatal(err)
 		}

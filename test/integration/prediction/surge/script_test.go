@@ -71,11 +71,11 @@ func TestMaintenanceScript_StopsIfTaintStays(t *testing.T) {
 	program(t, "kubectl", nil, "taint", "nodes", "spot-1", "spot-2", "example.com/lifecycle=spot:NoSchedule")
 
 	args := []string{"maintain", "spot-1", "spot-2", "--image", "example.com/pause:1", "-n", space}
-	if report := string(program(t, "affinityctl", nil, args...)); !strings.Contains(report, "is blocked") || !strings.Contains(report, "--maintenance-taint example.com/lifecycle") {
+	if report := string(program(t, "affinityctl", nil, append(args, "--require-absorb=false")...)); !strings.Contains(report, "is blocked") || !strings.Contains(report, "--maintenance-taint example.com/lifecycle") {
 		t.Errorf("the report does not name the taint:\n%s", report)
 	}
 
-	plan := program(t, "affinityctl", nil, append(args, "--maintenance-taint", "example.com/lifecycle", "--require-absorb", "-o", "script")...)
+	plan := program(t, "affinityctl", nil, append(args, "--maintenance-taint", "example.com/lifecycle", "-o", "script")...)
 	if _, err := run(t, plan); err == nil || !strings.Contains(err.Error(), "\nSTOP: the taint") || strings.Contains(err.Error(), "evicting") {
 		t.Fatalf("the script went on although the taint is still there: %v", err)
 	}

@@ -3,6 +3,7 @@ package drain
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -21,6 +22,8 @@ const (
 	ReasonUnmanaged = "Unmanaged"
 	// ReasonMayNotFit means that the replacement has a node, but is not certain to get it.
 	ReasonMayNotFit = "MayNotFit"
+	// ReasonPreempts means that the replacement has a node only if the scheduler evicts other Pods.
+	ReasonPreempts = "Preempts"
 	// ReasonUnread means that some input is missing.
 	ReasonUnread = "Unread"
 )
@@ -37,6 +40,7 @@ var phrases = []phrase{
 	{ReasonReturns, "may return despite the cordon", "may return despite the cordon"},
 	{ReasonBudget, "forbids an eviction", "forbid evictions"},
 	{ReasonNoPlace, "fits on no other node", "fit on no other node"},
+	{ReasonPreempts, "would preempt other Pods", "would preempt other Pods"},
 	{ReasonMayNotFit, "may not fit elsewhere", "may not fit elsewhere"},
 	{ReasonUnread, "some input is missing", ""},
 }
@@ -133,6 +137,27 @@ func NoPlaceCause(name string, preview *placement.Preview, possible []string) su
 		cause.Problem = "no node fits after the other Pods move"
 	}
 	return cause
+}
+
+// PreemptionCauses describes the Pods that fit only by preempting others. That makes a drain uncertain, because the
+// victims stop without regard to their PodDisruptionBudgets, and may find no other node. The causes name all victims,
+// so that GroupCauses merges them.
+func PreemptionCauses(previews map[string]*placement.Preview) (causes []summary.Cause) {
+	victims := sets.New[string]()
+	for _, pod := range slices.Sorted(maps.Keys(previews)) {
+		if preempted := previews[pod].Victims; len(preempted) > 0 {
+			victims.Insert(keyStrings(preempted)...)
+			causes = append(causes, podCause(summary.Uncertain, ReasonPreempts, pod, "no node has free room, so the scheduler would preempt Pods of a lower priority"))
+		}
+	}
+
+	for i := range causes {
+		causes[i].Details = []string{
+			summary.List("These Pods would stop, and may find no other node: ", sets.List(victims), "."),
+			"Add a node first, unless they only hold spare capacity.",
+		}
+	}
+	return causes
 }
 
 // UnreadCauses converts notes about missing input that could block a drain.

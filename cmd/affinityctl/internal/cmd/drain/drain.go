@@ -58,7 +58,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := o.CheckPriorityClass(loaded.State); err != nil {
+	if err := o.CheckCluster(loaded.State); err != nil {
 		return nil, err
 	}
 	candidate, err := loaded.Survey.Candidate() // the node to drain, with its Pods

@@ -49,7 +49,26 @@ func (r *PlaceholderOptions) NewPlaceholder(src *source.Source) (surge.Placehold
 	if slices.Contains(r.RequireSame, corev1.LabelHostname) {
 		return p, errors.New("--require-same " + corev1.LabelHostname + ": no other node has the same hostname, so the placeholder would fit nowhere")
 	}
+	for _, key := range r.MaintenanceTaints {
+		if len(validation.IsQualifiedName(key)) > 0 {
+			return p, fmt.Errorf("--maintenance-taint %q is not the key of a taint: give only the key, without a value or an effect", key)
+		}
+	}
 	return p, nil
+}
+
+// CheckCluster returns an error if an option names something that the cluster does not have.
+func (r *PlaceholderOptions) CheckCluster(read *state.State) error {
+	nodes := state.Objects[*corev1.Node](read, state.Node)
+	for _, key := range r.MaintenanceTaints {
+		hasTaint := func(node *corev1.Node) bool {
+			return slices.ContainsFunc(node.Spec.Taints, func(taint corev1.Taint) bool { return taint.Key == key })
+		}
+		if !slices.ContainsFunc(nodes, hasTaint) {
+			return fmt.Errorf("--maintenance-taint %q: no node has a taint with this key; correct the key, or leave it out", key)
+		}
+	}
+	return r.checkPriorityClass(read)
 }
 
 // ChooseMode returns the placeholder size for a node: the sum of the evicted Pods' requests (DrainSized), or
@@ -68,9 +87,9 @@ func (r *PlaceholderOptions) ChooseMode(read *state.State, node *corev1.Node) (m
 	return surge.DrainSized, nil, notes
 }
 
-// CheckPriorityClass returns an error if --priority-class names a class that does not exist, because
+// checkPriorityClass returns an error if --priority-class names a class that does not exist, because
 // the API server would reject the placeholder.
-func (r *PlaceholderOptions) CheckPriorityClass(read *state.State) error {
+func (r *PlaceholderOptions) checkPriorityClass(read *state.State) error {
 	isBuiltIn := strings.HasPrefix(r.PriorityClass, "system-")
 	if r.PriorityClass == "" || isBuiltIn {
 		return nil

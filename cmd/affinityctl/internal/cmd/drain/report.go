@@ -39,7 +39,7 @@ type Report struct {
 	Notes      []string     `json:"notes"`      // missing input and assumptions
 
 	Summary summary.Summary `json:"-"`
-	// Certain is true if every Pod fits and everything that could block the drain was read.
+	// Certain is true if nothing blocks the drain, every Pod fits, and everything that could block the drain was read.
 	Certain bool `json:"-"`
 
 	cautions    []summary.Note // why the placeholder may not reserve room for the evicted Pods
@@ -93,8 +93,10 @@ type Excluded struct {
 // Elsewhere is the result of scheduling an evicted Pod or Machine on the existing nodes.
 type Elsewhere struct {
 	Pod     string `json:"pod"`
-	Verdict string `json:"verdict"` // Placed, MayBePlaced (some constraints were not checked, or it may return), Contended or Nowhere
+	Verdict string `json:"verdict"` // Placed, MayBePlaced (some constraints were not checked, it preempts others, or it may return), Contended or Nowhere
 	Node    string `json:"node,omitempty"`
+	// Preempts lists the Pods of a lower priority that the scheduler would evict from Node.
+	Preempts []string `json:"preempts,omitempty"`
 	// Possible lists the nodes that could fit a Contended Pod if the other Pods were placed
 	// differently.
 	Possible []string    `json:"possible,omitempty"`

@@ -128,14 +128,14 @@ func refusedPod(r surge.Refused) Pod {
 
 // newElsewhere converts the predicted destination of an evicted Pod or Machine.
 func newElsewhere(p surge.Place) Elsewhere {
-	e := Elsewhere{Pod: p.Pod.String(), Node: p.Node}
+	e := Elsewhere{Pod: p.Pod.String(), Node: p.Node, Preempts: keyStrings(p.Preview.Victims)}
 	isPlaced := p.Node != ""
 	switch {
 	case p.Nowhere():
 		e.Verdict = VerdictNowhere
 	case !isPlaced: // it might fit if the other Pods were placed differently
 		e.Verdict = VerdictContended
-	case p.Preview.Verdict == placement.MayFit || p.Returns: // Returns: it can end up on the drained node again
+	case p.Preview.Verdict == placement.MayFit || len(e.Preempts) > 0 || p.Returns: // Returns: it can end up on the drained node again
 		e.Verdict = VerdictMayBePlaced
 	default:
 		e.Verdict = VerdictPlaced

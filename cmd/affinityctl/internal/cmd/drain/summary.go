@@ -31,6 +31,11 @@ func (r *Report) conclude(sim *surge.Report, drained *placement.Overlay, predict
 	for _, place := range slices.Concat(sim.Elsewhere, sim.Machines) {
 		causes = append(causes, placeCauses(sim, predictor, &place)...)
 	}
+	previews := map[string]*placement.Preview{}
+	for i := range sim.Elsewhere {
+		previews[sim.Elsewhere[i].Pod.String()] = sim.Elsewhere[i].Preview
+	}
+	causes = append(causes, PreemptionCauses(previews)...)
 	causes = slices.Concat(causes, output.MapSlice(r.Unreplaced, Unreplaced.Cause), output.MapSlice(r.Budgets, Budget.Cause), UnreadCauses(unread))
 
 	// If a placeholder cannot secure room for the Pods, one simulated order is not enough. They must fit in every order.
@@ -44,29 +49,20 @@ func (r *Report) conclude(sim *surge.Report, drained *placement.Overlay, predict
 	r.Summary.Headline = r.headline()
 }
 
-// stopsDrain reports whether a cause blocks a drain or makes it uncertain. A Pod without a controller does not, because
-// the user can force its eviction.
-func stopsDrain(c summary.Cause) bool {
-	return c.Severity != summary.Harmless && c.Reason != ReasonUnmanaged
-}
+// stopsDrain reports whether a cause blocks a drain or makes it uncertain.
+func stopsDrain(c summary.Cause) bool { return c.Severity != summary.Harmless }
 
 func (r *Report) headline() string {
 	subject := "The drain of " + r.Candidate
 	causes := r.Summary.Causes
-	worst := slices.IndexFunc(causes, stopsDrain)
-	isContended := func(e Elsewhere) bool { return e.Verdict == VerdictContended }
 
 	switch {
-	case worst >= 0 && causes[worst].Severity == summary.Blocking:
+	case !r.Certain && causes[0].Severity == summary.Blocking:
 		return Headline(subject+" is blocked: ", causes)
-	case worst >= 0:
-		return Headline(subject+" is uncertain: ", causes[worst:])
-	case len(r.Unmanaged) > 0:
-		return Headline(subject+" can go ahead only if forced: ", causes)
+	case !r.Certain:
+		return Headline(subject+" is uncertain: ", causes)
 	case len(r.Elsewhere)+len(r.Machines) == 0:
 		return subject + " can go ahead: no Pod needs to move."
-	case slices.ContainsFunc(r.Elsewhere, isContended):
-		return subject + " can go ahead, but its Pods fit only if the scheduler packs them well."
 	}
 	return subject + " can go ahead: " + CountMovers(len(r.Elsewhere), len(r.Machines)) + ", and there is room."
 }
@@ -100,8 +96,7 @@ func contentionCauses(sim *surge.Report, drained *placement.Overlay) (causes []s
 	requests := output.MapSlice(places, func(place surge.Place) *placement.Request { return place.Request })
 	for i := range places {
 		place, others := &places[i], slices.Delete(slices.Clone(requests), i, i+1)
-		isRecreated := isMachine(place) || !slices.Contains(sim.Unmanaged, place.Pod)
-		if isRecreated && !drained.Assured(place.Request, others) {
+		if !drained.Assured(place.Request, others) {
 			cause := podCause(summary.Uncertain, ReasonMayNotFit, place.Pod.String(), "whether it fits depends on where the other evicted Pods go")
 			cause.Kind = place.Preview.Object.Kind
 			causes = append(causes, cause)
@@ -133,8 +128,8 @@ func isMachine(place *surge.Place) bool { return place.Request.Pod == nil }
 func unplacedCause(sim *surge.Report, place *surge.Place, refusingHosts []string) summary.Cause {
 	cause := NoPlaceCause(place.Pod.String(), place.Preview, place.Possible)
 	if fitsWithTheOthers := len(sim.Size().Absorb) > 0 && len(refusingHosts) == 0; fitsWithTheOthers && !place.Nowhere() && !isMachine(place) {
-		cause.Severity = summary.Harmless
-		cause.Details = []string{"It fits wherever the placeholder fits."}
+		cause.Severity, cause.Reason = summary.Uncertain, ReasonMayNotFit
+		cause.Details = []string{"It fits wherever the placeholder fits, but only if the scheduler packs the Pods well."}
 		return cause
 	}
 

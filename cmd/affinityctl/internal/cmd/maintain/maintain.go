@@ -62,7 +62,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := o.CheckPriorityClass(read); err != nil {
+	if err := o.CheckCluster(read); err != nil {
 		return nil, err
 	}
 
@@ -99,8 +99,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 	var rollingNotes []string
 	// Given is the cost of draining in the user's order and cordoning each node only at its turn. If that
-	// leaves fewer Pods unplaced, the waiting nodes have capacity that --rolling would use.
-	if !o.Rolling && plan.Cost.Unplaced > plan.Given.Unplaced {
+	// leaves fewer Pods without room, the waiting nodes have capacity that --rolling would use.
+	if !o.Rolling && plan.Cost.WithoutRoom() > plan.Given.WithoutRoom() {
 		rollingNotes = []string{"more Pods would fit with --rolling, which lets nodes accept Pods while they wait for maintenance"}
 	}
 	removedTaints := findRemovedTaints(q)
@@ -112,7 +112,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	report.removedTaints = removedTaints
 
 	// 5. Sum it up. Try --rolling before recommending it, because moving a Pod twice can fail its Job.
-	s := &summarizer{report: report, question: q, predictor: predictor}
+	s := &summarizer{report: report, question: q, predictor: predictor, isRolling: o.Rolling}
 	if len(rollingNotes) > 0 {
 		q.Rolling = true
 		rolling, err := maintenance.Make(q)

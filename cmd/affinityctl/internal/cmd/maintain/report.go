@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
@@ -63,7 +65,7 @@ type Reservation struct {
 type Move struct {
 	Name    string `json:"name"` // namespace/name
 	From    string `json:"from"`
-	Verdict string `json:"verdict"` // Placed, MayBePlaced (depends on other Pods or on unchecked constraints), Contended or Nowhere
+	Verdict string `json:"verdict"` // Placed, MayBePlaced (preempts others, or depends on other Pods or on unchecked constraints), Contended or Nowhere
 	Node    string `json:"node,omitempty"`
 	// Hosts is the number of nodes that could fit it, regardless of where the other Pods go. Others
 	// names some of those nodes, excluding Node.
@@ -71,6 +73,8 @@ type Move struct {
 	Others  []string `json:"others,omitempty"`
 	Reasons []string `json:"reasons,omitempty"` // why it fits on no node
 	Unknown []string `json:"unknown,omitempty"` // constraints that were not checked, and kinds that were not read
+	// Preempts lists the Pods of a lower priority that the scheduler would evict from Node.
+	Preempts []string `json:"preempts,omitempty"`
 	// EmptyDir is true if the Pod has an emptyDir volume, whose data the eviction deletes.
 	EmptyDir bool `json:"emptyDir,omitempty"`
 	// Unmanaged is true if no controller recreates the Pod.
@@ -200,6 +204,7 @@ func newMove(p maintenance.Place) Move {
 		Hosts:     len(p.Hosts),
 		Others:    others[:min(maxOtherHosts, len(others))],
 		Unknown:   p.Preview.Unknown(),
+		Preempts:  output.MapSlice(p.Preview.Victims, types.NamespacedName.String),
 		EmptyDir:  p.EmptyDir,
 		Unmanaged: p.Unmanaged,
 		doubt:     describeDoubt(&p),
@@ -214,6 +219,8 @@ func newMove(p maintenance.Place) Move {
 func describeDoubt(p *maintenance.Place) string {
 	r := p.Request
 	switch unknown := p.Preview.Unknown(); {
+	case len(p.Preview.Victims) > 0:
+		return "it would preempt " + output.JoinShort(output.MapSlice(p.Preview.Victims, types.NamespacedName.String))
 	case len(unknown) > 0:
 		return strings.Join(unknown, "; ")
 	case len(r.RequiredAffinity)+len(r.RequiredAntiAffinity)+len(r.Spread) > 0 || r.Binary.Requires():

@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
-	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
@@ -22,6 +22,7 @@ type summarizer struct {
 	report    *Report
 	question  *maintenance.Question
 	predictor *drain.Predictor
+	isRolling bool    // the user has set --rolling
 	rolling   *Report // the same plan with --rolling; nil unless that places more Pods
 }
 
@@ -33,7 +34,7 @@ func (s *summarizer) summarize(unread []string) summary.Summary {
 		causes = append(causes, s.explain(stop))
 	}
 	if len(r.Stops) == 0 { // the doubts of a blocked plan may change with its fix
-		causes = doubtCauses(r.Steps)
+		causes = append(s.preemptionCauses(), doubtCauses(r.Steps)...)
 	}
 	causes = drain.GroupCauses(append(causes, drain.UnreadCauses(unread)...))
 
@@ -52,11 +53,33 @@ func (s *summarizer) summarize(unread []string) summary.Summary {
 	return summary.Summary{Headline: headline, Causes: causes}
 }
 
-// doubtCauses returns a cause for each move that is not certain to succeed.
+// preemptionCauses describes the Pods that fit only by preempting others.
+func (s *summarizer) preemptionCauses() []summary.Cause {
+	previews := map[string]*placement.Preview{}
+	for i := range s.report.plan.Steps {
+		for _, place := range s.report.plan.Steps[i].Places {
+			if len(place.Preview.Victims) > 0 {
+				previews[place.Object.String()] = place.Preview
+			}
+		}
+	}
+
+	causes := drain.PreemptionCauses(previews)
+	if s.rolling != nil && len(s.rolling.Stops) == 0 && s.rolling.plan.Cost.Preempts == 0 {
+		for i := range causes {
+			causes[i].Option = rollingOption
+		}
+	}
+	return causes
+}
+
+var rollingOption = summary.Note{Text: "let the waiting nodes take Pods", Flag: "--rolling"}
+
+// doubtCauses returns a cause for each other move that is not certain to succeed.
 func doubtCauses(steps []Step) (causes []summary.Cause) {
 	add := func(kind string, moves []Move) {
 		for _, move := range moves {
-			if move.Verdict != drain.VerdictPlaced {
+			if move.Verdict != drain.VerdictPlaced && len(move.Preempts) == 0 {
 				causes = append(causes, summary.Cause{Severity: summary.Uncertain, Reason: drain.ReasonMayNotFit, Kind: kind, Names: []string{move.Name}, Problem: move.doubt})
 			}
 		}
@@ -89,6 +112,7 @@ func (s *summarizer) explain(stop Stop) summary.Cause {
 
 	const cordoned = "other nodes that suit it are cordoned for this maintenance"
 	taint := findStayingTaint(s.question, stop.place)
+	closed := s.closedNodes(stop.place)
 	switch {
 	case taint != nil:
 		insert(0, "the taint "+taint.ToString()+" is not tolerated, and stays after the maintenance")
@@ -96,9 +120,11 @@ func (s *summarizer) explain(stop Stop) summary.Cause {
 		cause.Option = summary.Note{Text: "tolerate the taint; only if your maintenance removes it, name it", Flag: "--maintenance-taint", Value: taint.Key}
 	case s.rollingHelps(stop):
 		insert(0, cordoned)
-		cause.Option = summary.Note{Text: "let the waiting nodes take Pods", Flag: "--rolling"}
-	case s.cordonsSelectedNode(stop.place):
+		cause.Option = rollingOption
+	case slices.ContainsFunc(closed, func(node *corev1.Node) bool { return !s.couldStayOpen(node, stop.place) }):
 		insert(afterSelected, cordoned)
+	case len(closed) > 0:
+		insert(afterSelected, s.explainWaitingNodes(closed, stop.place))
 	}
 	return cause
 }
@@ -116,10 +142,31 @@ func (s *summarizer) rollingHelps(stop Stop) bool {
 	})
 }
 
-// cordonsSelectedNode reports whether a Pod selects another node of the plan that its preview did not consider.
-func (s *summarizer) cordonsSelectedNode(place *maintenance.Place) bool {
+// couldStayOpen reports whether a rolling plan could have let a node take a Pod. The planner cordons such a node only if
+// leaving it open does not help.
+func (s *summarizer) couldStayOpen(node *corev1.Node, place *maintenance.Place) bool {
+	isDrainedTogether := slices.ContainsFunc(s.report.Steps, func(step Step) bool {
+		return slices.Contains(step.Nodes, place.From) && slices.Contains(step.Nodes, node.Name)
+	})
+	return s.isRolling && !isDrainedTogether && !node.Spec.Unschedulable
+}
+
+// explainWaitingNodes says why it would not help a Pod to leave nodes of a rolling plan open.
+func (s *summarizer) explainWaitingNodes(nodes []*corev1.Node, place *maintenance.Place) string {
+	drained := s.question.Snapshot.Drain(place.From, []types.NamespacedName{place.Object})
+	drained.Scheduler = s.question.Scheduler
+	options := placement.Options{Nodes: output.MapSlice(nodes, (*corev1.Node).GetName)}
+	preview := drained.Rank([]*placement.Request{place.Request}, options)[0]
+	if obstacles := summary.Obstacles(preview); preview.Assumed() == "" && len(obstacles) > 0 {
+		return "the other nodes of this maintenance cannot take it either: " + obstacles[0].Text
+	}
+	return "the other nodes of this maintenance cannot take all evicted Pods either"
+}
+
+// closedNodes returns the other nodes of the plan that a Pod selects, and that its preview did not consider.
+func (s *summarizer) closedNodes(place *maintenance.Place) (closed []*corev1.Node) {
 	if place.Machine {
-		return false
+		return nil
 	}
 
 	considered := map[string]bool{place.From: true}
@@ -132,7 +179,12 @@ func (s *summarizer) cordonsSelectedNode(place *maintenance.Place) bool {
 		matches, _ := nodeaffinity.GetRequiredNodeAffinity(place.Request.Pod).Match(node) // an invalid term matches no node
 		return matches
 	}
-	return slices.ContainsFunc(s.question.Nodes, func(c *surge.Candidate) bool { return !considered[c.Node.Name] && selects(c.Node) })
+	for _, c := range s.question.Nodes {
+		if !considered[c.Node.Name] && selects(c.Node) {
+			closed = append(closed, c.Node)
+		}
+	}
+	return closed
 }
 
 // placeholderNotes returns what the user should know about the placeholders of the plan.
