@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/fstest"
 
 	"github.com/spf13/cobra"
 
@@ -180,5 +181,25 @@ func TestMain_OneInterruptStopsReading(t *testing.T) {
 	}
 	if err := program.Wait(); program.ProcessState.ExitCode() != 128+int(syscall.SIGINT) {
 		t.Errorf("the command ended with %v", err)
+	}
+}
+
+func TestProgram_PrintsWarningOfHelmOnce(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	chart := fstest.MapFS{
+		"Chart.yaml":         {Data: []byte("{apiVersion: v2, name: app, version: 1.0.0}")},
+		"values.yaml":        {Data: []byte("image: {tag: v1}")},
+		"templates/pod.yaml": {Data: []byte("# {{ .Release.IsUpgrade }}\n{apiVersion: v1, kind: Pod, metadata: {name: app}, spec: {containers: [{name: a, image: a}]}}")},
+	}
+	if err := os.CopyFS(dir, chart); err != nil {
+		t.Fatal(err)
+	}
+
+	var stderr bytes.Buffer
+	check := exec.CommandContext(t.Context(), filepath.Join(program(t), "affinityctl"), "check", "--chart", dir, "--set", "image=text")
+	check.Stderr = &stderr
+	if err := check.Run(); err != nil || !regexp.MustCompile(`^warning: [^\n:]*app.image[^\n]*\n$`).Match(stderr.Bytes()) {
+		t.Errorf("got the error %v, want one warning without a time stamp:\n%s", err, &stderr)
 	}
 }

@@ -2,6 +2,7 @@ package chart
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -51,7 +52,7 @@ func (o *Options) loadWithDependencies(dir string, parents []string) (*helmchart
 
 	c, err := loader.Load(dir)
 	if err != nil {
-		return nil, err
+		return nil, cmp.Or(findLFSPointer(dir), err)
 	}
 
 	var dependencyErrors error

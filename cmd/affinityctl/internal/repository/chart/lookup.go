@@ -1,8 +1,10 @@
 package chart
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -100,6 +102,10 @@ func (l *Lookup) find(apiVersion, kind, namespace, name string) (map[string]any,
 		if err != nil {
 			return content, err
 		}
+		if wanted == (schema.GroupKind{Kind: "Secret"}) {
+			addStringData(content)
+		}
+
 		wantsOneObject := name != ""
 		if wantsOneObject {
 			return content, nil
@@ -111,6 +117,22 @@ func (l *Lookup) find(apiVersion, kind, namespace, name string) (map[string]any,
 		return map[string]any{}, nil
 	}
 	return map[string]any{"apiVersion": apiVersion, "kind": kind + "List", "items": items}, nil
+}
+
+// addStringData copies the stringData of a Secret to its data, where the API server stores it. data may be absent or null.
+func addStringData(secret map[string]any) {
+	plain, _ := secret["stringData"].(map[string]any)
+	if len(plain) == 0 {
+		return
+	}
+
+	stored, _ := secret["data"].(map[string]any)
+	data := map[string]any{}
+	maps.Copy(data, stored)
+	for key, value := range plain {
+		data[key] = base64.StdEncoding.EncodeToString(fmt.Append(nil, cmp.Or(value, any(""))))
+	}
+	secret["data"] = data
 }
 
 // readValuesSource returns the text that a spec.valuesFrom entry refers to.

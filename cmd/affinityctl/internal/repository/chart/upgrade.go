@@ -1,12 +1,8 @@
 package chart
 
 import (
-	"cmp"
-	"encoding/base64"
 	"fmt"
 	"slices"
-
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
@@ -55,13 +51,6 @@ func findInstalled(installed []manifest.Document, others Finder) Finder {
 		if err != nil || len(found) == 0 || isList {
 			return others(apiVersion, kind, namespace, name)
 		}
-
-		// The API server stores the stringData of a Secret in data.
-		plain, _ := found["stringData"].(map[string]any)
-		for key, value := range plain {
-			encoded := base64.StdEncoding.EncodeToString(fmt.Append(nil, value))
-			err = cmp.Or(err, unstructured.SetNestedField(found, encoded, "data", key))
-		}
-		return found, err
+		return found, nil
 	}
 }
