@@ -5,9 +5,8 @@
 # Usage: sh gate.sh BASE
 set -eu
 base=$1
-fail_on=-outside,-foreign # accept Pods that only have to move at their next restart
 
-affinityctl impact -R -f policy --fail-on "$fail_on"
+affinityctl impact -R -f policy
 
 deleted=$(git diff --name-only --no-renames --diff-filter=D "$base" -- policy)
 if [ -n "$deleted" ]; then
@@ -15,5 +14,5 @@ if [ -n "$deleted" ]; then
 	echo "$deleted" | while read -r file; do
 		printf '\n---\n'
 		git show "$base:$file"
-	done | affinityctl impact --delete -f - --fail-on "$fail_on"
+	done | affinityctl impact --delete -f -
 fi

@@ -80,10 +80,25 @@ func (w *scenario) compareCheck(t *testing.T, _ *server, all []*evaluation, tall
 			return slices.ContainsFunc(subjects, func(j object) bool { return fmt.Sprintf("%p", j) == fmt.Sprintf("%p", o) })
 		})
 		var report struct{ Results []result }
-		args := append([]string{"check", "-f", writeList(t, subjects), "--classes", writeList(t, around)}, w.flags...)
+		args := append([]string{"check", "-f", writeList(t, slices.Concat(subjects, renderedWorkloads(group))), "--classes", writeList(t, around)}, w.flags...)
 		answered := runAffinityctl(t, &report, append(args, creatorFlag(creator)...)...)
-		compareAll(t, tally, routeCheck, group, report.Results, answered)
+		results := slices.DeleteFunc(report.Results, func(r result) bool { return strings.HasPrefix(r.Object.Name, renderedPrefix) })
+		compareAll(t, tally, routeCheck, group, results, answered)
 	}
+}
+
+const renderedPrefix = "rendered-"
+
+// renderedWorkloads returns a workload for each release and application among the cases. Without one, check reports a
+// missing chart in place of the server's verdict.
+func renderedWorkloads(all []*evaluation) (workloads []object) {
+	for i, j := range all {
+		if kind := j.groupKind(); kind == state.HelmRelease || kind.Group == state.Tenant.Group {
+			workloads = append(workloads, parseYAML(fmt.Sprintf(`{apiVersion: apps/v1, kind: Deployment, metadata: {name: %s%d, namespace: %s,
+  labels: {helm.toolkit.fluxcd.io/name: %q}}, spec: {template: {spec: {containers: [{name: a}]}}}}`, renderedPrefix, i, j.key.Namespace, j.key.Name))...)
+		}
+	}
+	return workloads
 }
 
 // compareWhyFile runs why -f on the cases.

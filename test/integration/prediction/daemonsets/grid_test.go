@@ -191,7 +191,7 @@ func generations(t *testing.T) map[string]int64 {
 // An owner has the name of its DaemonSet.
 func harmedBy(t *testing.T, change string) (harmed []string) {
 	t.Helper()
-	out, exitErr := run(t.Context(), change, "affinityctl", "impact", "-f", "-", "-o", "json", "--fail-on", "-outside,-foreign")
+	out, exitErr := run(t.Context(), change, "affinityctl", "impact", "-f", "-", "-o", "json")
 	var report struct {
 		Conclusions []struct {
 			Object   struct{ Namespace, Name string }

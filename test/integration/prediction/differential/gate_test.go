@@ -23,7 +23,7 @@ const (
 	breakingFails  = "gate: a breaking change fails"
 )
 
-// gateScore scores the answer of impact. Pods that only have to move neither fail nor warn, as in the sample gate.
+// gateScore scores the answer of impact. Pods that only have to move neither fail nor warn.
 func (a *answer) gateScore(isBreaking bool) string {
 	scores := []string{harmlessFails, harmlessWarns, harmlessPasses}
 	if isBreaking {

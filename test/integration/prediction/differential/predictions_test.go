@@ -83,7 +83,7 @@ type conclusions []struct{ Result string }
 // hasOtherFinding reports whether a workload has a result for which impact fails although new Pods would run.
 func (all conclusions) hasOtherFinding() bool {
 	for _, c := range all {
-		if slices.Contains([]string{"Outside", "Foreign", "Evicted", "Mismatched", "Stale", "Tolerated"}, c.Result) {
+		if slices.Contains([]string{"Evicted", "Mismatched", "Stale", "Tolerated"}, c.Result) {
 			return true
 		}
 	}

@@ -127,7 +127,8 @@ func (c *cluster) predictScenario(s *scenario) {
 	}
 
 	c.writeChange(s)
-	args := []string{"impact", "-f", s.changeFile, "--fail-on=-outside,-foreign"}
+	// Accept a possible lack of room, so that the gate's score tells it from a certain failure.
+	args := []string{"impact", "-f", s.changeFile, "--fail-on=-capacity"}
 	if len(s.namespaces) == 1 {
 		args = append(args, "-n", s.namespaces[0])
 	}
@@ -141,9 +142,9 @@ func (c *cluster) predictScenario(s *scenario) {
 		return
 	}
 	var report struct {
-		Stranded  changesReport
-		LosesPods []struct{}
-		Audit     struct {
+		Stranded               changesReport
+		LosesPods, MayLackRoom []struct{}
+		Audit                  struct {
 			Releases []struct {
 				Namespace string
 				Workloads []struct{ Name, Verdict, Message string }
@@ -161,7 +162,7 @@ func (c *cluster) predictScenario(s *scenario) {
 	a = s.answerOf(args[0] + " " + args[2])
 	a.failed = c.ask(s, admin, &report, args...)
 	a.addChanges(&report.Stranded)
-	a.hasOtherFinding = len(report.LosesPods) > 0
+	a.hasOtherFinding = len(report.LosesPods)+len(report.MayLackRoom) > 0
 	for _, release := range report.Audit.Releases {
 		for _, w := range release.Workloads {
 			a.addVerdict(objectName{release.Namespace, w.Name}, w.Verdict, w.Message)

@@ -363,7 +363,7 @@ func (a *answer) hasRightExitStatus(command string) bool {
 		hasAlarm := hasDenial || len(a.pending) > 0
 		return a.failed == a.isBlocked || a.failed && hasAlarm
 	case "adopt --inject": // its first step is audit mode, which denies nothing
-		return a.failed == mustFail || a.failed && hasDenial
+		return a.failed == mustFail || a.failed && (hasDenial || len(a.capacity) > 0)
 	case "impact":
 		return a.failed == (mustFail || hasDenial) || a.failed && a.hasOtherFinding
 	}

@@ -64,7 +64,7 @@ func (r *Report) stopsPods(c audit.Conclusion) bool {
 
 // hasRiskyRestart reports whether a restart is not known to be safe, for a reason that --force overrides.
 func (r *Report) hasRiskyRestart() bool {
-	return !r.force && r.hasProblem(isRisk)
+	return !r.force && (r.hasProblem(isRisk) || countCapacityWarnings(r.entries()) != "")
 }
 
 // isRisk reports whether a finding means that a restart may fail or preempt other Pods.

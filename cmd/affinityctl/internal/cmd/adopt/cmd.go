@@ -36,8 +36,8 @@ restart, and which mode comes next. The order is audit, warn, deny. Without --ap
 nothing is written.
 
 With --apply, the command sets each mode in turn, and evaluates the namespace again after
-each step. It stops if a Pod would be denied or stay Pending, or if that could not be
-determined. Fix the cause, and run it again. A possible lack of room is only a warning.
+each step. It stops if a Pod would be denied, would stay Pending or may lack room, or if
+that could not be determined. Fix the cause, and run it again.
 
 "affinityctl help adoption" describes the steps, --force and --undo.
 
@@ -84,7 +84,7 @@ usage is invalid; 4 if the cluster could not be read or written.`,
 	f.BoolVar(&o.undo, "undo", false, "stop governing the namespace and remove what the server derived on its HelmReleases")
 	f.BoolVar(&o.Inject, "inject", false, "also turn on injection, which adds the class to new Pods; with --undo, turn off only injection")
 	f.BoolVar(&o.AllowEmptyClass, "allow-empty-class", false, "go on although a class has no nodes, for node pools that scale from zero")
-	f.BoolVar(&o.Force, "force", false, "go on although a restart would find its class full, would leave preempted Pods without a node, or could not be predicted, and put node agents or cert-manager in deny mode")
+	f.BoolVar(&o.Force, "force", false, "go on although a restart may lack room, would preempt Pods, or could not be predicted, and put node agents or cert-manager in deny mode")
 	f.Var(&o.failOn, "fail-on", "comma-separated findings that cause exit status 1, as in audit, or none; by default, whatever stops the next step")
 	f.DurationVar(&o.Timeout, "timeout", o.Timeout, "how long to wait while no release makes progress")
 	o.Rules.AddRules(f)

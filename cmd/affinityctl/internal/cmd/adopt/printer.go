@@ -135,6 +135,8 @@ func (r *Report) answer(entries []entry) string {
 	switch {
 	case problems == "" && warnings != "" && !r.failed():
 		return text + ", but " + warnings + "."
+	case problems == "" && warnings != "":
+		return text + ": " + warnings + "."
 	case problems == "":
 		return text + "."
 	case r.failed():

@@ -129,13 +129,17 @@ type UndoReport struct {
 	// LosesClass lists the workloads that get their class by injection, so that their new Pods would no longer get it.
 	// They do not stop the undo.
 	LosesClass []ClassLoss `json:"losesClass,omitempty"`
-	// MayLackRoom lists the workloads that get the warning about capacity. They do not stop the undo either.
+	// MayLackRoom lists the workloads whose new Pods may find no room. They stop the undo, unless --force is set.
 	MayLackRoom []conclusion.Workload `json:"mayLackRoom,omitempty"`
 
 	injectionOnly bool
+	force         bool
 }
 
-func (r *UndoReport) failed() bool {
+func (r *UndoReport) failed() bool { return r.isHarmful() || len(r.MayLackRoom) > 0 && !r.force }
+
+// isHarmful reports whether something other than a possible lack of room stops the undo.
+func (r *UndoReport) isHarmful() bool {
 	return r.Blocking != nil || r.Stranded != nil || len(r.LosesPods) > 0
 }
 

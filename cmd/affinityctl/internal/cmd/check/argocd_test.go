@@ -79,7 +79,7 @@ func TestCheck_ArgoApplications(t *testing.T) {
 
 		"remote chart": {files: files{"app.yaml": argoApplication("app", "source: {repoURL: 'https://example.com/charts', chart: redis, targetRevision: 1.2.3}")}, want: unknown,
 			message: "helm pull redis --repo https://example.com/charts --version 1.2.3 -d .charts"},
-		"remote without flags": {files: files{"app.yaml": app("path: absent")}, message: "default/app: not checked", args: []string{"-f", "REPO"}},
+		"remote without flags": {files: files{"app.yaml": app("path: absent")}, want: unknown, message: "default/app: not checked", args: []string{"-f", "REPO"}},
 		"another repository": {files: files{".git/config": "[remote \"origin\"]\n\turl = git@example.com:mine.git", "app.yaml": app("path: web"), "web/pod.yaml": podIn("web", "dc1"),
 			"mine.yaml": argoApplication("mine", "source: {repoURL: 'https://example.com/mine', path: web}")}, want: unknown + ", " + allowed},
 		"root of another repository": {files: files{"app.yaml": app("path: ., helm: {}"), "web/pod.yaml": podIn("web", "dc1"),

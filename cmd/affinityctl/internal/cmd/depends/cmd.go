@@ -3,11 +3,8 @@
 package depends
 
 import (
-	"slices"
-
 	"github.com/spf13/cobra"
 
-	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
@@ -58,7 +55,5 @@ func (o *command) run(cmd *cobra.Command, object source.ObjectRef) error {
 	if err != nil {
 		return err
 	}
-	// Without is the verdict on scheduling a dependent Pod again without the object's Pods.
-	failed := slices.ContainsFunc(report.Dependents, func(d Dependent) bool { return d.Without != placement.Fits })
-	return o.Print(cmd, report, failed)
+	return o.Print(cmd, report, report.failure() != "")
 }

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
@@ -155,6 +156,13 @@ func (in *input) podsOf(all []*corev1.Pod) ([]*corev1.Pod, error) {
 	return found, nil
 }
 
+// mayRequirePods reports whether a Pod has a required Pod affinity or a binary affinity.
+func mayRequirePods(pod *corev1.Pod) bool {
+	affinity := pod.Spec.Affinity
+	hasPodAffinity := affinity != nil && affinity.PodAffinity != nil && len(affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution) > 0
+	return hasPodAffinity || pod.Annotations[binaryaffinity.Annotation] != ""
+}
+
 // findDependents adds each Pod whose required affinity matches one of objectPods, and previews it
 // with objectPods removed.
 func (r *Report) findDependents(s *placement.Snapshot, all, objectPods []*corev1.Pod, scheduler *placement.Scheduler) {
@@ -175,8 +183,9 @@ func (r *Report) findDependents(s *placement.Snapshot, all, objectPods []*corev1
 		unscheduled := pod.DeepCopy()
 		unscheduled.Spec.NodeName = ""
 		request, err := placement.FromPod(unscheduled)
-		if err != nil { // kube-scheduler could not place this Pod either
+		if err != nil {
 			r.Notes = append(r.Notes, "not evaluated: "+err.Error())
+			r.isIncomplete = r.isIncomplete || mayRequirePods(pod)
 			continue
 		}
 

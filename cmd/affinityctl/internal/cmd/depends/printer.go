@@ -18,9 +18,12 @@ func (r *Report) Listing() output.Listing {
 	list := output.Listing{
 		Header: []string{"POD", "NODE", "REQUIRES", "COMING BACK", "NODES RULED OUT"},
 		Wide:   1,
-		Title:  "If " + subject + " were gone:",
+		Title:  cmp.Or(r.failure(), "Every dependent Pod could be scheduled again") + " if " + subject + " were gone.",
 		Empty:  "No Pod depends on " + subject + ".",
 		Notes:  r.Notes,
+	}
+	if r.isIncomplete {
+		list.Empty = list.Title
 	}
 
 	for i := range r.Dependents {

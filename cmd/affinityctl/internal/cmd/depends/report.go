@@ -3,6 +3,7 @@ package depends
 import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // Report lists the Pods that depend on the Pods of an object.
@@ -11,6 +12,32 @@ type Report struct {
 	Pods       int                   `json:"pods"` // number of scheduled Pods of the object
 	Dependents []Dependent           `json:"dependents"`
 	Notes      []string              `json:"notes,omitempty"`
+
+	isIncomplete bool // a Pod that may depend on others was not evaluated
+}
+
+// failure says why the object's Pods cannot safely go, or returns "".
+func (r *Report) failure() string {
+	stranded, uncertain := 0, 0
+	for i := range r.Dependents {
+		switch r.Dependents[i].Without {
+		case placement.Fits:
+		case placement.MayFit:
+			uncertain++
+		default:
+			stranded++
+		}
+	}
+
+	switch {
+	case stranded > 0:
+		return output.Plural(stranded, "dependent Pod") + " could not be scheduled again"
+	case uncertain > 0:
+		return output.Plural(uncertain, "dependent Pod") + " may not be scheduled again"
+	case r.isIncomplete:
+		return "Some Pods that were not evaluated may not be scheduled again"
+	}
+	return ""
 }
 
 // Dependent is a Pod that must run next to one of the object's Pods.

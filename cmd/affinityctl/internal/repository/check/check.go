@@ -34,7 +34,7 @@ type Input struct {
 	Rules   state.Options // how namespaces and Tenants are read
 	Creator string        // the user who creates the Pods; empty if unknown
 	Now     time.Time     // for exemptions that expire
-	Strict  bool          // misspelled fields are errors, and a release whose chart is not rendered is Unknown
+	Strict  bool          // misspelled fields are errors
 	Inject  bool          // injection is on in every namespace
 	// Deliveries is the server's configuration of how classes reach charts.
 	Deliveries delivery.Config

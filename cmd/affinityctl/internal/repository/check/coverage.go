@@ -28,8 +28,6 @@ import (
 type gap string
 
 const (
-	gapUnrendered       gap = "the Pods of NAMES were not checked; to render the charts, use --charts DIR"
-	gapDeployers        gap = "the sources and patches of NAMES were not followed; check what they deploy with -f, -k or --chart"
 	gapUnknownKinds     gap = "skipped objects of unknown kinds: NAMES; if one creates Pods, describe it with --paths or --crds"
 	gapInjectedKinds    gap = "the Pods of NAMES were not checked, because their templates are unknown; injection will add the class to them"
 	gapNoInjection      gap = "the check assumed no injection in these namespaces: NAMES"

@@ -122,7 +122,7 @@ func (c *checker) addObject(ctx context.Context, report *Report, item *Item, ver
 	case len(item.omissions) > 0:
 		report.addOmissions(item, slices.Concat(item.omissions, item.missingChart))
 	case verdict != nil && c.isUnrendered(item):
-		c.addUnrendered(report, item, verdict)
+		report.addUnrendered(item)
 	case verdict != nil:
 		report.Add(item.result(nil, verdict))
 	case item.unknownKind && !c.isExcluded(object.Namespace):
@@ -157,72 +157,30 @@ func (c *checker) isUnrendered(item *Item) bool {
 	return !hasWorkloadsInInput
 }
 
-// addUnrendered adds the result of an admitted release whose chart was not rendered. It is Unknown if
-// the user set --class, or set --strict and a class could apply to its Pods.
-func (c *checker) addUnrendered(report *Report, item *Item, verdict *review.Verdict) {
-	result := item.result(nil, verdict)
-
-	object := item.document.Object
-	// The missing Pods matter only if a class or an allow-list could apply to them. They run in the target
-	// namespace, which may differ from the namespace of the release.
-	targetNamespace := object.Namespace
-	if object.Release != nil {
-		targetNamespace = cmp.Or(object.Release.TargetNamespace, targetNamespace)
+// addUnrendered reports an admitted release whose chart was not rendered. It is Unknown even if no class applies to the
+// release, because its Pods may name one, or tolerate reserved nodes.
+func (r *Report) addUnrendered(item *Item) {
+	omissions := item.missingChart
+	if len(omissions) == 0 {
+		omissions = []Omission{*Omit(MissingChart, "its chart was not rendered; pass the directory that contains the chart with --charts DIR")}
 	}
-	target := c.state.Policy().Tenancy(targetNamespace)
-	targetHasPolicy := target.Restricted || target.Default != ""
-	governed := result.Class != "" || targetHasPolicy || c.state.Policy().Tenancy(object.Namespace).Restricted
-
-	strictlyGoverned := governed && c.in.Strict
-	if c.in.Class != "" || strictlyGoverned {
-		omissions := item.missingChart
-		if len(omissions) == 0 {
-			omissions = []Omission{*Omit(MissingChart, "its chart was not rendered; pass the directory that contains the chart with --charts DIR")}
-		}
-		report.addOmissions(item, omissions)
-		return
-	}
-
-	if governed {
-		report.addGap(gapUnrendered, objectTitle(&result))
-	}
-	report.Add(result)
-	report.markNotEvaluated(result.Object, releases)
+	r.addOmissions(item, omissions)
 }
 
 // addDeployer reports what was not rendered of an Application, an ApplicationSet or a Flux Kustomization.
-// Like an unrendered chart, a source that needs a download is Unknown only with --class or --strict.
 func (c *checker) addDeployer(report *Report, item *Item) {
 	object := audit.ObjectOf(&item.document)
-	title := objectTitle(&Result{Object: object})
 	report.cover(object, categoryOf(object), item.rendered && len(item.omissions) == 0)
-
-	isArgo := item.argo != nil
-	if isArgo {
+	if item.argo != nil {
 		c.addArgoItem(report, item)
 	}
 
-	// A source that was not followed is an omission for Argo CD. For a Flux Kustomization it is only a gap, unless
-	// the check is strict.
 	omissions := item.omissions
 	if !item.rendered {
-		if isArgo || c.in.Strict {
-			notFollowed := Omit(RemoteSource, "its source was not followed; pass this object and the root of its repository with -f")
-			omissions = append(slices.Clone(omissions), *notFollowed)
-		} else {
-			report.addGap(gapDeployers, title)
-		}
+		notFollowed := Omit(RemoteSource, "its source was not followed; pass this object and the root of its repository with -f")
+		omissions = append(slices.Clone(omissions), *notFollowed)
 	}
-
-	downloadsAreOptional := !c.in.hasClassFlag() && !c.in.Strict
-	for _, omission := range mergeOmissions(omissions) {
-		if downloadsAreOptional && omission.Cause.needsDownload() {
-			// NAMES is the placeholder for the titles of the objects that have this gap.
-			report.addGap(gap("NAMES: not checked: "+omission.Error()), title)
-		} else {
-			report.Add(item.notChecked("", &omission))
-		}
-	}
+	report.addOmissions(item, omissions)
 }
 
 func (r *Report) addOmissions(item *Item, omissions []Omission) {
@@ -285,9 +243,10 @@ func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item
 func installedReleases(items []Item) map[types.NamespacedName]bool {
 	releases := map[types.NamespacedName]bool{}
 	for i := range items {
-		labels := items[i].document.Object.Labels
-		if name := labels[lineage.LabelFluxName]; name != "" && len(items[i].requests) > 0 {
-			releases[types.NamespacedName{Namespace: labels[lineage.LabelFluxNamespace], Name: name}] = true
+		object := items[i].document.Object
+		if name := object.Labels[lineage.LabelFluxName]; name != "" && len(items[i].requests) > 0 {
+			namespace := cmp.Or(object.Labels[lineage.LabelFluxNamespace], object.Namespace)
+			releases[types.NamespacedName{Namespace: namespace, Name: name}] = true
 		}
 	}
 	return releases

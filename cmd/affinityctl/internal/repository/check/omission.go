@@ -54,9 +54,6 @@ var causeHeadings = map[Cause]string{
 	OutOfScope:       "the flags do not cover the input",
 }
 
-// needsDownload reports whether a cause is the normal state of a repository that is read offline.
-func (c Cause) needsDownload() bool { return c == MissingChart || c == RemoteSource || c == ToolNotRun }
-
 // Omission says why an object was not evaluated, and how to supply what is missing.
 type Omission struct {
 	Cause  Cause
