@@ -76,7 +76,7 @@ func (sc *Scanner) applyProposal(ctx context.Context, before *baseline, p propos
 
 	// 3. Let the written templates replace the current ones and their Pods.
 	for _, w := range p.writes {
-		if w.isRelease() {
+		if w.isRelease() || !sc.inventory.Kinds.Has(w.sent.Object.GroupKind) { // an unlisted kind counts only as an owner
 			continue
 		}
 		text, mutated, err := sc.mutateWorkload(ctx, changed.evaluator, w)
@@ -109,6 +109,10 @@ func (sc *Scanner) applyChange(ctx context.Context, change Change) error {
 		// A new claim may get the default StorageClass, so the classes must be read first.
 		_ = sc.loadPlacement(ctx) // the restart stage reports the error
 		sc.state.Placement().Expect(change.Object)
+	case change.Kind == state.ResourceQuota:
+		// A later read would overwrite the change with the stored quota.
+		_ = sc.loadPlacement(ctx) // the restart stage reports the error
+		return sc.state.Set(change.Kind, change.Object)
 	default:
 		return sc.state.Set(change.Kind, change.Object)
 	}

@@ -81,10 +81,11 @@ const (
 	// Fails on: `unknown`, if it leaves the result unknown.
 	ConstraintNotInTemplate review.Reason = "ConstraintNotInTemplate"
 
-	// RejectedByAdmission means that a dry run by `adopt` or `why` shows that another admission plugin rejects
-	// the Pod once it has the constraints of its class.
+	// RejectedByAdmission means that another admission plugin rejects the Pod. In `impact`, the Pod violates the Pod
+	// Security level of its namespace, or its ServiceAccount does not exist. In `adopt` and `why`, a dry run shows
+	// that a plugin rejects the Pod once it has the constraints of its class.
 	//
-	// Fails on: `denied`, only in `adopt`.
+	// Fails on: `denied`, only in `adopt` and `impact`.
 	RejectedByAdmission review.Reason = "RejectedByAdmission"
 
 	// NamespaceAnnotation means that the Namespace has an annotation of an optional admission plugin, which

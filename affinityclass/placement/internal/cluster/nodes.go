@@ -147,7 +147,7 @@ func (n *NodeInfo) copyFrom(object *v1.Node) {
 		return c.Type == v1.NodeReady && c.Status == v1.ConditionTrue
 	})
 
-	n.MaxPods = object.Status.Allocatable.Pods().Value()
+	n.MaxPods = podinfo.AmountOf(v1.ResourcePods, *object.Status.Allocatable.Pods())
 	n.Allocatable = resourcesOf(slices.DeleteFunc(podinfo.AmountsOf(object.Status.Allocatable), func(one podinfo.ResourceAmount) bool {
 		return !podinfo.Counted(v1.ResourceName(one.Name))
 	}))

@@ -140,7 +140,7 @@ func (o *Overlay) QuotaUsageOf(r *podinfo.PodInfo) map[string]int64 {
 		usage["count/persistentvolumeclaims"]++
 		for _, prefix := range prefixes {
 			usage[prefix+"persistentvolumeclaims"]++
-			usage[prefix+"requests.storage"] += claim.Spec.Resources.Requests.Storage().Value()
+			usage[prefix+"requests.storage"] += podinfo.AmountOf(v1.ResourceStorage, *claim.Spec.Resources.Requests.Storage())
 		}
 	}
 	return usage

@@ -113,7 +113,7 @@ func (f *volumeBinding) findCapacity(claim *v1.PersistentVolumeClaim, class *sto
 
 	for _, c := range f.Storage.Capacities(class.Name) {
 		maxSize := cmp.Or(c.MaximumVolumeSize, c.Capacity)
-		isLargeEnough := maxSize != nil && maxSize.Value() >= size.Value()
+		isLargeEnough := maxSize != nil && maxSize.Cmp(size) >= 0
 		if !isLargeEnough || c.NodeTopology == nil { // without a topology, no node can reach the storage
 			continue
 		}

@@ -87,10 +87,10 @@ func (m *MachineObject) cpus() *resource.Quantity {
 func (m *MachineObject) Requests() []ResourceAmount {
 	var requests []ResourceAmount
 	if q := m.cpus(); q != nil && !q.IsZero() {
-		requests = append(requests, ResourceAmount{ResourceOf("cpu"), q.MilliValue()})
+		requests = append(requests, ResourceAmount{ResourceOf("cpu"), AmountOf("cpu", *q)})
 	}
 	if q := m.Spec.Resources.Memory; q != nil && !q.IsZero() {
-		requests = append(requests, ResourceAmount{ResourceOf("memory"), q.Value()})
+		requests = append(requests, ResourceAmount{ResourceOf("memory"), AmountOf("memory", *q)})
 	}
 	return requests
 }

@@ -3,6 +3,7 @@ package podinfo
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -63,7 +64,9 @@ func AmountsOf(list v1.ResourceList) []ResourceAmount {
 // and then the rest by name.
 func PodRequests(pod *v1.Pod, options resource.PodResourcesOptions) []ResourceAmount {
 	needs := slices.DeleteFunc(AmountsOf(resource.PodRequests(pod, options)), func(n ResourceAmount) bool {
-		return n.Amount == 0 || !Counted(v1.ResourceName(n.Name))
+		// kube-scheduler's own arithmetic overflows, so it may have given such a Pod a node. It then counts nothing for it.
+		hasOverflowed := n.Amount == maxAmount && options.UseStatusResources
+		return n.Amount == 0 || hasOverflowed || !Counted(v1.ResourceName(n.Name))
 	})
 	slices.SortStableFunc(needs, func(a, b ResourceAmount) int { return cmp.Compare(a.Number, b.Number) })
 	return needs
@@ -94,15 +97,21 @@ func Counted(name v1.ResourceName) bool {
 	return isExtended || strings.HasPrefix(text, v1.ResourceHugePagesPrefix) || strings.HasPrefix(text, v1.ResourceAttachableVolumesPrefix)
 }
 
+// maxAmount is more than any node has, and leaves room in an int64 for sums.
+const maxAmount = 1e17
+
 // AmountOf converts a quantity to kube-scheduler's units: millicores for cpu, including its quota
-// names, and base units otherwise.
+// names, and base units otherwise. A larger amount than maxAmount could overflow, and counts as maxAmount.
 func AmountOf(name v1.ResourceName, q quantity.Quantity) int64 {
-	switch name {
-	case v1.ResourceCPU, v1.ResourceRequestsCPU, v1.ResourceLimitsCPU:
-		return q.MilliValue()
-	default:
-		return q.Value()
+	scale := quantity.Scale(0)
+	if name == v1.ResourceCPU || name == v1.ResourceRequestsCPU || name == v1.ResourceLimitsCPU {
+		scale = quantity.Milli
 	}
+
+	if math.Abs(q.AsApproximateFloat64()) >= maxAmount*math.Pow10(int(scale)) {
+		return int64(q.Sign()) * maxAmount
+	}
+	return q.ScaledValue(scale)
 }
 
 // Quantity formats an amount as Kubernetes does: cores or millicores for cpu, and binary suffixes

@@ -17,7 +17,8 @@ import (
 // Row is a row of a table, with an optional note that is printed below it.
 type Row struct {
 	Cells []string
-	Note  string
+	Note  string       // one line, like a cell: a newline in it becomes a space
+	Lines []string     // further lines of the note
 	Fixes []review.Fix // the best one is printed below the note
 	Names []string     // the objects of the row, for -o name
 	More  []Row        // further notes with their fixes; they have no cells
@@ -28,7 +29,9 @@ func (row Row) details(width int) string {
 	var text string
 	var printed []string // several causes can have the same fix
 	for _, each := range append([]Row{row}, row.More...) {
-		text += formatNote(each.Note, width)
+		for _, line := range append([]string{each.Note}, each.Lines...) {
+			text += formatNote(line, width)
+		}
 		if fix := Fix(each.Fixes, "  ", width); !slices.Contains(printed, fix) {
 			text += fix
 			printed = append(printed, fix)
@@ -72,18 +75,14 @@ func alignColumns(header []string, rows []Row) (lines []string) {
 	return lines
 }
 
-// formatNote indents and wraps the note of a row, which may have several lines.
-func formatNote(note string, width int) string {
-	if note == "" {
+// formatNote indents and wraps one line of the note of a row.
+func formatNote(line string, width int) string {
+	if line == "" {
 		return ""
 	}
-
-	var b strings.Builder
-	for line := range strings.SplitSeq("  "+note, "\n") {
-		indent := len(line) - len(strings.TrimLeft(line, " "))
-		b.WriteString(WrapClauses(line, width, indent+2))
-	}
-	return b.String()
+	line = "  " + line
+	indent := len(line) - len(strings.TrimLeft(line, " "))
+	return WrapClauses(line, width, indent+2)
 }
 
 // WrapLines wraps each line to width, and indents its continuation further than the line itself.

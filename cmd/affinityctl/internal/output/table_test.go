@@ -33,7 +33,7 @@ func TestTable_KeepsRowsAtAnyWidth(t *testing.T) {
 
 func TestTable_WrapsNotes(t *testing.T) {
 	t.Parallel()
-	rows := []output.Row{{Cells: []string{"a", "True"}, Note: "a note that is longer than forty columns\n  and its second line, which goes on as well"}}
+	rows := []output.Row{{Cells: []string{"a", "True"}, Note: "a note that is longer than forty columns", Lines: []string{"and its second line, which goes on as well"}}}
 	want := `NAME  READY
 a     True
   a note that is longer than forty

@@ -65,7 +65,7 @@ func TestEdgeCases_MatchKubeScheduler(t *testing.T) {
 			withSpread(func(*v1.TopologySpreadConstraint) {}), []string{"a", "b"}},
 		{"the host port of a sidecar is taken", hasSidecar, hasPort, []string{"b"}},
 		{"a request of zero fits an over-committed node", withCPU("2"), withCPU("0"), []string{"a", "b"}},
-		{"processors whose thousandths do not fit 64 bits count as none", plain, withCPU("1e18"), []string{"a", "b"}},
+		{"processors in use whose thousandths do not fit 64 bits count as none", withCPU("1e18"), withCPU("1"), []string{"a", "b"}},
 		{"nothing free is not enough for anything", withCPU("1"), withCPU("1m"), []string{"b"}},
 		{"the whole Pod's request replaces its containers'", withCPU("500m"), func(p *v1.Pod) {
 			withCPU("100m")(p)

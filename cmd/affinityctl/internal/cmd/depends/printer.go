@@ -30,7 +30,7 @@ func (r *Report) Listing() output.Listing {
 			Cells: []string{p.Namespace + "/" + p.Pod, p.Node, strings.Join(p.Requires, ", "), string(p.Without), cmp.Or(strings.Join(p.Why, "; "), "-")},
 		}
 		if p.Without != placement.Fits {
-			row.Note = strings.Join(append(p.Why, p.Unknown...), "\n  ")
+			row.Lines = append(p.Why, p.Unknown...)
 		}
 		list.Rows = append(list.Rows, row)
 	}

@@ -44,7 +44,7 @@ func mergeStored(merger *apply.Merger, stored, d *manifest.Document) (*manifest.
 	if err := object.UnmarshalJSON(text); err != nil {
 		return nil, err
 	}
-	if object.Object["spec"] == nil {
+	if object.Object["spec"] == nil && isApplicationKind(d.Object.GroupKind) {
 		return nil, fmt.Errorf("%s has no spec", d.Object)
 	}
 	object.SetNamespace(d.Object.Namespace) // the JSON lacks a namespace that came from -n

@@ -70,14 +70,15 @@ func createdObjects[T client.Object](created []audit.Change) (objects []T) {
 	return objects
 }
 
-// objectsAfter returns the stored and the new objects of a kind in a namespace.
+// objectsAfter returns the objects of a kind that a namespace has after the change.
 func objectsAfter[T client.Object](ctx context.Context, in *source.Inventory, created []audit.Change, kind schema.GroupKind, namespace string) []T {
 	objects := slices.DeleteFunc(createdObjects[T](created), func(object T) bool { return object.GetNamespace() != namespace })
 
 	// Ignore the error. The scan lists the same kinds for the Pods that mount a claim, and reports it there.
 	_ = in.Evaluator.Objects().List(ctx, kind, namespace, func(d *manifest.Document) error {
 		decoded, _, err := state.Lookup(kind).Decode(d.JSON, namespace)
-		if object, ok := decoded.(T); ok {
+		isReplaced := slices.ContainsFunc(objects, func(object T) bool { return object.GetName() == d.Object.Name })
+		if object, ok := decoded.(T); ok && !isReplaced {
 			objects = append(objects, object)
 		}
 		return err

@@ -17,18 +17,14 @@ import (
 
 // InventoryFor returns the options of an Inventory to which Predict can apply the documents.
 func InventoryFor(documents []manifest.Document) source.InventoryOptions {
-	names := map[string]bool{}
-	for _, d := range documents {
-		names[d.Object.Name] = true
-	}
-
+	names := namesOf(documents)
 	return source.InventoryOptions{
 		Whole:            policyKinds, // keep these objects complete
 		Neighbours:       true,
 		AssumeGoverned:   namespaceNames(documents),
 		SkipEvents:       true,
 		KeepPodsAsOwners: true,
-		Keep:             func(stored *lineage.Object) bool { return names[stored.Name] },
+		Keep:             func(stored *lineage.Object) bool { return names.Has(stored.Name) },
 	}
 }
 
@@ -68,5 +64,9 @@ func (o *Options) evaluate(ctx context.Context, in *source.Inventory, c *change)
 	}
 
 	report, err := in.Foretell(ctx, in.Evaluator, likely.policies...)
-	return likely, report, err
+	if err != nil {
+		return nil, nil, err
+	}
+	addRejections(report, likely.rejections)
+	return likely, report, nil
 }

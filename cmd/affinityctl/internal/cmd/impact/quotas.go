@@ -1,44 +1,38 @@
 package impact
 
 import (
-	"context"
-	"slices"
+	"encoding/json"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
-	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/webhook/audit"
-	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/apply"
 )
 
-// adviseApplyingQuotas gives a new first fix to the Pods that exceed a ResourceQuota, if the change edits a quota of
-// their namespace. The scan uses the stored quota, so its own fix asks for what the change may already do.
-func (o *Options) adviseApplyingQuotas(ctx context.Context, in *source.Inventory, c *change, report *audit.ImpactReport) {
-	if o.Delete {
-		return
+// raisedQuota returns a ResourceQuota after an edit that only raises or removes limits, and nil after any other edit.
+// Such an edit cannot harm the workloads that the scan does not simulate.
+func raisedQuota(stored, d *manifest.Document) *corev1.ResourceQuota {
+	merger := &apply.Merger{}
+	merged, err := merger.Merge(stored.JSON, d)
+	if merger.Unclear != nil { // assume the worse case, in which the omitted limits stay
+		merged, err = (&apply.Merger{Patch: true}).Merge(stored.JSON, d)
+	}
+	var before, after corev1.ResourceQuota
+	if err != nil || json.Unmarshal(stored.JSON, &before) != nil || json.Unmarshal(merged, &after) != nil {
+		return nil
 	}
 
-	edited := map[string]*manifest.Document{} // by namespace
-	for i := range c.others {
-		d := &c.others[i]
-		if d.Object.GroupKind != state.ResourceQuota {
-			continue
-		}
-		if effect, _ := o.effectOf(ctx, in, c, d); effect == unknownEffect {
-			edited[d.Object.Namespace] = d
+	for name, limit := range after.Spec.Hard {
+		if old, wasLimited := before.Spec.Hard[name]; !wasLimited || limit.Cmp(old) < 0 {
+			return nil
 		}
 	}
-
-	for i := range report.Changes {
-		affected := &report.Changes[i]
-		quota := edited[affected.Object.Namespace]
-		exceedsQuota := affected.Cause != nil && affected.Cause.Kind == audit.CauseQuota && affected.Cause.Term != ""
-		if quota == nil || !exceedsQuota {
-			continue
-		}
-
-		applyFirst := fix.Fix{Kind: fix.Correct, Actor: fix.Admin,
-			Text: "apply ResourceQuota " + quota.Object.Name + " first if this change raises it, and then check the rest again"}
-		affected.Fixes = slices.Concat([]fix.Fix{applyFirst}, affected.Fixes)
+	before.Spec.Hard = after.Spec.Hard
+	if keepsScopes := equality.Semantic.DeepEqual(before.Spec, after.Spec); !keepsScopes {
+		return nil
 	}
+
+	after.Status.Hard = after.Spec.Hard // the quota controller copies the limits
+	return &after
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/nextpod"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
@@ -35,6 +36,32 @@ func maxPods(evaluations, nodes int, object []byte) int {
 
 	limit := cmp.Or(evaluations, defaultMaxEvaluations)
 	return max(1, limit/costPerPod)
+}
+
+// readAutoscalers returns the autoscalers among the documents.
+func readAutoscalers(documents []*manifest.Document) (all []*impact.Autoscaler, err error) {
+	for _, d := range documents {
+		autoscaler, err := impact.ReadAutoscaler(d)
+		if err != nil {
+			return nil, err
+		}
+		if autoscaler != nil {
+			all = append(all, autoscaler)
+		}
+	}
+	return all, nil
+}
+
+// scaledReplicas returns the minimum of the autoscaler that scales a workload up, or else stored, which is the result of
+// storedReplicas.
+func scaledReplicas(d *manifest.Document, stored *int, autoscalers []*impact.Autoscaler) *int {
+	replicas := *cmp.Or(stored, replicasOf(d), new(1))
+	for _, a := range autoscalers {
+		if scaled := a.Scale(d.Object, replicas); scaled > replicas && hasReplicas(d.Object.GroupKind) {
+			return &scaled
+		}
+	}
+	return stored
 }
 
 // placementRequests returns the requests for an object, or false if its kind has no Pod spec. exists reports

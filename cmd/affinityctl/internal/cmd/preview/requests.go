@@ -51,6 +51,12 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 	s.documents = documents
 	s.workloadOf = map[*placement.Request]audit.Object{}
 
+	checker := s.newAdmissionChecker(src)
+	autoscalers, err := readAutoscalers(documents)
+	if err != nil {
+		return nil, err
+	}
+
 	var all []*placement.Request
 	anyPodSpec := false
 	for _, d := range documents {
@@ -61,7 +67,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 		update, sample := s.update(ctx, d)
 		copies.Update = update
 		if o.Replicas == nil {
-			copies.Replicas = s.storedReplicas(ctx, d)
+			copies.Replicas = scaledReplicas(d, s.storedReplicas(ctx, d), autoscalers)
 		}
 
 		isExistingPod := s.existing.podUIDs.Has(d.Object.UID)
@@ -76,6 +82,10 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 		// Bound applies the limit on Pods to the total so far, and not only to this document.
 		if err := cmp.Or(checkNamespace(d), copies.Bound(len(all)+len(found))); err != nil {
 			return nil, o.withPosition(d, err)
+		}
+
+		if !isExistingPod {
+			s.checkAdmission(ctx, checker, d, found)
 		}
 
 		anyPodSpec = true

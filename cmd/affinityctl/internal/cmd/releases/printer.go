@@ -104,7 +104,7 @@ func (w *Workload) pointRows(prefix string, shared sharedCauses) (rows []output.
 func causeRow(heading string, advice audit.Advice) output.Row {
 	note := heading + ": " + advice.Problem
 	if len("  "+note) > output.MaxLine {
-		note = heading + ":\n    " + advice.Problem
+		return output.Row{Note: heading + ":", Lines: []string{"  " + advice.Problem}, Fixes: advice.Fixes}
 	}
 	return output.Row{Note: note, Fixes: advice.Fixes}
 }
@@ -130,8 +130,8 @@ func (w *Workload) row(parts []string, shared sharedCauses) output.Row {
 			strconv.Itoa(len(w.Points)),
 			cmp.Or(w.ClassSource, "-"),
 		},
-		Note: strings.Join(slices.Concat(parts, counts.countLines()), "\n  "),
-		More: w.pointRows("", shared),
+		Lines: slices.Concat(parts, counts.countLines()),
+		More:  w.pointRows("", shared),
 	}
 }
 
@@ -182,7 +182,7 @@ func (r *Release) row(workloads []Workload, shared sharedCauses) output.Row {
 			cmp.Or(string(r.Source), "-"),
 		},
 		Names: output.Names(lineage.HelmRelease.Group, lineage.HelmRelease.Kind, r.Name),
-		Note:  strings.Join(lines, "\n  "),
+		Lines: lines,
 		More:  causes,
 	}
 }
