@@ -157,7 +157,7 @@ func TestImpact_ToleratesOnlyChosenTaints(t *testing.T) {
 	}
 }
 
-func TestImpact_WarnsOnceAboutNewObjects(t *testing.T) {
+func TestImpact_DoesNotWarnAboutNewObjects(t *testing.T) {
 	t.Parallel()
 	change := clitest.Class("extra", "nodeSelector: {a: b}")
 	for i := range 5 {
@@ -165,7 +165,7 @@ func TestImpact_WarnsOnceAboutNewObjects(t *testing.T) {
 	}
 
 	_, _, errs := clitest.Invoke(t, "---\n"+change, "impact", "-f", "-", "--snapshot", clitest.WriteFile(t, clitest.TwoZones(clitest.Injecting, "")))
-	if strings.Count(errs, "treated as new") != 1 || !strings.Contains(errs, "AffinityClass extra") {
-		t.Errorf("want one warning that names the class:\n%s", errs)
+	if errs != "" {
+		t.Errorf("want no warning:\n%s", errs)
 	}
 }

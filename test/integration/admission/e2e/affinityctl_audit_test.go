@@ -37,7 +37,7 @@ func readerKubeconfig(t *testing.T) string {
 		return rbacv1.PolicyRule{Verbs: []string{"get", "list"}, APIGroups: []string{group}, Resources: resources}
 	}
 	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: "ctl-reader"}, Rules: []rbacv1.PolicyRule{
-		read("", "pods", "nodes", "namespaces", "replicationcontrollers", "resourcequotas", "limitranges", "persistentvolumeclaims", "persistentvolumes", "events"),
+		read("", "pods", "nodes", "namespaces", "replicationcontrollers", "resourcequotas", "limitranges", "persistentvolumeclaims", "persistentvolumes", "serviceaccounts", "events"),
 		read("apps", "*"), read("batch", "*"), read("storage.k8s.io", "*"),
 		read("node.k8s.io", "runtimeclasses"), read("scheduling.k8s.io", "priorityclasses"), read("resource.k8s.io", "*"),
 		read("cozystack.io", "*"), read("postgresql.cnpg.io", "clusters"), read("apps.cozystack.io", "tenants"), read("helm.toolkit.fluxcd.io", "helmreleases"),

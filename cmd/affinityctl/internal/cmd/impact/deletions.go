@@ -8,6 +8,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/podadmission"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
@@ -15,7 +17,28 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
-// This file evaluates the deletion of an object that Pods need in order to start: a ServiceAccount, ConfigMap or Secret.
+// This file evaluates the deletion of an object that Pods need in order to start: a Namespace, ServiceAccount, ConfigMap or
+// Secret.
+
+// noteDeletedPods makes the report incomplete if a deleted Namespace has Pods. The scan evaluates only the loss of the
+// Namespace's policy.
+func (c *change) noteDeletedPods(ctx context.Context, in *source.Inventory) {
+	for _, namespace := range namespaceNames(c.policies) {
+		pods := 0
+		err := c.listWorkloads(ctx, state.Pod, namespace, func(d *manifest.Document) error {
+			if _, isFinished, _ := audit.ReadPod(d); !isFinished { // the scan reports an invalid Pod
+				pods++
+			}
+			return nil
+		})
+
+		if err != nil {
+			in.Note(fmt.Sprintf("cannot determine whether Namespace %s has Pods: %v", namespace, err))
+		} else if pods > 0 {
+			in.Note(fmt.Sprintf("deleting Namespace %s also deletes %s; delete its workloads first", namespace, output.Plural(pods, "Pod")))
+		}
+	}
+}
 
 // checkDeletion returns the workloads whose Pods the API server would reject once an object is deleted. If Pods may
 // fail later, in the kubelet, it adds a note instead. isUsed is true in both cases.

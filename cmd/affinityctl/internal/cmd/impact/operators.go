@@ -35,15 +35,11 @@ func (c *change) addOwners(ctx context.Context, in *source.Inventory) {
 }
 
 // noteOperatorFields makes the report incomplete if a change edits a field of an operator's resource that the scan does
-// not evaluate. stored is nil for a new object.
+// not evaluate. stored is nil for a new object, whose result the scan itself reports as unknown.
 func noteOperatorFields(in *source.Inventory, stored, applied *manifest.Document) {
 	kind := applied.Object.GroupKind
 	createsPods := check.IsUnknownKind(kind) || slices.Contains(workload.Operators().Kinds(), kind)
-	if !createsPods {
-		return
-	}
-	if stored == nil {
-		in.Note(fmt.Sprintf("%s is new, so the number and the size of its Pods are not evaluated; run affinityctl status once they exist", applied.Object))
+	if !createsPods || stored == nil {
 		return
 	}
 

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	semver "k8s.io/apimachinery/pkg/util/version"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // This file formats the client and server versions as text.
@@ -13,9 +15,9 @@ func (r *Report) text(program string) string {
 	text := program + " version " + r.Client + "\n"
 	switch {
 	case r.ServerErr != nil:
-		text += "could not determine the server version: " + r.ServerErr.Error() + "\n"
+		text += "could not determine the server version: " + output.Line(r.ServerErr.Error()) + "\n"
 	case r.Server != "":
-		text += "affinity-webhook version " + r.Server + "\n" + skewAdvice(r.Client, r.Server)
+		text += "affinity-webhook version " + output.Line(r.Server) + "\n" + skewAdvice(r.Client, r.Server)
 	}
 	return text
 }

@@ -84,7 +84,7 @@ func (g *unknownGroup) text(width int) string {
 		b.WriteString(output.Wrap("  fix: "+g.fix, width, len("  fix: ")))
 	}
 	for _, command := range commands {
-		b.WriteString("    " + command + "\n")
+		b.WriteString(output.Wrap("    "+command, 0, 0)) // a command to copy is not wrapped
 	}
 	return b.String()
 }
