@@ -39,8 +39,20 @@ func setDefaults(typed runtime.Object) {
 		setDeviceDefaults(o.Spec.Spec.Devices.Requests)
 	case *admissionv1.MutatingWebhookConfiguration:
 		for i := range o.Webhooks {
-			setWebhookDefaults(&o.Webhooks[i])
+			w := &o.Webhooks[i]
+			setWebhookDefaults(&w.ClientConfig, w.Rules, &w.FailurePolicy, &w.MatchPolicy, &w.TimeoutSeconds, &w.NamespaceSelector, &w.ObjectSelector)
+			setDefault(&w.ReinvocationPolicy, admissionv1.NeverReinvocationPolicy)
 		}
+	case *admissionv1.ValidatingWebhookConfiguration:
+		for i := range o.Webhooks {
+			w := &o.Webhooks[i]
+			setWebhookDefaults(&w.ClientConfig, w.Rules, &w.FailurePolicy, &w.MatchPolicy, &w.TimeoutSeconds, &w.NamespaceSelector, &w.ObjectSelector)
+		}
+	case *admissionv1.ValidatingAdmissionPolicy:
+		setDefault(&o.Spec.FailurePolicy, admissionv1.Fail)
+		setMatchDefaults(o.Spec.MatchConstraints)
+	case *admissionv1.ValidatingAdmissionPolicyBinding:
+		setMatchDefaults(o.Spec.MatchResources)
 	case *admissionv1.MutatingAdmissionPolicy:
 		setDefault(&o.Spec.FailurePolicy, admissionv1.Fail)
 		setMatchDefaults(o.Spec.MatchConstraints)
@@ -129,19 +141,22 @@ func setDeviceDefaults(requests []resourcev1.DeviceRequest) {
 	}
 }
 
-func setWebhookDefaults(webhook *admissionv1.MutatingWebhook) {
-	setDefault(&webhook.FailurePolicy, admissionv1.Fail)
-	setDefault(&webhook.MatchPolicy, admissionv1.Equivalent)
-	setDefault(&webhook.NamespaceSelector, metav1.LabelSelector{})
-	setDefault(&webhook.ObjectSelector, metav1.LabelSelector{})
-	setDefault(&webhook.TimeoutSeconds, 10)
-	setDefault(&webhook.ReinvocationPolicy, admissionv1.NeverReinvocationPolicy)
-
-	if service := webhook.ClientConfig.Service; service != nil {
-		setDefault(&service.Port, 443)
+// setWebhookDefaults takes single fields, because mutating and validating webhooks share no type.
+func setWebhookDefaults(client *admissionv1.WebhookClientConfig, rules []admissionv1.RuleWithOperations,
+	failure **admissionv1.FailurePolicyType, match **admissionv1.MatchPolicyType, timeout **int32, selectors ...**metav1.LabelSelector,
+) {
+	setDefault(failure, admissionv1.Fail)
+	setDefault(match, admissionv1.Equivalent)
+	setDefault(timeout, 10)
+	for _, selector := range selectors {
+		setDefault(selector, metav1.LabelSelector{})
 	}
-	for i := range webhook.Rules {
-		setDefault(&webhook.Rules[i].Scope, admissionv1.AllScopes)
+
+	if client.Service != nil {
+		setDefault(&client.Service.Port, 443)
+	}
+	for i := range rules {
+		setDefault(&rules[i].Scope, admissionv1.AllScopes)
 	}
 }
 

@@ -17,8 +17,10 @@ const (
 	requestsOneCPU   = "containers: [{name: a, resources: {requests: {cpu: 1}}}]"
 )
 
-// smallCluster returns the namespace shop with more labels, and the classes dc1 and dc2 with a node of 4 CPUs each.
+// smallCluster returns the namespace shop with more labels, and the classes dc1 and dc2 with a node of 4 CPUs each. It also has
+// an unrelated Pod, because a snapshot without Pods counts as incomplete.
 func smallCluster(labels string, objects ...string) string {
+	objects = append(objects, "{apiVersion: v1, kind: Namespace, metadata: {name: other}}", "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: other}, spec: {nodeName: n2}}")
 	world := clitest.TwoZones(strings.TrimSuffix(clitest.Injecting+", "+labels, ", "), defaultDC1, objects...)
 	for _, zone := range []string{"dc1", "dc2"} {
 		world = strings.Replace(world, "labels: {zone: "+zone+"}}", "labels: {zone: "+zone+"}}, status: {allocatable: {cpu: 4, memory: 8Gi, pods: 110}}", 1)
@@ -127,7 +129,7 @@ func autoscalerOf(kind, name string, minimum int) string {
 
 func TestImpact_AutoscalerMinimum(t *testing.T) {
 	world := smallCluster("", runningDatabase(requestsOneCPU))
-	stopped := smallCluster("", databaseSet("", 0, requestsOneCPU), clitest.PodInZone("shop", "dc2"))
+	stopped := smallCluster("", databaseSet("", 0, requestsOneCPU))
 	keda := clitest.Object("keda.sh/v1alpha1", "ScaledObject", "scaler", "", "spec: {scaleTargetRef: {kind: StatefulSet, name: db}, minReplicaCount: 5}")
 	vertical := func(mode string) string {
 		return clitest.Object("autoscaling.k8s.io/v1", "VerticalPodAutoscaler", "scaler", "", "spec: {updatePolicy: {updateMode: '"+mode+"'}}")
@@ -153,7 +155,7 @@ func TestImpact_OperatorResources(t *testing.T) {
 		return smallCluster("", owner, databaseSet(clitest.OwnedBy("db.example.com/v1", "Database", "main"), 1, podSpec), databasePod(podSpec))
 	}
 	world := owning(unlisted("", "size: 1"), requestsOneCPU)
-	filler := clitest.Object("v1", "Pod", "filler", "", "spec: {nodeName: n2, containers: [{name: a, resources: {requests: {cpu: 4}}}]}")
+	filler := "{apiVersion: v1, kind: Pod, metadata: {name: filler, namespace: other}, spec: {nodeName: n2, containers: [{name: a, resources: {requests: {cpu: 4}}}]}}"
 	withDefault := owning(unlisted("", "pools: [{size: 1, port: 5432}]"), requestsOneCPU)
 	rule := func(expression string) string {
 		return clitest.Object("monitoring.coreos.com/v1", "PrometheusRule", "alerts", "", "spec: {expr: "+expression+"}")
@@ -176,22 +178,22 @@ func TestImpact_OperatorResources(t *testing.T) {
 func TestImpact_ObjectsThatMayStopPods(t *testing.T) {
 	world := smallCluster("", runningDatabase(""))
 	webhookFor := func(group, resource string) string {
-		return fmt.Sprintf("{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: check}, webhooks: [{rules: [{apiGroups: [%q], resources: [%q]}]}]}", group, resource)
+		return fmt.Sprintf("{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: check}, webhooks: [{name: a, rules: [{operations: [CREATE], apiGroups: [%q], resources: [%q]}]}]}", group, resource)
 	}
 	policyFor := func(resource, action string) string {
 		const prefix = "{apiVersion: admissionregistration.k8s.io/v1, metadata: {name: check}, kind: ValidatingAdmissionPolicy"
 		return joinDocuments(
-			prefix+", spec: {matchConstraints: {resourceRules: [{apiGroups: [''], resources: ["+resource+"]}]}}}",
+			prefix+", spec: {matchConstraints: {resourceRules: [{operations: [CREATE], apiGroups: [''], resources: ["+resource+"]}]}}}",
 			prefix+"Binding, spec: {policyName: check, validationActions: ["+action+"]}}")
 	}
 
 	runImpactCases(t, []impactCase{
 		{"a webhook for Pods", world, webhookFor("", "pods"), "unknown", ""},
-		{"an unchanged webhook for Pods", joinDocuments(world, webhookFor("", "pods")), webhookFor("", "pods"), "", ""},
+		{"an unchanged webhook for Pods", joinDocuments(world, strings.Replace(webhookFor("", "pods"), "operations:", "scope: '*', operations:", 1)), webhookFor("", "pods"), "", ""},
 		{"a webhook for an operator's resources", world, webhookFor("example.com", "*"), "", ""},
 		{"a policy for Pods", world, policyFor("pods", "Deny"), "unknown", mentions("ValidatingAdmissionPolicyBinding")},
 		{"a policy for Services", world, policyFor("services", "Deny"), "", ""},
-		{"a misspelled kind", world, clitest.Object("apps/v1", "Deploymnet", "web", "", ""), "unknown", ""},
+		{"a kind that is not listed as harmless", world, clitest.Object("v1", "Binding", "web", "", "target: {name: n1}"), "unknown", ""},
 		{"a new scheduling gate", world, databaseSet("", 1, "schedulingGates: [{name: example.com/wait}]"), "unknown", mentions("example.com/wait")},
 	})
 }

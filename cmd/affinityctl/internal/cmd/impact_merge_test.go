@@ -62,7 +62,7 @@ func TestImpact_OmittedFields(t *testing.T) {
 	}
 	stored := func(managers ...string) string {
 		metadata := "managedFields: [" + strings.Join(managers, ", ") + "]"
-		return clitest.TwoZones(clitest.Denying, defaultDC1, clitest.StatefulSet(metadata, inDC1+", serviceAccountName: a", inDC1, "n1"))
+		return clitest.TwoZones(clitest.Denying, defaultDC1, clitest.StatefulSet(metadata, inDC1+", serviceAccountName: a", inDC1, "n1"), serviceAccount("b"))
 	}
 	omits := appliedDB("", "serviceAccountName: b")
 	mutated := clitest.TwoZones(clitest.Injecting, defaultDC1, clitest.StatefulSet("", "", inDC1, "n1"))

@@ -52,9 +52,13 @@ var (
 // mayRejectPods reports whether a validating webhook, policy or binding may reject Pods, or the workloads that create them.
 func (c *change) mayRejectPods(ctx context.Context, in *source.Inventory, d *manifest.Document) bool {
 	var object struct {
-		Webhooks []struct{ Rules []admissionv1.Rule }
-		Spec     struct {
-			MatchConstraints  struct{ ResourceRules []admissionv1.Rule }
+		Webhooks []struct {
+			Rules []admissionv1.RuleWithOperations
+		}
+		Spec struct {
+			MatchConstraints struct {
+				ResourceRules []admissionv1.RuleWithOperations
+			}
 			PolicyName        string
 			ValidationActions []admissionv1.ValidationAction
 		}
@@ -83,8 +87,12 @@ func (c *change) mayRejectPods(ctx context.Context, in *source.Inventory, d *man
 	return slices.ContainsFunc(rules, matchesPods)
 }
 
-// matchesPods reports whether an admission rule covers Pods, their bindings or a built-in workload.
-func matchesPods(rule admissionv1.Rule) bool {
+// matchesPods reports whether an admission rule covers the creation of Pods, their bindings or built-in workloads.
+func matchesPods(rule admissionv1.RuleWithOperations) bool {
+	if !slices.Contains(rule.Operations, admissionv1.Create) && !slices.Contains(rule.Operations, admissionv1.OperationAll) {
+		return false
+	}
+
 	matches := func(group, resource string) bool {
 		hasGroup := slices.Contains(rule.APIGroups, "*") || slices.Contains(rule.APIGroups, group)
 		return hasGroup && slices.ContainsFunc(rule.Resources, func(pattern string) bool {

@@ -66,7 +66,11 @@ func isHarmlessEdit(edit apply.Edit, group string) bool {
 			return !hasDomain || !strings.HasSuffix("."+group, "."+domain)
 		}
 	}
-	return strings.HasPrefix(edit.Path, "metadata.") || strings.HasSuffix(edit.Path, ".tolerations") && edit.OnlyAddsItems()
+
+	// A Gateway may own the Deployment of its proxy, but its listeners only configure that proxy.
+	isListener := group == "gateway.networking.k8s.io" && strings.HasPrefix(edit.Path, "spec.listeners")
+	addsTolerations := strings.HasSuffix(edit.Path, ".tolerations") && edit.OnlyAddsItems()
+	return strings.HasPrefix(edit.Path, "metadata.") || isListener || addsTolerations
 }
 
 // isEvaluatedField reports whether the scan evaluates the field at a path, given the Pod templates that a resource has
