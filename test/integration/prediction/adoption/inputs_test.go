@@ -40,6 +40,8 @@ func (n namespace) checkClassChanges(resource, pod string) {
 		n.expectImpact(change, step.code, step.report, "--fail-on", "pending,unknown")
 
 		n.kubectl("", "annotate", "--overwrite", resource, annotation)
+		owners := n.kubectl("", "get", "pod", pod, "-o", "jsonpath={.metadata.ownerReferences}")
+		n.awaitDryRun("ownerReferences: "+owners, "", zone+": "+step.class) // the server caches an owner for a few seconds
 		n.kubectl("", "delete", "pod", pod, "--grace-period=1")
 		n.awaitPods(pod, step.node)
 	}
