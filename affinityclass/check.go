@@ -34,6 +34,7 @@ type Asked struct {
 	pod        Constraints
 	allowance  nodeset.Allowance
 	isDisjoint func(nodeset.Set) bool // holds the parsed Pod; nil until Avoids needs it
+	conflicts  func(nodeset.Set) bool // the same for ConflictsWith
 }
 
 // maxBudgetsPerPod is the work limit for one Pod, as a multiple of nodeset.Budget. Nearly all

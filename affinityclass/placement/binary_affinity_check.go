@@ -101,8 +101,8 @@ func (s *Snapshot) Requires(r *Request, of *v1.Pod) []string {
 }
 
 // Unfit returns the reasons why a scheduled request no longer fits its node: changed labels and
-// untolerated NoExecute taints. It ignores resources and NoSchedule taints. It returns nil if the
-// request fits or the node is unknown.
+// untolerated taints. It ignores resources, and transient NoSchedule taints such as that of a cordon. It returns nil if
+// the request fits or the node is unknown.
 func (s *Snapshot) Unfit(r *Request) []*Reason {
 	o := s.NewOverlay(cluster.NoStepLimit)
 	n := o.NodeOf(r.NodeName)

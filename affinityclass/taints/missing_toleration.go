@@ -3,7 +3,6 @@ package taints
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -43,7 +42,7 @@ func FindMissingToleration(class *affinityclass.Class, nodes []*corev1.Node) *Mi
 
 	members := filter(nodes, class.Has)
 	if blockers := blockersOfAll(class, members); blockers != nil {
-		return &MissingToleration{Problem: "tolerates none of its nodes, " + staysPending, Fix: tolerateFix(blockers, len(members))}
+		return &MissingToleration{Problem: "tolerates none of its nodes, " + staysPending, Fix: tolerateFix(class, blockers, len(members))}
 	}
 
 	for _, term := range class.Scheduling().NodeAffinity.Preferred {
@@ -53,7 +52,7 @@ func FindMissingToleration(class *affinityclass.Class, nodes []*corev1.Node) *Mi
 			return matches
 		})
 		if blockers := blockersOfAll(class, preferred); blockers != nil {
-			return &MissingToleration{Problem: "prefers nodes whose taints it does not tolerate, so that preference has no effect", Fix: tolerateFix(blockers, len(preferred))}
+			return &MissingToleration{Problem: "prefers nodes whose taints it does not tolerate, so that preference has no effect", Fix: tolerateFix(class, blockers, len(preferred))}
 		}
 	}
 	return nil
@@ -61,30 +60,39 @@ func FindMissingToleration(class *affinityclass.Class, nodes []*corev1.Node) *Mi
 
 // tolerateFix advises a toleration only for a taint that all the nodes have. Even that advice is conditional, because
 // the taint may reserve the nodes for other Pods.
-func tolerateFix(blockers map[string]int, nodes int) string {
-	names := slices.Sorted(maps.Keys(blockers))
-	if at := slices.IndexFunc(names, func(name string) bool { return blockers[name] == nodes }); at >= 0 {
-		return fmt.Sprintf("if its Pods should run there, add a toleration for %s to spec.tolerations", names[at])
+func tolerateFix(class *affinityclass.Class, blockers map[corev1.Taint]int, nodes int) string {
+	var names, shared []string
+	for taint, count := range blockers {
+		names = append(names, taint.ToString())
+		if count == nodes && !MustNotTolerate(taint, class) {
+			shared = append(shared, taint.ToString())
+		}
 	}
+	if len(shared) > 0 {
+		return fmt.Sprintf("if its Pods should run there, add a toleration for %s to spec.tolerations", slices.Min(shared))
+	}
+
 	const maxNames = 3
+	slices.Sort(names)
 	return "decide which nodes it is for; their taints are " + bounded.JoinTruncated(names, maxNames, len(names))
 }
 
 // blockersOfAll counts the nodes that have each lasting taint which the class does not tolerate. It returns nil unless
 // there are nodes, and each has such a taint.
-func blockersOfAll(class *affinityclass.Class, nodes []*corev1.Node) map[string]int {
+func blockersOfAll(class *affinityclass.Class, nodes []*corev1.Node) map[corev1.Taint]int {
 	if len(nodes) == 0 {
 		return nil
 	}
 
-	counts := map[string]int{}
+	counts := map[corev1.Taint]int{}
 	for _, node := range nodes {
 		lasting := slices.DeleteFunc(Blocking(class, node), func(t corev1.Taint) bool { return IsTransient(t.Key) })
 		if len(lasting) == 0 {
 			return nil
 		}
 		for _, taint := range lasting {
-			counts[taint.ToString()]++
+			taint.TimeAdded = nil // it differs between nodes
+			counts[taint]++
 		}
 	}
 	return counts

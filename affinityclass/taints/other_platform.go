@@ -26,7 +26,7 @@ func OtherPlatforms(class *affinityclass.Class, nodes []*corev1.Node) (labels []
 			// Only the selector shows the platform of a class that has no nodes now.
 			platform := affinityclass.Ask(affinityclass.Constraints{NodeSelector: map[string]string{key: value}})
 			differsFromMembers := len(own) > 0 && !slices.Contains(own, value)
-			if differsFromMembers || platform.Avoids(class) {
+			if differsFromMembers || platform.ConflictsWith(class) {
 				labels = append(labels, key+"="+value)
 			}
 		}
@@ -41,8 +41,10 @@ func GainedPlatform(formerClasses []*affinityclass.Class, before, after []*corev
 	for _, key := range []string{corev1.LabelOSStable, corev1.LabelArchStable} {
 		known := labelValues(before, key)
 		for _, class := range formerClasses {
-			if value := class.Scheduling().NodeSelector[key]; value != "" {
-				known = append(known, value)
+			for selected, value := range class.Scheduling().NodeSelector {
+				if affinityclass.StableLabel(selected) == key && value != "" {
+					known = append(known, value)
+				}
 			}
 		}
 		if len(known) == 0 {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -91,7 +92,11 @@ func (sc *Scanner) applyProposal(ctx context.Context, before *baseline, p propos
 		if hasNewTemplate && mutated.Status.RollsOut {
 			changed.rollouts = append(changed.rollouts, mutated.Object)
 		}
-		changed.inventory = changed.inventory.WithApplied(*mutated, hasNewTemplate, belongsToWorkload)
+		applied := *mutated
+		if hasNewTemplate && mutated.Owner.GroupKind == inventory.Deployment {
+			applied.RevertsTo = findReplicaSet(ctx, changed.evaluator.Objects(), before.inventory, mutated.Object, text)
+		}
+		changed.inventory = changed.inventory.WithApplied(applied, hasNewTemplate, belongsToWorkload)
 		if changed.inventory.Workloads[mutated.Key()].Mutated {
 			const format = "the Pods of %s have constraints that its template lacks; another admission plugin is assumed to add them again"
 			changed.caveats = append(changed.caveats, fmt.Sprintf(format, mutated.Owner))
@@ -157,6 +162,33 @@ func startsRollout(stored *manifest.Document, written []byte) bool {
 	before, _, beforeErr := workload.Find(kind, stored.JSON)
 	after, _, afterErr := workload.Find(kind, written)
 	return beforeErr == nil && afterErr == nil && !podmodel.SameTemplate(after.JSON, before.JSON)
+}
+
+// findReplicaSet returns the ReplicaSet that has both running Pods and the written template of a Deployment, or nil. The
+// controller scales that one up instead of creating another. If it cannot be read, all Pods count as replaced.
+func findReplicaSet(ctx context.Context, objects Objects, in *inventory.Inventory, deployment Object, written []byte) *inventory.Controller {
+	applied, _, err := workload.Find(inventory.Deployment, written)
+	if err != nil {
+		return nil
+	}
+
+	compared := sets.New[*inventory.Controller]()
+	for _, pod := range in.PodsOf(deployment) {
+		replicaSet := in.ControllersOf(pod)[0]
+		if !pod.IsScheduled() || compared.Has(replicaSet) || in.HasStoredTemplate(pod, in.Workloads[inventory.KeyOf(deployment)]) {
+			continue
+		}
+		compared.Insert(replicaSet)
+
+		stored, err := objects.Get(ctx, inventory.ReplicaSet, deployment.Namespace, replicaSet.Object.Name)
+		if err != nil || stored == nil {
+			continue
+		}
+		if template, _, err := workload.Find(inventory.ReplicaSet, stored.JSON); err == nil && podmodel.SameTemplate(applied.JSON, template.JSON) {
+			return replicaSet
+		}
+	}
+	return nil
 }
 
 // passesThrough reports whether an owner walk includes an object.

@@ -43,7 +43,7 @@ const (
 	// Pending by its template's own constraints for the class. `adopt` also reports a Pod that may take
 	// capacity that another namespace needs. The finding also appears if something other than the class, such
 	// as a full quota, would stall a restart or keep an idle workload from starting. It also covers a build or a Job that
-	// waits for others to finish.
+	// waits for others to finish. Only `why` tries the next rollout of a workload that does not move.
 	//
 	// Fails on: never.
 	MayStayPending review.Reason = "MayStayPending"
@@ -118,6 +118,12 @@ const (
 	//
 	// Fails on: never.
 	PendingAnyway review.Reason = "PendingAnyway"
+
+	// NoDaemonNodes means that no node accepts the Pods of a DaemonSet, and its class is not the cause. This is only a note. If
+	// the DaemonSet selects no node, as one for Windows may, only `why` reports it.
+	//
+	// Fails on: never.
+	NoDaemonNodes review.Reason = "NoDaemonNodes"
 
 	// AwaitingNodePool means that a Karpenter NodePool, or the autoscaler of a class with `scalesFromZero`,
 	// may add a node for a Pod, or an autoscaler is adding one. It is a warning for the replacement of a

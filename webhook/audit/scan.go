@@ -53,6 +53,7 @@ func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.
 		Trials:        simulator,
 		Releases:      sc.releasesToCheck(),
 		ExtraReleases: sc.ExtraReleases,
+		Explains:      sc.Explains,
 	})
 
 	// 5. Advise: text and fixes. An edit is tried on stages 2 and 3 before it is offered.

@@ -25,6 +25,8 @@ type Fix struct {
 	Patch string `json:"patch,omitempty"`
 	// LeavesClass is set if the change takes a workload out of a class that it may use, whether named or default.
 	LeavesClass bool `json:"-"`
+	// DropsPlatform is set if the change removes a node constraint without which the program may not run.
+	DropsPlatform bool `json:"-"`
 }
 
 // Object identifies the object to change.

@@ -20,7 +20,8 @@ import (
 const (
 	keepsClass = iota
 	leavesClass
-	movesData // it is slow and can lose data, so a class that reaches the volume is better
+	dropsPlatform // no trial shows on which nodes an image runs
+	movesData     // it is slow and can lose data, so a class that reaches the volume is better
 	widensAccess
 )
 
@@ -30,6 +31,8 @@ func rank(f Fix) int {
 		return widensAccess
 	case f.Kind == MoveData:
 		return movesData
+	case f.DropsPlatform:
+		return dropsPlatform
 	case f.LeavesClass:
 		return leavesClass
 	}
@@ -40,7 +43,8 @@ func rank(f Fix) int {
 var stayInside = Fix{Kind: StayInside, Actor: User, Text: "change it to run on nodes that it may use"}
 
 // Order returns a sorted copy of the fixes. Those that keep the class come first. They are followed by those that
-// leave it, those that move data, and those that widen access. Within each group, the fixes keep their order.
+// leave it, those that remove a constraint on the platform, those that move data, and those that widen access. Within each
+// group, the fixes keep their order.
 //
 // A fix that widens access is never first. If there is no other, Order adds one of the kind StayInside.
 func Order(fixes []Fix) []Fix {
@@ -57,7 +61,7 @@ func Order(fixes []Fix) []Fix {
 //
 // If a Pod asks for nodes that it may not use, or for nodes outside its class, we cannot know whether its author or the
 // admin is wrong. The recommended fix then names both ways on one line, with the grant, the exemption or the other class
-// second. It has no command, because a person must choose.
+// second. It has no command, because a person must choose. The same holds if the Pod may not need the platform that it selects.
 func Recommend(ordered []Fix) (recommended Fix, others []Fix) {
 	if len(ordered) == 0 {
 		return Fix{}, nil
@@ -67,6 +71,9 @@ func Recommend(ordered []Fix) (recommended Fix, others []Fix) {
 	second := slices.IndexFunc(others, permitsPod)
 	if second < 0 && recommended.Kind == RemoveConstraint {
 		second = slices.IndexFunc(others, func(f Fix) bool { return rank(f) == leavesClass })
+	}
+	if second < 0 {
+		second = slices.IndexFunc(others, func(f Fix) bool { return f.DropsPlatform })
 	}
 	if second < 0 || recommended.Kind == CorrectChange { // a correction restores what works today, so it stands alone
 		return recommended, others

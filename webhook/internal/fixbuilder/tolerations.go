@@ -2,35 +2,9 @@ package fixbuilder
 
 import (
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-
-	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/taints"
-	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
-
-// protectedTaintPrefixes mark the nodes of the control plane, and those that Karpenter is working on.
-var protectedTaintPrefixes = []string{"node-role.kubernetes.io/control-plane", "karpenter.sh/"}
-
-// MustNotTolerate reports whether no fix may add a toleration for a taint. That includes a NoExecute taint, because an
-// admin may be emptying the node, and no trial can show that. The exception is a taint with which one of the Pod's own
-// classes reserves its nodes.
-func MustNotTolerate(t corev1.Taint, own ...*affinityclass.Class) bool {
-	if IsReservedWith(t, own) {
-		return false
-	}
-	hasPrefix := func(prefix string) bool { return strings.HasPrefix(t.Key, prefix) }
-	return t.Effect == corev1.TaintEffectNoExecute || taints.IsTransient(t.Key) || slices.ContainsFunc(protectedTaintPrefixes, hasPrefix)
-}
-
-// IsReservedWith reports whether one of the classes lists a taint in spec.exclusive.taints.
-func IsReservedWith(t corev1.Taint, classes []*affinityclass.Class) bool {
-	return slices.ContainsFunc(classes, func(class *affinityclass.Class) bool {
-		return slices.ContainsFunc(class.ExclusiveTaints(), func(listed v1alpha1.ExclusiveTaint) bool { return listed.Matches(t) })
-	})
-}
 
 // SharedTaints returns the taints that all nodes of a class have. A fix may tolerate them, because the class has no
 // node without them. Any other taint sets some of its nodes apart for other Pods.

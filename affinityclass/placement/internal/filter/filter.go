@@ -4,9 +4,11 @@ import (
 	"slices"
 
 	v1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
+	"github.com/cozystack/affinityclass/affinityclass/taints"
 )
 
 // Plugin is one filter rule. An instance serves one Pod and keeps the state computed by PreFilter.
@@ -271,11 +273,15 @@ func FirstFailure(rows []Row, n *cluster.NodeInfo) *Reason {
 }
 
 // Unfit returns the reasons why a Pod no longer fits the node it runs on: labels that no longer
-// match, and untolerated NoExecute taints.
+// match, and untolerated taints.
 func Unfit(c *cluster.Cycle, n *cluster.NodeInfo) []*Reason {
-	// Only NoExecute taints affect a running Pod. Without tolerations, Untolerated returns all of those.
+	// A NoSchedule taint keeps only the replacement away. That does not matter if the taint passes, as that of a cordon does,
+	// or for a static Pod, which the kubelet starts without the scheduler.
+	isStatic := c.Pod.Pod != nil && metav1.HasAnnotation(c.Pod.Pod.ObjectMeta, v1.MirrorPodAnnotationKey)
 	node := n.Clone()
-	node.Taints = podinfo.Untolerated(n.Taints, nil, v1.TaintEffectNoExecute)
+	node.Taints = slices.DeleteFunc(slices.Clone(n.Taints), func(t v1.Taint) bool {
+		return t.Effect != v1.TaintEffectNoExecute && (isStatic || taints.IsTransient(t.Key))
+	})
 
 	rows := []Row{{StageNodeSelector, "", &nodeAffinity{}}, {StageTaints, "", &taintToleration{}}}
 	if c.Pod.Kind == podinfo.Machine {

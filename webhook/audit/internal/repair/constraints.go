@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
@@ -96,16 +97,28 @@ func (f *Search) isQueued() bool {
 	return f.Owner != nil && f.Owner.Labels["kueue.x-k8s.io/queue-name"] != ""
 }
 
-// removeConstraint tries to remove nodeSelector keys, and then the whole required node affinity. It never removes a
-// constraint on the platform, such as the CPU architecture, because the Pod's image may need it. It removes nothing
-// from a workload in a Kueue queue, because Kueue may have written the constraints.
-func (f *Search) removeConstraint() []fix.Fix {
+// removeConstraint tries to remove nodeSelector keys, and then the whole required node affinity. onPlatform says whether
+// the removal includes a constraint on the platform, such as the CPU architecture, which the Pod's image may need. It removes
+// nothing from a workload in a Kueue queue, because Kueue may have written the constraints.
+func (f *Search) removeConstraint(onPlatform bool) []fix.Fix {
 	if f.isQueued() {
 		return []fix.Fix{{Kind: fix.ChangeQueue, Actor: fix.User, Text: "use a queue whose flavors have nodes in its class"}}
 	}
 
+	remove := func(what string, pod *corev1.Pod, field string, value any) []fix.Fix {
+		found := f.edit(fix.RemoveConstraint, "remove "+what, pod, field, value)
+		for i := range found {
+			if onPlatform {
+				found[i] = fixbuilder.DroppingPlatform(found[i])
+			} else {
+				found[i].Text = "if it can run without such a node, " + found[i].Text
+			}
+		}
+		return found
+	}
+
 	for _, removed := range f.removableSelectorKeys() {
-		if slices.ContainsFunc(removed, fixbuilder.IsPlatformLabel) {
+		if slices.ContainsFunc(removed, fixbuilder.IsPlatformLabel) != onPlatform {
 			continue
 		}
 
@@ -115,19 +128,18 @@ func (f *Search) removeConstraint() []fix.Fix {
 			delete(pod.Spec.NodeSelector, key)
 			patch[key] = nil // null removes a key
 		}
-		text := "if it can run without such a node, remove " + strings.Join(removed, ", ") + " from its nodeSelector"
-		if found := f.edit(fix.RemoveConstraint, text, pod, affinityclass.NodeSelectorField, patch); found != nil {
+		if found := remove(strings.Join(removed, ", ")+" from its nodeSelector", pod, affinityclass.NodeSelectorField, patch); found != nil {
 			return found
 		}
 	}
 
 	required := constraints.RequiredNodeAffinity(&f.Own.Spec)
-	if required == nil || slices.ContainsFunc(required.NodeSelectorTerms, requiresPlatform) {
+	if required == nil || slices.ContainsFunc(required.NodeSelectorTerms, requiresPlatform) != onPlatform {
 		return nil
 	}
 	pod := f.Own.DeepCopy()
 	pod.Spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = nil
-	return f.edit(fix.RemoveConstraint, "if it can run without such a node, remove its required node affinity", pod, affinityclass.NodeAffinityField, nil)
+	return remove("its required node affinity", pod, affinityclass.NodeAffinityField, nil)
 }
 
 // removableSelectorKeys returns the sets of nodeSelector keys to try removing. If some keys match no node of the
@@ -189,7 +201,7 @@ func (f *Search) Tolerate(reported ...string) []fix.Fix {
 		return !slices.ContainsFunc(constraints.Untolerated(node, chosen), isOld)
 	}
 
-	mustNotTolerate := func(t corev1.Taint) bool { return fixbuilder.MustNotTolerate(t, f.ownClasses()...) }
+	mustNotTolerate := func(t corev1.Taint) bool { return taints.MustNotTolerate(t, f.ownClasses()...) }
 
 	nodes := f.selectedNodes()
 	tried := map[string]bool{}
@@ -239,13 +251,13 @@ func (f *Search) chosenTolerations() []corev1.Toleration {
 }
 
 // addTolerations tries the workload with tolerations for the taints. If they belong in the class, that fix comes first.
-func (f *Search) addTolerations(text string, taints []corev1.Taint) []fix.Fix {
-	added := fixbuilder.Tolerations(taints)
+func (f *Search) addTolerations(text string, blocking []corev1.Taint) []fix.Fix {
+	added := fixbuilder.Tolerations(blocking)
 	pod := f.Own.DeepCopy()
 	pod.Spec.Tolerations = append(pod.Spec.Tolerations, added...)
 	inWorkload := f.edit(fix.AddToleration, text+" to the workload", pod, "spec.tolerations", pod.Spec.Tolerations)
 	isOnlyForWorkload := func(t corev1.Taint) bool { return !f.tolerationBelongsInClass(t.ToString()) }
-	if inWorkload == nil || slices.ContainsFunc(taints, isOnlyForWorkload) {
+	if inWorkload == nil || slices.ContainsFunc(blocking, isOnlyForWorkload) {
 		return inWorkload
 	}
 

@@ -56,9 +56,13 @@ type Search struct {
 // remove a constraint, or choose another class. An exclusive class is offered only if no removal helps, because its
 // nodes are reserved.
 func (f *Search) ClassOrConstraint() []fix.Fix {
-	removal := f.removeConstraint()
-	if removal == nil || !f.Limit.HasClasses() {
-		return slices.Concat(removal, f.OtherClass())
+	const onPlatform = true
+	removal := f.removeConstraint(!onPlatform)
+	switch {
+	case !f.Limit.HasClasses():
+		return removal
+	case removal == nil:
+		return slices.Concat(f.OtherClass(), f.removeConstraint(onPlatform))
 	}
 
 	// A first class keeps what the author wrote, so it is listed first. fix.Order moves one that replaces a class.

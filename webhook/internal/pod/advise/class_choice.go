@@ -46,7 +46,7 @@ func (a *adviser) workingClasses(pod decoded.Pod, classes []*affinityclass.Class
 		matcher.tolerations = withTolerationsOf(class, matcher.tolerations)
 		suits := func(node *corev1.Node) bool { return matcher.match(node) == noMismatch }
 		wastesDevices := len(a.devices()) == 0 && classref.WastesDevices(class, a.Tenancy, a.Policy, a.nodes(), selects)
-		return wastesDevices || asked.Avoids(class) || !classref.Works(class, a.Tenancy, a.Policy, a.nodes(), suits)
+		return wastesDevices || asked.ConflictsWith(class) || !classref.Works(class, a.Tenancy, a.Policy, a.nodes(), suits)
 	})
 }
 

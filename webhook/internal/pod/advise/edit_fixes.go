@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
@@ -32,7 +33,7 @@ func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 		return a.leaveOrGrant(e.blockedBy.Name())
 	case leavesReservedNodes && a.reserverOfAllNodes() != nil: // the edit would leave the Pod no node
 		return a.leaveOrGrant(a.reserverOfAllNodes().Name())
-	case e.removesPlatform(): // its program may not run in the class, so it needs another class
+	case e.removesPlatform(): // its program may not run in the class, so another class comes first
 		suitable := a.suitableClasses() // chooseFix also handles an empty list
 		var old string
 		if len(a.Classes.Names) > 0 {
@@ -40,17 +41,21 @@ func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 		}
 		choice := a.chooseFix(suitable, old)
 		choice.LeavesClass = old != ""
-		return []fix.Fix{choice}
+		return []fix.Fix{choice, fixbuilder.DroppingPlatform(a.editFix(e, selector))}
 	}
+	return []fix.Fix{a.editFix(e, selector)}
+}
 
+// editFix returns the fix that makes an edit.
+func (a *adviser) editFix(e *podEdit, selector string) fix.Fix {
 	// fields has the new values of the Pod fields that the edit changes. They become the patch.
 	fields := e.fields()
 	if len(fields) == 0 { // no concrete edit was found
-		return []fix.Fix{a.workload.Edit(fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "select only nodes that it may use"}, nil)}
+		return a.workload.Edit(fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "select only nodes that it may use"}, nil)
 	}
 	isOperatorResource := decoded.IsOperatorResource(a.Template)
 	if isOperatorResource {
-		return []fix.Fix{a.editOperatorResource(e, fields, selector)}
+		return a.editOperatorResource(e, fields, selector)
 	}
 
 	// A per-node controller, such as that of DaemonSets, overwrites the node affinity of each Pod. A patch that
@@ -64,7 +69,7 @@ func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 	if removes := e.conflict() != "" || len(e.removedTaints) > 0 || a.isPinned(); removes {
 		f = a.thenRecreateGatedPod(f)
 	}
-	return []fix.Fix{f}
+	return f
 }
 
 // thenRecreateGatedPod extends a fix that removes something. The API server accepts only additions to a gated Pod.

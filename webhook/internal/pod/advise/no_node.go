@@ -117,7 +117,7 @@ func isInEveryClass(classes []*affinityclass.Class, node *corev1.Node) bool {
 func describeTaints(d *gather.Description, matcher *nodeMatcher, class string) string {
 	nodes := d.Caches.Nodes()
 	isInClass := func(node *corev1.Node) bool { return isInEveryClass(d.Compiled, node) }
-	shared := slices.DeleteFunc(fixbuilder.SharedTaints(nodes, isInClass), func(t corev1.Taint) bool { return fixbuilder.MustNotTolerate(t, d.Compiled...) })
+	shared := slices.DeleteFunc(fixbuilder.SharedTaints(nodes, isInClass), func(t corev1.Taint) bool { return taints.MustNotTolerate(t, d.Compiled...) })
 	ifTolerated := *matcher
 	ifTolerated.tolerations = slices.Concat(matcher.tolerations, fixbuilder.Tolerations(shared))
 	list := func(all []corev1.Taint) string {
@@ -142,11 +142,10 @@ func describeTaints(d *gather.Description, matcher *nodeMatcher, class string) s
 // requiredNodes returns the node constraints of a Pod, without a selector for Linux. Nearly all nodes run Linux,
 // and a Node from a file may not say so.
 func requiredNodes(pod *corev1.Pod) nodeaffinity.RequiredNodeAffinity {
-	selector := pod.Spec.NodeSelector
-	if selector[corev1.LabelOSStable] == string(corev1.Linux) {
-		selector = maps.Clone(selector)
-		delete(selector, corev1.LabelOSStable)
-	}
+	selector := maps.Clone(pod.Spec.NodeSelector)
+	maps.DeleteFunc(selector, func(key, value string) bool {
+		return affinityclass.StableLabel(key) == corev1.LabelOSStable && value == string(corev1.Linux)
+	})
 	return nodeaffinity.NewRequiredNodeAffinity(selector, pod.Spec.Affinity)
 }
 

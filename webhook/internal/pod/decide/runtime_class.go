@@ -65,7 +65,7 @@ func RuntimeClass(d *gather.Description, decision Decision, worstCase *Decision,
 // reportsViolation reports whether the verdict names something wrong in the Pod's own fields.
 func reportsViolation(decision *Decision) bool {
 	f := &decision.Finding
-	violates := f.Kind == verdict.Denied && (len(f.Violations) > 0 || f.Reason == verdict.BinaryMalformed)
+	violates := f.Kind == verdict.Denied && len(f.Violations) > 0
 	// An unmet binary affinity requirement depends on other Pods, and not on the fields of this one.
 	deniedForNeighbours := decision.Unmet != nil && !decision.Unmet.Tolerated
 	return violates && decision.Waiver != Exempted && !deniedForNeighbours

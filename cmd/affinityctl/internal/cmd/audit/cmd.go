@@ -62,7 +62,7 @@ invalid; 4 if the cluster could not be read.`,
 	}
 	f := cmd.Flags()
 	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "audit all namespaces")
-	f.BoolVar(&o.misplaced, "placed", false, "instead, list Pods and Machines that no longer fit their node because of changed labels, a NoExecute taint or their class")
+	f.BoolVar(&o.misplaced, "placed", false, "instead, list Pods and Machines that no longer fit their node because of changed labels, a taint or their class")
 	f.Var(&o.failOn, "fail-on", "comma-separated findings that cause exit code 1: denied, missing (Pods), outside (their class), underived (class not received), unknown, warned, pending, stuck, ineffective, foreign; or none. +NAME and -NAME edit the default")
 	f.Var(&o.Mode, "mode", "evaluate as if the namespace had this mode: deny, warn or audit")
 	o.AddSnapshotFlags(cmd)

@@ -23,7 +23,7 @@ import (
 // AffinityClass.
 //
 // It combines two checks. The scheduler model finds the objects that no longer match the labels of their
-// node, or do not tolerate one of its NoExecute taints. The ordinary audit finds the Pods whose node is not
+// node, or do not tolerate one of its taints. The ordinary audit finds the Pods whose node is not
 // in their class.
 
 // scheduledObject is a Pod or Machine that is assigned to a node.

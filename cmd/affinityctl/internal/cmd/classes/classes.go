@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -118,7 +119,13 @@ func DescribeAll(s *state.State) []Class {
 	namespacesByClass := map[string][]string{}
 	for _, namespace := range state.Objects[*corev1.Namespace](s, state.Namespace) {
 		settings, _ := s.Policy().Namespace(namespace.Name)
-		for _, class := range settings.Classes() {
+		classes := sets.New(settings.Classes()...)
+		for _, class := range s.Policy().Exclusive() {
+			if class.Grants(namespace.Name) {
+				classes.Insert(class.Name())
+			}
+		}
+		for class := range classes {
 			namespacesByClass[class] = append(namespacesByClass[class], namespace.Name)
 		}
 	}

@@ -52,7 +52,7 @@ type Class struct {
 	// Default is true for the default class of the cluster. If several are marked, only the newest is that.
 	Default bool `json:"default,omitempty"`
 
-	Namespaces []string `json:"namespaces,omitempty"` // namespaces whose annotations name the class, sorted
+	Namespaces []string `json:"namespaces,omitempty"` // namespaces whose annotations name the class, or for which it is reserved; sorted
 	// NodeCounts counts the nodes. If they were not read, it comes from the class's status, or is omitted.
 	NodeCounts *v1alpha1.NodeCounts                 `json:"nodeCounts,omitempty"`
 	Exclusive  *v1alpha1.Exclusive                  `json:"exclusive,omitempty"`

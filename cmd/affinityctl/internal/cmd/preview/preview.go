@@ -126,6 +126,7 @@ func (s *previewState) completeItem(item *Item, request *placement.Request, prev
 	if explain && isPod {
 		item.omitFixes(source.ReservedForOthers(s.State, request.Pod.Namespace, s.Placement().NodeObjects()))
 		item.omitFixes(s.startingNodes())
+		item.omitFixes(s.evictingNodes(request.Pod))
 		item.omitFixes(s.nodesReservedByLabels(request.Pod.Spec.NodeSelector))
 	}
 
@@ -186,6 +187,19 @@ func (s *previewState) startingNodes() map[string]bool {
 		starting[started.Name] = len(started.Spec.Taints) < len(nodes[i].Spec.Taints) || slices.ContainsFunc(started.Spec.Taints, passes)
 	}
 	return starting
+}
+
+// evictingNodes returns the nodes with a NoExecute taint that a Pod does not tolerate. An admin may be emptying them.
+func (s *previewState) evictingNodes(pod *corev1.Pod) map[string]bool {
+	evicts := func(t corev1.Taint) bool {
+		return t.Effect == corev1.TaintEffectNoExecute && !taints.IsTolerated(&t, pod.Spec.Tolerations...)
+	}
+
+	evicting := map[string]bool{}
+	for _, node := range s.Placement().NodeObjects() {
+		evicting[node.Name] = slices.ContainsFunc(node.Spec.Taints, evicts)
+	}
+	return evicting
 }
 
 // nodesReservedByLabels returns the nodes that would join a reserved class if they got the labels. Other Pods use

@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
+	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -63,6 +64,9 @@ func (e *explainer) explainFiles(report *Report, documents []manifest.Document) 
 		return err
 	}
 
+	e.inventory.Explains = func(workload *lineage.Object) bool {
+		return slices.ContainsFunc(subjects, func(d *manifest.Document) bool { return lineagecmd.NameOf(d.Object) == lineagecmd.NameOf(workload) })
+	}
 	applied, err := e.scanApplied(report, documents)
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@ package admit
 
 import (
 	"context"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -107,7 +108,7 @@ func verdictOfDaemonPods(ctx context.Context, e *evaluate.Evaluator, daemonSet *
 func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Admission, w *Workload) {
 	// 1. Index the existing Pods by node. Clear the Replacement of each Pod that may differ from the template from
 	// which new Pods would be built. Step 3 builds a new Pod for it.
-	existing := map[string]*Item{}
+	existing := map[string][]*Item{} // a node has two Pods during a rollout with maxSurge
 	for _, it := range w.Items {
 		if !it.IsDaemonPod() {
 			continue
@@ -120,15 +121,8 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Admission, w 
 			it.Replacement = nil
 		}
 
-		if it.IsScheduled() {
-			existing[it.Node] = it
-			continue
-		}
-
-		// A Pod that is not scheduled yet names its node in its node affinity.
-		pinned := affinityclass.PinnedNodes(new(it.PlacementSpec().PodSpec()))
-		if len(pinned) == 1 {
-			existing[pinned[0]] = it
+		if node := it.DaemonNode(); node != "" {
+			existing[node] = append(existing[node], it)
 		}
 	}
 
@@ -156,10 +150,10 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Admission, w 
 	// remaining is the number of Pods that may still be built.
 	remaining := maxDaemonPodBytes / inventory.EstimateSize(&template.Request.Pod, &template.PodDetails)
 	for _, node := range chosen {
-		old := existing[node.Name]
+		hasPod := len(existing[node.Name]) > 0
+		uncopied := slices.DeleteFunc(existing[node.Name], func(old *Item) bool { return old.Replacement == old && !hasInjectedTolerations })
 		delete(existing, node.Name)
-		canCopyOld := old != nil && old.Replacement == old && !hasInjectedTolerations
-		if canCopyOld {
+		if hasPod && len(uncopied) == 0 {
 			continue
 		}
 
@@ -175,16 +169,19 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Admission, w 
 		built.Node = node.Name
 		built.Review = reviewDaemonPod(ctx, e, template.Subject, pod, node.Name)
 		built.Replacement = built
-		if old != nil {
+		for _, old := range uncopied {
 			old.Replacement = built
-		} else if r.ReachesScheduler(built) {
+		}
+		if !hasPod && r.ReachesScheduler(built) {
 			w.DaemonPods = append(w.DaemonPods, built)
 		}
 	}
 
 	// 4. The Pods that are left in existing are on nodes that were not chosen.
-	for _, it := range existing {
-		it.Replacement = nil
-		it.Deleted = true
+	for _, pods := range existing {
+		for _, it := range pods {
+			it.Replacement = nil
+			it.Deleted = true
+		}
 	}
 }

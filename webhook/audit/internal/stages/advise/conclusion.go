@@ -3,6 +3,7 @@ package advise
 import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -51,6 +52,8 @@ func (a *adviser) findFixesForUnschedulable() map[*admit.Workload][]fix.Fix {
 		switch source := deciding.Item.TemplateOrSelf(); {
 		case hasForbiddenClass(a.Cluster, source):
 			fixes[w] = a.fixesForPendingViolator(source, source.Review.NextVerdict)
+		case obstacle.Kind == diagnose.NoFit && obstacle.Cause.Kind == restart.CauseRollout: // the update strategy is at fault
+			fixes[w] = a.offer(deciding.Item, a.findFixes(&obstacle, describeCause(&obstacle).Fixes))
 		case obstacle.Kind == diagnose.NoFit:
 			obstacle.Kind = diagnose.Unschedulable
 			fixes[w] = a.offer(deciding.Item, a.findFixes(&obstacle, nil))

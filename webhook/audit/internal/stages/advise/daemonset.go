@@ -3,11 +3,14 @@ package advise
 import (
 	"fmt"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
 // OfReservations explains the Pod or template of a DaemonSet whose Pods would be denied on reserved nodes that are yet
@@ -46,6 +49,23 @@ func OfNewDelivery(class string, outside int) Advice {
 	return newAdvice(
 		fmt.Sprintf("its chart would get class %s; if that reaches this DaemonSet, it loses its Pods on %d of its nodes", class, outside),
 		correct("keep the class and the delivery of the release, or deliver the class only to values that this DaemonSet does not use"))
+}
+
+// describeNoDaemonNodes explains a DaemonSet that no node accepts. A DaemonSet gets no default class, so it may lack only the
+// tolerations of that class.
+func (a *adviser) describeNoDaemonNodes(f *diagnose.Fact) Advice {
+	const symptom = "no node accepts its Pods: "
+	names := fixbuilder.TaintNames(f.Remedy.Taints)
+	if len(names) == 0 {
+		return newAdvice(symptom + "none matches its " + constraints.Describe(f.Restart.Failure.Pod))
+	}
+
+	advice := newAdvice(symptom + "every node that it selects has a taint that it does not tolerate (" + bounded.JoinTruncated(names, MaxNames, len(names)) + ")")
+	policies := a.Cluster.Policy()
+	if class, err := policies.Class(policies.Tenancy(f.Item.Object.Namespace).Default); err == nil && !f.Limit.HasClasses() {
+		advice.Fixes = a.newSearch(f, f.Item).NameOneOf([]*affinityclass.Class{class})
+	}
+	return advice
 }
 
 func losesAllNodes(it *admit.Item) bool { return it.DaemonNodes != nil && it.DaemonNodes.LosesAll }

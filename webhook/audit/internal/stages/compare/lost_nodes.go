@@ -14,7 +14,6 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/correction"
-	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
 // A corrector lists the parts of a change to leave out, so that one workload keeps running. Its fields before and after
@@ -120,7 +119,7 @@ func (d *corrector) offerToleration() {
 		for _, t := range constraints.Untolerated(d.after.nodesByName[old.Name], d.is.tolerations) {
 			wouldAlsoGain := func(node *corev1.Node) bool { return d.is.selects(node) && constraints.HasTaint(node, t.ToString()) }
 			isReservedForOthers := barriers[old.Name].reservedBy != ""
-			if fixbuilder.MustNotTolerate(t) || isReservedForOthers || slices.ContainsFunc(d.before.nodes, wouldAlsoGain) {
+			if taints.MustNotTolerate(t) || isReservedForOthers || slices.ContainsFunc(d.before.nodes, wouldAlsoGain) {
 				return
 			}
 			added.Insert(t.ToString())

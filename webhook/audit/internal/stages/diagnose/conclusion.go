@@ -133,9 +133,6 @@ func predictWorkload(d *Diagnosis, w *admit.Workload) (worst *Finding, item *adm
 func predict(d *Diagnosis, it *admit.Item) Kind {
 	result := d.RestartOf(it)
 	obstacle := d.Obstacle(it).Kind
-
-	// A DaemonSet that would select no node even without its class has no Pod that could fail.
-	wantsNoPods := result.Failure != nil && result.Failure.NoDaemonNodes && result.Failure.Blame == restart.BlameOther
 	fits := result.Phase == restart.Running && d.UnreadVolumes[it.Object] == nil
 
 	// No Pod is built from the incomplete template of an operator's resource. Its Pods are predicted instead.
@@ -149,7 +146,7 @@ func predict(d *Diagnosis, it *admit.Item) Kind {
 		return None
 	case it.IsDenied():
 		return DeniedLater
-	case wantsNoPods:
+	case wantsNoPods(result): // see checkDaemonNodes
 		return None
 	case obstacle == AwaitsAutoscaler:
 		return AwaitsAutoscaler

@@ -18,7 +18,10 @@ import (
 // has now. The scheduler does not know what an image needs, so a successful simulation does not show that.
 func (d *Diagnosis) KeepsPlatform(it *admit.Item, class *affinityclass.Class) bool {
 	pod := nextpod.WithoutInjection(podrequest.Pod(it.Current().Request, it.FullSpec))
-	selected := pod.Spec.NodeSelector
+	selected := map[string]string{}
+	for key, value := range pod.Spec.NodeSelector {
+		selected[affinityclass.StableLabel(key)] = value
+	}
 
 	// Leave out the Pod's node constraints, which its author may have to replace with those of the class.
 	pod.Spec.NodeSelector, pod.Spec.Affinity = nil, nil

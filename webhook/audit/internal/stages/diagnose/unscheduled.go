@@ -32,7 +32,8 @@ func checkStale(d *Diagnosis, it *admit.Item) {
 // StaleOutside, and None if there is no such node.
 func (d *Diagnosis) ForbiddenReach(it *admit.Item) Fact {
 	// A gated Pod is reviewed when it loses its gates, and a DaemonSet has already chosen the node of its Pod.
-	needsNode := it.IsPod() && !it.IsScheduled() && it.Ends.IsZero() // Ends is the deletionTimestamp
+	exists := it.AsStored().Request.Stored                       // a Pod from a file does not
+	needsNode := exists && !it.IsScheduled() && it.Ends.IsZero() // Ends is the deletionTimestamp
 	awaitsScheduler := needsNode && !it.Gated && !it.IsDaemonPod()
 	if !awaitsScheduler {
 		return Fact{}
