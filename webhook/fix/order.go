@@ -39,19 +39,20 @@ func rank(f Fix) int {
 	return keepsClass
 }
 
-// stayInside is the first fix if all the known ones widen access.
+// stayInside is the first fix if none of the known ones is safe to follow unread.
 var stayInside = Fix{Kind: StayInside, Actor: User, Text: "change it to run on nodes that it may use"}
 
 // Order returns a sorted copy of the fixes. Those that keep the class come first. They are followed by those that
 // leave it, those that remove a constraint on the platform, those that move data, and those that widen access. Within each
 // group, the fixes keep their order.
 //
-// A fix that widens access is never first. If there is no other, Order adds one of the kind StayInside.
+// A fix that widens access, or removes a constraint on the platform, is never first. If there is no other, Order adds one of
+// the kind StayInside.
 func Order(fixes []Fix) []Fix {
 	ordered := slices.Clone(fixes)
 	slices.SortStableFunc(ordered, func(a, b Fix) int { return cmp.Compare(rank(a), rank(b)) })
 
-	if len(ordered) > 0 && Widens(ordered[0]) {
+	if len(ordered) > 0 && (Widens(ordered[0]) || ordered[0].DropsPlatform) {
 		return slices.Insert(ordered, 0, stayInside)
 	}
 	return ordered

@@ -12,6 +12,7 @@ var (
 	removal    = Fix{Kind: RemoveConstraint, Actor: User, Text: "remove the selector"}
 	addNodes   = Fix{Kind: AddNodes, Actor: Admin, Text: "add a node"}
 	otherClass = Fix{Kind: ChooseClass, Actor: User, Text: "choose a class", LeavesClass: true}
+	anyNode    = Fix{Kind: RemoveConstraint, Actor: User, Text: "remove the architecture", DropsPlatform: true}
 	move       = Fix{Kind: MoveData, Actor: User, Text: "move the data"}
 	grant      = Fix{Kind: GrantClass, Actor: Admin, Text: "grant the class"}
 	exempt     = Fix{Kind: Exempt, Actor: Admin, Text: "exempt it"}
@@ -20,11 +21,12 @@ var (
 
 func TestOrder(t *testing.T) {
 	for name, tt := range map[string]struct{ fixes, want []Fix }{
-		"none":                     {nil, nil},
-		"every group":              {[]Fix{grant, move, otherClass, addNodes}, []Fix{addNodes, otherClass, move, grant}},
-		"a group keeps its order":  {[]Fix{exempt, addNodes, grant, edit}, []Fix{addNodes, edit, exempt, grant}},
-		"all widen access":         {[]Fix{grant, exempt}, []Fix{stayInside, grant, exempt}},
-		"an opt-out widens access": {[]Fix{optOut, otherClass}, []Fix{otherClass, optOut}},
+		"none":                            {nil, nil},
+		"every group":                     {[]Fix{grant, move, anyNode, otherClass, addNodes}, []Fix{addNodes, otherClass, anyNode, move, grant}},
+		"a platform is not dropped first": {[]Fix{anyNode, grant}, []Fix{stayInside, anyNode, grant}},
+		"a group keeps its order":         {[]Fix{exempt, addNodes, grant, edit}, []Fix{addNodes, edit, exempt, grant}},
+		"all widen access":                {[]Fix{grant, exempt}, []Fix{stayInside, grant, exempt}},
+		"an opt-out widens access":        {[]Fix{optOut, otherClass}, []Fix{otherClass, optOut}},
 	} {
 		got := Order(tt.fixes)
 		if diff := cmp.Diff(tt.want, got); diff != "" {
@@ -47,6 +49,7 @@ func TestRecommend(t *testing.T) {
 		"both ways":          {[]Fix{edit, otherClass, grant, exempt}, "remove the toleration; or, as an admin, grant the class", []Fix{otherClass, exempt}},
 		"both need an admin": {[]Fix{addNodes, exempt}, "as an admin, add a node; or exempt it", nil},
 		"a conflict":         {[]Fix{removal, addNodes, otherClass}, "remove the selector; or choose a class", []Fix{addNodes}},
+		"another platform":   {[]Fix{otherClass, anyNode}, "choose a class; or remove the architecture", nil},
 		"an opt-out":         {[]Fix{otherClass, optOut}, "choose a class", []Fix{optOut}},
 		"a correction":       {[]Fix{correction, grant}, "as an admin, keep the class", []Fix{grant}},
 	} {

@@ -56,7 +56,7 @@ func nodesStep() step {
 			"kubectl get nodes -o custom-columns-file=nodes.columns",
 			rows(6, "dc"), shows("dc1-c   dc1    1", "dedicated")),
 		observe("Users choose a class by name, like a StorageClass.",
-			"kubectl get affinityclasses", rows(1, "dc1", "topology.kubernetes.io/zone=dc1", "Deny")),
+			"kubectl get affinityclasses", rows(1, "dc1", "topology.kubernetes.io/zone=dc1")),
 	}}
 }
 

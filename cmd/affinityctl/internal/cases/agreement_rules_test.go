@@ -49,6 +49,9 @@ func byFailure(c audit.Conclusion) string {
 	return "is not known to fail"
 }
 
+// checkOfWhy matches the causes that only why looks for: a stall of the next rollout, and a DaemonSet that selects no node.
+var checkOfWhy = regexp.MustCompile(`^(its Pods run, but it could not restart: |no node accepts its Pods: none matches )`)
+
 // disagreements compares what the responses say about each workload that several of them list.
 func disagreements(describe func(audit.Conclusion) string, responses ...*response) (found []string) {
 	type claim struct{ command, description string }
@@ -56,6 +59,9 @@ func disagreements(describe func(audit.Conclusion) string, responses ...*respons
 
 	for _, r := range responses {
 		for _, w := range r.conclusions {
+			if r.name() == "why" && checkOfWhy.MatchString(w.Problem) {
+				continue
+			}
 			own := claim{r.command, describe(w.Conclusion)}
 			earlier, known := first[w.Object]
 			if !known {

@@ -43,7 +43,7 @@ func TestClassStatus_TracksNodesAndReleases(t *testing.T) {
 	web := deploy(t, release{ns, "web", "lab"})
 	deploy(t, release{ns, "db", "lab"})
 	follow.awaitCounts(t, "two releases", 1, 0, 2)
-	expectColumns(t, []string{"NAME", "SELECTOR", "ACTION", "NODES", "RELEASES", "DEFAULT", "RESERVED", "AGE"}, []string{"lab", tier + "=lab", "Warn", "1", "2"})
+	expectColumns(t, []string{"NAME", "SELECTOR", "NODES", "RELEASES", "DEFAULT", "RESERVED", "AGE"}, []string{"lab", tier + "=lab", "1", "2"})
 	remove(t, web.release.object())
 	follow.awaitCounts(t, "one release", 1, 0, 1)
 

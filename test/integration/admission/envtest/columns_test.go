@@ -68,19 +68,19 @@ func TestPrinterColumns_Class(t *testing.T) {
 		pairsOnly.Status = v1alpha1.AffinityClassStatus{Nodes: v1alpha1.NodeCounts{Matching: 3, Ready: 2}, Releases: 4, Tenants: 1, Selector: pairsOnly.Spec.Text()}
 	})
 	termsOnly := classWithTerms(term(newRequirement("zone", "In", "dc1", "dc2")))
-	termsOnly.Name, termsOnly.Spec.EnforcementAction = "columns-terms", v1alpha1.Warn
+	termsOnly.Name = "columns-terms"
 	createWithStatus(t, termsOnly, func() {
 		termsOnly.Status.Selector = termsOnly.Spec.Text()
 		termsOnly.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ClassReady, Status: "False", Reason: "NoNodes", LastTransitionTime: metav1.Now()}}
 	})
-	want := map[string]any{"Name": "columns-pairs", "Selector": "zone=dc1", "Action": "Deny", "Nodes": int64(3), "Releases": int64(4), "Default": "true", "Reserved": "dedicated"}
+	want := map[string]any{"Name": "columns-pairs", "Selector": "zone=dc1", "Nodes": int64(3), "Releases": int64(4), "Default": "true", "Reserved": "dedicated"}
 	if diff := cmp.Diff(want, tableRow(t, "affinityclasses", "columns-pairs")); diff != "" {
-		t.Errorf("columns with the default action (-want +got):\n%s", diff)
+		t.Errorf("columns of a reserved default class (-want +got):\n%s", diff)
 	}
 	want = map[string]any{
 		"Name":     "columns-terms",
 		"Selector": "(zone in (dc1,dc2))",
-		"Action":   "Warn", "Nodes": int64(0), "Releases": int64(0), "Default": nil, "Reserved": nil,
+		"Nodes":    int64(0), "Releases": int64(0), "Default": nil, "Reserved": nil,
 	}
 	if diff := cmp.Diff(want, tableRow(t, "affinityclasses", "columns-terms")); diff != "" {
 		t.Errorf("columns of a class with only terms and no nodes (-want +got):\n%s", diff)

@@ -107,12 +107,14 @@ func (f *Search) removeConstraint(onPlatform bool) []fix.Fix {
 
 	remove := func(what string, pod *corev1.Pod, field string, value any) []fix.Fix {
 		found := f.edit(fix.RemoveConstraint, "remove "+what, pod, field, value)
-		for i := range found {
-			if onPlatform {
-				found[i] = fixbuilder.DroppingPlatform(found[i])
-			} else {
-				found[i].Text = "if it can run without such a node, " + found[i].Text
-			}
+		switch {
+		case found == nil:
+		case !onPlatform:
+			found[0].Text = "if it can run without such a node, " + found[0].Text
+		case f.Target.Kind == state.Pod.Kind, f.Target.Group == batchv1.GroupName: // deleting a Pod would not apply the edit
+			found[0] = fixbuilder.DroppingPlatform(found[0])
+		default:
+			found[0] = f.ThenReplacePending(fixbuilder.DroppingPlatform(found[0]))
 		}
 		return found
 	}

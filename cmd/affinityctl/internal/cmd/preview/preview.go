@@ -196,7 +196,7 @@ func (s *previewState) evictingNodes(pod *corev1.Pod) map[string]bool {
 	}
 
 	evicting := map[string]bool{}
-	for _, node := range s.Placement().NodeObjects() {
+	for _, node := range state.Objects[*corev1.Node](s.State, state.Node) {
 		evicting[node.Name] = slices.ContainsFunc(node.Spec.Taints, evicts)
 	}
 	return evicting

@@ -15,9 +15,13 @@ import (
 // its Pods could return to their nodes. A simulation for every workload would take about as long as scheduling the whole
 // cluster, so only those that the user has asked about get one.
 func checkNextRollout(d *Diagnosis, w *admit.Workload) {
-	isInDoubt := func(it *admit.Item) bool { return d.Restarts.Of(it).Phase != restart.Running }
-	runs := w.RollsOut() && w.HasPods() && w.Pending == 0 && !slices.ContainsFunc(w.Items, isInDoubt)
-	if !runs || !d.isExplained(w) {
+	hasOwnResult := func(it *admit.Item) bool {
+		result := d.Restarts.Of(it)
+		staysInPlace := result.Trigger == restart.NotSimulated || result.Trigger == restart.NeedsNodes
+		return result.Phase != restart.Running || !staysInPlace
+	}
+	runs := w.RollsOut() && w.HasPods() && w.Pending == 0
+	if !runs || slices.ContainsFunc(w.Items, hasOwnResult) || !d.isExplained(w) {
 		return
 	}
 

@@ -1,0 +1,2 @@
+---
+{"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "gate", "namespace": "edge", "annotations": {"affinity.cozystack.io/class": "front"}}, "spec": {"selector": {"matchLabels": {"app": "gate"}}, "template": {"metadata": {"labels": {"app": "gate"}}, "spec": {"containers": [{"name": "main", "image": "example.com/app:1", "ports": [{"containerPort": 80, "hostPort": 80, "protocol": "TCP"}]}], "nodeSelector": {"pool": "front"}}}, "updateStrategy": {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1}}}}
