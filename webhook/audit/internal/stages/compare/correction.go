@@ -2,6 +2,7 @@ package compare
 
 import (
 	"cmp"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -34,7 +35,12 @@ var harmfulResults = sets.New(diagnose.ResultDenied, diagnose.ResultPending, dia
 func (r *Differences) findHarms() map[inventory.Object]*harm {
 	all := map[inventory.Object]*harm{}
 	for _, c := range r.Changes {
-		results := c.causedResults()
+		// An edit also fails for a fault that it does not repair. To leave a part of the edit out would not help then.
+		isUnrepaired := func(result diagnose.Result) bool {
+			stopsPods := result == diagnose.ResultDenied || result == diagnose.ResultPending
+			return stopsPods && c.After.details().getsNewPods && c.Before.Has(result)
+		}
+		results := slices.DeleteFunc(c.causedResults(), isUnrepaired)
 		if !harmfulResults.HasAny(results...) && !c.LeavesPlatform {
 			continue
 		}

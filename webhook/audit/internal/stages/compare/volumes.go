@@ -65,10 +65,10 @@ func markDriverRisk(in *Sides, s *inventory.Subject, before, after []Assessment)
 		}
 	}
 	c := Change{Before: before[0], After: after[0]}
-	countsAll := c.startsPods() || len(left) > 0
+	countsAll := c.wakesWorkload() || len(left) > 0
 
 	at := slices.IndexFunc(is.Gaps, func(gap restart.DriverGap) bool { return countsAll || !slices.Contains(was.Gaps, gap) })
-	couldNotStart := c.Before.Has(diagnose.ResultDenied) && !c.startsPods()
+	couldNotStart := c.Before.Has(diagnose.ResultDenied) && !c.wakesWorkload()
 	if at < 0 || couldNotStart || c.After.Has(diagnose.ResultPending) {
 		return
 	}
