@@ -40,8 +40,7 @@ func TestPredictions_FirstLineGivesExitStatus(t *testing.T) {
 	}
 	release := clitest.Object("helm.toolkit.fluxcd.io/v2", "HelmRelease", "app", "", "spec: {chart: {spec: {chart: app, sourceRef: {kind: HelmRepository, name: charts}}}}")
 	dependents := " -n shop --snapshot " + clitest.DependentsSnapshot
-	tooLarge := clitest.Object("v1", "Pod", "odd", "", "spec: {nodeName: node-a, containers: [{name: a}], affinity: {podAffinity: "+
-		"{requiredDuringSchedulingIgnoredDuringExecution: ["+strings.Repeat("{topologyKey: zone, labelSelector: {}}, ", 3000)+"]}}}")
+	invalid := pod("-1", "nodeName: node-a")
 
 	type run struct {
 		args, firstLine string
@@ -67,7 +66,7 @@ func TestPredictions_FirstLineGivesExitStatus(t *testing.T) {
 
 		{"depends pod/db-0" + dependents, "Every dependent Pod", 0},
 		{"depends deployment/cache" + dependents, "1 dependent Pod could not be scheduled again", 1},
-		{"depends pod/web-0" + dependents + " --snapshot " + file(tooLarge), "were not evaluated", 1},
+		{"depends pod/web-0" + dependents + " --snapshot " + file(invalid), "were not evaluated", 1},
 	}
 	for _, command := range []string{"drain n1 --snapshot ", "maintain n1 --snapshot "} {
 		bare := clitest.Object("v1", "Pod", "bare", "", "spec: {nodeName: n1, containers: [{name: a}]}")

@@ -11,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
@@ -156,13 +155,6 @@ func (in *input) podsOf(all []*corev1.Pod) ([]*corev1.Pod, error) {
 	return found, nil
 }
 
-// mayRequirePods reports whether a Pod has a required Pod affinity or a binary affinity.
-func mayRequirePods(pod *corev1.Pod) bool {
-	affinity := pod.Spec.Affinity
-	hasPodAffinity := affinity != nil && affinity.PodAffinity != nil && len(affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution) > 0
-	return hasPodAffinity || pod.Annotations[binaryaffinity.Annotation] != ""
-}
-
 // findDependents adds each Pod whose required affinity matches one of objectPods, and previews it
 // with objectPods removed.
 func (r *Report) findDependents(s *placement.Snapshot, all, objectPods []*corev1.Pod, scheduler *placement.Scheduler) {
@@ -185,7 +177,6 @@ func (r *Report) findDependents(s *placement.Snapshot, all, objectPods []*corev1
 		request, err := placement.FromPod(unscheduled)
 		if err != nil {
 			r.Notes = append(r.Notes, "not evaluated: "+err.Error())
-			r.isIncomplete = r.isIncomplete || mayRequirePods(pod)
 			continue
 		}
 

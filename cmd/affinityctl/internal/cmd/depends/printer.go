@@ -22,7 +22,7 @@ func (r *Report) Listing() output.Listing {
 		Empty:  "No Pod depends on " + subject + ".",
 		Notes:  r.Notes,
 	}
-	if r.isIncomplete {
+	if len(r.Notes) > 0 {
 		list.Empty = list.Title
 	}
 

@@ -11,9 +11,7 @@ type Report struct {
 	Object     lineagecmd.ObjectName `json:"object"`
 	Pods       int                   `json:"pods"` // number of scheduled Pods of the object
 	Dependents []Dependent           `json:"dependents"`
-	Notes      []string              `json:"notes,omitempty"`
-
-	isIncomplete bool // a Pod that may depend on others was not evaluated
+	Notes      []string              `json:"notes,omitempty"` // the Pods that were not evaluated
 }
 
 // failure says why the object's Pods cannot safely go, or returns "".
@@ -34,7 +32,7 @@ func (r *Report) failure() string {
 		return output.Plural(stranded, "dependent Pod") + " could not be scheduled again"
 	case uncertain > 0:
 		return output.Plural(uncertain, "dependent Pod") + " may not be scheduled again"
-	case r.isIncomplete:
+	case len(r.Notes) > 0:
 		return "Some Pods that were not evaluated may not be scheduled again"
 	}
 	return ""
