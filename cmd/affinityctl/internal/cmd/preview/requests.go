@@ -70,7 +70,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 			copies.Replicas = scaledReplicas(d, s.storedReplicas(ctx, d), autoscalers)
 		}
 
-		isExistingPod := s.existing.podUIDs.Has(d.Object.UID)
+		isExistingPod := d.Object.UID != "" && s.existing.podUIDs.Has(d.Object.UID)
 		found, hasPodSpec, err := placementRequests(s.model, d, sample, copies, isExistingPod)
 		if err != nil {
 			return nil, o.withPosition(d, err)
