@@ -118,6 +118,7 @@ func TestAdvice_FirstFix(t *testing.T) {
 		spec    string // the patch of the Pod spec, if the case checks it
 		says    string // a part of the text of the fix
 		second  string // a part of the text of the second fix
+		third   string // a part of the third fix
 
 		hasNoPatch bool // only the author knows what to write instead
 	}{
@@ -131,8 +132,8 @@ func TestAdvice_FirstFix(t *testing.T) {
 		"toleration of Kueue":             {podMeta: kueue, pod: "tolerations: [{key: gpu, operator: Exists}]", reason: review.ClassReserved, kind: fix.ChangeQueue},
 		"no class":                        {injects: true, allowed: "dc1", reason: review.FenceBroken, kind: fix.NameClass, says: "class=dc1"},
 		"no class, several fit":           {injects: true, allowed: "dc1,dc2", reason: review.FenceBroken, kind: fix.ChooseClass},
-		"another architecture":            {injects: true, class: "arm", pod: "nodeSelector: {arch: x86}", reason: review.ContractBroken, kind: fix.ChooseClass},
-		"another architecture, no choice": {injects: true, allowed: "arm", class: "arm", pod: "nodeSelector: {arch: x86}", reason: review.FenceBroken, kind: fix.StayInside, second: "create or allow a class"},
+		"another architecture":            {injects: true, class: "arm", pod: "nodeSelector: {arch: x86}", reason: review.ContractBroken, kind: fix.ChooseClass, second: "remove arch from"},
+		"another architecture, no choice": {injects: true, allowed: "arm", class: "arm", pod: "nodeSelector: {arch: x86}", reason: review.FenceBroken, kind: fix.StayInside, second: "remove arch from", third: "create or allow a class"},
 		"no class, empty pool":            {injects: true, allowed: "bare,gpu", reason: review.FenceBroken, kind: fix.ChooseClass},
 		"no class, GPU":                   {injects: true, allowed: "arm,dc1,gpu", pod: gpu, reason: review.FenceBroken, kind: fix.ChooseClass},
 		"no class, selector":              {injects: true, allowed: "dc1,dc2", pod: "nodeSelector: {disk: ssd}", reason: review.FenceBroken, kind: fix.ChooseClass, says: "(dc2)"},
@@ -202,6 +203,9 @@ func TestAdvice_FirstFix(t *testing.T) {
 			}
 			if tt.second != "" && (len(v.Fixes) < 2 || !strings.Contains(v.Fixes[1].Text, tt.second)) {
 				t.Errorf("the second fix does not say %q: %+v", tt.second, v.Fixes)
+			}
+			if tt.third != "" && (len(v.Fixes) < 3 || !strings.Contains(v.Fixes[2].Text, tt.third)) {
+				t.Errorf("the third fix does not say %q: %+v", tt.third, v.Fixes)
 			}
 			firstWay, _, _ := strings.Cut(v.Message, "; or") // the tests of fix.Recommend check the second way
 			if len(strings.TrimSuffix(firstWay, first.Command)) > 256 || strings.Count(firstWay, "zone=dc1") > 1 || !strings.HasSuffix(firstWay, ": "+v.Problem+"; "+first.String()) {

@@ -76,7 +76,7 @@ func TestFindings_HaveFailOnGroup(t *testing.T) {
 	// No group selects these. They stop no Pod, or only explain a finding that does.
 	informational := []string{
 		"DeniedIfRecreated", "NeedsAddedConstraint", "LimitedByAddedConstraint", "AnnotationInactive", "Skewed", "SingleDomain",
-		"NodeAgentInDeny", "CertManagerInDeny", "TemplateOutdated", "QueuedByKueue", "ReleaseKeyMistake", "ClassChanging",
+		"NodeAgentInDeny", "CertManagerInDeny", "TemplateOutdated", "QueuedByKueue", "ReleaseKeyMistake", "ClassChanging", "NoDaemonNodes",
 	}
 
 	for kind, rule := range rowsOf(t, stages+"diagnose/severity.go", "rules") {

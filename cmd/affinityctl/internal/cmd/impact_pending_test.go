@@ -19,19 +19,18 @@ func TestImpact_PendingWorkloadLosesItsVolume(t *testing.T) {
 	for name, tt := range map[string]struct {
 		change, flags string
 		code          int
-		keepsTemplate bool // a fix is to keep the stored constraints
 	}{
-		"it selects another pool":           {selecting("spare"), "", 1, true},
-		"it selects the pool of its volume": {selecting("work"), "", 1, false}, // the Pod of its new template cannot run either
-		"the node of its volume is deleted": {"{apiVersion: v1, kind: Node, metadata: {name: worker-3}}", "--delete", 1, false},
-		"another node is deleted":           {"{apiVersion: v1, kind: Node, metadata: {name: spare-1}}", "--delete", 0, false},
+		"it selects another pool":           {selecting("spare"), "", 1},
+		"it selects the pool of its volume": {selecting("work"), "", 1}, // the Pod of its new template cannot run either
+		"the node of its volume is deleted": {"{apiVersion: v1, kind: Node, metadata: {name: worker-3}}", "--delete", 1},
+		"another node is deleted":           {"{apiVersion: v1, kind: Node, metadata: {name: spare-1}}", "--delete", 0},
 	} {
 		code, out, errs := clitest.Invoke(t, tt.change, strings.Fields("impact -f - --fail-on pending --snapshot "+dir+"cluster.yaml "+tt.flags)...)
 		if code != tt.code {
 			t.Errorf("%s: exit code %d, want %d:\n%s%s", name, code, tt.code, out, errs)
 		}
-		if got := strings.Contains(out, "keep the tolerations and node constraints"); got != tt.keepsTemplate {
-			t.Errorf("%s: advises to keep the constraints: %t, want %t:\n%s", name, got, tt.keepsTemplate, out)
+		if strings.Contains(out, "keep the tolerations and node constraints") {
+			t.Errorf("%s: the fix is to keep constraints with which it was Pending too:\n%s", name, out)
 		}
 	}
 }
