@@ -67,10 +67,12 @@ func TestAudit_PodsAndMachinesTogether(t *testing.T) {
 	for range 300 {
 		q := question(node("n1"), node("n2"), node("n3"), node("n4"))
 		pods, machines := map[string]int{}, map[string]int{} // CPUs in use, by node
+		cpusOf := map[string]int{}
 		var leaving []evictedWorkload
 		for i := range 10 {
 			l := evictedWorkload{fmt.Sprint("x", i), i >= 5, 1 + d.IntN(3), int32(d.IntN(3) - 1)}
 			at := "n" + strconv.Itoa(1+d.IntN(4))
+			cpusOf[l.name] = l.cpus
 			if at == "n1" {
 				leaving = append(leaving, l)
 			} else if l.machine {
@@ -87,9 +89,12 @@ func TestAudit_PodsAndMachinesTogether(t *testing.T) {
 			q.Survey.AddPod(p)
 		}
 		r := runAudit(t, q)
-		where := map[string]string{}
+		where, preempted := map[string]string{}, map[string]int{} // preempted has the CPUs of the victims
 		for _, place := range slices.Concat(r.Elsewhere, r.Machines) {
 			where[place.Pod.Name] = place.Node
+			for _, victim := range place.Preview.Victims {
+				preempted[place.Pod.Name] += cpusOf[victim.Name]
+			}
 		}
 		slices.SortStableFunc(leaving, func(a, b evictedWorkload) int { return cmp.Compare(b.priority, a.priority) })
 		for _, l := range leaving {
@@ -97,7 +102,9 @@ func TestAudit_PodsAndMachinesTogether(t *testing.T) {
 				return l.machine && pods[at]+machines[at]+l.cpus <= 4 || !l.machine && pods[at]+l.cpus <= 4
 			}
 			at := where[l.name]
-			if at == "" && (fits("n2") || fits("n3") || fits("n4")) || at != "" && !fits(at) {
+			hasFreeRoom, findsNoRoom := fits("n2") || fits("n3") || fits("n4"), at == "" || preempted[l.name] > 0
+			pods[at] -= preempted[l.name]
+			if findsNoRoom && hasFreeRoom || at != "" && !fits(at) {
 				t.Fatalf("%+v is to go to %q; Pods have %v, Machines %v", l, at, pods, machines)
 			}
 			switch {

@@ -93,7 +93,7 @@ const renderedPrefix = "rendered-"
 // missing chart in place of the server's verdict.
 func renderedWorkloads(all []*evaluation) (workloads []object) {
 	for i, j := range all {
-		if kind := j.groupKind(); kind == state.HelmRelease || kind.Group == state.Tenant.Group {
+		if kind := j.testCase.groupKind(); kind == state.HelmRelease || kind.Group == state.Tenant.Group {
 			workloads = append(workloads, parseYAML(fmt.Sprintf(`{apiVersion: apps/v1, kind: Deployment, metadata: {name: %s%d, namespace: %s,
   labels: {helm.toolkit.fluxcd.io/name: %q}}, spec: {template: {spec: {containers: [{name: a}]}}}}`, renderedPrefix, i, j.key.Namespace, j.key.Name))...)
 		}

@@ -59,7 +59,7 @@ func disagreements(describe func(audit.Conclusion) string, responses ...*respons
 
 	for _, r := range responses {
 		for _, w := range r.conclusions {
-			if r.name() == "why" && checkOfWhy.MatchString(w.Problem) {
+			if checkOfWhy.MatchString(w.Problem) && r.name() == "why" {
 				continue
 			}
 			own := claim{r.command, describe(w.Conclusion)}

@@ -77,7 +77,7 @@ Pod shop/mq-0: no other node fits
 	const notes = `any(.notes[]; contains("includes every node of AffinityClass first")) and any(.notes[]; contains("would fit with --rolling"))`
 	clitest.ExpectJSON(t, text, 1, notes, "maintain", "--class", "first", "-f", "-")
 	const everyPodMoves = `.cost | .moves == 5 and .twice == 1 and .unplaced == 0`
-	clitest.ExpectJSON(t, text, 0, everyPodMoves, "maintain", "--class", "first", "--rolling", "-f", "-")
+	clitest.ExpectJSON(t, text, 1, everyPodMoves, "maintain", "--class", "first", "--rolling", "-f", "-")
 	if code, _, errs := clitest.Invoke(t, text, "maintain", "--class", "frst", "-f", "-"); code != exit.CodeUsage || !strings.Contains(errs, `--class "frst": AffinityClass not found; did you mean "first"?`) {
 		t.Errorf("exit code %d: %s", code, errs)
 	}

@@ -196,8 +196,10 @@ func TestProgram_PrintsWarningOfHelmOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	classes := clitest.WriteFile(t, clitest.Class("dc1", "nodeSelector: {zone: dc1}"))
+
 	var stderr bytes.Buffer
-	check := exec.CommandContext(t.Context(), filepath.Join(program(t), "affinityctl"), "check", "--chart", dir, "--set", "image=text")
+	check := exec.CommandContext(t.Context(), filepath.Join(program(t), "affinityctl"), "check", "--chart", dir, "--set", "image=text", "--classes", classes, "--class", "dc1", "--inject")
 	check.Stderr = &stderr
 	if err := check.Run(); err != nil || !regexp.MustCompile(`^warning: [^\n:]*app.image[^\n]*\n$`).Match(stderr.Bytes()) {
 		t.Errorf("got the error %v, want one warning without a time stamp:\n%s", err, &stderr)

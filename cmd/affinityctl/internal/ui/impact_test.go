@@ -107,7 +107,7 @@ func TestImpact_ShowsLossesOfIdleCluster(t *testing.T) {
 
 func TestImpact_ComparesWithStoredWorkloadOfSnapshot(t *testing.T) {
 	for _, tt := range []struct{ directory, want string }{
-		{"dropped-class-is-skipped", "Could not determine the effect of the change"},
+		{"operator-field-is-not-evaluated", "Could not determine the effect of the change"},
 		{"env-edit-starts-a-rollout", "The change fails the check"},
 		{"env-edit-starts-a-rollout-guard", "The change is safe"},
 	} {

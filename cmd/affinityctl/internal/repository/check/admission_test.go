@@ -36,7 +36,9 @@ func TestRun_UnresolvedOwners(t *testing.T) {
 		owner     = "ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: gone, uid: u}]"
 		orphan    = "{apiVersion: v1, kind: Pod, metadata: {name: p, " + owner + "}}\n---\n"
 	)
-	ownedRelease := fmt.Sprintf(release, owner, "")
+	// Without a workload of the release, its chart would be missing.
+	const rendered = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: rendered, labels: {helm.toolkit.fluxcd.io/name: web}}, spec: {template: {spec: {containers: [{name: a}]}}}}\n---\n"
+	ownedRelease := rendered + fmt.Sprintf(release, owner, "")
 	for _, tt := range []struct {
 		name, mode, objects string
 		want                review.Kind // for the last object
