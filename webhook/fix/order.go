@@ -20,7 +20,8 @@ import (
 const (
 	keepsClass = iota
 	leavesClass
-	movesData // it is slow and can lose data, so a class that reaches the volume is better
+	dropsPlatform // no trial shows on which nodes an image runs
+	movesData     // it is slow and can lose data, so a class that reaches the volume is better
 	widensAccess
 )
 
@@ -30,24 +31,28 @@ func rank(f Fix) int {
 		return widensAccess
 	case f.Kind == MoveData:
 		return movesData
+	case f.DropsPlatform:
+		return dropsPlatform
 	case f.LeavesClass:
 		return leavesClass
 	}
 	return keepsClass
 }
 
-// stayInside is the first fix if all the known ones widen access.
+// stayInside is the first fix if none of the known ones is safe to follow unread.
 var stayInside = Fix{Kind: StayInside, Actor: User, Text: "change it to run on nodes that it may use"}
 
 // Order returns a sorted copy of the fixes. Those that keep the class come first. They are followed by those that
-// leave it, those that move data, and those that widen access. Within each group, the fixes keep their order.
+// leave it, those that remove a constraint on the platform, those that move data, and those that widen access. Within each
+// group, the fixes keep their order.
 //
-// A fix that widens access is never first. If there is no other, Order adds one of the kind StayInside.
+// A fix that widens access, or removes a constraint on the platform, is never first. If there is no other, Order adds one of
+// the kind StayInside.
 func Order(fixes []Fix) []Fix {
 	ordered := slices.Clone(fixes)
 	slices.SortStableFunc(ordered, func(a, b Fix) int { return cmp.Compare(rank(a), rank(b)) })
 
-	if len(ordered) > 0 && Widens(ordered[0]) {
+	if len(ordered) > 0 && (Widens(ordered[0]) || ordered[0].DropsPlatform) {
 		return slices.Insert(ordered, 0, stayInside)
 	}
 	return ordered
@@ -57,7 +62,7 @@ func Order(fixes []Fix) []Fix {
 //
 // If a Pod asks for nodes that it may not use, or for nodes outside its class, we cannot know whether its author or the
 // admin is wrong. The recommended fix then names both ways on one line, with the grant, the exemption or the other class
-// second. It has no command, because a person must choose.
+// second. It has no command, because a person must choose. The same holds if the Pod may not need the platform that it selects.
 func Recommend(ordered []Fix) (recommended Fix, others []Fix) {
 	if len(ordered) == 0 {
 		return Fix{}, nil
@@ -67,6 +72,9 @@ func Recommend(ordered []Fix) (recommended Fix, others []Fix) {
 	second := slices.IndexFunc(others, permitsPod)
 	if second < 0 && recommended.Kind == RemoveConstraint {
 		second = slices.IndexFunc(others, func(f Fix) bool { return rank(f) == leavesClass })
+	}
+	if second < 0 {
+		second = slices.IndexFunc(others, func(f Fix) bool { return f.DropsPlatform })
 	}
 	if second < 0 || recommended.Kind == CorrectChange { // a correction restores what works today, so it stands alone
 		return recommended, others

@@ -41,7 +41,8 @@ func runImpactCases(t *testing.T, cases []impactCase) {
 				code, _, _ := clitest.Invoke(t, tt.change, append(args, "--fail-on", finding)...)
 				return code == 0
 			})
-			if strings.Join(found, ",") != tt.findings || code != min(1, len(found)) {
+			fails := slices.ContainsFunc(found, func(finding string) bool { return finding != "outside" })
+			if strings.Join(found, ",") != tt.findings || (code == 1) != fails {
 				t.Errorf("exit code %d and findings %q, want %q:\n%s%s", code, found, tt.findings, out, errs)
 			}
 			if err := clitest.CheckJQ(cmp.Or(tt.want, "."), out); err != nil {
@@ -62,7 +63,7 @@ func TestImpact_OmittedFields(t *testing.T) {
 	}
 	stored := func(managers ...string) string {
 		metadata := "managedFields: [" + strings.Join(managers, ", ") + "]"
-		return clitest.TwoZones(clitest.Denying, defaultDC1, clitest.StatefulSet(metadata, inDC1+", serviceAccountName: a", inDC1, "n1"))
+		return clitest.TwoZones(clitest.Denying, defaultDC1, clitest.StatefulSet(metadata, inDC1+", serviceAccountName: a", inDC1, "n1"), serviceAccount("b"))
 	}
 	omits := appliedDB("", "serviceAccountName: b")
 	mutated := clitest.TwoZones(clitest.Injecting, defaultDC1, clitest.StatefulSet("", "", inDC1, "n1"))

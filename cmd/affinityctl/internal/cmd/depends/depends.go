@@ -175,7 +175,7 @@ func (r *Report) findDependents(s *placement.Snapshot, all, objectPods []*corev1
 		unscheduled := pod.DeepCopy()
 		unscheduled.Spec.NodeName = ""
 		request, err := placement.FromPod(unscheduled)
-		if err != nil { // kube-scheduler could not place this Pod either
+		if err != nil {
 			r.Notes = append(r.Notes, "not evaluated: "+err.Error())
 			continue
 		}

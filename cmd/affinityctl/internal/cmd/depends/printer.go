@@ -18,9 +18,12 @@ func (r *Report) Listing() output.Listing {
 	list := output.Listing{
 		Header: []string{"POD", "NODE", "REQUIRES", "COMING BACK", "NODES RULED OUT"},
 		Wide:   1,
-		Title:  "If " + subject + " were gone:",
+		Title:  cmp.Or(r.failure(), "Every dependent Pod could be scheduled again") + " if " + subject + " were gone.",
 		Empty:  "No Pod depends on " + subject + ".",
 		Notes:  r.Notes,
+	}
+	if len(r.Notes) > 0 {
+		list.Empty = list.Title
 	}
 
 	for i := range r.Dependents {
@@ -30,7 +33,7 @@ func (r *Report) Listing() output.Listing {
 			Cells: []string{p.Namespace + "/" + p.Pod, p.Node, strings.Join(p.Requires, ", "), string(p.Without), cmp.Or(strings.Join(p.Why, "; "), "-")},
 		}
 		if p.Without != placement.Fits {
-			row.Note = strings.Join(append(p.Why, p.Unknown...), "\n  ")
+			row.Lines = append(p.Why, p.Unknown...)
 		}
 		list.Rows = append(list.Rows, row)
 	}

@@ -3,6 +3,7 @@ package depends
 import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // Report lists the Pods that depend on the Pods of an object.
@@ -10,7 +11,31 @@ type Report struct {
 	Object     lineagecmd.ObjectName `json:"object"`
 	Pods       int                   `json:"pods"` // number of scheduled Pods of the object
 	Dependents []Dependent           `json:"dependents"`
-	Notes      []string              `json:"notes,omitempty"`
+	Notes      []string              `json:"notes,omitempty"` // the Pods that were not evaluated
+}
+
+// failure says why the object's Pods cannot safely go, or returns "".
+func (r *Report) failure() string {
+	stranded, uncertain := 0, 0
+	for i := range r.Dependents {
+		switch r.Dependents[i].Without {
+		case placement.Fits:
+		case placement.MayFit:
+			uncertain++
+		default:
+			stranded++
+		}
+	}
+
+	switch {
+	case stranded > 0:
+		return output.Plural(stranded, "dependent Pod") + " could not be scheduled again"
+	case uncertain > 0:
+		return output.Plural(uncertain, "dependent Pod") + " may not be scheduled again"
+	case len(r.Notes) > 0:
+		return "Some Pods that were not evaluated may not be scheduled again"
+	}
+	return ""
 }
 
 // Dependent is a Pod that must run next to one of the object's Pods.
