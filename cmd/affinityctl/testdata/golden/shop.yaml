@@ -3,8 +3,8 @@ coverage:
     evaluated: 0
     notEvaluated: 0
   releases:
-    evaluated: 0
-    notEvaluated: 1
+    evaluated: 1
+    notEvaluated: 0
   workloads:
     evaluated: 3
     notEvaluated: 0
