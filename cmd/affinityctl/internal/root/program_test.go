@@ -189,7 +189,7 @@ func TestProgram_PrintsWarningOfHelmOnce(t *testing.T) {
 	dir := t.TempDir()
 	chart := fstest.MapFS{
 		"Chart.yaml":         {Data: []byte("{apiVersion: v2, name: app, version: 1.0.0}")},
-		"values.yaml":        {Data: []byte("image: {tag: v1}")},
+		"values.yaml":        {Data: []byte("image: text")},
 		"templates/pod.yaml": {Data: []byte("# {{ .Release.IsUpgrade }}\n{apiVersion: v1, kind: Pod, metadata: {name: app}, spec: {containers: [{name: a, image: a}]}}")},
 	}
 	if err := os.CopyFS(dir, chart); err != nil {
@@ -199,7 +199,7 @@ func TestProgram_PrintsWarningOfHelmOnce(t *testing.T) {
 	classes := clitest.WriteFile(t, clitest.Class("dc1", "nodeSelector: {zone: dc1}"))
 
 	var stderr bytes.Buffer
-	check := exec.CommandContext(t.Context(), filepath.Join(program(t), "affinityctl"), "check", "--chart", dir, "--set", "image=text", "--classes", classes, "--class", "dc1", "--inject")
+	check := exec.CommandContext(t.Context(), filepath.Join(program(t), "affinityctl"), "check", "--chart", dir, "--set", "image.tag=v1", "--classes", classes, "--class", "dc1", "--inject")
 	check.Stderr = &stderr
 	if err := check.Run(); err != nil || !regexp.MustCompile(`^warning: [^\n:]*app.image[^\n]*\n$`).Match(stderr.Bytes()) {
 		t.Errorf("got the error %v, want one warning without a time stamp:\n%s", err, &stderr)
