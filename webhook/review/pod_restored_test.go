@@ -220,7 +220,7 @@ func TestRestore_AddsTheClassLater(t *testing.T) {
 		"the cluster's default":          {before: oldPool, after: newPool, isDefault: true},
 		"a preferred default":            {before: oldPool, after: newPool, isDefault: true, spec: hasDataClaim},
 		"the same class, by a tenant":    {before: newPool, after: newPool, byTenant: true},
-		"new terms would split its own":  {before: oldPool, after: terms("new", "newer"), spec: requiredTerms(ownTerm), waits: "cannot add or remove a term"},
+		"new terms would split its own":  {before: oldPool, after: terms("new", "newer"), spec: requiredTerms(ownTerm), waits: "cannot add, remove or replace a term"},
 		"another selector, by a tenant":  {before: oldPool, after: newPool, byTenant: true, waits: "pool=old"},
 		"the class is no longer default": {before: oldPool, isDefault: true, waits: "would now get none"},
 	} {

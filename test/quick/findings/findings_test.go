@@ -60,7 +60,7 @@ func rowsOf(t *testing.T, path, name string) map[string][]string {
 func TestFindings_HaveAdvice(t *testing.T) {
 	described := namesIn(t, stages+"advise/findings.go", "describe")
 	concluded := namesIn(t, stages+"advise/conclusion.go", "OnConclusion")
-	fromVerdict := []string{"Blocked", "DeniedLater", "DeniedIfRecreated", "Tolerated", "Outside", "MayBeOutside", "VerdictUnknown"}
+	fromVerdict := []string{"Blocked", "DeniedLater", "DeniedIfRecreated", "RestoreWaits", "Tolerated", "Outside", "MayBeOutside", "VerdictUnknown"}
 	onlyRules := []string{"VolumeOutside", "AwaitsAutoscalerToMove"}
 
 	for kind := range rowsOf(t, stages+"diagnose/severity.go", "rules") {

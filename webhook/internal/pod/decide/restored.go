@@ -52,7 +52,7 @@ type Injected struct {
 }
 
 // ErrTermsCannotChange means that a Pod needs other node affinity terms than an update can give it.
-var ErrTermsCannotChange = errors.New("an update cannot add or remove a term of a Pod's required node affinity")
+var ErrTermsCannotChange = errors.New("an update cannot add, remove or replace a term of a Pod's required node affinity")
 
 var errOldConstraints = errors.New("the Pod has node constraints from its backup that an update cannot remove, and no node of its class has them")
 
