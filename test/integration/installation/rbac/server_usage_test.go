@@ -45,7 +45,9 @@ func TestServer_UsesEveryPermissionAndNoOther(t *testing.T) {
 	cp := controlplane.ForTest(t, controlplane.Options{
 		Components: []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager}, Audit: true,
 	})
-	world, err := platform.Install(t.Context(), cp, platform.Options{Env: []string{disableWatchList}})
+	options := platform.Recommended()
+	options.Env = []string{disableWatchList}
+	world, err := platform.Install(t.Context(), cp, options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -268,7 +270,7 @@ func reportOutage(t *testing.T, world *platform.Platform) {
 	}
 }
 
-// createClassLate creates a Job and a DaemonSet before their class.
+// createClassLate creates a Job, a DaemonSet and a restored Pod before their class.
 func createClassLate(t *testing.T, world *platform.Platform) {
 	t.Helper()
 	const namespace = "late"
@@ -283,8 +285,10 @@ func createClassLate(t *testing.T, world *platform.Platform) {
 	job.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever
 	restored := &corev1.Pod{ObjectMeta: *meta.DeepCopy(), Spec: spec.Template.Spec}
 	restored.Labels = map[string]string{affinityclass.RestoreLabel: "nightly"}
+	late := class("late")
+	late.Spec.ScalesFromZero = true // otherwise the restored Pod would wait for a node
 	set := &appsv1.DaemonSet{ObjectMeta: *meta.DeepCopy(), Spec: appsv1.DaemonSetSpec{Selector: spec.Selector, Template: spec.Template}}
-	for _, object := range []client.Object{job, set, restored, class("late")} {
+	for _, object := range []client.Object{job, set, restored, late} {
 		if err := world.Client.Create(t.Context(), object); err != nil {
 			t.Fatal(err)
 		}
