@@ -5,7 +5,11 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/chains"
 )
 
 // undoTeams returns a namespace with the Deployment web for each name. Its template has the given spec, and its
@@ -73,17 +77,42 @@ Nothing to undo in namespace plain: there is no label affinity.cozystack.io/enfo
 	}
 }
 
-func TestAdopt_UndoWarnsAboutDeliveredTolerations(t *testing.T) {
+func TestAdopt_UndoStopsForDeliveredTolerations(t *testing.T) {
 	t.Parallel()
 	edge := clitest.Class("edge", "nodeSelector: {zone: dc2}, tolerations: [{key: edge, operator: Exists}]")
 
-	for class, warns := range map[string]bool{"edge": true, "dc1": false} {
+	for class, want := range map[string]int{"edge": 1, "dc1": 0} {
 		release := strings.Replace(clitest.Release(class, "", clitest.Ready), "spec: {chart:", "spec: {values: {_scheduling: {affinityClass: "+class+"}}, chart:", 1)
 		kubeconfig := serveForUndo(t, clitest.TwoZones(clitest.Injecting, "", edge, release))
 
 		code, out, errs := clitest.Invoke(t, "", "adopt", "shop", "--undo", "--kubeconfig", kubeconfig)
-		if code != 0 || strings.Contains(errs, "tolerations delivered to HelmRelease shop/app") != warns {
-			t.Errorf("class %s: exit status %d, want 0 and a warning: %t\n%s%s", class, code, warns, out, errs)
+		if code != want || strings.Contains(out, "its chart is not rendered") != (want == 1) {
+			t.Errorf("class %s: exit status %d, want %d\n%s%s", class, code, want, out, errs)
+		}
+		if code, out, errs := clitest.Invoke(t, "", "adopt", "shop", "--undo", "--force", "--kubeconfig", kubeconfig); code != 0 {
+			t.Errorf("class %s: exit status %d with --force\n%s%s", class, code, out, errs)
+		}
+	}
+}
+
+func TestAdopt_UndoNeedsThePolicyUnlessItsCRDIsGone(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		lose func(*apiserver.Server, ...string)
+		flag string
+		want int
+	}{
+		"the CRD is gone":       {(*apiserver.Server).Unserve, "--force=false", 0},
+		"the read is forbidden": {(*apiserver.Server).Forbid, "--force=false", 4},
+		"it is forced":          {(*apiserver.Server).Forbid, "--force", 0},
+	} {
+		cluster := apiserver.New(t, strings.Join(undoTeams("containers: [{name: c}]", "a"), "\n---\n"))
+		kind := schema.FromAPIVersionAndKind("admissionregistration.k8s.io/v1", "MutatingWebhookConfiguration")
+		cluster.Serve(chains.Kind{GroupVersionKind: kind, Resource: "mutatingwebhookconfigurations", ClusterScoped: true})
+		test.lose(cluster, "affinityclasses")
+
+		if code, out, errs := clitest.Invoke(t, "", "adopt", "a", "--undo", test.flag, "--kubeconfig", cluster.Kubeconfig(t, "")); code != test.want {
+			t.Errorf("%s: exit status %d, want %d\n%s%s", name, code, test.want, out, errs)
 		}
 	}
 }

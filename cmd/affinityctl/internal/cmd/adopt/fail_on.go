@@ -22,6 +22,9 @@ func (r *UndoReport) matches(f *cmdutil.FailOn) bool {
 	if len(r.MayLackRoom) > 0 && f.Has("capacity") {
 		return true
 	}
+	if len(r.NotRendered) > 0 && f.Has("unknown") {
+		return true
+	}
 	if r.Blocking != nil && f.Matches(&r.Blocking.Summary) {
 		return true
 	}

@@ -133,14 +133,21 @@ type UndoReport struct {
 	LosesClass []ClassLoss `json:"losesClass,omitempty"`
 	// MayLackRoom lists the workloads whose new Pods may find no room. They stop the undo, unless --force is set.
 	MayLackRoom []conclusion.Workload `json:"mayLackRoom,omitempty"`
+	// NotRendered lists the HelmReleases that would lose delivered tolerations. They also stop the undo, unless --force is set.
+	NotRendered []conclusion.Workload `json:"notRendered,omitempty"`
 
 	injectionOnly bool
 	force         bool
 }
 
-func (r *UndoReport) failed() bool { return r.isHarmful() || len(r.MayLackRoom) > 0 && !r.force }
+func (r *UndoReport) failed() bool { return r.isHarmful() || len(r.risks()) > 0 && !r.force }
 
-// isHarmful reports whether something other than a possible lack of room stops the undo.
+// risks returns the findings that --force accepts.
+func (r *UndoReport) risks() []conclusion.Workload {
+	return slices.Concat(r.MayLackRoom, r.NotRendered)
+}
+
+// isHarmful reports whether something other than a risk stops the undo.
 func (r *UndoReport) isHarmful() bool {
 	return r.Blocking != nil || r.Stranded != nil || len(r.LosesPods) > 0 || len(r.Waiting) > 0
 }

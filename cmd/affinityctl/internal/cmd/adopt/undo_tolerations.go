@@ -2,7 +2,6 @@ package adopt
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -98,7 +98,12 @@ func copyTolerations(workload audit.Object, tolerations []corev1.Toleration) []f
 
 // findDeliveredTolerations returns the releases from whose charts the plan takes a class that has tolerations. The scan
 // sees only the templates that the charts have rendered with that class.
-func (p *undoPlan) findDeliveredTolerations(in *source.Inventory) (names []string) {
+func (p *undoPlan) findDeliveredTolerations(in *source.Inventory) (found []conclusion.Workload) {
+	unknown := audit.Conclusion{Result: audit.ResultUnknown, Severity: audit.SeverityProblem, Advice: audit.Advice{
+		Problem: "its chart is not rendered, so its Pods may stay Pending without the tolerations that were delivered with its class",
+		Fixes:   []fix.Fix{{Kind: fix.Correct, Actor: fix.User, Text: "add the tolerations of its class to the values of the release, and then use --force"}},
+	}}
+
 	for _, release := range in.Releases() {
 		isUpgraded := func(r UndoneRelease) bool { return r.Name == release.Name && r.Upgrades }
 		if release.Namespace != p.namespace.Name || !slices.ContainsFunc(p.report.Releases, isUpgraded) {
@@ -107,22 +112,11 @@ func (p *undoPlan) findDeliveredTolerations(in *source.Inventory) (names []strin
 
 		class, err := in.State().Policy().Class(policy.OfRelease(release).Class)
 		if err == nil && len(class.Scheduling().Tolerations) > 0 {
-			names = append(names, release.Namespace+"/"+release.Name)
+			object := audit.Object{Kind: release.Kind, Namespace: release.Namespace, Name: release.Name}
+			found = append(found, conclusion.Workload{Object: object, Conclusion: unknown})
 		}
 	}
-	return names
-}
-
-// warnAboutCharts states that the check has assumed that the charts of the plans need no delivered toleration.
-func warnAboutCharts(stderr io.Writer, plans []*undoPlan) {
-	var names []string
-	for _, plan := range plans {
-		names = append(names, plan.unchecked...)
-	}
-	if names != nil {
-		fmt.Fprintln(stderr, output.Line(output.ListLine("warning: charts are not rendered, so Pods may stay Pending without the tolerations delivered to HelmRelease ", names, output.MaxListed)))
-		fmt.Fprintln(stderr, "  fix: first add the tolerations of its class to the values of each release")
-	}
+	return found
 }
 
 // lastingTolerations returns the injected tolerations without which a taint could keep a Pod off a node for good.
