@@ -76,6 +76,12 @@ func (r *Report) countResults() string {
 	}
 	total, unfit, doubtful := len(r.Items), count[summary.Blocking], count[summary.Uncertain]
 
+	// A preview does not simulate preemption, so it cannot say that such a Pod stays Pending.
+	unless := ""
+	if slices.ContainsFunc(r.Items, func(i Item) bool { return i.mayPreempt() }) {
+		unless = " without preemption"
+	}
+
 	first := &r.Items[0]
 	pods := r.countItems()
 	subject := output.Title(first.Object.Kind, first.Object.Namespace, first.Object.Name)
@@ -85,9 +91,9 @@ func (r *Report) countResults() string {
 		case rejected == total:
 			return fmt.Sprintf("%s cannot run: its Pods would be rejected", workload)
 		case unfit == total:
-			return fmt.Sprintf("%s cannot run %s: no node fits", workload, pods)
+			return fmt.Sprintf("%s cannot run %s: no node fits%s", workload, pods, unless)
 		case unfit > 0:
-			return fmt.Sprintf("%s can run only %d of %s", workload, total-unfit, pods)
+			return fmt.Sprintf("%s can run only %d of %s%s", workload, total-unfit, pods, unless)
 		case doubtful > 0:
 			return fmt.Sprintf("It is uncertain whether %s can run %s", workload, pods)
 		}
@@ -103,7 +109,7 @@ func (r *Report) countResults() string {
 	case rejected > 0 && rejected == unfit:
 		return subject + " would be rejected"
 	case unfit > 0:
-		return subject + " cannot be scheduled"
+		return subject + " cannot be scheduled" + unless
 	case doubtful > 0:
 		return subject + " may not fit: some constraints were not checked"
 	}
@@ -159,6 +165,11 @@ func Cause(group []*Item) summary.Cause {
 		cause.Problem += ", " + shortfall + " short"
 	}
 	return cause
+}
+
+// mayPreempt reports whether the Pod fits no node as it is, but the scheduler might evict other Pods for it.
+func (i *Item) mayPreempt() bool {
+	return slices.Contains(i.Unmodelled, "preemption")
 }
 
 func (i *Item) severity() summary.Severity {
