@@ -325,7 +325,7 @@ func changeNamespacePolicy(t *testing.T, world *platform.Platform) {
 		t.Fatal(err)
 	}
 	waitForAffinity(while, is(""))
-	free := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"labels":{"affinity.cozystack.io/enforce":null}}}`))
+	free := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"labels":{"affinity.cozystack.io/enforce":null,"cozystack.io/system":"true"}}}`))
 	if err := world.Client.Patch(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: while}}, free); err != nil {
 		t.Fatal(err)
 	}
