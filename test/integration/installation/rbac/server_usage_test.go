@@ -86,7 +86,7 @@ func TestServer_UsesEveryPermissionAndNoOther(t *testing.T) {
 func deployApplications(t *testing.T, world *platform.Platform) {
 	t.Helper()
 	for namespace, labels := range map[string]map[string]string{
-		tenantv1.Root: nil, shop: {"affinity.cozystack.io/enforce": "deny", policy.TenantLabel: "true"},
+		tenantv1.Root: nil, shop: {policy.EnforceLabel: "deny", policy.InjectLabel: "false", policy.TenantLabel: "true"},
 	} {
 		if err := world.ControlPlane.CreateNamespace(t.Context(), namespace, labels); err != nil {
 			t.Fatal(err)
