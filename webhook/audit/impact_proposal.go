@@ -45,7 +45,7 @@ func newWrite(kinds inventory.Kinds, stored, sent *manifest.Document) (write, er
 
 func (w *write) isRelease() bool { return w.sent.Object.GroupKind == state.HelmRelease }
 
-// Apply adds a HelmRelease, a workload or another owner of Pods to the change that Foretell evaluates. stored is the
+// Apply adds a HelmRelease, a workload or another owner of Pods to the proposed change. stored is the
 // current object, or nil if there is none. applied is the whole object as it would be sent to admission.
 func (sc *Scanner) Apply(stored, applied *manifest.Document) error {
 	w, err := newWrite(sc.inventory.Kinds, stored, applied)

@@ -97,7 +97,7 @@ func (f *Search) isQueued() bool {
 	return f.Owner != nil && f.Owner.Labels["kueue.x-k8s.io/queue-name"] != ""
 }
 
-// removeConstraint tries to remove nodeSelector keys, and then the whole required node affinity. onPlatform says whether
+// removeConstraint tries to remove nodeSelector keys, and then the whole required node affinity. If onPlatform is true,
 // the removal includes a constraint on the platform, such as the CPU architecture, which the Pod's image may need. It removes
 // nothing from a workload in a Kueue queue, because Kueue may have written the constraints.
 func (f *Search) removeConstraint(onPlatform bool) []fix.Fix {

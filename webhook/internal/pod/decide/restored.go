@@ -56,7 +56,7 @@ var ErrTermsCannotChange = errors.New("an update cannot add, remove or replace a
 
 var errOldConstraints = errors.New("the Pod has node constraints from its backup that an update cannot remove, and no node of its class has them")
 
-// FindWait returns what a restored Pod waits for in every mode. admitted says whether validation would admit the
+// FindWait returns what a restored Pod waits for in every mode. admitted reports whether validation would admit the
 // injected Pod.
 func FindWait(d *gather.Description, injected Injected, admitted bool) Wait {
 	// 1. Something that decides its class is missing.
