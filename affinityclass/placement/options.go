@@ -38,9 +38,18 @@ type Options struct {
 	// Preempt makes Rank evict Pods of a lower priority for a Pod that finds no node, as kube-scheduler does. The
 	// preview lists them in Victims.
 	Preempt bool
+	// NodeMatches, if not nil, is a cache that speeds up many calls on one snapshot. They must not run concurrently.
+	NodeMatches *NodeMatches
 }
 
-func (o Options) overlay(s *Snapshot) *cluster.Overlay { return o.configure(s.NewOverlay(o.Limit)) }
+// NodeMatches caches which nodes satisfy a nodeSelector and required node affinity. The zero value is an empty cache.
+type NodeMatches = cluster.NodeMatches
+
+func (o Options) overlay(s *Snapshot) *cluster.Overlay {
+	overlay := o.configure(s.NewOverlay(o.Limit))
+	overlay.NodeMatches = o.NodeMatches
+	return overlay
+}
 
 // configure applies Done and Scheduler to an overlay.
 func (o Options) configure(overlay *cluster.Overlay) *cluster.Overlay {

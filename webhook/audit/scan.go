@@ -42,7 +42,7 @@ func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.
 	}
 
 	// 3. Restart: whether those Pods would be scheduled.
-	simulator := restart.Simulator{Admitted: admitted, Lookups: reads, Scheduler: scenarioEvaluator.Options.Scheduler, Done: ctx.Done()}
+	simulator := restart.Simulator{Admitted: admitted, Lookups: reads, Scheduler: scenarioEvaluator.Options.Scheduler, Done: ctx.Done(), Cache: &restart.Cache{}}
 	restarts := restart.Run(simulator)
 
 	// 4. Diagnose: typed findings with their severities.
@@ -57,7 +57,7 @@ func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.
 	})
 
 	// 5. Advise: text and fixes. An edit is tried on stages 2 and 3 before it is offered.
-	editTrials := trials{Simulator: simulator, ctx: ctx, evaluator: scenarioEvaluator, budgetCache: newBudgetCache(ctx, evaluator.Objects())}
+	editTrials := trials{Simulator: simulator, ctx: ctx, evaluator: scenarioEvaluator, budgetCache: newBudgetCache(ctx, evaluator.Objects()), tried: map[triedEdit]editResult{}}
 	advice := advise.Run(diagnosis, editTrials)
 	return &stageResults{admitted: admitted, diagnosis: diagnosis, advice: advice, trials: editTrials, lookups: reads}, ctx.Err()
 }

@@ -20,17 +20,39 @@ type trials struct {
 	ctx       context.Context
 	evaluator *evaluate.Evaluator
 	*budgetCache
+	// tried caches TryEdited. A finding, the conclusion about its workload and the comparison of a change all look for
+	// the same fix.
+	tried map[triedEdit]editResult
+}
+
+type triedEdit struct {
+	source *admit.Item
+	pod    string // serialized
+}
+
+type editResult struct {
+	phase restart.Phase
+	limit nodelimit.Limit
 }
 
 // TryEdited predicts whether a workload would run if source, its Pod or template, were replaced with pod. It also
 // returns the nodes to which the policy would then limit it.
 func (t trials) TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Phase, nodelimit.Limit) {
-	w, edited := admit.Edited(t.ctx, t.evaluator, t.Admitted, source, pod)
-	violatesPolicy := w == nil
-	if violatesPolicy {
-		return restart.Pending, nodelimit.Limit{} // a denied Pod does not run either
+	serialized, _ := pod.Marshal() // plain data cannot fail
+	key := triedEdit{source, string(serialized)}
+	result, cached := t.tried[key]
+	if cached {
+		return result.phase, result.limit
 	}
-	return t.Simulator.TryEdited(w, edited), t.Admitted.LimitOf(edited)
+
+	w, edited := admit.Edited(t.ctx, t.evaluator, t.Admitted, source, pod)
+	if violatesPolicy := w == nil; violatesPolicy {
+		result = editResult{phase: restart.Pending} // a denied Pod does not run either
+	} else {
+		result = editResult{t.Simulator.TryEdited(w, edited), t.Admitted.LimitOf(edited)}
+	}
+	t.tried[key] = result
+	return result.phase, result.limit
 }
 
 // FitTogether reports whether the edited workloads would all be admitted, and could restart without competing with

@@ -29,7 +29,9 @@ type Cycle struct {
 	Profile   *Profile // the profile named by the Pod's schedulerName, or the default
 	Elsewhere bool     // no profile matches, so another scheduler places the Pod
 	Idle      bool     // treat all resources as free, to distinguish a shortage from a conflict
-	NodeSteps int      // per-node step cost of the plugin whose PreFilter is running
+	// SkipsReason is true while the caller only asks whether a node passes. A filter may then return any Reason.
+	SkipsReason bool
+	NodeSteps   int // per-node step cost of the plugin whose PreFilter is running
 
 	// termsNamespace, if set, is the only namespace whose existing Pods apply their terms to the Pod.
 	termsNamespace string
@@ -50,9 +52,8 @@ type Cycle struct {
 	usePodTotal   bool // Others can return the node's Pod total unchanged
 	topologyCache map[string]*Topology
 	neighbours    *Neighbours // binary affinity neighbours, loaded on first use
-	// namelessNode is passed to the affinity matcher when no term uses matchFields. The matcher
-	// allocates a map for every node that has a name.
-	namelessNode *v1.Node
+	matches       []match     // from Overlay.NodeMatches; nil if nothing is cached
+	namelessNode  *v1.Node    // see testNodeConstraints
 }
 
 // NewCycle starts evaluating r. If termsNamespace is not empty, only existing Pods in that namespace
@@ -75,12 +76,10 @@ func (o *Overlay) NewCycle(r *podinfo.PodInfo, termsNamespace string) *Cycle {
 		unread:         map[ObjectKind]bool{},
 		unmodelled:     map[string]bool{},
 		topologyCache:  map[string]*Topology{},
+		matches:        o.NodeMatches.of(o.Snapshot, r),
 	}
 	// A node's Pod total needs no correction unless the request is a Machine or may replace an existing Pod.
 	c.usePodTotal = r.Kind == podinfo.Pod && c.Self == nil && !isDaemonPod(r)
-	if r.AffinityOfLabels() {
-		c.namelessNode = &v1.Node{}
-	}
 	return c
 }
 
@@ -93,23 +92,6 @@ func (c *Cycle) Vacant() *Cycle {
 	vacant.Idle = true
 	vacant.usePodTotal = false
 	return &vacant
-}
-
-// Matches reports whether the node satisfies the Pod's nodeSelector and required node affinity.
-// Invalid terms match no node.
-func (c *Cycle) Matches(n *NodeInfo) bool {
-	if !c.Pod.Selects() {
-		return true
-	}
-
-	// Match against a reused node without a name if possible, which saves an allocation for each node.
-	node := n.Node
-	if c.namelessNode != nil && node != nil {
-		c.namelessNode.Labels = node.Labels
-		node = c.namelessNode
-	}
-	ok, _ := c.Pod.NodeAffinity.Match(node)
-	return ok
 }
 
 // Others returns the total load on a node, excluding the Pod itself. Machines count only if the

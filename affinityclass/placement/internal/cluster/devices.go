@@ -21,13 +21,13 @@ import (
 
 // DeviceClaim returns the ResourceClaim, or nil if it does not exist.
 func (v *StorageView) DeviceClaim(key types.NamespacedName) *resourcev1.ResourceClaim {
-	return getObject[*resourcev1.ResourceClaim](v, key.Namespace, key.Name)
+	return getObject[*resourcev1.ResourceClaim](v, ResourceClaims, key.Namespace, key.Name)
 }
 
 // Templated returns the claim that would be created from a ResourceClaimTemplate, or nil if the
 // template does not exist. key names the new claim, and template is in the same namespace.
 func (v *StorageView) Templated(key types.NamespacedName, template string) *resourcev1.ResourceClaim {
-	found := getObject[*resourcev1.ResourceClaimTemplate](v, key.Namespace, template)
+	found := getObject[*resourcev1.ResourceClaimTemplate](v, ResourceClaimTemplates, key.Namespace, template)
 	if found == nil {
 		return nil
 	}
@@ -202,7 +202,7 @@ func (v *StorageView) applyTaintRules(slice *resourcev1.ResourceSlice) *resource
 type deviceClasses struct{ *StorageView }
 
 func (c deviceClasses) Get(name string) (*resourcev1.DeviceClass, error) {
-	if class := getObject[*resourcev1.DeviceClass](c.StorageView, "", name); class != nil {
+	if class := getObject[*resourcev1.DeviceClass](c.StorageView, DeviceClasses, "", name); class != nil {
 		return class, nil
 	}
 	return nil, errors.New("not found")

@@ -40,12 +40,14 @@ type nodeResources struct {
 }
 
 type nodeDetails struct {
-	machines Load  // total of the Machines on the node
-	stopped  int64 // number of those Machines that are powered off
-	Taints   []v1.Taint
-	ports    map[podinfo.HostPort][]*Placed
-	mounts   []*Placed // Pods with volumes that affect placement
-	images   []*image  // images present on the node
+	machines                  Load  // total of the Machines on the node
+	stopped                   int64 // number of those Machines that are powered off
+	Taints                    []v1.Taint
+	ports                     map[podinfo.HostPort][]*Placed
+	mounts                    []*Placed // Pods with volumes that affect placement
+	volumes, ephemeralVolumes int       // of those Pods
+	images                    []*image  // images present on the node
+	assigned                  []*Placed // the Pods and Machines of the snapshot; an Overlay does not change this list
 }
 
 // exists reports whether the cluster has the node. A missing node keeps its entry while Pods are assigned to it.
@@ -78,6 +80,7 @@ func (n *NodeInfo) add(p *Placed) {
 	}
 	if len(p.Extra.Volumes) > 0 {
 		n.mounts = append(n.mounts, p)
+		n.countVolumes(p, 1)
 	}
 }
 
@@ -98,6 +101,16 @@ func (n *NodeInfo) remove(p *Placed) {
 	}
 	if len(p.Extra.Volumes) > 0 {
 		n.mounts = deletePod(n.mounts, p)
+		n.countVolumes(p, -1)
+	}
+}
+
+func (n *NodeInfo) countVolumes(p *Placed, times int) {
+	for i := range p.Extra.Volumes {
+		n.volumes += times
+		if p.Extra.Volumes[i].Ephemeral {
+			n.ephemeralVolumes += times
+		}
 	}
 }
 

@@ -178,6 +178,7 @@ func (s *Snapshot) RemoveMachine(key types.NamespacedName) {
 func (s *Snapshot) addToIndexes(p *Placed, inNamespace string, labels map[string]string, nodeName string) {
 	p.Node = s.ensureNode(nodeName)
 	p.Node.add(p)
+	p.Node.assigned = append(p.Node.assigned, p)
 
 	p.Group = s.ensureGroup(inNamespace, labels)
 	p.groupIndex = int32(len(p.Group.members)) //nolint:gosec // no cluster has so many Pods
@@ -193,6 +194,7 @@ func (s *Snapshot) addToIndexes(p *Placed, inNamespace string, labels map[string
 // removeFromIndexes undoes addToIndexes.
 func (s *Snapshot) removeFromIndexes(p *Placed) {
 	p.Node.remove(p)
+	p.Node.assigned = deletePod(p.Node.assigned, p)
 	s.releaseNodeIfUnused(p.Node)
 	if p.Extra != nil {
 		for _, t := range p.Extra.Terms {

@@ -107,17 +107,23 @@ func (c *Cycle) Topology(key string) *Topology {
 // remove it.
 type Domains struct {
 	Topology *Topology
-	pods     []*Placed // by domain, the first Pod that Note recorded
-	several  []bool    // by domain, whether Note recorded more than one Pod
-	found    bool      // Note recorded a Pod in some domain
-	added    []*Placed // Pods added by Add
+	noted    []bool // by domain, whether Note recorded a Pod
+	// first has only the domains in which Note recorded a Pod. They are usually few, and a cluster has as many domains as
+	// nodes if the key is the hostname.
+	first map[int32]firstPod
+	added []*Placed // Pods added by Add
+}
+
+type firstPod struct {
+	*Placed
+	hasOthers bool // Note recorded more than one Pod in its domain
 }
 
 // Domains returns an empty Domains for a label key.
 func (c *Cycle) Domains(key string) *Domains {
 	t := c.Topology(key)
 	c.Spend(1 + len(t.Values)/2)
-	return &Domains{Topology: t, pods: make([]*Placed, len(t.Values)), several: make([]bool, len(t.Values))}
+	return &Domains{Topology: t, noted: make([]bool, len(t.Values)), first: map[int32]firstPod{}}
 }
 
 // Note permanently records a scheduled Pod in its domain.
@@ -126,15 +132,16 @@ func (d *Domains) Note(p *Placed) {
 	if domain == NoDomain {
 		return
 	}
-	d.found = true
+	d.noted[domain] = true
 
-	first := d.pods[domain]
-	if first != nil && first != p {
-		d.several[domain] = true
+	first := d.first[domain]
+	if first.Placed != nil && first.Placed != p {
+		first.hasOthers = true
 	}
-	if first == nil || ByName(p, first) < 0 {
-		d.pods[domain] = p
+	if first.Placed == nil || ByName(p, first.Placed) < 0 {
+		first.Placed = p
 	}
+	d.first[domain] = first
 }
 
 // Add records a Pod that Drop can remove later.
@@ -150,7 +157,7 @@ func (d *Domains) Drop(p *Placed) {
 }
 
 // Any reports whether any domain has a Pod.
-func (d *Domains) Any() bool { return d.found || len(d.added) > 0 }
+func (d *Domains) Any() bool { return len(d.first) > 0 || len(d.added) > 0 }
 
 // In returns the first Pod in the node's domain, or nil.
 func (d *Domains) In(n *NodeInfo) *Placed {
@@ -158,7 +165,11 @@ func (d *Domains) In(n *NodeInfo) *Placed {
 	if domain == NoDomain {
 		return nil
 	}
-	first := d.pods[domain]
+
+	var first *Placed
+	if d.noted[domain] {
+		first = d.first[domain].Placed
+	}
 	for _, p := range d.added {
 		if d.Topology.At(p.Node) == domain && (first == nil || ByName(p, first) < 0) {
 			first = p
@@ -179,8 +190,5 @@ func (d *Domains) Only(n *NodeInfo, p *Placed) bool {
 		}
 	}
 
-	if d.pods[domain] == nil {
-		return true
-	}
-	return d.pods[domain] == p && !d.several[domain]
+	return !d.noted[domain] || d.first[domain] == firstPod{Placed: p}
 }

@@ -47,6 +47,9 @@ func (f *nodeAffinity) Filter(n *cluster.NodeInfo) *Reason {
 	if f.Matches(n) { // the Pod's own nodeSelector and required node affinity
 		return nil
 	}
+	if f.SkipsReason {
+		return unexplained
+	}
 
 	// The node fails. Find out which nodeSelector keys are at fault, for the reason.
 	var mismatch selectorMismatch

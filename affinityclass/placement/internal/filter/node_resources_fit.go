@@ -64,6 +64,9 @@ func (f *nodeResourcesFit) Filter(n *cluster.NodeInfo) *Reason {
 	if len(short) == 0 {
 		return nil
 	}
+	if f.SkipsReason {
+		return unexplained
+	}
 
 	newReason := func() *Reason { return &Reason{Short: slices.Clone(short), Alone: len(short) == 1} }
 	if len(short) > len(cacheKey) {

@@ -83,6 +83,9 @@ func (f *podAntiAffinity) Filter(n *cluster.NodeInfo) *Reason {
 			continue
 		}
 
+		if f.SkipsReason {
+			return unexplained
+		}
 		if !t.reason.Existing {
 			return f.blockedBy(n, p, t)
 		}

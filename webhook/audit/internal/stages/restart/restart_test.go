@@ -107,7 +107,7 @@ func TestRun_OutcomeAndTrigger(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			admitted := admitObjects(t, tt.objects...)
-			result := Run(Simulator{Admitted: admitted, Lookups: loadedPlacement{tt.unread}}).Of(admitted.Items[0])
+			result := Run(Simulator{Admitted: admitted, Cache: &Cache{}, Lookups: loadedPlacement{tt.unread}}).Of(admitted.Items[0])
 			got := summary{Outcome: result.Phase, Trigger: result.Trigger, Doubt: result.Doubt}
 			if result.Failure != nil {
 				got.Cause, got.Blame = result.Failure.Cause.Kind, result.Failure.Blame
@@ -134,7 +134,7 @@ func TestRun_DeploymentFillsNodeBetweenOrderedPods(t *testing.T) {
 		fmt.Sprintf(node, "first"), fmt.Sprintf(node, "second"))
 
 	db := slices.IndexFunc(admitted.Items, func(it *admit.Item) bool { return it.Object.Name == "db" })
-	got := Run(Simulator{Admitted: admitted, Lookups: loadedPlacement{}}).Of(admitted.Items[db])
+	got := Run(Simulator{Admitted: admitted, Cache: &Cache{}, Lookups: loadedPlacement{}}).Of(admitted.Items[db])
 	if got.Phase != Unknown || !strings.Contains(got.RoomDoubt, "depends on the order") {
 		t.Errorf("got %+v, want a result that depends on the order", got)
 	}
