@@ -3,7 +3,6 @@ package state
 import (
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
 	resourcev1 "k8s.io/api/resource/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -52,13 +51,13 @@ const (
 
 func storageEntries() []*Kind {
 	return []*Kind{
-		newStorageKind(PersistentVolumeClaim, "persistentvolumeclaims", namespaced, empty[corev1.PersistentVolumeClaim], stripClaim),
-		newStorageKind(PersistentVolume, "persistentvolumes", clusterScoped, empty[corev1.PersistentVolume], stripVolume),
+		newVolumeKind(PersistentVolumeClaim, "persistentvolumeclaims", namespaced, stripClaim),
+		newVolumeKind(PersistentVolume, "persistentvolumes", clusterScoped, stripVolume),
 		newStorageKind(StorageClass, "storageclasses", clusterScoped, empty[storagev1.StorageClass], stripStorageClass),
 		newStorageKind(CSINode, "csinodes", clusterScoped, empty[storagev1.CSINode], stripCSINode),
 		newStorageKind(CSIDriver, "csidrivers", clusterScoped, empty[storagev1.CSIDriver], stripCSIDriver),
 		newStorageKind(CSIStorageCapacity, "csistoragecapacities", namespaced, empty[storagev1.CSIStorageCapacity], stripCapacity),
-		newStorageKind(VolumeAttachment, "volumeattachments", clusterScoped, empty[storagev1.VolumeAttachment], stripAttachment),
+		newVolumeKind(VolumeAttachment, "volumeattachments", clusterScoped, stripAttachment),
 	}
 }
 
@@ -94,4 +93,23 @@ func newStorageKind[T client.Object](kind schema.GroupKind, resource string, clu
 		}
 	}
 	return newPlacementKind(entry, newObject)
+}
+
+// newVolumeKind is like newStorageKind for a kind that has an object for each volume. A cluster can have as many of them as
+// Pods, so they are stripped even if they come from a file or a list.
+func newVolumeKind[E any, T interface {
+	*E
+	client.Object
+}](kind schema.GroupKind, resource string, cluster bool, strip func(T)) *Kind {
+	entry := newStorageKind(kind, resource, cluster, func() T { return new(E) }, strip)
+	set := entry.set
+	entry.set = func(s *State, object client.Object) error {
+		if typed, ok := object.(T); ok {
+			stripped := T(new(*typed)) // strip replaces fields and edits no shared memory, so a shallow copy is enough
+			strip(stripped)
+			object = stripped
+		}
+		return set(s, object)
+	}
+	return entry
 }

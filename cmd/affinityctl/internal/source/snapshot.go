@@ -23,8 +23,8 @@ import (
 // Snapshot holds the files of a source, for evaluating the Pods and workloads in them.
 type Snapshot struct {
 	State *state.State
-	// Objects holds the documents of the files. The snapshot of an Inventory leaves out most Pods and workloads, to
-	// save memory. If the files were already cached, as in the web UI, Objects holds only claims, volumes,
+	// Objects holds the documents of the files. The snapshot of an Inventory leaves out most Pods, workloads, volumes
+	// and attachments, to save memory. If the files were already cached, as in the web UI, Objects holds only claims,
 	// PodDisruptionBudgets and workloads, and Cached holds everything.
 	Objects audit.FileObjects
 	Cached  []*feed.CachedObject

@@ -29,6 +29,9 @@ type Lister func(ctx context.Context, kind schema.GroupKind, namespace string, v
 // Cache holds the claims and volumes that a scan has listed. It lists the claims of a namespace
 // when the first of them is needed, and all volumes when the first bound one is needed.
 type Cache struct {
+	// Decoded, if set, returns a volume that the caller holds already, or nil. Only the others are listed.
+	Decoded func(name string) *corev1.PersistentVolume
+
 	mu         sync.Mutex
 	claims     map[string]*listedClaims            // by namespace; "" has the error of listing all
 	volumes    map[string]*corev1.PersistentVolume // by name; nil until they are listed
@@ -147,6 +150,12 @@ func (c *Cache) BoundVolume(ctx context.Context, list Lister, namespace, claim s
 	name := listed.volumeNames[claim]
 	if name == "" {
 		return nil, listed.err
+	}
+
+	if c.Decoded != nil {
+		if pv := c.Decoded(name); pv != nil {
+			return pv, nil
+		}
 	}
 
 	c.mu.Lock()

@@ -149,6 +149,10 @@ func findVolume(ctx context.Context, in *source.Inventory, created []audit.Chang
 		}
 	}
 
+	if in.Snapshot != nil {
+		return in.State().Placement().Volume(name)
+	}
+
 	// Only the document matters. Without it, the claim is in doubt whether the volume is missing or the read failed.
 	stored, _, _ := findStored(ctx, in, &lineage.Object{GroupKind: state.PersistentVolume, Name: name})
 	if stored == nil {
