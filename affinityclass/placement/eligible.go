@@ -19,7 +19,7 @@ var occupancyStages = []string{StageHostPorts, "volume_restrictions", StageAntiA
 //
 // Of the options, only Limit and Done apply. If they end the work, the result can have too many nodes.
 func (d *Overlay) Eligible(r *Request, options Options) (names []string) {
-	o := d.replay(options.Limit)
+	o := d.view(options.Limit)
 	o.Done = options.Done
 	c := o.NewCycle(r, v1.NamespaceAll).Vacant()
 

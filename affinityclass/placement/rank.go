@@ -85,12 +85,17 @@ func mayWaitForOthers(r *Request) bool {
 
 // assumePlaced adds a Pod to a node in the overlay, charges its quotas and binds its pending
 // claims.
-func assumePlaced(o *cluster.Overlay, r *Request, nodeName string) {
-	const charge = 1 // -1 would release the quota
+func assumePlaced(o *cluster.Overlay, r *Request, nodeName string) *cluster.Placed {
 	o.ClaimQuota(r, charge, o.OwnUsage(r))
 	filter.Reserve(o, r, o.NodeOf(nodeName))
-	o.Place(r, nodeName)
+	return cluster.PlaceIn(o, r, nodeName)
 }
+
+// ClaimQuota multiplies the usage of a request by one of these.
+const (
+	charge  = 1
+	release = -1
+)
 
 // Preview predicts the placement of one request.
 func (s *Snapshot) Preview(r *Request, options Options) *Preview {

@@ -55,6 +55,11 @@ func (p *planner) groupNodes(order []int) [][]int {
 		return p.chunkInOrder(order)
 	}
 
+	roundsAlone := make([]int, len(p.Nodes))
+	for node := range p.Nodes {
+		roundsAlone[node] = p.evictionRounds([]int{node})
+	}
+
 	var groups [][]int
 	remaining := slices.Clone(order)
 	for len(remaining) > 0 {
@@ -63,7 +68,11 @@ func (p *planner) groupNodes(order []int) [][]int {
 
 		for len(group) < p.Parallel && len(remaining) > 0 {
 			// Take the first node that does not slow the group down, or else the first of all.
-			next := max(0, slices.IndexFunc(remaining, func(node int) bool { return p.addsNoRounds(group, node) }))
+			rounds := p.evictionRounds(group)
+			addsNoRounds := func(node int) bool {
+				return p.evictionRounds(append(slices.Clone(group), node)) <= max(rounds, roundsAlone[node])
+			}
+			next := max(0, slices.IndexFunc(remaining, addsNoRounds))
 			group = append(group, remaining[next])
 			remaining = slices.Delete(remaining, next, next+1)
 		}
@@ -72,23 +81,16 @@ func (p *planner) groupNodes(order []int) [][]int {
 	return groups
 }
 
-// addsNoRounds reports whether draining a group and a node together takes no more eviction rounds than the
-// slower of the two.
-func (p *planner) addsNoRounds(group []int, node int) bool {
-	together := p.evictionRounds(append(slices.Clone(group), node))
-	return together <= max(p.evictionRounds(group), p.evictionRounds([]int{node}))
-}
-
 // evictionRounds returns the rounds needed to drain the nodes together, with their current Pods.
 // A PodDisruptionBudget that allows only some evictions at a time makes a drain take several rounds.
 func (p *planner) evictionRounds(group []int) int {
 	var pods []*v1.Pod
 	for _, node := range group {
-		pods = append(pods, p.Nodes[node].Reschedulable()...)
+		pods = append(pods, p.reschedulable[node]...)
 	}
 	// An evicted Pod that needs no other node still counts against its budget.
 	pods = append(pods, p.unreplacedOn(group)...)
-	return maxRounds(surge.Holds(p.Budgets, pods))
+	return maxRounds(p.budgets.Holds(pods))
 }
 
 func maxRounds(holds []surge.Hold) int {

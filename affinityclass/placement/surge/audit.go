@@ -154,7 +154,7 @@ func Audit(q *Question) (*Report, error) {
 	// Add the explanations: why occupied nodes fit, which PodDisruptionBudgets block or slow the drain, what
 	// could not be evaluated, and which nodes the placeholder loses through each label that it requires.
 	report.Residuals = a.findResiduals()
-	report.Holds = Holds(a.Survey.budgets, slices.Concat(a.leaving, a.candidate.Unreplaced()))
+	report.Holds = NewDisruptionBudgets(a.Survey.budgets).Holds(slices.Concat(a.leaving, a.candidate.Unreplaced()))
 	a.collectCaveats()
 	err = a.evaluateNarrowings()
 	return report, err

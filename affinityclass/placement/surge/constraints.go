@@ -49,8 +49,7 @@ func (a *auditor) constrainPlaceholder() {
 			if len(combined) > maxPlaceholderTerms {
 				continue
 			}
-			someNodeMatches := slices.ContainsFunc(nodes, func(n *v1.Node) bool { return matchesAnyTerm(n, combined) })
-			if !someNodeMatches {
+			if !slices.ContainsFunc(nodes, matcherOf(combined)) {
 				continue
 			}
 
@@ -73,7 +72,8 @@ func (a *auditor) constrainPlaceholder() {
 func (a *auditor) tolerateDestinations() {
 	p := &a.placeholder
 	isConstrained := len(p.derivedTerms) > 0
-	excludesCandidate := isConstrained && !matchesAnyTerm(a.candidate.Node, p.derivedTerms)
+	isAllowed := matcherOf(p.derivedTerms)
+	excludesCandidate := isConstrained && !isAllowed(a.candidate.Node)
 	if !excludesCandidate {
 		return
 	}
@@ -83,7 +83,7 @@ func (a *auditor) tolerateDestinations() {
 	for _, node := range nodes {
 		permanentTaints := p.Lasting(node.Spec.Taints)
 		lacksToleration := func(r *placement.Request) bool { return !r.Admits(permanentTaints) }
-		if !matchesAnyTerm(node, p.derivedTerms) || slices.ContainsFunc(a.requests, lacksToleration) {
+		if !isAllowed(node) || slices.ContainsFunc(a.requests, lacksToleration) {
 			continue
 		}
 

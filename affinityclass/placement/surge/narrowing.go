@@ -100,8 +100,9 @@ func (a *auditor) evaluateNarrowing(label string) (*Narrowing, error) {
 
 	others := a.otherNodes()
 	n.Of = len(others)
+	qualifies := matcherOf(requirement)
 	for _, other := range others {
-		if matchesAnyTerm(other, requirement) {
+		if qualifies(other) {
 			n.Nodes++
 		}
 	}

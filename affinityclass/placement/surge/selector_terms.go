@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	v1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
@@ -56,7 +55,10 @@ func countRequirements(t *v1.NodeSelectorTerm) int {
 func mergeRequirements(a, b []v1.NodeSelectorRequirement) []v1.NodeSelectorRequirement {
 	all := slices.Clone(a)
 	for _, r := range b {
-		if !slices.ContainsFunc(all, func(one v1.NodeSelectorRequirement) bool { return equality.Semantic.DeepEqual(one, r) }) {
+		isSame := func(one v1.NodeSelectorRequirement) bool {
+			return one.Key == r.Key && one.Operator == r.Operator && slices.Equal(one.Values, r.Values)
+		}
+		if !slices.ContainsFunc(all, isSame) {
 			all = append(all, r)
 		}
 	}
@@ -70,10 +72,13 @@ func hasAllRequirements(t, other *v1.NodeSelectorTerm) bool {
 		len(mergeRequirements(t.MatchFields, other.MatchFields)) == len(t.MatchFields)
 }
 
-// matchesAnyTerm reports whether the node matches one of the terms. Here a nil list matches no node.
-func matchesAnyTerm(node *v1.Node, terms []v1.NodeSelectorTerm) bool {
-	ok, err := nodeaffinity.NewLazyErrorNodeSelector(&v1.NodeSelector{NodeSelectorTerms: terms}).Match(node)
-	return ok && err == nil
+// matcherOf returns a function that reports whether a node matches one of the terms. Here a nil list matches no node.
+func matcherOf(terms []v1.NodeSelectorTerm) func(*v1.Node) bool {
+	selector := nodeaffinity.NewLazyErrorNodeSelector(&v1.NodeSelector{NodeSelectorTerms: terms})
+	return func(node *v1.Node) bool {
+		ok, err := selector.Match(node)
+		return ok && err == nil
+	}
 }
 
 // termForLabels returns a term that requires the given labels to have their values in the map.

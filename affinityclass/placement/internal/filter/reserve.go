@@ -1,9 +1,22 @@
 package filter
 
 import (
+	"slices"
+
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
+
+// MayReserve reports whether Reserve may bind a claim of the Pod, on any node.
+func MayReserve(c *cluster.Cycle) bool {
+	return len(c.Pod.Claims) > 0 || slices.ContainsFunc(c.Pod.Volumes, func(v podinfo.Volume) bool {
+		if v.Disk != nil {
+			return false
+		}
+		claim := c.Claim(&v)
+		return v.Ephemeral || claim != nil && !isBound(claim)
+	})
+}
 
 // Reserve binds the Pod's pending volume and device claims on the given node, so that later
 // Pods see them as taken. It records the bindings by replacing o.Storage. The node is not checked, so a claim
