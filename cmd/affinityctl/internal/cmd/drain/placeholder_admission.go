@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -15,7 +15,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
@@ -33,14 +32,15 @@ type trial struct {
 // capacity for the Pods that a drain evicts. AdmitPlaceholder overwrites *placeholder with its best variant, so that
 // the printed manifest names the class.
 func (p *Predictor) AdmitPlaceholder(placeholder *corev1.Pod) (*placement.Request, error) {
-	best, err := p.findBestVariant(placeholder)
+	choices := p.newVariants(placeholder)
+	best, err := p.findBestVariant(placeholder, placeholder.Namespace, choices)
 	if err != nil {
 		return nil, err
 	}
 
 	if best.problem != "" {
 		// The webhook's own fixes, such as a grant, would change the policy for good for the sake of a temporary Pod.
-		other := p.findUsableNamespace(placeholder)
+		other := p.findUsableNamespace(placeholder, choices)
 		fix := "use -n " + other
 		if other == "" {
 			fix = "choose another namespace with -n"
@@ -60,61 +60,72 @@ func (p *Predictor) DeniedPlaceholderNote(denial string) summary.Note {
 	return p.deniedPlaceholders[denial]
 }
 
-// findUsableNamespace returns a namespace of the evicted Pods that admits a denied placeholder, or "".
-func (p *Predictor) findUsableNamespace(placeholder *corev1.Pod) string {
-	namespaces := sets.New(output.MapSlice(p.evicted, (*corev1.Pod).GetNamespace)...)
-	for _, namespace := range sets.List(namespaces) {
-		moved := placeholder.DeepCopy()
-		moved.Namespace = namespace
-		if best, err := p.findBestVariant(moved); err == nil && best.problem == "" {
-			return namespace
-		}
-	}
-	return ""
+// variants holds the ways to make a placeholder name a class. They do not depend on its namespace.
+type variants struct {
+	usefulNodes []*corev1.Node
+	inClass     func() []variant // in the order of the classes; most placeholders need none
 }
 
-// findBestVariant returns the usable variant of a placeholder that keeps the most of its nodes. If there is none, it
-// returns the placeholder itself.
+type variant struct {
+	pod   *corev1.Pod
+	nodes int // how many of the useful nodes it selects; admission can only lower that
+}
+
+func (p *Predictor) newVariants(placeholder *corev1.Pod) *variants {
+	usefulNodes := findUsefulNodes(placeholder, p.nodes())
+	build := func() (all []variant) {
+		for _, class := range p.classes() {
+			if pod := inClass(placeholder, class); pod != nil {
+				all = append(all, variant{pod: pod, nodes: len(matchingNodes(pod, usefulNodes))})
+			}
+		}
+		return all
+	}
+	return &variants{usefulNodes: usefulNodes, inClass: sync.OnceValue(build)}
+}
+
+// findBestVariant returns the usable variant of a placeholder that keeps the most of its nodes in a namespace. If there
+// is none, it returns the placeholder itself.
 //
 // In a governed namespace, the default class could send the placeholder to nodes that are useless to the evicted
 // Pods, and the namespace's allowed classes could deny it. Each variant therefore names another class.
-func (p *Predictor) findBestVariant(placeholder *corev1.Pod) (trial, error) {
-	best, err := p.tryVariant(placeholder, placeholder)
-	if _, governed := p.state.Policy().Namespace(placeholder.Namespace); err != nil || !governed {
+func (p *Predictor) findBestVariant(placeholder *corev1.Pod, namespace string, choices *variants) (trial, error) {
+	best, err := p.tryVariant(placeholder, placeholder, namespace)
+	if _, governed := p.state.Policy().Namespace(namespace); err != nil || !governed {
 		return best, err
 	}
 
-	usefulNodes := findUsefulNodes(placeholder, state.Objects[*corev1.Node](p.state, state.Node))
 	score := func(t trial) int {
 		if t.problem != "" {
 			return 0
 		}
-		return len(matchingNodes(t.request.Pod, usefulNodes))
+		return len(matchingNodes(t.request.Pod, choices.usefulNodes))
+	}
+	bestScore := score(best)
+	if bestScore == len(choices.usefulNodes) {
+		return best, nil
 	}
 
-	for _, class := range state.Objects[*v1alpha1.AffinityClass](p.state, state.AffinityClass) {
-		if score(best) == len(usefulNodes) {
-			break
-		}
-
-		variant := inClass(placeholder, class)
-		if variant == nil {
+	for _, variant := range choices.inClass() {
+		if variant.nodes <= bestScore {
 			continue
 		}
-		tried, err := p.tryVariant(placeholder, variant)
+		tried, err := p.tryVariant(placeholder, variant.pod, namespace)
 		if err != nil {
 			return trial{}, err
 		}
-		if score(tried) > score(best) {
-			best = tried
+		if triedScore := score(tried); triedScore > bestScore {
+			best, bestScore = tried, triedScore
 		}
 	}
 	return best, nil
 }
 
-// tryVariant passes a variant of a placeholder through admission.
-func (p *Predictor) tryVariant(original, variant *corev1.Pod) (trial, error) {
-	request, err := p.model.Request(variant.DeepCopy())
+// tryVariant passes a variant of a placeholder through admission in a namespace.
+func (p *Predictor) tryVariant(original, variant *corev1.Pod, namespace string) (trial, error) {
+	sent := variant.DeepCopy()
+	sent.Namespace = namespace
+	request, err := p.model.Request(sent)
 	if err != nil {
 		return trial{}, err
 	}
@@ -130,20 +141,26 @@ func (p *Predictor) tryVariant(original, variant *corev1.Pod) (trial, error) {
 
 // inClass returns a copy of the Pod that names the class and satisfies it without injection, or nil
 // if that is impossible.
-func inClass(pod *corev1.Pod, class *v1alpha1.AffinityClass) *corev1.Pod {
-	compiled, err := affinityclass.Compile(class)
-	if err != nil {
-		return nil
-	}
-	injection, err := affinityclass.Inject(pod, compiled)
+func inClass(pod *corev1.Pod, class *affinityclass.Class) *corev1.Pod {
+	injection, err := affinityclass.Inject(pod, class)
 	if err != nil {
 		return nil
 	}
 
 	pod = pod.DeepCopy()
 	injection.Apply(pod)
-	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, policy.ClassAnnotation, class.Name)
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, policy.ClassAnnotation, class.Name())
 	return pod
+}
+
+// compileClasses returns the valid classes of a cluster.
+func compileClasses(read *state.State) (classes []*affinityclass.Class) {
+	for _, class := range state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass) {
+		if compiled, err := affinityclass.Compile(class); err == nil {
+			classes = append(classes, compiled)
+		}
+	}
+	return classes
 }
 
 // findUsefulNodes returns the nodes that a placeholder selects and tolerates. If a taint closes all that it selects,

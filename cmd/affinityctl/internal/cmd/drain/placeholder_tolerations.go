@@ -8,7 +8,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
-	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 )
 
@@ -41,7 +40,7 @@ func (p *Predictor) findExtraTaint(original, admitted *corev1.Pod) *corev1.Taint
 func (p *Predictor) taintsOpenedBy(toleration corev1.Toleration, pod *corev1.Pod) (opened []corev1.Taint) {
 	isMatched := func(taint corev1.Taint) bool { return taints.IsTolerated(&taint, toleration) }
 	var tainted []*corev1.Node
-	for _, node := range state.Objects[*corev1.Node](p.state, state.Node) {
+	for _, node := range p.nodes() {
 		if slices.ContainsFunc(lastingTaints(node), isMatched) {
 			tainted = append(tainted, node)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -36,8 +37,13 @@ type Predictor struct {
 	model   *source.PodModel
 	owners  *disruption.Owners
 	evicted []*corev1.Pod
-	absent  sets.Set[string] // controllers that were not found
-	errors  sets.Set[string] // why some replacements could not be predicted
+	// These lists are built on first use, and serve all placeholders.
+	nodes      func() []*corev1.Node
+	classes    func() []*affinityclass.Class
+	namespaces func() []string // of the evicted Pods, sorted
+
+	absent sets.Set[string] // controllers that were not found
+	errors sets.Set[string] // why some replacements could not be predicted
 	// These hold the notes on what admission did. A note is uncertain if some input of its replacement was not read.
 	uncertainNotes, certainNotes []string
 	remarks                      []string                // for the Summary, besides those on admission
@@ -70,6 +76,10 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 		errors:       sets.New[string](),
 
 		deniedPlaceholders: map[string]summary.Note{},
+
+		nodes:      sync.OnceValue(func() []*corev1.Node { return state.Objects[*corev1.Node](read, state.Node) }),
+		classes:    sync.OnceValue(func() []*affinityclass.Class { return compileClasses(read) }),
+		namespaces: sync.OnceValue(func() []string { return sets.List(sets.New(output.MapSlice(evicted, (*corev1.Pod).GetNamespace)...)) }),
 	}
 
 	autoscalers := readAutoscalers(ctx, src, snapshot)
