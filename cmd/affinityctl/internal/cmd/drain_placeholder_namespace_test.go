@@ -1,0 +1,62 @@
+package cmd_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+)
+
+// reservedPool has two nodes that a class reserves for the namespace z-granted, which runs a Pod on n1.
+var reservedPool = `
+{apiVersion: v1, kind: Node, metadata: {name: n1, labels: {pool: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}, status: {allocatable: {cpu: "4", pods: "110"}}}
+---
+{apiVersion: v1, kind: Node, metadata: {name: n2, labels: {pool: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}, status: {allocatable: {cpu: "4", pods: "110"}}}
+---
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: gpu}, spec: {nodeSelector: {pool: gpu},
+  tolerations: [{key: gpu, operator: Exists}], exclusive: {taints: [{key: gpu, effect: NoSchedule}], namespaces: [z-granted]}}}
+---
+` + namespace("default", denying, "") + onReservedNode("z-granted", denying, "")
+
+// onReservedNode returns a namespace with a Pod on n1.
+func onReservedNode(name, labels, annotations string) string {
+	return namespace(name, labels, annotations) + "{apiVersion: v1, kind: Pod, metadata: {name: job, namespace: " + name +
+		"}, spec: {nodeName: n1, nodeSelector: {pool: gpu}, tolerations: [{key: gpu, operator: Exists}], " + cpu("10m") + "}}\n---\n"
+}
+
+// The search skips the namespaces that are certain to be denied. It must not skip one that admission would accept.
+func TestPlaceholder_SuggestsFirstUsableNamespace(t *testing.T) {
+	const warning, reservedNodes = "affinity.cozystack.io/enforce: warn", "--reserved-nodes=deny"
+	for name, test := range map[string]struct {
+		labels, annotations, flag, want string
+	}{
+		"deny mode":                       {labels: denying, want: "z-granted"},
+		"warn mode":                       {labels: warning, want: "team"},
+		"not governed":                    {want: "team"},
+		"warn mode with reserved nodes":   {labels: warning, flag: reservedNodes, want: "z-granted"},
+		"audit mode with reserved nodes":  {labels: "affinity.cozystack.io/enforce: audit", flag: reservedNodes, want: "z-granted"},
+		"not governed, but kept off them": {flag: reservedNodes, want: "z-granted"},
+		"granted by its allowed classes":  {labels: denying, annotations: "affinity.cozystack.io/allowed-classes: gpu", want: "team"},
+	} {
+		args := append([]string{"drain", "n1", "--snapshot", "-", "-o", "json"}, strings.Fields(test.flag)...)
+		_, out, errs := clitest.Invoke(t, reservedPool+onReservedNode("team", test.labels, test.annotations), args...)
+		if !strings.Contains(out, "to reserve capacity, use -n "+test.want) {
+			t.Errorf("%s: the report does not suggest the namespace %s:\n%s%s", name, test.want, out, errs)
+		}
+	}
+}
+
+func TestPlaceholder_IsNotAdmittedInEveryNamespace(t *testing.T) {
+	snapshot := reservedPool
+	for i := range 100 {
+		snapshot += onReservedNode(fmt.Sprint("team-", i), denying, "")
+	}
+	allocations := func(namespace string) float64 {
+		return testing.AllocsPerRun(1, func() { clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-", "-n", namespace) })
+	}
+
+	if admitted, denied := allocations("z-granted"), allocations("default"); denied > 1.1*admitted {
+		t.Errorf("a drain takes %.0f allocations if its placeholder is denied, and %.0f otherwise", denied, admitted)
+	}
+}
