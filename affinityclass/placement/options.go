@@ -38,16 +38,16 @@ type Options struct {
 	// Preempt makes Rank evict Pods of a lower priority for a Pod that finds no node, as kube-scheduler does. The
 	// preview lists them in Victims.
 	Preempt bool
-	// NodeMatches, if not nil, is a cache that speeds up many calls on one snapshot. They must not run concurrently.
-	NodeMatches *NodeMatches
+	// Cache, if not nil, speeds up many calls on one snapshot. They must not run concurrently.
+	Cache *Cache
 }
 
-// NodeMatches caches which nodes satisfy a nodeSelector and required node affinity. The zero value is an empty cache.
-type NodeMatches = cluster.NodeMatches
+// Cache holds indexes of a snapshot that pay off only if many Pods are placed. The zero value is empty.
+type Cache = cluster.Cache
 
 func (o Options) overlay(s *Snapshot) *cluster.Overlay {
 	overlay := o.configure(s.NewOverlay(o.Limit))
-	overlay.NodeMatches = o.NodeMatches
+	overlay.Cache = o.Cache
 	return overlay
 }
 

@@ -52,7 +52,7 @@ type Cycle struct {
 	usePodTotal   bool // Others can return the node's Pod total unchanged
 	topologyCache map[string]*Topology
 	neighbours    *Neighbours // binary affinity neighbours, loaded on first use
-	matches       []match     // from Overlay.NodeMatches; nil if nothing is cached
+	matches       []match     // from Overlay.Cache; nil if nothing is cached
 	namelessNode  *v1.Node    // see testNodeConstraints
 }
 
@@ -76,7 +76,10 @@ func (o *Overlay) NewCycle(r *podinfo.PodInfo, termsNamespace string) *Cycle {
 		unread:         map[ObjectKind]bool{},
 		unmodelled:     map[string]bool{},
 		topologyCache:  map[string]*Topology{},
-		matches:        o.NodeMatches.of(o.Snapshot, r),
+	}
+	o.Cache.use(o.Snapshot)
+	if o.hasSnapshotLabels() {
+		c.matches = o.Cache.matchesOf(r)
 	}
 	// A node's Pod total needs no correction unless the request is a Machine or may replace an existing Pod.
 	c.usePodTotal = r.Kind == podinfo.Pod && c.Self == nil && !isDaemonPod(r)

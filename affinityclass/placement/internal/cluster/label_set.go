@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"iter"
 	"slices"
 	"strings"
 )
@@ -25,15 +26,26 @@ func newLabelSet(of map[string]string) labelSet {
 
 // Lookup returns a label's value and whether the label exists.
 func (l labelSet) Lookup(key string) (string, bool) {
-	for rest := string(l); rest != ""; {
-		var name, value string
-		name, rest, _ = strings.Cut(rest, "\x00")
-		value, rest, _ = strings.Cut(rest, "\x00")
+	for name, value := range l.all() {
 		if name == key {
 			return value, true
 		}
 	}
 	return "", false
+}
+
+// all yields the keys and their values.
+func (l labelSet) all() iter.Seq2[string, string] {
+	return func(yield func(string, string) bool) {
+		for rest := string(l); rest != ""; {
+			var key, value string
+			key, rest, _ = strings.Cut(rest, "\x00")
+			value, rest, _ = strings.Cut(rest, "\x00")
+			if !yield(key, value) {
+				return
+			}
+		}
+	}
 }
 
 // Has reports whether the label exists.

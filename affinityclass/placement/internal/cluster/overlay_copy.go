@@ -32,6 +32,7 @@ func Clone(o *Overlay) *Overlay {
 		bySlot:      cloneLists(o.added.bySlot),
 		terms:       cloneLists(o.added.terms),
 	}
+	clone.added.resetIndexes()
 	if o.nodeIndex == o.Snapshot.nodeIndex {
 		return clone
 	}

@@ -84,8 +84,12 @@ func (p *Placed) MatchedByAll(terms []*podinfo.Term) bool {
 }
 
 // Refusing returns p's required anti-affinity terms that match a Pod with the given namespace and
-// labels. p.Extra must not be nil.
+// labels.
 func (p *Placed) Refusing(in *namespace, of labels.Labels) []*podinfo.Term {
+	if p.Extra == nil {
+		return nil
+	}
+
 	var terms []*podinfo.Term
 	for _, t := range p.Extra.Terms {
 		if t.Refuses() && t.Matches(&in.Namespace, of) {

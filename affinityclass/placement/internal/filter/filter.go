@@ -94,6 +94,17 @@ func Plugins(c *cluster.Cycle) []Row {
 	return rows
 }
 
+// ExtensionsOf returns the plugins whose PreFilter depends on other Pods.
+func ExtensionsOf(rows []Row) []PreFilterExtensions {
+	extensions := make([]PreFilterExtensions, 0, 4)
+	for _, row := range rows {
+		if extension, ok := row.Plugin.(PreFilterExtensions); ok {
+			extensions = append(extensions, extension)
+		}
+	}
+	return extensions
+}
+
 // machinePlugins returns the filters for a Kairon Machine (a virtual machine).
 func machinePlugins(c *cluster.Cycle) []Row {
 	rows := []Row{
