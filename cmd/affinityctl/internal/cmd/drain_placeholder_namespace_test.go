@@ -8,8 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-// reservedPool has two nodes that a class reserves for the namespace z-granted, which runs a Pod on n1.
-var reservedPool = `
+// reservedGPUs has two nodes that a class reserves for the namespace z-granted, which runs a Pod on n1.
+var reservedGPUs = `
 {apiVersion: v1, kind: Node, metadata: {name: n1, labels: {pool: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}, status: {allocatable: {cpu: "4", pods: "110"}}}
 ---
 {apiVersion: v1, kind: Node, metadata: {name: n2, labels: {pool: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}, status: {allocatable: {cpu: "4", pods: "110"}}}
@@ -17,10 +17,10 @@ var reservedPool = `
 {apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: gpu}, spec: {nodeSelector: {pool: gpu},
   tolerations: [{key: gpu, operator: Exists}], exclusive: {taints: [{key: gpu, effect: NoSchedule}], namespaces: [z-granted]}}}
 ---
-` + namespace("default", denying, "") + onReservedNode("z-granted", denying, "")
+` + namespace("default", denying, "") + gpuUser("z-granted", denying, "")
 
-// onReservedNode returns a namespace with a Pod on n1.
-func onReservedNode(name, labels, annotations string) string {
+// gpuUser returns a namespace with a Pod on n1.
+func gpuUser(name, labels, annotations string) string {
 	return namespace(name, labels, annotations) + "{apiVersion: v1, kind: Pod, metadata: {name: job, namespace: " + name +
 		"}, spec: {nodeName: n1, nodeSelector: {pool: gpu}, tolerations: [{key: gpu, operator: Exists}], " + cpu("10m") + "}}\n---\n"
 }
@@ -40,7 +40,7 @@ func TestPlaceholder_SuggestsFirstUsableNamespace(t *testing.T) {
 		"granted by its allowed classes":  {labels: denying, annotations: "affinity.cozystack.io/allowed-classes: gpu", want: "team"},
 	} {
 		args := append([]string{"drain", "n1", "--snapshot", "-", "-o", "json"}, strings.Fields(test.flag)...)
-		_, out, errs := clitest.Invoke(t, reservedPool+onReservedNode("team", test.labels, test.annotations), args...)
+		_, out, errs := clitest.Invoke(t, reservedGPUs+gpuUser("team", test.labels, test.annotations), args...)
 		if !strings.Contains(out, "to reserve capacity, use -n "+test.want) {
 			t.Errorf("%s: the report does not suggest the namespace %s:\n%s%s", name, test.want, out, errs)
 		}
@@ -48,9 +48,9 @@ func TestPlaceholder_SuggestsFirstUsableNamespace(t *testing.T) {
 }
 
 func TestPlaceholder_IsNotAdmittedInEveryNamespace(t *testing.T) {
-	snapshot := reservedPool
+	snapshot := reservedGPUs
 	for i := range 100 {
-		snapshot += onReservedNode(fmt.Sprint("team-", i), denying, "")
+		snapshot += gpuUser(fmt.Sprint("team-", i), denying, "")
 	}
 	allocations := func(namespace string) float64 {
 		return testing.AllocsPerRun(1, func() { clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-", "-n", namespace) })
