@@ -47,16 +47,21 @@ func TestPlaceholder_SuggestsFirstUsableNamespace(t *testing.T) {
 	}
 }
 
-func TestPlaceholder_IsNotAdmittedInEveryNamespace(t *testing.T) {
-	snapshot := reservedGPUs
-	for i := range 100 {
-		snapshot += gpuUser(fmt.Sprint("team-", i), denying, "")
-	}
-	allocations := func(namespace string) float64 {
-		return testing.AllocsPerRun(1, func() { clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-", "-n", namespace) })
+// A maintenance can evict the Pods of thousands of namespaces. A trial of admission allocates hundreds of times, so
+// the cost of a denial shows how many namespaces were tried.
+func TestMaintain_DoesNotTryPlaceholderInEveryNamespace(t *testing.T) {
+	costOfDenial := func(namespaces int) float64 {
+		snapshot := reservedGPUs
+		for i := range namespaces {
+			snapshot += gpuUser(fmt.Sprint("team-", i), denying, "")
+		}
+		allocations := func(namespace string) float64 {
+			return testing.AllocsPerRun(1, func() { clitest.Invoke(t, snapshot, "maintain", "n1", "--snapshot", "-", "-n", namespace) })
+		}
+		return allocations("default") - allocations("z-granted")
 	}
 
-	if admitted, denied := allocations("z-granted"), allocations("default"); denied > 1.1*admitted {
-		t.Errorf("a drain takes %.0f allocations if its placeholder is denied, and %.0f otherwise", denied, admitted)
+	if few, many := costOfDenial(10), costOfDenial(100); many > 2*few {
+		t.Errorf("a denied placeholder takes %.0f more allocations with 10 namespaces, and %.0f with 100", few, many)
 	}
 }

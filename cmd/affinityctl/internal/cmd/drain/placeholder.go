@@ -12,7 +12,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -110,7 +109,7 @@ func (r *PlaceholderOptions) checkPriorityClass(read *state.State) error {
 func classesRequireWholeNode(read *state.State, node *corev1.Node) (whole bool, wholeNodeClasses []string, notes []summary.Note) {
 	var others []string
 	for _, class := range state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass) {
-		if compiled, err := affinityclass.Compile(class); err != nil || !compiled.Has(node) {
+		if compiled, err := read.Policy().Class(class.Name); err != nil || !compiled.Has(node) {
 			continue
 		}
 		if class.Spec.Surge.WholeNodeReservation {
@@ -130,10 +129,8 @@ func classesRequireWholeNode(read *state.State, node *corev1.Node) (whole bool, 
 // ClassSelectors returns a function that maps a Pod to the node selector of the class in its label.
 func ClassSelectors(read *state.State) func(*corev1.Pod) *corev1.NodeSelector {
 	selectors := map[string]*corev1.NodeSelector{}
-	for _, class := range state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass) {
-		if compiled, err := affinityclass.Compile(class); err == nil {
-			selectors[class.Name] = compiled.Scheduling().NodeAffinity.Required
-		}
+	for _, class := range validClasses(read) {
+		selectors[class.Name()] = class.Scheduling().NodeAffinity.Required
 	}
 	return func(pod *corev1.Pod) *corev1.NodeSelector { return selectors[pod.Labels[policy.ClassLabel]] }
 }

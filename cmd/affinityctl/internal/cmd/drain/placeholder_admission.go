@@ -14,7 +14,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
@@ -74,7 +73,7 @@ type variant struct {
 func (p *Predictor) newVariants(placeholder *corev1.Pod) *variants {
 	usefulNodes := findUsefulNodes(placeholder, p.nodes())
 	build := func() (all []variant) {
-		for _, class := range p.classes() {
+		for _, class := range validClasses(p.state) {
 			if pod := inClass(placeholder, class); pod != nil {
 				all = append(all, variant{pod: pod, nodes: len(matchingNodes(pod, usefulNodes))})
 			}
@@ -153,11 +152,12 @@ func inClass(pod *corev1.Pod, class *affinityclass.Class) *corev1.Pod {
 	return pod
 }
 
-// compileClasses returns the valid classes of a cluster.
-func compileClasses(read *state.State) (classes []*affinityclass.Class) {
-	for _, class := range state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass) {
-		if compiled, err := affinityclass.Compile(class); err == nil {
-			classes = append(classes, compiled)
+// validClasses returns the valid classes of a cluster, sorted by name.
+func validClasses(read *state.State) (classes []*affinityclass.Class) {
+	policies := read.Policy()
+	for _, name := range policies.Names() {
+		if class, err := policies.Class(name); err == nil {
+			classes = append(classes, class)
 		}
 	}
 	return classes

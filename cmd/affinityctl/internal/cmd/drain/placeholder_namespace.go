@@ -4,11 +4,13 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // This file finds another namespace for a placeholder that admission denies.
@@ -19,11 +21,11 @@ func (p *Predictor) findUsableNamespace(placeholder *corev1.Pod, choices *varian
 	// the placeholder through admission in each of the others would take longer than the plan.
 	reserved := p.findConfiningClasses(placeholder)
 	for _, namespace := range p.namespaces() {
-		if slices.ContainsFunc(reserved, func(class *affinityclass.Class) bool { return p.isKeptOff(namespace, class) }) {
+		if slices.ContainsFunc(reserved, namespace.isKeptOff) {
 			continue
 		}
-		if best, err := p.findBestVariant(placeholder, namespace, choices); err == nil && best.problem == "" {
-			return namespace
+		if best, err := p.findBestVariant(placeholder, namespace.name, choices); err == nil && best.problem == "" {
+			return namespace.name
 		}
 	}
 	return ""
@@ -41,24 +43,34 @@ func (p *Predictor) findConfiningClasses(pod *corev1.Pod) (classes []*affinitycl
 	return classes
 }
 
-// isKeptOff reports whether a namespace is certain to be denied the nodes of an exclusive class. In doubt it returns
-// false, and admission decides.
-func (p *Predictor) isKeptOff(name string, class *affinityclass.Class) bool {
-	policies, scope := p.state.Policy(), p.state.Options().Scope
-	namespace, found := state.Object[*corev1.Namespace](p.state, state.Namespace, client.ObjectKey{Name: name})
-	if !found || scope.Excludes(name, namespace.Labels) {
-		return false
+// otherNamespace is a namespace of the evicted Pods.
+type otherNamespace struct {
+	name    string
+	tenancy *policy.Tenancy
+	// needsGrant is true if its Pods are certain to be denied reserved nodes without a grant. In doubt it is false, and
+	// admission decides.
+	needsGrant bool
+}
+
+func (n *otherNamespace) isKeptOff(class *affinityclass.Class) bool {
+	return n.needsGrant && !n.tenancy.Entitles(class.Name()) && !class.Grants(n.name)
+}
+
+// listNamespaces returns the namespaces of the Pods, sorted by name.
+func listNamespaces(read *state.State, pods []*corev1.Pod) (all []*otherNamespace) {
+	policies, scope := read.Policy(), read.Options().Scope
+	for _, name := range sets.List(sets.New(output.MapSlice(pods, (*corev1.Pod).GetNamespace)...)) {
+		object, found := state.Object[*corev1.Namespace](read, state.Namespace, client.ObjectKey{Name: name})
+		settings, _ := policies.Namespace(name)
+		isEnforced := found && !scope.Excludes(name, object.Labels) && (settings.Mode == policy.Deny || scope.ReservedNodes == policy.Deny)
+
+		// An exemption for all namespaces does not count, because it has not helped in the placeholder's own.
+		mayBeExempt := slices.ContainsFunc(policies.Exemptions(), func(e *affinityclass.Exemption) bool {
+			return slices.Contains(e.Spec().Namespaces, name)
+		})
+
+		tenancy := policies.Tenancy(name)
+		all = append(all, &otherNamespace{name: name, tenancy: tenancy, needsGrant: isEnforced && !mayBeExempt && !tenancy.Missing})
 	}
-
-	settings, _ := policies.Namespace(name)
-	isEnforced := settings.Mode == policy.Deny || scope.ReservedNodes == policy.Deny
-
-	tenancy := policies.Tenancy(name)
-	mayHaveGrant := class.Grants(name) || tenancy.Entitles(class.Name()) || tenancy.Missing
-
-	// An exemption for all namespaces does not count, because it has not helped in the placeholder's own.
-	mayBeExempt := slices.ContainsFunc(policies.Exemptions(), func(e *affinityclass.Exemption) bool {
-		return slices.Contains(e.Spec().Namespaces, name)
-	})
-	return isEnforced && !mayHaveGrant && !mayBeExempt
+	return all
 }

@@ -39,8 +39,7 @@ type Predictor struct {
 	evicted []*corev1.Pod
 	// These lists are built on first use, and serve all placeholders.
 	nodes      func() []*corev1.Node
-	classes    func() []*affinityclass.Class
-	namespaces func() []string // of the evicted Pods, sorted
+	namespaces func() []*otherNamespace
 
 	absent sets.Set[string] // controllers that were not found
 	errors sets.Set[string] // why some replacements could not be predicted
@@ -78,8 +77,7 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 		deniedPlaceholders: map[string]summary.Note{},
 
 		nodes:      sync.OnceValue(func() []*corev1.Node { return state.Objects[*corev1.Node](read, state.Node) }),
-		classes:    sync.OnceValue(func() []*affinityclass.Class { return compileClasses(read) }),
-		namespaces: sync.OnceValue(func() []string { return sets.List(sets.New(output.MapSlice(evicted, (*corev1.Pod).GetNamespace)...)) }),
+		namespaces: sync.OnceValue(func() []*otherNamespace { return listNamespaces(read, evicted) }),
 	}
 
 	autoscalers := readAutoscalers(ctx, src, snapshot)
