@@ -23,10 +23,7 @@ import (
 // This file generates the workloads of a cluster with a given shape, and does the work of the controllers, the webhook
 // and the scheduler for them.
 
-const (
-	agentCPU = 50 // millicores
-	revision = "7c9"
-)
+const agentCPU = 50 // millicores
 
 // shapedWorkload is a workload that has yet to be stored. Its Deployment also serves as the source for a StatefulSet.
 type shapedWorkload struct {
@@ -214,6 +211,8 @@ func (c *shapedCluster) addWorkload(w *shapedWorkload) error {
 func (c *shapedCluster) addControllers(w *shapedWorkload, isStateful bool, ready int32) (top, owner client.Object, template *corev1.PodTemplateSpec) {
 	count := *w.Spec.Replicas
 	template = w.Spec.Template.DeepCopy()
+	// The hash of a real template differs between workloads, and the default spread constraints select Pods by it.
+	revision := fmt.Sprintf("%x", len(c.objects))
 	if isStateful {
 		template.Labels[appsv1.ControllerRevisionHashLabelKey] = revision
 		set := &appsv1.StatefulSet{
