@@ -18,7 +18,7 @@ var occupancyStages = []string{StageHostPorts, "volume_restrictions", StageAntiA
 // arrive, and could go to any of them.
 //
 // Of the options, only Limit and Done apply. If they end the work, the result can have too many nodes.
-func (d *Overlay) Eligible(r *Request, options Options) (names []string) {
+func (d *Overlay) Eligible(r *Request, options Options) []string {
 	o := d.view(options.Limit)
 	o.Done = options.Done
 	c := o.NewCycle(r, v1.NamespaceAll).Vacant()
@@ -39,11 +39,7 @@ func (d *Overlay) Eligible(r *Request, options Options) (names []string) {
 			nodes = kept
 		}
 	}
-
-	for _, n := range nodes {
-		names = append(names, n.Name)
-	}
-	return names
+	return namesOf(nodes)
 }
 
 // rejectsEmptyNode reports whether a filter of a vacant cycle would reject a node even without the Pods on it.

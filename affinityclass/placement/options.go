@@ -21,6 +21,8 @@ type Options struct {
 	Nodes []string
 	// Explain runs every stage on every node and fills Preview.Matrix.
 	Explain bool
+	// Brief leaves Stage.Dropped empty in the preview of a request that finds a node, which is faster in a large cluster.
+	Brief bool
 	// Limit, if not 0, is the maximum number of steps for all requests of one call. A step is
 	// roughly one visit to a node or a scheduled Pod. The preview that exceeds the limit is marked
 	// Cut and later requests are skipped. The extra work of Explain is not counted.

@@ -49,7 +49,12 @@ func buildPreview(o *cluster.Overlay, r *Request, options Options) *Preview {
 	}
 
 	// Filter the nodes. The plugins record in the cycle what they could not read or evaluate.
-	stages, feasible := filter.Run(c, filter.WithQuotas(c), considered, filter.Options{Explain: options.Explain})
+	isBrief := options.Brief && !options.Explain && !r.Binary.Prefers() // annotateBinaryAffinity reads the dropped nodes
+	stages, feasible := filter.Run(c, filter.WithQuotas(c), considered, filter.Options{Explain: options.Explain, SkipReasons: isBrief})
+	if isBrief && len(feasible) == 0 {
+		options.Brief = false
+		return buildPreview(o, r, options)
+	}
 	filter.DoubtMissingDrivers(c, feasible)
 
 	// Collect what the preview does not cover: kinds that were not read, and filters and scores that are not modelled.

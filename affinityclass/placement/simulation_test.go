@@ -414,3 +414,19 @@ func TestOverlay_PlaceOnMissingNodeDoesNothing(t *testing.T) {
 		t.Errorf("got winner %q, want a: %s", p.Winner, p.Aggregate())
 	}
 }
+
+func TestRank_BriefOmitsOnlyDroppedNodes(t *testing.T) {
+	forEachDrainScenario(t, func(d *drainScenario) {
+		o, requests := d.before().Drain("n0", d.keys()), d.requests(t)
+		brief := o.Rank(requests, placement.Options{Brief: true})
+		for i, full := range o.Rank(requests, placement.Options{}) {
+			got := brief[i]
+			if got.Verdict != full.Verdict || !slices.Equal(names(got), names(full)) {
+				t.Errorf("%s: got %s on %v, want %s on %v", got.Object.Name, got.Verdict, names(got), full.Verdict, names(full))
+			}
+			if full.Assumed() == "" && !slices.Equal(got.Reasons(), full.Reasons()) {
+				t.Errorf("%s: got the reasons %q, want %q", got.Object.Name, got.Reasons(), full.Reasons())
+			}
+		}
+	})
+}

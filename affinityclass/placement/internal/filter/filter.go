@@ -184,6 +184,8 @@ type Drop struct {
 type Options struct {
 	// Explain makes every stage evaluate every node. Otherwise a node is evaluated only until its first failure.
 	Explain bool
+	// SkipReasons leaves Stage.Dropped empty, which saves most of the work for a node that fails.
+	SkipReasons bool
 }
 
 // Run passes nodes through the filters and returns the stages and the remaining nodes.
@@ -206,7 +208,9 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, options Option
 		}
 
 		stage := Stage{Name: row.Name}
-		if applies {
+		if applies && options.SkipReasons {
+			remaining = KeepPassing(c, []Row{row}, remaining)
+		} else if applies {
 			remaining, stage.Dropped = partitionNodes(c, row, remaining)
 			c.Spend(len(stage.Dropped) * podinfo.DropSteps)
 			// To explain, replace the list with every node that fails this stage, even if an earlier one dropped it.
@@ -270,6 +274,28 @@ func partitionNodes(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept 
 		return nodes, nil
 	}
 	return append(kept, nodes[uncopied:]...), dropped
+}
+
+// KeepPassing returns the nodes that pass the plugins, without finding out why the others fail. It allocates nothing if
+// all nodes pass.
+func KeepPassing(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo) []*cluster.NodeInfo {
+	c.SkipsReason = true
+	defer func() { c.SkipsReason = false }()
+	fails := func(n *cluster.NodeInfo) bool {
+		return slices.ContainsFunc(rows, func(row Row) bool { return row.Filter(n) != nil })
+	}
+
+	first := slices.IndexFunc(nodes, fails)
+	if first < 0 {
+		return nodes
+	}
+	kept := append(make([]*cluster.NodeInfo, 0, len(nodes)-1), nodes[:first]...)
+	for _, n := range nodes[first+1:] {
+		if !fails(n) {
+			kept = append(kept, n)
+		}
+	}
+	return kept
 }
 
 // FirstFailure returns the reason from the first plugin that drops the node, or nil.
