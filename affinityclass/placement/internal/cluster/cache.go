@@ -20,6 +20,13 @@ type Cache struct {
 	// The Pods of a class have the same node constraints, and a simulation tests them on the same nodes again and again.
 	nodeMatches map[string][]match // by PodInfo.NodeConstraintsKey, and then by node slot
 	namespaces  map[*namespace]*namespaceIndex
+
+	afterPreemption map[nodePriority]Load
+}
+
+type nodePriority struct {
+	slot     int32
+	priority int64
 }
 
 type namespaceIndex struct {
@@ -32,7 +39,8 @@ type namespaceIndex struct {
 // use empties the cache, unless it describes the snapshot as it is now.
 func (c *Cache) use(s *Snapshot) {
 	if c != nil && (c.snapshot != s || c.generation != s.generation) {
-		*c = Cache{snapshot: s, generation: s.generation, nodeMatches: map[string][]match{}, namespaces: map[*namespace]*namespaceIndex{}}
+		*c = Cache{snapshot: s, generation: s.generation}
+		c.nodeMatches, c.namespaces, c.afterPreemption = map[string][]match{}, map[*namespace]*namespaceIndex{}, map[nodePriority]Load{}
 	}
 }
 

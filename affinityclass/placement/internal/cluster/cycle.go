@@ -106,13 +106,16 @@ func (c *Cycle) Others(n *NodeInfo) *Load {
 	return c.sumOthers(n)
 }
 
+// noLoad must not be modified.
+var noLoad Load
+
 // sumOthers is the general case of Others. It adds the node's Machines for a Machine, and subtracts the Pod
 // that the request replaces.
 func (c *Cycle) sumOthers(n *NodeInfo) *Load {
 	self := c.replacedOn(n)
 	switch {
 	case c.Idle:
-		return &Load{}
+		return &noLoad
 	case self == nil && c.Pod.Kind == podinfo.Pod:
 		return &n.pods
 	}

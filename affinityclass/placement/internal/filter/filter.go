@@ -47,7 +47,8 @@ func Plugins(c *cluster.Cycle) []Row {
 		return machinePlugins(c)
 	}
 
-	rows := append(nodePropertyPlugins(),
+	const mostRows = 20 // so that the slice is allocated once
+	rows := append(appendNodePropertyPlugins(make([]Row, 0, mostRows)),
 		Row{StageResources, "NodeResourcesFit", &nodeResourcesFit{}},
 		Row{StageHostPorts, "NodePorts", &nodePorts{}},
 		Row{"volume_restrictions", "VolumeRestrictions", &volumeRestrictions{}},
@@ -131,13 +132,13 @@ func machinePlugins(c *cluster.Cycle) []Row {
 // kubelet repeats the other checks, or fails to start the Pod.
 var onlyScheduler = map[string]bool{StageUnschedulable: true, StageSpread: true, StageAffinity: true, StageAntiAffinity: true}
 
-func nodePropertyPlugins() []Row {
-	return []Row{
-		{StageNodeName, "NodeName", &nodeName{}},
-		{StageUnschedulable, "NodeUnschedulable", &nodeUnschedulable{}},
-		{StageNodeSelector, "NodeAffinity", &nodeAffinity{}},
-		{StageTaints, "TaintToleration", &taintToleration{}},
-	}
+func appendNodePropertyPlugins(rows []Row) []Row {
+	return append(rows,
+		Row{StageNodeName, "NodeName", &nodeName{}},
+		Row{StageUnschedulable, "NodeUnschedulable", &nodeUnschedulable{}},
+		Row{StageNodeSelector, "NodeAffinity", &nodeAffinity{}},
+		Row{StageTaints, "TaintToleration", &taintToleration{}},
+	)
 }
 
 // WithQuotas returns Plugins followed by the quota filter, if a quota applies.
@@ -152,7 +153,7 @@ func WithQuotas(c *cluster.Cycle) []Row {
 // BinaryAffinityPlugins returns the filters on node properties followed by the binary affinity
 // filter.
 func BinaryAffinityPlugins() []Row {
-	return append(nodePropertyPlugins(), Row{StageTags, "", &nodeTags{}})
+	return append(appendNodePropertyPlugins(nil), Row{StageTags, "", &nodeTags{}})
 }
 
 // CapacityPlugins returns the filters that check node capacity, after running their PreFilter.

@@ -33,7 +33,9 @@ func (f *nodeAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	f.Cycle = c
 	f.keys = slices.Sorted(maps.Keys(c.Pod.NodeSelector))
 	f.reasonCache = reasonCache[selectorMismatch]{}
-	f.added = &Reason{Term: "addedAffinity", Rule: "addedAffinity of the scheduler profile not satisfied"}
+	if c.Profile.AddedAffinity != nil {
+		f.added = &Reason{Term: "addedAffinity", Rule: "addedAffinity of the scheduler profile not satisfied"}
+	}
 
 	needsFilter := c.Pod.Selects() || c.Profile.AddedAffinity != nil
 	return needsFilter

@@ -11,9 +11,12 @@ type nodeName struct {
 }
 
 func (f *nodeName) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
+	if c.Pod.NodeName == "" {
+		return false
+	}
 	f.name = c.Pod.NodeName
 	f.reason = &Reason{Term: "nodeName", Rule: "nodeName " + c.Pod.NodeName + " asked"}
-	return f.name != ""
+	return true
 }
 
 func (f *nodeName) Filter(n *cluster.NodeInfo) *Reason {

@@ -13,7 +13,6 @@ import (
 type nodeUnschedulable struct{ reason *Reason }
 
 func (f *nodeUnschedulable) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	f.reason = &Reason{Rule: "node unschedulable", Mend: "uncordon the node"}
 	if c.Pod.Kind != podinfo.Machine && c.Pod.ToleratesCordon() {
 		return false
 	}
@@ -23,6 +22,9 @@ func (f *nodeUnschedulable) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) b
 func (f *nodeUnschedulable) Filter(n *cluster.NodeInfo) *Reason {
 	if !n.Unschedulable {
 		return nil
+	}
+	if f.reason == nil {
+		f.reason = &Reason{Rule: "node unschedulable", Mend: "uncordon the node"}
 	}
 	return f.reason
 }

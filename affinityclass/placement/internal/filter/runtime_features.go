@@ -70,7 +70,7 @@ func (f runtimeFeatures) Filter(n *cluster.NodeInfo) *Reason {
 // only the kubelet makes, the outcome then depends on the scheduler's choice. Only the nodes that the Pod selects and
 // tolerates count.
 func rejectsOnlySome(c *cluster.Cycle, filter func(*cluster.NodeInfo) *Reason, nodes []*cluster.NodeInfo) bool {
-	rows := RunPreFilters(c, nodePropertyPlugins(), nodes)
+	rows := RunPreFilters(c, appendNodePropertyPlugins(nil), nodes)
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n *cluster.NodeInfo) bool { return FirstFailure(rows, n) != nil })
 	return slices.ContainsFunc(nodes, func(n *cluster.NodeInfo) bool { return filter(n) != nil }) &&
 		slices.ContainsFunc(nodes, func(n *cluster.NodeInfo) bool { return filter(n) == nil })

@@ -28,20 +28,33 @@ func (d *Diagnosis) KeepsPlatform(it *admit.Item, class *affinityclass.Class) bo
 	injection, _ := affinityclass.Inject(pod, class) // without constraints, nothing conflicts
 	injection.Apply(pod)
 	suits := suitsPod(d, pod)
-	nodes := slices.DeleteFunc(slices.Clone(d.Cluster.Nodes()), func(node *corev1.Node) bool { return !suits(node) })
 
 	for _, key := range []string{corev1.LabelArchStable, corev1.LabelOSStable} {
 		offered := sets.New[string]()
-		for _, node := range nodes {
-			offered.Insert(node.Labels[key])
+		for value, nodes := range d.nodesByLabel(key) {
+			if value != "" && slices.ContainsFunc(nodes, suits) {
+				offered.Insert(value)
+			}
 		}
 
 		selectsOwn := selected[key] != "" && offered.Has(selected[key])
-		if !selectsOwn && !d.platformsOf(it, key).IsSuperset(offered.Delete("")) {
+		if !selectsOwn && len(offered) > 0 && !d.platformsOf(it, key).IsSuperset(offered) {
 			return false
 		}
 	}
 	return true
+}
+
+// nodesByLabel groups the nodes by the value of a label.
+func (d *Diagnosis) nodesByLabel(key string) map[string][]*corev1.Node {
+	if d.byLabel[key] == nil {
+		groups := map[string][]*corev1.Node{}
+		for _, node := range d.Cluster.Nodes() {
+			groups[node.Labels[key]] = append(groups[node.Labels[key]], node)
+		}
+		d.byLabel[key] = groups
+	}
+	return d.byLabel[key]
 }
 
 // platformsOf returns the values of a label on the nodes where a workload runs. If no Pod runs, it returns the most
@@ -61,9 +74,15 @@ func (d *Diagnosis) platformsOf(it *admit.Item, key string) sets.Set[string] {
 	selectsLabel := strings.Contains(limit.Selector(), key)
 	countsAll := d.Cluster.LacksNodes(limit) && !selectsLabel
 	counts := map[string]int{}
-	for _, node := range d.Cluster.Nodes() {
-		if countsAll || limit.Has(node) {
-			counts[node.Labels[key]]++
+	groups := d.nodesByLabel(key)
+	for value, nodes := range groups {
+		for _, node := range nodes {
+			if countsAll || limit.Has(node) {
+				counts[value]++
+			}
+			if len(groups) == 1 && counts[value] > 0 { // there is nothing to compare
+				break
+			}
 		}
 	}
 	if len(counts) == 0 {

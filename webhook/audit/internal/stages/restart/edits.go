@@ -54,7 +54,7 @@ func (r *run) doubtAboutSidecars(rollout *plan) string {
 	for i := range rollout.steps {
 		rollout.steps[i].newPod.KeepsExtras = true
 	}
-	result, err := r.simulateAlone(rollout, admit.WithPolicy)
+	result, err := r.simulateAlone(rollout, admit.WithPolicy, placement.FullResult)
 	if err != nil || result.Reasons == nil {
 		return ""
 	}
@@ -72,11 +72,11 @@ func (r *run) doubtAboutStrategy(rollout *plan) string {
 	withStoredStrategy := *rollout
 	withStoredStrategy.strategy = stored.Strategy
 
-	after, err := r.simulateAlone(rollout, admit.WithPolicy)
+	after, err := r.simulateAlone(rollout, admit.WithPolicy, placement.FullResult)
 	if err != nil || after.Reasons == nil && after.Unknown == nil {
 		return ""
 	}
-	if before, err := r.simulateAlone(&withStoredStrategy, admit.WithPolicy); err != nil || !isSafe(before) {
+	if before, err := r.simulateAlone(&withStoredStrategy, admit.WithPolicy, placement.FullResult); err != nil || !isSafe(before) {
 		return ""
 	}
 

@@ -50,7 +50,7 @@ func (p planner) isNewcomer(candidate *plan) bool {
 	if isAppliedFromFile := p.Cluster.IsUnsaved(w.Object); isAppliedFromFile {
 		return true
 	}
-	return p.nodesChangeFor(w) && slices.ContainsFunc(candidate.steps, p.runsOnChangedNode)
+	return slices.ContainsFunc(candidate.steps, p.runsOnChangedNode) && p.nodesChangeFor(w)
 }
 
 // planNeighbours returns a plan for the surge Pod of each workload that shares nodes with a newcomer.

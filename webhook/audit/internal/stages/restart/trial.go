@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 )
 
@@ -19,7 +20,7 @@ func (s Simulator) InjectionTrial(source *admit.Item) func(*affinityclass.Inject
 	if len(rollout.steps) == 0 {
 		rollout = planIdle(source)
 	}
-	actual, err := s.simulateAlone(rollout, admit.WithPolicy)
+	actual, err := s.simulateAlone(rollout, admit.WithPolicy, placement.WithoutExceeds)
 	failsAlone := err == nil && actual.Reasons != nil
 
 	return func(injection *affinityclass.Injection) bool {
@@ -45,7 +46,7 @@ func (s Simulator) InjectionTrial(source *admit.Item) func(*affinityclass.Inject
 			}
 		}
 
-		result, err := s.simulateAlone(&changed, admit.WithPolicy)
+		result, err := s.simulateAlone(&changed, admit.WithPolicy, placement.WithoutExceeds)
 		return err == nil && doesBetter(result, actual)
 	}
 }
