@@ -31,7 +31,7 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 
 	// The snapshot that the help describes must carry the server's settings, which govern the namespace default.
 	shell.succeed(`affinityctl help snapshots | sed -n '/^  {/,/^  }/p' | sh -e`)
-	shell.expect(`affinityctl namespaces --snapshot snapshot.yaml | awk '$1 == "default" {print $2}'`, "standard\n")
+	shell.expect(`affinityctl namespaces --snapshot snapshot.json | awk '$1 == "default" {print $2}'`, "standard\n")
 
 	// The uninstall needs a release with a delivered class.
 	requireRecommendedInstallation(t, "docs/guides/charts.md")

@@ -28,12 +28,12 @@ type forecast struct{ verdict, node, blocker string }
 func expectForecast(t *testing.T, node string, want forecast) {
 	t.Helper()
 	help := strings.ReplaceAll(string(program(t, "affinityctl", nil, "help", "snapshots")), "\\\n", "")
-	kinds := strings.Split(regexp.MustCompile(`kubectl get -A -o yaml --show-managed-fields (\S+)`).FindStringSubmatch(help)[1], ",")
+	kinds := strings.Split(regexp.MustCompile(`kubectl get -A -o json --show-managed-fields (\S+)`).FindStringSubmatch(help)[1], ",")
 	if !bytes.Contains(program(t, "kubectl", nil, "get", "crds"), []byte("affinityclasses")) {
 		kinds = slices.DeleteFunc(kinds, func(kind string) bool { return strings.HasPrefix(kind, "affinity") })
 	}
 	checkForecast(t, want, nil, node)
-	checkForecast(t, want, program(t, "kubectl", nil, "get", "-A", "-o", "yaml", strings.Join(kinds, ",")), node, "--snapshot=-")
+	checkForecast(t, want, program(t, "kubectl", nil, "get", "-A", "-o", "json", strings.Join(kinds, ",")), node, "--snapshot=-")
 }
 
 func checkForecast(t *testing.T, want forecast, input []byte, args ...string) {

@@ -80,7 +80,7 @@ func run(t *testing.T, namespaceLabels string, objects []string, applied ...stri
 	}
 
 	c := inventory.NewCluster(st, inventory.Scenario{}, time.Time{})
-	e := evaluate.New(c, review.Files(manifest.NewIndex(documents...)), evaluate.Options{Running: true})
+	e := evaluate.New(c, review.Files(manifest.NewIndex(documents...)), evaluate.Options{Running: true, Options: review.Options{BoundVolumes: boundVolumes}})
 	result, err := admit.Run(t.Context(), e, in)
 	if err != nil {
 		t.Fatal(err)
