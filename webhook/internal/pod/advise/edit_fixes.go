@@ -2,6 +2,8 @@ package advise
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -26,7 +28,10 @@ const requiredInPods = "requiredDuringSchedulingIgnoredDuringExecution"
 // the constraints that the edit adds.
 func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 	leavesReservedNodes := e.outside != nil || len(e.removedTaints) > 0
+	failure, _ := errors.AsType[*affinityclass.InjectionError](e.err)
 	switch {
+	case failure != nil && failure.ClassIsEmpty:
+		return verdict.ByAdmin(fmt.Sprintf("correct the nodeSelector or the nodeSelectorTerms of AffinityClass %q", failure.Class))
 	case e.err != nil:
 		return verdict.ByUser("use fewer or simpler node constraints")
 	case e.blockedBy != nil:
