@@ -2,6 +2,7 @@ package files
 
 import (
 	"bufio"
+	"cmp"
 	"compress/gzip"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 // Source reads manifests from files, directories and standard input.
 type Source struct {
 	Stdin     io.Reader
+	StdinName string // names Stdin in messages; optional
 	Namespace string // the default for objects without a namespace
 	Recursive bool   // also read subdirectories
 	// Directories selects the entries of directories, and reports those that are skipped. It may be nil.
@@ -114,7 +116,7 @@ func (s Source) forEachFile(paths []string, visit func(name string, text io.Read
 
 // openFile calls visit with the display name and the decompressed content of a file or of standard input.
 func (s Source) openFile(file string, visit func(name string, text io.Reader) error) error {
-	name := "standard input"
+	name := cmp.Or(s.StdinName, "standard input")
 	in := s.Stdin
 	if file != stdinPath {
 		opened, err := os.Open(file)

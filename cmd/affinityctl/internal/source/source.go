@@ -44,8 +44,9 @@ type Source struct {
 	documents  []manifest.Document        // the objects of the Files, if isBuffered
 	isBuffered bool                       // see bufferStreams
 
-	Stdin  io.Reader
-	Stderr io.Writer // for warnings and progress
+	Stdin     io.Reader
+	StdinName string    // names Stdin in messages; optional
+	Stderr    io.Writer // for warnings and progress
 }
 
 // New returns a source that reads the cluster of the default kubeconfig, has no input and
@@ -297,7 +298,7 @@ func (s *Source) FileReader(namespace string) files.Source {
 			output.Message(s.Stderr, "note: %s", note)
 		}
 	}}
-	return files.Source{Stdin: s.Stdin, Namespace: namespace, Recursive: s.Recursive, Directories: directories}
+	return files.Source{Stdin: s.Stdin, StdinName: s.StdinName, Namespace: namespace, Recursive: s.Recursive, Directories: directories}
 }
 
 // ManifestReader is like FileReader for objects that are about to be applied. It rejects a directory

@@ -156,16 +156,16 @@ func releasesQuery(namespace string) query {
 	return queryIn(namespace, newRequest("workloads", releases.Run, releases.Options{}))
 }
 
-func releaseFilter(r *http.Request) releases.Filter {
-	return releases.Filter{Class: r.FormValue("class"), Verdict: r.FormValue("verdict"), Node: r.FormValue("node")}
+func releaseFilter(req *viewRequest) releases.Filter {
+	return releases.Filter{Class: req.FormValue("class"), Verdict: req.FormValue("verdict"), Node: req.FormValue("node")}
 }
 
-func queryApplications(r *http.Request) (query, error) {
-	filter := releaseFilter(r)
+func queryApplications(req *viewRequest) (query, error) {
+	filter := releaseFilter(req)
 	if err := filter.Validate(); err != nil {
-		return query{}, &httpError{status: http.StatusBadRequest, why: err.Error()}
+		return query{}, invalidInput("%v", err)
 	}
-	return withFilter(releasesQuery(selectedNamespace(r)), (*releases.Report).Filter, filter), nil
+	return withFilter(releasesQuery(req.namespace()), (*releases.Report).Filter, filter), nil
 }
 
 func fillApplications(req *viewRequest, q query) (any, error) {
@@ -187,7 +187,7 @@ func fillApplications(req *viewRequest, q query) (any, error) {
 	v.Classes = sets.List(classes)
 
 	matches := req.search()
-	filter := releaseFilter(req.Request)
+	filter := releaseFilter(req)
 	filter.Class = "" // it would leave out the workloads that only prefer the class
 	v.Rows = slices.DeleteFunc(workloadRows(&whole, filter), func(row workloadRow) bool {
 		showsClass := selected == "" || slices.Contains(row.shownClasses(), selected)
@@ -257,8 +257,8 @@ func groupFindings(all []releases.ObjectFinding) (groups []findingGroup) {
 	return groups
 }
 
-func queryApplication(r *http.Request) (query, error) {
-	return queryIn(r.PathValue("namespace"), newRequest("workloads", releases.Run, releases.Options{Name: "helmrelease/" + r.PathValue("name")})), nil
+func queryApplication(req *viewRequest) (query, error) {
+	return queryIn(req.PathValue("namespace"), newRequest("workloads", releases.Run, releases.Options{Name: "helmrelease/" + req.PathValue("name")})), nil
 }
 
 func fillApplication(req *viewRequest, q query) (any, error) {

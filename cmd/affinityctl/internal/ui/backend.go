@@ -66,6 +66,7 @@ func (b *SourceBackend) Run(ctx context.Context, user User, request Request) Res
 	src := b.sourceFor(user)
 	src.Namespace = &request.Namespace
 	src.Stdin = strings.NewReader(request.Stdin)
+	src.StdinName = manifestName
 	src.Stderr = &messages
 	src.Cache = b.cache
 

@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"net/http"
 	"slices"
 	"strings"
 
@@ -149,8 +148,8 @@ type classesView struct {
 	Map       zones
 }
 
-func queryClasses(r *http.Request) (query, error) {
-	namespace := selectedNamespace(r)
+func queryClasses(req *viewRequest) (query, error) {
+	namespace := req.namespace()
 	return queryIn(namespace, newRequest("classes", classes.Run, classes.Options{ForNamespace: namespace != ""})), nil
 }
 
@@ -179,9 +178,9 @@ type classView struct {
 	Problems  []string
 }
 
-func queryClass(r *http.Request) (query, error) {
-	namespace := selectedNamespace(r)
-	options := classes.DescribeOptions{Options: classes.Options{ForNamespace: namespace != ""}, Name: r.PathValue("name")}
+func queryClass(req *viewRequest) (query, error) {
+	namespace := req.namespace()
+	options := classes.DescribeOptions{Options: classes.Options{ForNamespace: namespace != ""}, Name: req.PathValue("name")}
 	return queryIn(namespace, newRequest("classes", classes.Describe, options)), nil
 }
 

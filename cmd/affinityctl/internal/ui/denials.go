@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"net/http"
 	"slices"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
@@ -72,7 +71,7 @@ func denialsQuery(namespace string) query {
 	return queryIn(namespace, newRequest("denials", denials.Run, denials.Options{Evaluate: true}))
 }
 
-func queryDenials(r *http.Request) (query, error) { return denialsQuery(selectedNamespace(r)), nil }
+func queryDenials(req *viewRequest) (query, error) { return denialsQuery(req.namespace()), nil }
 
 func fillDenials(req *viewRequest, q query) (any, error) {
 	found, err := read[denials.Report](req, q)

@@ -2,8 +2,6 @@ package ui
 
 import (
 	"cmp"
-	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -38,6 +36,7 @@ type drainView struct {
 	Nodes, Classes []string         // options for the form
 	Before, After  []bar            // the requested resources of the other nodes
 	Plan           *maintain.Report // the result for several nodes, or nil
+	Subject        string           // the nodes of the Plan, which its headline only counts
 	Summary        summary.Summary  // of the drain or the plan
 }
 
@@ -99,44 +98,46 @@ func (v *drainView) Causes() []shownCause {
 func (v *drainView) IsUnmanaged(pod string) bool { return slices.Contains(v.Unmanaged, pod) }
 
 // queryDrain asks for the drain of one node, or for a maintenance plan of several.
-func queryDrain(r *http.Request) (query, error) {
-	parallel, err := strconv.Atoi(cmp.Or(r.FormValue("parallel"), "1"))
-	if err != nil {
-		return query{}, &httpError{status: http.StatusBadRequest, why: fmt.Sprintf("parallel %q is not an integer", r.FormValue("parallel"))}
+func queryDrain(req *viewRequest) (query, error) {
+	parallel, err := strconv.Atoi(cmp.Or(req.FormValue("parallel"), "1"))
+	if err != nil || parallel < 1 {
+		return query{}, invalidInput("parallel %q is not a positive integer", req.FormValue("parallel"))
 	}
 
-	list := func(field string) []string {
-		return strings.FieldsFunc(strings.Join(r.Form[field], ","), func(r rune) bool { return r == ',' || r == ' ' })
-	}
+	list := func(field string) []string { return splitList(strings.Join(req.Form[field], ",")) }
 	names := list("node")
 
 	// The drain of one node uses only the PlaceholderOptions of the plan.
-	plan := maintain.Options{Class: r.FormValue("class"), Rolling: r.FormValue("rolling") != ""}
+	plan := maintain.Options{Class: req.FormValue("class"), Rolling: req.FormValue("rolling") != ""}
 	plan.Parallel = parallel
-	plan.PriorityClass = strings.TrimSpace(r.FormValue("priority-class"))
+	plan.PriorityClass = req.field("priority-class")
 	plan.MaintenanceTaints = list("maintenance-taint")
-	if r.FormValue("whole-node") != "" {
+	if req.FormValue("whole-node") != "" {
 		plan.WholeNode = new(true)
 	}
 
 	// Without a class or a node, the query stays empty and only the form is shown.
 	q := query{large: true}
 	switch {
+	case plan.Class != "" && len(names) > 0:
+		return query{}, invalidInput("Enter either nodes or a class, not both. Clear the nodes, or set the class to none.")
 	case plan.Class != "":
+		q.subject = "All nodes in class " + plan.Class
 		q.Request = newRequest("maintain", maintain.Run, plan)
 	case len(names) > 1:
+		q.subject = "Nodes " + output.Some(names, output.MaxListed)
 		plan.Nodes = names
 		q.Request = newRequest("maintain", maintain.Run, plan)
 	case len(names) == 1:
 		q.Request = newRequest("drain", drain.Run, drain.Options{PlaceholderOptions: plan.PlaceholderOptions, Node: names[0]})
 	}
-	q.Namespace = strings.TrimSpace(r.FormValue("placeholder-namespace"))
+	q.Namespace = req.field("placeholder-namespace")
 	return q, nil
 }
 
 // fillDrain runs the query of queryDrain, and returns the drainView.
 func fillDrain(req *viewRequest, q query) (any, error) {
-	v := &drainView{links: req.links()}
+	v := &drainView{links: req.links(), Subject: q.subject}
 
 	// Run the simulation before reading the node list, because that list may be served stale while it is refreshed.
 	// With an empty form, neither case applies.

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 )
 
@@ -14,6 +15,11 @@ type httpError struct {
 }
 
 func (f *httpError) Error() string { return f.why }
+
+// invalidInput returns the error for a form that is filled in wrongly.
+func invalidInput(format string, args ...any) error {
+	return &httpError{status: http.StatusBadRequest, why: fmt.Sprintf(format, args...)}
+}
 
 // statusOf returns the HTTP status for an error.
 func statusOf(err error) int {

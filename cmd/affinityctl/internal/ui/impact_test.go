@@ -52,8 +52,7 @@ spec: {replicas: 1, template: {spec: {containers: [{name: main, image: db}]}}}
 `
 
 func TestImpact_ShortFormChangesOnlyTheSelector(t *testing.T) {
-	const status = `{allocatable: {cpu: "8", pods: "110"}, conditions: [{type: Ready, status: "True"}]}`
-	handler := serveSnapshot(t, strings.ReplaceAll(twoPools, "$STATUS", status))
+	handler := serveTwoPools(t)
 
 	const narrowed = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, spec: {nodeSelector: {pool: general, disk: ssd}},
   metadata: {name: general, annotations: {affinity.cozystack.io/is-default-class: "true"}}}`

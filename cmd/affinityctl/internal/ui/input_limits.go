@@ -3,12 +3,11 @@ package ui
 import (
 	"bytes"
 	"fmt"
-	"strings"
+	"net/http"
 
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
-	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
 // Limits on a manifest that is submitted to the UI, after YAML aliases are expanded. The commands
@@ -18,6 +17,23 @@ const (
 	maxInputBytes  = 4 << 20
 )
 
+// maxFormBytes limits the size of a request body. The encoding of a form turns one byte into as many as three, and a
+// line break into six.
+const maxFormBytes = 3*maxInputBytes + 1<<20
+
+// checkManifestSize rejects a form whose manifest is too large, even before its aliases are expanded.
+func checkManifestSize(form links) error {
+	if len(form.Has("manifest")) > maxInputBytes {
+		return errManifestTooLarge
+	}
+	return nil
+}
+
+var errManifestTooLarge = &httpError{
+	status: http.StatusRequestEntityTooLarge,
+	why:    fmt.Sprintf("the manifest is larger than %d MiB: use the command line instead", maxInputBytes>>20),
+}
+
 // checkInputLimits rejects a manifest that exceeds the limits, or has a quantity that is expensive to parse.
 // The reader does not decompress, so a compressed manifest fails with a parse error.
 func checkInputLimits(text string) error {
@@ -26,7 +42,7 @@ func checkInputLimits(text string) error {
 	}
 
 	size := 0
-	for d, err := range manifest.NewReader("standard input", strings.NewReader(text), manifest.SplitConcatenated()).All() {
+	for d, err := range readManifest(text) {
 		if err != nil {
 			return err
 		}

@@ -47,7 +47,7 @@ func TestInputLimits_ExpandingManifest(t *testing.T) {
 		text, want string
 	}{
 		{"a node", impact, node, ""},
-		{"gzip", impact, packed.String(), "standard input"},
+		{"gzip", impact, packed.String(), "the manifest: document 1"},
 		{"aliases in many documents", impact, repeated, "expands to more than"},
 		{"many values", impact, "{apiVersion: v1, kind: Node, metadata: {name: a}, spec: {podCIDRs: [a" + strings.Repeat(",a", 40_000) + "]}}", "values"},
 		{"copies", preview, pod(""), ""},

@@ -2,7 +2,6 @@ package ui
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strconv"
 
@@ -117,8 +116,8 @@ func readNodes(req *viewRequest) ([]nodes.Node, []string) {
 	return all.Nodes, nil
 }
 
-func queryNodes(r *http.Request) (query, error) {
-	filter := nodes.Filter{Class: r.FormValue("class"), Taint: r.FormValue("taint"), Selector: r.FormValue("selector"), SortBy: r.FormValue("sort")}
+func queryNodes(req *viewRequest) (query, error) {
+	filter := nodes.Filter{Class: req.FormValue("class"), Taint: req.FormValue("taint"), Selector: req.FormValue("selector"), SortBy: req.FormValue("sort")}
 	return withFilter(nodesQuery(), (*nodes.Report).Filter, filter), nil
 }
 
@@ -156,8 +155,8 @@ type nodeView struct {
 	Notes  []string // why Rows may be incomplete
 }
 
-func queryNode(r *http.Request) (query, error) {
-	return query{Request: newRequest("nodes", nodes.Describe, nodes.DescribeOptions{Name: r.PathValue("name")})}, nil
+func queryNode(req *viewRequest) (query, error) {
+	return query{Request: newRequest("nodes", nodes.Describe, nodes.DescribeOptions{Name: req.PathValue("name")})}, nil
 }
 
 func fillNode(req *viewRequest, q query) (any, error) {

@@ -2,7 +2,6 @@ package ui
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -87,7 +86,7 @@ func statusQuery(namespace string) query {
 
 const statusCommand = "status"
 
-func queryStatus(r *http.Request) (query, error) { return statusQuery(selectedNamespace(r)), nil }
+func queryStatus(req *viewRequest) (query, error) { return statusQuery(req.namespace()), nil }
 
 // evaluated reports whether status read the policy and the workloads. It does not if the server is
 // not installed, or if the policy is unreadable. The report has no field for that: the check "workloads" is

@@ -2,9 +2,7 @@ package ui
 
 import (
 	"cmp"
-	"fmt"
 	"math"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -70,6 +68,7 @@ type cell struct {
 type previewView struct {
 	preview.Report
 	pages
+	Subject   string // the objects that were evaluated
 	Answer    string
 	Rows      []nodeRow
 	More      int // Pods that are not in the table
@@ -110,36 +109,38 @@ func (v *previewView) AnyAdmitted() bool {
 const maxPreviewEvaluations = 100_000
 
 // queryPreview asks where a manifest, or an existing Pod or Machine, could be scheduled.
-func queryPreview(r *http.Request) (query, error) {
+func queryPreview(req *viewRequest) (query, error) {
 	options := preview.Options{Explain: true, Profile: string(placement.KubeScheduler), MaxEvaluations: maxPreviewEvaluations}
-	manifest := r.FormValue("manifest")
-	object := strings.TrimSpace(r.FormValue("object"))
+	hasManifest := req.field("manifest") != ""
+	object := req.field("object")
 
 	var stdin string
 	switch {
+	case object != "" && hasManifest:
+		return query{}, invalidInput("Enter either a manifest or an existing object, not both. Clear one of them.")
 	case object != "":
 		ref, err := source.ParseObjectRef(object)
 		if err != nil {
-			return query{}, &httpError{status: http.StatusBadRequest, why: err.Error()}
+			return query{}, invalidInput("%v", err)
 		}
 		options.Object = &ref
-	case strings.TrimSpace(manifest) != "":
+	case hasManifest:
 		options.Manifests = []string{"-"}
-		stdin = manifest
+		stdin = req.FormValue("manifest")
 	default:
 		return query{}, nil // the form is empty
 	}
 
-	if text := r.FormValue("replicas"); text != "" {
+	if text := req.FormValue("replicas"); text != "" {
 		replicas, err := strconv.Atoi(text)
 		if err != nil {
-			return query{}, &httpError{status: http.StatusBadRequest, why: fmt.Sprintf("replicas %q is not an integer", text)}
+			return query{}, invalidInput("replicas %q is not an integer", text)
 		}
 		options.Replicas = &replicas
 	}
 
 	q := query{Request: newRequest("preview", preview.Run, options), large: true}
-	q.Namespace = selectedNamespace(r)
+	q.Namespace = req.namespace()
 	q.Stdin = stdin
 	return q, nil
 }
@@ -155,6 +156,7 @@ func fillPreview(req *viewRequest, q query) (any, error) {
 		return nil, err
 	}
 	v.Report = report
+	v.Subject = cmp.Or(req.field("object"), describeManifest(q.Stdin))
 	v.Answer = report.Headline()
 
 	// Keep only the Pods. The page shows the conclusion about a whole workload in a separate card.

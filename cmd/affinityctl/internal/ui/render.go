@@ -92,9 +92,27 @@ func contentHash(content template.HTML) string {
 
 // links builds the URLs of a view. All selections are kept in the query string.
 type links struct {
-	at     *url.URL // the URL of the current request
-	access access
-	form   url.Values // the query and the body of a POST
+	at       *url.URL // the URL of the current request
+	access   access
+	form     url.Values // the query and the body of a POST
+	isPosted bool
+}
+
+// IsPosted reports whether the form was too long for the URL.
+func (l links) IsPosted() bool { return l.isPosted }
+
+// Sent reports whether the request has a field, even an empty one.
+func (l links) Sent(name string) bool { return l.form.Has(name) }
+
+// OtherFields returns the fields of the request except the namespace, for a form that must pass them on.
+func (l links) OtherFields() url.Values {
+	fields := url.Values{}
+	for name, values := range l.form {
+		if name != "namespace" {
+			fields[name] = output.MapSlice(values, withoutCarriageReturns)
+		}
+	}
+	return fields
 }
 
 // To returns the path of another view, with the selected namespace.
@@ -143,9 +161,11 @@ func (l links) With(pairs ...string) string {
 	return strings.TrimSuffix(l.at.Path+"?"+query.Encode(), "?")
 }
 
-// Has returns the value of a query parameter or form field, or "" if it is not set. It converts CRLF to LF,
-// because render would display a carriage return as [U+000D].
-func (l links) Has(name string) string { return strings.ReplaceAll(l.form.Get(name), "\r\n", "\n") }
+// Has returns the value of a query parameter or form field, or "" if it is not set.
+func (l links) Has(name string) string { return withoutCarriageReturns(l.form.Get(name)) }
+
+// withoutCarriageReturns converts CRLF to LF, because render would display a carriage return as [U+000D].
+func withoutCarriageReturns(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }
 
 // pages is the pagination state of a list.
 type pages struct {
@@ -157,21 +177,24 @@ type pages struct {
 
 const pageSize = 100
 
-// Before returns the previous page, or 0.
-func (p pages) Before() int { return p.Page - 1 }
+// Pager returns p for the template "pages". In a view that embeds p, the fields of a report could hide those of p.
+func (p pages) Pager() pages { return p }
 
-// After returns the next page, or 0.
-func (p pages) After() int {
+// Previous returns the previous page, or 0.
+func (p pages) Previous() int { return p.Page - 1 }
+
+// Next returns the next page, or 0.
+func (p pages) Next() int {
 	if p.Page == p.Last {
 		return 0
 	}
 	return p.Page + 1
 }
 
-// paginate returns the rows of the page that the URL selects.
+// paginate returns the rows of the page that the request selects.
 func paginate[T any](req *viewRequest, all []T) ([]T, pages) {
 	last := max(1, (len(all)+pageSize-1)/pageSize)
-	page, _ := strconv.Atoi(req.URL.Query().Get("page")) // an invalid number selects the first page
+	page, _ := strconv.Atoi(req.FormValue("page")) // an invalid number selects the first page
 	page = min(max(page, 1), last)
 
 	rows := all[(page-1)*pageSize : min(page*pageSize, len(all))]

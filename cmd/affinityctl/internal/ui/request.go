@@ -34,6 +34,8 @@ type query struct {
 	Request
 	// filter, if set, selects a part of the cached report. It must not modify the report.
 	filter func(output.Report) (output.Report, error)
+	// subject, if set, describes the input for the headline of the page.
+	subject string
 	// live is set for a view that shows the age of its data and refreshes itself.
 	live bool
 	// large is set if a form can send any number of such requests, each with a result as large as

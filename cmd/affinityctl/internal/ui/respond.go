@@ -39,16 +39,24 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 	defer openRequests.forget(req.user, userQueue)
 
 	if err := r.ParseForm(); err != nil {
-		s.writeError(w, r, http.StatusRequestEntityTooLarge, "The request could not be read: "+err.Error())
+		failure := invalidInput("The request could not be read: %v", err)
+		if _, isTooLarge := errors.AsType[*http.MaxBytesError](err); isTooLarge {
+			failure = errManifestTooLarge
+		}
+		s.writeError(w, r, statusOf(failure), failure.Error())
 		return
 	}
-	if wantsJSON {
-		req.writeJSON(w)
+	if err := checkManifestSize(req.links()); err != nil {
+		req.writeFormError(w, err)
 		return
 	}
 
 	if v.namespaced {
 		req.readAccess() // sets req.access, which reports whether the user may read only some namespaces
+	}
+	if wantsJSON {
+		req.writeJSON(w)
+		return
 	}
 	if wantsStream {
 		req.streamUpdates(w)
@@ -62,7 +70,7 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 	}
 
 	// A user who may read only some namespaces must choose one. A POST is not redirected, because it would lose its form.
-	wantsAllNamespaces := selectedNamespace(r) == ""
+	wantsAllNamespaces := req.namespace() == ""
 	if req.access.Limited && wantsAllNamespaces && r.Method == http.MethodGet {
 		req.chooseNamespace(w)
 		return
@@ -78,7 +86,7 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 
 // renderContent runs the view's queries and renders its form and its refreshable content.
 func (req *viewRequest) renderContent() (form, body template.HTML, err error) {
-	q, err := req.view.query(req.Request)
+	q, err := req.view.query(req)
 	if err != nil {
 		return "", "", err
 	}
@@ -117,10 +125,10 @@ func (req *viewRequest) frame(form, body template.HTML) frame {
 
 	// The menu keeps the namespace from the query string. It ignores a namespace in the path, because opening an
 	// application would otherwise narrow all other views to its namespace.
-	namespace := strings.TrimSpace(req.FormValue("namespace"))
+	namespace := req.field("namespace")
 	if req.access.Limited {
 		// This user always needs a namespace, so one in the path counts too.
-		namespace = selectedNamespace(req.Request)
+		namespace = req.namespace()
 	}
 
 	return frame{
@@ -204,7 +212,7 @@ func (req *viewRequest) chooseNamespace(w http.ResponseWriter) {
 
 // writeJSON responds with the same JSON that the command prints with -o json.
 func (req *viewRequest) writeJSON(w http.ResponseWriter) {
-	q, err := req.view.query(req.Request)
+	q, err := req.view.query(req)
 	var report output.Report
 	if err == nil {
 		report, err = req.report(q)

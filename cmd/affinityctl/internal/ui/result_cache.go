@@ -220,7 +220,7 @@ func (r *cachedResult) filteredReport(q query) (output.Report, error) {
 	}
 	report, err := q.filter(r.Report)
 	if err != nil {
-		return nil, &httpError{status: http.StatusBadRequest, why: err.Error()}
+		return nil, invalidInput("%v", err)
 	}
 	return report, nil
 }

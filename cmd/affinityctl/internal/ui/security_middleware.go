@@ -24,9 +24,6 @@ type guard struct {
 // maxCachedTokens limits the size of guard.quotaKeys.
 const maxCachedTokens = 4096
 
-// maxFormBytes limits the size of a request body.
-const maxFormBytes = 1 << 20
-
 // userKey is the context key of the authenticated User.
 type userKey struct{}
 

@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"net/http"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -17,7 +16,7 @@ type tenantsView struct {
 	pages
 }
 
-func queryTenants(*http.Request) (query, error) {
+func queryTenants(*viewRequest) (query, error) {
 	return query{Request: newRequest("tenants", tenants.Run, tenants.Options{})}, nil
 }
 

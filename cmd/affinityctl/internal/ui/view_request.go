@@ -30,10 +30,16 @@ func (s *server) newViewRequest(r *http.Request, v *view) *viewRequest {
 	return &viewRequest{server: s, Request: r, view: v, user: user, at: time.Now()}
 }
 
-// selectedNamespace returns the namespace that a request selects, or "" for all.
-func selectedNamespace(r *http.Request) string {
-	return cmp.Or(r.PathValue("namespace"), strings.TrimSpace(r.FormValue("namespace")))
+// namespace returns the namespace that the request selects, or "" for all.
+func (req *viewRequest) namespace() string {
+	return cmp.Or(req.PathValue("namespace"), req.field("namespace"))
 }
+
+// field returns a field of the form, without the spaces around it.
+func (req *viewRequest) field(name string) string { return strings.TrimSpace(req.FormValue(name)) }
+
+// splitList splits a list that a user has typed at its commas and spaces.
+func splitList(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
 
 // readAccess finds the namespaces that the user may read. If that fails, the view's own queries
 // report the error.
@@ -48,11 +54,13 @@ func (req *viewRequest) readAccess() {
 	}
 }
 
-func (req *viewRequest) links() links { return links{req.URL, req.access, req.Form} }
+func (req *viewRequest) links() links {
+	return links{at: req.URL, access: req.access, form: req.Form, isPosted: req.Method == http.MethodPost}
+}
 
 // search returns a function that reports whether a name contains the search parameter, ignoring case.
 func (req *viewRequest) search() func(name string) bool {
-	text := strings.ToLower(strings.TrimSpace(req.FormValue("search")))
+	text := strings.ToLower(req.field("search"))
 	return func(name string) bool { return text == "" || strings.Contains(strings.ToLower(name), text) }
 }
 
@@ -65,7 +73,7 @@ func searchRows[T any](req *viewRequest, all []T, name func(*T) string) []T {
 // report returns the filtered report of a query, and records its age and its warnings in the request.
 func (req *viewRequest) report(q query) (output.Report, error) {
 	if q.empty() { // a JSON request with an empty form
-		return nil, &httpError{status: http.StatusBadRequest, why: "the request is empty: fill in the form"}
+		return nil, invalidInput("the request is empty: fill in the form")
 	}
 	result, err := req.results.get(req.Context(), req.user, q, req.since)
 	if err != nil {

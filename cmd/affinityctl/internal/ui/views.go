@@ -1,7 +1,5 @@
 package ui
 
-import "net/http"
-
 // view describes one page of the UI: its path, the command that it runs and the template that
 // renders the report.
 type view struct {
@@ -15,7 +13,7 @@ type view struct {
 	// namespace parameter.
 	namespaced bool
 	// query returns the command to run for an HTTP request.
-	query func(r *http.Request) (query, error)
+	query func(req *viewRequest) (query, error)
 	// fill runs the query and returns the data for the template.
 	fill func(req *viewRequest, q query) (any, error)
 }

@@ -49,10 +49,11 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 		// If an earlier document changed the same object, this one applies on top of that result.
 		before := cmp.Or(existingObject(applied, &d), existingObject(s, &d))
 
+		needsObject := gone || merger.Patch
+		if needsObject && before == nil {
+			return nil, nil, d.WrapError(fmt.Errorf("%s does not exist", d.Object))
+		}
 		if gone {
-			if before == nil {
-				return nil, nil, d.WrapError(fmt.Errorf("%s does not exist", d.Object))
-			}
 			changes = append(changes, audit.Change{Kind: kind, Object: before, Gone: true})
 			continue
 		}

@@ -50,7 +50,8 @@ if ("live" in view.dataset) {
   document.addEventListener("visibilitychange", listen);
 }
 
-document.querySelectorAll(".filter select").forEach(each => each.addEventListener("change", () => each.form.requestSubmit()));
+// Only the filters of lists apply on change. A prediction waits until its form is complete.
+document.querySelectorAll(".head .filter select").forEach(each => each.addEventListener("change", () => each.form.requestSubmit()));
 
 document.querySelectorAll("input[data-into]").forEach(each => each.addEventListener("change", async () => {
   if (each.files[0]) each.form.elements[each.dataset.into].value = await each.files[0].text();

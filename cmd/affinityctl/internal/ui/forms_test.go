@@ -1,0 +1,134 @@
+package ui
+
+import (
+	"fmt"
+	"html"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+)
+
+// serveTwoPools serves twoPools with further objects.
+func serveTwoPools(t *testing.T, more ...string) http.Handler {
+	t.Helper()
+	const status = `{allocatable: {cpu: "8", pods: "110"}, conditions: [{type: Ready, status: "True"}]}`
+	return serveSnapshot(t, strings.Join(append([]string{strings.ReplaceAll(twoPools, "$STATUS", status)}, more...), "\n---\n"))
+}
+
+// wordsOf returns the text of a page without its markup.
+func wordsOf(page string) string {
+	return strings.Join(strings.Fields(html.UnescapeString(markup.ReplaceAllString(page, " "))), " ")
+}
+
+// storeNamespace has a workload that deny mode would stop.
+const storeNamespace = `{apiVersion: v1, kind: Namespace, metadata: {name: store, labels: {affinity.cozystack.io/enforce: warn}}}
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: till, namespace: store, uid: till, annotations: {affinity.cozystack.io/class: fast}},
+  spec: {replicas: 1, template: {spec: {containers: [{name: main, image: till}]}}}}`
+
+func TestForms_RejectInvalidInput(t *testing.T) {
+	handler := serveTwoPools(t)
+	const node, class = "/impact?what=label&of=general-3&to=", "/impact?what=class&of=general&to="
+	for target, want := range map[string]string{
+		node:                                       "Enter at least one label",
+		node + ",":                                 "Enter at least one label",
+		node + "pool:+fast":                        `"pool:" is not a label`,
+		node + "pool":                              `"pool" is not a label`,
+		node + "pool!%3Dx":                         `"pool!=x" is not a valid label`,
+		node + "pool%3D%3Dx":                       `"pool==x" is not a valid label`,
+		node + "pool%3Da/b":                        `"pool=a/b" is not a valid label`,
+		node + "%3Dx":                              `"=x" is not a valid label`,
+		node + "-":                                 `"-" is not a valid label`,
+		node + "pool%3Da+pool-":                    "The label pool is listed twice",
+		class:                                      "Enter at least one label",
+		class + "pool-":                            "replaces the whole node selector",
+		"/impact?what=mode&of=shop&to=":            "The mode must be deny, warn or audit",
+		"/impact?what=mode&of=shop&to=Warn":        "The mode must be deny, warn or audit",
+		"/impact?what=mode&of=&to=deny":            "Enter the name",
+		"/impact?what=mode&of=shpo&to=deny":        "Namespace shpo does not exist",
+		"/impact?what=label&of=gone&to=a%3Db":      "Node gone does not exist",
+		"/impact?what=class&of=gone&to=a%3Db":      "AffinityClass gone does not exist",
+		node + "a%3Db&manifest=kind:+Node":         "not both",
+		node + "a%3Db&delete=yes":                  "not both",
+		"/impact?manifest=+":                       "The manifest is empty",
+		"/impact?manifest=kind:+Node":              "the manifest: document 1",
+		"/drain?class=general&node=fast-1":         "either nodes or a class",
+		"/drain?node=fast-1&parallel=0":            "not a positive integer",
+		"/preview?object=deployment/db&manifest=a": "either a manifest or an existing object",
+	} {
+		w := call(handler, http.MethodGet, target, "", nil)
+		text := wordsOf(w.Body.String())
+		if w.Code != http.StatusBadRequest || !strings.Contains(text, want) {
+			t.Errorf("%s: status %d, want %q: %s", target, w.Code, want, text)
+		}
+		if strings.Contains(text, "standard input") || strings.Contains(target, "what=") && strings.Contains(text, "document 1") {
+			t.Errorf("%s names input that the user has not seen: %s", target, text)
+		}
+	}
+}
+
+func TestForms_HeadlineNamesWhatWasEvaluated(t *testing.T) {
+	handler := serveTwoPools(t, storeNamespace)
+	const fails = ": The change fails the check"
+	denyStore := url.QueryEscape(`{apiVersion: v1, kind: Namespace, metadata: {name: store, labels: {affinity.cozystack.io/enforce: deny}}}`)
+	for target, want := range map[string]string{
+		"/impact?what=label&of=general-3&to=disk%3Dssd+pool-":            "all namespaces of labelling node general-3 with disk=ssd pool-" + fails,
+		"/impact?what=label&of=general-3&to=role%3D":                     "labelling node general-3 with role=: The change is safe",
+		"/impact?what=mode&of=store&to=deny&namespace=shop":              "all namespaces of setting namespace store to deny mode" + fails,
+		"/impact?what=label&of=general-3&to=pool-&namespace=store":       "all namespaces of labelling node general-3 with pool-" + fails,
+		"/impact?what=class&of=general&to=disk%3Dssd&namespace=store":    "all namespaces of giving class general the node selector disk=ssd" + fails,
+		"/impact?manifest=" + denyStore:                                  "all namespaces of applying Namespace store" + fails,
+		"/impact?namespace=shop&manifest=" + denyStore:                   "namespace shop only of applying Namespace store:",
+		"/impact?delete=yes&manifest=" + denyStore:                       "of deleting Namespace store:",
+		"/drain?class=general":                                           "All nodes in class general: The maintenance of 3 nodes",
+		"/drain?node=general-1+fast-1":                                   "Nodes general-1, fast-1: The maintenance of 2 nodes",
+		"/preview?manifest=" + url.QueryEscape(fmt.Sprintf(barePod, "")): "Preview of Pod bare:",
+	} {
+		if text := wordsOf(call(handler, http.MethodGet, target, "", nil).Body.String()); !strings.Contains(text, want) {
+			t.Errorf("%s: want %q: %s", target, want, text)
+		}
+	}
+}
+
+// barePod takes the value of an annotation.
+const barePod = `{apiVersion: v1, kind: Pod, metadata: {name: bare, namespace: shop, annotations: {note: "%s"}}, spec: {containers: [{name: main, image: bare}]}}`
+
+func TestImpact_OnlySafeChangeIsGreen(t *testing.T) {
+	handler := serveTwoPools(t)
+	for to, want := range map[string]string{"rack%3Dr1": `class="note safe"`, "pool-": `class="note stop"`} {
+		if body := call(handler, http.MethodGet, "/impact?what=label&of=general-3&to="+to, "", nil).Body.String(); !strings.Contains(body, want) {
+			t.Errorf("%s: want %s:\n%s", to, want, body)
+		}
+	}
+}
+
+func TestImpact_ClassThatContradictsItself(t *testing.T) {
+	const class = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: fast},
+  spec: {nodeSelector: {pool: fast}, nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: In, values: [general]}]}]}}`
+	text := wordsOf(call(serveTwoPools(t), http.MethodGet, "/impact?manifest="+url.QueryEscape(class), "", nil).Body.String())
+	if !strings.Contains(text, `AffinityClass "fast" matches no node, because its own requirements contradict each other`) ||
+		strings.Contains(text, "the Pod requires") || strings.Contains(text, "simpler node constraints") {
+		t.Error(text)
+	}
+}
+
+func TestForms_LimitTheManifestAndNotItsEncoding(t *testing.T) {
+	handler := newTestHandler(t, &fakeBackend{says: map[string]string{"preview": "{}", "impact": "{}"}})
+	for _, target := range []string{"/preview", "/impact"} {
+		for size, want := range map[int]int{maxInputBytes: http.StatusOK, maxInputBytes + 1: http.StatusRequestEntityTooLarge} {
+			manifest := strings.Repeat("#", size) // each is encoded in three bytes
+			w := call(handler, http.MethodPost, target, url.Values{"manifest": {manifest}}.Encode(), nil)
+			if isKept := strings.Contains(w.Body.String(), manifest+"</textarea>"); w.Code != want || !isKept {
+				t.Errorf("%s with %d bytes: status %d, manifest kept: %t", target, size, w.Code, isKept)
+			}
+		}
+	}
+}
+
+func TestChooseNamespace_KeepsTheForm(t *testing.T) {
+	handler := newTestHandler(t, &fakeBackend{says: map[string]string{"access": `{"Limited":true}`}})
+	if body := call(handler, http.MethodGet, "/impact?manifest=kind:+Node", "", nil).Body.String(); !strings.Contains(body, `name="manifest" value="kind: Node"`) {
+		t.Error(body)
+	}
+}
