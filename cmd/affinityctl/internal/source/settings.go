@@ -1,9 +1,12 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/url"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -35,11 +38,40 @@ func (s *Source) LoadSettings(ctx context.Context) error {
 	return nil
 }
 
+// reloadTimeout applies to ReloadSettings unless --request-timeout is set. It is short, so that the web UI soon
+// notices a connection that hangs.
+const reloadTimeout = 10 * time.Second
+
+// ReloadSettings replaces the settings that were loaded earlier. Unlike LoadSettings, it fails whenever the cluster
+// is unavailable, because the command may find all its objects in a cache and notice nothing.
+func (s *Source) ReloadSettings(ctx context.Context) error {
+	if *s.Timeout == "" {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, reloadTimeout)
+		defer cancel()
+	}
+
+	published, err := s.readSettings(ctx)
+	_, isRefused := errors.AsType[*apierrors.StatusError](err)
+	switch {
+	case utilnet.IsTimeout(err):
+		return exit.Unavailable(fmt.Errorf("the API server did not answer in time: %w", err))
+	case errors.Is(err, errNoConnection), isRefused && !apierrors.IsForbidden(err):
+		return exit.Unavailable(err)
+	}
+
+	s.Settings, s.SettingsErr = nil, nil
+	s.Rules = *cmp.Or(s.flagRules, &s.Rules)
+	s.useSettings(published, err)
+	return nil
+}
+
 // useSettings stores the outcome of reading the server's settings, and applies them to s.Rules.
 func (s *Source) useSettings(published *settings.Settings, err error) {
 	switch {
 	case err == nil:
 		s.Settings = published
+		s.flagRules = new(s.Rules)
 		published.Apply(&s.Rules, func(flag string) bool { return s.Overrides[flag] })
 	case errors.Is(err, settings.ErrNotPublished), errors.Is(err, errNoConnection), apierrors.IsForbidden(err), apierrors.IsUnauthorized(err):
 		// These are common, and the flags apply without a warning.
@@ -64,14 +96,13 @@ func (s *Source) AssumesSettings() bool {
 	return !equality.Semantic.DeepEqual(withoutFlags.Scope, s.Rules.Scope)
 }
 
-// errNoConnection replaces a connection error other than a timeout. The cause is dropped, because the command's own
-// reads report it.
+// errNoConnection wraps a connection error other than a timeout.
 var errNoConnection = errors.New("no connection to the cluster")
 
 func (s *Source) readSettings(ctx context.Context) (*settings.Settings, error) {
 	cluster, err := s.connectSeparately()
 	if err != nil {
-		return nil, errNoConnection
+		return nil, fmt.Errorf("%w: %w", errNoConnection, err)
 	}
 
 	configMaps := meta.NewDefaultRESTMapper(nil) // saves the discovery requests
@@ -83,7 +114,7 @@ func (s *Source) readSettings(ctx context.Context) (*settings.Settings, error) {
 
 	published, err := settings.Read(ctx, reader)
 	if failed, ok := errors.AsType[*url.Error](err); ok && !failed.Timeout() {
-		return nil, errNoConnection
+		return nil, fmt.Errorf("%w: %w", errNoConnection, failed.Err)
 	}
 	return published, err
 }

@@ -40,6 +40,8 @@ type Source struct {
 	SettingsErr error
 	Overrides   map[string]bool // names of the flags that the user set
 
+	flagRules *state.Options // Rules before any settings were applied; nil until then
+
 	observers  []func(*manifest.Document) // see WithObserver
 	documents  []manifest.Document        // the objects of the Files, if isBuffered
 	isBuffered bool                       // see bufferStreams
@@ -152,6 +154,7 @@ func (s *Source) forkWithoutCredentials() *Source {
 	fork.Settings = s.Settings
 	fork.SettingsErr = s.SettingsErr
 	fork.Overrides = s.Overrides
+	fork.flagRules = s.flagRules
 
 	fork.APIServer = s.APIServer
 	fork.CAFile = s.CAFile

@@ -19,16 +19,18 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
 // This file finds the namespaces that a user may read, and explains missing RBAC permissions.
 
-// access describes which namespaces a user may read. It only guides navigation: the API server
-// authorizes every read.
+// access describes which namespaces a user may read, and which classes exist. It only guides navigation: the API
+// server authorizes every read.
 type access struct {
 	Namespaces []string // sorted; empty if Limited is set
+	Classes    []string // sorted; nil if they could not be read
 	Limited    bool     // the user may not read all namespaces
 	Home       string   // if Limited is set, a namespace that the user may read; empty if none was found
 }
@@ -44,14 +46,18 @@ func (s *server) accessQuery() query {
 	return query{Request: newRequest("access", readAccess, accessOptions{Preferred: s.Namespace}), live: true}
 }
 
-// readAccess lists all namespaces. For a user who may not read them all, it looks for one that the user may read.
+// readAccess lists all classes and namespaces. For a user who may not read them all, it looks for one that the user may read.
 func readAccess(ctx context.Context, src *source.Source, o accessOptions) (*access, error) {
-	st, err := src.LoadPartial(ctx, state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.Namespace}}, state.Namespace)
+	st, err := src.LoadPartial(ctx, state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.Namespace, state.AffinityClass}}, state.Namespace, state.AffinityClass)
 	if err != nil {
 		return nil, err
 	}
 	all := &access{Namespaces: output.MapSlice(state.Objects[*corev1.Namespace](st, state.Namespace), (*corev1.Namespace).GetName)}
 	readsFiles := len(src.Files) > 0
+	if readsFiles || source.UnreadError(st, state.AffinityClass) == nil {
+		classes := state.Objects[*v1alpha1.AffinityClass](st, state.AffinityClass)
+		all.Classes = output.NonNil(output.MapSlice(classes, (*v1alpha1.AffinityClass).GetName))
+	}
 	if readsFiles {
 		return all, nil // RBAC does not apply to files
 	}
@@ -81,10 +87,10 @@ func readAccess(ctx context.Context, src *source.Source, o accessOptions) (*acce
 	}
 	for _, name := range candidates[:min(len(candidates), maxHomeCandidates)] {
 		if name != "" && listPods(name) == nil {
-			return &access{Limited: true, Home: name}, nil
+			return &access{Classes: all.Classes, Limited: true, Home: name}, nil
 		}
 	}
-	return &access{Limited: true}, nil
+	return &access{Classes: all.Classes, Limited: true}, nil
 }
 
 // maxHomeCandidates limits the requests that are made to find a user's namespace.

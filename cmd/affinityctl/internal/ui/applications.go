@@ -35,6 +35,17 @@ func workloadPath(o audit.Object, release string) string {
 	return applicationPath(o.Namespace, name) + "?" + url.Values{"workload": {kindAndName(o)}}.Encode()
 }
 
+// recordPath returns the path of a scanned workload's page, or "" if it has neither Pods nor a template, and so no page.
+func recordPath(record *audit.WorkloadRecord) string {
+	switch {
+	case len(record.Standings) == 0:
+		return ""
+	case record.Release == nil:
+		return workloadPath(record.Object, "")
+	}
+	return workloadPath(record.Object, record.Release.Namespace+"/"+record.Release.Name)
+}
+
 func kindAndName(o audit.Object) string { return o.Kind + "/" + o.Name }
 
 // shortSource removes the prefix of annotation keys from the source of a class.
@@ -147,6 +158,7 @@ type applicationsView struct {
 	pages
 	Rows            []workloadRow
 	Workloads, Pods int
+	Outside         int // Pods outside their class
 	Notes, Classes  []string
 	Verdicts        []review.Kind
 }
@@ -160,10 +172,20 @@ func releaseFilter(req *viewRequest) releases.Filter {
 	return releases.Filter{Class: req.FormValue("class"), Verdict: req.FormValue("verdict"), Node: req.FormValue("node")}
 }
 
+// podFilters has the values of the parameter "pods". With them, each count of the overview has a list of its own.
+var podFilters = map[string]func(*releases.Workload) bool{
+	"pending":     (*releases.Workload).CountsAsPending,
+	"not-pending": func(w *releases.Workload) bool { return !w.CountsAsPending() },
+	"outside":     func(w *releases.Workload) bool { return w.CountOutside() > 0 },
+}
+
 func queryApplications(req *viewRequest) (query, error) {
 	filter := releaseFilter(req)
 	if err := filter.Validate(); err != nil {
 		return query{}, invalidInput("%v", err)
+	}
+	if pods := req.FormValue("pods"); pods != "" && podFilters[pods] == nil {
+		return query{}, invalidInput("pods %q is not one of %v", pods, sortedKeys(podFilters))
 	}
 	return withFilter(releasesQuery(req.namespace()), (*releases.Report).Filter, filter), nil
 }
@@ -188,15 +210,18 @@ func fillApplications(req *viewRequest, q query) (any, error) {
 
 	matches := req.search()
 	filter := releaseFilter(req)
+	hasPods := podFilters[req.FormValue("pods")]
 	filter.Class = "" // it would leave out the workloads that only prefer the class
 	v.Rows = slices.DeleteFunc(workloadRows(&whole, filter), func(row workloadRow) bool {
 		showsClass := selected == "" || slices.Contains(row.shownClasses(), selected)
-		return !showsClass || !row.hasName(matches)
+		showsPods := hasPods == nil || row.Workload != nil && hasPods(row.Workload)
+		return !showsClass || !showsPods || !row.hasName(matches)
 	})
 	for _, row := range v.Rows {
 		if row.Workload != nil {
 			v.Workloads++
 			v.Pods += row.Workload.Pods
+			v.Outside += row.Workload.CountOutside()
 		}
 	}
 	v.Rows, v.pages = paginate(req, v.Rows)
@@ -289,7 +314,7 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 
 	v.Findings = groupFindings(append(conclusionsWithoutFinding(found.Workloads), release.Findings(found.Workloads)...))
 	v.Rows = workloadRows(&found, releases.Filter{})
-	v.Graph = lineageGraph(v.Parts)
+	v.Graph = lineageGraph(v.Parts, req.nodePath)
 	v.addLatestDenial(req, release.Name)
 	v.Parts, v.pages = paginate(req, v.Parts)
 	return &v, nil

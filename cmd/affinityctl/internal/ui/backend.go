@@ -3,17 +3,9 @@ package ui
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
@@ -23,8 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// This file connects the web UI to the commands of affinityctl. Run executes a command for a page, and Watch tells an
-// open page when to refresh. The UI runs in one of three ways:
+// This file connects the web UI to the commands of affinityctl. The UI runs in one of three ways:
 //
 //   - On files. The data never changes.
 //   - On a cluster, for one user. Commands use the kubeconfig, and share a cache that watches keep current.
@@ -36,6 +27,8 @@ type SourceBackend struct {
 	proxied  bool           // the UI runs behind a proxy
 	logError func(string)   // gets a failure to read the cluster, or noFailure
 	cache    source.Cache   // the shared cache; Load fills it, unless the UI runs on a cluster behind a proxy
+	// settings tracks what requests have read. It is unused behind a proxy, where only some users may read the settings.
+	settings settingsTracker
 }
 
 // noFailure tells logError that the cluster could be read, so that any earlier failure has ended.
@@ -74,7 +67,7 @@ func (b *SourceBackend) Run(ctx context.Context, user User, request Request) Res
 	src.Cache.Lease = &feed.SnapshotLease{}
 
 	var report output.Report
-	err := b.refreshSettings(ctx, src, request)
+	err := b.refreshSettings(ctx, src)
 	if err == nil {
 		report, err = request.run(ctx, src)
 	}
@@ -103,22 +96,18 @@ func (b *SourceBackend) Run(ctx context.Context, user User, request Request) Res
 	return result
 }
 
-// refreshSettings replaces src.Settings with the settings that the admission server publishes now. Most requests can
-// keep the settings that the UI read at startup. There are two exceptions:
-//
-//   - Behind a proxy, the UI read none at startup.
-//   - The status command checks the expiry date of the server's certificate, which is among the settings. The
-//     certificate may have been renewed since startup.
-func (b *SourceBackend) refreshSettings(ctx context.Context, src *source.Source, request Request) error {
-	needsRefresh := b.proxied || request.Command == statusCommand
-	readsFiles := len(src.Files) > 0
-	if readsFiles || !needsRefresh {
+// refreshSettings gives src the settings that the admission server publishes now. It fails if the cluster is unavailable.
+func (b *SourceBackend) refreshSettings(ctx context.Context, src *source.Source) error {
+	if b.readsFiles() {
 		return nil
 	}
-
-	src.Settings = nil
-	src.SettingsErr = nil
-	return src.LoadSettings(ctx)
+	if err := src.ReloadSettings(ctx); err != nil {
+		return err
+	}
+	if !b.proxied {
+		b.settings.record(src.Settings)
+	}
+	return nil
 }
 
 // QuotaKey returns the key under which the requests of a token are limited, or "" if the API server rejects the
@@ -142,107 +131,4 @@ func (b *SourceBackend) QuotaKey(ctx context.Context, token string) (string, err
 		return "accounts of " + tenantv1.Top(namespace), nil
 	}
 	return "user " + user.Username, nil
-}
-
-// Watch calls changed whenever an object of the resources changes, or a watch fails, until ctx ends. It listens to the
-// shared cache for the kinds that the cache has, and starts a watch with the user's permissions for each other kind.
-func (b *SourceBackend) Watch(ctx context.Context, user User, resources []string, changed func(time.Time, error)) {
-	cluster, err := b.sourceFor(user).Connect()
-	if err != nil {
-		changed(time.Now(), err)
-		return
-	}
-
-	notify := mergeWatches(changed)
-	cachedKinds := map[schema.GroupKind]bool{} // those of the resources that the shared cache has
-	for _, resource := range resources {
-		groupResource := schema.ParseGroupResource(resource)
-		kind, err := cluster.Kinds.KindFor(groupResource.WithVersion(""))
-
-		// List is called only to find out whether the cache has the kind, so any namespace will do. It returns
-		// false if there is no cache. If KindFor failed, the switch ignores the result.
-		_, cached := b.cache.Mirror.List(kind.GroupKind(), metav1.NamespaceDefault)
-		switch {
-		case meta.IsNoMatchError(err): // the kind is not served, so there is nothing to watch
-		case err != nil:
-			notify(resource, time.Now(), err)
-		case cached:
-			cachedKinds[kind.GroupKind()] = true
-		default:
-			watched := feed.Resource{GroupVersionKind: kind, Resource: groupResource.Resource}
-			go watchOrPoll(ctx, cluster, watched, func(err error) { notify(resource, time.Now(), err) })
-		}
-	}
-
-	hasSharedCache := b.cache.Mirror != nil
-	if hasSharedCache {
-		b.listenToCache(ctx, cachedKinds, notify)
-	}
-}
-
-// watchOrPoll reports the changes of one resource until ctx ends. It calls notify with nil for a change, and with the
-// error if the watch fails. A forbidden watch is not a failure, because the page may work without that resource. A
-// goroutine then reports a change once every pollInterval, so that the page still refreshes.
-func watchOrPoll(ctx context.Context, cluster *source.Cluster, resource feed.Resource, notify func(error)) {
-	startPolling := sync.OnceFunc(func() {
-		go wait.UntilWithContext(ctx, func(context.Context) { notify(nil) }, pollInterval)
-	})
-	feed.Changes(ctx, cluster.Config, resource, func(err error) {
-		if apierrors.IsForbidden(err) {
-			startPolling()
-			return
-		}
-		notify(err)
-	})
-}
-
-// listenToCache passes the notifications of the shared cache on to notify. pageKinds are the cached kinds that the
-// page has asked to watch.
-func (b *SourceBackend) listenToCache(ctx context.Context, pageKinds map[schema.GroupKind]bool, notify watchNotifier) {
-	pageUsesCache := len(pageKinds) > 0
-	lastChange := b.cache.Mirror.Listen(ctx, func(kind schema.GroupKind, err error) {
-		// A change of any kind refreshes the page, because verdicts depend on more kinds than it shows. For example, a
-		// new AffinityExemption changes the verdicts of Pods. A failed watch is reported only for one of pageKinds.
-		isChange := err == nil
-		refreshesPage := isChange && pageUsesCache
-		if refreshesPage || pageKinds[kind] {
-			notify(kind.String(), time.Now(), err)
-		}
-	})
-
-	// The cache may have changed between the rendering of the page and this call. No single watch reports that change,
-	// so the name is empty.
-	notify("", lastChange, nil)
-}
-
-// watchNotifier receives a notification from the named watch: the time of a change, and an error if the watch is failing.
-type watchNotifier func(watch string, at time.Time, err error)
-
-// mergeWatches combines the notifications of several watches into calls of changed. Each call has the time of the
-// latest change, and an error for as long as any of the watches is failing.
-func mergeWatches(changed func(time.Time, error)) watchNotifier {
-	var mu sync.Mutex
-	var last time.Time
-	failing := map[string]error{}
-	return func(watch string, at time.Time, err error) {
-		mu.Lock()
-		defer mu.Unlock()
-
-		if at.After(last) {
-			last = at
-		}
-		if err == nil {
-			delete(failing, watch)
-		} else {
-			failing[watch] = err
-		}
-
-		// Always report the same one of several errors, so that the message does not flicker.
-		var reported error
-		if len(failing) > 0 {
-			firstWatch := slices.Min(slices.Collect(maps.Keys(failing)))
-			reported = failing[firstWatch]
-		}
-		changed(last, reported)
-	}
 }

@@ -174,9 +174,13 @@ type classView struct {
 	unreadKinds
 	Map       zones
 	Occupancy *classes.Occupancy
+	UsableBy  []string // as in classes.Detail
 	Rows      []workloadRow
 	Problems  []string
 }
+
+// KnowsUsableBy reports whether UsableBy is complete, even if it is empty.
+func (v *classView) KnowsUsableBy() bool { return v.UsableBy != nil }
 
 func queryClass(req *viewRequest) (query, error) {
 	namespace := req.namespace()
@@ -191,7 +195,7 @@ func fillClass(req *viewRequest, q query) (any, error) {
 	}
 
 	all, notes := readNodes(req)
-	v := &classView{class: newClass(found.Class, all), Occupancy: found.Occupancy, unreadKinds: found.Unread, Problems: slices.Concat(found.Notes, notes)}
+	v := &classView{class: newClass(found.Class, all), Occupancy: found.Occupancy, UsableBy: found.UsableBy, unreadKinds: found.Unread, Problems: slices.Concat(found.Notes, notes)}
 	v.Map = zoneMap(all, func(n *nodes.Node) bool { return slices.Contains(n.Classes, found.Name) })
 
 	// The page works without its workloads. After an error, workloads is an empty report.

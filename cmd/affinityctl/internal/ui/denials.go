@@ -66,6 +66,17 @@ func denialChip(d *denials.Denial) chip {
 	return verdictChip(d.Verdict)
 }
 
+// denialPath returns the page of the release or workload of a denial, or "" if neither exists.
+func denialPath(d *denials.Denial) string {
+	switch {
+	case d.ReleaseExists:
+		return applicationPath(d.Namespace, d.Release)
+	case d.Workload != nil:
+		return recordPath(d.Workload)
+	}
+	return ""
+}
+
 // denialsQuery returns the query for the denials of a namespace. If namespace is "", it covers all namespaces.
 func denialsQuery(namespace string) query {
 	return queryIn(namespace, newRequest("denials", denials.Run, denials.Options{Evaluate: true}))

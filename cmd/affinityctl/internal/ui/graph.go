@@ -53,8 +53,8 @@ func (t *tree) child(b box) *tree {
 	return added
 }
 
-// lineageGraph lays out the graph from a release to its Pods and their nodes.
-func lineageGraph(parts []releases.Part) graph {
+// lineageGraph lays out the graph from a release to its Pods and their nodes. nodePath returns the link of a node.
+func lineageGraph(parts []releases.Part, nodePath func(string) string) graph {
 	var g graph
 	root := &tree{}
 	owners := podOwners(parts)
@@ -69,7 +69,7 @@ func lineageGraph(parts []releases.Part) graph {
 			continue
 		}
 		drawn++
-		root.addPart(part)
+		root.addPart(part, nodePath(part.Node))
 	}
 
 	g.place(root, 0, 0) // the root itself is not drawn
@@ -77,7 +77,7 @@ func lineageGraph(parts []releases.Part) graph {
 }
 
 // addPart adds a Pod or template below its chain of owners, and a Pod's node below the Pod.
-func (t *tree) addPart(part *releases.Part) {
+func (t *tree) addPart(part *releases.Part, nodeLink string) {
 	// Hops starts with the part's own object and ends with its topmost owner, so the backward loop leaves leaf at the
 	// box of the part. A part without a lineage gets no box: leaf stays at the root, which is not drawn.
 	leaf := t
@@ -94,7 +94,7 @@ func (t *tree) addPart(part *releases.Part) {
 	}
 
 	if part.Node != "" {
-		node := box{Kind: "Node", Name: part.Node, Link: path("nodes", part.Node)}
+		node := box{Kind: "Node", Name: part.Node, Link: nodeLink}
 		if part.Outside {
 			node.Mark = "warned"
 		}

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -15,6 +15,7 @@ import (
 
 // This file keeps an open page current. The browser opens a stream of server-sent events, which streamUpdates serves.
 // When a watch reports a change, refresh waits for a cooldown, renders the view again, and the stream sends the result.
+// A refresh can hang with the cluster, so another goroutine writes to the stream, and reports a lost cluster meanwhile.
 //
 // One viewRequest serves the whole stream. Each refresh resets its timing fields, and req.renderContent then runs the
 // view's queries, which read req.since and update req.at and req.took:
@@ -30,78 +31,153 @@ import (
 type update struct {
 	Sum  string `json:"sum,omitempty"`
 	HTML string `json:"html,omitempty"`
-	At   string `json:"at"`
+	At   string `json:"at,omitempty"`
 	Lost string `json:"lost,omitempty"` // why the displayed content may be out of date
 }
 
 const (
 	debounceInterval  = 100 * time.Millisecond // batches changes that arrive together
-	heartbeatInterval = 20 * time.Second       // lets each end detect a broken connection
-	pollInterval      = 5 * time.Second        // for a user who may not watch all namespaces
+	heartbeatInterval = 5 * time.Second        // lets each end detect a broken connection; page.js depends on it
+	pollInterval      = 5 * time.Second        // for the settings, and for a user who may not watch all namespaces
+	retryInterval     = 20 * time.Second       // after a refresh has failed, if nothing changes
 )
 
 // watchSignal holds the latest notification from a watch. Notifying never blocks.
 type watchSignal struct {
 	pending chan struct{}
-	lost    atomic.Pointer[error]     // points to the error of a failing watch, or to a nil error
-	changed atomic.Pointer[time.Time] // the time of the last change
+
+	mu      sync.Mutex
+	changed time.Time // the time of the last change
+	lost    error     // the error of a failing watch
 }
 
-// notify stores the time of the last change, and the error of a failing watch or nil. It then wakes the stream.
+// notify stores the error of a failing watch or nil, and then calls wake.
 func (s *watchSignal) notify(changed time.Time, lost error) {
-	s.changed.Store(&changed)
-	s.lost.Store(&lost)
+	s.mu.Lock()
+	s.lost = lost
+	s.mu.Unlock()
+	s.wake(changed)
+}
+
+// wake stores the time of a change, and requests a refresh.
+func (s *watchSignal) wake(changed time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if changed.After(s.changed) {
+		s.changed = changed
+	}
 	select {
 	case s.pending <- struct{}{}:
 	default:
 	}
 }
 
-// streamUpdates sends the view as a server-sent event whenever it changes. For a view that never
-// changes it responds with status 204, which stops the browser from reconnecting.
+func (s *watchSignal) state() (changed time.Time, lost error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.changed, s.lost
+}
+
+// streamUpdates sends the view as a server-sent event whenever it changes. Of a view that watches nothing, it reports
+// only whether the cluster is lost. For files it responds with status 204, which stops the browser from reconnecting.
 func (req *viewRequest) streamUpdates(w http.ResponseWriter) {
-	if req.Static || len(req.view.watch) == 0 {
+	if req.Static {
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
+	w.Header().Set("X-Accel-Buffering", "no") // otherwise nginx holds the events back
 
+	ctx, cancel := context.WithCancel(req.Context())
+	req.Request = req.WithContext(ctx)
+	signal := req.startWatch()
+	updates := make(chan update, 1)
+
+	var sender sync.WaitGroup
+	defer sender.Wait()
+	defer cancel()
+	sender.Go(func() {
+		defer cancel()
+		sendUpdates(ctx, w, signal, updates)
+	})
+
+	if req.view.refreshes() {
+		req.refreshOnChange(signal, updates)
+		return
+	}
+	updates <- update{At: req.at.Format(time.TimeOnly)} // removes the banner of a page that has reconnected
+	<-ctx.Done()
+}
+
+// startWatch watches what the view shows, until the request ends.
+func (req *viewRequest) startWatch() *watchSignal {
 	signal := &watchSignal{pending: make(chan struct{}, 1)}
 	// Start with one refresh, because the browser may be showing an older version. No change is known yet, so its time
-	// is zero. This call also makes the pointers of the signal non-nil.
-	signal.notify(time.Time{}, nil)
-	if req.access.Limited { // the user may not watch all namespaces, so poll instead
-		go wait.UntilWithContext(req.Context(), func(context.Context) { signal.notify(time.Now(), nil) }, pollInterval)
-	} else {
-		go req.Backend.Watch(req.Context(), req.user, req.view.watch, signal.notify)
-	}
+	// is zero.
+	signal.wake(time.Time{})
 
+	resources := req.view.watch
+	if req.access.Limited { // the user may not watch all namespaces, so poll instead
+		resources = nil
+		go wait.UntilWithContext(req.Context(), func(context.Context) { signal.wake(time.Now()) }, pollInterval)
+	}
+	go req.Backend.Watch(req.Context(), req.user, resources, signal.notify)
+	return signal
+}
+
+// refreshOnChange passes the result of each refresh to updates, until the request ends.
+func (req *viewRequest) refreshOnChange(signal *watchSignal, updates chan<- update) {
 	// Render once only to set req.at and req.took, which the first cooldown needs. A cached result of any age will do
 	// for that, and every result is newer than the Unix epoch.
 	req.since = time.Unix(0, 0)
 	_, _, _ = req.renderContent()
 
-	heartbeat := time.NewTicker(heartbeatInterval)
-	defer heartbeat.Stop()
-	var last update
+	var retry <-chan time.Time // nil unless the last refresh has failed
 	for {
-		next := last
+		var next update
 		select {
 		case <-req.Context().Done():
 			return
-		case <-heartbeat.C:
-			lastRefreshFailed := last.Lost != ""
-			if lastRefreshFailed { // retry even without a change, and accept no cached result
-				next = req.refresh(signal, time.Now())
-			}
+		case <-retry:
+			next = req.refresh(signal, time.Now()) // accept no cached result
 		case <-signal.pending:
 			next = req.refresh(signal, time.Time{}) // only the time of the last change limits the age of the results
 		}
 
-		if err := sendUpdate(w, next, next == last); err != nil {
+		retry = nil
+		if next.Lost != "" {
+			retry = time.After(retryInterval)
+		}
+		select {
+		case updates <- next:
+		case <-req.Context().Done():
+		}
+	}
+}
+
+// sendUpdates writes the updates and the heartbeats to the stream, until ctx ends or the browser disconnects.
+func sendUpdates(ctx context.Context, w http.ResponseWriter, signal *watchSignal, updates <-chan update) {
+	heartbeat := time.NewTicker(heartbeatInterval)
+	defer heartbeat.Stop()
+
+	var latest, sent update
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-heartbeat.C:
+		case latest = <-updates:
+		}
+
+		next := latest
+		if _, lost := signal.state(); lost != nil {
+			next = update{Lost: lost.Error()}
+		}
+		if err := sendUpdate(w, next, next == sent); err != nil {
 			return
 		}
-		last = next
+		sent = next
 	}
 }
 
@@ -110,11 +186,13 @@ func (req *viewRequest) streamUpdates(w http.ResponseWriter) {
 // timestamp of the displayed content.
 func (req *viewRequest) refresh(signal *watchSignal, notBefore time.Time) update {
 	if err := req.waitForCooldown(signal); err != nil {
+		req.took = 0 // the last refresh may have waited for a timeout, which must not delay the recovery
 		return update{At: req.at.Format(time.TimeOnly), Lost: err.Error()}
 	}
 
+	req.readAccess() // links depend on which classes and namespaces exist
 	shown := req.at
-	lastChange := *signal.changed.Load()
+	lastChange, _ := signal.state()
 	req.since = slices.MaxFunc([]time.Time{notBefore, lastChange}, time.Time.Compare)
 	req.began = time.Now()
 	req.at = time.Now() // the queries lower this to the start of the oldest result
@@ -137,7 +215,7 @@ func (req *viewRequest) waitForCooldown(signal *watchSignal) error {
 	cooledDown := time.After(max(debounceInterval, remaining))
 
 	for {
-		if lost := *signal.lost.Load(); lost != nil {
+		if _, lost := signal.state(); lost != nil {
 			return lost
 		}
 		select {
@@ -150,8 +228,7 @@ func (req *viewRequest) waitForCooldown(signal *watchSignal) error {
 	}
 }
 
-// sendUpdate writes a server-sent event. For an unchanged view it writes only a comment, which keeps
-// the connection alive.
+// sendUpdate writes a server-sent event. For an unchanged view it writes only a heartbeat.
 func sendUpdate(w http.ResponseWriter, u update, unchanged bool) error {
 	text, err := json.Marshal(u)
 	if err != nil {
@@ -159,7 +236,7 @@ func sendUpdate(w http.ResponseWriter, u update, unchanged bool) error {
 	}
 
 	if unchanged {
-		_, err = fmt.Fprint(w, ":\n\n")
+		_, err = fmt.Fprint(w, "event: heartbeat\ndata:\n\n")
 	} else {
 		_, err = fmt.Fprintf(w, "data: %s\n\n", text)
 	}

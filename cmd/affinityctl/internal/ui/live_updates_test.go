@@ -64,18 +64,20 @@ func openStream(t *testing.T, source Backend) func() update {
 	}
 }
 
-// churningBackend reports several changes during its first command.
+// churningBackend reports several changes during the first command of its view.
 type churningBackend struct {
 	*watchedBackend
 	once sync.Once
 }
 
 func (r *churningBackend) Run(ctx context.Context, user User, request Request) Result {
-	r.once.Do(func() {
-		for range 5 {
-			r.changes <- nil
-		}
-	})
+	if request.Command == "nodes" {
+		r.once.Do(func() {
+			for range 5 {
+				r.changes <- nil
+			}
+		})
+	}
 	return r.watchedBackend.Run(ctx, user, request)
 }
 
@@ -152,4 +154,25 @@ func TestRefresh_ReusesResultsNewerThanChange(t *testing.T) {
 			}
 		}
 	})
+}
+
+// hangingBackend loses the cluster during its first command, which then hangs.
+type hangingBackend struct {
+	*watchedBackend
+	ended <-chan struct{}
+}
+
+func (h *hangingBackend) Run(ctx context.Context, user User, request Request) Result {
+	if request.Command == "nodes" {
+		h.changes <- errors.New("no answer")
+		<-h.ended
+	}
+	return h.watchedBackend.Run(ctx, user, request)
+}
+
+func TestStream_ReportsLossWhileRefreshHangs(t *testing.T) {
+	next := openStream(t, &hangingBackend{&watchedBackend{&fakeBackend{}, make(chan error)}, t.Context().Done()})
+	if got := next(); got.Lost != "no answer" {
+		t.Errorf("%+v", got)
+	}
 }

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"cmp"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -25,7 +26,7 @@ type overviewView struct {
 	links
 	Evaluated                              bool // Pods and Blocked are meaningful
 	Workloads                              int
-	Counts                                 []verdictCount
+	Counts                                 []count
 	Denied                                 []deniedRow // the entries of Blocked
 	Stopped                                []cause     // about Pending or denied Pods, except the entries of Blocked
 	Findings                               []cause     // all others
@@ -57,10 +58,11 @@ type deniedRow struct {
 	Missing int // the Pods that its workloads lack
 }
 
-type verdictCount struct {
+// count is a number of workloads or Pods. The Kind of its chip is its colour.
+type count struct {
 	chip
-	Verdict   review.Kind
-	Workloads int
+	Number int
+	Path   string // lists what was counted; empty if Number is 0
 }
 
 // classCard is a class on the map, with its fullest nodes.
@@ -81,10 +83,8 @@ type nodeTile struct {
 // statusQuery checks a namespace, or with "" all. It sends no dry run, because the server would log a
 // denial on every refresh.
 func statusQuery(namespace string) query {
-	return queryIn(namespace, newRequest(statusCommand, status.Run, status.Options{NoDryRun: true}))
+	return queryIn(namespace, newRequest("status", status.Run, status.Options{NoDryRun: true}))
 }
-
-const statusCommand = "status"
 
 func queryStatus(req *viewRequest) (query, error) { return statusQuery(req.namespace()), nil }
 
@@ -125,17 +125,36 @@ func firstRows[T any](all []T, limit int) ([]T, int) {
 	return all[:min(len(all), limit)], max(0, len(all)-limit)
 }
 
-// setCounts adds a chip with the number of workloads for each verdict, and sums them in Workloads.
+// setCounts counts the workloads by verdict, and sums them in Workloads. It adds the counts of what is pending or
+// outside its class, unless they are 0.
 func (v *overviewView) setCounts() {
+	list := links{at: &url.URL{Path: "/applications"}}
+	add := func(label chip, number int, filter ...string) {
+		if number == 0 { // without a colour, "0 Denied" does not look like an alarm
+			v.Counts = append(v.Counts, count{chip: chip{Text: label.Text}})
+			return
+		}
+		v.Counts = append(v.Counts, count{label, number, list.With(append(filter, "namespace", v.Namespace)...)})
+	}
+
 	v.Workloads = v.WorkloadsPending
 	for _, verdict := range verdicts {
-		count := verdictCount{verdictChip(verdict), verdict, v.WorkloadsByVerdict[verdict]}
-		v.Workloads += count.Workloads
-		// The Kind of a chip is its colour. Without one, "0 Denied" does not look like an alarm.
-		if count.Workloads == 0 {
-			count.Kind = ""
+		pods := ""
+		if v.WorkloadsPending > 0 && verdict != review.Denied {
+			pods = "not-pending" // the others have a count of their own
 		}
-		v.Counts = append(v.Counts, count)
+		add(verdictChip(verdict), v.WorkloadsByVerdict[verdict], "verdict", string(verdict), "pods", pods)
+		v.Workloads += v.WorkloadsByVerdict[verdict]
+	}
+
+	if v.WorkloadsPending > 0 {
+		add(chip{"denied", "with Pending Pods"}, v.WorkloadsPending, "pods", "pending")
+	}
+	switch {
+	case v.Pods.Outside == 1:
+		add(chip{"warned", "Pod outside its class"}, 1, "pods", "outside")
+	case v.Pods.Outside > 1:
+		add(chip{"warned", "Pods outside their class"}, v.Pods.Outside, "pods", "outside")
 	}
 }
 
@@ -144,11 +163,7 @@ func (v *overviewView) setCounts() {
 func (v *overviewView) setCauses() {
 	paths := map[audit.Object]string{}
 	for _, record := range v.Records {
-		release := ""
-		if record.Release != nil {
-			release = record.Release.Namespace + "/" + record.Release.Name
-		}
-		paths[record.Object] = workloadPath(record.Object, release)
+		paths[record.Object] = recordPath(record)
 	}
 
 	type key struct {

@@ -23,8 +23,9 @@ import (
 //go:embed assets
 var assets embed.FS
 
-// templates parses the templates on first use, so that other commands start without that cost.
-var templates = sync.OnceValue(func() *template.Template {
+// parsedTemplates parses the templates on first use, so that other commands start without that cost. They are never
+// executed, because bindTemplates could not clone them afterwards.
+var parsedTemplates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		// Text.
 		"age":              output.Age,
@@ -34,6 +35,7 @@ var templates = sync.OnceValue(func() *template.Template {
 		"join":             strings.Join,
 		"plural":           output.Plural,
 		"shortSource":      shortSource,
+		"some":             func(names []string) string { return output.Some(names, output.MaxListed) },
 		"splitAfter":       strings.SplitAfter,
 		"splitClasses":     splitClasses,
 		"splitNotes":       splitNotes,
@@ -42,6 +44,7 @@ var templates = sync.OnceValue(func() *template.Template {
 
 		// Links.
 		"applicationPath": applicationPath,
+		"denialPath":      denialPath,
 		"path":            path,
 		"workloadPath":    workloadPath,
 
@@ -58,8 +61,30 @@ var templates = sync.OnceValue(func() *template.Template {
 		"standChip":      standChip,
 		"stateChip":      stateChip,
 		"workloadChips":  workloadChips,
-	}).ParseFS(assets, "assets/*.html"))
+	}).Funcs(linkFuncs(nil)).ParseFS(assets, "assets/*.html"))
 })
+
+// plainTemplates render the frame and the errors, which link to no object.
+var plainTemplates = sync.OnceValue(func() *template.Template { return bindTemplates(nil) })
+
+// bindTemplates returns the templates with the linkFuncs of a request.
+func bindTemplates(req *viewRequest) *template.Template {
+	return template.Must(parsedTemplates().Clone()).Funcs(linkFuncs(req))
+}
+
+// linkFuncs returns the functions for links that depend on the user and the cluster. They are functions, because a
+// nested template cannot reach the data of its page.
+func linkFuncs(req *viewRequest) template.FuncMap {
+	return template.FuncMap{"classPath": req.classPath, "namespacePath": req.namespacePath, "nodePath": req.nodePath}
+}
+
+// render executes a template of the view.
+func (req *viewRequest) render(name string, data any) (template.HTML, error) {
+	if req.bound == nil {
+		req.bound = bindTemplates(req)
+	}
+	return execute(req.bound, name, data)
+}
 
 // path builds a URL path, escaping each segment.
 func path(parts ...string) string {
@@ -70,14 +95,14 @@ func path(parts ...string) string {
 	return text
 }
 
-// render executes a template. It returns empty HTML if the template does not exist, because some
+// execute executes a template. It returns empty HTML if the template does not exist, because some
 // templates, such as the form of a view, are optional.
-func render(name string, data any) (template.HTML, error) {
-	if templates().Lookup(name) == nil {
+func execute(templates *template.Template, name string, data any) (template.HTML, error) {
+	if templates.Lookup(name) == nil {
 		return "", nil
 	}
 	var text bytes.Buffer
-	if err := templates().ExecuteTemplate(&text, name, data); err != nil {
+	if err := templates.ExecuteTemplate(&text, name, data); err != nil {
 		return "", err
 	}
 	return template.HTML(output.Visible(text.String())), nil // #nosec G203 -- a template has escaped it

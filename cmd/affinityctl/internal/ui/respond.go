@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
 // This file writes the responses: pages, JSON and errors.
@@ -51,9 +52,7 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 		return
 	}
 
-	if v.namespaced {
-		req.readAccess() // sets req.access, which reports whether the user may read only some namespaces
-	}
+	req.readAccess()
 	if wantsJSON {
 		req.writeJSON(w)
 		return
@@ -70,7 +69,7 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 	}
 
 	// A user who may read only some namespaces must choose one. A POST is not redirected, because it would lose its form.
-	wantsAllNamespaces := req.namespace() == ""
+	wantsAllNamespaces := v.namespaced && req.namespace() == ""
 	if req.access.Limited && wantsAllNamespaces && r.Method == http.MethodGet {
 		req.chooseNamespace(w)
 		return
@@ -97,9 +96,9 @@ func (req *viewRequest) renderContent() (form, body template.HTML, err error) {
 		return "", "", err
 	}
 
-	form, formErr := render(req.view.template+"-form", data)
-	warnings, warningsErr := render("notes", req.warnings)
-	content, contentErr := render(req.view.template, data)
+	form, formErr := req.render(req.view.template+"-form", data)
+	warnings, warningsErr := req.render("notes", req.warnings)
+	content, contentErr := req.render(req.view.template, data)
 	return form, warnings + content, errors.Join(formErr, warningsErr, contentErr)
 }
 
@@ -108,7 +107,9 @@ type frame struct {
 	Title, Of, At string // Of names the cluster or the files, and At is the time of the data
 	Views         []menuItem
 	Sum           string        // hash of Content, to detect changes
-	Live          bool          // the page refreshes its Content from an event stream
+	Live          bool          // an event stream refreshes the Content, or at least reports a lost cluster
+	Retry         bool          // the page shows an error that may pass, and repeats its request until then
+	IsPosted      bool          // that request is a POST
 	Form, Content template.HTML // already rendered and escaped
 }
 
@@ -132,23 +133,25 @@ func (req *viewRequest) frame(form, body template.HTML) frame {
 	}
 
 	return frame{
-		Title:   title,
-		Of:      req.Subject,
-		At:      req.at.Format(time.TimeOnly),
-		Views:   menuItems(req.URL.Path, namespace),
-		Sum:     contentHash(body),
-		Live:    !req.Static && len(req.view.watch) > 0,
-		Form:    form,
-		Content: body,
+		Title:    title,
+		Of:       req.Subject,
+		At:       req.at.Format(time.TimeOnly),
+		Views:    menuItems(req.URL.Path, namespace, req.access),
+		Sum:      contentHash(body),
+		Live:     !req.Static,
+		IsPosted: req.Method == http.MethodPost,
+		Form:     form,
+		Content:  body,
 	}
 }
 
 // menuItems returns the navigation menu, and marks the item for the current path. Every link keeps
-// the selected namespace, so that a visit to a view without namespaces does not lose it.
-func menuItems(at, namespace string) []menuItem {
+// the selected namespace, so that a visit to a view without namespaces does not lose it. A user who may read
+// only some namespaces gets only the views that can show one.
+func menuItems(at, namespace string, user access) []menuItem {
 	var items []menuItem
 	for i := range views {
-		if views[i].menu == "" {
+		if views[i].menu == "" || user.Limited && !views[i].namespaced {
 			continue
 		}
 		path := strings.TrimSuffix(views[i].path, "{$}")
@@ -175,21 +178,21 @@ type submittedForm struct {
 func (req *viewRequest) writeFormError(w http.ResponseWriter, failure error) {
 	l := req.links()
 	chosen := func(name string) []string { return strings.Fields(l.Has(name)) } // Has returns the submitted value
-	form, formErr := render(req.view.template+"-form", submittedForm{
+	form, formErr := req.render(req.view.template+"-form", submittedForm{
 		links: l, Classes: chosen("class"), Taints: chosen("taint"), Sorts: chosen("sort"), Verdicts: chosen("verdict"),
 	})
-	body, bodyErr := render("form-error", newFault(failure))
+	body, bodyErr := req.render("form-error", req.newFault(failure))
 
 	hasForm := form != "" && formErr == nil && bodyErr == nil
 	wantsHTML := strings.Contains(req.Header.Get("Accept"), "text/html")
 	wasSubmitted := len(req.Form) > 0
+	page := req.frame(form, body)
 	if !hasForm || !wantsHTML || !wasSubmitted {
-		req.writeFault(w, req.Request, statusOf(failure), newFault(failure))
+		req.writeFault(w, req.Request, statusOf(failure), req.newFault(failure), page.Views)
 		return
 	}
 
-	page := req.frame(form, body)
-	page.Live = false
+	page.Live, page.Retry = false, req.mayPass(req.Request, statusOf(failure))
 	req.write(w, statusOf(failure), page)
 }
 
@@ -202,12 +205,12 @@ func (req *viewRequest) chooseNamespace(w http.ResponseWriter) {
 		return
 	}
 
-	body, err := render("choose-namespace", req.links())
+	body, err := req.render("choose-namespace", req.links())
 	if err != nil {
 		req.writeError(w, req.Request, http.StatusInternalServerError, err.Error())
 		return
 	}
-	req.write(w, http.StatusOK, frame{Title: "Choose a namespace", Of: req.Subject, Views: menuItems(req.URL.Path, ""), Content: body})
+	req.write(w, http.StatusOK, frame{Title: "Choose a namespace", Of: req.Subject, Views: menuItems(req.URL.Path, "", req.access), Content: body})
 }
 
 // writeJSON responds with the same JSON that the command prints with -o json.
@@ -234,36 +237,49 @@ type fault struct {
 	Explanation string // of the missing RBAC permission, if that is the cause
 }
 
-func newFault(err error) fault {
+func (req *viewRequest) newFault(err error) fault {
 	f := fault{Message: err.Error()}
 	failure, ok := errors.AsType[*httpError](err)
-	if ok && failure.forbidden != "" {
+	switch {
+	case !ok || failure.forbidden == "":
+	case failure.forbidden == "namespaces" && req.view.namespaced && req.namespace() != "":
+		f.Explanation = "Your permissions do not allow reading the policy of namespace " + req.namespace() + ". You need " + source.PolicyPermission + "."
+	default:
 		f.Explanation = explainResources(failure.forbidden)
 	}
 	return f
 }
 
 func (s *server) writeError(w http.ResponseWriter, r *http.Request, status int, why string) {
-	s.writeFault(w, r, status, fault{Message: why})
+	s.writeFault(w, r, status, fault{Message: why}, menuItems(r.URL.Path, "", access{}))
 }
 
 // writeFault responds with an error page, or with plain text if the client does not accept HTML.
-func (s *server) writeFault(w http.ResponseWriter, r *http.Request, status int, f fault) {
+func (s *server) writeFault(w http.ResponseWriter, r *http.Request, status int, f fault, menu []menuItem) {
 	if !strings.Contains(r.Header.Get("Accept"), "text/html") {
 		http.Error(w, f.Message, status)
 		return
 	}
-	body, err := render("fault", f)
+	body, err := execute(plainTemplates(), "fault", f)
 	if err != nil {
 		http.Error(w, f.Message, status)
 		return
 	}
-	s.write(w, status, frame{Title: http.StatusText(status), Of: s.Subject, Views: menuItems(r.URL.Path, ""), Content: body})
+	retries := r.Method == http.MethodGet && s.mayPass(r, status)
+	s.write(w, status, frame{Title: http.StatusText(status), Of: s.Subject, Views: menu, Retry: retries, Content: body})
+}
+
+// mayPass reports whether the same request may succeed later: once the cluster is back, or once the object that the
+// path names exists.
+func (s *server) mayPass(r *http.Request, status int) bool {
+	isTemporary := status >= http.StatusBadGateway || status == http.StatusTooManyRequests
+	lacksObject := r.PathValue("name") != "" && status != http.StatusForbidden
+	return !s.Static && (isTemporary || lacksObject)
 }
 
 func (s *server) write(w http.ResponseWriter, status int, f frame) {
 	var text bytes.Buffer
-	if err := templates().ExecuteTemplate(&text, "frame", f); err != nil {
+	if err := plainTemplates().ExecuteTemplate(&text, "frame", f); err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}

@@ -20,9 +20,9 @@ type Backend interface {
 	QuotaKey(ctx context.Context, token string) (string, error)
 	// Run runs a command with the permissions of user.
 	Run(ctx context.Context, user User, request Request) Result
-	// Watch calls changed once at the start and then whenever an object of the resources changes,
-	// until ctx is done. lost is not nil while a watch is failing. A request that starts after last
-	// sees all changes so far.
+	// Watch calls changed once at the start and then whenever an object of the resources or the server's
+	// settings change, until ctx is done. lost is not nil while a watch is failing or the cluster does not
+	// answer. A request that starts after last sees all changes so far.
 	Watch(ctx context.Context, user User, resources []string, changed func(last time.Time, lost error))
 }
 

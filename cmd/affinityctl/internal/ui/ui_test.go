@@ -47,7 +47,9 @@ type fakeBackend struct {
 func (v *fakeBackend) Run(_ context.Context, user User, request Request) Result {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.asked, v.users = append(v.asked, fmt.Sprint(request.Command, " ", request.Options)), append(v.users, user)
+	if request.Command != "access" { // every view reads it, besides its own commands
+		v.asked, v.users = append(v.asked, fmt.Sprint(request.Command, " ", request.Options)), append(v.users, user)
+	}
 	said, ok := v.says[request.Command]
 	switch {
 	case !ok:

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"cmp"
+	"html/template"
 	"net/http"
 	"slices"
 	"strings"
@@ -17,12 +18,13 @@ type viewRequest struct {
 	*http.Request
 	view     *view
 	user     User
-	access   access        // set only for a namespaced view
-	since    time.Time     // results must be newer than this; zero to accept recent ones
-	began    time.Time     // start of the last refresh; zero before the first
-	at       time.Time     // start of the oldest query used
-	took     time.Duration // duration of the slowest query
-	warnings []string      // from the commands
+	access   access
+	bound    *template.Template // see render
+	since    time.Time          // results must be newer than this; zero to accept recent ones
+	began    time.Time          // start of the last refresh; zero before the first
+	at       time.Time          // start of the oldest query used
+	took     time.Duration      // duration of the slowest query
+	warnings []string           // from the commands
 }
 
 func (s *server) newViewRequest(r *http.Request, v *view) *viewRequest {
@@ -98,7 +100,7 @@ func (req *viewRequest) report(q query) (output.Report, error) {
 // to the cached report and must not be modified.
 func read[T any](req *viewRequest, q query) (T, error) {
 	var zero T
-	q.live = len(req.view.watch) > 0 // a view that watches resources refreshes itself
+	q.live = req.view.refreshes()
 	report, err := req.report(q)
 	if err != nil {
 		return zero, err

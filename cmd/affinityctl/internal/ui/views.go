@@ -18,12 +18,15 @@ type view struct {
 	fill func(req *viewRequest, q query) (any, error)
 }
 
+// refreshes reports whether an open page of the view updates its content.
+func (v *view) refreshes() bool { return len(v.watch) > 0 }
+
 var views []view
 
 func init() { // avoids an initialization cycle: the fill functions refer to views
 	const classResource = "affinityclasses.cozystack.io"
 	// A workload whose Pods are denied changes no Pod, so its controller is watched too.
-	workloads := []string{"pods", "deployments.apps", "statefulsets.apps", "helmreleases.helm.toolkit.fluxcd.io", "namespaces"}
+	workloads := []string{"pods", "deployments.apps", "statefulsets.apps", "daemonsets.apps", "jobs.batch", "cronjobs.batch", "helmreleases.helm.toolkit.fluxcd.io", "namespaces"}
 	views = []view{
 		{path: "/{$}", menu: "Overview", title: "Overview", template: "overview", namespaced: true, watch: append([]string{"nodes", classResource}, workloads...),
 			query: queryStatus, fill: fillOverview},

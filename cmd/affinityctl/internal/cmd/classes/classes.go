@@ -20,7 +20,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file runs "affinityctl classes", which lists the AffinityClasses.
@@ -84,9 +83,26 @@ func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Deta
 		return nil, fmt.Errorf("AffinityClass %q not found%s", name, output.DidYouMeanClass(name, output.MapSlice(all.Classes, func(c Class) string { return c.Name })))
 	}
 	return &Detail{
-		Class: all.Classes[at], Occupancy: occupancyOf(read, &all.Classes[at]),
+		Class: all.Classes[at], Occupancy: occupancyOf(read, &all.Classes[at]), UsableBy: namespacesThatMayUse(read, all, &all.Classes[at]),
 		Unread: all.Unread, Notes: all.Notes, namespace: all.Namespace, seen: all.seen,
 	}, nil
+}
+
+// namespacesThatMayUse returns the value of Detail.UsableBy.
+func namespacesThatMayUse(read *state.State, all *Report, class *Class) []string {
+	isComplete := all.Namespace == nil && !all.seen.unread[state.Namespace] && !all.seen.unread[state.Tenant]
+	if class.Exclusive == nil || !isComplete {
+		return nil
+	}
+
+	names := []string{}
+	access := tenants.NewClassAccess(read)
+	for _, namespace := range state.Objects[*corev1.Namespace](read, state.Namespace) {
+		if access.MayUse(namespace.Name, class.Name) {
+			names = append(names, namespace.Name)
+		}
+	}
+	return names
 }
 
 // addUsage sets the Usage of each class.
@@ -201,6 +217,7 @@ func describeForNamespace(read *state.State, namespace *tenants.Namespace, found
 	tenancy := read.Policy().Tenancy(namespace.Name)
 	nodes := state.Objects[*corev1.Node](read, state.Node)
 	reserved := source.ReservedForOthers(read, namespace.Name, nodes)
+	access := tenants.NewClassAccess(read)
 	isElsewhere := func(release string) bool { return !strings.HasPrefix(release, namespace.Name+"/") }
 	for i := range found {
 		c := &found[i]
@@ -211,7 +228,7 @@ func describeForNamespace(read *state.State, namespace *tenants.Namespace, found
 		switch {
 		case namespace.PolicyUnknown():
 			c.Here.Allowed = unknown
-		case review.MayUseClass(read.Policy(), namespace.Name, c.Name, nodes):
+		case access.MayUse(namespace.Name, c.Name):
 			c.Here.Allowed = "yes"
 		default:
 			c.Here.Allowed = "no"
@@ -224,7 +241,7 @@ func ClosedTo(read *state.State, namespace string) []string {
 	if described := tenants.DescribeNamespace(read, namespace); described.PolicyUnknown() {
 		return nil
 	}
-	nodes := state.Objects[*corev1.Node](read, state.Node)
-	mayUse := func(class string) bool { return review.MayUseClass(read.Policy(), namespace, class, nodes) }
+	access := tenants.NewClassAccess(read)
+	mayUse := func(class string) bool { return access.MayUse(namespace, class) }
 	return slices.DeleteFunc(slices.Clone(read.Policy().Names()), mayUse)
 }

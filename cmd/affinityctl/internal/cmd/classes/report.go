@@ -25,6 +25,9 @@ type Detail struct {
 	Class
 	// Occupancy is omitted unless the nodes and the Pods of all namespaces could be read.
 	Occupancy *Occupancy `json:"occupancy,omitempty"`
+	// UsableBy lists the namespaces that may use a reserved class, for the web UI. It is nil for another class, and
+	// unless all Namespaces and Tenants were read.
+	UsableBy []string `json:"-"`
 
 	Unread []string `json:"unread,omitempty"` // kinds that were not read
 	Notes  []string `json:"notes,omitempty"`  // data that could not be read

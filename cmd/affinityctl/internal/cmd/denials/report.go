@@ -50,6 +50,11 @@ type Denial struct {
 	// Advice is set if the problem is current. It reflects the cluster as it is now.
 	audit.Advice
 
+	// Workload is the workload of the first of the Objects, for the links of the web UI. It is nil if none was found,
+	// as for a Pod that was never created. ReleaseExists reports the same for the Release.
+	Workload      *audit.WorkloadRecord `json:"-"`
+	ReleaseExists bool                  `json:"-"`
+
 	groups map[string]string // the API group of each of the Objects, if its Event has one
 }
 

@@ -22,7 +22,7 @@ func hasViolation(s *audit.Standing) bool { return s.Message != "" }
 
 // setStates evaluates the objects of the denials again. If that fails, their states stay unknown.
 func (r *Report) setStates(ctx context.Context, src *source.Source) error {
-	_, found, err := src.Scan(ctx, source.InventoryOptions{})
+	inventory, found, err := src.Scan(ctx, source.InventoryOptions{})
 	if err != nil {
 		return err
 	}
@@ -42,7 +42,11 @@ func (r *Report) setStates(ctx context.Context, src *source.Source) error {
 	}
 
 	for i := range r.Denials {
-		r.Denials[i].State = now.stateOf(&r.Denials[i])
+		d := &r.Denials[i]
+		d.State = now.stateOf(d)
+		d.Workload = now.workloadOf(d)
+		release, _ := inventory.State().Releases().Release(d.Namespace, d.Release)
+		d.ReleaseExists = release != nil
 	}
 	return nil
 }
@@ -53,6 +57,20 @@ type presentVerdicts struct {
 	byRelease   map[types.NamespacedName][]*audit.Standing
 	unread      []error // what could not be read
 	fromCluster bool    // a snapshot may omit an object that exists
+}
+
+// workloadOf returns the workload that is, or controls, the first object of a denial, or nil.
+func (p *presentVerdicts) workloadOf(d *Denial) *audit.WorkloadRecord {
+	if len(d.Objects) == 0 {
+		return nil
+	}
+	isFirst := func(o audit.Object) bool { return o.Kind+"/"+o.Name == d.Objects[0] }
+	for _, s := range p.byNamespace[d.Namespace] {
+		if isFirst(s.Object) || isFirst(s.Workload.Object) {
+			return s.Workload
+		}
+	}
+	return nil
 }
 
 // stateOf returns Current if any object of the denial still has a problem, and Resolved only if all

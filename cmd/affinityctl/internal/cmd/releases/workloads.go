@@ -83,6 +83,35 @@ func VerdictOf(record *audit.WorkloadRecord) (verdict review.Kind) {
 	return verdict
 }
 
+// HasPendingPods reports whether Pods of a workload find no node, or cannot start on theirs.
+func HasPendingPods(record *audit.WorkloadRecord) bool {
+	return record.Observed.Pending > 0 || record.Conclusion.Observed
+}
+
+// CountsAsPending reports whether a summary counts a workload as pending, and not under its verdict.
+func CountsAsPending(record *audit.WorkloadRecord) bool {
+	return VerdictOf(record) != review.Denied && HasPendingPods(record)
+}
+
+// CountsAsOutside reports whether a summary counts a Pod as outside its class. It leaves out the Pods that are exempt,
+// and those of ungoverned namespaces, which have no reason.
+func CountsAsOutside(s *audit.Standing) bool {
+	return s.Outside && s.Reason != "" && s.Reason != review.Exempt
+}
+
+// CountsAsPending applies the function of that name to the workload.
+func (w *Workload) CountsAsPending() bool { return CountsAsPending(w.record) }
+
+// CountOutside returns the number of the workload's Pods that CountsAsOutside accepts.
+func (w *Workload) CountOutside() (count int) {
+	for _, s := range w.standings {
+		if CountsAsOutside(s) {
+			count++
+		}
+	}
+	return count
+}
+
 // newWorkload summarizes a record. podsUnread is true if the Pods could not be read.
 func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
 	w := Workload{

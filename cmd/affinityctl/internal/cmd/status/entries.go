@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
@@ -106,12 +107,7 @@ func isStopped(w *audit.WorkloadRecord) bool {
 		return false
 	}
 	isDenied := w.Conclusion.Result == audit.ResultDenied && conclusion.Fails(w.Conclusion)
-	return isDenied || hasPendingPods(w)
-}
-
-// hasPendingPods reports whether Pods of a workload find no node, or cannot start on theirs.
-func hasPendingPods(w *audit.WorkloadRecord) bool {
-	return w.Observed.Pending > 0 || w.Conclusion.Observed
+	return isDenied || releases.HasPendingPods(w)
 }
 
 type entryKey struct {

@@ -24,9 +24,6 @@ import (
 // isTemplateStanding reports whether s is the result for a Pod template, and not for a Pod.
 func isTemplateStanding(s *audit.Standing) bool { return s.Path != "" }
 
-// isInGovernedNamespace reports whether the webhook evaluates the Pods of the namespace that s is in.
-func isInGovernedNamespace(s *audit.Standing) bool { return s.Reason != "" }
-
 // results has the Result for each severity of the scan.
 var results = map[audit.Severity]Result{audit.SeverityNote: Note, audit.SeverityWarning: Warning, audit.SeverityProblem: Problem}
 
@@ -73,18 +70,19 @@ func (r *Report) countVerdicts(scan *audit.Scan) {
 			r.Pods.Count(s.Verdict)
 		}
 
-		if s.Outside && isInGovernedNamespace(s) && s.Reason != review.Exempt {
+		if releases.CountsAsOutside(s) {
 			r.Pods.Outside++
 		}
 	}
 
 	r.WorkloadsByVerdict = map[review.Kind]int{}
 	for _, record := range scan.Workloads {
-		verdict := releases.VerdictOf(record)
-		if verdict != review.Denied && hasPendingPods(record) {
+		switch {
+		case len(record.Standings) == 0: // "affinityctl workloads" does not list it
+		case releases.CountsAsPending(record):
 			r.WorkloadsPending++
-		} else if len(record.Standings) > 0 {
-			r.WorkloadsByVerdict[verdict]++
+		default:
+			r.WorkloadsByVerdict[releases.VerdictOf(record)]++
 		}
 	}
 }

@@ -31,4 +31,7 @@ type Tenant struct {
 	RestrictedByAnnotation bool `json:"restrictedByAnnotation,omitempty"`
 	// DefaultByAnnotation is true if the Namespace's default-class annotation sets the default.
 	DefaultByAnnotation bool `json:"defaultByAnnotation,omitempty"`
+
+	// Closed is as in Namespace.
+	Closed ClosedClasses `json:"-"`
 }

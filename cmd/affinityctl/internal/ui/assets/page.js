@@ -26,28 +26,83 @@ const replaceView = ({sum, html}) => {
   if (at >= 0) links()[at]?.focus({preventScroll: true});
 };
 
+// showStale shows a banner with the reason why the page may be out of date. Without a reason, it removes the banner.
+const banner = document.getElementById("stale");
+const showStale = reason => {
+  const text = reason ? `This page is from ${view.dataset.at}, and possibly out of date: ${reason}` : "";
+  if (banner.textContent !== text) banner.textContent = text; // a screen reader announces each assignment
+  banner.hidden = !reason;
+  if (reason) state.textContent = `As of ${view.dataset.at}`;
+};
+
+const retryMillis = 5000;
+const silenceMillis = 20000; // four missed heartbeats
+
 // listen streams updates while the page is visible. A browser allows six connections per host, so
 // background tabs and pages in the back/forward cache must not keep one open.
-let events;
+let events, timer;
 const listen = () => {
   events?.close();
+  clearTimeout(timer);
   if (document.hidden) return;
-  events = new EventSource(location.href);
-  events.onmessage = ({data}) => {
-    const update = JSON.parse(data);
-    if (update.html) replaceView(update);
-    state.textContent = update.lost ? `As of ${update.at}, possibly out of date: ${update.lost}` : `As of ${update.at} · live`;
-    state.classList.toggle("lost", Boolean(update.lost));
+
+  // An EventSource notices no connection that hangs, and gives up after an error status of a proxy.
+  const reconnect = () => {
+    events.close();
+    clearTimeout(timer);
+    timer = setTimeout(listen, retryMillis);
+    showStale("affinityctl is not responding.");
   };
-  events.onerror = () => {
-    state.textContent = "Not live: affinityctl is not responding. This page may be out of date.";
-    state.classList.add("lost");
+  const awaitNextEvent = () => {
+    clearTimeout(timer);
+    timer = setTimeout(reconnect, silenceMillis);
+  };
+
+  events = new EventSource(location.href);
+  awaitNextEvent();
+  events.onerror = reconnect;
+  events.addEventListener("heartbeat", awaitNextEvent);
+  events.onmessage = ({data}) => {
+    awaitNextEvent();
+    const update = JSON.parse(data);
+    if (update.html) {
+      replaceView(update);
+      view.dataset.at = update.at;
+      state.textContent = `As of ${update.at} · live`;
+    }
+    showStale(update.lost);
   };
 };
 
-if ("live" in view.dataset) {
+const startListening = () => {
   listen();
   document.addEventListener("visibilitychange", listen);
+};
+
+// retry repeats the request of a page that shows an error, until the error has passed.
+let isEdited = false;
+document.addEventListener("input", () => { isEdited = true; });
+const postedForm = "posted" in view.dataset && document.getElementById("manifest-form");
+const request = {headers: {Accept: "text/html"}, ...postedForm && {method: "POST", body: new URLSearchParams(new FormData(postedForm))}};
+const retry = async () => {
+  const text = document.hidden ? "" : await fetch(location.href, request).then(response => response.text()).catch(() => "");
+  const fresh = new DOMParser().parseFromString(text, "text/html").getElementById("live");
+  if (!fresh || "retry" in fresh.dataset) {
+    setTimeout(retry, retryMillis);
+  } else if (!isEdited && !postedForm) {
+    location.reload(); // also restores the options of the form
+  } else {
+    replaceView({sum: fresh.dataset.sum, html: fresh.innerHTML});
+    view.dataset.at = fresh.dataset.at;
+    state.textContent = `As of ${fresh.dataset.at}`;
+    if ("live" in fresh.dataset) startListening();
+  }
+};
+
+if ("live" in view.dataset) startListening();
+if ("retry" in view.dataset) {
+  state.textContent = "Trying again every few seconds";
+  setTimeout(retry, retryMillis);
 }
 
 // Only the filters of lists apply on change. A prediction waits until its form is complete.

@@ -1,0 +1,72 @@
+package tenants
+
+import (
+	"errors"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file determines which classes a namespace can really use. Its allow-list alone does not show that.
+
+// ClassAccess applies the server's test to the classes of a State.
+type ClassAccess struct {
+	state *state.State
+	nodes []*corev1.Node
+}
+
+// NewClassAccess returns the ClassAccess of a State. Unless the State keeps complete Nodes, it finds a class inside a
+// reserved pool only by its selector.
+func NewClassAccess(st *state.State) ClassAccess {
+	return ClassAccess{state: st, nodes: state.Objects[*corev1.Node](st, state.Node)}
+}
+
+// MayUse reports whether a namespace may name a class and use its nodes.
+func (a ClassAccess) MayUse(namespace, name string) bool {
+	policies := a.state.Policy()
+
+	// An allow-list grants a reserved class only in a governed namespace.
+	settings, _ := policies.Namespace(namespace)
+	class, err := policies.Class(name)
+	needsGrant := err == nil && settings.Mode == "" && len(class.ExclusiveTaints()) > 0
+	if needsGrant && !class.Grants(namespace) {
+		return false
+	}
+	return review.MayUseClass(policies, namespace, name, a.nodes)
+}
+
+// ClosedClasses lists the classes that a namespace cannot use, although no allow-list rules them out.
+type ClosedClasses struct {
+	Reserved []string // their nodes are reserved for other namespaces
+	Broken   []string // they are on the allow-list, but are invalid or do not exist
+}
+
+// Has reports whether a class is in one of the lists.
+func (c ClosedClasses) Has(name string) bool {
+	return slices.Contains(c.Reserved, name) || slices.Contains(c.Broken, name)
+}
+
+// Closed returns the ClosedClasses of a namespace.
+func (a ClassAccess) Closed(n *Namespace) (closed ClosedClasses) {
+	policies := a.state.Policy()
+	candidates := policies.Names()
+	if n.Restricted {
+		candidates = n.Allowed
+	}
+
+	for _, name := range candidates {
+		_, err := policies.Class(name)
+		isUnread := errors.Is(err, policy.ErrClassNotFound) && a.state.Unread("", state.AffinityClass) != nil
+		switch {
+		case err == nil && !a.MayUse(n.Name, name):
+			closed.Reserved = append(closed.Reserved, name)
+		case err != nil && !isUnread && n.Restricted:
+			closed.Broken = append(closed.Broken, name)
+		}
+	}
+	return closed
+}
