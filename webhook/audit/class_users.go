@@ -37,12 +37,23 @@ func (sc *Scanner) ClassUsage(ctx context.Context, evaluator *Evaluator) (users 
 	if err != nil {
 		return nil, nil, 0, err
 	}
+	users, preferred, unknown = countClassUsage(admitted, "")
+	return users, preferred, unknown, nil
+}
+
+// ClassUsage is like the method of the Scanner, for a scan that has already run. It covers one namespace, or with "" all.
+func (s *Scan) ClassUsage(namespace string) (users map[string][]ClassUser, preferred map[string]*PreferredDefault, unknown int) {
+	return countClassUsage(s.admitted, namespace)
+}
+
+func countClassUsage(admitted *admit.Admission, namespace string) (users map[string][]ClassUser, preferred map[string]*PreferredDefault, unknown int) {
+	isCovered := func(o Object) bool { return namespace == "" || o.Namespace == namespace }
 
 	users = map[string][]ClassUser{}
 	for _, w := range admitted.Workloads {
 		// Skip a workload only if its namespace is known to be ungoverned. One whose Namespace was not read counts.
 		effect := admit.Ungoverned(admitted.Cluster, w.Object.Namespace)
-		if effect != nil && effect.Verdict == review.NotGoverned {
+		if !isCovered(w.Object) || effect != nil && effect.Verdict == review.NotGoverned {
 			continue
 		}
 
@@ -57,11 +68,11 @@ func (sc *Scanner) ClassUsage(ctx context.Context, evaluator *Evaluator) (users 
 
 	preferred = map[string]*PreferredDefault{}
 	for _, it := range admitted.Items {
-		if counts := countPreferredDefault(admitted.Cluster, it); counts != nil && it.IsPod() {
+		if counts := countPreferredDefault(admitted.Cluster, it); counts != nil && it.IsPod() && isCovered(it.Object) {
 			preferred[counts.Class] = preferred[counts.Class].plus(counts)
 		}
 	}
-	return users, preferred, unknown, nil
+	return users, preferred, unknown
 }
 
 func countPodsByClass(w *admit.Workload) map[string]int {

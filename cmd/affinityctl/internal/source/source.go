@@ -328,6 +328,7 @@ type Cache struct {
 	Mirror *feed.ObjectCache   // the objects of the cluster or of the files
 	Owners *manifest.Index     // the owners in the files
 	Lease  *feed.SnapshotLease // gives one request at a time the use of a cached placement snapshot
+	Scans  ScanCache           // recent scans; may be nil
 }
 
 // takePlacement lets a full State reuse the cached placement snapshot instead of building its own. If the lease is

@@ -29,6 +29,7 @@ type SourceBackend struct {
 	cache    source.Cache   // the shared cache; Load fills it, unless the UI runs on a cluster behind a proxy
 	// settings tracks what requests have read. It is unused behind a proxy, where only some users may read the settings.
 	settings settingsTracker
+	scans    *lruCache[*cachedScan] // by user and namespace
 }
 
 // noFailure tells logError that the cluster could be read, so that any earlier failure has ended.
@@ -38,7 +39,7 @@ const noFailure = ""
 // uses its user's token instead of the credentials of base. logError receives every failure to
 // read the cluster, and "" after a success.
 func NewSourceBackend(base *source.Source, proxied bool, logError func(string)) *SourceBackend {
-	return &SourceBackend{base: base, proxied: proxied, logError: logError}
+	return &SourceBackend{base: base, proxied: proxied, logError: logError, scans: newLRUCache[*cachedScan](maxScans)}
 }
 
 // sourceFor returns a new source with the permissions of user.
@@ -66,9 +67,14 @@ func (b *SourceBackend) Run(ctx context.Context, user User, request Request) Res
 	// A command that simulates scheduling takes this lease to get exclusive use of the cached placement snapshot.
 	src.Cache.Lease = &feed.SnapshotLease{}
 
+	scans := &scanLease{cache: b.scans, user: user, isFresh: request.isFresh}
+	defer scans.release()
+	src.Cache.Scans = scans
+
 	var report output.Report
 	err := b.refreshSettings(ctx, src)
 	if err == nil {
+		scans.settings = src.Settings
 		report, err = request.run(ctx, src)
 	}
 
@@ -80,7 +86,7 @@ func (b *SourceBackend) Run(ctx context.Context, user User, request Request) Res
 	} else {
 		src.WarnOfAssumedSettings()
 	}
-	result := Result{Report: report, Error: strings.TrimSpace(messages.String()), Code: exit.CodeOf(err)}
+	result := Result{Report: report, Error: strings.TrimSpace(messages.String()), Code: exit.CodeOf(err), reusedScan: scans.reused}
 	if apierrors.IsForbidden(err) {
 		result.Forbidden = source.UnavailableResource(err)
 	}

@@ -189,6 +189,9 @@ func queryClass(req *viewRequest) (query, error) {
 }
 
 func fillClass(req *viewRequest, q query) (any, error) {
+	// Read the workloads first, so that the class can be described from their scan. The page works without them. After an
+	// error, workloads is an empty report.
+	workloads, workloadsErr := read[releases.Report](req, releasesQuery(q.Namespace))
 	found, err := read[classes.Detail](req, q)
 	if err != nil {
 		return nil, err
@@ -198,10 +201,8 @@ func fillClass(req *viewRequest, q query) (any, error) {
 	v := &classView{class: newClass(found.Class, all), Occupancy: found.Occupancy, UsableBy: found.UsableBy, unreadKinds: found.Unread, Problems: slices.Concat(found.Notes, notes)}
 	v.Map = zoneMap(all, func(n *nodes.Node) bool { return slices.Contains(n.Classes, found.Name) })
 
-	// The page works without its workloads. After an error, workloads is an empty report.
-	workloads, err := read[releases.Report](req, releasesQuery(q.Namespace))
-	if err != nil {
-		v.Problems = append(v.Problems, "Could not read the workloads in this class: "+err.Error())
+	if workloadsErr != nil {
+		v.Problems = append(v.Problems, "Could not read the workloads in this class: "+workloadsErr.Error())
 	}
 	v.Problems = append(v.Problems, workloads.Notes...)
 	v.Rows, v.pages = paginate(req, workloadRows(&workloads, releases.Filter{Class: found.Name}))

@@ -27,11 +27,16 @@ const taintedNodes = `
 
 func serveSnapshot(t *testing.T, snapshot string) http.Handler {
 	t.Helper()
+	return New(Config{Backend: snapshotBackend(t, snapshot), Static: true, Token: token, LogError: func(string) {}})
+}
+
+func snapshotBackend(t *testing.T, snapshot string) *SourceBackend {
+	t.Helper()
 	file := filepath.Join(t.TempDir(), "cluster.yaml")
 	if err := os.WriteFile(file, []byte(snapshot), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return New(Config{Backend: fileBackend(file), Static: true, Token: token, LogError: func(string) {}})
+	return fileBackend(file)
 }
 
 func TestClassBadges_MarkTheDefault(t *testing.T) {

@@ -12,8 +12,12 @@ import (
 // serveTwoPools serves twoPools with further objects.
 func serveTwoPools(t *testing.T, more ...string) http.Handler {
 	t.Helper()
+	return serveSnapshot(t, twoPoolsWith(more...))
+}
+
+func twoPoolsWith(more ...string) string {
 	const status = `{allocatable: {cpu: "8", pods: "110"}, conditions: [{type: Ready, status: "True"}]}`
-	return serveSnapshot(t, strings.Join(append([]string{strings.ReplaceAll(twoPools, "$STATUS", status)}, more...), "\n---\n"))
+	return strings.Join(append([]string{strings.ReplaceAll(twoPools, "$STATUS", status)}, more...), "\n---\n")
 }
 
 // wordsOf returns the text of a page without its markup.

@@ -16,6 +16,8 @@ type Request struct {
 	Stdin     string
 
 	run func(context.Context, *source.Source) (output.Report, error)
+	// isFresh, if set, reports whether the command may reuse a scan that ran earlier.
+	isFresh func(period) bool
 }
 
 // newRequest returns a request that calls a command's Run function with options.

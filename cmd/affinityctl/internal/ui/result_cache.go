@@ -67,16 +67,22 @@ func (c *resultCache) get(ctx context.Context, user User, q query, since time.Ti
 		return nil, err
 	}
 
-	result, err := c.findOrStart(sha256.Sum256(text), user, q, since)
-	if err != nil {
-		return nil, err
-	}
+	for {
+		result, err := c.findOrStart(sha256.Sum256(text), user, q, since)
+		if err != nil {
+			return nil, err
+		}
 
-	select {
-	case <-result.done:
-		return result, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
+		select {
+		case <-result.done:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+
+		// If another request has started the run, it may have reused a scan that is too old for this one.
+		if c.static || !result.began.Before(since) {
+			return result, nil
+		}
 	}
 }
 
@@ -93,8 +99,9 @@ func (c *resultCache) findOrStart(key digest, user User, q query, since time.Tim
 			return nil, err
 		}
 		previous := result.lastFinished() // nil for the first run
-		result = &cachedResult{began: time.Now(), done: make(chan struct{}), previous: previous}
+		result = &cachedResult{period: period{began: time.Now()}, done: make(chan struct{}), previous: previous}
 		c.inFlight[key] = result
+		q.isFresh = func(scan period) bool { return c.static || !scan.isStale(user, since, q.live) }
 		go c.run(key, result, userQueue, user, q)
 	}
 
@@ -118,9 +125,9 @@ func (c *resultCache) run(key digest, result *cachedResult, userQueue *queue, us
 		if panicValue := recover(); panicValue != nil {
 			result.Result = Result{Error: fmt.Sprintf("internal error in affinityctl %s: %v", q.Command, panicValue), Code: exit.CodeUnavailable}
 		}
-		result.ended = time.Now()
 
 		c.mu.Lock()
+		result.finish()
 		result.previous = nil
 		close(result.done)
 		c.store(key, result, user, q)
@@ -193,10 +200,25 @@ func (c *resultCache) remove(key digest) {
 
 // cachedResult is one run of a query. Its Result is valid once done is closed.
 type cachedResult struct {
-	began, ended time.Time
-	done         chan struct{}
-	previous     *cachedResult // the previous result, until this run finishes
+	period
+	done     chan struct{}
+	previous *cachedResult // the previous result, until this run finishes
 	Result
+}
+
+// finish ends the period of a run. A result that has reused a scan is as old and as expensive as if it had been built
+// right after that scan.
+func (r *cachedResult) finish() {
+	r.ended = time.Now()
+	scan := r.reusedScan
+	if scan.began.IsZero() {
+		return
+	}
+
+	if scan.ended.Before(r.began) {
+		r.ended = scan.ended.Add(r.took())
+	}
+	r.began = scan.began
 }
 
 // filteredReport applies the query's filter to the report, or returns the command's failure as an
@@ -242,27 +264,31 @@ func (r *cachedResult) lastFinished() *cachedResult {
 // progress.
 func (r *cachedResult) isSlow() bool { return r.Report != nil && r.took() > 100*time.Millisecond }
 
-// isStale reports whether the query must run again. If since is set, a run is stale if it began earlier.
-// Otherwise a run in progress is fresh, and a finished one stays fresh for a time that grows with its duration.
+// isStale reports whether the query must run again. A run in progress is stale only if it began before since.
+func (r *cachedResult) isStale(user User, since time.Time, live bool) bool {
+	select {
+	case <-r.done:
+		return r.period.isStale(user, since, live)
+	default:
+		return r.began.Before(since)
+	}
+}
+
+// isStale reports whether the data of a finished command or scan is too old. If since is set, it is stale if it began
+// earlier. Otherwise it stays fresh for a time that grows with its duration.
 //
 // That time is longer behind a proxy, where each run reads from the API server. It is also
 // longer for a live view, because its event stream refreshes it after a change, and running the query again would
 // compete for CPU with the browser.
-func (r *cachedResult) isStale(user User, since time.Time, live bool) bool {
-	if !since.IsZero() {
-		return r.began.Before(since)
+func (p period) isStale(user User, since time.Time, live bool) bool {
+	age := time.Since(p.ended)
+	switch {
+	case !since.IsZero():
+		return p.began.Before(since)
+	case user.isProxied() || live:
+		return age > min(freshnessFactor*p.took(), maxResultAge)
 	}
-
-	select {
-	case <-r.done:
-		age := time.Since(r.ended)
-		if user.isProxied() || live {
-			return age > min(freshnessFactor*r.took(), maxResultAge)
-		}
-		return age > cooldown(user, r.took())
-	default:
-		return false
-	}
+	return age > cooldown(user, p.took())
 }
 
 // cooldown returns how long to wait before repeating a query that ran for took. It is shorter without a proxy,
@@ -274,5 +300,3 @@ func cooldown(user User, took time.Duration) time.Duration {
 	}
 	return freshnessFactor * took
 }
-
-func (r *cachedResult) took() time.Duration { return r.ended.Sub(r.began) }

@@ -42,6 +42,8 @@ type Result struct {
 	Code   int           // the command's exit status
 	// Forbidden is the resource that the user may not read, if the command failed for that reason.
 	Forbidden string
+
+	reusedScan period // of the earlier scan that the report is built from, if any
 }
 
 // Config configures the web UI.

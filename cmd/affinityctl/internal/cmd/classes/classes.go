@@ -53,7 +53,7 @@ func listClasses(ctx context.Context, src *source.Source, o loadOptions) (*Repor
 	report := &Report{Classes: DescribeAll(read), Unread: seen.unreadKinds(), Notes: seen.notes, seen: seen}
 	// There is no inventory of workloads if the user may not read them.
 	if inventory != nil && !inventory.PodsUnread() {
-		if err := addUsage(ctx, inventory, report.Classes); err != nil {
+		if err := addUsage(ctx, src, inventory, report.Classes); err != nil {
 			return nil, nil, exit.Unavailable(err)
 		}
 	}
@@ -106,9 +106,16 @@ func namespacesThatMayUse(read *state.State, all *Report, class *Class) []string
 }
 
 // addUsage sets the Usage of each class.
-func addUsage(ctx context.Context, inventory *source.Inventory, found []Class) error {
-	users, preferred, undetermined, err := inventory.ClassUsage(ctx, inventory.Evaluator)
-	if err != nil {
+func addUsage(ctx context.Context, src *source.Source, inventory *source.Inventory, found []Class) error {
+	var (
+		users        map[string][]audit.ClassUser
+		preferred    map[string]*audit.PreferredDefault
+		undetermined int
+		err          error
+	)
+	if all := src.CachedScanIncluding(inventory.Selected()); all != nil {
+		users, preferred, undetermined = all.Scan.ClassUsage(inventory.Selected())
+	} else if users, preferred, undetermined, err = inventory.ClassUsage(ctx, inventory.Evaluator); err != nil {
 		return err
 	}
 

@@ -22,11 +22,12 @@ func hasViolation(s *audit.Standing) bool { return s.Message != "" }
 
 // setStates evaluates the objects of the denials again. If that fails, their states stay unknown.
 func (r *Report) setStates(ctx context.Context, src *source.Source) error {
-	inventory, found, err := src.Scan(ctx, source.InventoryOptions{})
+	shared, err := src.ScanIncluding(ctx, r.Namespace)
 	if err != nil {
 		return err
 	}
 
+	found := shared.Scan
 	now := presentVerdicts{
 		byNamespace: map[string][]*audit.Standing{},
 		byRelease:   map[types.NamespacedName][]*audit.Standing{},
@@ -45,7 +46,7 @@ func (r *Report) setStates(ctx context.Context, src *source.Source) error {
 		d := &r.Denials[i]
 		d.State = now.stateOf(d)
 		d.Workload = now.workloadOf(d)
-		release, _ := inventory.State().Releases().Release(d.Namespace, d.Release)
+		release, _ := shared.Inventory.State().Releases().Release(d.Namespace, d.Release)
 		d.ReleaseExists = release != nil
 	}
 	return nil

@@ -3,6 +3,7 @@ package releases
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -45,11 +46,18 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		namespace = metav1.NamespaceDefault
 	}
 
-	loaded, scan, err := src.Scan(ctx, source.InventoryOptions{Namespace: &namespace})
+	shared, err := src.ScanIncluding(ctx, namespace)
 	if err != nil {
 		return nil, err
 	}
-	all := newReport(loaded.Scanner, scan)
+	loaded, scan := shared.Inventory, shared.Scan
+	helmReleases := loaded.Releases()
+	if coversMore := loaded.Selected() != namespace; coversMore {
+		scan = scanOfNamespace(scan, namespace)
+		helmReleases = loaded.State().Releases().Releases([]string{namespace})
+	}
+
+	all := newReport(loaded.Scanner, helmReleases, scan)
 	all.Namespace = namespace
 	all.incomplete = isIncomplete(scan, loaded.PodsUnread())
 	if name == "" {
@@ -72,6 +80,16 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, fmt.Errorf("HelmRelease %s not found in namespace %s; name a workload as KIND/NAME, such as deployment/%[1]s", name, all.Namespace)
 	}
 	return found, nil
+}
+
+// scanOfNamespace returns the part of a scan that newReport needs for one namespace.
+func scanOfNamespace(all *audit.Scan, namespace string) *audit.Scan {
+	return &audit.Scan{
+		Workloads: slices.DeleteFunc(slices.Clone(all.Workloads), func(w *audit.WorkloadRecord) bool { return w.Object.Namespace != namespace }),
+		Standings: slices.DeleteFunc(slices.Clone(all.Standings), func(s *audit.Standing) bool { return s.Object.Namespace != namespace }),
+		Problems:  slices.DeleteFunc(slices.Clone(all.Problems), func(p audit.Problem) bool { return p.Objects[0].Namespace != namespace }),
+		Unread:    all.Unread,
+	}
 }
 
 // releaseName removes the kind from an argument, as printed by -o name or typed for kubectl.

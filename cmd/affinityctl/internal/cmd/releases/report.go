@@ -88,7 +88,7 @@ type Part struct {
 }
 
 // newReport groups the evaluated Pods and templates by release.
-func newReport(scanner *audit.Scanner, scan *audit.Scan) *Report {
+func newReport(scanner *audit.Scanner, helmReleases []*lineage.Object, scan *audit.Scan) *Report {
 	byKey := map[groupKey]*Release{}
 	ensureRelease := func(key groupKey) *Release {
 		if byKey[key] == nil {
@@ -97,7 +97,7 @@ func newReport(scanner *audit.Scanner, scan *audit.Scan) *Report {
 		return byKey[key]
 	}
 
-	for _, release := range scanner.Releases() {
+	for _, release := range helmReleases {
 		ensureRelease(groupKey{release.Namespace, release.Name}).describe(scanner.State(), release)
 	}
 	for _, standing := range scan.Standings {

@@ -1,0 +1,80 @@
+package source
+
+import (
+	"context"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// This file provides the scan that the reports of status, workloads, denials and classes are built from. It is most
+// of their cost, so the web UI caches it for all four.
+
+// SharedScan is a scan under the present policy, with its input. Its users must not modify it.
+type SharedScan struct {
+	Inventory *Inventory
+	Scan      *audit.Scan
+}
+
+// ScanCache holds recent scans. The caller has exclusive use of a returned scan until its next call, or until the
+// command ends.
+type ScanCache interface {
+	// Find returns a recent scan of a namespace, or nil.
+	Find(namespace string) *SharedScan
+	// FindOrRun is like Find, but calls run if there is no recent scan, and caches the result.
+	FindOrRun(ctx context.Context, namespace string, run func(context.Context) (*SharedScan, error)) (*SharedScan, error)
+}
+
+// SharedScan scans a namespace, or with "" all, unless the cache has a recent scan of it.
+func (s *Source) SharedScan(ctx context.Context, namespace string) (*SharedScan, error) {
+	run := func(ctx context.Context) (*SharedScan, error) {
+		in, scan, err := s.Scan(ctx, InventoryOptions{Namespace: &namespace, Kueue: true})
+		if err != nil {
+			return nil, err
+		}
+		return &SharedScan{Inventory: in, Scan: scan}, nil
+	}
+	if s.Cache.Scans == nil {
+		return run(ctx)
+	}
+	return s.Cache.Scans.FindOrRun(ctx, namespace, run)
+}
+
+// ScanIncluding is like SharedScan, but prefers the result of CachedScanIncluding. The caller must then ignore the
+// objects of other namespaces.
+func (s *Source) ScanIncluding(ctx context.Context, namespace string) (*SharedScan, error) {
+	if all := s.CachedScanIncluding(namespace); all != nil {
+		return all, nil
+	}
+	return s.SharedScan(ctx, namespace)
+}
+
+// CachedScanIncluding returns a recent scan of all namespaces, if its objects in one namespace are what a scan of
+// that namespace would report. Otherwise it returns nil.
+func (s *Source) CachedScanIncluding(namespace string) *SharedScan {
+	if s.Cache.Scans == nil {
+		return nil
+	}
+	all := s.Cache.Scans.Find(metav1.NamespaceAll)
+	if all == nil || namespace == metav1.NamespaceAll {
+		return all
+	}
+
+	// The namespace's own scan would fail if it does not exist, and would follow its releases into other namespaces.
+	st := all.Inventory.State()
+	_, exists := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: namespace})
+	deploysElsewhere := slices.ContainsFunc(st.Releases().Releases([]string{namespace}), func(release *lineage.Object) bool {
+		target := release.Release.TargetNamespace
+		return target != "" && target != namespace
+	})
+	if !exists || deploysElsewhere {
+		return nil
+	}
+	return all
+}
