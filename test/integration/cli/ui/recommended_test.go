@@ -18,7 +18,7 @@ import (
 
 // make pictures runs this test to take the pictures of the manual.
 func TestViews_RecommendedInstallation(t *testing.T) {
-	cp := startRecommendedCluster(t)
+	cp := startRecommendedCluster(t).ControlPlane
 	search, err := os.ReadFile("testdata/recommended/search.yaml")
 	objects.Must(t, err)
 
@@ -46,10 +46,10 @@ func TestViews_RecommendedInstallation(t *testing.T) {
 }
 
 // startRecommendedCluster returns a cluster in which one workload still runs on nodes that are now reserved for others.
-func startRecommendedCluster(t *testing.T) *controlplane.ControlPlane {
+func startRecommendedCluster(t *testing.T) *platform.Platform {
 	t.Helper()
 	cp := controlplane.ForTest(t, controlplane.Options{})
-	_, err := platform.Install(t.Context(), cp, platform.Recommended())
+	p, err := platform.Install(t.Context(), cp, platform.Recommended())
 	objects.Must(t, err)
 
 	var nodes []controlplane.NodeSpec
@@ -73,7 +73,7 @@ func startRecommendedCluster(t *testing.T) *controlplane.ControlPlane {
 	shell(t, cp, "kubectl apply -f testdata/recommended/workloads.yaml")
 	shell(t, cp, "kubectl rollout status -f testdata/recommended/workloads.yaml --timeout=2m")
 	shell(t, cp, `kubectl patch affinityclass gpu --type=merge -p '{"spec":{"exclusive":{"namespaces":["ml"]}}}'`)
-	return cp
+	return p
 }
 
 // savePicture saves a screenshot for the manual if AFFINITYCLASS_PICTURES names a directory.

@@ -3,6 +3,7 @@ package ui
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"os"
 	"slices"
@@ -126,4 +127,20 @@ func accessibilityViolations(t testing.TB, tab context.Context) []string {
 	evaluate[bool](t, tab, string(text)+"\n;true")
 	return evaluate[[]string](t, tab, `axe.run(document, {runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"]})
 		.then(found => found.violations.flatMap(rule => rule.nodes.map(node => rule.id + ": " + node.html.slice(0, 160) + " " + node.failureSummary)))`)
+}
+
+// fill sets the value of a form field, as if the user had typed it.
+func fill(t testing.TB, tab context.Context, selector, value string) {
+	t.Helper()
+	quoted, err := json.Marshal(value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	evaluate[bool](t, tab, fmt.Sprintf(`(field => (field.value = %s, field.dispatchEvent(new Event("input", {bubbles: true}))))(document.querySelector(%q))`, quoted, selector))
+}
+
+// valueOf returns the value of a form field.
+func valueOf(t testing.TB, tab context.Context, selector string) string {
+	t.Helper()
+	return evaluate[string](t, tab, fmt.Sprintf("document.querySelector(%q).value", selector))
 }

@@ -1,0 +1,96 @@
+package ui
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+)
+
+const (
+	shortFormButton    = `form[method=get] button`
+	manifestFormButton = `#manifest-form button`
+)
+
+func TestImpact_AnswersWhatWasEntered(t *testing.T) {
+	at := startUI(t, "--snapshot", fixtureFile(t))
+	tab := openTab(t, screens[0], "status of 400")
+	do(t, tab, chromedp.Navigate(logIn(t, tab, at)+"/?namespace=analytics"))
+	follow(t, tab, `nav a[href^="/impact"]`)
+	if left := valueOf(t, tab, "#manifest-form [name=namespace]"); left != "" {
+		t.Errorf("the namespace %q of the overview would limit a manifest", left)
+	}
+
+	for _, tt := range []struct{ what, of, to, want, colour string }{
+		{"mode", "tenant-globex", "deny", "Effect on all namespaces of setting namespace tenant-globex to deny mode: The change", ""},
+		{"label", "fra1-a", "rack=r1 disk-", "Effect on all namespaces of labelling node fra1-a with rack=r1 disk-: The change fails", "stop"},
+		{"label", "fra1-a", "rack=r1", "The change is safe", "safe"},
+		{"label", "fra1-a", "disk: ssd", `"disk:" is not a label`, "stop"},
+		{"label", "fra1-a", "", "Enter at least one label", "stop"},
+		{"label", "fra1-z", "rack=r1", "Node fra1-z does not exist", "stop"},
+	} {
+		for field, value := range map[string]string{"what": tt.what, "of": tt.of, "to": tt.to} {
+			fill(t, tab, "[name="+field+"]", value)
+		}
+		follow(t, tab, shortFormButton)
+		assertShows(t, tab, tt.to, tt.want)
+		assertOmits(t, tab, tt.to, "standard input", "document 1")
+		if tt.colour != "" && !evaluate[bool](t, tab, `!!document.querySelector("#live .note.`+tt.colour+`")`) {
+			t.Errorf("%q does not get the colour %q", tt.to, tt.colour)
+		}
+		assertAccessible(t, tab, screens[0], tt.to)
+	}
+}
+
+func TestForms_ConflictingInputsAreAnError(t *testing.T) {
+	at := startUI(t, "--snapshot", fixtureFile(t))
+	tab := openTab(t, screens[0], "status of 400")
+	base := logIn(t, tab, at)
+
+	do(t, tab, chromedp.Navigate(base+"/drain?class=amsterdam"))
+	assertShows(t, tab, "the class", "All nodes in class amsterdam: The maintenance of 4 nodes")
+	fill(t, tab, "[name=node]", "fra1-b")
+	follow(t, tab, shortFormButton)
+	assertShows(t, tab, "the class and a node", "Enter either nodes or a class")
+	fill(t, tab, "[name=class]", "")
+	follow(t, tab, shortFormButton)
+	assertShows(t, tab, "the node", "The drain of fra1-b")
+
+	do(t, tab, chromedp.Navigate(base+"/preview?object=deployment/postgres&namespace=tenant-acme"))
+	assertShows(t, tab, "the object", "Preview of deployment/postgres:")
+	fill(t, tab, "[name=manifest]", previewManifest)
+	follow(t, tab, manifestFormButton)
+	assertShows(t, tab, "the object and a manifest", "Enter either a manifest or an existing object")
+	fill(t, tab, "[name=object]", "")
+	follow(t, tab, manifestFormButton)
+	assertShows(t, tab, "the manifest", "Preview of Deployment search:")
+}
+
+func TestImpact_KeepsTheManifest(t *testing.T) {
+	// Each workload names another missing class, so each gets a row of its own, and they fill two pages.
+	var manifest strings.Builder
+	for i := range 101 {
+		fmt.Fprintf(&manifest, `---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: app%d, annotations: {affinity.cozystack.io/class: class%[1]d}},
+  spec: {selector: {matchLabels: {app: a}}, template: {metadata: {labels: {app: a}}, spec: {containers: [{name: main, image: a}]}}}}
+`, i)
+	}
+	manifest.WriteString("# " + strings.Repeat("%", 760<<10) + "\n") // three times as long in the request
+
+	at := startUI(t, "--snapshot", fixtureFile(t))
+	tab := openTab(t, screens[0], "status of 400")
+	do(t, tab, chromedp.Navigate(logIn(t, tab, at)+"/impact"), chromedp.Click(chromedp.CSS("details.ask summary")))
+	fill(t, tab, "[name=manifest]", manifest.String())
+	follow(t, tab, manifestFormButton)
+	assertShows(t, tab, "no namespace", "select a namespace")
+
+	fill(t, tab, "#manifest-form [name=namespace]", "analytics")
+	follow(t, tab, manifestFormButton)
+	assertShows(t, tab, "the first page", "Effect on namespace analytics only of applying Deployment app0,", "Page 1 of 2")
+	follow(t, tab, `.pages button[value="2"]`)
+	assertShows(t, tab, "the second page", "Page 2 of 2", "Deployment analytics/app")
+	if valueOf(t, tab, "[name=manifest]") != manifest.String() {
+		t.Error("the manifest was lost")
+	}
+}

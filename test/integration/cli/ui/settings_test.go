@@ -1,0 +1,51 @@
+package ui
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/test/framework/platform"
+)
+
+func TestSettings_ChangeWhileTheUIRuns(t *testing.T) {
+	p := startRecommendedCluster(t)
+	kubeconfig := p.ControlPlane.Kubeconfig()
+	at := startUI(t, "--kubeconfig", kubeconfig)
+	tab := openTab(t, screens[0])
+	base := logIn(t, tab, at)
+
+	do(t, tab, chromedp.Navigate(base+"/classes/gpu"))
+	if users := evaluate[string](t, tab, `document.getElementById("usable-by").innerText.trim()`); users != "ml" {
+		t.Errorf("the reserved class is usable by %q", users)
+	}
+	do(t, tab, chromedp.Navigate(base+"/namespaces"))
+	assertShows(t, tab, "/namespaces", "shop standard standard any except gpu", "ml standard standard any yes")
+
+	// The Pods of shop/reports run on nodes that are now reserved for ml, so the server would deny their replacements.
+	const workload, denied = "/applications/shop/-?workload=Deployment/reports", "would be denied"
+	do(t, tab, chromedp.Navigate(base+"/drain?node=gpu-1"))
+	awaitLive(t, tab, denied)
+	do(t, tab, chromedp.Navigate(base+workload))
+	awaitLive(t, tab, denied)
+
+	lenient := platform.Recommended()
+	lenient.Values = []string{"platformNamespaces.mode=warn", "reservedNodes.mode=warn"}
+	objects.Must(t, p.Upgrade(t.Context(), lenient))
+	awaitLive(t, tab, "Warned")
+	for _, path := range []string{workload, "/applications", "/drain?node=gpu-1", "/drain?node=gpu-1,standard-1", "/preview?object=deployment/reports&namespace=shop"} {
+		do(t, tab, chromedp.Navigate(base+path))
+		awaitText(t, tab, "shop/reports")
+		harness.Holds(t, path+" uses the new settings", func() bool { return !strings.Contains(pageText(t, tab), denied) })
+	}
+
+	// The deletion changes no object that the page watches. Like the command, the page then refuses to guess the settings.
+	do(t, tab, chromedp.Navigate(base+workload))
+	awaitLive(t, tab, "Warned")
+	objects.Must(t, p.ControlPlane.Terminate(platform.Server))
+	shell(t, p.ControlPlane, "kubectl delete configmap -n kube-public affinity-webhook-settings")
+	awaitBanner(t, tab, "the affinity webhook has stricter settings")
+}
