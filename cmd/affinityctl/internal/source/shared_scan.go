@@ -66,14 +66,15 @@ func (s *Source) CachedScanIncluding(namespace string) *SharedScan {
 		return all
 	}
 
-	// The namespace's own scan would fail if it does not exist, and would follow its releases into other namespaces.
+	// The namespace's own scan would fail if it does not exist or the server has stricter settings, and would follow
+	// its releases into other namespaces.
 	st := all.Inventory.State()
 	_, exists := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: namespace})
 	deploysElsewhere := slices.ContainsFunc(st.Releases().Releases([]string{namespace}), func(release *lineage.Object) bool {
 		target := release.Release.TargetNamespace
 		return target != "" && target != namespace
 	})
-	if !exists || deploysElsewhere {
+	if !exists || deploysElsewhere || RulesMismatch(st, metav1.NamespaceAll) != nil {
 		return nil
 	}
 	return all
