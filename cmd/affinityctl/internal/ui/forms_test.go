@@ -3,10 +3,13 @@ package ui
 import (
 	"fmt"
 	"html"
+	"io"
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 )
 
 // serveTwoPools serves twoPools with further objects.
@@ -134,5 +137,42 @@ func TestChooseNamespace_KeepsTheForm(t *testing.T) {
 	handler := newTestHandler(t, &fakeBackend{says: map[string]string{"access": `{"Limited":true}`}})
 	if body := call(handler, http.MethodGet, "/impact?manifest=kind:+Node", "", nil).Body.String(); !strings.Contains(body, `name="manifest" value="kind: Node"`) {
 		t.Error(body)
+	}
+}
+
+func TestForms_FewLargeOnesAreReadAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handler := newTestHandler(t, &fakeBackend{})
+		var reading atomic.Int32
+		var uploads []*io.PipeWriter
+		for range maxPendingPerUser {
+			body, upload := io.Pipe()
+			uploads = append(uploads, upload)
+			go call(handler, http.MethodPost, "/impact", "", func(r *http.Request) { r.Body, r.ContentLength = body, maxFormBytes })
+			go func() {
+				if _, err := io.WriteString(upload, "manifest="); err == nil {
+					reading.Add(1)
+				}
+			}()
+		}
+
+		synctest.Wait()
+		if got := reading.Load(); got != maxRunningPerUser {
+			t.Errorf("%d forms are being read", got)
+		}
+		for _, upload := range uploads {
+			_ = upload.Close() // never fails
+		}
+	})
+}
+
+func TestImpact_LinksToTheNextPage(t *testing.T) {
+	var changes []string
+	for i := range pageSize + 1 {
+		changes = append(changes, fmt.Sprintf(`{"object":{"name":"w%d"},"after":{"class":"c%[1]d","pending":"m"}}`, i))
+	}
+	_, page := renderText(t, map[string]string{"impact": `{"changes":[` + strings.Join(changes, ",") + `]}`}, "/impact?manifest=a")
+	if !strings.Contains(page, `<a rel="next" href="/impact?manifest=a&amp;page=2">`) || strings.Contains(page, `rel="prev"`) {
+		t.Error(page[strings.LastIndex(page, "</table>")+1:])
 	}
 }

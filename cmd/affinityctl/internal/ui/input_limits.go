@@ -21,6 +21,9 @@ const (
 // line break into six.
 const maxFormBytes = 3*maxInputBytes + 1<<20
 
+// largeFormBytes is the size from which only a few forms are read at once.
+const largeFormBytes = 1 << 20
+
 // checkManifestSize rejects a form whose manifest is too large, even before its aliases are expanded.
 func checkManifestSize(form links) error {
 	if len(form.Has("manifest")) > maxInputBytes {

@@ -24,10 +24,10 @@ const maxURLLength = 6000
 func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 	req := s.newViewRequest(r, v)
 	accepts := r.Header.Get("Accept")
-	wantsStream := strings.Contains(accepts, "text/event-stream")
+	wantsStream := r.Method == http.MethodGet && strings.Contains(accepts, "text/event-stream")
 	wantsJSON := !wantsStream && strings.Contains(accepts, "application/json") && !strings.Contains(accepts, "text/html")
 
-	// Limit the open requests of each user. This only counts them: resultCache makes the commands wait for a slot.
+	// Limit the open requests of each user. resultCache has its own slots for the commands.
 	openRequests := s.requests
 	if wantsStream {
 		openRequests = s.streams
@@ -37,7 +37,14 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 		s.writeError(w, r, statusOf(err), err.Error())
 		return
 	}
-	defer openRequests.forget(req.user, userQueue)
+
+	// A large form takes several times its size in memory, so it waits for a slot before it is read.
+	if mayBeLarge := r.ContentLength < 0 || r.ContentLength > largeFormBytes; mayBeLarge && r.Method == http.MethodPost {
+		openRequests.wait(userQueue)
+		defer openRequests.leave(req.user, userQueue)
+	} else {
+		defer openRequests.forget(req.user, userQueue)
+	}
 
 	if err := r.ParseForm(); err != nil {
 		failure := invalidInput("The request could not be read: %v", err)
