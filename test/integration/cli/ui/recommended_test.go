@@ -24,8 +24,9 @@ func TestViews_RecommendedInstallation(t *testing.T) {
 
 	window := screens[0]
 	window.height = 852 // the picture of the overview ends below the classes
+	at := startUI(t, "--kubeconfig", cp.Kubeconfig()) // started first, so that it stops after the tab closes
 	tab := openTab(t, window)
-	base := logIn(t, tab, startUI(t, "--kubeconfig", cp.Kubeconfig()))
+	base := logIn(t, tab, at)
 	wholePage := chromedp.FullScreenshot(100)
 	for _, view := range []struct {
 		picture, path string
