@@ -56,6 +56,8 @@ func (s *Source) ReloadSettings(ctx context.Context) error {
 	switch {
 	case utilnet.IsTimeout(err):
 		return exit.Unavailable(fmt.Errorf("the API server did not answer in time: %w", err))
+	case apierrors.IsUnauthorized(err):
+		return exit.Unavailable(fmt.Errorf("the API server asks you to provide credentials, so log in again: %w", err))
 	case errors.Is(err, errNoConnection), isRefused && !apierrors.IsForbidden(err):
 		return exit.Unavailable(err)
 	}
