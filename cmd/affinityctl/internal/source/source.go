@@ -40,12 +40,15 @@ type Source struct {
 	SettingsErr error
 	Overrides   map[string]bool // names of the flags that the user set
 
+	flagRules *state.Options // Rules before any settings were applied; nil until then
+
 	observers  []func(*manifest.Document) // see WithObserver
 	documents  []manifest.Document        // the objects of the Files, if isBuffered
 	isBuffered bool                       // see bufferStreams
 
-	Stdin  io.Reader
-	Stderr io.Writer // for warnings and progress
+	Stdin     io.Reader
+	StdinName string    // names Stdin in messages; optional
+	Stderr    io.Writer // for warnings and progress
 }
 
 // New returns a source that reads the cluster of the default kubeconfig, has no input and
@@ -151,6 +154,7 @@ func (s *Source) forkWithoutCredentials() *Source {
 	fork.Settings = s.Settings
 	fork.SettingsErr = s.SettingsErr
 	fork.Overrides = s.Overrides
+	fork.flagRules = s.flagRules
 
 	fork.APIServer = s.APIServer
 	fork.CAFile = s.CAFile
@@ -297,7 +301,7 @@ func (s *Source) FileReader(namespace string) files.Source {
 			output.Message(s.Stderr, "note: %s", note)
 		}
 	}}
-	return files.Source{Stdin: s.Stdin, Namespace: namespace, Recursive: s.Recursive, Directories: directories}
+	return files.Source{Stdin: s.Stdin, StdinName: s.StdinName, Namespace: namespace, Recursive: s.Recursive, Directories: directories}
 }
 
 // ManifestReader is like FileReader for objects that are about to be applied. It rejects a directory
@@ -324,6 +328,7 @@ type Cache struct {
 	Mirror *feed.ObjectCache   // the objects of the cluster or of the files
 	Owners *manifest.Index     // the owners in the files
 	Lease  *feed.SnapshotLease // gives one request at a time the use of a cached placement snapshot
+	Scans  ScanCache           // recent scans; may be nil
 }
 
 // takePlacement lets a full State reuse the cached placement snapshot instead of building its own. If the lease is

@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"net/http"
 	"slices"
 	"strings"
 
@@ -149,8 +148,8 @@ type classesView struct {
 	Map       zones
 }
 
-func queryClasses(r *http.Request) (query, error) {
-	namespace := selectedNamespace(r)
+func queryClasses(req *viewRequest) (query, error) {
+	namespace := req.namespace()
 	return queryIn(namespace, newRequest("classes", classes.Run, classes.Options{ForNamespace: namespace != ""})), nil
 }
 
@@ -175,30 +174,35 @@ type classView struct {
 	unreadKinds
 	Map       zones
 	Occupancy *classes.Occupancy
+	UsableBy  []string // as in classes.Detail
 	Rows      []workloadRow
 	Problems  []string
 }
 
-func queryClass(r *http.Request) (query, error) {
-	namespace := selectedNamespace(r)
-	options := classes.DescribeOptions{Options: classes.Options{ForNamespace: namespace != ""}, Name: r.PathValue("name")}
+// KnowsUsableBy reports whether UsableBy is complete, even if it is empty.
+func (v *classView) KnowsUsableBy() bool { return v.UsableBy != nil }
+
+func queryClass(req *viewRequest) (query, error) {
+	namespace := req.namespace()
+	options := classes.DescribeOptions{Options: classes.Options{ForNamespace: namespace != ""}, Name: req.PathValue("name")}
 	return queryIn(namespace, newRequest("classes", classes.Describe, options)), nil
 }
 
 func fillClass(req *viewRequest, q query) (any, error) {
+	// Read the workloads first, so that the class can be described from their scan. The page works without them. After an
+	// error, workloads is an empty report.
+	workloads, workloadsErr := read[releases.Report](req, releasesQuery(q.Namespace))
 	found, err := read[classes.Detail](req, q)
 	if err != nil {
 		return nil, err
 	}
 
 	all, notes := readNodes(req)
-	v := &classView{class: newClass(found.Class, all), Occupancy: found.Occupancy, unreadKinds: found.Unread, Problems: slices.Concat(found.Notes, notes)}
+	v := &classView{class: newClass(found.Class, all), Occupancy: found.Occupancy, UsableBy: found.UsableBy, unreadKinds: found.Unread, Problems: slices.Concat(found.Notes, notes)}
 	v.Map = zoneMap(all, func(n *nodes.Node) bool { return slices.Contains(n.Classes, found.Name) })
 
-	// The page works without its workloads. After an error, workloads is an empty report.
-	workloads, err := read[releases.Report](req, releasesQuery(q.Namespace))
-	if err != nil {
-		v.Problems = append(v.Problems, "Could not read the workloads in this class: "+err.Error())
+	if workloadsErr != nil {
+		v.Problems = append(v.Problems, "Could not read the workloads in this class: "+workloadsErr.Error())
 	}
 	v.Problems = append(v.Problems, workloads.Notes...)
 	v.Rows, v.pages = paginate(req, workloadRows(&workloads, releases.Filter{Class: found.Name}))

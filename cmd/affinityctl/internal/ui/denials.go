@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"net/http"
 	"slices"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
@@ -67,12 +66,23 @@ func denialChip(d *denials.Denial) chip {
 	return verdictChip(d.Verdict)
 }
 
+// denialPath returns the page of the release or workload of a denial, or "" if neither exists.
+func denialPath(d *denials.Denial) string {
+	switch {
+	case d.ReleaseExists:
+		return applicationPath(d.Namespace, d.Release)
+	case d.Workload != nil:
+		return recordPath(d.Workload)
+	}
+	return ""
+}
+
 // denialsQuery returns the query for the denials of a namespace. If namespace is "", it covers all namespaces.
 func denialsQuery(namespace string) query {
 	return queryIn(namespace, newRequest("denials", denials.Run, denials.Options{Evaluate: true}))
 }
 
-func queryDenials(r *http.Request) (query, error) { return denialsQuery(selectedNamespace(r)), nil }
+func queryDenials(req *viewRequest) (query, error) { return denialsQuery(req.namespace()), nil }
 
 func fillDenials(req *viewRequest, q query) (any, error) {
 	found, err := read[denials.Report](req, q)

@@ -23,8 +23,9 @@ import (
 //go:embed assets
 var assets embed.FS
 
-// templates parses the templates on first use, so that other commands start without that cost.
-var templates = sync.OnceValue(func() *template.Template {
+// parsedTemplates parses the templates on first use, so that other commands start without that cost. They are never
+// executed, because bindTemplates could not clone them afterwards.
+var parsedTemplates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		// Text.
 		"age":              output.Age,
@@ -34,6 +35,7 @@ var templates = sync.OnceValue(func() *template.Template {
 		"join":             strings.Join,
 		"plural":           output.Plural,
 		"shortSource":      shortSource,
+		"some":             func(names []string) string { return output.Some(names, output.MaxListed) },
 		"splitAfter":       strings.SplitAfter,
 		"splitClasses":     splitClasses,
 		"splitNotes":       splitNotes,
@@ -42,6 +44,7 @@ var templates = sync.OnceValue(func() *template.Template {
 
 		// Links.
 		"applicationPath": applicationPath,
+		"denialPath":      denialPath,
 		"path":            path,
 		"workloadPath":    workloadPath,
 
@@ -58,8 +61,30 @@ var templates = sync.OnceValue(func() *template.Template {
 		"standChip":      standChip,
 		"stateChip":      stateChip,
 		"workloadChips":  workloadChips,
-	}).ParseFS(assets, "assets/*.html"))
+	}).Funcs(linkFuncs(nil)).ParseFS(assets, "assets/*.html"))
 })
+
+// plainTemplates render the frame and the errors, which link to no object.
+var plainTemplates = sync.OnceValue(func() *template.Template { return bindTemplates(nil) })
+
+// bindTemplates returns the templates with the linkFuncs of a request.
+func bindTemplates(req *viewRequest) *template.Template {
+	return template.Must(parsedTemplates().Clone()).Funcs(linkFuncs(req))
+}
+
+// linkFuncs returns the functions for links that depend on the user and the cluster. They are functions, because a
+// nested template cannot reach the data of its page.
+func linkFuncs(req *viewRequest) template.FuncMap {
+	return template.FuncMap{"classPath": req.classPath, "namespacePath": req.namespacePath, "nodePath": req.nodePath}
+}
+
+// render executes a template of the view.
+func (req *viewRequest) render(name string, data any) (template.HTML, error) {
+	if req.bound == nil {
+		req.bound = bindTemplates(req)
+	}
+	return execute(req.bound, name, data)
+}
 
 // path builds a URL path, escaping each segment.
 func path(parts ...string) string {
@@ -70,14 +95,14 @@ func path(parts ...string) string {
 	return text
 }
 
-// render executes a template. It returns empty HTML if the template does not exist, because some
+// execute executes a template. It returns empty HTML if the template does not exist, because some
 // templates, such as the form of a view, are optional.
-func render(name string, data any) (template.HTML, error) {
-	if templates().Lookup(name) == nil {
+func execute(templates *template.Template, name string, data any) (template.HTML, error) {
+	if templates.Lookup(name) == nil {
 		return "", nil
 	}
 	var text bytes.Buffer
-	if err := templates().ExecuteTemplate(&text, name, data); err != nil {
+	if err := templates.ExecuteTemplate(&text, name, data); err != nil {
 		return "", err
 	}
 	return template.HTML(output.Visible(text.String())), nil // #nosec G203 -- a template has escaped it
@@ -92,9 +117,27 @@ func contentHash(content template.HTML) string {
 
 // links builds the URLs of a view. All selections are kept in the query string.
 type links struct {
-	at     *url.URL // the URL of the current request
-	access access
-	form   url.Values // the query and the body of a POST
+	at       *url.URL // the URL of the current request
+	access   access
+	form     url.Values // the query and the body of a POST
+	isPosted bool
+}
+
+// IsPosted reports whether the form was too long for the URL.
+func (l links) IsPosted() bool { return l.isPosted }
+
+// Sent reports whether the request has a field, even an empty one.
+func (l links) Sent(name string) bool { return l.form.Has(name) }
+
+// OtherFields returns the fields of the request except the namespace, for a form that must pass them on.
+func (l links) OtherFields() url.Values {
+	fields := url.Values{}
+	for name, values := range l.form {
+		if name != "namespace" {
+			fields[name] = output.MapSlice(values, withoutCarriageReturns)
+		}
+	}
+	return fields
 }
 
 // To returns the path of another view, with the selected namespace.
@@ -143,9 +186,11 @@ func (l links) With(pairs ...string) string {
 	return strings.TrimSuffix(l.at.Path+"?"+query.Encode(), "?")
 }
 
-// Has returns the value of a query parameter or form field, or "" if it is not set. It converts CRLF to LF,
-// because render would display a carriage return as [U+000D].
-func (l links) Has(name string) string { return strings.ReplaceAll(l.form.Get(name), "\r\n", "\n") }
+// Has returns the value of a query parameter or form field, or "" if it is not set.
+func (l links) Has(name string) string { return withoutCarriageReturns(l.form.Get(name)) }
+
+// withoutCarriageReturns converts CRLF to LF, because render would display a carriage return as [U+000D].
+func withoutCarriageReturns(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }
 
 // pages is the pagination state of a list.
 type pages struct {
@@ -157,21 +202,24 @@ type pages struct {
 
 const pageSize = 100
 
-// Before returns the previous page, or 0.
-func (p pages) Before() int { return p.Page - 1 }
+// Pager returns p for the template "pages". In a view that embeds p, the fields of a report could hide those of p.
+func (p pages) Pager() pages { return p }
 
-// After returns the next page, or 0.
-func (p pages) After() int {
+// Previous returns the previous page, or 0.
+func (p pages) Previous() int { return p.Page - 1 }
+
+// Next returns the next page, or 0.
+func (p pages) Next() int {
 	if p.Page == p.Last {
 		return 0
 	}
 	return p.Page + 1
 }
 
-// paginate returns the rows of the page that the URL selects.
+// paginate returns the rows of the page that the request selects.
 func paginate[T any](req *viewRequest, all []T) ([]T, pages) {
 	last := max(1, (len(all)+pageSize-1)/pageSize)
-	page, _ := strconv.Atoi(req.URL.Query().Get("page")) // an invalid number selects the first page
+	page, _ := strconv.Atoi(req.FormValue("page")) // an invalid number selects the first page
 	page = min(max(page, 1), last)
 
 	rows := all[(page-1)*pageSize : min(page*pageSize, len(all))]

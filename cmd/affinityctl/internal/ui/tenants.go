@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"net/http"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -17,8 +16,8 @@ type tenantsView struct {
 	pages
 }
 
-func queryTenants(*http.Request) (query, error) {
-	return query{Request: newRequest("tenants", tenants.Run, tenants.Options{})}, nil
+func queryTenants(*viewRequest) (query, error) {
+	return query{Request: newRequest("tenants", tenants.Run, tenants.Options{ReadNodes: true})}, nil
 }
 
 func fillTenants(req *viewRequest, q query) (any, error) {

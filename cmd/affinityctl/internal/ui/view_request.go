@@ -2,6 +2,7 @@ package ui
 
 import (
 	"cmp"
+	"html/template"
 	"net/http"
 	"slices"
 	"strings"
@@ -17,12 +18,13 @@ type viewRequest struct {
 	*http.Request
 	view     *view
 	user     User
-	access   access        // set only for a namespaced view
-	since    time.Time     // results must be newer than this; zero to accept recent ones
-	began    time.Time     // start of the last refresh; zero before the first
-	at       time.Time     // start of the oldest query used
-	took     time.Duration // duration of the slowest query
-	warnings []string      // from the commands
+	access   access
+	bound    *template.Template // see render
+	since    time.Time          // results must be newer than this; zero to accept recent ones
+	began    time.Time          // start of the last refresh; zero before the first
+	at       time.Time          // start of the oldest query used
+	took     time.Duration      // duration of the slowest query
+	warnings []string           // from the commands
 }
 
 func (s *server) newViewRequest(r *http.Request, v *view) *viewRequest {
@@ -30,10 +32,16 @@ func (s *server) newViewRequest(r *http.Request, v *view) *viewRequest {
 	return &viewRequest{server: s, Request: r, view: v, user: user, at: time.Now()}
 }
 
-// selectedNamespace returns the namespace that a request selects, or "" for all.
-func selectedNamespace(r *http.Request) string {
-	return cmp.Or(r.PathValue("namespace"), strings.TrimSpace(r.FormValue("namespace")))
+// namespace returns the namespace that the request selects, or "" for all.
+func (req *viewRequest) namespace() string {
+	return cmp.Or(req.PathValue("namespace"), req.field("namespace"))
 }
+
+// field returns a field of the form, without the spaces around it.
+func (req *viewRequest) field(name string) string { return strings.TrimSpace(req.FormValue(name)) }
+
+// splitList splits a list that a user has typed at its commas and spaces.
+func splitList(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
 
 // readAccess finds the namespaces that the user may read. If that fails, the view's own queries
 // report the error.
@@ -48,11 +56,13 @@ func (req *viewRequest) readAccess() {
 	}
 }
 
-func (req *viewRequest) links() links { return links{req.URL, req.access, req.Form} }
+func (req *viewRequest) links() links {
+	return links{at: req.URL, access: req.access, form: req.Form, isPosted: req.Method == http.MethodPost}
+}
 
 // search returns a function that reports whether a name contains the search parameter, ignoring case.
 func (req *viewRequest) search() func(name string) bool {
-	text := strings.ToLower(strings.TrimSpace(req.FormValue("search")))
+	text := strings.ToLower(req.field("search"))
 	return func(name string) bool { return text == "" || strings.Contains(strings.ToLower(name), text) }
 }
 
@@ -65,7 +75,7 @@ func searchRows[T any](req *viewRequest, all []T, name func(*T) string) []T {
 // report returns the filtered report of a query, and records its age and its warnings in the request.
 func (req *viewRequest) report(q query) (output.Report, error) {
 	if q.empty() { // a JSON request with an empty form
-		return nil, &httpError{status: http.StatusBadRequest, why: "the request is empty: fill in the form"}
+		return nil, invalidInput("the request is empty: fill in the form")
 	}
 	result, err := req.results.get(req.Context(), req.user, q, req.since)
 	if err != nil {
@@ -90,7 +100,7 @@ func (req *viewRequest) report(q query) (output.Report, error) {
 // to the cached report and must not be modified.
 func read[T any](req *viewRequest, q query) (T, error) {
 	var zero T
-	q.live = len(req.view.watch) > 0 // a view that watches resources refreshes itself
+	q.live = req.view.refreshes()
 	report, err := req.report(q)
 	if err != nil {
 		return zero, err

@@ -1,7 +1,5 @@
 package ui
 
-import "net/http"
-
 // view describes one page of the UI: its path, the command that it runs and the template that
 // renders the report.
 type view struct {
@@ -15,17 +13,20 @@ type view struct {
 	// namespace parameter.
 	namespaced bool
 	// query returns the command to run for an HTTP request.
-	query func(r *http.Request) (query, error)
+	query func(req *viewRequest) (query, error)
 	// fill runs the query and returns the data for the template.
 	fill func(req *viewRequest, q query) (any, error)
 }
+
+// refreshes reports whether an open page of the view updates its content.
+func (v *view) refreshes() bool { return len(v.watch) > 0 }
 
 var views []view
 
 func init() { // avoids an initialization cycle: the fill functions refer to views
 	const classResource = "affinityclasses.cozystack.io"
 	// A workload whose Pods are denied changes no Pod, so its controller is watched too.
-	workloads := []string{"pods", "deployments.apps", "statefulsets.apps", "helmreleases.helm.toolkit.fluxcd.io", "namespaces"}
+	workloads := []string{"pods", "deployments.apps", "statefulsets.apps", "daemonsets.apps", "jobs.batch", "cronjobs.batch", "helmreleases.helm.toolkit.fluxcd.io", "namespaces"}
 	views = []view{
 		{path: "/{$}", menu: "Overview", title: "Overview", template: "overview", namespaced: true, watch: append([]string{"nodes", classResource}, workloads...),
 			query: queryStatus, fill: fillOverview},
