@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	v1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
@@ -59,5 +61,38 @@ func TestRestart_PodThatFitsNowhereTakesLinearWork(t *testing.T) {
 	result := restartOne(t, s, nodes*stepsPerNode, asks(v1.ResourceCPU, "5"), spreads("new", v1.LabelHostname, 1))
 	if len(result.Reasons) != 1 || result.Reasons[0].Stage != placement.StageResources || len(result.Unknown) > 0 {
 		t.Errorf("got %+v, want a lack of resources within the step limit", result)
+	}
+}
+
+// Node a fills up while the restart runs, so a count of its volumes must not outlive a placement.
+func TestRestart_StopsAtTheAttachLimit(t *testing.T) {
+	const driver, limit = "disk.example.com", 3
+	csiNode := &storagev1.CSINode{ObjectMeta: metav1.ObjectMeta{Name: "a"}}
+	csiNode.Spec.Drivers = []storagev1.CSINodeDriver{{Name: driver, Allocatable: &storagev1.VolumeNodeResources{Count: new(int32(limit))}}}
+	s := cluster(node("a"), csiNode)
+
+	mounting := func(name string, change ...func(*v1.Pod)) *v1.Pod {
+		volume := &v1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		volume.Spec.CSI = &v1.CSIPersistentVolumeSource{Driver: driver, VolumeHandle: name}
+		s.Set(volume)
+		s.Set(&v1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}, Spec: v1.PersistentVolumeClaimSpec{VolumeName: name}})
+
+		p := pod(name, change...)
+		p.Spec.Volumes = []v1.Volume{{Name: "data", VolumeSource: v1.VolumeSource{PersistentVolumeClaim: &v1.PersistentVolumeClaimVolumeSource{ClaimName: name}}}}
+		return p
+	}
+	s.SetPod(mounting("running", on("a")))
+	attachment := storagev1.VolumeAttachmentSpec{Attacher: driver, NodeName: "a", Source: storagev1.VolumeAttachmentSource{PersistentVolumeName: new("running")}}
+	s.Set(&storagev1.VolumeAttachment{ObjectMeta: metav1.ObjectMeta{Name: "running"}, Spec: attachment})
+
+	var replicas []placement.Replica
+	for i := range limit {
+		replicas = append(replicas, placement.Replica{Request: request(t, mounting(fmt.Sprint("new", i)))})
+	}
+	for count, wantPending := range map[int]int{limit - 1: 0, limit: 1} {
+		result := s.Restart([]placement.Restart{{Name: "new", Replicas: replicas[:count]}}, placement.Options{})[0]
+		if result.Pending != wantPending {
+			t.Errorf("%d new Pods: got %+v, want %d Pending", count, result, wantPending)
+		}
 	}
 }

@@ -45,6 +45,10 @@ func (b *planBuilder) findRoomForPending() {
 // recordPendingHosts adds the nodes that could take each pending Pod during step g to its hosts.
 func (b *planBuilder) recordPendingHosts(g int) {
 	others := slices.Concat(b.evictedRequests(b.evictedSoFar), b.Waiting)
+	othersIn := map[string][]*placement.Request{}
+	for _, other := range others {
+		othersIn[other.Object.Namespace] = append(othersIn[other.Object.Namespace], other)
+	}
 	cordoned := map[string]bool{}
 	for _, i := range b.cordonedAt(g) {
 		cordoned[b.names[i]] = true
@@ -58,10 +62,14 @@ func (b *planBuilder) recordPendingHosts(g int) {
 		}
 
 		// Other Pods can make a node feasible only through affinity or spread constraints.
-		dependsOnOtherPods := len(pending.RequiredAffinity)+len(pending.Spread) > 0 || pending.Binary.Requires()
 		var relevantOthers []*placement.Request
-		if dependsOnOtherPods {
+		hasTerms := len(pending.RequiredAffinity)+len(pending.Spread) > 0
+		isMachine := pending.Pod == nil // its spread counts the Machines of all namespaces
+		switch {
+		case pending.Binary.Requires(), hasTerms && (isMachine || pending.Crosses()):
 			relevantOthers = others
+		case hasTerms:
+			relevantOthers = othersIn[pending.Object.Namespace]
 		}
 
 		// The result has the nodes that could take the Pod if the other Pods are placed in its favor.

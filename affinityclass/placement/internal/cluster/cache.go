@@ -22,6 +22,7 @@ type Cache struct {
 	namespaces  map[*namespace]*namespaceIndex
 
 	afterPreemption map[nodePriority]Load
+	attached        map[string]*attachedCount // by node name
 }
 
 type nodePriority struct {
@@ -39,8 +40,11 @@ type namespaceIndex struct {
 // use empties the cache, unless it describes the snapshot as it is now.
 func (c *Cache) use(s *Snapshot) {
 	if c != nil && (c.snapshot != s || c.generation != s.generation) {
-		*c = Cache{snapshot: s, generation: s.generation}
-		c.nodeMatches, c.namespaces, c.afterPreemption = map[string][]match{}, map[*namespace]*namespaceIndex{}, map[nodePriority]Load{}
+		*c = Cache{
+			snapshot: s, generation: s.generation,
+			nodeMatches: map[string][]match{}, namespaces: map[*namespace]*namespaceIndex{},
+			afterPreemption: map[nodePriority]Load{}, attached: map[string]*attachedCount{},
+		}
 	}
 }
 
