@@ -150,7 +150,11 @@ type Standing struct {
 
 	item      *admit.Item
 	preferred *PreferredDefault
+	hasNode   bool
 }
+
+// HasNode reports whether the scan has read the Node on which a Pod runs. A Pod can outlive its Node.
+func (s *Standing) HasNode() bool { return s.hasNode }
 
 // Review returns the request that was evaluated, and the verdict that it gets if its namespace is
 // governed. Similar Pods share both, so the request may have the name of another Pod.

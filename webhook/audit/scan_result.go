@@ -114,6 +114,7 @@ func newStanding(results *stageResults, it *admit.Item, record *WorkloadRecord) 
 		Workload: record,
 		item:     it,
 	}
+	st.hasNode = results.admitted.Cluster.Node(it.Node) != nil
 	st.preferred = countPreferredDefault(results.admitted.Cluster, it)
 	if it.IsUnschedulable() {
 		st.Unschedulable = it.Unschedulable

@@ -53,8 +53,8 @@ func (t *tree) child(b box) *tree {
 	return added
 }
 
-// lineageGraph lays out the graph from a release to its Pods and their nodes. nodePath returns the link of a node.
-func lineageGraph(parts []releases.Part, nodePath func(string) string) graph {
+// lineageGraph lays out the graph from a release to its Pods and their nodes. nodePath returns the link of a Pod's node.
+func lineageGraph(parts []releases.Part, nodePath func(releases.Part) string) graph {
 	var g graph
 	root := &tree{}
 	owners := podOwners(parts)
@@ -69,7 +69,7 @@ func lineageGraph(parts []releases.Part, nodePath func(string) string) graph {
 			continue
 		}
 		drawn++
-		root.addPart(part, nodePath(part.Node))
+		root.addPart(part, nodePath(*part))
 	}
 
 	g.place(root, 0, 0) // the root itself is not drawn

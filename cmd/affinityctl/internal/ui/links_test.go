@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// untidy adds to twoPools what used to get a link to nothing: a missing class, a denied Pod that was never created, and
-// a Tenant without a namespace. It also has Pods for each count of the overview.
+// untidy adds to twoPools what used to get a link to nothing: a missing class, a denied Pod that was never created, a
+// Pod on a deleted node, and a Tenant without a namespace. It also has Pods for each count of the overview.
 const untidy = `{apiVersion: apps/v1, kind: Deployment, metadata: {name: typo, namespace: shop, uid: typo, annotations: {affinity.cozystack.io/class: fsat}},
   spec: {replicas: 1, template: {spec: {containers: [{name: main, image: typo}]}}}}
 ---
@@ -29,6 +29,8 @@ const untidy = `{apiVersion: apps/v1, kind: Deployment, metadata: {name: typo, n
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: waits, namespace: shop}, spec: {nodeSelector: {pool: general}, containers: [{name: main, image: a, resources: {requests: {cpu: "99"}}}]},
   status: {phase: Pending, conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, message: no room}]}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: orphan, namespace: shop}, spec: {nodeName: deleted, containers: [{name: main, image: a}]}, status: {phase: Running}}
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: strays, namespace: shop, annotations: {affinity.cozystack.io/class: general}},
   spec: {nodeName: spare-1, containers: [{name: main, image: a}]}, status: {phase: Running}}`

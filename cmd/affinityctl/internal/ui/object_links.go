@@ -1,6 +1,10 @@
 package ui
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+)
 
 // This file decides which objects get a link. Each function returns "" if the link would lead to an error.
 
@@ -23,10 +27,10 @@ func (req *viewRequest) namespacePath(name string) string {
 	return withNamespace("/", name)
 }
 
-// nodePath returns the page of a node, which needs cluster-wide permissions.
-func (req *viewRequest) nodePath(name string) string {
-	if req.access.Limited {
+// nodePath returns the page of a Pod's node, which needs cluster-wide permissions.
+func (req *viewRequest) nodePath(pod releases.Part) string {
+	if req.access.Limited || !pod.HasNode {
 		return ""
 	}
-	return path("nodes", name)
+	return path("nodes", pod.Node)
 }

@@ -94,3 +94,25 @@ func TestImpact_KeepsTheManifest(t *testing.T) {
 		t.Error("the manifest was lost")
 	}
 }
+
+func TestImpact_KeepsTheFormThatWasNotSubmitted(t *testing.T) {
+	const manifest = "{apiVersion: v1, kind: Namespace, metadata: {name: analytics}}"
+	at := startUI(t, "--snapshot", fixtureFile(t))
+	tab := openTab(t, screens[0])
+	do(t, tab, chromedp.Navigate(logIn(t, tab, at)+"/impact"), chromedp.Click(chromedp.CSS("details.ask summary")))
+	fill(t, tab, "[name=manifest]", manifest)
+	fill(t, tab, "[name=of]", "analytics")
+	fill(t, tab, "[name=to]", "deny")
+
+	follow(t, tab, shortFormButton)
+	if got := valueOf(t, tab, "[name=manifest]"); got != manifest {
+		t.Fatalf("after the short form, the manifest is %q", got)
+	}
+
+	do(t, tab, chromedp.Click(chromedp.CSS("details.ask summary")))
+	follow(t, tab, manifestFormButton)
+	assertShows(t, tab, "the manifest", "applying Namespace analytics")
+	if got := valueOf(t, tab, "[name=to]"); got != "deny" {
+		t.Errorf("after the manifest, the short form has %q", got)
+	}
+}

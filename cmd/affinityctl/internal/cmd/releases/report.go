@@ -81,6 +81,8 @@ type Part struct {
 	ClassSource string `json:"classSource,omitempty"`
 	// PreferredDefault is the default class that it only prefers, for the web UI.
 	PreferredDefault *audit.PreferredDefault `json:"-"`
+	// HasNode is true if its Node was read, for the web UI.
+	HasNode bool `json:"-"`
 	// Injected is true if injection adds the class to a new Pod.
 	Injected bool `json:"injected,omitempty"`
 	// Outdated is true if a Pod violates its class, but its replacement would not.
@@ -283,5 +285,6 @@ func newPart(s *audit.Standing) Part {
 		Outdated:    s.Outdated,
 
 		PreferredDefault: audit.PreferredDefaultOf([]*audit.Standing{s}),
+		HasNode:          s.HasNode(),
 	}
 }
