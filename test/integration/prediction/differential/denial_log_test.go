@@ -27,6 +27,8 @@ import (
 type denialLog struct {
 	url      string
 	messages sync.Map // by workload key
+	// sinceChange is like messages, but recreatePods does not clear it.
+	sinceChange sync.Map
 }
 
 func newDenialLog(t *testing.T, p *platform.Platform) *denialLog {
@@ -81,6 +83,8 @@ func (d *denialLog) record(t *testing.T, request, response []byte) {
 	if err != nil {
 		t.Errorf("the API server's request: %v", err)
 	} else if !*review.Request.DryRun {
-		d.messages.Store(review.Request.Namespace+"/"+pod.Labels[workloadKey], review.Response.Result.Message)
+		key := review.Request.Namespace + "/" + pod.Labels[workloadKey]
+		d.messages.Store(key, review.Response.Result.Message)
+		d.sinceChange.Store(key, review.Response.Result.Message)
 	}
 }

@@ -68,6 +68,7 @@ func (c *cluster) compare(generate func(*namespace, int) change) {
 			before[w] = w.now
 		}
 	}
+	c.denials.sinceChange.Clear()
 	for _, change := range changes {
 		c.apply(change)
 	}
@@ -79,6 +80,7 @@ func (c *cluster) compare(generate func(*namespace, int) change) {
 	}
 	statusBefore := c.status()
 	c.recreatePods()
+	repaired := c.deniedUntilRepair()
 	statusAfter := c.status()
 	c.attributeOutcomes()
 
@@ -89,6 +91,7 @@ func (c *cluster) compare(generate func(*namespace, int) change) {
 			was, now := before[w].kind, w.now.kind
 			counts[was+" -> "+now]++
 			inWrongClass := sync.OnceValue(func() bool { return c.isDownInWrongClass(n, w) })
+			const afterRestart = "status after the restart"
 			check := func(command string, p prediction, required, forbidden bool) {
 				counts[allAnswers]++
 				alarm, raised := p.alarms[w.key()]
@@ -102,6 +105,9 @@ func (c *cluster) compare(generate func(*namespace, int) change) {
 					fault = `false "safe"`
 				case forbidden && alarm.kind == pending && inWrongClass():
 					c.excuse(needsAnotherClass, command+" for "+w.key())
+					return
+				case forbidden && alarm.kind == denied && repaired.Has(w) && command != afterRestart:
+					c.excuse(deniedBeforeRepair, command+" for "+w.key())
 					return
 				case forbidden && raised:
 					fault = "false alarm"
@@ -137,7 +143,7 @@ func (c *cluster) compare(generate func(*namespace, int) change) {
 			} else {
 				check("status before the restart", statusBefore, broken && ours, isUnrelated)
 			}
-			check("status after the restart", statusAfter, ours || !innocent && !w.now.noNodes, innocent)
+			check(afterRestart, statusAfter, ours || !innocent && !w.now.noNodes, innocent)
 
 			// The first step of an adoption is audit mode, which denies nothing.
 			mustFail, allRun = mustFail || broken && (!adopting || now == pending), allRun && now == runs

@@ -6,10 +6,12 @@ import (
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 	resourcehelpers "k8s.io/component-helpers/resource"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
@@ -28,6 +30,7 @@ const (
 	deletedBeforeChange    excuse = "excused: the workload was deleted, because it failed before the change"
 	changedByCommand       excuse = "excused: the workload was not compared, because a printed command changed its scenario"
 	daemonSetWithoutNodes  excuse = "excused: a DaemonSet without nodes is reported as denied or as a warning"
+	deniedBeforeRepair     excuse = "excused: the Pods of a DaemonSet were denied as reported, and the server then repaired its template"
 	needsAnotherClass      excuse = "excused: the reported workload runs only in another class"
 	pendingUntilRestart    excuse = "excused: the reported Pod is Pending until a restart gives it a toleration"
 	repackedClass          excuse = "excused: the workload kept its nodes, but the test's own restart of it found no room"
@@ -54,6 +57,7 @@ var excuseLimits = map[excuse]struct {
 	deletedBeforeChange:    {20, createdWorkloads},
 	changedByCommand:       {10, createdWorkloads},
 	daemonSetWithoutNodes:  {2, allAnswers},
+	deniedBeforeRepair:     {2, allAnswers},
 	needsAnotherClass:      {2, allAnswers},
 	pendingUntilRestart:    {1, allAnswers},
 	repackedClass:          {1, allAnswers},
@@ -155,6 +159,25 @@ func awaitsRestart(before, after outcome, reason string) bool {
 	wasKeptOffByTaint := before.kind == pending && strings.Contains(before.detail, "untolerated taint")
 	gainedToleration := !before.tolerated.IsSuperset(after.tolerated)
 	return reason == "PendingInClass" && wasKeptOffByTaint && gainedToleration && after.kind == runs
+}
+
+// deniedUntilRepair returns the DaemonSets whose Pods were really denied after the change, but which run now because the server
+// has written their template. It does so once that would delete no running Pod.
+func (c *cluster) deniedUntilRepair() sets.Set[*workload] {
+	c.t.Helper()
+	repaired := sets.New[*workload]()
+	for _, w := range c.workloads() {
+		set, isDaemonSet := w.object.DeepCopyObject().(*appsv1.DaemonSet)
+		if _, wasDenied := c.denials.sinceChange.Load(w.key()); !isDaemonSet || !wasDenied {
+			continue
+		}
+
+		c.refresh(set)
+		if _, isInjected := set.Spec.Template.Annotations[affinityclass.InjectedAnnotation]; isInjected && w.now.kind == runs {
+			repaired.Insert(w)
+		}
+	}
+	return repaired
 }
 
 // doubtsAll reports whether the answer is unknown, or a warning about room, for the workload of each of the Pods.
