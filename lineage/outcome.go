@@ -160,3 +160,41 @@ func resolvedBranches(outcome Outcome) []Resolved {
 func sameRelease(a, b Resolved) bool {
 	return a.Release.Namespace == b.Release.Namespace && a.Release.Name == b.Release.Name
 }
+
+// Chain returns the hops of an owner walk, or of its first branch.
+func Chain(outcome Outcome) []Hop {
+	switch o := outcome.(type) {
+	case Resolved:
+		return o.Chain
+	case Unmanaged:
+		return o.Chain
+	case Broken:
+		return o.Chain
+	case Unknown:
+		return o.Chain
+	case Ambiguous:
+		return o.Branches[0].Chain
+	}
+	return nil
+}
+
+// Branches returns the chain to each release that an owner walk reached.
+func Branches(outcome Outcome) []Resolved {
+	switch outcome := outcome.(type) {
+	case Resolved:
+		return []Resolved{outcome}
+	case Ambiguous:
+		return outcome.Branches
+	default:
+		return nil
+	}
+}
+
+// Unresolved reports whether an owner walk ended at an unreadable or missing owner.
+func Unresolved(outcome Outcome) bool {
+	switch outcome.(type) {
+	case Unknown, Broken:
+		return true
+	}
+	return false
+}

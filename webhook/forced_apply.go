@@ -3,7 +3,7 @@ package webhook
 import (
 	"regexp"
 
-	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // This file keeps a forced apply from deleting an object whose update we deny. "kubectl apply --force" and Flux's

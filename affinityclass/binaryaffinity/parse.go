@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
-	"github.com/cozystack/affinityclass/affinityclass/suggest"
+	"github.com/cozystack/affinityclass/lineage/typo"
 )
 
 // This file parses the value of the binary affinity annotation, with which a Pod requires or
@@ -279,7 +279,7 @@ func suggestWord(m member) Word {
 
 	// RequireWithout is the longest keyword. A name that exceeds its length by more than maxTypos cannot match.
 	if len(name) <= len(RequireWithout)+maxTypos {
-		if word := suggest.Closest(name, Words(), maxTypos); word != "" {
+		if word := typo.Closest(name, Words(), maxTypos); word != "" {
 			return word
 		}
 	}
@@ -291,7 +291,7 @@ func suggestWord(m member) Word {
 		if strings.HasPrefix(name, verb) {
 			sameVerb := slices.DeleteFunc(Words(), func(w Word) bool { return !strings.HasPrefix(string(w), verb) })
 			const anyDistance = maxTagLength // no name or keyword is longer, so no edit distance is larger
-			return suggest.Closest(name, sameVerb, anyDistance)
+			return typo.Closest(name, sameVerb, anyDistance)
 		}
 	}
 	return ""

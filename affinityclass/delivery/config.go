@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/lineage"
 )
 
 // This file defines the server settings for delivery: how an AffinityClass is passed to each Helm
@@ -231,4 +232,10 @@ func (r *record) hasExactly(places map[string]Part) bool {
 		matched++
 	}
 	return matched == len(places)
+}
+
+// DeliversToPods reports whether a release's class is delivered by injection.
+func (c Config) DeliversToPods(release *lineage.Object) bool {
+	how, err := c.Select(Target{Chart: release.Release.Chart, InstalledChart: release.Release.InstalledChart, Annotations: release.Annotations})
+	return err == nil && how.Form == Pod
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/cozystack/affinityclass/lineage"
 )
 
 // This file determines which AffinityClass applies to a HelmRelease, and tracks the classes that
@@ -239,4 +241,16 @@ func (d *Derived) Annotations() map[string]string {
 		annotations[PreviousAnnotation] = strings.Join(d.Previous, ",")
 	}
 	return annotations
+}
+
+// TopmostClass returns the topmost release of the chain that names a class, and that class. Child
+// releases inherit it. The name is empty if the release's class is not known yet. The release is nil if none on
+// the chain has a class.
+func TopmostClass(resolved lineage.Resolved) (*lineage.Object, string) {
+	for _, release := range slices.Backward(resolved.Releases()) {
+		if derived := OfRelease(release); derived.Class != "" || derived.Awaited() {
+			return release, derived.Class
+		}
+	}
+	return nil, ""
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
 )
 
 // This file computes which AffinityClasses a namespace may use, from its Tenant, that Tenant's
@@ -242,4 +243,16 @@ func (s *Snapshot) buildFence(names []string) affinityclass.Fence {
 		}
 	}
 	return affinityclass.NewFence(names, classes)
+}
+
+// IsOfAnotherTenant reports whether a release belongs to a tenant that is neither the namespace's nor
+// one of its ancestors. Such a release must not block a namespace by naming it as its target.
+// Ignoring it is safe: objects belong to it only by a label that their author could omit, and the
+// fence and the namespace's own classes still apply.
+func (s *Snapshot) IsOfAnotherTenant(release *lineage.Object, namespace string) bool {
+	if release.Namespace == namespace || !s.Tenancy(release.Namespace).Tenant {
+		return false
+	}
+	isAncestor := slices.Contains(tenantv1.Path(namespace), release.Namespace)
+	return !isAncestor
 }

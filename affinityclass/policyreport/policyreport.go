@@ -1,7 +1,7 @@
 // Package policyreport defines the subset of the PolicyReport resource (wgpolicyk8s.io/v1alpha2)
 // that this project writes. The Kubernetes policy working group publishes the CRD but no Go module.
 //
-// Package webhook/audit fills in the reports, and package reconcile writes them to the cluster.
+// Package cmd/internal/scan fills in the reports, and package reconcile writes them to the cluster.
 package policyreport
 
 import (

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
-	"github.com/cozystack/affinityclass/affinityclass/suggest"
+	"github.com/cozystack/affinityclass/lineage/typo"
 )
 
 // This file checks the placement fields of a Kairon Machine (a virtual machine) for spelling
@@ -68,7 +68,7 @@ func findUnknownValues(spec *placement.MachineSpec) []Finding {
 		if value == "" || slices.Contains(known, value) {
 			return
 		}
-		closest := suggest.Closest(value, known, max(maxEditDistance, len(value)/3))
+		closest := typo.Closest(value, known, max(maxEditDistance, len(value)/3))
 		findings = append(findings, Finding{Path: path + ": " + value, Problem: UnknownValue, Near: closest})
 	}
 

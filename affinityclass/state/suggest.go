@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/affinityclass/affinityclass/suggest"
+	"github.com/cozystack/affinityclass/lineage/typo"
 )
 
 // This file suggests the field that a user probably meant when a manifest has an unknown field.
@@ -21,7 +21,7 @@ func suggestField(into any, path string) string {
 	if at := strings.LastIndexByte(path, '.'); at >= 0 {
 		parent, name = path[:at], path[at+1:]
 	}
-	return suggest.Closest(name, fieldNamesAt(reflect.TypeOf(into), parent), maxEditDistance)
+	return typo.Closest(name, fieldNamesAt(reflect.TypeOf(into), parent), maxEditDistance)
 }
 
 // fieldNamesAt returns the sorted JSON field names of the type at path.

@@ -3,8 +3,8 @@ package review
 import (
 	apivalidation "k8s.io/apimachinery/pkg/api/validation"
 
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/patch"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // MarkAnnotation is the annotation that the mutating webhook sets on a new Pod, so that an admission

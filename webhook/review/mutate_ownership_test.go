@@ -14,8 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/harness/chains"
 	"github.com/cozystack/affinityclass/test/framework/harness/fixed"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // These tests check that injecting again changes only what the earlier injection has written.

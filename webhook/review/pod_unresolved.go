@@ -3,7 +3,6 @@ package review
 import (
 	"fmt"
 
-	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
@@ -32,7 +31,7 @@ func decideUnresolved(reads *gather.Reads, o *advise.Outcome, evaluate evaluator
 	if o.Pod.Policy != nil {
 		evaluate = asSubmitted
 	}
-	if !lookup.Enforces(o.Pod.Mode) {
+	if !o.Pod.Mode.Enforces() {
 		confirm = cachedOnly
 	}
 

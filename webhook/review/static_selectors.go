@@ -10,7 +10,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
@@ -71,7 +70,7 @@ func injectsAny(ctx context.Context, g *gather.Gatherer, namespace string, relea
 	}
 	settings, _ := policies.Namespace(namespace)
 	return settings.Inject || slices.ContainsFunc(releases, func(release *lineage.Object) bool {
-		return lookup.DeliversToPods(g.Settings.Deliveries, release) && !lookup.OfAnotherTenant(release, namespace, policies)
+		return g.Settings.Deliveries.DeliversToPods(release) && !policies.IsOfAnotherTenant(release, namespace)
 	})
 }
 
@@ -106,7 +105,7 @@ func findSelectors(ctx context.Context, g *gather.Gatherer, namespace string, re
 		maps.Copy(merged, classSelector(policies, class))
 	}
 	for _, release := range releases {
-		if lookup.OfAnotherTenant(release, namespace, policies) {
+		if policies.IsOfAnotherTenant(release, namespace) {
 			continue
 		}
 		// Without the policy, the description has only the classes that come from the release, and no default.

@@ -10,12 +10,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
-	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
-	"github.com/cozystack/affinityclass/webhook/internal/verdict"
-	"github.com/cozystack/affinityclass/webhook/internal/walk"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // This file finds bound volumes that a class cannot reach, or whose nodes a workload no longer tolerates. They cause a
@@ -99,7 +97,7 @@ func (c VolumeCheck) checkOwner(ctx context.Context, namespace string, owner lin
 	if err != nil {
 		return nil, err
 	}
-	if lookup.OfAnotherTenant(&lineage.Object{Namespace: owner.Namespace}, namespace, policies) {
+	if policies.IsOfAnotherTenant(&lineage.Object{Namespace: owner.Namespace}, namespace) {
 		return nil, fmt.Errorf("namespace %s is not part of this tenant", message.Quoted(namespace))
 	}
 
@@ -141,8 +139,8 @@ func (c VolumeCheck) checkOwner(ctx context.Context, namespace string, owner lin
 
 // leadsTo reports whether an owner walk passed through the object, or through the release of that application.
 func leadsTo(outcome lineage.Outcome, owner lineage.Ref) bool {
-	hops := walk.Chain(outcome)
-	for _, branch := range walk.Branches(outcome) {
+	hops := lineage.Chain(outcome)
+	for _, branch := range lineage.Branches(outcome) {
 		hops = slices.Concat(hops, branch.Chain)
 	}
 

@@ -11,7 +11,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/suggest"
+	"github.com/cozystack/affinityclass/lineage/typo"
 )
 
 // This file recognizes a misspelled kind or API group, which would make an object silently disappear.
@@ -46,7 +46,7 @@ func checkKindSpelling(kind schema.GroupKind) error {
 			sameGroup = append(sameGroup, known.Kind)
 		}
 	}
-	if near := suggest.Closest(kind.Kind, sameGroup, maxKindEdits); near != "" {
+	if near := typo.Closest(kind.Kind, sameGroup, maxKindEdits); near != "" {
 		return fmt.Errorf("unknown kind %q: did you mean %q?", kind.Kind, near)
 	}
 
@@ -74,6 +74,6 @@ func isMistakenGroup(group string, known schema.GroupKind) bool {
 	case known == state.Tenant && group == state.AffinityClass.Group: // the two Cozystack groups were mixed up
 		return true
 	default:
-		return suggest.Closest(group, []string{known.Group}, maxKindEdits) != ""
+		return typo.Closest(group, []string{known.Group}, maxKindEdits) != ""
 	}
 }

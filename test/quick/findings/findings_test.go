@@ -14,7 +14,7 @@ import (
 // These tests read the source, because the kinds of findings, their advice and the values of --fail-on are internal to
 // three packages, and each compiles if it omits a finding.
 
-const stages = "webhook/audit/internal/stages/"
+const stages = "cmd/internal/scan/"
 
 // namesIn returns the identifiers in a top-level function or variable.
 func namesIn(t *testing.T, path, name string) map[string]bool {

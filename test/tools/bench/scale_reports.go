@@ -5,8 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file measures affinityctl. It checks each report, because a command that skips work would look fast.
@@ -21,7 +19,7 @@ func (c *scaleCluster) runStatus(ctx context.Context, ctl string) (usage, error)
 }
 
 func (c *scaleCluster) runAudit(ctx context.Context, ctl string) (usage, error) {
-	var report struct{ Summary audit.Summary }
+	var report struct{ Summary struct{ Allowed int } }
 	u, err := c.runReport(ctx, ctl, &report, "audit", "-A")
 	if err != nil {
 		return usage{}, err
@@ -31,7 +29,7 @@ func (c *scaleCluster) runAudit(ctx context.Context, ctl string) (usage, error) 
 
 func (c *scaleCluster) runAdopt(ctx context.Context, ctl, namespace string, workloads int) (usage, error) {
 	var report struct {
-		Conclusions []struct{ Result audit.Result }
+		Conclusions []struct{ Result string }
 	}
 	u, err := c.runReport(ctx, ctl, &report, "adopt", namespace, "--inject")
 	if err != nil {
@@ -40,7 +38,7 @@ func (c *scaleCluster) runAdopt(ctx context.Context, ctl, namespace string, work
 
 	outside := 0
 	for _, conclusion := range report.Conclusions {
-		if conclusion.Result == audit.ResultOutside {
+		if conclusion.Result == "Outside" {
 			outside++
 		}
 	}

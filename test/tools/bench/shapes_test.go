@@ -18,7 +18,6 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // census describes a generated cluster. The first fields come from the report of status, and the others from its objects.
@@ -26,7 +25,7 @@ type census struct {
 	Pods        struct{ Total, Denied, Warned, Unknown, Outside int }
 	Conclusions []struct {
 		Object struct{ Namespace, Name string }
-		Result audit.Result
+		Result string
 	}
 
 	kinds                          map[string]int
@@ -83,7 +82,7 @@ func takeCensus(t *testing.T, s shape) *census {
 }
 
 // concluded returns the workloads for which status reports a result.
-func (c *census) concluded(result audit.Result) sets.Set[string] {
+func (c *census) concluded(result string) sets.Set[string] {
 	names := sets.New[string]()
 	for _, conclusion := range c.Conclusions {
 		if conclusion.Result == result {
@@ -96,7 +95,7 @@ func (c *census) concluded(result audit.Result) sets.Set[string] {
 // A cluster that affinityctl cannot evaluate, or that lacks the property in its name, would be measured all the same.
 func TestShapes_HaveWhatTheirNamesSay(t *testing.T) {
 	properties := map[string]func(*census) bool{
-		"healthy":        func(c *census) bool { return c.concluded(audit.ResultRuns).Len() == len(c.Conclusions) },
+		"healthy":        func(c *census) bool { return c.concluded("Runs").Len() == len(c.Conclusions) },
 		"volumes":        func(c *census) bool { return c.kinds["VolumeAttachment"] == c.Pods.Total-c.daemonPods },
 		"pending":        func(c *census) bool { return c.pending.Len() > len(c.Conclusions)/10 },
 		"affinity":       func(c *census) bool { return c.constrained == c.kinds["Deployment"] },
@@ -123,10 +122,10 @@ func TestShapes_HaveWhatTheirNamesSay(t *testing.T) {
 			if c.Pods.Total != c.kinds["Pod"] || c.Pods.Denied+c.Pods.Warned+c.Pods.Unknown > 0 {
 				t.Errorf("status reports the Pods %+v, want %d that are admitted", c.Pods, c.kinds["Pod"])
 			}
-			if unknown := c.concluded(audit.ResultUnknown); unknown.Len() > 0 {
+			if unknown := c.concluded("Unknown"); unknown.Len() > 0 {
 				t.Errorf("status could not evaluate %v", sets.List(unknown))
 			}
-			if diff := cmp.Diff(sets.List(c.pending), sets.List(c.concluded(audit.ResultPending))); diff != "" {
+			if diff := cmp.Diff(sets.List(c.pending), sets.List(c.concluded("Pending"))); diff != "" {
 				t.Errorf("Pending workloads (-generated +reported):\n%s", diff)
 			}
 			if s.name != "stale" && c.Pods.Outside > 0 {

@@ -14,16 +14,15 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/affinityclass/suggest"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/typo"
 	"github.com/cozystack/affinityclass/webhook/fix"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
-	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
+	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
-	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // This file finds labels and annotations under affinity.cozystack.io/, or under a near miss of that prefix, that have no
@@ -310,7 +309,7 @@ func (m *keyedMetadata) nearestKey(name string) (nearest ownKey, isClose bool) {
 	}
 
 	// A key is close if a few edits lead to it, or if one of the two contains the other.
-	if word := suggest.Closest(typed, words, max(2, len(typed)/3)); word != "" {
+	if word := typo.Closest(typed, words, max(2, len(typed)/3)); word != "" {
 		return keys[word], true
 	}
 	const minPart = 4 // a shorter text is part of a key by chance
@@ -322,7 +321,7 @@ func (m *keyedMetadata) nearestKey(name string) (nearest ownKey, isClose bool) {
 	}
 
 	const anyDistance = math.MaxInt32
-	return keys[suggest.Closest(typed, words, anyDistance)], false
+	return keys[typo.Closest(typed, words, anyDistance)], false
 }
 
 // PodKeys returns the ignored keys of a Pod or template, and of the given owners.

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/fix"
-	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
-	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // Warning returns a mistake as an admission warning that does not name the object.
@@ -46,7 +46,7 @@ func Exemption(name string, spec v1alpha1.AffinityExemptionSpec, now time.Time) 
 // isBuiltInController reports whether an exemption's username covers a controller of Kubernetes that
 // creates the Pods of workloads.
 func isBuiltInController(username string) bool {
-	if username == lookup.ControllerManagerUser {
+	if username == policy.ControllerManagerUser {
 		return true
 	}
 

@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -122,7 +122,7 @@ func (r *DenialRetrier) repairDaemonSet(ctx context.Context, set *appsv1.DaemonS
 		return false, err
 	}
 	nodes := state.Objects[*corev1.Node](r.State, state.Node)
-	before, after := audit.DaemonSetNodes(ctx, set, nodes), audit.DaemonSetNodes(ctx, injected, nodes)
+	before, after := scan.DaemonSetNodes(ctx, set, nodes), scan.DaemonSetNodes(ctx, injected, nodes)
 
 	// The controller deletes the Pods outside a new template at once, whatever its update strategy.
 	log := r.Log.WithValues("namespace", set.Namespace, "name", set.Name)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // This file says what it means for views to agree, and for a headline to match its body.
@@ -31,19 +31,19 @@ func (r *response) headline() string {
 }
 
 // exactly describes all of a conclusion but its advice. Views of the same scenario must agree on that.
-func exactly(c audit.Conclusion) string {
+func exactly(c scan.Conclusion) string {
 	return fmt.Sprintf("%s, reason %q, severity %q, by policy %t", c.Result, c.Reason, c.Severity, c.ByPolicy)
 }
 
 // byResult leaves out the severity, which impact lowers for a fault that exists without the change.
-func byResult(c audit.Conclusion) string { return fmt.Sprintf("%s, reason %q", c.Result, c.Reason) }
+func byResult(c scan.Conclusion) string { return fmt.Sprintf("%s, reason %q", c.Result, c.Reason) }
 
 // byFailure describes only whether new Pods are known to fail. A change has other severities than the present state.
-func byFailure(c audit.Conclusion) string {
+func byFailure(c scan.Conclusion) string {
 	switch c.Result {
-	case audit.ResultDenied:
+	case scan.ResultDenied:
 		return "denied"
-	case audit.ResultPending, audit.ResultMayStayPending:
+	case scan.ResultPending, scan.ResultMayStayPending:
 		return "finds no node"
 	}
 	return "is not known to fail"
@@ -53,9 +53,9 @@ func byFailure(c audit.Conclusion) string {
 var checkOfWhy = regexp.MustCompile(`^(its Pods run, but it could not restart: |no node accepts its Pods: none matches )`)
 
 // disagreements compares what the responses say about each workload that several of them list.
-func disagreements(describe func(audit.Conclusion) string, responses ...*response) (found []string) {
+func disagreements(describe func(scan.Conclusion) string, responses ...*response) (found []string) {
 	type claim struct{ command, description string }
-	first := map[audit.Object]claim{}
+	first := map[scan.Object]claim{}
 
 	for _, r := range responses {
 		for _, w := range r.conclusions {
@@ -88,15 +88,15 @@ func (r *response) contradictions() (found []string) {
 			found = append(found, fmt.Sprintf("%q: %s (exit status %d):\n%s", r.command, what, r.code, r.text))
 		}
 	}
-	has := func(matches func(audit.Conclusion) bool) bool {
+	has := func(matches func(scan.Conclusion) bool) bool {
 		return slices.ContainsFunc(r.conclusions, func(w conclusion.Workload) bool { return matches(w.Conclusion) })
 	}
 	headline := r.headline()
-	hasProblem := has(func(c audit.Conclusion) bool { return c.Severity == audit.SeverityProblem })
-	hasFinding := has(func(c audit.Conclusion) bool { return c.Result != audit.ResultRuns })
-	hasDenial := has(func(c audit.Conclusion) bool { return c.Result == audit.ResultDenied })
-	hasFailure := has(func(c audit.Conclusion) bool {
-		return c.Result == audit.ResultDenied || c.Result == audit.ResultPending
+	hasProblem := has(func(c scan.Conclusion) bool { return c.Severity == scan.SeverityProblem })
+	hasFinding := has(func(c scan.Conclusion) bool { return c.Result != scan.ResultRuns })
+	hasDenial := has(func(c scan.Conclusion) bool { return c.Result == scan.ResultDenied })
+	hasFailure := has(func(c scan.Conclusion) bool {
+		return c.Result == scan.ResultDenied || c.Result == scan.ResultPending
 	})
 	saysProblem := strings.HasPrefix(headline, "Problems found")
 
@@ -127,7 +127,7 @@ func (r *response) contradictions() (found []string) {
 	startsWithWorkload := r.name() == "why" || r.name() == "preview"
 	if startsWithWorkload && len(r.conclusions) == 1 {
 		c := r.conclusions[0].Conclusion
-		isCounted := strings.HasPrefix(headline, conclusion.Headline([]audit.Conclusion{c})) // a workload with several templates
+		isCounted := strings.HasPrefix(headline, conclusion.Headline([]scan.Conclusion{c})) // a workload with several templates
 		name := string(c.Reason)
 		if name == "" || conclusion.IsUnverified(c) { // its phrase has no reason
 			name = conclusion.Phrase(c)
@@ -193,11 +193,11 @@ func TestAgreementRules_Refusals(t *testing.T) {
 }
 
 func TestAgreementRules_CanFail(t *testing.T) {
-	web := audit.Object{Kind: "Deployment", Namespace: "shop", Name: "web"}
-	runs := []conclusion.Workload{{Object: web, Conclusion: audit.Conclusion{Result: audit.ResultRuns}}}
-	pending := []conclusion.Workload{{Object: web, Conclusion: audit.Conclusion{Result: audit.ResultPending, Reason: audit.PendingInClass, Severity: audit.SeverityProblem}}}
+	web := scan.Object{Kind: "Deployment", Namespace: "shop", Name: "web"}
+	runs := []conclusion.Workload{{Object: web, Conclusion: scan.Conclusion{Result: scan.ResultRuns}}}
+	pending := []conclusion.Workload{{Object: web, Conclusion: scan.Conclusion{Result: scan.ResultPending, Reason: scan.PendingInClass, Severity: scan.SeverityProblem}}}
 
-	for _, describe := range []func(audit.Conclusion) string{exactly, byResult, byFailure} {
+	for _, describe := range []func(scan.Conclusion) string{exactly, byResult, byFailure} {
 		if found := disagreements(describe, &response{conclusions: runs}, &response{conclusions: pending}); len(found) != 1 {
 			t.Errorf("got %q, want one disagreement", found)
 		}

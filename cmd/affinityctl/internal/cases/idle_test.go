@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // If a change leaves a plain Deployment Pending for a reason other than room, it is not safe without workloads either.
@@ -39,9 +39,9 @@ func TestImpact_BreakingChangeIsNotSafeWhileIdle(t *testing.T) {
 			safe++
 		}
 
-		var busy audit.ImpactReport
+		var busy scan.ImpactReport
 		clitest.InvokeJSON(t, idle+plainDeployments(), &busy, args...)
-		at := slices.IndexFunc(busy.Changes, func(c audit.ImpactChange) bool {
+		at := slices.IndexFunc(busy.Changes, func(c scan.ImpactChange) bool {
 			// A Deployment that named a class without getting it did not work before either.
 			worked := c.Before.Message == "" && c.Before.Pending == ""
 			// The scan also fails if it only doubts that an autoscaler fills an empty domain, even after an uncordon.

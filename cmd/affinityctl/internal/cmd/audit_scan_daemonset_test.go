@@ -12,8 +12,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 const annotatedWithPool = "annotations: {affinity.cozystack.io/class: pool}"
@@ -72,7 +72,7 @@ func TestImpact_DaemonSetLosesItsNodes(t *testing.T) {
 	// It loses node a in both cases. If that loss is accepted, impact fails only if no node is left.
 	for class, want := range map[string]int{"": 1, tolerating: 0} {
 		world := strings.Replace(poolWorld(class, sizedNode("p1", "pool: p", tainted), daemonSet("", "", ""), replicated("", "", "a")), defaultPool, "", 1)
-		var report audit.ImpactReport
+		var report scan.ImpactReport
 		if code := clitest.InvokeJSON(t, world, &report, "impact", "-f", named, "--snapshot", "-", "--fail-on", "-missing"); code != want || report.Summary.Worse != 1 {
 			t.Errorf("class {%s}: exit code %d: %+v", class, code, report)
 		}
@@ -85,7 +85,7 @@ func TestScan_DaemonPodWithoutNodeAccess(t *testing.T) {
 	cluster := apiserver.New(t, poolWorld("", daemonSet("", "", inPool),
 		clitest.Object("v1", "Pod", "agent-1", clitest.OwnedBy("apps/v1", "DaemonSet", "agent"), "spec: {nodeName: p1, "+inPool+", "+pinned+"}")))
 	cluster.Forbid("nodes")
-	var report audit.Report
+	var report scan.Report
 	if code := clitest.InvokeJSON(t, "", &report, "audit", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 0 || report.Summary.Allowed != 1 {
 		t.Errorf("exit code %d: %+v", code, report)
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/adopt"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 const (
@@ -81,21 +81,21 @@ func TestScan_PredictsScheduling(t *testing.T) {
 	same := func(spec string, nodes ...string) string { return replicated(spec, spec, nodes...) }
 	for name, tt := range map[string]struct {
 		world  string
-		cause  audit.CauseKind
+		cause  scan.CauseKind
 		status []string
 	}{
 		"it fits":                          {poolWorld("", one, same("", "a", "b")), "", nil},
-		"a taint":                          {poolWorld("", sizedNode("p1", "pool: p", tainted), same("", "a")), audit.CauseTaint, []string{notTolerated, "Problem PendingInClass"}},
+		"a taint":                          {poolWorld("", sizedNode("p1", "pool: p", tainted), same("", "a")), scan.CauseTaint, []string{notTolerated, "Problem PendingInClass"}},
 		"a taint that the class tolerates": {poolWorld(tolerating, sizedNode("p1", "pool: p", tainted), same("", "a")), "", nil},
-		"its own selector":                 {poolWorld("", one, same("nodeSelector: {old: 'yes'}", "a")), audit.CauseSelector, []string{"Problem PendingInClass"}},
-		"anti-affinity":                    {poolWorld("", one, same(apart, "a", "b")), audit.CauseAntiAffinity, []string{"Problem PendingInClass"}},
+		"its own selector":                 {poolWorld("", one, same("nodeSelector: {old: 'yes'}", "a")), scan.CauseSelector, []string{"Problem PendingInClass"}},
+		"anti-affinity":                    {poolWorld("", one, same(apart, "a", "b")), scan.CauseAntiAffinity, []string{"Problem PendingInClass"}},
 		"anti-affinity with enough nodes":  {poolWorld("", one, sizedNode("p2", "pool: p", ""), same(apart, "a", "b")), "", nil},
-		"spread":                           {poolWorld("topologySpread: [{topologyKey: rack, whenUnsatisfiable: DoNotSchedule}]", one, same("", "a")), audit.CauseSpread, []string{"Problem PendingInClass"}},
-		"capacity":                         {poolWorld("", one, same(large, "a", "b")), audit.CauseCapacity, []string{"Problem PendingInClass"}},
+		"spread":                           {poolWorld("topologySpread: [{topologyKey: rack, whenUnsatisfiable: DoNotSchedule}]", one, same("", "a")), scan.CauseSpread, []string{"Problem PendingInClass"}},
+		"capacity":                         {poolWorld("", one, same(large, "a", "b")), scan.CauseCapacity, []string{"Problem PendingInClass"}},
 		"Pending without its class too":    {poolWorld("", one, same(huge, "")), "", []string{"Note PendingAnyway"}},
 		"a pool that scales from zero":     {poolWorld("", nodePool, same("", "a")), "", []string{"Note AwaitingNodePool", "Warning AwaitingNodePool"}},
 		"a CronJob without Pods": {poolWorld("", sizedNode("p1", "pool: p", tainted), clitest.Object("v1", "Pod", "p", "", "spec: {nodeName: p1, "+inPool+", "+tolerating+"}"),
-			clitest.Object("batch/v1", "CronJob", "nightly", "", "spec: {jobTemplate: {spec: {template: {spec: {}}}}}")), audit.CauseTaint, []string{notTolerated, "Problem PendingInClass"}},
+			clitest.Object("batch/v1", "CronJob", "nightly", "", "spec: {jobTemplate: {spec: {template: {spec: {}}}}}")), scan.CauseTaint, []string{notTolerated, "Problem PendingInClass"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -104,12 +104,12 @@ func TestScan_PredictsScheduling(t *testing.T) {
 			if diff := cmp.Diff(tt.status, found); diff != "" || (code == 1) != fails {
 				t.Errorf("status exits with %d (-want +got):\n%s", code, diff)
 			}
-			var report audit.Report
+			var report scan.Report
 			code = clitest.InvokeJSON(t, tt.world, &report, "audit", "--snapshot", "-")
-			var cause audit.CauseKind
+			var cause scan.CauseKind
 			for _, release := range report.Releases {
 				for _, p := range release.Problems {
-					if p.Reason != audit.AwaitingNodePool { // it has no cause
+					if p.Reason != scan.AwaitingNodePool { // it has no cause
 						cause = p.Cause.Kind
 					}
 				}
@@ -126,7 +126,7 @@ func TestScan_LostToleration(t *testing.T) {
 	const record = `annotations: {affinity.cozystack.io/injected: '{"classes":["pool"],"tolerations":[{"key":"arch","value":"arm","effect":"NoSchedule"}]}'}, `
 	workload := strings.Replace(replicated(inPool, inPool+", "+tolerating, "p1"), "labels: {app: web}, ", "labels: {app: web}, "+record, 1)
 	world := poolWorld(tolerating, sizedNode("p1", "pool: p", tainted), workload)
-	var impact audit.ImpactReport
+	var impact scan.ImpactReport
 	if code := clitest.InvokeJSON(t, clitest.Class("pool", inPool), &impact, "impact", "-f", "-", "--snapshot", clitest.WriteFile(t, world)); code != 1 || impact.Summary.Worse != 2 {
 		t.Errorf("impact exits with %d: %+v", code, impact)
 	}
@@ -143,7 +143,7 @@ func TestScan_OutdatedOnlyIfRevisionIsOlder(t *testing.T) {
 		world := clitest.TwoZones(clitest.Denying, defaultDC1,
 			clitest.Object("apps/v1", "StatefulSet", "db", "", "spec: {replicas: 1, template: {spec: {"+inDC1+"}}}, status: {replicas: 1, updateRevision: new}"),
 			clitest.Object("v1", "Pod", "db-0", "labels: {controller-revision-hash: "+revision+"}, "+clitest.OwnedBy("apps/v1", "StatefulSet", "db"), "spec: {nodeName: n1}"))
-		var report audit.Report
+		var report scan.Report
 		if code := clitest.InvokeJSON(t, world, &report, "audit", "--snapshot", "-"); code != want || report.Summary.Denied != want {
 			t.Errorf("a Pod of the %s revision: exit code %d: %+v", revision, code, report)
 		}

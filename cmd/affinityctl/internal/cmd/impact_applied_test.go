@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 func shop(metadata string) string {
@@ -14,7 +14,7 @@ func shop(metadata string) string {
 }
 
 // outcome summarizes what a change does to an object.
-func outcome(c *audit.ImpactChange) string {
+func outcome(c *scan.ImpactChange) string {
 	text := fmt.Sprint(c.After.Verdict, " ", c.After.Reason, " ", c.After.Class)
 	for _, flag := range []struct {
 		name string
@@ -79,7 +79,7 @@ func TestImpact_Predictions(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			for _, from := range [][]string{{"--snapshot", clitest.WriteFile(t, tt.world)}, {"--kubeconfig", clitest.ServeWithStorage(t, tt.world).Kubeconfig(t, "")}} {
-				var report audit.ImpactReport
+				var report scan.ImpactReport
 				code, got := clitest.InvokeJSON(t, tt.change, &report, append([]string{"impact", "-f", "-"}, from...)...), ""
 				for i := range report.Changes {
 					if c := &report.Changes[i]; c.Object.Name == tt.object {
@@ -144,7 +144,7 @@ func TestImpact_InvalidApplication(t *testing.T) {
 func TestImpact_TenantWithEitherSource(t *testing.T) {
 	t.Parallel()
 	const tenant = "{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: acme, namespace: tenant-root}, spec: {allowedAffinityClasses: []}}"
-	var reports [2]audit.ImpactReport
+	var reports [2]scan.ImpactReport
 	for i, source := range []string{"tenants", "helmreleases"} {
 		clitest.InvokeJSON(t, tenant, &reports[i], "impact", "-f", "-", "--snapshot", clitest.ShopSnapshot, "--tenant-source", source)
 	}

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/regression"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/regression"
 )
 
 // classChange is an edit of the idle cluster. before and change are merge patches.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 func TestImpact_ApplicationThroughItsRelease(t *testing.T) {
@@ -36,7 +36,7 @@ func TestImpact_ApplicationThroughItsRelease(t *testing.T) {
 			t.Parallel()
 			change := fmt.Sprintf("{apiVersion: apps.cozystack.io/v1alpha1, kind: Postgres, metadata: {name: %s, namespace: shop}, %s}", tt.application, tt.spec)
 			for _, from := range [][]string{{"--snapshot", clitest.WriteFile(t, world)}, {"--kubeconfig", clitest.ServeWithStorage(t, world).Kubeconfig(t, "")}} {
-				var report audit.ImpactReport
+				var report scan.ImpactReport
 				code := clitest.InvokeJSON(t, change, &report, append([]string{"impact", "-f", "-"}, from...)...)
 				strandsPod := false
 				for _, c := range report.Changes {

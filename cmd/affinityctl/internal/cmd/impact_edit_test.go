@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // inAnyZone replaces the selector of a class of clitest.TwoZones with one that has both nodes.
@@ -95,7 +95,7 @@ func TestImpact_SelectorEditPutsUnreadableWorkloadInDoubt(t *testing.T) {
 	for _, annotation := range []string{defaultDC1, "affinity.cozystack.io/allowed-classes: 'dc1,dc2'"} {
 		snapshot := clitest.WriteFile(t, clitest.TwoZones(clitest.Injecting, annotation, custom))
 		for spec, want := range map[string]int{inDC2: 1, inDC1 + ", description: first": 0} {
-			var report audit.ImpactReport
+			var report scan.ImpactReport
 			clitest.InvokeJSON(t, clitest.Class("dc1", spec), &report, "impact", "-f", "-", "--snapshot", snapshot)
 			if report.Summary.Unknown != want {
 				t.Errorf("%s, %s: got %+v, want %d unknown", annotation, spec, report, want)

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // namespaceWith returns the Namespace team. settings has pairs such as "enforce=deny default-class=dc1".
@@ -56,7 +56,7 @@ func TestImpact_RejectsNamespacesLikeTheAdmissionPolicy(t *testing.T) {
 		snapshot := clitest.WriteFile(t, clitest.TwoZones(clitest.Injecting, "", namespaceWith(tt.stored, replaces)))
 		code, out, errs := clitest.Invoke(t, namespaceWith(tt.written, replaces), "impact", "-f", "-", "--snapshot", snapshot, "-o", "json")
 
-		var report audit.ImpactReport
+		var report scan.ImpactReport
 		err := json.Unmarshal([]byte(out), &report)
 		if err != nil || (len(report.Rejected) > 0) != tt.isRejected || tt.isRejected && code != 1 {
 			t.Errorf("%q to %.80q: exit status %d and rejections %q, want rejected=%t: %s", tt.stored, tt.written, code, report.Rejected, tt.isRejected, errs)

@@ -9,8 +9,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/test/framework/harness/chains"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 func joinDocuments(documents ...string) string { return strings.Join(documents, "\n---\n") }
@@ -118,7 +118,7 @@ func TestImpact_NewClaimInCluster(t *testing.T) {
 	}
 	cluster.Add(t, class)
 
-	var report audit.ImpactReport
+	var report scan.ImpactReport
 	code := clitest.InvokeJSON(t, newClaim(""), &report, "impact", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, ""))
 	if code != 0 || len(report.Changes) != 1 {
 		t.Errorf("exit code %d, want 0 and one change: %+v", code, report)

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -18,9 +18,9 @@ import (
 
 // Point is one statement about one object. Only Object and the Advice of the Conclusion are required.
 type Point struct {
-	Object audit.Object
-	audit.Conclusion
-	Cause *audit.Cause // set for Pods that find no node
+	Object scan.Object
+	scan.Conclusion
+	Cause *scan.Cause // set for Pods that find no node
 
 	// An Entry prints the other fields only if no other object has the same cause.
 	Title   string   // replaces the name of the Object
@@ -31,14 +31,14 @@ type Point struct {
 }
 
 // PointOf returns the Point for one of the Points of a workload.
-func PointOf(record *audit.WorkloadRecord, c audit.Conclusion) Point {
+func PointOf(record *scan.WorkloadRecord, c scan.Conclusion) Point {
 	point := Point{Object: record.Object, Conclusion: c, Title: Title(record), Total: record.Observed.Pods}
 	for _, f := range record.Findings {
 		switch {
 		case f.Problem == c.Problem && f.Cause != nil:
 			point.Cause = f.Cause
-		case f.Reason == audit.VolumeOutsideClass && strings.HasSuffix(c.Problem, f.Problem): // a denial quotes that finding
-			point.Cause = &audit.Cause{Kind: audit.CauseVolume, Classes: record.Classes}
+		case f.Reason == scan.VolumeOutsideClass && strings.HasSuffix(c.Problem, f.Problem): // a denial quotes that finding
+			point.Cause = &scan.Cause{Kind: scan.CauseVolume, Classes: record.Classes}
 		}
 	}
 	return point
@@ -66,10 +66,10 @@ func (p Point) Key() CauseKey {
 	switch c := p.Cause; {
 	case c != nil:
 		key.cause = fmt.Sprint(c.Kind, c.Classes, c.Term)
-		if c.Kind == audit.CauseVolume && len(p.Fixes) > 0 { // a lost zone needs a node, and a local volume another class
+		if c.Kind == scan.CauseVolume && len(p.Fixes) > 0 { // a lost zone needs a node, and a local volume another class
 			key.cause += string(p.Fixes[0].Kind)
 		}
-		if c.Kind == audit.CauseOther { // only the text distinguishes these causes, such as two host ports
+		if c.Kind == scan.CauseOther { // only the text distinguishes these causes, such as two host ports
 			key.cause += c.Detail
 		}
 	case p.Problem == "":
@@ -84,10 +84,10 @@ func (p Point) Key() CauseKey {
 // such as its requests.
 func (p Point) anonymousProblem() string {
 	text := p.Problem
-	if p.Result == audit.ResultTolerated { // the rest says why the violation is admitted
+	if p.Result == scan.ResultTolerated { // the rest says why the violation is admitted
 		text, _, _ = strings.Cut(text, "; ")
 	}
-	if p.Reason == audit.ForeignPod { // the cause is the class, whichever of its nodes the Pod is on
+	if p.Reason == scan.ForeignPod { // the cause is the class, whichever of its nodes the Pod is on
 		text = nodeName.ReplaceAllString(text, "node *")
 	}
 	if p.Object.Name == "" {
@@ -115,7 +115,7 @@ func GroupByCause(points []Point) (groups []Group) {
 	}
 
 	for _, same := range output.GroupBy(points, Point.Key) {
-		byObject := output.GroupBy(same, func(p Point) audit.Object { return p.Object })
+		byObject := output.GroupBy(same, func(p Point) scan.Object { return p.Object })
 		if len(byObject) == 1 {
 			groups = append(groups, splitOwn(same)...)
 			continue
@@ -134,7 +134,7 @@ func GroupByCause(points []Point) (groups []Group) {
 // next Pod. A later Point keeps its Problem only if that is about another volume, or has no Cause to compare.
 func splitOwn(same []Point) (groups []Group) {
 	for i, p := range same {
-		isRepeated := i > 0 && p.Cause != nil && (p.Cause.Kind != audit.CauseVolume || strings.Contains(same[0].Problem, p.Problem))
+		isRepeated := i > 0 && p.Cause != nil && (p.Cause.Kind != scan.CauseVolume || strings.Contains(same[0].Problem, p.Problem))
 		if isRepeated {
 			p.Problem = ""
 		}
@@ -147,14 +147,14 @@ func splitOwn(same []Point) (groups []Group) {
 // of one severity, it starts with the one that hits the most objects.
 func (g Group) Compare(other Group) int {
 	urgency := func(p Point) int {
-		return slices.Index([]bool{Fails(p.Conclusion), p.Observed, p.Severity == audit.SeverityWarning, true}, true)
+		return slices.Index([]bool{Fails(p.Conclusion), p.Observed, p.Severity == scan.SeverityWarning, true}, true)
 	}
 	return cmp.Or(urgency(g[0])-urgency(other[0]), len(other)-len(g), g[0].Compare(other[0].Conclusion))
 }
 
 // Heading counts the workloads, as in "20 workloads cannot schedule Pods (PendingInClass)".
 func (g Group) Heading() string {
-	heading := Count(output.MapSlice(g, func(p Point) audit.Conclusion { return p.Conclusion }))
+	heading := Count(output.MapSlice(g, func(p Point) scan.Conclusion { return p.Conclusion }))
 	if g[0].Object.Kind == "HelmRelease" || heading == "" { // Count is about workloads that do not run
 		heading = output.Plural(len(g), g[0].Object.Kind) + " " + CountPhrase(g[0].Conclusion)
 	}
@@ -186,13 +186,13 @@ func (g Group) Names(prefix string) string {
 
 // Advice returns the cause and the fixes for the whole group. Where the objects differ, it gives those of the first as
 // an example, and isPartial reports whether the fixes then leave out something that another object needs.
-func (g Group) Advice() (advice audit.Advice, isPartial bool) {
+func (g Group) Advice() (advice scan.Advice, isPartial bool) {
 	first := g[0]
 	if len(g) == 1 {
 		return first.Advice, false
 	}
 
-	advice = audit.Advice{Problem: first.Problem, Fixes: ForEach(first.Object, first.Fixes)}
+	advice = scan.Advice{Problem: first.Problem, Fixes: ForEach(first.Object, first.Fixes)}
 	if slices.ContainsFunc(g, func(p Point) bool { return !strings.HasPrefix(p.Problem, first.Problem) }) {
 		advice.Problem = Example(first.Object) + ": " + first.Problem
 	}
@@ -259,7 +259,7 @@ func (g Group) fixText(width int) string {
 // Entries formats an entry for each group. The causes that only one object has share that object's entry.
 func Entries(groups []Group, width int) []string {
 	type entryKey struct {
-		object audit.Object
+		object scan.Object
 		shared *Point
 	}
 	keyOf := func(g Group) entryKey {
@@ -295,7 +295,7 @@ func (g Group) Entry(label string, width int) string {
 // objectEntry formats Points that are all about one object.
 func objectEntry(label string, points []Point, width int) string {
 	first := points[0]
-	conclusions := output.MapSlice(points, func(p Point) audit.Conclusion { return p.Conclusion })
+	conclusions := output.MapSlice(points, func(p Point) scan.Conclusion { return p.Conclusion })
 	return Entry(label+cmp.Or(first.Title, Name(first.Object)), first.Total, conclusions, width) + first.detailText(width)
 }
 
@@ -322,7 +322,7 @@ func Statements(groups []Group, width int) string {
 
 // Underived returns the Point for a Statement about a release that has not received its class.
 func Underived(namespace, name, class, cause string) Point {
-	point := Point{Object: audit.Object{Kind: "HelmRelease", Namespace: namespace, Name: name}}
+	point := Point{Object: scan.Object{Kind: "HelmRelease", Namespace: namespace, Name: name}}
 	point.Problem = fmt.Sprintf("%s: class %s not received: %s", Name(point.Object), class, cause)
 	return point
 }
@@ -331,10 +331,10 @@ func Underived(namespace, name, class, cause string) Point {
 const SameHolds = "  The same holds for "
 
 // Example introduces what is true of only one object of a group, as in "for shop/web".
-func Example(object audit.Object) string { return "for " + path.Join(object.Namespace, object.Name) }
+func Example(object scan.Object) string { return "for " + path.Join(object.Namespace, object.Name) }
 
 // ForEach words the fixes of a workload for its whole group.
-func ForEach(workload audit.Object, fixes []fix.Fix) []fix.Fix {
+func ForEach(workload scan.Object, fixes []fix.Fix) []fix.Fix {
 	return output.MapSlice(fixes, func(f fix.Fix) fix.Fix {
 		if workload.Name != "" {
 			f.Text = strings.ReplaceAll(f.Text, workload.Kind+" "+workload.Name, "each of these workloads")

@@ -6,15 +6,15 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 func deniedPoint(namespace, name, problem string, fixes ...fix.Fix) Point {
 	return Point{
-		Object: audit.Object{Kind: "Deployment", Namespace: namespace, Name: name},
-		Conclusion: audit.Conclusion{
-			Result: audit.ResultDenied, Reason: "Reason", Severity: audit.SeverityProblem, Advice: audit.Advice{Problem: problem, Fixes: fixes},
+		Object: scan.Object{Kind: "Deployment", Namespace: namespace, Name: name},
+		Conclusion: scan.Conclusion{
+			Result: scan.ResultDenied, Reason: "Reason", Severity: scan.SeverityProblem, Advice: scan.Advice{Problem: problem, Fixes: fixes},
 		},
 	}
 }
@@ -33,12 +33,12 @@ func reserved(namespace string) Point {
 
 func lackingRoom(name, class string) Point {
 	p := deniedPoint("shop", name, class+" has no room for "+name)
-	p.Cause = &audit.Cause{Kind: audit.CauseCapacity, Classes: []string{class}, Detail: name}
+	p.Cause = &scan.Cause{Kind: scan.CauseCapacity, Classes: []string{class}, Detail: name}
 	return p
 }
 
 func warned(p Point) Point {
-	p.Result, p.Severity = audit.ResultTolerated, audit.SeverityWarning
+	p.Result, p.Severity = scan.ResultTolerated, scan.SeverityWarning
 	p.Problem += "; admitted in warn mode"
 	return p
 }

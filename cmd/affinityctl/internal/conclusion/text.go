@@ -6,21 +6,21 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Of returns the conclusion about each workload.
-func Of(records []*audit.WorkloadRecord) []audit.Conclusion {
-	return output.MapSlice(records, func(r *audit.WorkloadRecord) audit.Conclusion { return r.Conclusion })
+func Of(records []*scan.WorkloadRecord) []scan.Conclusion {
+	return output.MapSlice(records, func(r *scan.WorkloadRecord) scan.Conclusion { return r.Conclusion })
 }
 
 // Points returns the statements that Entry prints about a workload: its conclusion, followed by its other findings.
-func Points(record *audit.WorkloadRecord) []audit.Conclusion {
-	points := []audit.Conclusion{record.Conclusion}
+func Points(record *scan.WorkloadRecord) []scan.Conclusion {
+	points := []scan.Conclusion{record.Conclusion}
 	for _, f := range record.Findings {
 		point := f.Conclusion()
-		isSame := func(c audit.Conclusion) bool { return c.Reason == point.Reason && c.Problem == point.Problem }
+		isSame := func(c scan.Conclusion) bool { return c.Reason == point.Reason && c.Problem == point.Problem }
 		if !slices.ContainsFunc(points, isSame) {
 			points = append(points, point)
 		}
@@ -29,10 +29,10 @@ func Points(record *audit.WorkloadRecord) []audit.Conclusion {
 }
 
 // Phrase describes a conclusion about one workload, such as "new Pods would be denied (ContractBroken)".
-func Phrase(c audit.Conclusion) string { return phraseFor(c, "new Pods") }
+func Phrase(c scan.Conclusion) string { return phraseFor(c, "new Pods") }
 
 // phraseFor is like Phrase, with other words for the affected Pods, such as "2 of 3 Pods".
-func phraseFor(c audit.Conclusion, pods string) string {
+func phraseFor(c scan.Conclusion, pods string) string {
 	text := strings.Replace(rowOf(c).phrase, "{pods}", pods, 1)
 	if c.Reason == "" || IsUnverified(c) {
 		return text
@@ -41,25 +41,25 @@ func phraseFor(c audit.Conclusion, pods string) string {
 }
 
 // byResult groups the conclusions by their CountPhrase, the worst first. It leaves out the workloads that run.
-func byResult(all []audit.Conclusion) [][]audit.Conclusion {
-	notable := slices.DeleteFunc(slices.Clone(all), func(c audit.Conclusion) bool { return c.Result == audit.ResultRuns })
-	slices.SortStableFunc(notable, audit.Conclusion.Compare)
+func byResult(all []scan.Conclusion) [][]scan.Conclusion {
+	notable := slices.DeleteFunc(slices.Clone(all), func(c scan.Conclusion) bool { return c.Result == scan.ResultRuns })
+	slices.SortStableFunc(notable, scan.Conclusion.Compare)
 	return output.GroupBy(notable, CountPhrase)
 }
 
-func countSame(same []audit.Conclusion) string {
+func countSame(same []scan.Conclusion) string {
 	return output.Plural(len(same), "workload") + " " + CountPhrase(same[0])
 }
 
 // Count says how many workloads have each result, the worst first, such as "1 workload would be denied, 2 workloads
 // could not restart". It leaves out the workloads that run.
-func Count(all []audit.Conclusion) string {
+func Count(all []scan.Conclusion) string {
 	return strings.Join(output.MapSlice(byResult(all), countSame), ", ")
 }
 
 // CountWorst is like Count for a first line. It names only the two worst results, and returns the number of workloads
 // that have another.
-func CountWorst(all []audit.Conclusion) (text string, others int) {
+func CountWorst(all []scan.Conclusion) (text string, others int) {
 	const maxResults = 2
 	results := byResult(all)
 	named := min(len(results), maxResults)
@@ -67,7 +67,7 @@ func CountWorst(all []audit.Conclusion) (text string, others int) {
 }
 
 // Summary is CountWorst with the clause about the other workloads.
-func Summary(all []audit.Conclusion) string {
+func Summary(all []scan.Conclusion) string {
 	text, others := CountWorst(all)
 	return text + Others(0, others)
 }
@@ -104,7 +104,7 @@ func Answer(headline string, caveats ...string) string {
 }
 
 // CountPods counts Pods by their verdicts, such as "5 Pods: 4 allowed, 1 denied".
-func CountPods(total int, v audit.Verdicts) string {
+func CountPods(total int, v scan.Verdicts) string {
 	verdicts := []struct {
 		count int
 		word  string
@@ -124,11 +124,11 @@ const UnreadHeadline = "Some input could not be read; no problems were found in 
 
 // Headline summarizes the conclusions in one sentence, without a full stop. It says "No problems found" only if
 // every workload is shown to run.
-func Headline(all []audit.Conclusion) string { return HeadlineWith(all, 0) }
+func Headline(all []scan.Conclusion) string { return HeadlineWith(all, 0) }
 
 // HeadlineWith is like Headline for a report that also has findings about other objects. It counts those only if some
 // workload is not shown to run.
-func HeadlineWith(all []audit.Conclusion, findings int) string {
+func HeadlineWith(all []scan.Conclusion, findings int) string {
 	counts, others := CountWorst(all)
 	switch {
 	case Fails(all...):
@@ -141,7 +141,7 @@ func HeadlineWith(all []audit.Conclusion, findings int) string {
 
 // Entry formats the points about one workload, each with its cause and its best fix. pods is the number of Pods
 // that the workload has.
-func Entry(title string, pods int, points []audit.Conclusion, width int) string {
+func Entry(title string, pods int, points []scan.Conclusion, width int) string {
 	var b strings.Builder
 	printedFixes := map[string]bool{}
 	prefix := title + ": "
@@ -182,4 +182,4 @@ func Verdict(kind review.Kind) string {
 }
 
 // CountPhrase returns the words that follow a number of workloads with a conclusion, such as "would be denied".
-func CountPhrase(c audit.Conclusion) string { return rowOf(c).count }
+func CountPhrase(c scan.Conclusion) string { return rowOf(c).count }

@@ -4,20 +4,20 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 func TestHeadline_NamesTheTwoWorstResults(t *testing.T) {
-	some := func(n int, result audit.Result, severity audit.Severity) []audit.Conclusion {
-		return slices.Repeat([]audit.Conclusion{{Result: result, Severity: severity}}, n)
+	some := func(n int, result scan.Result, severity scan.Severity) []scan.Conclusion {
+		return slices.Repeat([]scan.Conclusion{{Result: result, Severity: severity}}, n)
 	}
-	denied, pending := some(15, audit.ResultDenied, audit.SeverityProblem), some(3, audit.ResultPending, audit.SeverityProblem)
-	tolerated, outside := some(7, audit.ResultTolerated, audit.SeverityWarning), some(1, audit.ResultOutside, audit.SeverityWarning)
-	runs := some(4, audit.ResultRuns, "")
+	denied, pending := some(15, scan.ResultDenied, scan.SeverityProblem), some(3, scan.ResultPending, scan.SeverityProblem)
+	tolerated, outside := some(7, scan.ResultTolerated, scan.SeverityWarning), some(1, scan.ResultOutside, scan.SeverityWarning)
+	runs := some(4, scan.ResultRuns, "")
 
 	const twoWorst = "Problems found: 15 workloads would be denied, and 3 workloads could not restart"
 	for _, tt := range []struct {
-		all      []audit.Conclusion
+		all      []scan.Conclusion
 		findings int
 		want     string
 	}{

@@ -3,14 +3,13 @@ package output
 import (
 	"fmt"
 
-	"github.com/cozystack/affinityclass/affinityclass/suggest"
 	"github.com/cozystack/affinityclass/lineage/typo"
 )
 
 // DidYouMean returns a "; did you mean ...?" suffix for an error message, or "" if none of the names
 // is close to the misspelled one.
 func DidYouMean(name string, names []string) string {
-	return suggestion(suggest.Closest(name, names, len(name)/2))
+	return suggestion(typo.Closest(name, names, len(name)/2))
 }
 
 // DidYouMeanClass is like DidYouMean, with the stricter rule for the names of classes.

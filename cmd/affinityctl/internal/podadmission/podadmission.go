@@ -17,14 +17,14 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // Checker evaluates the Pods of the workloads in one change.
 type Checker struct {
 	// Accounts has the stored ServiceAccounts. If it is a snapshot without any, they count as not read.
-	Accounts audit.Objects
+	Accounts scan.Objects
 	// ListPods is called only for a stored template that violates Pod Security.
 	ListPods source.WorkloadLister
 	// Applied has the objects of the change, which may create ServiceAccounts.
@@ -33,7 +33,7 @@ type Checker struct {
 
 // Result says why the API server would create no Pod. It is zero if the Pods are known to be admitted.
 type Result struct {
-	Rejection audit.Advice
+	Rejection scan.Advice
 	// UnreadAccount is a newly named ServiceAccount that may not exist, and Err says why it was not read.
 	UnreadAccount string
 	Err           error
@@ -61,7 +61,7 @@ func (c *Checker) Check(ctx context.Context, stored, applied *manifest.Document,
 	case err != nil && (old == nil || AccountOf(old) != account):
 		return Result{UnreadAccount: account, Err: err}
 	case err == nil && !exists:
-		return Result{Rejection: audit.Advice{
+		return Result{Rejection: scan.Advice{
 			Problem: "the API server rejects a Pod whose ServiceAccount " + account + " does not exist",
 			Fixes:   []fix.Fix{{Kind: fix.Correct, Actor: fix.User, Text: "correct serviceAccountName, or create ServiceAccount " + account}},
 		}}
@@ -77,7 +77,7 @@ func (c *Checker) hasAccount(ctx context.Context, namespace, name string) (bool,
 		}
 	}
 
-	if files, isSnapshot := c.Accounts.(audit.FileObjects); isSnapshot && len(files[source.ServiceAccount]) == 0 {
+	if files, isSnapshot := c.Accounts.(scan.FileObjects); isSnapshot && len(files[source.ServiceAccount]) == 0 {
 		return false, errors.New("the snapshot has no ServiceAccounts; add serviceaccounts to it")
 	}
 	account, err := c.Accounts.Get(ctx, source.ServiceAccount, namespace, name)

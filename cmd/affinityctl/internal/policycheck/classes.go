@@ -8,12 +8,12 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/nodepool"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/nodepool"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -30,17 +30,17 @@ const ReasonNoNodes = "NoNodes"
 const ReasonNoReadyNodes = "NoReadyNodes"
 
 // ClassFinding returns a finding whose message is the name of the class, followed by the problem.
-func ClassFinding(class string, severity audit.Severity, reason, problem string, fixes ...fix.Fix) Finding {
+func ClassFinding(class string, severity scan.Severity, reason, problem string, fixes ...fix.Fix) Finding {
 	return Finding{
-		Object: audit.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class},
+		Object: scan.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class},
 		Class:  class, Reason: reason, Severity: severity,
-		Advice: audit.Advice{Problem: "class " + class + " " + problem, Fixes: fix.Order(fixes)},
+		Advice: scan.Advice{Problem: "class " + class + " " + problem, Fixes: fix.Order(fixes)},
 	}
 }
 
 // referencedClasses returns the classes that Pods depend on, and those that a namespace allows. Pods
 // depend on their own classes, on a default, and on the only class that their namespace allows.
-func referencedClasses(namespaces []namespace, standings []*audit.Standing) (used, allowed map[string]bool) {
+func referencedClasses(namespaces []namespace, standings []*scan.Standing) (used, allowed map[string]bool) {
 	used = map[string]bool{}
 	for _, standing := range standings {
 		if standing.Reason == "" { // its namespace is not governed
@@ -66,14 +66,14 @@ func referencedClasses(namespaces []namespace, standings []*audit.Standing) (use
 
 // checkClass reports why a class cannot run Pods or does not reserve its nodes. A class without nodes is a problem
 // only if it is in use, because a node pool may be scaled to zero. started has the nodes without their startup taints.
-func checkClass(st *state.State, class *v1alpha1.AffinityClass, used bool, started []*corev1.Node, pools *nodepool.Pools, scan *audit.Scan) (found []Finding) {
-	add := func(severity audit.Severity, reason, problem string, fixes ...fix.Fix) {
+func checkClass(st *state.State, class *v1alpha1.AffinityClass, used bool, started []*corev1.Node, pools *nodepool.Pools, scanned *scan.Scan) (found []Finding) {
+	add := func(severity scan.Severity, reason, problem string, fixes ...fix.Fix) {
 		found = append(found, ClassFinding(class.Name, severity, reason, problem, fixes...))
 	}
 
 	compiled, err := st.Policy().Class(class.Name)
 	if err != nil {
-		add(audit.SeverityProblem, "ClassInvalid", "is invalid: "+err.Error(), correct("create it again with a valid spec"))
+		add(scan.SeverityProblem, "ClassInvalid", "is invalid: "+err.Error(), correct("create it again with a valid spec"))
 		return found
 	}
 	nodes := state.Objects[*corev1.Node](st, state.Node)
@@ -82,14 +82,14 @@ func checkClass(st *state.State, class *v1alpha1.AffinityClass, used bool, start
 		return nil
 	}
 
-	severity := audit.SeverityWarning
+	severity := scan.SeverityWarning
 	if used {
-		severity = audit.SeverityProblem
+		severity = scan.SeverityProblem
 	}
 	if counts.Ready == 0 {
-		switch advice, expected := scan.ExpectsNode(compiled); {
+		switch advice, expected := scanned.ExpectsNode(compiled); {
 		case expected:
-			add(audit.SeverityNote, string(audit.AwaitingNodePool), advice.Problem)
+			add(scan.SeverityNote, string(scan.AwaitingNodePool), advice.Problem)
 		case counts.Matching == 0:
 			add(severity, ReasonNoNodes, advice.Problem, correct(advice.Fixes[0].Text))
 		default:
@@ -99,14 +99,14 @@ func checkClass(st *state.State, class *v1alpha1.AffinityClass, used bool, start
 
 	if counts.Untainted > 0 {
 		problem := fmt.Sprintf("reserves its nodes, but any Pod can run on %s without its taints", output.Plural(int(counts.Untainted), "node"))
-		taint := audit.TaintFix(compiled, nodes)
+		taint := scan.TaintFix(compiled, nodes)
 		if firstStep := taints.AdviceBeforeTainting(compiled, st.Policy(), nodes); firstStep != "" {
 			taint.Text, taint.Command = firstStep, ""
 		}
-		add(audit.SeverityProblem, ReasonNodesUntainted, problem, taint)
+		add(scan.SeverityProblem, ReasonNodesUntainted, problem, taint)
 	}
 	if missing := taints.FindMissingToleration(compiled, started); missing != nil {
-		add(audit.SeverityWarning, ReasonNodesNotTolerated, missing.Problem, correct(missing.Fix))
+		add(scan.SeverityWarning, ReasonNodesNotTolerated, missing.Problem, correct(missing.Fix))
 	}
 	if expiries := FindExpiries(st, pools, compiled); len(expiries) > 0 {
 		found = append(found, expiries[0].Finding(class.Name))

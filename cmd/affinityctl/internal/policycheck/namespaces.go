@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage/typo"
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -61,16 +61,16 @@ func selectNamespaces(st *state.State, selected string) (found []namespace) {
 func HasUnreadTenants(st *state.State, name string) bool {
 	object, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
 	hasTenantName := tenantv1.Path(name) != nil // such as tenant-root or tenant-web
-	return (hasTenantName || found && audit.OfTenant(object)) && st.UnreadTenants(name) != nil
+	return (hasTenantName || found && scan.OfTenant(object)) && st.UnreadTenants(name) != nil
 }
 
 // governFix returns the fix for a namespace that is not in deny mode. That is normally a plain adopt command.
 // The scan suggests a different command if a workload in the namespace needs injection, and that one then
 // takes precedence.
-func governFix(namespace string, scan *audit.Scan) []fix.Fix {
+func governFix(namespace string, scanned *scan.Scan) []fix.Fix {
 	plain := fix.Fix{Kind: fix.Govern, Actor: fix.Admin, Text: "adopt the namespace", Command: output.ShellWords("affinityctl", "adopt", namespace, "--apply")}
-	for i := range scan.Problems {
-		for _, f := range scan.Problems[i].Fixes {
+	for i := range scanned.Problems {
+		for _, f := range scanned.Problems[i].Fixes {
 			if f.Kind == plain.Kind && f.Object.Name == namespace && f.Command != plain.Command {
 				return []fix.Fix{f}
 			}
@@ -89,15 +89,15 @@ func missingClassFix(st *state.State, name string) string {
 
 // check reports the settings of a namespace that have no effect or block all its Pods.
 // excluded is true if no label can make it governed.
-func (n *namespace) check(st *state.State, excluded bool, scan *audit.Scan) (found []Finding) {
+func (n *namespace) check(st *state.State, excluded bool, scanned *scan.Scan) (found []Finding) {
 	switch {
 	case n.tenantsUnread: // its restrictions are not known
 	case n.Missing && n.isGoverned():
-		found = append(found, n.finding(audit.SeverityProblem, "TenantMissing", "", "may use no class, because its Tenant or an ancestor does not exist",
+		found = append(found, n.finding(scan.SeverityProblem, "TenantMissing", "", "may use no class, because its Tenant or an ancestor does not exist",
 			correct("create the Tenant again, or delete the namespace")))
 	default:
 		if severity, problem := n.whyNotEnforced(); problem != "" {
-			fixes := governFix(n.name, scan)
+			fixes := governFix(n.name, scanned)
 			if excluded {
 				fixes = []fix.Fix{correct("remove its settings, or take it out of the chart value excludedNamespaces or providerNamespaces")}
 			} else if strings.HasPrefix(n.name, "kube-") { // deny mode could stop the cluster's own Pods
@@ -109,7 +109,7 @@ func (n *namespace) check(st *state.State, excluded bool, scan *audit.Scan) (fou
 
 	hasInvalidMode := n.declared.Unknown
 	if hasInvalidMode {
-		found = append(found, n.finding(audit.SeverityWarning, reasonUnknownMode, "", "has an invalid mode, which counts as deny",
+		found = append(found, n.finding(scan.SeverityWarning, reasonUnknownMode, "", "has an invalid mode, which counts as deny",
 			correct("set its label "+policy.EnforceLabel+" to audit, warn or deny")))
 	}
 
@@ -117,7 +117,7 @@ func (n *namespace) check(st *state.State, excluded bool, scan *audit.Scan) (fou
 	// could cause that too, so leave those cases to the switch above.
 	defaultIgnored := n.declared.DefaultClass != "" && !n.DefaultByNamespace
 	if defaultIgnored && !n.Missing && !n.tenantsUnread {
-		found = append(found, n.finding(audit.SeverityProblem, ReasonDefaultNotAllowed, n.declared.DefaultClass, "has the default class "+n.declared.DefaultClass+", which it may not use",
+		found = append(found, n.finding(scan.SeverityProblem, ReasonDefaultNotAllowed, n.declared.DefaultClass, "has the default class "+n.declared.DefaultClass+", which it may not use",
 			changeDefault, fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: "decide whether to add " + n.declared.DefaultClass + " to its allowed classes"}))
 	}
 
@@ -125,26 +125,26 @@ func (n *namespace) check(st *state.State, excluded bool, scan *audit.Scan) (fou
 }
 
 // finding returns a finding whose message is the name of the namespace, followed by the problem.
-func (n *namespace) finding(severity audit.Severity, reason, class, problem string, fixes ...fix.Fix) Finding {
+func (n *namespace) finding(severity scan.Severity, reason, class, problem string, fixes ...fix.Fix) Finding {
 	return Finding{
-		Object: audit.Object{APIVersion: "v1", Kind: state.Namespace.Kind, Name: n.name},
+		Object: scan.Object{APIVersion: "v1", Kind: state.Namespace.Kind, Name: n.name},
 		Class:  class, Reason: reason, Severity: severity,
-		Advice: audit.Advice{Problem: "namespace " + n.name + " " + problem, Fixes: fix.Order(fixes)},
+		Advice: scan.Advice{Problem: "namespace " + n.name + " " + problem, Fixes: fix.Order(fixes)},
 	}
 }
 
 // whyNotEnforced explains why the mode of a namespace does not enforce its settings. The problem is empty if it does.
-func (n *namespace) whyNotEnforced() (severity audit.Severity, problem string) {
+func (n *namespace) whyNotEnforced() (severity scan.Severity, problem string) {
 	restricted := "is restricted (allowed: " + cmp.Or(strings.Join(n.Allowed, ","), "none") + "), but "
 	switch {
 	case n.Restricted && !n.isGoverned():
-		return audit.SeverityProblem, restricted + "it is not governed, so its Pods can leave these classes"
+		return scan.SeverityProblem, restricted + "it is not governed, so its Pods can leave these classes"
 	case n.hasRules() && !n.isGoverned():
-		return audit.SeverityWarning, "has a default class or injection, but it is not governed, so they have no effect"
+		return scan.SeverityWarning, "has a default class or injection, but it is not governed, so they have no effect"
 	case n.Restricted && n.declared.Unlabelled: // its mode comes only from the chart value platformNamespaces.all
-		return audit.SeverityWarning, restricted + "only the label " + policy.EnforceLabel + "=deny makes that a security boundary"
+		return scan.SeverityWarning, restricted + "only the label " + policy.EnforceLabel + "=deny makes that a security boundary"
 	case n.Restricted && n.declared.Mode != policy.Deny:
-		return audit.SeverityWarning, restricted + string(n.declared.Mode) + " mode admits Pods outside these classes"
+		return scan.SeverityWarning, restricted + string(n.declared.Mode) + " mode admits Pods outside these classes"
 	}
 	return "", ""
 }
@@ -168,11 +168,11 @@ func classReferenceFindings(st *state.State, n *namespace) []Finding {
 		isExclusive := err == nil && len(class.ExclusiveTaints()) > 0
 		switch {
 		case !exists && isDefault:
-			found = append(found, n.finding(audit.SeverityProblem, "ClassNotFound", name, "has the default class "+name+", which does not exist", correct(missingClassFix(st, name))))
+			found = append(found, n.finding(scan.SeverityProblem, "ClassNotFound", name, "has the default class "+name+", which does not exist", correct(missingClassFix(st, name))))
 		case !exists:
-			found = append(found, n.finding(audit.SeverityWarning, "ClassNotFound", name, "allows class "+name+", which does not exist", correct(missingClassFix(st, name))))
+			found = append(found, n.finding(scan.SeverityWarning, "ClassNotFound", name, "allows class "+name+", which does not exist", correct(missingClassFix(st, name))))
 		case isDefault && isExclusive && !n.tenantsUnread && !n.Entitles(name):
-			found = append(found, n.finding(audit.SeverityProblem, "ClassReserved", name, "has the default class "+name+", which is reserved for other namespaces",
+			found = append(found, n.finding(scan.SeverityProblem, "ClassReserved", name, "has the default class "+name+", which is reserved for other namespaces",
 				changeDefault, fix.Fix{Kind: fix.GrantClass, Actor: fix.Admin, Text: "add " + n.name + " to spec.exclusive.namespaces of " + name + " if it should use the pool"}))
 		}
 	}

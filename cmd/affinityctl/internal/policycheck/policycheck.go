@@ -5,22 +5,22 @@ package policycheck
 import (
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/cozystack/affinityclass/affinityclass/nodepool"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/nodepool"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // Finding is a fault of a class or a namespace.
 type Finding struct {
-	Object audit.Object `json:"object"`
-	Reason string       `json:"reason"`
+	Object scan.Object `json:"object"`
+	Reason string      `json:"reason"`
 	// Severity is, after a change, "problem" for a broken reservation or for new Pods that the policy sends where
 	// they can no longer run, and "warning" for any other finding.
-	Severity audit.Severity `json:"severity"`
-	audit.Advice
+	Severity scan.Severity `json:"severity"`
+	scan.Advice
 
 	Class string `json:"-"` // the class that it is about, if any
 }
@@ -34,26 +34,26 @@ type Result struct {
 
 // Run checks the present State of an Inventory, of which scan is a scan. It skips the kinds that were not read.
 // namespace is empty for all namespaces.
-func Run(in *source.Inventory, scan *audit.Scan, namespace string) Result {
+func Run(in *source.Inventory, scanned *scan.Scan, namespace string) Result {
 	var r Result
 	st := in.State()
 	namespaces := selectNamespaces(st, namespace)
 	if st.Unread(namespace, state.Namespace) == nil {
 		for _, n := range namespaces {
-			r.OfNamespaces = append(r.OfNamespaces, n.check(st, in.Evaluator.Never(n.name), scan)...)
+			r.OfNamespaces = append(r.OfNamespaces, n.check(st, in.Evaluator.Never(n.name), scanned)...)
 		}
 	}
 	if st.Unread("", state.AffinityClass) != nil {
 		return r
 	}
 
-	used, allowed := referencedClasses(namespaces, scan.Standings)
+	used, allowed := referencedClasses(namespaces, scanned.Standings)
 	pools := nodepool.Read(st)
 	nodes := pools.WithoutStartupTaints(state.Objects[*corev1.Node](st, state.Node))
 	for _, class := range state.Objects[*v1alpha1.AffinityClass](st, state.AffinityClass) {
 		if namespace == "" || used[class.Name] || allowed[class.Name] {
 			r.Classes = append(r.Classes, class.Name)
-			r.OfClasses = append(r.OfClasses, checkClass(st, class, used[class.Name], nodes, pools, scan)...)
+			r.OfClasses = append(r.OfClasses, checkClass(st, class, used[class.Name], nodes, pools, scanned)...)
 		}
 	}
 	return r

@@ -1,6 +1,7 @@
 package root_test
 
 import (
+	"cmp"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -33,10 +34,7 @@ func (w *schemaWriter) of(t reflect.Type) map[string]any {
 	case reflect.Map:
 		return map[string]any{"type": "object", "additionalProperties": w.of(t.Elem())}
 	case reflect.Struct:
-		name := path.Base(t.PkgPath()) + "." + t.Name()
-		if name == "inventory.Object" {
-			name = "audit.Object" // the schemas use the name of its public alias
-		}
+		name := definitionName(t)
 		if _, known := w.defs[name]; !known {
 			w.defs[name] = nil // ends the recursion if the type refers to itself
 			w.defs[name] = w.object(t)
@@ -45,6 +43,26 @@ func (w *schemaWriter) of(t reflect.Type) map[string]any {
 	default:
 		return map[string]any{"type": "string"}
 	}
+}
+
+// A user's schema can refer to a definition by its name, so a definition keeps its name when its Go type is moved or
+// renamed. These tables have the published names that differ from those in Go.
+var (
+	publishedPackages = map[string]string{
+		"scan": "audit",
+	}
+	publishedTypes = map[string]string{
+		"inventory.Object": "audit.Object",
+	}
+)
+
+// definitionName returns the name of a struct type in $defs.
+func definitionName(t reflect.Type) string {
+	pkg := path.Base(t.PkgPath())
+	if name, isListed := publishedTypes[pkg+"."+t.Name()]; isListed {
+		return name
+	}
+	return cmp.Or(publishedPackages[pkg], pkg) + "." + t.Name()
 }
 
 func (w *schemaWriter) object(t reflect.Type) map[string]any {

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/cozystack/affinityclass/affinityclass/suggest"
+	"github.com/cozystack/affinityclass/lineage/typo"
 )
 
 // rejectUnknownCommands makes every command group fail on an unknown subcommand. By default cobra
@@ -74,7 +74,7 @@ func flagError(cmd *cobra.Command, err error) error {
 	cmd.Flags().VisitAll(func(flag *pflag.Flag) { names = append(names, flag.Name) })
 	name := unknown.GetSpecifiedName()
 	maxEdits := len(name) / 2
-	if closest := suggest.Closest(name, names, maxEdits); closest != "" {
+	if closest := typo.Closest(name, names, maxEdits); closest != "" {
 		return fmt.Errorf("%w; did you mean --%s?", err, closest)
 	}
 	return err

@@ -18,7 +18,7 @@ func (c *Cluster) DryRunClient(warnings rest.WarningHandlerWithContext) (client.
 	return client.New(config, client.Options{Scheme: state.Scheme(), Mapper: c.Mapper, DryRun: new(true)})
 }
 
-// podDryRun returns the function for audit.Scanner.DryRun, which returns a Pod as the API server would store
+// podDryRun returns the function for scan.Scanner.DryRun, which returns a Pod as the API server would store
 // it. If the client cannot be built, each call returns that error.
 func (c *Cluster) podDryRun() func(context.Context, *corev1.Pod) (*corev1.Pod, error) {
 	writer, err := c.DryRunClient(rest.NoWarnings{})

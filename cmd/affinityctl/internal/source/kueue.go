@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // This file reads which ResourceFlavors Kueue has assigned to a workload. A flavor adds its own nodeSelector to the
@@ -32,14 +32,14 @@ type kueueWorkload struct {
 	} `json:"status"`
 }
 
-// kueueFlavors returns the function for audit.Scanner.KueueFlavors, which lists Kueue's Workloads once for each
+// kueueFlavors returns the function for scan.Scanner.KueueFlavors, which lists Kueue's Workloads once for each
 // namespace. The cluster is nil for a snapshot. If the Workloads cannot be read, the finding names no flavor.
 //
 // The function returns the flavors, and whether Kueue may have chosen the nodes of the members. That is ruled out
 // only if the namespace has Workloads, and none has a flavor for the members.
-func kueueFlavors(cluster *Cluster) func(context.Context, []audit.Object) ([]string, bool) {
+func kueueFlavors(cluster *Cluster) func(context.Context, []scan.Object) ([]string, bool) {
 	byNamespace := map[string][]kueueWorkload{}
-	return func(ctx context.Context, members []audit.Object) ([]string, bool) {
+	return func(ctx context.Context, members []scan.Object) ([]string, bool) {
 		namespace := members[0].Namespace
 		workloads, listed := byNamespace[namespace]
 		if !listed && cluster != nil {
@@ -75,9 +75,9 @@ func (c *Cluster) kueueWorkloads(ctx context.Context, namespace string) []kueueW
 }
 
 // flavorsOf returns the flavors that Kueue assigned to the workload or to its Pods, sorted.
-func flavorsOf(members []audit.Object, workloads []kueueWorkload) (flavors []string) {
+func flavorsOf(members []scan.Object, workloads []kueueWorkload) (flavors []string) {
 	isMember := func(owner metav1.OwnerReference) bool {
-		return slices.ContainsFunc(members, func(o audit.Object) bool { return o.Kind == owner.Kind && o.Name == owner.Name })
+		return slices.ContainsFunc(members, func(o scan.Object) bool { return o.Kind == owner.Kind && o.Name == owner.Name })
 	}
 	for _, workload := range workloads {
 		if slices.ContainsFunc(workload.Metadata.OwnerReferences, isMember) {

@@ -7,20 +7,20 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // PolicyMistakes returns the keys of Namespaces that have no effect, and the exemptions that are wider
 // than they look. The mistakes of workloads and releases are among the findings of a scan.
-func PolicyMistakes(st *state.State) (found []audit.Problem) {
+func PolicyMistakes(st *state.State) (found []scan.Problem) {
 	add := func(apiVersion string, mistakes []review.Mistake) {
 		for _, m := range mistakes {
-			found = append(found, audit.Problem{
-				Reason: m.Reason, Severity: audit.SeverityWarning, Message: m.Problem + "; " + m.Fix.String(),
-				Objects: []audit.Object{{APIVersion: apiVersion, Kind: m.Object.Kind, Name: m.Object.Name}},
-				Advice:  audit.Advice{Problem: m.Problem, Fixes: []review.Fix{m.Fix}},
+			found = append(found, scan.Problem{
+				Reason: m.Reason, Severity: scan.SeverityWarning, Message: m.Problem + "; " + m.Fix.String(),
+				Objects: []scan.Object{{APIVersion: apiVersion, Kind: m.Object.Kind, Name: m.Object.Name}},
+				Advice:  scan.Advice{Problem: m.Problem, Fixes: []review.Fix{m.Fix}},
 			})
 		}
 	}

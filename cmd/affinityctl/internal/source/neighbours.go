@@ -12,13 +12,13 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // This file reads all namespaces for a report about some of them, because their workloads may need the same nodes.
 
 // openWithNeighbours is like openCluster, and also reads all namespaces. If that fails, it sets UnreadNeighbours.
-func (in *Inventory) openWithNeighbours(ctx context.Context, options audit.Options) error {
+func (in *Inventory) openWithNeighbours(ctx context.Context, options scan.Options) error {
 	if err := in.openCluster(ctx, options); err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (in *Inventory) loadAllNamespaces(ctx context.Context) error {
 		return err
 	}
 	tenants := st.Options().Tenants.Kind().GroupKind()
-	needed := []schema.GroupKind{state.AffinityClass, state.Namespace, tenants, state.HelmRelease, audit.NamespaceAffinity}
+	needed := []schema.GroupKind{state.AffinityClass, state.Namespace, tenants, state.HelmRelease, scan.NamespaceAffinity}
 	if err := RequireKinds(st, "", append(needed, in.options.Needed...)...); err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (in *Inventory) loadAllNamespaces(ctx context.Context) error {
 // trackedLists keeps the error of the first list that fails. It is needed because a Scanner returns no error for
 // a forbidden list, and only adds a note.
 type trackedLists struct {
-	audit.Objects
+	scan.Objects
 	firstError error
 }
 

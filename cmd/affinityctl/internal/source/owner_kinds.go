@@ -15,8 +15,8 @@ import (
 	"k8s.io/component-helpers/auth/rbac/validation"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file finds out which kinds of owners the admission server may read. The server follows a Pod's owners to find
@@ -28,8 +28,8 @@ import (
 // is visible, every kind passes.
 func (c *Cluster) OwnerKindChecker(ctx context.Context) func(schema.GroupKind) error {
 	rules := sync.OnceValues(func() ([]rbacv1.PolicyRule, error) { return c.listOwnerRules(ctx) })
-	alwaysReadable := []schema.GroupKind{state.HelmRelease, state.Tenant, state.Namespace, audit.ConfigMap} // the server reads these anyway
-	var cache sync.Map                                                                                      // the result of checkOwnerKind for each kind
+	alwaysReadable := []schema.GroupKind{state.HelmRelease, state.Tenant, state.Namespace, scan.ConfigMap} // the server reads these anyway
+	var cache sync.Map                                                                                     // the result of checkOwnerKind for each kind
 
 	return func(kind schema.GroupKind) error {
 		// The common kinds need no request for the ClusterRoles.
@@ -98,7 +98,7 @@ func (c *Cluster) checkOwnerKind(kind schema.GroupKind, rules func() ([]rbacv1.P
 	if !isKnownToBeForbidden {
 		return rulesErr
 	}
-	return audit.ForbiddenKindError{Kind: kind, Resource: served.Resource.GroupResource()}
+	return scan.ForbiddenKindError{Kind: kind, Resource: served.Resource.GroupResource()}
 }
 
 // OwnerKinds returns the served kinds that the server may read as owners, according to its published settings.

@@ -14,14 +14,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
-	"github.com/cozystack/affinityclass/affinityclass/nextpod"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/nextpod"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage/namedclass"
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -43,7 +43,7 @@ type PodModel struct {
 	source       *Source
 	state        *state.State
 	cluster      *Cluster // nil for a snapshot, or if the connection failed
-	evaluator    *audit.Evaluator
+	evaluator    *scan.Evaluator
 	policyErrors map[string]error // by namespace; an entry is nil if its policy was loaded without error
 	applied      []appliedObject
 	notes        []string
@@ -157,7 +157,7 @@ func (m *PodModel) Request(pod *corev1.Pod) (*placement.Request, error) {
 
 // outcome is what admission did to a Pod, in words that are the same for all Pods of a workload.
 type outcome struct {
-	denial  *audit.Advice // nil unless the webhook denies the Pod
+	denial  *scan.Advice  // nil unless the webhook denies the Pod
 	warned  bool          // the webhook admits the Pod with a warning
 	reason  review.Reason // of the denial or the warning
 	problem string        // likewise
@@ -197,11 +197,11 @@ func (m *PodModel) Remarks(requests ...*placement.Request) (remarks []string) {
 func (m *PodModel) Notes() []string { return m.notes }
 
 // Rejection explains why the Pod of a request would not be created. It is zero if the Pod is admitted.
-func (m *PodModel) Rejection(r *placement.Request) audit.Advice {
+func (m *PodModel) Rejection(r *placement.Request) scan.Advice {
 	if admitted := m.outcomes[r.Pod]; admitted != nil && admitted.denial != nil {
 		return *admitted.denial
 	}
-	return audit.Advice{Problem: r.Admission.Rejected}
+	return scan.Advice{Problem: r.Admission.Rejected}
 }
 
 func (m *PodModel) note(text string) {
@@ -231,9 +231,9 @@ func (m *PodModel) admit(pod *corev1.Pod, template *review.Template, admitted *o
 	switch {
 	case verdict.Kind == review.Denied && admitted.denial == nil:
 		admitted.reason, admitted.problem = verdict.Reason, problem
-		admitted.denial = &audit.Advice{
+		admitted.denial = &scan.Advice{
 			Problem: fmt.Sprintf("the affinity webhook denies it (%s): %s", verdict.Reason, verdict.Problem),
-			Fixes:   audit.AdviceOf(&verdict).Fixes,
+			Fixes:   scan.AdviceOf(&verdict).Fixes,
 		}
 	case verdict.Kind == review.Warned:
 		admitted.warned, admitted.reason, admitted.problem = true, verdict.Reason, problem
@@ -336,7 +336,7 @@ func (m *PodModel) evaluate(request *review.Request) review.Verdict {
 	if err == nil && isBarePod {
 		// Add the affinity terms that the server derives from the binary affinity annotation. This changes the
 		// request.
-		request.Pod, err = audit.Completed(request.Pod)
+		request.Pod, err = scan.Completed(request.Pod)
 	}
 	if err != nil {
 		return unknownVerdict(err)
@@ -397,7 +397,7 @@ func (m *PodModel) boundVolumes(_ context.Context, namespace string, claims []st
 
 // setUpEvaluator creates the evaluator. From a cluster, it first reads the classes and exemptions.
 func (m *PodModel) setUpEvaluator() error {
-	options := audit.Options{Options: m.source.Settings.ReviewOptions(), Now: time.Now(), Running: true}
+	options := scan.Options{Options: m.source.Settings.ReviewOptions(), Now: time.Now(), Running: true}
 	options.State = review.NotAsked{} // placement evaluates binary affinity itself
 	options.Admission = m.state
 	options.Nodes = m.state.Placement().NodeObjects
@@ -405,7 +405,7 @@ func (m *PodModel) setUpEvaluator() error {
 
 	if m.isSnapshot() {
 		options.Deployers = state.Fixed{State: m.state}
-		m.evaluator = audit.NewEvaluator(m.state, review.Files(m.Owners), audit.KnownKinds(), options)
+		m.evaluator = scan.NewEvaluator(m.state, review.Files(m.Owners), scan.KnownKinds(), options)
 		return nil
 	}
 
@@ -415,6 +415,6 @@ func (m *PodModel) setUpEvaluator() error {
 	}
 	IgnoreUnserved(m.state, state.AffinityClass, state.AffinityExemption)
 
-	m.evaluator, _, err = m.cluster.newEvaluator(m.ctx, m.state, &audit.Owners{}, options)
+	m.evaluator, _, err = m.cluster.newEvaluator(m.ctx, m.state, &scan.Owners{}, options)
 	return err
 }

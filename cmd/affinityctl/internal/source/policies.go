@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -99,7 +99,7 @@ func (l *policyLoader) loadStrictly(ctx context.Context, namespace string, neede
 
 // newEvaluator returns an evaluator that reads from the cluster what st and owners lack. It also returns the
 // evaluator's reader of owners, which caches each read.
-func (c *Cluster) newEvaluator(ctx context.Context, st *state.State, owners *audit.Owners, options audit.Options) (*audit.Evaluator, review.Begin, error) {
+func (c *Cluster) newEvaluator(ctx context.Context, st *state.State, owners *scan.Owners, options scan.Options) (*scan.Evaluator, review.Begin, error) {
 	reader, err := c.NewLineageReader(st.Releases())
 	if err != nil {
 		return nil, nil, err
@@ -109,15 +109,15 @@ func (c *Cluster) newEvaluator(ctx context.Context, st *state.State, owners *aud
 	options.Objects = c.Objects()
 	options.Refusal = c.OwnerKindChecker(ctx)
 	options.Values = &ValuesFromResolver{Cluster: c}
-	options.Deployers = audit.ListDeployers(c.Cluster)
+	options.Deployers = scan.ListDeployers(c.Cluster)
 
-	begin := audit.Once(reader, owners)
-	return audit.NewEvaluator(st, begin, audit.KnownKinds(), options), begin, nil
+	begin := scan.Once(reader, owners)
+	return scan.NewEvaluator(st, begin, scan.KnownKinds(), options), begin, nil
 }
 
 // Objects returns a reader for the cluster's complete objects.
-func (c *Cluster) Objects() audit.Objects {
-	return audit.ClusterObjects{Config: c.Config, Mapper: c.Kinds}
+func (c *Cluster) Objects() scan.Objects {
+	return scan.ClusterObjects{Config: c.Config, Mapper: c.Kinds}
 }
 
 // ServerOptions returns the published settings that affect verdicts but are not part of a State. They

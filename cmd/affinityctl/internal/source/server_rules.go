@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // This file compares the command's flags with the rules that the server enforces in each namespace.
@@ -37,7 +37,7 @@ type NamespaceRules struct {
 
 // NamespaceRulesOf returns the rules in d, or nil if d is not the server's NamespaceAffinity.
 func NamespaceRulesOf(d *manifest.Document) *NamespaceRules {
-	if d.Object.GroupKind != audit.NamespaceAffinity || d.Object.Name != v1alpha1.NamespaceAffinityName {
+	if d.Object.GroupKind != scan.NamespaceAffinity || d.Object.Name != v1alpha1.NamespaceAffinityName {
 		return nil
 	}
 	var published struct {
@@ -88,7 +88,7 @@ func (r ServerRules) Compare(st *state.State) {
 		}
 	}
 	if len(differing) > 0 {
-		st.SetUnread(audit.NamespaceAffinity, "", differing)
+		st.SetUnread(scan.NamespaceAffinity, "", differing)
 	}
 }
 
@@ -98,14 +98,14 @@ type stricterServerError []string
 func (s stricterServerError) Error() string {
 	const text = "the NamespaceAffinity of namespace %s shows that the affinity webhook has stricter settings than this command; " +
 		`pass the server's values of flags such as --platform-all, --platform-label and --tenant-source (see "affinityctl help server-settings")`
-	return fmt.Sprintf(text, output.Some(s, audit.Shown))
+	return fmt.Sprintf(text, output.Some(s, scan.Shown))
 }
 
 // RulesMismatch returns an error if Compare found the server to be stricter in namespace, or in any
 // namespace if it is "".
 func RulesMismatch(st *state.State, namespace string) error {
 	// Compare stored its result as the reason why NamespaceAffinity is unread.
-	all, _ := errors.AsType[stricterServerError](UnreadError(st, audit.NamespaceAffinity))
+	all, _ := errors.AsType[stricterServerError](UnreadError(st, scan.NamespaceAffinity))
 	switch {
 	case slices.Contains(all, namespace):
 		return stricterServerError{namespace}
@@ -126,11 +126,11 @@ func (c *Cluster) compareServerRules(ctx context.Context, st *state.State) error
 	// On every return path, compare the rules that were collected so far.
 	defer func() { rules.Compare(st) }()
 
-	if all, watched := c.Mirror.List(audit.NamespaceAffinity, ""); watched {
+	if all, watched := c.Mirror.List(scan.NamespaceAffinity, ""); watched {
 		return VisitAll(all, rules.AddCached)
 	}
 
-	kinds, err := feed.Served(c.Kinds, audit.NamespaceAffinity)
+	kinds, err := feed.Served(c.Kinds, scan.NamespaceAffinity)
 	if err == nil && len(kinds) > 0 {
 		err = feed.Documents(ctx, c.Config, kinds[0], "", rules.Add)
 	}

@@ -9,8 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file provides the scan that the reports of status, workloads, denials and classes are built from. It is most
@@ -19,7 +19,7 @@ import (
 // SharedScan is a scan under the present policy, with its input. Its users must not modify it.
 type SharedScan struct {
 	Inventory *Inventory
-	Scan      *audit.Scan
+	Scan      *scan.Scan
 }
 
 // ScanCache holds recent scans. The caller has exclusive use of a returned scan until its next call, or until the
@@ -34,11 +34,11 @@ type ScanCache interface {
 // SharedScan scans a namespace, or with "" all, unless the cache has a recent scan of it.
 func (s *Source) SharedScan(ctx context.Context, namespace string) (*SharedScan, error) {
 	run := func(ctx context.Context) (*SharedScan, error) {
-		in, scan, err := s.Scan(ctx, InventoryOptions{Namespace: &namespace, Kueue: true})
+		in, scanned, err := s.Scan(ctx, InventoryOptions{Namespace: &namespace, Kueue: true})
 		if err != nil {
 			return nil, err
 		}
-		return &SharedScan{Inventory: in, Scan: scan}, nil
+		return &SharedScan{Inventory: in, Scan: scanned}, nil
 	}
 	if s.Cache.Scans == nil {
 		return run(ctx)

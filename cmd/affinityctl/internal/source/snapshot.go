@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -26,14 +26,14 @@ type Snapshot struct {
 	// Objects holds the documents of the files. The snapshot of an Inventory leaves out most Pods, workloads, volumes
 	// and attachments, to save memory. If the files were already cached, as in the web UI, Objects holds only claims,
 	// PodDisruptionBudgets and workloads, and Cached holds everything.
-	Objects audit.FileObjects
+	Objects scan.FileObjects
 	Cached  []*feed.CachedObject
 	// Kinds lists the kinds that verdicts depend on. The State marks those that the files lack as
 	// unread.
 	Kinds []schema.GroupKind
 
 	owners  *manifest.Index
-	scanner *audit.Scanner
+	scanner *scan.Scanner
 	signs   signs
 }
 
@@ -67,12 +67,12 @@ func (s *Snapshot) UnresolvedClasses(namespace string) error {
 }
 
 // NewEvaluator returns an evaluator that reads owners, nodes and volumes from the snapshot.
-func (s *Snapshot) NewEvaluator(options audit.Options) *audit.Evaluator {
+func (s *Snapshot) NewEvaluator(options scan.Options) *scan.Evaluator {
 	options.Now = time.Now()
 	options.Objects = s.Objects
 	options.State = state.Neighbours{Fixed: state.Fixed{State: s.State}}
 	options.Deployers = state.Fixed{State: s.State}
-	return audit.NewEvaluator(s.State, review.Files(s), audit.KnownKinds(), options)
+	return scan.NewEvaluator(s.State, review.Files(s), scan.KnownKinds(), options)
 }
 
 // Get implements lineage.Getter. It reads HelmReleases from the State, so that they include a proposed change

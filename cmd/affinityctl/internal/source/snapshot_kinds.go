@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file decides which kinds a snapshot must have to count as complete.
@@ -35,7 +35,7 @@ func refersToRelease(object *lineage.Object) bool {
 // neededKinds returns the kinds that the verdicts on this snapshot depend on. Call it after the files are read.
 func (s *Snapshot) neededKinds(o InventoryOptions) []schema.GroupKind {
 	for _, cached := range s.Cached {
-		if templates, ok := cached.Reduced.(*audit.Templates); ok {
+		if templates, ok := cached.Reduced.(*scan.Templates); ok {
 			s.signs.add(templates.Owner.Object)
 		}
 		if cached.Object != nil {
@@ -55,7 +55,7 @@ func (s *Snapshot) neededKinds(o InventoryOptions) []schema.GroupKind {
 	}
 	kinds = append(kinds, state.Node, state.Pod)
 
-	if audit.ShowsTenants(s.State) && slices.ContainsFunc(state.Objects[*corev1.Namespace](s.State, state.Namespace), audit.OfTenant) {
+	if scan.ShowsTenants(s.State) && slices.ContainsFunc(state.Objects[*corev1.Namespace](s.State, state.Namespace), scan.OfTenant) {
 		kinds = append(kinds, s.State.Options().Tenants.Kind().GroupKind())
 	}
 

@@ -16,9 +16,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // LoadSnapshotSettings is LoadSettings for a snapshot, which may have the server's ConfigMap among its objects. The
@@ -57,7 +57,7 @@ func (s *Source) WarnOfAssumedSettings() {
 
 // IsSettings reports whether an object is the ConfigMap with the server's settings.
 func IsSettings(object *lineage.Object) bool {
-	return object.GroupKind == audit.ConfigMap && object.Namespace == settings.Namespace && object.Name == settings.Name
+	return object.GroupKind == scan.ConfigMap && object.Namespace == settings.Namespace && object.Name == settings.Name
 }
 
 // findSettings returns the first copy of the server's ConfigMap in the Files, or an empty ConfigMap.

@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -68,7 +68,7 @@ func (r *ValuesFromResolver) Resolve(ctx context.Context, st *state.State, names
 		class, err := reviewer.Taken(ctx, request)
 		if err != nil {
 			// The kind ConfigMap stands for every source in valuesFrom, including a Secret.
-			st.SetUnread(audit.ConfigMap, namespace, fmt.Errorf("HelmRelease %s: %w", client.ObjectKeyFromObject(release), err))
+			st.SetUnread(scan.ConfigMap, namespace, fmt.Errorf("HelmRelease %s: %w", client.ObjectKeyFromObject(release), err))
 			continue
 		}
 		if class == "" {

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -30,13 +30,13 @@ func applicationPath(namespace, name string) string {
 }
 
 // workloadPath returns the path of a workload's page. release is namespace/name, or "".
-func workloadPath(o audit.Object, release string) string {
+func workloadPath(o scan.Object, release string) string {
 	_, name, _ := strings.Cut(release, "/")
 	return applicationPath(o.Namespace, name) + "?" + url.Values{"workload": {kindAndName(o)}}.Encode()
 }
 
 // recordPath returns the path of a scanned workload's page, or "" if it has neither Pods nor a template, and so no page.
-func recordPath(record *audit.WorkloadRecord) string {
+func recordPath(record *scan.WorkloadRecord) string {
 	switch {
 	case len(record.Standings) == 0:
 		return ""
@@ -46,7 +46,7 @@ func recordPath(record *audit.WorkloadRecord) string {
 	return workloadPath(record.Object, record.Release.Namespace+"/"+record.Release.Name)
 }
 
-func kindAndName(o audit.Object) string { return o.Kind + "/" + o.Name }
+func kindAndName(o scan.Object) string { return o.Kind + "/" + o.Name }
 
 // shortSource removes the prefix of annotation keys from the source of a class.
 func shortSource(source string) string {
@@ -266,7 +266,7 @@ func conclusionsWithoutFinding(workloads []releases.Workload) (found []releases.
 // groupFindings returns one entry for each cause. A fix that several causes of one object share is shown once.
 func groupFindings(all []releases.ObjectFinding) (groups []findingGroup) {
 	pointOf := func(f releases.ObjectFinding) conclusion.Point {
-		return conclusion.Point{Object: f.Object, Conclusion: audit.Conclusion{Reason: f.Reason, Severity: f.Severity, Advice: f.Advice}}
+		return conclusion.Point{Object: f.Object, Conclusion: scan.Conclusion{Reason: f.Reason, Severity: f.Severity, Advice: f.Advice}}
 	}
 
 	shown := shownFixes{}

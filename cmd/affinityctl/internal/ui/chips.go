@@ -6,7 +6,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -17,7 +17,7 @@ import (
 type chip struct{ Kind, Text string }
 
 // severityKinds holds the chip kind for a severity. Any other severity has no colour.
-var severityKinds = map[audit.Severity]string{audit.SeverityWarning: "warned", audit.SeverityProblem: "denied"}
+var severityKinds = map[scan.Severity]string{scan.SeverityWarning: "warned", scan.SeverityProblem: "denied"}
 
 // verdicts lists the verdicts in the order of the overview and the filters.
 var verdicts = []review.Kind{review.Allowed, review.Warned, review.Denied, review.Unknown, review.NotGoverned}
@@ -68,8 +68,8 @@ func stateChip(w *releases.Workload) chip {
 }
 
 // conclusionChip returns the chip for the scan's conclusion about a workload. Only a workload that runs is green.
-func conclusionChip(c audit.Conclusion) chip {
-	if c.Result == audit.ResultRuns {
+func conclusionChip(c scan.Conclusion) chip {
+	if c.Result == scan.ResultRuns {
 		return chip{"kept", conclusion.Phrase(c)}
 	}
 	if isPendingNow(c) {
@@ -80,12 +80,12 @@ func conclusionChip(c audit.Conclusion) chip {
 
 // isPendingNow reports whether a workload has Pods that find no node. Its severity is only a note if the policy is
 // not the cause, but it must not look milder than a workload that runs and awaits a restart.
-func isPendingNow(c audit.Conclusion) bool { return c.Result == audit.ResultPending && c.Observed }
+func isPendingNow(c scan.Conclusion) bool { return c.Result == scan.ResultPending && c.Observed }
 
 // workloadChips returns the chips for the conclusion about a workload, and for the verdict on its Pods.
 func workloadChips(w *releases.Workload) []chip {
 	first := conclusionChip(w.Conclusion)
-	if w.Conclusion.Result == audit.ResultDenied && first.Kind == "denied" { // the verdict would repeat its text and colour
+	if w.Conclusion.Result == scan.ResultDenied && first.Kind == "denied" { // the verdict would repeat its text and colour
 		return []chip{first}
 	}
 
@@ -98,7 +98,7 @@ func findingChip(f releases.Finding) chip {
 }
 
 // standChip returns the chip for an object's verdict before or after a change.
-func standChip(s audit.Stand) chip {
+func standChip(s scan.Stand) chip {
 	// An admitted object has a message only if it violates the policy. An exempt one violates it without a message.
 	violates := s.Message != "" || s.Reason == review.Exempt
 	return objectChip(s.Verdict, violates)
@@ -106,5 +106,5 @@ func standChip(s audit.Stand) chip {
 
 // partChip returns the chip for the verdict on a Pod or Pod template.
 func partChip(p *releases.Part) chip {
-	return standChip(audit.Stand{Verdict: p.Verdict, Reason: p.Reason, Message: p.Message})
+	return standChip(scan.Stand{Verdict: p.Verdict, Reason: p.Reason, Message: p.Message})
 }

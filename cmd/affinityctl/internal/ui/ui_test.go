@@ -28,7 +28,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // report stands in for the report of a command that no view renders.
@@ -89,7 +89,7 @@ func decodeReport(options any, text string) output.Report {
 	case maintain.Options:
 		into = &maintain.Report{Summary: decodeSummary(text)}
 	case impact.Options:
-		into = &impact.Report{ImpactReport: &audit.ImpactReport{}}
+		into = &impact.Report{ImpactReport: &scan.ImpactReport{}}
 	default:
 		return report(text)
 	}

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // TestImpact_MergeMatchesKubectlApply compares the report on a manifest with the report on the object that the API
@@ -77,7 +76,7 @@ spec:
 	change := n.kubectl("", "annotate", "namespace", n.name, "affinity.cozystack.io/default-class=dc1", "--dry-run=client", "-o", "yaml")
 	harness.Eventually(t, func() error { // until the kind is served, and the server has published its settings
 		_, _, errs := n.run("kubectl", job, "apply", "-f", "-")
-		var report audit.ImpactReport
+		var report impactReport
 		code := n.affinityctl(change, &report, "impact", "-f", "-")
 		if code != 1 || report.Summary.Unknown != 1 || report.Changes[0].Object.Name != "nightly" {
 			return fmt.Errorf("exit code %d: %+v %s", code, report, errs)

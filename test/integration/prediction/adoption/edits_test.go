@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -56,7 +55,7 @@ func TestSelectorEdit_IsRejectedWhileDelivered(t *testing.T) {
 		n.kubectl("", "annotate", "--overwrite", "helmrelease/app", "affinity.cozystack.io/delivery="+step.form)
 		awaitCount("1")
 
-		var report audit.ImpactReport
+		var report impactReport
 		n.affinityctl(n.ownClass(step.to), &report, "impact", "-f", "-")
 		code, _, errs := n.run("kubectl", n.ownClass(step.to), "apply", "-f", "-")
 		if len(report.Rejected) != 1 || code == 0 || !strings.Contains(errs, "affinity.cozystack.io/delivery=pod") {

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -41,8 +40,8 @@ func (n namespace) labels() string {
 func TestAdopt_DoesNotStrandDatabase(t *testing.T) {
 	n := newNamespace(t, "stranded", "")
 	n.deployDatabase("dc1")
-	var adoption struct{ Audit audit.Report }
-	if code := n.affinityctl("", &adoption, "adopt", "--apply"); code != 1 || adoption.Audit.ProblemCounts[audit.VolumeOutsideClass] != 1 || strings.Contains(n.labels(), "enforce") {
+	var adoption struct{ Audit auditReport }
+	if code := n.affinityctl("", &adoption, "adopt", "--apply"); code != 1 || adoption.Audit.ProblemCounts["VolumeOutsideClass"] != 1 || strings.Contains(n.labels(), "enforce") {
 		t.Fatalf("adopt exits with %d and leaves the labels %s: %+v", code, n.labels(), adoption)
 	}
 	governed := "apiVersion: v1\nkind: Namespace\nmetadata: {name: stranded, labels: {affinity.cozystack.io/enforce: audit}}"
@@ -52,7 +51,7 @@ func TestAdopt_DoesNotStrandDatabase(t *testing.T) {
 
 	n.apply(governed) // the step that adopt refused
 	n.awaitPods("db-", unschedulable)
-	if problem := n.problem(audit.VolumeOutsideClass, "pod/db-0"); !strings.Contains(problem.Message, "data-db-0") || !strings.Contains(problem.Message, zone+"=dc2") {
+	if problem := n.problem("VolumeOutsideClass", "pod/db-0"); !strings.Contains(problem.Message, "data-db-0") || !strings.Contains(problem.Message, zone+"=dc2") {
 		t.Errorf("the message names no claim or zone: %s", problem.Message)
 	}
 }
@@ -69,8 +68,8 @@ func TestClassChange_StrandsVolume(t *testing.T) {
 	n.apply(moved)
 	n.awaitPods("db-", unschedulable)
 	n.awaitRelease("Ready=False")
-	n.problem(audit.VolumeOutsideClass, "helmrelease/app")
-	n.problem(audit.ClassChangeStuck, "helmrelease/app")
+	n.problem("VolumeOutsideClass", "helmrelease/app")
+	n.problem("ClassChangeStuck", "helmrelease/app")
 }
 
 func TestClassChange_RolledBack(t *testing.T) {
@@ -79,7 +78,7 @@ func TestClassChange_RolledBack(t *testing.T) {
 	n.awaitRelease("Ready")
 	moved := release("charts/examples/stateful", "dc1", "suspend: true, timeout: 2m, values: {replicas: 1}")
 	n.apply(moved)
-	if problem := n.problem(audit.ClassChangeStuck, "pod/app-0"); !slices.Equal(problem.PreviousClasses, []string{"dc2"}) || len(problem.Objects) != 2 {
+	if problem := n.problem("ClassChangeStuck", "pod/app-0"); !slices.Equal(problem.PreviousClasses, []string{"dc2"}) || len(problem.Objects) != 2 {
 		t.Errorf("want the previous class, the release and its Pod: %+v", problem)
 	}
 
@@ -93,7 +92,7 @@ func TestClassChange_RolledBack(t *testing.T) {
 	n.kubectl("", "delete", "pod", "app-0") // a StatefulSet does not replace a Pending Pod after a rollback
 	n.awaitPods("app-", "dc2")
 	n.awaitRelease("Ready=False")
-	if problem := n.problem(audit.ClassChangeStuck, "helmrelease/app"); !slices.Contains(problem.PreviousClasses, "dc2") || len(problem.Objects) != 2 {
+	if problem := n.problem("ClassChangeStuck", "helmrelease/app"); !slices.Contains(problem.PreviousClasses, "dc2") || len(problem.Objects) != 2 {
 		t.Errorf("want the previous class, the release and its Pod: %+v", problem)
 	}
 }
@@ -102,11 +101,11 @@ func TestAdopt_InjectAndUndo(t *testing.T) {
 	n := newNamespace(t, "injected", "")
 	n.apply(deployment(namesDC1, "", prefersDC2))
 	n.awaitPods("web-", "dc2")
-	n.problem(audit.ClassIgnored, "deployment/web")
+	n.problem("ClassIgnored", "deployment/web")
 	var adoption struct {
 		Mode      string
 		Injecting bool
-		Audit     audit.Report
+		Audit     auditReport
 	}
 	if code := n.affinityctl("", &adoption, "adopt", "--inject", "--apply"); code != 0 || adoption.Mode != "deny" || !adoption.Injecting || adoption.Audit.Summary.Outside != 1 {
 		t.Fatalf("adopt exits with %d: %+v", code, adoption)
@@ -122,7 +121,7 @@ func TestAdopt_InjectAndUndo(t *testing.T) {
 	n.awaitPods("web-", "dc1")
 	n.assertAuditPasses()
 
-	var undone struct{ Blocking *audit.Report }
+	var undone struct{ Blocking *auditReport }
 	if code := n.affinityctl("", &undone, "adopt", "--undo", "--inject", "--apply"); code != 1 || undone.Blocking == nil || !strings.Contains(n.labels(), "io/inject") {
 		t.Errorf("adopt --undo --inject exits with %d and leaves the labels %s", code, n.labels())
 	}
@@ -150,7 +149,7 @@ func TestAudit_StableReplicaSetOfCanary(t *testing.T) {
 	n.apply(deployment(namesDC1, strategy+", minReadySeconds: 3600, progressDeadlineSeconds: 7200", inDC1))
 	n.awaitPods("web-", "dc1", "dc2", "dc2", "dc2")
 	n.kubectl("", "rollout", "pause", "deployment/web")
-	var report audit.Report
+	var report auditReport
 	if code := n.affinityctl("", &report, "audit"); code != 1 || report.Summary.Denied != 3 {
 		t.Errorf("audit exits with %d and does not predict the denials: %+v", code, report)
 	}
@@ -159,7 +158,7 @@ func TestAudit_StableReplicaSetOfCanary(t *testing.T) {
 	n.awaitPods("web-", "dc1")
 	set := stable[0][:strings.LastIndex(stable[0], "-")]
 	n.kubectl("", "wait", "replicaset/"+set, "--for=jsonpath={.status.replicas}=0", "--timeout=3m")
-	report = audit.Report{}
+	report = auditReport{}
 	if code := n.affinityctl("", &report, "audit"); code != 1 || report.Summary.Missing != 3 || report.Releases[0].Workloads[0].Name != set {
 		t.Errorf("audit exits with %d and does not report ReplicaSet %s: %+v", code, set, report)
 	}
@@ -182,10 +181,10 @@ func TestAudit_ReleaseWithoutPods(t *testing.T) {
 	n.apply(deployment("", "", prefersDC2))
 	n.awaitRelease("Ready")
 	pods := n.awaitPods("web-", "dc2")
-	problem := n.problem(audit.NoPodInRelease, "helmrelease/app")
+	problem := n.problem("NoPodInRelease", "helmrelease/app")
 	for _, want := range []string{pods[0], "affinity.cozystack.io/default-class=dc1", "affinity.cozystack.io/inject=true"} {
 		if !strings.Contains(fmt.Sprint(problem.Problem, problem.Fixes), want) {
-			t.Errorf("no %s in %+v", want, problem.Advice)
+			t.Errorf("no %s in %+v", want, problem)
 		}
 	}
 
@@ -204,7 +203,7 @@ func TestAudit_HookWithoutFluxLabel(t *testing.T) {
 	if selector := n.kubectl("", "get", "pods", "-o", "jsonpath={.items[0].kind}{.items[0].spec.nodeSelector}"); selector != "Pod" {
 		t.Errorf("the hook was expected to run without a nodeSelector: %s", selector)
 	}
-	if problem := n.problem(audit.HookWithoutRelease, "helmrelease/app"); problem.Objects[0].Name != "app-prepare" {
+	if problem := n.problem("HookWithoutRelease", "helmrelease/app"); problem.Objects[0].Name != "app-prepare" {
 		t.Errorf("%+v", problem)
 	}
 }
@@ -214,7 +213,7 @@ func TestAudit_DeniedJobOfOperator(t *testing.T) {
 	const cluster = "apiVersion: postgresql.cnpg.io/v1\nkind: Cluster\nmetadata: {name: pg, " + namesDC1 + "}\nspec: {instances: 1, %s}"
 	n.apply(fmt.Sprintf(cluster, ""))
 	n.awaitDenial("Job")
-	problem := n.problem(audit.JobBlocked, "cluster/pg")
+	problem := n.problem("JobBlocked", "cluster/pg")
 
 	n.apply(fmt.Sprintf(cluster, "affinity: {"+inDC1+"}"))
 	if advice := problem.Fixes[0]; advice.Command != "" || !strings.Contains(advice.Text, "delete the Job") {
@@ -233,7 +232,7 @@ func TestAudit_PendingInFullClass(t *testing.T) {
 	n.apply(large("limited", namesDC1, inDC1) + "\n---\n" + large("free", "", ""))
 	n.awaitPods("limited", unschedulable)
 	n.awaitPods("free", "dc2")
-	if problem := n.problem(audit.PendingInClass, "pod/limited"); len(problem.Objects) != 1 {
+	if problem := n.problem("PendingInClass", "pod/limited"); len(problem.Objects) != 1 {
 		t.Errorf("%+v", problem)
 	}
 }
@@ -250,5 +249,5 @@ func TestImpact_Exclusive(t *testing.T) {
 	}
 	n.apply(class)
 	n.awaitDryRun("", onGPU, "denied the request")
-	n.problem(audit.ForeignPod, "pod/miner")
+	n.problem("ForeignPod", "pod/miner")
 }

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 const (
@@ -34,12 +33,12 @@ func (n namespace) expect(command string, code int, texts ...string) string {
 // be denied.
 func (n namespace) expectOneDenied(command string) {
 	n.t.Helper()
-	var report struct{ Conclusions []audit.Conclusion }
+	var report struct{ Conclusions []struct{ Result string } }
 	code := n.affinityctl("", &report, strings.Fields(command)...)
 
 	denied := 0
 	for _, conclusion := range report.Conclusions {
-		if conclusion.Result == audit.ResultDenied {
+		if conclusion.Result == "Denied" {
 			denied++
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 func webDeployment(metadata, spec string) string {
@@ -30,8 +29,8 @@ func TestAdopt_StopsBeforeUntoleratedTaint(t *testing.T) {
 	n.kubectl("", "annotate", "namespace", n.name, "affinity.cozystack.io/default-class=arm")
 	n.apply(webDeployment("", ""))
 	n.kubectl("", "rollout", "status", "deployment/web", "--timeout=2m")
-	var adoption struct{ Audit audit.Report }
-	if code := n.affinityctl("", &adoption, "adopt", "--inject", "--apply"); code != 1 || adoption.Audit.ProblemCounts[audit.PendingInClass] != 1 || strings.Contains(n.labels(), "enforce") {
+	var adoption struct{ Audit auditReport }
+	if code := n.affinityctl("", &adoption, "adopt", "--inject", "--apply"); code != 1 || adoption.Audit.ProblemCounts["PendingInClass"] != 1 || strings.Contains(n.labels(), "enforce") {
 		t.Fatalf("adopt exits with %d and leaves the labels %s: %+v", code, n.labels(), adoption)
 	}
 
@@ -39,7 +38,7 @@ func TestAdopt_StopsBeforeUntoleratedTaint(t *testing.T) {
 	n.awaitMutatedDryRun(zone + ": arm")
 	n.kubectl("", "delete", "pods", "--all")
 	n.awaitPods("web-", unschedulable)
-	if cause := n.problem(audit.PendingInClass, "deployment/web").Cause; cause.Kind != audit.CauseTaint || cause.Term != "arm:NoSchedule" {
+	if cause := n.problem("PendingInClass", "deployment/web").Cause; cause.Kind != "Taint" || cause.Term != "arm:NoSchedule" {
 		t.Errorf("the cause is %+v", cause)
 	}
 }
@@ -86,7 +85,7 @@ spec:
 	n.awaitMutatedDryRun(zone + ": dc2")
 	n.apply(webDeployment(namesDC1, inDC1))
 	n.awaitPods("web-", "dc2")
-	var adoption struct{ Audit audit.Report }
+	var adoption struct{ Audit auditReport }
 	if code := n.affinityctl("", &adoption, "adopt", "--apply"); code != 1 || adoption.Audit.Summary.Denied != 1 || strings.Contains(n.labels(), "deny") {
 		t.Fatalf("adopt exits with %d and leaves the labels %s: %+v", code, n.labels(), adoption)
 	}
@@ -94,8 +93,8 @@ spec:
 	n.kubectl("", "label", "namespace", n.name, "affinity.cozystack.io/enforce=deny", "--overwrite") // the step that adopt refused
 	harness.Eventually(t, func() error {
 		n.kubectl("", "delete", "pods", "--all")
-		var report audit.Report
-		if code := n.affinityctl("", &report, "audit"); code != 1 || report.ProblemCounts[audit.PodsDenied] != 1 {
+		var report auditReport
+		if code := n.affinityctl("", &report, "audit"); code != 1 || report.ProblemCounts["PodsDenied"] != 1 {
 			return fmt.Errorf("audit exits with %d: %+v", code, report)
 		}
 		return nil

@@ -15,7 +15,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // placement maps the namespace/name of each DaemonSet to the sorted names of its nodes. The name lists its traits.
@@ -195,7 +194,7 @@ func harmedBy(t *testing.T, change string) (harmed []string) {
 	var report struct {
 		Conclusions []struct {
 			Object   struct{ Namespace, Name string }
-			Result   audit.Result
+			Result   string
 			ByPolicy bool
 		}
 	}
@@ -204,7 +203,7 @@ func harmedBy(t *testing.T, change string) (harmed []string) {
 	}
 
 	for _, c := range report.Conclusions {
-		isHarm := slices.Contains([]audit.Result{audit.ResultDenied, audit.ResultPending, audit.ResultEvicted, audit.ResultMismatched}, c.Result)
+		isHarm := slices.Contains([]string{"Denied", "Pending", "Evicted", "Mismatched"}, c.Result)
 		if isHarm && c.ByPolicy {
 			harmed = append(harmed, c.Object.Namespace+"/"+c.Object.Name)
 		}

@@ -8,9 +8,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/webhook/internal/exclusion"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/sources"
+	"github.com/cozystack/affinityclass/webhook/review/exclusion"
 )
 
 // warnIfExclusionFails warns if, with this class, injection cannot keep some Pods off reserved nodes. It uses the

@@ -5,10 +5,10 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/cozystack/affinityclass/webhook/internal/classref"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/fix/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/patch"
-	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // Application holds the fields that are validated of a platform application, which is any custom

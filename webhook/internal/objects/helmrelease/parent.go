@@ -7,11 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/internal/classref"
-	"github.com/cozystack/affinityclass/webhook/internal/lookup"
-	"github.com/cozystack/affinityclass/webhook/internal/verdict"
-	"github.com/cozystack/affinityclass/webhook/internal/walk"
+	"github.com/cozystack/affinityclass/webhook/fix/classref"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // parentage describes the parent of a release that another release deployed.
@@ -44,14 +43,14 @@ func findParent(ctx context.Context, req *Request, get lineage.Getter) parentage
 func parentIn(self *lineage.Object, outcome lineage.Outcome) parentage {
 	var parent parentage
 	var classes []string
-	for _, branch := range walk.Branches(outcome) {
+	for _, branch := range lineage.Branches(outcome) {
 		if branch.Release == self {
 			continue // there is no release above it on this branch
 		}
 
 		parent.child = true
 		branch.Chain = branch.Chain[1:] // drop the release itself: its own labels do not show its parent's class
-		_, class := lookup.TopmostClass(branch)
+		_, class := policy.TopmostClass(branch)
 		if class != "" && !slices.Contains(classes, class) {
 			classes = append(classes, class)
 		}

@@ -10,10 +10,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/typo"
-	"github.com/cozystack/affinityclass/webhook/internal/classref"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/fix/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/mistakes"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // This file warns about Namespace settings that will not work as written. It never denies: a

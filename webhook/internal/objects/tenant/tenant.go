@@ -13,10 +13,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/fix"
-	"github.com/cozystack/affinityclass/webhook/internal/classref"
+	"github.com/cozystack/affinityclass/webhook/fix/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/sources"
-	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // Reviewer validates Tenants.

@@ -9,8 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/fix"
-	"github.com/cozystack/affinityclass/webhook/internal/classref"
-	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+	"github.com/cozystack/affinityclass/webhook/fix/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 )
@@ -96,7 +95,7 @@ func (a *adviser) fenceHasNodeOf(name string) bool {
 	if err != nil {
 		return false
 	}
-	allowed := lookup.ExistingClasses(a.Policy, a.Tenancy.Allowed)
+	allowed := a.Policy.ExistingClasses(a.Tenancy.Allowed)
 	return slices.ContainsFunc(a.nodes(), func(node *corev1.Node) bool {
 		return class.Has(node) && slices.ContainsFunc(allowed, func(other *affinityclass.Class) bool { return other.Has(node) })
 	})

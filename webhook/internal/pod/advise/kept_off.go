@@ -9,11 +9,10 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/fix"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
-	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
-	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // This file warns about a Pod that injection keeps off reserved nodes, if no other node suits it. Such a Pod is not
@@ -146,7 +145,7 @@ func withoutExclusions(d *gather.Description) (*gather.Description, []*affinityc
 	tolerations := d.Pod.Spec.Tolerations
 	pod := d.Pod
 	decoded.Edit(&pod, d.Record.Revert)
-	classes, _ := affinityclass.Inject(decoded.Core(&pod), lookup.ExistingClasses(d.Policy, d.Record.Classes)...) // nil on error
+	classes, _ := affinityclass.Inject(decoded.Core(&pod), d.Policy.ExistingClasses(d.Record.Classes)...) // nil on error
 	decoded.Edit(&pod, classes.Apply)
 	pod.Spec.Tolerations = tolerations
 

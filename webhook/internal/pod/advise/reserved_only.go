@@ -2,7 +2,7 @@ package advise
 
 import (
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
-	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // OnReservedNodes explains a decision of the rule for reserved nodes alone. It leaves out the notices about

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
-	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // This file explains what a restored Pod waits for. No fix here replaces the Pod, because Velero fills a volume only

@@ -3,7 +3,7 @@ package decide
 import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // Rule identifies the way in which a Pod violates the policy.

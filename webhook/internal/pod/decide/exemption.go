@@ -6,8 +6,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
@@ -32,7 +32,7 @@ func FindExemption(d *gather.Description) *affinityclass.Exemption {
 
 		// Only the controller creates the Pods of a built-in workload, so try each account that it may run as.
 		// If the workload comes from one of those accounts, that account is the one in use.
-		controllerUsers := lookup.Creators(*creation.Controller)
+		controllerUsers := policy.Creators(*creation.Controller)
 		isBuiltIn := controllerUsers != nil
 		if isBuiltIn && !slices.Contains(controllerUsers, d.Creator.Username) {
 			creators = controllerUsers

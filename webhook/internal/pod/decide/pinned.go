@@ -8,9 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
-	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // The rule for a Pod that is pinned to one node, by spec.nodeName or by a required node affinity that names
@@ -48,7 +47,7 @@ func FitNode(d *gather.Description, node *corev1.Node, classes []*affinityclass.
 	// During a class change, the node may be in a previous class instead.
 	for _, class := range classes {
 		former := d.Classes.Former[class.Name()]
-		candidates := append([]*affinityclass.Class{class}, lookup.ExistingClasses(d.Policy, former)...)
+		candidates := append([]*affinityclass.Class{class}, d.Policy.ExistingClasses(former)...)
 		if i := slices.IndexFunc(candidates, hasNode); i >= 0 {
 			fit.Inside = append(fit.Inside, candidates[i])
 			continue
@@ -61,7 +60,7 @@ func FitNode(d *gather.Description, node *corev1.Node, classes []*affinityclass.
 		}
 	}
 
-	allowed := lookup.ExistingClasses(d.Policy, d.Tenancy.Allowed)
+	allowed := d.Policy.ExistingClasses(d.Tenancy.Allowed)
 	if i := slices.IndexFunc(allowed, hasNode); i >= 0 {
 		fit.FenceClass = allowed[i]
 	}

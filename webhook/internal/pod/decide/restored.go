@@ -11,9 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
-	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // This file decides whether a restored Pod waits behind affinityclass.RestoreGate. Waiting is no denial, and the leader
@@ -176,7 +175,7 @@ func GetsRestoreGate(d *gather.Description, wait Wait, decision *Decision) bool 
 		return true
 	}
 
-	lacksAllowedClass := len(lookup.ExistingClasses(d.Policy, d.Tenancy.Allowed)) < len(d.Tenancy.Allowed)
+	lacksAllowedClass := len(d.Policy.ExistingClasses(d.Tenancy.Allowed)) < len(d.Tenancy.Allowed)
 	return lacksAllowedClass || len(decision.Finding.Violations) == 0
 }
 

@@ -2,7 +2,7 @@ package decide
 
 import (
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
-	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // This file concerns manifests and templates only. A Pod that is being admitted already has the selector and

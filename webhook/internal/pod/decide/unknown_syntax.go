@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // UnknownSyntax returns the field of the Pod whose unknown syntax may be the cause of all its violations, or "". The

@@ -9,7 +9,7 @@ import (
 	nodev1 "k8s.io/api/node/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // ErrNoNodes is the error of a node lookup if the input has no Nodes at all.

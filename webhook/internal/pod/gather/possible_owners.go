@@ -8,8 +8,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/namedclass"
-	"github.com/cozystack/affinityclass/webhook/internal/lookup"
-	"github.com/cozystack/affinityclass/webhook/internal/walk"
 )
 
 // This file lists the lineages that a Pod could have if its real owner is unreadable or missing.
@@ -93,8 +91,8 @@ func (s *OwnerSearch) assume(owner PossibleOwner, choices []namedclass.Choice, g
 	}
 
 	// If the release's own owner is unresolved, use the part of the chain that is known, and search above it later.
-	if walk.Unresolved(outcome) {
-		s.namespaces = chainNamespaces(s.namespaces, walk.Chain(outcome))
+	if lineage.Unresolved(outcome) {
+		s.namespaces = chainNamespaces(s.namespaces, lineage.Chain(outcome))
 		reached, err := lastRelease(outcome)
 		if err != nil {
 			return nil, err
@@ -117,7 +115,7 @@ func (s *OwnerSearch) assume(owner PossibleOwner, choices []namedclass.Choice, g
 // lastRelease converts an unresolved walk to one that is resolved at the last release that it reached. It returns an
 // error if the walk reached none.
 func lastRelease(outcome lineage.Outcome) (lineage.Resolved, error) {
-	reached := lineage.Resolved{Chain: walk.Chain(outcome)}
+	reached := lineage.Resolved{Chain: lineage.Chain(outcome)}
 	if releases := reached.Releases(); len(releases) > 0 {
 		reached.Release = releases[len(releases)-1]
 		return reached, nil
@@ -142,7 +140,7 @@ func (s *OwnerSearch) releasesFor(namespace string) ([]*lineage.Object, error) {
 		recorder.Deployers(namespace, releases)
 	}
 	// Another tenant must not be able to block the namespace by naming it as the target of a release.
-	releases = slices.DeleteFunc(releases, func(release *lineage.Object) bool { return lookup.OfAnotherTenant(release, namespace, s.Policy) })
+	releases = slices.DeleteFunc(releases, func(release *lineage.Object) bool { return s.Policy.IsOfAnotherTenant(release, namespace) })
 
 	// Add the releases that are on the Pod's chain, or that a Flux label there names. They may be too new for the cache.
 	for _, hop := range s.pod.Owners.Chain {

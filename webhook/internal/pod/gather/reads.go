@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/sources"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // Gatherer holds the data sources of Pod reviews. review.Options documents them.

@@ -3,9 +3,9 @@ package inject
 import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/patch"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // BinaryTerms returns the patch that translates a new Pod's binary-affinity value into native affinity

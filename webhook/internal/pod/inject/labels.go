@@ -3,9 +3,9 @@ package inject
 import (
 	"slices"
 
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/patch"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // WrongLabel is a derived label that a Pod keeps although its lineage gives another value, or none.

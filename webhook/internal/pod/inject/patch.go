@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/patch"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // JSON pointers and field names of the affinity term lists.

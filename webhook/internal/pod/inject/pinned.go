@@ -4,10 +4,10 @@ import (
 	"errors"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
-	"github.com/cozystack/affinityclass/webhook/internal/exclusion"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
+	"github.com/cozystack/affinityclass/webhook/review/exclusion"
 )
 
 var errWrongNode = errors.New("the Pod may not use its node")

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // This file determines what keeps a namespace from taking its next step: from ungoverned to audit mode, then to warn
@@ -16,7 +16,7 @@ import (
 
 // hasDenials reports whether anything is denied or could not be evaluated. Missing counts the Pods that do not
 // exist and would be denied.
-func hasDenials(s *audit.Summary) bool { return s.Denied+s.Unknown+s.Missing > 0 || s.Unread() }
+func hasDenials(s *scan.Summary) bool { return s.Denied+s.Unknown+s.Missing > 0 || s.Unread() }
 
 // blocked reports whether deny mode might reject something, now or while releases are upgraded, or
 // whether a class keeps a Pod from running.
@@ -26,7 +26,7 @@ func (r *Report) blocked() bool {
 	// namespace is governed.
 	lacksDerivedClass := r.isGoverned() && summary.Underived > 0
 	awaitsOwnRelease := len(r.Awaited) > 0 // a release is getting its class, or is being upgraded
-	classChangeIsStuck := summary.Problems[audit.ClassChangeStuck] > 0
+	classChangeIsStuck := summary.Problems[scan.ClassChangeStuck] > 0
 	releasesUnsettled := awaitsOwnRelease || lacksDerivedClass || classChangeIsStuck || r.awaitsOtherNamespace()
 
 	return releasesUnsettled || hasDenials(summary) || r.hasDeniedWorkload() || r.mayStrandPods()
@@ -35,16 +35,16 @@ func (r *Report) blocked() bool {
 // hasDeniedWorkload reports whether the scan concludes that a workload is denied. An Event can show a denial
 // even if every verdict admits the workload.
 func (r *Report) hasDeniedWorkload() bool {
-	return slices.ContainsFunc(r.Audit.Workloads, func(w *audit.WorkloadRecord) bool { return w.Conclusion.Result == audit.ResultDenied })
+	return slices.ContainsFunc(r.Audit.Workloads, func(w *scan.WorkloadRecord) bool { return w.Conclusion.Result == scan.ResultDenied })
 }
 
 // awaitsOtherNamespace reports whether a release in another namespace is changing the class of Pods
 // in this one. Awaited lists only the namespace's own releases.
 func (r *Report) awaitsOtherNamespace() bool {
-	return slices.ContainsFunc(r.Audit.Releases, func(release audit.Release) bool {
-		return slices.ContainsFunc(release.Problems, func(p audit.Problem) bool {
+	return slices.ContainsFunc(r.Audit.Releases, func(release scan.Release) bool {
+		return slices.ContainsFunc(release.Problems, func(p scan.Problem) bool {
 			// The first object of a class change is its HelmRelease.
-			return p.Reason == audit.ClassChangeRunning && p.Objects[0].Namespace != r.Audit.Namespace
+			return p.Reason == scan.ClassChangeRunning && p.Objects[0].Namespace != r.Audit.Namespace
 		})
 	})
 }
@@ -55,11 +55,11 @@ func (r *Report) mayStrandPods() bool {
 }
 
 // stopsPods reports whether a finding keeps new Pods from running in any mode.
-func (r *Report) stopsPods(c audit.Conclusion) bool {
-	if c.Reason == audit.NoNodeInClass {
+func (r *Report) stopsPods(c scan.Conclusion) bool {
+	if c.Reason == scan.NoNodeInClass {
 		return !r.allowEmptyClass
 	}
-	return c.Result == audit.ResultPending || c.Reason == audit.RejectedByAdmission
+	return c.Result == scan.ResultPending || c.Reason == scan.RejectedByAdmission
 }
 
 // hasRiskyRestart reports whether a restart is not known to be safe, for a reason that --force overrides.
@@ -68,12 +68,12 @@ func (r *Report) hasRiskyRestart() bool {
 }
 
 // isRisk reports whether a finding means that a restart may fail or preempt other Pods.
-func isRisk(c audit.Conclusion) bool {
-	return c.Result == audit.ResultMayStayPending || c.Result == audit.ResultPreempts || c.Result == audit.ResultUnknown
+func isRisk(c scan.Conclusion) bool {
+	return c.Result == scan.ResultMayStayPending || c.Result == scan.ResultPreempts || c.Result == scan.ResultUnknown
 }
 
 // hasProblem reports whether matches accepts one of the findings that have the severity of a problem.
-func (r *Report) hasProblem(matches func(audit.Conclusion) bool) bool {
+func (r *Report) hasProblem(matches func(scan.Conclusion) bool) bool {
 	for i := range r.Audit.Releases {
 		for _, p := range r.Audit.Releases[i].Problems {
 			if c := p.Conclusion(); conclusion.Fails(c) && matches(c) {
@@ -87,12 +87,12 @@ func (r *Report) hasProblem(matches func(audit.Conclusion) bool) bool {
 // mayBlockRecovery reports whether deny mode could keep the server from recovering after an outage, unless
 // --force accepts that.
 func (r *Report) mayBlockRecovery() bool {
-	return !r.force && r.Audit.Summary.Problems[audit.BlocksRecovery] > 0
+	return !r.force && r.Audit.Summary.Problems[scan.BlocksRecovery] > 0
 }
 
 // hasEmptyClass reports whether a class has no nodes, unless the user has allowed that.
 func (r *Report) hasEmptyClass() bool {
-	return !r.allowEmptyClass && r.Audit.Summary.Problems[audit.NoNodeInClass] > 0
+	return !r.allowEmptyClass && r.Audit.Summary.Problems[scan.NoNodeInClass] > 0
 }
 
 // releasesWithLostClass returns the releases whose class is missing or not allowed.

@@ -7,20 +7,20 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // This file finds the workloads and releases that need attention, and prints each of their causes once.
 
 // entry holds the findings to print about one workload or release.
 type entry struct {
-	object audit.Object
-	points []audit.Conclusion    // the findings; never empty, and the first one heads the entry
-	record *audit.WorkloadRecord // nil unless the points come from an audit of the workload
+	object scan.Object
+	points []scan.Conclusion    // the findings; never empty, and the first one heads the entry
+	record *scan.WorkloadRecord // nil unless the points come from an audit of the workload
 }
 
 // entriesOf returns the entries of an audit. Its notes are left to the end of the report.
-func entriesOf(report *audit.Report) (entries []entry) {
+func entriesOf(report *scan.Report) (entries []entry) {
 	shown := map[string]bool{} // the causes that the entries of workloads print
 	for _, record := range report.Workloads {
 		points := pointsOf(record)
@@ -39,19 +39,19 @@ func entriesOf(report *audit.Report) (entries []entry) {
 				continue
 			}
 			object := cmp.Or(p.Workload, p.Objects[0]) // a problem about a release has no Workload
-			entries = append(entries, entry{object: object, points: []audit.Conclusion{p.Conclusion()}})
+			entries = append(entries, entry{object: object, points: []scan.Conclusion{p.Conclusion()}})
 		}
 	}
 	return entries
 }
 
 // pointsOf returns the findings about a workload that need attention during an adoption.
-func pointsOf(record *audit.WorkloadRecord) []audit.Conclusion {
+func pointsOf(record *scan.WorkloadRecord) []scan.Conclusion {
 	isStuck := conclusion.Fails(record.Conclusion)
-	return slices.DeleteFunc(conclusion.Points(record), func(c audit.Conclusion) bool {
-		isQuiet := c.Result == audit.ResultRuns || c.Severity == audit.SeverityNote
+	return slices.DeleteFunc(conclusion.Points(record), func(c scan.Conclusion) bool {
+		isQuiet := c.Result == scan.ResultRuns || c.Severity == scan.SeverityNote
 		// A Pod outside its class normally needs only a restart. Do not suggest one while it would fail.
-		cannotMoveYet := isStuck && c.Result == audit.ResultOutside
+		cannotMoveYet := isStuck && c.Result == scan.ResultOutside
 		return isQuiet || cannotMoveYet
 	})
 }
@@ -59,7 +59,7 @@ func pointsOf(record *audit.WorkloadRecord) []audit.Conclusion {
 // countProblems counts the failing workloads by result, such as "2 workloads would be denied". It returns "" if
 // there are none.
 func countProblems(entries []entry) string {
-	var problems []audit.Conclusion
+	var problems []scan.Conclusion
 	for _, e := range entries {
 		isWorkload := e.object.Kind != "HelmRelease"
 		if isWorkload && conclusion.Fails(e.points[0]) {
@@ -71,7 +71,7 @@ func countProblems(entries []entry) string {
 
 // countCapacityWarnings is like countProblems for the workloads that only may lack room.
 func countCapacityWarnings(entries []entry) string {
-	var warnings []audit.Conclusion
+	var warnings []scan.Conclusion
 	for _, e := range entries {
 		if at := slices.IndexFunc(e.points, conclusion.MayLackRoom); at >= 0 {
 			warnings = append(warnings, e.points[at])

@@ -4,13 +4,13 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // matches reports whether the namespace has a finding that --fail-on selects. Beyond those of an audit, that
 // includes the findings that stop only an adoption.
 func (r *Report) matches(f *cmdutil.FailOn) bool {
-	isSelected := func(c audit.Conclusion) bool {
+	isSelected := func(c scan.Conclusion) bool {
 		stopsAdoption := r.stopsPods(c) || isRisk(c)
 		return stopsAdoption && f.Selects(c)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -25,7 +25,7 @@ type Report struct {
 	Awaited []string `json:"awaited,omitempty"`
 	// Exempt lists the Pods that deny mode would reject, grouped by creator, for writing exemptions.
 	Exempt []ExemptionCandidate `json:"exempt,omitempty"`
-	Audit  *audit.Report        `json:"audit"`
+	Audit  *scan.Report         `json:"audit"`
 	// Conclusions says for each workload what would happen to it in deny mode.
 	Conclusions []conclusion.Workload `json:"conclusions,omitempty"`
 	// Ends lists the AffinityExemptions that name a service account of the namespace. They stop
@@ -81,7 +81,7 @@ func (r *Report) failed() bool {
 	}
 	// There is no next step. That is a success only if the last one was reached and nothing is blocked.
 	// A stale Pod stops no earlier step, because its replacement may need that step to get the right constraints.
-	hasStalePods := r.Audit.Summary.Problems[audit.StaleConstraints] > 0
+	hasStalePods := r.Audit.Summary.Problems[scan.StaleConstraints] > 0
 	return !r.isFenced() || r.blocked() || r.injectBlocked || hasStalePods
 }
 
@@ -119,10 +119,10 @@ type UndoReport struct {
 	// report then assumes that the namespace is excluded, or that the server is uninstalled.
 	GovernedByChart bool `json:"governedByChart,omitempty"`
 	// Blocking is set if injection stays on, because deny mode would reject Pods without it.
-	Blocking *audit.Report `json:"blocking,omitempty"`
+	Blocking *scan.Report `json:"blocking,omitempty"`
 	// Stranded is set if nothing is undone, because recreated Pods would then be denied, stay Pending or preempt
 	// others, or because that could not be determined.
-	Stranded *audit.ImpactReport `json:"stranded,omitempty"`
+	Stranded *scan.ImpactReport `json:"stranded,omitempty"`
 	// LosesPods is set if nothing is undone, because these DaemonSets would lose an injected toleration at their next
 	// apply, and with it their running Pods.
 	LosesPods []conclusion.Workload `json:"losesPods,omitempty"`
@@ -156,8 +156,8 @@ func (r *UndoReport) namespace() string { return r.Namespace }
 
 // ClassLoss is a workload whose new Pods would no longer get their class.
 type ClassLoss struct {
-	Workload audit.Object `json:"workload"`
-	Class    string       `json:"class"`
+	Workload scan.Object `json:"workload"`
+	Class    string      `json:"class"`
 }
 
 // UndoneRelease is a HelmRelease that has derived fields.
@@ -181,7 +181,7 @@ type ExemptionCandidate struct {
 }
 
 // exemptionCandidates groups the denied Pods by controller kind.
-func exemptionCandidates(report *audit.Report) (found []ExemptionCandidate) {
+func exemptionCandidates(report *scan.Report) (found []ExemptionCandidate) {
 	for i := range report.Releases {
 		for _, f := range report.Releases[i].Findings {
 			if f.Verdict != review.Denied {

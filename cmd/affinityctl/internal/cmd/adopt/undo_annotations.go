@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -62,9 +62,9 @@ func removeAnnotations(ctx context.Context, c client.Client, namespace string, a
 func findRemaining(ctx context.Context, src *source.Source, namespace string) (fixes []fix.Fix, _ error) {
 	// Errors of loading and of scanning are handled alike.
 	in, err := src.LoadInventory(ctx, source.InventoryOptions{Namespace: &namespace, SkipEvents: true})
-	var scan *audit.Scan
+	var scanned *scan.Scan
 	if err == nil {
-		scan, err = in.Scan(ctx, in.Evaluator)
+		scanned, err = in.Scan(ctx, in.Evaluator)
 	}
 	if exit.CodeOf(err) == exit.CodeUnavailable && ctx.Err() == nil { // undoing must work after the CRDs are gone
 		fmt.Fprintln(src.Stderr, "warning: could not determine whether workloads name a class:", output.Line(err.Error()))
@@ -74,7 +74,7 @@ func findRemaining(ctx context.Context, src *source.Source, namespace string) (f
 		return nil, err
 	}
 
-	for _, record := range scan.Workloads {
+	for _, record := range scanned.Workloads {
 		if record.Object.Namespace == namespace {
 			fixes = append(fixes, classRemovals(record)...)
 		}
@@ -83,7 +83,7 @@ func findRemaining(ctx context.Context, src *source.Source, namespace string) (f
 }
 
 // classRemovals returns a fix for each place in which a workload names a class or keeps an injection.
-func classRemovals(record *audit.WorkloadRecord) (fixes []fix.Fix) {
+func classRemovals(record *scan.WorkloadRecord) (fixes []fix.Fix) {
 	kind := schema.FromAPIVersionAndKind(record.Object.APIVersion, record.Object.Kind).GroupKind()
 	object := fix.Object{Group: kind.Group, Kind: kind.Kind, Namespace: record.Object.Namespace, Name: record.Object.Name}
 	newFix := func(format string) fix.Fix {
@@ -124,7 +124,7 @@ func classRemovals(record *audit.WorkloadRecord) (fixes []fix.Fix) {
 }
 
 // lowerOwnerRemovals returns a fix for each owner below the top-level one that supplies the class of some Pods.
-func lowerOwnerRemovals(record *audit.WorkloadRecord, top fix.Object) (fixes []fix.Fix) {
+func lowerOwnerRemovals(record *scan.WorkloadRecord, top fix.Object) (fixes []fix.Fix) {
 	listed := map[fix.Object]bool{top: true}
 	for _, st := range record.Standings {
 		_, verdict := st.Review()

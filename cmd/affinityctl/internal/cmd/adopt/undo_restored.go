@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -22,7 +22,7 @@ func findWaitingPods(ctx context.Context, c client.Reader, namespace string) (wa
 		return nil, fmt.Errorf("list the restored Pods of namespace %s: %w", namespace, err)
 	}
 
-	advice := audit.Advice{
+	advice := scan.Advice{
 		Problem: "the restored Pod waits for the server to give it its class",
 		Fixes: []fix.Fix{{Kind: fix.Inspect, Actor: fix.Admin,
 			Text: "remove the cause that its Events name; if the server is gone, follow docs/operations/backup.md#release-pods-without-the-server"}},
@@ -30,9 +30,9 @@ func findWaitingPods(ctx context.Context, c client.Reader, namespace string) (wa
 	for i := range pods.Items {
 		if pod := &pods.Items[i]; affinityclass.HasRestoreGate(pod.Labels, pod.Spec.SchedulingGates) {
 			waiting = append(waiting, conclusion.Workload{
-				Object: audit.Object{APIVersion: "v1", Kind: "Pod", Namespace: namespace, Name: pod.Name},
-				Conclusion: audit.Conclusion{
-					Result: audit.ResultPending, Severity: audit.SeverityProblem, Reason: review.RestoreWaits, Observed: true, ByPolicy: true, Advice: advice,
+				Object: scan.Object{APIVersion: "v1", Kind: "Pod", Namespace: namespace, Name: pod.Name},
+				Conclusion: scan.Conclusion{
+					Result: scan.ResultPending, Severity: scan.SeverityProblem, Reason: review.RestoreWaits, Observed: true, ByPolicy: true, Advice: advice,
 				},
 			})
 		}

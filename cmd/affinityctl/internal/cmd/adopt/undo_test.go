@@ -7,14 +7,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // A refusal replaces the report, and must keep its reason.
 func TestUndo_RefusalForLackOfRoomStaysAFailure(t *testing.T) {
 	web := conclusion.Workload{
-		Object:     audit.Object{Kind: "Deployment", Namespace: "shop", Name: "web"},
-		Conclusion: audit.Conclusion{Result: audit.ResultCapacity, Severity: audit.SeverityWarning},
+		Object:     scan.Object{Kind: "Deployment", Namespace: "shop", Name: "web"},
+		Conclusion: scan.Conclusion{Result: scan.ResultCapacity, Severity: scan.SeverityWarning},
 	}
 	plan := &undoPlan{namespace: &corev1.Namespace{}, report: &UndoReport{RemovesLabel: true, MayLackRoom: []conclusion.Workload{web}}}
 	if err := (&Options{}).carryOut(t.Context(), nil, nil, plan); err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -27,16 +27,16 @@ import (
 
 // baseline is the cluster before an undo.
 type baseline struct {
-	scan   *audit.Scan
+	scan   *scan.Scan
 	policy *policy.Snapshot
 	nodes  []*corev1.Node
 }
 
 // checkTolerations edits the changes that leave a Pod Pending. It removes those that rest only on the lost
 // scalesFromZero, and gives a workload that needs an injected toleration the fix to copy it.
-func (o *Options) checkTolerations(report *audit.ImpactReport, before baseline) {
+func (o *Options) checkTolerations(report *scan.ImpactReport, before baseline) {
 	type subject struct {
-		object audit.Object
+		object scan.Object
 		path   string
 	}
 	injected := map[subject][]corev1.Toleration{}
@@ -62,7 +62,7 @@ func (o *Options) checkTolerations(report *audit.ImpactReport, before baseline) 
 			}
 			c.Problem = fmt.Sprintf("it relies on an autoscaler to add a node of class %q, and that node may need the injected tolerations", class.Name())
 			c.Fixes, c.Cause = copyTolerations(c.Workload, tolerations), nil
-		case losesToleration && c.Cause != nil && c.Cause.Kind == audit.CauseTaint:
+		case losesToleration && c.Cause != nil && c.Cause.Kind == scan.CauseTaint:
 			c.Fixes = copyTolerations(c.Workload, tolerations)
 		}
 		kept = append(kept, c)
@@ -72,7 +72,7 @@ func (o *Options) checkTolerations(report *audit.ImpactReport, before baseline) 
 
 // findGrowingClass returns a class with scalesFromZero that an object can use before a change, or nil. An object
 // without a class can use those that its namespace allows.
-func findGrowingClass(policies *policy.Snapshot, c *audit.ImpactChange) *affinityclass.Class {
+func findGrowingClass(policies *policy.Snapshot, c *scan.ImpactChange) *affinityclass.Class {
 	names := []string{c.Before.Class}
 	if c.Before.Class == "" {
 		names = policies.Tenancy(c.Object.Namespace).Allowed
@@ -86,7 +86,7 @@ func findGrowingClass(policies *policy.Snapshot, c *audit.ImpactChange) *affinit
 }
 
 // copyTolerations returns the fix that gives a workload the tolerations that are injected now.
-func copyTolerations(workload audit.Object, tolerations []corev1.Toleration) []fix.Fix {
+func copyTolerations(workload scan.Object, tolerations []corev1.Toleration) []fix.Fix {
 	group := schema.FromAPIVersionAndKind(workload.APIVersion, workload.Kind).Group
 	return []fix.Fix{{
 		Kind:   fix.AddToleration,
@@ -99,7 +99,7 @@ func copyTolerations(workload audit.Object, tolerations []corev1.Toleration) []f
 // findDeliveredTolerations returns the releases from whose charts the plan takes a class that has tolerations. The scan
 // sees only the templates that the charts have rendered with that class.
 func (p *undoPlan) findDeliveredTolerations(in *source.Inventory) (found []conclusion.Workload) {
-	unknown := audit.Conclusion{Result: audit.ResultUnknown, Severity: audit.SeverityProblem, Advice: audit.Advice{
+	unknown := scan.Conclusion{Result: scan.ResultUnknown, Severity: scan.SeverityProblem, Advice: scan.Advice{
 		Problem: "its chart is not rendered, so its Pods may stay Pending without the tolerations that were delivered with its class",
 		Fixes:   []fix.Fix{{Kind: fix.Correct, Actor: fix.User, Text: "add the tolerations of its class to the values of the release, and then use --force"}},
 	}}
@@ -112,7 +112,7 @@ func (p *undoPlan) findDeliveredTolerations(in *source.Inventory) (found []concl
 
 		class, err := in.State().Policy().Class(policy.OfRelease(release).Class)
 		if err == nil && len(class.Scheduling().Tolerations) > 0 {
-			object := audit.Object{Kind: release.Kind, Namespace: release.Namespace, Name: release.Name}
+			object := scan.Object{Kind: release.Kind, Namespace: release.Namespace, Name: release.Name}
 			found = append(found, conclusion.Workload{Object: object, Conclusion: unknown})
 		}
 	}

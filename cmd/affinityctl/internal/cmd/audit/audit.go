@@ -11,8 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file runs "affinityctl audit", which evaluates running Pods as if they were created now.
@@ -49,7 +49,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 
 // EvaluateAdoption is like Run for namespaces of a cluster that are treated as governed, whatever their labels.
 // It returns a report for each, and the state that the Pods were evaluated against.
-func EvaluateAdoption(ctx context.Context, src *source.Source, o Options, namespaces []string) ([]*audit.Report, *state.State, error) {
+func EvaluateAdoption(ctx context.Context, src *source.Source, o Options, namespaces []string) ([]*scan.Report, *state.State, error) {
 	in, err := src.LoadForAdoption(ctx, o.Mode, namespaces)
 	if err != nil {
 		return nil, nil, err
@@ -99,7 +99,7 @@ func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (
 	// the Pods must be readable.
 	if in.Snapshot != nil {
 		// A release may take its class from valuesFrom, which is not read from a snapshot. Record that as unread.
-		in.State().SetUnread(audit.ConfigMap, namespace, in.Snapshot.UnresolvedClasses(namespace))
+		in.State().SetUnread(scan.ConfigMap, namespace, in.Snapshot.UnresolvedClasses(namespace))
 		if missing := in.State().Unread(namespace, append(options.Needed, state.AffinityClass, state.Namespace)...); missing != nil {
 			return nil, missing
 		}
@@ -109,14 +109,14 @@ func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (
 	return in, nil
 }
 
-func (o *Options) evaluate(ctx context.Context, in *source.Inventory) (*audit.Report, error) {
+func (o *Options) evaluate(ctx context.Context, in *source.Inventory) (*scan.Report, error) {
 	return o.newAudit(in, in.Selected()).Report(ctx, in.Scanner, in.Selected())
 }
 
 // newAudit returns an Audit that has notes about the Nodes and Pods that were not read. Note only adds text
 // to the report. NoteUnread also records that the namespace was not evaluated in full.
-func (o *Options) newAudit(in *source.Inventory, namespace string) *audit.Audit {
-	a := audit.New(in.Evaluator, in.State())
+func (o *Options) newAudit(in *source.Inventory, namespace string) *scan.Audit {
+	a := scan.New(in.Evaluator, in.State())
 	a.RequireClassNodes = o.RequireClassNodes
 	a.Inject = o.Inject
 

@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file finds the Pods and Kairon Machines (virtual machines) that run on a node outside their
@@ -99,7 +99,7 @@ func loadPlacement(ctx context.Context, in *source.Inventory, namespace string, 
 }
 
 // selectMisplaced returns the objects that no longer fit their node, or that the audit finds outside their class.
-func selectMisplaced(st *state.State, all []scheduledObject, report *audit.Report) *MisplacedReport {
+func selectMisplaced(st *state.State, all []scheduledObject, report *scan.Report) *MisplacedReport {
 	outside := map[client.ObjectKey]bool{}
 	for i := range report.Releases {
 		for _, f := range report.Releases[i].Findings {

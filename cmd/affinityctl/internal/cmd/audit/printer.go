@@ -11,7 +11,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -19,8 +19,8 @@ import (
 // views of the same scan:
 //
 //   - Workloads has a record for each workload, with its conclusion and the findings about the workload.
-//   - Releases groups the details by HelmRelease. There, an audit.Finding is about the verdict on one Pod, and an
-//     audit.Problem is a fault that no verdict shows.
+//   - Releases groups the details by HelmRelease. There, an scan.Finding is about the verdict on one Pod, and an
+//     scan.Problem is a fault that no verdict shows.
 //
 // A release is "underived" if it names a class but has not received it. The output calls such releases, and the
 // problems that no workload's entry covers, "other findings".
@@ -66,14 +66,14 @@ func (r Report) headline() string {
 
 // workloadEntries has an entry for each cause that needs attention, the main one first.
 func (r Report) workloadEntries(width int) string {
-	podFindings := map[audit.Object][]audit.Finding{} // by workload
+	podFindings := map[scan.Object][]scan.Finding{} // by workload
 	for i := range r.Releases {
 		for _, f := range r.Releases[i].Findings {
 			podFindings[f.Workload] = append(podFindings[f.Workload], f)
 		}
 	}
 
-	byName := slices.SortedStableFunc(slices.Values(r.Workloads), func(a, b *audit.WorkloadRecord) int {
+	byName := slices.SortedStableFunc(slices.Values(r.Workloads), func(a, b *scan.WorkloadRecord) int {
 		return cmp.Or(cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
 	})
 	var points []conclusion.Point
@@ -84,7 +84,7 @@ func (r Report) workloadEntries(width int) string {
 }
 
 // pointsOf returns what the report says about a workload. listed has the findings about its Pods.
-func pointsOf(record *audit.WorkloadRecord, listed []audit.Finding) []conclusion.Point {
+func pointsOf(record *scan.WorkloadRecord, listed []scan.Finding) []conclusion.Point {
 	// A workload that is fine in itself gets an entry only if one of its Pods has a finding. For example, an
 	// exemption may allow that Pod outside its class.
 	isFine := !conclusion.NeedsEntry(record)
@@ -102,7 +102,7 @@ func pointsOf(record *audit.WorkloadRecord, listed []audit.Finding) []conclusion
 		details = append(details, "release: "+release.Namespace+"/"+release.Name)
 	}
 
-	return output.MapSlice(conclusion.Points(record), func(c audit.Conclusion) conclusion.Point {
+	return output.MapSlice(conclusion.Points(record), func(c scan.Conclusion) conclusion.Point {
 		if isFine { // the conclusion does not explain the entry, so the first Pod's finding does
 			c.Problem = strings.TrimPrefix(c.Problem+"; "+adviceOn(&listed[0]).Problem, "; ")
 		}
@@ -113,8 +113,8 @@ func pointsOf(record *audit.WorkloadRecord, listed []audit.Finding) []conclusion
 }
 
 // otherProblems returns the problems that are not among the findings of a workload.
-func (r Report) otherProblems() (others []audit.Problem) {
-	hasFindings := map[audit.Object]bool{}
+func (r Report) otherProblems() (others []scan.Problem) {
+	hasFindings := map[scan.Object]bool{}
 	for _, record := range r.Workloads {
 		hasFindings[record.Object] = len(record.Findings) > 0
 	}
@@ -134,7 +134,7 @@ func (r Report) otherEntries(width int) string {
 	var points []conclusion.Point
 	for _, p := range r.otherProblems() {
 		point := conclusion.Point{Object: cmp.Or(p.Workload, p.Objects[0]), Conclusion: p.Conclusion()} // a problem of a release has no Workload
-		point.Advice = audit.Advice{Problem: fmt.Sprintf("%s: %s: %s", conclusion.Name(point.Object), p.Reason, p.Problem), Fixes: p.Fixes}
+		point.Advice = scan.Advice{Problem: fmt.Sprintf("%s: %s: %s", conclusion.Name(point.Object), p.Reason, p.Problem), Fixes: p.Fixes}
 		if affected := AffectedObjects(&p, point.Object); affected != "" {
 			point.Details = []string{affected}
 		}
@@ -166,10 +166,10 @@ func (r Report) Listing() output.Listing {
 		Title:  r.headline(), Empty: r.headline(), Summary: r.scope(), Notes: r.Notes,
 	}
 
-	named := map[audit.Object]bool{} // -o name prints each object once
+	named := map[scan.Object]bool{} // -o name prints each object once
 	for i := range r.Releases {
 		release := &r.Releases[i]
-		add := func(namespace, kind, name string, verdict review.Kind, reason review.Reason, node string, advice audit.Advice) {
+		add := func(namespace, kind, name string, verdict review.Kind, reason review.Reason, node string, advice scan.Advice) {
 			row := output.Row{
 				Cells: []string{
 					namespace, strings.ToLower(kind) + "/" + name, cmp.Or(string(verdict), "-"), string(reason),
@@ -178,7 +178,7 @@ func (r Report) Listing() output.Listing {
 				Note:  advice.Problem,
 				Fixes: advice.Fixes,
 			}
-			object := audit.Object{Kind: kind, Namespace: namespace, Name: name}
+			object := scan.Object{Kind: kind, Namespace: namespace, Name: name}
 			if !named[object] {
 				named[object] = true
 				row.Names = output.Names("", kind, name)
@@ -192,10 +192,10 @@ func (r Report) Listing() output.Listing {
 			add(release.Namespace, "Pod", f.Pod, f.Verdict, f.Reason, f.Node, adviceOn(&f))
 		}
 		for _, w := range release.Workloads {
-			add(release.Namespace, w.Kind, w.Name, w.Verdict, w.Reason, noNode, audit.Advice{Problem: w.Lacks() + ": " + w.Problem, Fixes: w.Fixes})
+			add(release.Namespace, w.Kind, w.Name, w.Verdict, w.Reason, noNode, scan.Advice{Problem: w.Lacks() + ": " + w.Problem, Fixes: w.Fixes})
 		}
 		if release.Underived != "" {
-			add(release.Namespace, "HelmRelease", path.Base(release.Release), noVerdict, review.ClassUnderived, noNode, audit.Advice{Problem: release.Underived})
+			add(release.Namespace, "HelmRelease", path.Base(release.Release), noVerdict, review.ClassUnderived, noNode, scan.Advice{Problem: release.Underived})
 		}
 		for _, p := range release.Problems {
 			for _, object := range p.Objects {
@@ -215,27 +215,27 @@ func (r Report) scope() string {
 }
 
 // adviceOn returns the text and the fixes to print for a finding about a Pod.
-func adviceOn(f *audit.Finding) audit.Advice {
+func adviceOn(f *scan.Finding) scan.Advice {
 	if f.Problem == "" {
-		return audit.Advice{Problem: f.Sentence()}
+		return scan.Advice{Problem: f.Sentence()}
 	}
 	if f.Verdict == review.Unknown {
-		return audit.Advice{Problem: "verdict unknown: " + f.Problem, Fixes: f.Fixes}
+		return scan.Advice{Problem: "verdict unknown: " + f.Problem, Fixes: f.Fixes}
 	}
 	return f.Advice
 }
 
 // AffectedObjects returns a line that lists the objects that a problem affects apart from its subject, or "".
-func AffectedObjects(p *audit.Problem, subject audit.Object) string {
-	others := slices.DeleteFunc(slices.Clone(p.Objects), func(o audit.Object) bool { return o == subject })
+func AffectedObjects(p *scan.Problem, subject scan.Object) string {
+	others := slices.DeleteFunc(slices.Clone(p.Objects), func(o scan.Object) bool { return o == subject })
 	if len(others) == 0 {
 		return ""
 	}
-	return output.ListLine("affects: ", output.MapSlice(others, func(o audit.Object) string { return o.Kind + " " + o.Name }), audit.Shown)
+	return output.ListLine("affects: ", output.MapSlice(others, func(o scan.Object) string { return o.Kind + " " + o.Name }), scan.Shown)
 }
 
 // podNames lists the Pods of a group. It adds the node of each Pod that is outside its class.
-func podNames(group []audit.Finding) string {
+func podNames(group []scan.Finding) string {
 	var all []string
 	for _, f := range group {
 		name := f.Pod
@@ -244,7 +244,7 @@ func podNames(group []audit.Finding) string {
 		}
 		all = append(all, name)
 	}
-	return output.ListLine("Pods: ", all, audit.Shown)
+	return output.ListLine("Pods: ", all, scan.Shown)
 }
 
 // writePolicyReports prints the findings as a List of PolicyReports.

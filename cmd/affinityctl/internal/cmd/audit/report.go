@@ -4,12 +4,12 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // Report is the result of the audit command.
 type Report struct {
-	*audit.Report
+	*scan.Report
 	// Conclusions says of each workload whether it is all right.
 	Conclusions []conclusion.Workload `json:"conclusions,omitempty"`
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 const (
@@ -74,12 +74,12 @@ func TestCheck_ExemptionDependsOnCreator(t *testing.T) {
 	for _, tt := range []struct {
 		creator string
 		code    int
-		want    audit.Verdicts
+		want    scan.Verdicts
 		message string
 	}{
-		{"", 1, audit.Verdicts{Unknown: 1}, "admitted only if jane creates it (AffinityExemption a)"},
-		{"jane", 0, audit.Verdicts{Allowed: 1}, ""},
-		{"joe", 1, audit.Verdicts{Denied: 1}, ""},
+		{"", 1, scan.Verdicts{Unknown: 1}, "admitted only if jane creates it (AffinityExemption a)"},
+		{"jane", 0, scan.Verdicts{Allowed: 1}, ""},
+		{"joe", 1, scan.Verdicts{Denied: 1}, ""},
 	} {
 		code, out, _ := clitest.Invoke(t, exemption+"\n---\n"+badPod, "check", "-f", "-", "--classes", "testdata/classes.yaml", "--class", "dc1", "--creator", tt.creator, "-o", "json")
 		if code != tt.code || decodeReport(t, out).Summary != tt.want || !strings.Contains(out, tt.message) {

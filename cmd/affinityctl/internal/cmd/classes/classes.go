@@ -18,8 +18,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file runs "affinityctl classes", which lists the AffinityClasses.
@@ -108,8 +108,8 @@ func namespacesThatMayUse(read *state.State, all *Report, class *Class) []string
 // addUsage sets the Usage of each class.
 func addUsage(ctx context.Context, src *source.Source, inventory *source.Inventory, found []Class) error {
 	var (
-		users        map[string][]audit.ClassUser
-		preferred    map[string]*audit.PreferredDefault
+		users        map[string][]scan.ClassUser
+		preferred    map[string]*scan.PreferredDefault
 		undetermined int
 		err          error
 	)
@@ -121,8 +121,8 @@ func addUsage(ctx context.Context, src *source.Source, inventory *source.Invento
 
 	incomplete := undetermined > 0 || len(inventory.Notes()) > 0
 	for i := range found {
-		usage := &Usage{Workloads: append([]audit.ClassUser{}, users[found[i].Name]...), Incomplete: incomplete}
-		slices.SortStableFunc(usage.Workloads, func(a, b audit.ClassUser) int {
+		usage := &Usage{Workloads: append([]scan.ClassUser{}, users[found[i].Name]...), Incomplete: incomplete}
+		slices.SortStableFunc(usage.Workloads, func(a, b scan.ClassUser) int {
 			return cmp.Or(cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
 		})
 		for _, user := range usage.Workloads {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // Report lists the AffinityClasses.
@@ -72,10 +72,10 @@ type Class struct {
 // Usage describes the workloads of governed namespaces that have a class, from an annotation, a
 // default or their release.
 type Usage struct {
-	Workloads []audit.ClassUser `json:"workloads"` // sorted by namespace and name
-	Pods      int               `json:"pods"`
+	Workloads []scan.ClassUser `json:"workloads"` // sorted by namespace and name
+	Pods      int              `json:"pods"`
 	// PreferredDefault counts the Pods that only prefer the class. Workloads and Pods do not include them.
-	PreferredDefault *audit.PreferredDefault `json:"preferredDefault,omitempty"`
+	PreferredDefault *scan.PreferredDefault `json:"preferredDefault,omitempty"`
 	// Incomplete is true if some workloads or their owners could not be read, so that there may be more.
 	Incomplete bool `json:"incomplete,omitempty"`
 }

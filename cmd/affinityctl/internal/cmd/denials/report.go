@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -48,12 +48,12 @@ type Denial struct {
 	Verdict review.Kind `json:"verdict,omitempty"`
 	State   State       `json:"state,omitempty"`
 	// Advice is set if the problem is current. It reflects the cluster as it is now.
-	audit.Advice
+	scan.Advice
 
 	// Workload is the workload of the first of the Objects, for the links of the web UI. It is nil if none was found,
 	// as for a Pod that was never created. ReleaseExists reports the same for the Release.
-	Workload      *audit.WorkloadRecord `json:"-"`
-	ReleaseExists bool                  `json:"-"`
+	Workload      *scan.WorkloadRecord `json:"-"`
+	ReleaseExists bool                 `json:"-"`
 
 	groups map[string]string // the API group of each of the Objects, if its Event has one
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -18,7 +18,7 @@ import (
 // a Standing has the same reason. It is Resolved only if the scan could have shown that reason, and does not.
 
 // hasViolation reports whether the verdict on a Pod or template objects to something, even if it admits the Pod.
-func hasViolation(s *audit.Standing) bool { return s.Message != "" }
+func hasViolation(s *scan.Standing) bool { return s.Message != "" }
 
 // setStates evaluates the objects of the denials again. If that fails, their states stay unknown.
 func (r *Report) setStates(ctx context.Context, src *source.Source) error {
@@ -29,8 +29,8 @@ func (r *Report) setStates(ctx context.Context, src *source.Source) error {
 
 	found := shared.Scan
 	now := presentVerdicts{
-		byNamespace: map[string][]*audit.Standing{},
-		byRelease:   map[types.NamespacedName][]*audit.Standing{},
+		byNamespace: map[string][]*scan.Standing{},
+		byRelease:   map[types.NamespacedName][]*scan.Standing{},
 		unread:      found.Unread,
 		fromCluster: len(src.Files) == 0,
 	}
@@ -54,18 +54,18 @@ func (r *Report) setStates(ctx context.Context, src *source.Source) error {
 
 // presentVerdicts holds the verdicts that Pods and templates would get now.
 type presentVerdicts struct {
-	byNamespace map[string][]*audit.Standing
-	byRelease   map[types.NamespacedName][]*audit.Standing
+	byNamespace map[string][]*scan.Standing
+	byRelease   map[types.NamespacedName][]*scan.Standing
 	unread      []error // what could not be read
 	fromCluster bool    // a snapshot may omit an object that exists
 }
 
 // workloadOf returns the workload that is, or controls, the first object of a denial, or nil.
-func (p *presentVerdicts) workloadOf(d *Denial) *audit.WorkloadRecord {
+func (p *presentVerdicts) workloadOf(d *Denial) *scan.WorkloadRecord {
 	if len(d.Objects) == 0 {
 		return nil
 	}
-	isFirst := func(o audit.Object) bool { return o.Kind+"/"+o.Name == d.Objects[0] }
+	isFirst := func(o scan.Object) bool { return o.Kind+"/"+o.Name == d.Objects[0] }
 	for _, s := range p.byNamespace[d.Namespace] {
 		if isFirst(s.Object) || isFirst(s.Workload.Object) {
 			return s.Workload
@@ -100,7 +100,7 @@ func (p *presentVerdicts) stateOf(d *Denial) State {
 func (p *presentVerdicts) objectState(d *Denial, object string) State {
 	kind, name, _ := strings.Cut(object, "/")
 	group, hasGroup := d.groups[object]
-	isObject := func(o audit.Object) bool {
+	isObject := func(o scan.Object) bool {
 		// The Event or the scan may not record the API group, and the kind and name then have to do.
 		sameGroup := !hasGroup || o.APIVersion == "" || groupOf(o.APIVersion) == group
 		return sameGroup && o.Kind == kind && o.Name == name
@@ -164,7 +164,7 @@ func (p *presentVerdicts) listedAll(resource string) bool {
 // of the release, which are not stored, so the absence of a problem proves nothing.
 func (p *presentVerdicts) releaseState(d *Denial) State {
 	standings := p.byRelease[types.NamespacedName{Namespace: d.Namespace, Name: d.Release}]
-	if at := slices.IndexFunc(standings, func(s *audit.Standing) bool { return repeats(d, s) }); at >= 0 {
+	if at := slices.IndexFunc(standings, func(s *scan.Standing) bool { return repeats(d, s) }); at >= 0 {
 		d.Advice = standings[at].Advice()
 		return Current
 	}
@@ -172,7 +172,7 @@ func (p *presentVerdicts) releaseState(d *Denial) State {
 }
 
 // repeats reports whether the server would record the denial's reason again for s.
-func repeats(d *Denial, s *audit.Standing) bool {
+func repeats(d *Denial, s *scan.Standing) bool {
 	// OwnerForbidden can also come from the RBAC permissions of the user who runs this command. That says
 	// nothing about the server, so it counts only if RefusedOwner names a kind that the server may not read.
 	onlyUserIsForbidden := s.Verdict == review.Unknown && s.Reason == review.OwnerForbidden && s.RefusedOwner() == ""
@@ -181,10 +181,10 @@ func repeats(d *Denial, s *audit.Standing) bool {
 
 // isStillKeptOff reports whether a warning about reserved nodes still applies to an admitted Pod or template. After a
 // grant, it applies until the Pending Pods are replaced.
-func isStillKeptOff(d *Denial, s *audit.Standing) bool {
+func isStillKeptOff(d *Denial, s *scan.Standing) bool {
 	conclusion := s.Workload.Conclusion
 	_, v := s.Review()
-	hasNoNode := v.Facts.KeptOff != nil || (conclusion.Result == audit.ResultPending && conclusion.ByPolicy)
+	hasNoNode := v.Facts.KeptOff != nil || (conclusion.Result == scan.ResultPending && conclusion.ByPolicy)
 	return d.Verdict == review.Warned && d.Reason == string(review.ClassReserved) && hasNoNode
 }
 

@@ -8,12 +8,12 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // rejectDeletions explains why the webhook would deny the deletion of classes. The State must include the changes,
 // so that objects which are deleted together with a class do not count.
-func rejectDeletions(s *state.State, changes []audit.Change) (rejected []string) {
+func rejectDeletions(s *state.State, changes []scan.Change) (rejected []string) {
 	for _, change := range changes {
 		if !change.Gone || change.Kind != state.AffinityClass {
 			continue

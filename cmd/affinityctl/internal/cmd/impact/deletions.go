@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/podadmission"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -26,7 +26,7 @@ func (c *change) noteDeletedPods(ctx context.Context, in *source.Inventory) {
 	for _, namespace := range namespaceNames(c.policies) {
 		pods := 0
 		err := c.listWorkloads(ctx, state.Pod, namespace, func(d *manifest.Document) error {
-			if _, isFinished, _ := audit.ReadPod(d); !isFinished { // the scan reports an invalid Pod
+			if _, isFinished, _ := scan.ReadPod(d); !isFinished { // the scan reports an invalid Pod
 				pods++
 			}
 			return nil
@@ -64,7 +64,7 @@ func (c *change) checkDeletion(ctx context.Context, in *source.Inventory, object
 		in.Note(fmt.Sprintf("the new Pods of %s may not start without %s", users[0].Object, object))
 	default:
 		for _, d := range users {
-			found = append(found, rejection{audit.ObjectOf(d), audit.Advice{
+			found = append(found, rejection{scan.ObjectOf(d), scan.Advice{
 				Problem: "the API server rejects a Pod whose ServiceAccount " + object.Name + " is deleted",
 				Fixes:   []fix.Fix{{Kind: fix.Correct, Actor: fix.User, Text: "first give the Pods another serviceAccountName"}},
 			}})

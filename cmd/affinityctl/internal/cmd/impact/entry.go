@@ -6,15 +6,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/regression"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/regression"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file describes what a change does to one workload. "The change" is always the edit whose impact is predicted,
-// such as a new version of a class. An audit.ImpactChange is a comparison: the results for one Pod, template or
+// such as a new version of a class. An scan.ImpactChange is a comparison: the results for one Pod, template or
 // release before and after that edit.
 
 // entry prints what the change does to one workload or release. It uses these embedded fields:
@@ -28,14 +28,14 @@ type entry struct {
 }
 
 // isRelease reports whether the entry is about a HelmRelease. The comparison of a release has no Workload.
-func (e *entry) isRelease() bool { return e.Worst.Workload == audit.Object{} }
+func (e *entry) isRelease() bool { return e.Worst.Workload == scan.Object{} }
 
 // getsWorse reports whether the change makes anything worse. In the conclusion on a predicted change, ByPolicy
 // marks a result that the change causes, as opposed to a problem that exists already.
 func (e *entry) getsWorse() bool { return e.ByPolicy }
 
 // isHarmful reports whether the change does something worse than to leave running Pods outside their new class.
-func (e *entry) isHarmful() bool { return e.getsWorse() && e.Result != audit.ResultOutside }
+func (e *entry) isHarmful() bool { return e.getsWorse() && e.Result != scan.ResultOutside }
 
 func (e *entry) text(width int) string {
 	c := e.Worst
@@ -60,7 +60,7 @@ func (e *entry) creators() string {
 	case c.Creator != "":
 		return " if " + c.Creator + " creates it"
 	case len(c.Unless) > 0:
-		return " unless " + output.Some(c.Unless, audit.Shown) + " creates it"
+		return " unless " + output.Some(c.Unless, scan.Shown) + " creates it"
 	}
 	return ""
 }
@@ -79,7 +79,7 @@ func (e *entry) heading() string {
 		return fmt.Sprintf("would be denied (%s)", after.Reason)
 	case e.isHarmful():
 		return conclusion.Phrase(e.Conclusion)
-	case remainsBad && e.Result != audit.ResultRuns:
+	case remainsBad && e.Result != scan.ResultRuns:
 		return conclusion.Phrase(e.Conclusion) + ", which is no worse than before"
 	case after.Reason == review.Exempt:
 		return "is exempt"
@@ -126,7 +126,7 @@ func (e *entry) describeHarmless() string {
 		return "would no longer be denied"
 	case hadViolation:
 		return "would no longer violate the policy"
-	case wasPending && e.Result == audit.ResultPending && !e.Observed: // another of its new Pods finds no node
+	case wasPending && e.Result == scan.ResultPending && !e.Observed: // another of its new Pods finds no node
 		return "new Pods would still stay Pending"
 	case wasPending:
 		return "new Pods would no longer stay Pending"
@@ -160,7 +160,7 @@ func compactLines(lines []string) []string {
 
 func (e *entry) cause() string {
 	c := e.Worst
-	if e.Result == audit.ResultUnknown {
+	if e.Result == scan.ResultUnknown {
 		return cmp.Or(c.Problem, c.After.Message, c.Before.Message)
 	}
 	return c.Problem
@@ -170,15 +170,15 @@ func (e *entry) cause() string {
 func (e *entry) warnings() []string {
 	c := e.Worst
 	lines := []string{c.Effect}
-	if e.Result == audit.ResultEvicted || e.Result == audit.ResultMismatched || e.Result == audit.ResultTolerated {
+	if e.Result == scan.ResultEvicted || e.Result == scan.ResultMismatched || e.Result == scan.ResultTolerated {
 		lines = append(lines, cmp.Or(c.After.Unknown, c.After.Capacity)) // why it is not known whether the Pod's replacement would be scheduled
 	}
-	losesNode := slices.IndexFunc(e.Changes, func(each *audit.ImpactChange) bool { return each.After.Mismatch != "" })
-	if e.Result == audit.ResultDenied && losesNode >= 0 { // a restart of a DaemonSet ends the denials, but not the loss
+	losesNode := slices.IndexFunc(e.Changes, func(each *scan.ImpactChange) bool { return each.After.Mismatch != "" })
+	if e.Result == scan.ResultDenied && losesNode >= 0 { // a restart of a DaemonSet ends the denials, but not the loss
 		lines = append(lines, e.Changes[losesNode].After.Mismatch)
 	}
 	// podLists shows the other results.
-	aboutNewPods := []audit.Result{audit.ResultPending, audit.ResultMayStayPending, audit.ResultPreempts, audit.ResultUnknown, audit.ResultTolerated, audit.ResultCapacity, audit.ResultAttention}
+	aboutNewPods := []scan.Result{scan.ResultPending, scan.ResultMayStayPending, scan.ResultPreempts, scan.ResultUnknown, scan.ResultTolerated, scan.ResultCapacity, scan.ResultAttention}
 	for _, other := range e.Regressions() {
 		if other.Result != e.Result && slices.Contains(aboutNewPods, other.Result) {
 			lines = append(lines, "in addition, "+conclusion.Phrase(other))
@@ -192,19 +192,19 @@ func (e *entry) warnings() []string {
 }
 
 // podLists returns one line for each thing that happens to running Pods, with the names of those Pods.
-func podLists(changes []*audit.ImpactChange) []string {
+func podLists(changes []*scan.ImpactChange) []string {
 	var lines []string
 	for _, same := range output.GroupBy(changes, labelOfPod) {
 		if label := labelOfPod(same[0]); label != "" {
-			pods := output.MapSlice(same, func(c *audit.ImpactChange) string { return c.Object.Name })
-			lines = append(lines, output.ListLine(label+": ", slices.Compact(pods), audit.Shown))
+			pods := output.MapSlice(same, func(c *scan.ImpactChange) string { return c.Object.Name })
+			lines = append(lines, output.ListLine(label+": ", slices.Compact(pods), scan.Shown))
 		}
 	}
 	return lines
 }
 
 // labelOfPod returns the label of the list in which an entry names a running Pod, or "".
-func labelOfPod(c *audit.ImpactChange) string {
+func labelOfPod(c *scan.ImpactChange) string {
 	isEvicted := c.After.Evicted != ""
 	mismatchesNode := c.After.Mismatch != ""
 	reservedFor := c.After.Reserved // the exclusive class on whose node the Pod may not run, or ""

@@ -15,14 +15,14 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file finds the new claims that may not be created or bound, for reasons that the scheduler model does not check.
 
 // noteDoubtfulClaims adds a note for each new claim that may not be created or bound. A note makes the report incomplete.
-func noteDoubtfulClaims(ctx context.Context, in *source.Inventory, created []audit.Change) {
+func noteDoubtfulClaims(ctx context.Context, in *source.Inventory, created []scan.Change) {
 	var earlier []*corev1.PersistentVolumeClaim
 	for _, claim := range createdObjects[*corev1.PersistentVolumeClaim](created) {
 		if doubt := doubtAbout(ctx, in, created, claim, earlier); doubt != "" {
@@ -33,7 +33,7 @@ func noteDoubtfulClaims(ctx context.Context, in *source.Inventory, created []aud
 }
 
 // doubtAbout says why a claim may fail if it is created after the earlier ones, or returns "".
-func doubtAbout(ctx context.Context, in *source.Inventory, created []audit.Change, claim *corev1.PersistentVolumeClaim, earlier []*corev1.PersistentVolumeClaim) string {
+func doubtAbout(ctx context.Context, in *source.Inventory, created []scan.Change, claim *corev1.PersistentVolumeClaim, earlier []*corev1.PersistentVolumeClaim) string {
 	if claim.Spec.DataSource != nil || claim.Spec.DataSourceRef != nil {
 		return "copies a data source, which may be missing or may limit its nodes; create the claim first"
 	}
@@ -61,7 +61,7 @@ func doubtAbout(ctx context.Context, in *source.Inventory, created []audit.Chang
 }
 
 // createdObjects returns the new objects of one type.
-func createdObjects[T client.Object](created []audit.Change) (objects []T) {
+func createdObjects[T client.Object](created []scan.Change) (objects []T) {
 	for _, change := range created {
 		if object, ok := change.Object.(T); ok {
 			objects = append(objects, object)
@@ -71,7 +71,7 @@ func createdObjects[T client.Object](created []audit.Change) (objects []T) {
 }
 
 // objectsAfter returns the objects of a kind that a namespace has after the change.
-func objectsAfter[T client.Object](ctx context.Context, in *source.Inventory, created []audit.Change, kind schema.GroupKind, namespace string) []T {
+func objectsAfter[T client.Object](ctx context.Context, in *source.Inventory, created []scan.Change, kind schema.GroupKind, namespace string) []T {
 	objects := slices.DeleteFunc(createdObjects[T](created), func(object T) bool { return object.GetNamespace() != namespace })
 
 	// Ignore the error. The scan lists the same kinds for the Pods that mount a claim, and reports it there.
@@ -142,7 +142,7 @@ func allowsSize(limits *corev1.LimitRange, size *resource.Quantity) bool {
 }
 
 // findVolume returns a new or stored volume, or nil if it is missing or unreadable.
-func findVolume(ctx context.Context, in *source.Inventory, created []audit.Change, name string) *corev1.PersistentVolume {
+func findVolume(ctx context.Context, in *source.Inventory, created []scan.Change, name string) *corev1.PersistentVolume {
 	for _, pv := range createdObjects[*corev1.PersistentVolume](created) {
 		if pv.Name == name {
 			return pv

@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file lets "why -f" and "preview -f" use the scan of a change, so that they agree with "impact".
@@ -36,7 +36,7 @@ func IsApplied(d manifest.Document) bool {
 
 // Predict applies the documents to an Inventory that has the namespaces of their workloads. The field After of
 // the report has the conclusions about those workloads.
-func Predict(ctx context.Context, in *source.Inventory, documents []manifest.Document) (*audit.ImpactReport, error) {
+func Predict(ctx context.Context, in *source.Inventory, documents []manifest.Document) (*scan.ImpactReport, error) {
 	documents = slices.DeleteFunc(slices.Clone(documents), func(d manifest.Document) bool { return !IsApplied(d) })
 	for i := range documents {
 		// splitChange rejects a document whose namespace was only defaulted. Here the caller has chosen that
@@ -57,7 +57,7 @@ func Predict(ctx context.Context, in *source.Inventory, documents []manifest.Doc
 
 // evaluate compares the scans before and after a change. Applying a file can have several results, depending on
 // the tool that applies it. Besides the report, evaluate returns the objects of the most likely result.
-func (o *Options) evaluate(ctx context.Context, in *source.Inventory, c *change) (*merged, *audit.ImpactReport, error) {
+func (o *Options) evaluate(ctx context.Context, in *source.Inventory, c *change) (*merged, *scan.ImpactReport, error) {
 	likely, err := o.addChange(ctx, in, c)
 	if err != nil {
 		return nil, nil, err

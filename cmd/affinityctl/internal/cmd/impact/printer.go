@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/regression"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/regression"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -24,11 +24,11 @@ func (r Report) Text(width int) string {
 	}
 
 	harmed, unharmed := r.entries()
-	sections := append([]string{start}, r.findingSections(audit.SeverityProblem, "Problem", width)...)
+	sections := append([]string{start}, r.findingSections(scan.SeverityProblem, "Problem", width)...)
 	for _, same := range output.GroupBy(harmed, (*entry).groupKey) {
 		sections = append(sections, group(same).text(width))
 	}
-	sections = append(sections, r.findingSections(audit.SeverityWarning, "Warning", width)...)
+	sections = append(sections, r.findingSections(scan.SeverityWarning, "Warning", width)...)
 	if unharmed != nil {
 		text := describeUnharmed(unharmed)
 		if r.Verdict().Outcome != regression.Passes { // otherwise the headline says so
@@ -82,14 +82,14 @@ func (r Report) findingGroups(ifDifferent string) (groups []FindingGroup) {
 	for _, same := range output.GroupBy(r.Findings, regression.Finding.GroupKey) {
 		others := output.MapSlice(same[1:], func(f regression.Finding) string { return conclusion.Name(f.Object) })
 		g := FindingGroup{same[0], strings.TrimPrefix(output.ListLine(conclusion.SameHolds, others, maxNamed), conclusion.SameHolds)}
-		g.Fixes = mergeFixes(same, func(f regression.Finding) (audit.Correction, []fix.Fix) { return f.Correction, f.Fixes }, ifDifferent)
+		g.Fixes = mergeFixes(same, func(f regression.Finding) (scan.Correction, []fix.Fix) { return f.Correction, f.Fixes }, ifDifferent)
 		groups = append(groups, g)
 	}
 	return groups
 }
 
 // findingSections returns one section for each of the FindingGroups that have a severity.
-func (r Report) findingSections(severity audit.Severity, label string, width int) (sections []string) {
+func (r Report) findingSections(severity scan.Severity, label string, width int) (sections []string) {
 	for _, g := range r.findingGroups(seeYAML) {
 		if g.Severity != severity {
 			continue

@@ -11,13 +11,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // rejectUnreadableKinds records the rejection of each custom resource that names a class which the server could not
 // read. It returns the warnings for those that the mode admits. policies are the merged policies of the change.
-func rejectUnreadableKinds(ctx context.Context, in *source.Inventory, c *change, policies []audit.Change) (warnings []string) {
+func rejectUnreadableKinds(ctx context.Context, in *source.Inventory, c *change, policies []scan.Change) (warnings []string) {
 	predictor := &readableowner.Predictor{
 		Settings: in.Settings(),
 		Scope:    in.State().Options().Scope,
@@ -62,7 +62,7 @@ func rejectUnreadableKinds(ctx context.Context, in *source.Inventory, c *change,
 }
 
 // namespaceLabelsAfter returns the labels of a namespace after a change, or none if it does not exist.
-func namespaceLabelsAfter(ctx context.Context, in *source.Inventory, policies []audit.Change, name string) (map[string]string, error) {
+func namespaceLabelsAfter(ctx context.Context, in *source.Inventory, policies []scan.Change, name string) (map[string]string, error) {
 	for _, change := range slices.Backward(policies) {
 		if change.Kind == state.Namespace && change.Object.GetName() == name {
 			return change.Object.GetLabels(), nil

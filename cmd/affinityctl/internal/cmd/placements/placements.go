@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // This file runs "affinityctl placements", which reads the server's records of where Pods were
@@ -131,7 +131,7 @@ func (p *Report) readRecords(ctx context.Context, cluster *source.Cluster, serve
 // readFiles is readRecords for a snapshot.
 func (p *Report) readFiles(src *source.Source, server string, wanted func(*placement.Record) bool) (objects int, err error) {
 	err = src.EachDocument(func(d *manifest.Document) error {
-		if d.Object.GroupKind != audit.ConfigMap || d.Object.Namespace != server {
+		if d.Object.GroupKind != scan.ConfigMap || d.Object.Namespace != server {
 			return nil
 		}
 

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // This file handles a manifest of a workload that exists already. The preview places each new Pod, but does not
@@ -42,14 +42,14 @@ func (s *previewState) isStored(ctx context.Context, d *manifest.Document) bool 
 
 // scanStored returns the records of the existing workloads in the manifests, as they would be after applying those.
 // If the scan is skipped or fails, it adds a note to s.unlisted. A failure also marks the preview as incomplete.
-func (s *previewState) scanStored(ctx context.Context, src *source.Source, replicas *int, scheduler *placement.Scheduler) []*audit.WorkloadRecord {
+func (s *previewState) scanStored(ctx context.Context, src *source.Source, replicas *int, scheduler *placement.Scheduler) []*scan.WorkloadRecord {
 	var documents []manifest.Document
 	var namespaces []string
-	existing := map[audit.Object]bool{}
+	existing := map[scan.Object]bool{}
 	for _, d := range s.documents {
 		documents = append(documents, withReplicas(*d, replicas))
 		if s.isStored(ctx, d) {
-			existing[audit.ObjectOf(d)] = true
+			existing[scan.ObjectOf(d)] = true
 			namespaces = append(namespaces, d.Object.Namespace)
 		}
 	}
@@ -70,15 +70,15 @@ func (s *previewState) scanStored(ctx context.Context, src *source.Source, repli
 		return nil
 	}
 	s.afterChange = after
-	return slices.DeleteFunc(slices.Clone(after.Workloads), func(r *audit.WorkloadRecord) bool { return !existing[r.Object] })
+	return slices.DeleteFunc(slices.Clone(after.Workloads), func(r *scan.WorkloadRecord) bool { return !existing[r.Object] })
 }
 
 // scanChange scans the namespaces as they would be after applying the documents.
-func scanChange(ctx context.Context, src *source.Source, documents []manifest.Document, namespaces []string, scheduler *placement.Scheduler) (*audit.Scan, error) {
+func scanChange(ctx context.Context, src *source.Source, documents []manifest.Document, namespaces []string, scheduler *placement.Scheduler) (*scan.Scan, error) {
 	quiet := src.WithoutWarnings() // the first load has printed the warnings
 	options := impact.InventoryFor(documents)
 	options.Scheduler = scheduler
-	in, err := quiet.OpenInventory(ctx, options, audit.Options{Running: true})
+	in, err := quiet.OpenInventory(ctx, options, scan.Options{Running: true})
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +102,7 @@ func scanChange(ctx context.Context, src *source.Source, documents []manifest.Do
 // addConclusions adds the scan's conclusions to the report. If the worst verdict among the items of a
 // workload contradicts the scan, the scan takes precedence. For example, each new Pod may fit although the
 // rollout cannot finish.
-func (r *Report) addConclusions(records []*audit.WorkloadRecord, o *Options) {
+func (r *Report) addConclusions(records []*scan.WorkloadRecord, o *Options) {
 	for _, record := range records {
 		items := slices.DeleteFunc(slices.Clone(r.Items), func(i Item) bool { return i.workload != record.Object })
 		if len(items) == 0 { // the workload wants no Pods
@@ -129,7 +129,7 @@ func (r *Report) addConclusions(records []*audit.WorkloadRecord, o *Options) {
 // overrule replaces the verdict of a workload's items with that of the scan. For MayFit the items stay, because
 // their nodes help to explain the doubt. For any other verdict the nodes would mislead, so a single item with
 // the scan's advice replaces the items.
-func (r *Report) overrule(record *audit.WorkloadRecord, verdict placement.Verdict) {
+func (r *Report) overrule(record *scan.WorkloadRecord, verdict placement.Verdict) {
 	isOfWorkload := func(i Item) bool { return i.workload == record.Object }
 	if verdict == placement.MayFit {
 		for n := range r.Items {
@@ -154,13 +154,13 @@ func (r *Report) overrule(record *audit.WorkloadRecord, verdict placement.Verdic
 }
 
 // verdictsFor returns the verdicts that agree with the conclusion about a workload, the most fitting one first.
-func verdictsFor(record *audit.WorkloadRecord) []placement.Verdict {
+func verdictsFor(record *scan.WorkloadRecord) []placement.Verdict {
 	switch record.Conclusion.Result {
-	case audit.ResultDenied, audit.ResultPending:
+	case scan.ResultDenied, scan.ResultPending:
 		return []placement.Verdict{placement.Unsatisfiable, placement.NoCapacity}
-	case audit.ResultMayStayPending, audit.ResultPreempts:
+	case scan.ResultMayStayPending, scan.ResultPreempts:
 		return []placement.Verdict{placement.NoCapacity, placement.Unsatisfiable}
-	case audit.ResultUnknown, audit.ResultCapacity:
+	case scan.ResultUnknown, scan.ResultCapacity:
 		return []placement.Verdict{placement.MayFit, placement.NoCapacity, placement.Unsatisfiable}
 	}
 	return []placement.Verdict{placement.Fits}

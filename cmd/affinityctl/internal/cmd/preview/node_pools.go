@@ -8,7 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // This file asks a scan which NodePools may add a node. The scan also knows the volumes of a Pod, and whether Karpenter
@@ -17,45 +17,45 @@ import (
 // addNodePools sets the NodePools of the items. Call it after scanStored.
 func (s *previewState) addNodePools(ctx context.Context, src *source.Source, items []Item, fromManifests bool) (err error) {
 	// A manifest may cure a refusal. So the present scan describes only that of an existing Pod.
-	existingPods := sets.New[audit.Object]()
+	existingPods := sets.New[scan.Object]()
 	for _, d := range s.documents {
 		if d.Object.UID != "" && s.existing.podUIDs.Has(d.Object.UID) {
-			existingPods.Insert(audit.ObjectOf(d))
+			existingPods.Insert(scan.ObjectOf(d))
 		}
 	}
 
-	scanned := map[*Item]audit.Object{}
+	workloads := map[*Item]scan.Object{}
 	namespaces := sets.New[string]()
 	for i := range items {
 		item := &items[i]
 		switch {
 		case item.needsNode == nil:
 		case !fromManifests, existingPods.Has(item.workload), s.afterChange != nil:
-			scanned[item] = cmp.Or(item.workload, audit.Object(item.Object))
+			workloads[item] = cmp.Or(item.workload, scan.Object(item.Object))
 			namespaces.Insert(item.Object.Namespace)
 		default:
-			scanned[item] = audit.Object{}
+			workloads[item] = scan.Object{}
 		}
 	}
-	if len(scanned) == 0 || s.Held(state.NodePool) == 0 {
+	if len(workloads) == 0 || s.Held(state.NodePool) == 0 {
 		return nil
 	}
 
-	scan := s.afterChange
-	if scan == nil {
-		if scan, err = s.scanPresent(ctx, src, sets.List(namespaces)); err != nil {
+	scanned := s.afterChange
+	if scanned == nil {
+		if scanned, err = s.scanPresent(ctx, src, sets.List(namespaces)); err != nil {
 			return err
 		}
 	}
-	for item, object := range scanned {
-		item.NodePools = scan.NodePoolsFor(item.needsNode, object)
+	for item, object := range workloads {
+		item.NodePools = scanned.NodePoolsFor(item.needsNode, object)
 	}
 	return nil
 }
 
 // scanPresent scans the namespaces as they are now, with their Events.
-func (s *previewState) scanPresent(ctx context.Context, src *source.Source, namespaces []string) (*audit.Scan, error) {
-	in, err := src.WithoutWarnings().OpenInventory(ctx, source.InventoryOptions{}, audit.Options{Running: true})
+func (s *previewState) scanPresent(ctx context.Context, src *source.Source, namespaces []string) (*scan.Scan, error) {
+	in, err := src.WithoutWarnings().OpenInventory(ctx, source.InventoryOptions{}, scan.Options{Running: true})
 	if err != nil {
 		return nil, err
 	}

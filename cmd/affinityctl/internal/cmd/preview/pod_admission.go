@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/podadmission"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file applies Pod Security and the lookup of ServiceAccounts to the previewed Pods.
@@ -30,7 +30,7 @@ func (s *previewState) newAdmissionChecker(src *source.Source) *podadmission.Che
 		return checker
 	}
 
-	accounts := audit.FileObjects{}
+	accounts := scan.FileObjects{}
 	accounts[source.ServiceAccount] = s.model.Owners.Find(func(o *lineage.Object) bool { return o.GroupKind == source.ServiceAccount })
 	checker.Accounts, checker.ListPods = accounts, src.ListWorkloadsInFiles()
 	return checker

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // Text formats the answer, and then the Pods by their result. A single Pod, and every Pod with --explain, also gets
@@ -76,7 +76,7 @@ func (r *Report) printConclusions(p *summary.Printer) {
 
 	var points []conclusion.Point
 	for _, record := range r.Records {
-		if record.Conclusion.Result != audit.ResultRuns {
+		if record.Conclusion.Result != scan.ResultRuns {
 			points = append(points, conclusion.PointOf(record, record.Conclusion))
 		}
 	}
@@ -86,9 +86,9 @@ func (r *Report) printConclusions(p *summary.Printer) {
 // withoutExplained drops the Pods whose failure the conclusion about their workload explains, unless --explain is set.
 func (r *Report) withoutExplained(group []*Item) []*Item {
 	return slices.DeleteFunc(group, func(i *Item) bool {
-		explains := func(record *audit.WorkloadRecord) bool {
+		explains := func(record *scan.WorkloadRecord) bool {
 			result := record.Conclusion.Result
-			return record.Object == i.workload && (result == audit.ResultDenied || result == audit.ResultPending)
+			return record.Object == i.workload && (result == scan.ResultDenied || result == scan.ResultPending)
 		}
 		return i.severity() == summary.Blocking && len(i.Matrix) == 0 && slices.ContainsFunc(r.Records, explains)
 	})

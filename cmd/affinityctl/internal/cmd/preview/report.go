@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // This file defines the report of "affinityctl preview": the possible nodes of each Pod or Kairon
@@ -18,8 +18,8 @@ import (
 // Report is the result of a preview, with one item per Pod or Machine.
 type Report struct {
 	// Conclusions says of each existing workload in the manifests whether it is all right once they are applied.
-	Conclusions []conclusion.Workload   `json:"conclusions,omitempty"`
-	Records     []*audit.WorkloadRecord `json:"-"` // of the Conclusions
+	Conclusions []conclusion.Workload  `json:"conclusions,omitempty"`
+	Records     []*scan.WorkloadRecord `json:"-"` // of the Conclusions
 
 	Items []Item   `json:"items"`
 	Notes []string `json:"notes,omitempty"` // missing input and skipped objects
@@ -63,12 +63,12 @@ type Item struct {
 	Reasons           []string          `json:"reasons"`
 	Matrix            []Row             `json:"matrix,omitempty"` // with --explain
 	// Advice is set for a Pod without a candidate. It has fixes if the affinity webhook denies the Pod.
-	audit.Advice
+	scan.Advice
 
 	// IsWorkload is true if the item stands for all Pods of a workload, and only repeats its conclusion.
 	IsWorkload bool `json:"-"`
 
-	workload   audit.Object       // the object in the manifests that the Pod comes from
+	workload   scan.Object        // the object in the manifests that the Pod comes from
 	needsNode  *corev1.Pod        // the Pod, if it fits nowhere and a new node could help
 	total      int                // number of nodes considered
 	unknown    []string           // lines of text output that say what was not evaluated or not read

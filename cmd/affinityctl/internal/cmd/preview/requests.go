@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // This file turns the manifests, or the named workload, into placement requests.
@@ -49,7 +49,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 		return nil, fmt.Errorf("--replicas requires -f or a workload: %s is neither", o.Object)
 	}
 	s.documents = documents
-	s.workloadOf = map[*placement.Request]audit.Object{}
+	s.workloadOf = map[*placement.Request]scan.Object{}
 
 	checker := s.newAdmissionChecker(src)
 	autoscalers, err := readAutoscalers(documents)
@@ -95,7 +95,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 		}
 		for _, request := range overrides.apply(d.Object.Kind, d.Object.Name, found) {
 			all = append(all, request)
-			s.workloadOf[request] = audit.ObjectOf(d)
+			s.workloadOf[request] = scan.ObjectOf(d)
 		}
 		if s.isSnapshot() {
 			s.coverage.AddWorkload(d.Object.GroupKind, d.Object.Namespace, d.JSON)
@@ -106,7 +106,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 	case anyPodSpec:
 		return s.dropSkippedDaemonPods(all), overrides.checkAllUsed()
 	case len(s.unevaluated) > 0:
-		return nil, fmt.Errorf("nothing to preview: the Pod specs of %s are unknown; preview a Pod or a built-in workload instead", output.Some(s.unevaluated, audit.Shown))
+		return nil, fmt.Errorf("nothing to preview: the Pod specs of %s are unknown; preview a Pod or a built-in workload instead", output.Some(s.unevaluated, scan.Shown))
 	}
 	return nil, errors.New("nothing to preview: the files contain no Pod, workload or Machine")
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // Text formats the releases and workloads as a table.
@@ -35,7 +35,7 @@ func (r *Report) Listing() output.Listing {
 	// A HelmRelease gets one row for all its workloads, unless the user asked for workloads by name. Otherwise
 	// each workload gets a row, and its parts (its Pods and Pod templates) are printed below that row.
 	groups := r.workloadsByGroup()
-	parts := map[audit.Object][]string{}
+	parts := map[scan.Object][]string{}
 	for i := range r.Releases {
 		one := &r.Releases[i]
 		isHelmRelease := one.Name != "" // an entry without a name holds what belongs to no release
@@ -68,7 +68,7 @@ func (r *Report) Listing() output.Listing {
 
 // headline answers whether the listed workloads and releases are all right.
 func (r *Report) headline() string {
-	all := output.MapSlice(r.Workloads, func(w Workload) audit.Conclusion { return w.Conclusion })
+	all := output.MapSlice(r.Workloads, func(w Workload) scan.Conclusion { return w.Conclusion })
 	hasFindings := func(one Release) bool {
 		classNotReceived := one.Underived != ""
 		return classNotReceived || len(one.ownFindings()) > 0
@@ -101,7 +101,7 @@ func (w *Workload) pointRows(prefix string, shared sharedCauses) (rows []output.
 }
 
 // causeRow returns the lines for one cause. A long one starts below its heading.
-func causeRow(heading string, advice audit.Advice) output.Row {
+func causeRow(heading string, advice scan.Advice) output.Row {
 	note := heading + ": " + advice.Problem
 	if len("  "+note) > output.MaxLine {
 		return output.Row{Note: heading + ":", Lines: []string{"  " + advice.Problem}, Fixes: advice.Fixes}
@@ -172,7 +172,7 @@ func (r *Release) row(workloads []Workload, shared sharedCauses) output.Row {
 			r.Namespace,
 			r.Name,
 			cmp.Or(r.Application, "-"),
-			classCell(r.Class, audit.PreferredDefaultOf(r.standings)),
+			classCell(r.Class, scan.PreferredDefaultOf(r.standings)),
 			cmp.Or(conclusion.Verdict(r.Verdict), "-"),
 			strconv.Itoa(r.Pods),
 			output.JoinOrDash(states),
@@ -188,7 +188,7 @@ func (r *Release) row(workloads []Workload, shared sharedCauses) output.Row {
 }
 
 // classCell returns the required classes, or else the preferred default, which may be nil.
-func classCell(required string, preferred *audit.PreferredDefault) string {
+func classCell(required string, preferred *scan.PreferredDefault) string {
 	if required == "" && preferred != nil {
 		return preferred.Class + " (preferred)"
 	}
@@ -200,7 +200,7 @@ func (r *Release) countLines() (lines []string) {
 	if r.Outside > 0 {
 		lines = append(lines, "on a node outside the class: "+output.Plural(r.Outside, "Pod"))
 	}
-	if preferred := audit.PreferredDefaultOf(r.standings); preferred != nil && preferred.Outside+preferred.Unknown > 0 {
+	if preferred := scan.PreferredDefaultOf(r.standings); preferred != nil && preferred.Outside+preferred.Unknown > 0 {
 		lines = append(lines, fmt.Sprintf("prefers the default class %s: %s", preferred.Class, preferred))
 	}
 	if r.Spared > 0 {

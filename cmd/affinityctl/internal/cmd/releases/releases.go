@@ -11,8 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file runs "affinityctl workloads".
@@ -50,21 +50,21 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	loaded, scan := shared.Inventory, shared.Scan
+	loaded, scanned := shared.Inventory, shared.Scan
 	helmReleases := loaded.Releases()
 	if coversMore := loaded.Selected() != namespace; coversMore {
-		scan = scanOfNamespace(scan, namespace)
+		scanned = scanOfNamespace(scanned, namespace)
 		helmReleases = loaded.State().Releases().Releases([]string{namespace})
 	}
 
-	all := newReport(loaded.Scanner, helmReleases, scan)
+	all := newReport(loaded.Scanner, helmReleases, scanned)
 	all.Namespace = namespace
-	all.incomplete = isIncomplete(scan, loaded.PodsUnread())
+	all.incomplete = isIncomplete(scanned, loaded.PodsUnread())
 	if name == "" {
 		return all.Filter(o.Filter)
 	}
 
-	trace := func(s *audit.Standing) *lineagecmd.Report {
+	trace := func(s *scan.Standing) *lineagecmd.Report {
 		return lineagecmd.NewReport(loaded.Lineage(ctx, loaded.Evaluator, s))
 	}
 	if namesWorkload(o.Name) {
@@ -83,11 +83,11 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 }
 
 // scanOfNamespace returns the part of a scan that newReport needs for one namespace.
-func scanOfNamespace(all *audit.Scan, namespace string) *audit.Scan {
-	return &audit.Scan{
-		Workloads: slices.DeleteFunc(slices.Clone(all.Workloads), func(w *audit.WorkloadRecord) bool { return w.Object.Namespace != namespace }),
-		Standings: slices.DeleteFunc(slices.Clone(all.Standings), func(s *audit.Standing) bool { return s.Object.Namespace != namespace }),
-		Problems:  slices.DeleteFunc(slices.Clone(all.Problems), func(p audit.Problem) bool { return p.Objects[0].Namespace != namespace }),
+func scanOfNamespace(all *scan.Scan, namespace string) *scan.Scan {
+	return &scan.Scan{
+		Workloads: slices.DeleteFunc(slices.Clone(all.Workloads), func(w *scan.WorkloadRecord) bool { return w.Object.Namespace != namespace }),
+		Standings: slices.DeleteFunc(slices.Clone(all.Standings), func(s *scan.Standing) bool { return s.Object.Namespace != namespace }),
+		Problems:  slices.DeleteFunc(slices.Clone(all.Problems), func(p scan.Problem) bool { return p.Objects[0].Namespace != namespace }),
 		Unread:    all.Unread,
 	}
 }

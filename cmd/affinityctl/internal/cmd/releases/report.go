@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -51,9 +51,9 @@ type Release struct {
 	// OtherClasses lists the classes that its Pods and templates get from annotations or a default.
 	OtherClasses []OtherClass `json:"otherClasses,omitempty"`
 	// Problems lists the faults that the verdicts do not show.
-	Problems []audit.Problem `json:"problems,omitempty"`
+	Problems []scan.Problem `json:"problems,omitempty"`
 
-	standings []*audit.Standing
+	standings []*scan.Standing
 }
 
 // OtherClass describes the Pods that get a class from somewhere other than their release.
@@ -65,7 +65,7 @@ type OtherClass struct {
 
 // Part is a Pod or a Pod template of a release.
 type Part struct {
-	Object  audit.Object       `json:"object"`
+	Object  scan.Object        `json:"object"`
 	Path    string             `json:"path,omitempty"` // path of the Pod template; empty for a Pod
 	Node    string             `json:"node,omitempty"`
 	Class   string             `json:"class"`
@@ -76,11 +76,11 @@ type Part struct {
 	Lineage *lineagecmd.Report `json:"lineage,omitempty"` // set only if a release or workload is named
 
 	// Workload is the workload that it belongs to.
-	Workload audit.Object `json:"workload,omitzero"`
+	Workload scan.Object `json:"workload,omitzero"`
 	// ClassSource says where the classes come from that are not the release's own.
 	ClassSource string `json:"classSource,omitempty"`
 	// PreferredDefault is the default class that it only prefers, for the web UI.
-	PreferredDefault *audit.PreferredDefault `json:"-"`
+	PreferredDefault *scan.PreferredDefault `json:"-"`
 	// HasNode is true if its Node was read, for the web UI.
 	HasNode bool `json:"-"`
 	// Injected is true if injection adds the class to a new Pod.
@@ -90,7 +90,7 @@ type Part struct {
 }
 
 // newReport groups the evaluated Pods and templates by release.
-func newReport(scanner *audit.Scanner, helmReleases []*lineage.Object, scan *audit.Scan) *Report {
+func newReport(scanner *scan.Scanner, helmReleases []*lineage.Object, scanned *scan.Scan) *Report {
 	byKey := map[groupKey]*Release{}
 	ensureRelease := func(key groupKey) *Release {
 		if byKey[key] == nil {
@@ -102,20 +102,20 @@ func newReport(scanner *audit.Scanner, helmReleases []*lineage.Object, scan *aud
 	for _, release := range helmReleases {
 		ensureRelease(groupKey{release.Namespace, release.Name}).describe(scanner.State(), release)
 	}
-	for _, standing := range scan.Standings {
+	for _, standing := range scanned.Standings {
 		key := groupKey{namespace: standing.Object.Namespace}
 		if standing.Release != nil {
 			key = groupKey{standing.Release.Namespace, standing.Release.Name}
 		}
 		ensureRelease(key).add(standing)
 	}
-	for _, problem := range scan.Problems {
+	for _, problem := range scanned.Problems {
 		release := ensureRelease(groupOf(problem.Release(), problem.Objects[0].Namespace))
 		release.Problems = append(release.Problems, problem)
 	}
 
 	r := &Report{Releases: []Release{}}
-	for _, err := range scan.Unread {
+	for _, err := range scanned.Unread {
 		r.Notes = append(r.Notes, err.Error())
 	}
 
@@ -126,7 +126,7 @@ func newReport(scanner *audit.Scanner, helmReleases []*lineage.Object, scan *aud
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
 
-	for _, record := range scan.Workloads {
+	for _, record := range scanned.Workloads {
 		if len(record.Standings) > 0 {
 			r.Workloads = append(r.Workloads, newWorkload(record, scanner.PodsUnread()))
 		}
@@ -162,7 +162,7 @@ func (r *Report) workloadsByGroup() map[groupKey][]Workload {
 // ObjectFinding is a Finding about a workload or a release.
 type ObjectFinding struct {
 	Finding
-	Object audit.Object
+	Object scan.Object
 }
 
 // Findings returns the findings about the release itself, and then those of the given workloads that
@@ -170,7 +170,7 @@ type ObjectFinding struct {
 func (r *Release) Findings(workloads []Workload) (found []ObjectFinding) {
 	releaseReasons := map[review.Reason]bool{}
 	for _, p := range r.Problems {
-		isAboutRelease := p.Workload == audit.Object{}
+		isAboutRelease := p.Workload == scan.Object{}
 		if isAboutRelease {
 			found = append(found, ObjectFinding{Finding{p.Reason, p.Severity, p.Advice}, p.Objects[0]})
 			releaseReasons[p.Reason] = true
@@ -199,7 +199,7 @@ func (r *Release) describe(s *state.State, release *lineage.Object) {
 		r.Application = kind + " " + name
 	}
 	if policy.Underived(release) { // it names a class, but has not received it
-		whyNotReceived, _ := audit.Underived(s, release)
+		whyNotReceived, _ := scan.Underived(s, release)
 		r.Underived = whyNotReceived
 	}
 }
@@ -213,16 +213,16 @@ func worse(a, b review.Kind) review.Kind {
 }
 
 // isSpared reports whether a Pod or template is admitted without a warning despite a violation.
-func isSpared(s *audit.Standing) bool {
+func isSpared(s *scan.Standing) bool {
 	hasViolation := s.Message != "" || s.Reason == review.Exempt
 	return s.Verdict == review.Allowed && hasViolation
 }
 
 // isPodStanding reports whether s is the result for a Pod. Only a Pod template has a path.
-func isPodStanding(s *audit.Standing) bool { return s.Path == "" }
+func isPodStanding(s *scan.Standing) bool { return s.Path == "" }
 
 // add counts a Pod or template in the release.
-func (r *Release) add(s *audit.Standing) {
+func (r *Release) add(s *scan.Standing) {
 	isPod := isPodStanding(s)
 	if isPod {
 		r.Pods++
@@ -260,16 +260,16 @@ func (r *Release) add(s *audit.Standing) {
 
 // isIncomplete reports whether the Pods, another input or a verdict is missing. It does not count the other resources
 // that the user may not read, because the users of one namespace can never read them all. The notes name those.
-func isIncomplete(scan *audit.Scan, podsUnread bool) bool {
+func isIncomplete(scanned *scan.Scan, podsUnread bool) bool {
 	isFailure := func(err error) bool { return !apierrors.IsForbidden(err) }
-	isUnknown := func(s *audit.Standing) bool {
+	isUnknown := func(s *scan.Standing) bool {
 		_, verdict := s.Review()
 		return s.Verdict == review.Unknown && isFailure(verdict.Facts.Err)
 	}
-	return podsUnread || slices.ContainsFunc(scan.Unread, isFailure) || slices.ContainsFunc(scan.Standings, isUnknown)
+	return podsUnread || slices.ContainsFunc(scanned.Unread, isFailure) || slices.ContainsFunc(scanned.Standings, isUnknown)
 }
 
-func newPart(s *audit.Standing) Part {
+func newPart(s *scan.Standing) Part {
 	return Part{
 		Object:      s.Object,
 		Path:        s.Path,
@@ -284,7 +284,7 @@ func newPart(s *audit.Standing) Part {
 		Injected:    s.Injected,
 		Outdated:    s.Outdated,
 
-		PreferredDefault: audit.PreferredDefaultOf([]*audit.Standing{s}),
+		PreferredDefault: scan.PreferredDefaultOf([]*scan.Standing{s}),
 		HasNode:          s.HasNode(),
 	}
 }

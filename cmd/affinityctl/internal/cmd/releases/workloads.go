@@ -8,8 +8,8 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -18,8 +18,8 @@ import (
 
 // Workload summarizes a top-level owner below its HelmRelease, if any, or a Pod that has no owner.
 type Workload struct {
-	Object  audit.Object `json:"object"`
-	Release string       `json:"release,omitempty"` // namespace/name of its HelmRelease
+	Object  scan.Object `json:"object"`
+	Release string      `json:"release,omitempty"` // namespace/name of its HelmRelease
 	// DeployedBy is the Helm release, Argo CD application or Flux Kustomization that its metadata names, if it has no
 	// HelmRelease. Anyone who may edit the workload can set that, so it affects no verdict.
 	DeployedBy *lineage.Deployer `json:"deployedBy,omitempty"`
@@ -28,7 +28,7 @@ type Workload struct {
 	// ClassSource says where the classes come from that are not the release's own.
 	ClassSource string `json:"classSource,omitempty"`
 	// PreferredDefault is the default class that its Pods only prefer, if any.
-	PreferredDefault *audit.PreferredDefault `json:"preferredDefault,omitempty"`
+	PreferredDefault *scan.PreferredDefault `json:"preferredDefault,omitempty"`
 
 	State   State `json:"state"`
 	Pods    int   `json:"pods"`    // unfinished Pods
@@ -42,15 +42,15 @@ type Workload struct {
 	// Spared is true if a violation is admitted because of audit mode, an exemption or scheduling gates.
 	Spared bool `json:"spared,omitempty"`
 	// Conclusion reports whether the workload is all right.
-	Conclusion audit.Conclusion `json:"conclusion"`
+	Conclusion scan.Conclusion `json:"conclusion"`
 	// Outcome is runs, unknown, pending or denied: what would happen if its Pods were created again.
-	Outcome  audit.Outcome `json:"outcome"`
-	Findings []Finding     `json:"findings,omitempty"` // the most important one first
+	Outcome  scan.Outcome `json:"outcome"`
+	Findings []Finding    `json:"findings,omitempty"` // the most important one first
 	// Points has the Conclusion and then the other Findings, if they need a line.
-	Points []audit.Conclusion `json:"-"`
+	Points []scan.Conclusion `json:"-"`
 
-	record    *audit.WorkloadRecord
-	standings []*audit.Standing
+	record    *scan.WorkloadRecord
+	standings []*scan.Standing
 }
 
 // State is the present state of a workload's Pods: Blocked, Pending, Gated, MissingPods, Scheduled,
@@ -70,13 +70,13 @@ const (
 
 // Finding is one cause with its fixes.
 type Finding struct {
-	Reason   review.Reason  `json:"reason"`
-	Severity audit.Severity `json:"severity"`
-	audit.Advice
+	Reason   review.Reason `json:"reason"`
+	Severity scan.Severity `json:"severity"`
+	scan.Advice
 }
 
 // VerdictOf returns the worst verdict on the Pods and Pod templates of a workload.
-func VerdictOf(record *audit.WorkloadRecord) (verdict review.Kind) {
+func VerdictOf(record *scan.WorkloadRecord) (verdict review.Kind) {
 	for _, s := range record.Standings {
 		verdict = worse(verdict, s.Verdict)
 	}
@@ -84,18 +84,18 @@ func VerdictOf(record *audit.WorkloadRecord) (verdict review.Kind) {
 }
 
 // HasPendingPods reports whether Pods of a workload find no node, or cannot start on theirs.
-func HasPendingPods(record *audit.WorkloadRecord) bool {
+func HasPendingPods(record *scan.WorkloadRecord) bool {
 	return record.Observed.Pending > 0 || record.Conclusion.Observed
 }
 
 // CountsAsPending reports whether a summary counts a workload as pending, and not under its verdict.
-func CountsAsPending(record *audit.WorkloadRecord) bool {
+func CountsAsPending(record *scan.WorkloadRecord) bool {
 	return VerdictOf(record) != review.Denied && HasPendingPods(record)
 }
 
 // CountsAsOutside reports whether a summary counts a Pod as outside its class. It leaves out the Pods that are exempt,
 // and those of ungoverned namespaces, which have no reason.
-func CountsAsOutside(s *audit.Standing) bool {
+func CountsAsOutside(s *scan.Standing) bool {
 	return s.Outside && s.Reason != "" && s.Reason != review.Exempt
 }
 
@@ -113,7 +113,7 @@ func (w *Workload) CountOutside() (count int) {
 }
 
 // newWorkload summarizes a record. podsUnread is true if the Pods could not be read.
-func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
+func newWorkload(record *scan.WorkloadRecord, podsUnread bool) Workload {
 	w := Workload{
 		Object:        record.Object,
 		Classes:       record.Classes,
@@ -152,19 +152,19 @@ func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
 			w.Outside++
 		}
 	}
-	w.PreferredDefault = audit.PreferredDefaultOf(record.Standings)
+	w.PreferredDefault = scan.PreferredDefaultOf(record.Standings)
 	w.State = stateOf(record, w.Pending, podsUnread)
 	return w
 }
 
 // stateOf returns the state of a workload. withoutNode counts its Pods without a node, gated or not.
 // If several states apply, the first case below wins.
-func stateOf(record *audit.WorkloadRecord, withoutNode int, podsUnread bool) State {
+func stateOf(record *scan.WorkloadRecord, withoutNode int, podsUnread bool) State {
 	seen := record.Observed
 	waitsForAdmission := seen.Missing+seen.Gated > 0 // to create a Pod, or to remove its gates
 	hasUngatedWithoutNode := withoutNode > seen.Gated
 	switch {
-	case record.Conclusion.Result == audit.ResultDenied && waitsForAdmission:
+	case record.Conclusion.Result == scan.ResultDenied && waitsForAdmission:
 		return Blocked
 	case hasUngatedWithoutNode:
 		return Pending
@@ -199,17 +199,17 @@ func (w *Workload) PodsOn(node string) (pods []Part) {
 
 // HasPart reports whether match accepts the name of one of the workload's Pods or templates.
 func (w *Workload) HasPart(match func(name string) bool) bool {
-	return slices.ContainsFunc(w.standings, func(s *audit.Standing) bool { return match(s.Object.Name) })
+	return slices.ContainsFunc(w.standings, func(s *scan.Standing) bool { return match(s.Object.Name) })
 }
 
 // includes reports whether ref names the workload, or one of its Pods or templates.
 func (w *Workload) includes(ref source.ObjectRef) bool {
-	matches := func(o audit.Object) bool {
+	matches := func(o scan.Object) bool {
 		return ref.Matches(&lineage.Object{GroupKind: groupKindOf(o), Name: o.Name})
 	}
-	return matches(w.Object) || slices.ContainsFunc(w.standings, func(s *audit.Standing) bool { return matches(s.Object) })
+	return matches(w.Object) || slices.ContainsFunc(w.standings, func(s *scan.Standing) bool { return matches(s.Object) })
 }
 
-func groupKindOf(o audit.Object) schema.GroupKind {
+func groupKindOf(o scan.Object) schema.GroupKind {
 	return schema.FromAPIVersionAndKind(o.APIVersion, o.Kind).GroupKind()
 }

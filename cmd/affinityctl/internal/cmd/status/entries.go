@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -27,13 +27,13 @@ type Entry struct {
 	check string
 	// also has the reasons of the other findings about the objects, and alsoOf is the first object that has one.
 	also   []string
-	alsoOf audit.Object
+	alsoOf scan.Object
 }
 
 // Entries returns what needs attention, the most urgent first. It leaves out the objects whose worst finding is omitted,
 // unless that function is nil.
 func (r *Report) Entries(omitted func(Finding) bool) []Entry {
-	records := map[audit.Object]*audit.WorkloadRecord{}
+	records := map[scan.Object]*scan.WorkloadRecord{}
 	for _, record := range r.Records {
 		records[record.Object] = record
 	}
@@ -60,9 +60,9 @@ func (r *Report) Entries(omitted func(Finding) bool) []Entry {
 
 // findingsByWorkload groups the findings about the same workload. Any other finding is its own group.
 func (c *Check) findingsByWorkload() (groups [][]Finding) {
-	index := map[audit.Object]int{}
+	index := map[scan.Object]int{}
 	for _, f := range c.Findings {
-		isAboutWorkload := f.Workload != audit.Object{}
+		isAboutWorkload := f.Workload != scan.Object{}
 		if at, known := index[f.Workload]; known && isAboutWorkload {
 			groups[at] = append(groups[at], f)
 			continue
@@ -75,19 +75,19 @@ func (c *Check) findingsByWorkload() (groups [][]Finding) {
 
 // newEntry returns the entry for one object: the scan's conclusion if it has one, or else its worst finding. record is
 // nil unless the object is a scanned workload.
-func newEntry(c *Check, worstFirst []Finding, record *audit.WorkloadRecord) Entry {
+func newEntry(c *Check, worstFirst []Finding, record *scan.WorkloadRecord) Entry {
 	f := worstFirst[0]
 	e := Entry{Finding: f, check: c.Name, alsoOf: f.Workload, IsStopped: isStopped(record) || slices.ContainsFunc(worstFirst, isRecentDenial)}
 
-	if record != nil && c.Name == workloadsCheck && record.Conclusion.Result != audit.ResultRuns {
+	if record != nil && c.Name == workloadsCheck && record.Conclusion.Result != scan.ResultRuns {
 		e.IsConclusion = true
 		e.Group = conclusion.Group{conclusion.PointOf(record, record.Conclusion)}
-		e.also = output.MapSlice(conclusion.Points(record)[1:], func(c audit.Conclusion) string { return string(c.Reason) })
+		e.also = output.MapSlice(conclusion.Points(record)[1:], func(c scan.Conclusion) string { return string(c.Reason) })
 		return e
 	}
 
 	point := conclusion.Point{Object: f.Workload}
-	point.Advice = audit.Advice{Problem: cmp.Or(f.Problem, f.Message), Fixes: f.Fixes}
+	point.Advice = scan.Advice{Problem: cmp.Or(f.Problem, f.Message), Fixes: f.Fixes}
 	if f.Object != nil {
 		point.Object = cmp.Or(f.Workload, *f.Object)
 	}
@@ -102,11 +102,11 @@ func newEntry(c *Check, worstFirst []Finding, record *audit.WorkloadRecord) Entr
 }
 
 // isStopped reports whether the Pods of a workload, which may be nil, are Pending or denied now.
-func isStopped(w *audit.WorkloadRecord) bool {
+func isStopped(w *scan.WorkloadRecord) bool {
 	if w == nil {
 		return false
 	}
-	isDenied := w.Conclusion.Result == audit.ResultDenied && conclusion.Fails(w.Conclusion)
+	isDenied := w.Conclusion.Result == scan.ResultDenied && conclusion.Fails(w.Conclusion)
 	return isDenied || releases.HasPendingPods(w)
 }
 
@@ -139,10 +139,10 @@ func mergeEntries(same []Entry) Entry {
 }
 
 // classFaults has, for each finding about a class, the cause that it becomes for the Pods of that class.
-var classFaults = map[string]audit.CauseKind{
-	policycheck.ReasonNoNodes:           audit.CauseNoNode,
-	policycheck.ReasonNoReadyNodes:      audit.CauseCordon,
-	policycheck.ReasonNodesNotTolerated: audit.CauseTaint,
+var classFaults = map[string]scan.CauseKind{
+	policycheck.ReasonNoNodes:           scan.CauseNoNode,
+	policycheck.ReasonNoReadyNodes:      scan.CauseCordon,
+	policycheck.ReasonNodesNotTolerated: scan.CauseTaint,
 }
 
 // isCoveredBy reports whether e is about a fault of a class, and an entry about workloads explains and fixes that fault.

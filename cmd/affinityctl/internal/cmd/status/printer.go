@@ -8,7 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
 // These limits keep the text on about one screen. JSON and YAML are complete.
@@ -157,7 +157,7 @@ func (r *Report) Headline() string {
 		}
 	}
 
-	workloads := output.MapSlice(r.Conclusions, func(w conclusion.Workload) audit.Conclusion { return w.Conclusion })
+	workloads := output.MapSlice(r.Conclusions, func(w conclusion.Workload) scan.Conclusion { return w.Conclusion })
 	counts, otherWorkloads := conclusion.CountWorst(workloads)
 	if counts != "" {
 		parts = append(parts, counts)

@@ -6,17 +6,17 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // addReleasesWithoutClass warns about the releases that have workloads but no class, although their Tenant has a
 // default. A release takes that default only when it is created.
-func addReleasesWithoutClass(c *Check, policies *policy.Snapshot, scan *audit.Scan) {
-	listed := map[audit.Object]bool{}
-	for _, workload := range scan.Workloads {
+func addReleasesWithoutClass(c *Check, policies *policy.Snapshot, scanned *scan.Scan) {
+	listed := map[scan.Object]bool{}
+	for _, workload := range scanned.Workloads {
 		release := workload.Release
 		if release == nil {
 			continue
@@ -33,7 +33,7 @@ func addReleasesWithoutClass(c *Check, policies *policy.Snapshot, scan *audit.Sc
 		derived := policy.OfRelease(release)
 		hasClass := derived.Class != "" || derived.Awaited() || namesOwnClass(workload)
 
-		object := audit.Object{APIVersion: state.HelmRelease.Group + "/v2", Kind: release.Kind, Namespace: release.Namespace, Name: release.Name}
+		object := scan.Object{APIVersion: state.HelmRelease.Group + "/v2", Kind: release.Kind, Namespace: release.Namespace, Name: release.Name}
 		if !hasTenantDefault || hasClass || listed[object] {
 			continue
 		}
@@ -43,7 +43,7 @@ func addReleasesWithoutClass(c *Check, policies *policy.Snapshot, scan *audit.Sc
 		if namespace.Inject {
 			effect = "its new Pods only prefer"
 		}
-		f := advisedFinding(Warning, "ReleaseWithoutClass", conclusion.Name(object)+" ", audit.Advice{
+		f := advisedFinding(Warning, "ReleaseWithoutClass", conclusion.Name(object)+" ", scan.Advice{
 			Problem: fmt.Sprintf("has no class; %s its Tenant's default class %s", effect, tenancy.Default),
 			Fixes:   []review.Fix{nameClassFix(release)},
 		})
@@ -53,7 +53,7 @@ func addReleasesWithoutClass(c *Check, policies *policy.Snapshot, scan *audit.Sc
 }
 
 // namesOwnClass reports whether a workload or its Pods have a class annotation.
-func namesOwnClass(workload *audit.WorkloadRecord) bool {
+func namesOwnClass(workload *scan.WorkloadRecord) bool {
 	if workload.Owner != nil && workload.Owner.Annotations[policy.ClassAnnotation] != "" {
 		return true
 	}

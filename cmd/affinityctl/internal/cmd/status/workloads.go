@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -22,26 +22,26 @@ import (
 // It also has a WorkloadRecord for each workload, with its findings and one conclusion.
 
 // isTemplateStanding reports whether s is the result for a Pod template, and not for a Pod.
-func isTemplateStanding(s *audit.Standing) bool { return s.Path != "" }
+func isTemplateStanding(s *scan.Standing) bool { return s.Path != "" }
 
 // results has the Result for each severity of the scan.
-var results = map[audit.Severity]Result{audit.SeverityNote: Note, audit.SeverityWarning: Warning, audit.SeverityProblem: Problem}
+var results = map[scan.Severity]Result{scan.SeverityNote: Note, scan.SeverityWarning: Warning, scan.SeverityProblem: Problem}
 
 // checkWorkloads returns the check on the scanned workloads. It also fills the report's Records,
 // Conclusions, Pods, WorkloadsByVerdict and Blocked.
-func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool) Check {
-	r.Records = scan.Workloads
-	r.Conclusions = conclusion.List(scan.Workloads)
-	r.countVerdicts(scan)
+func (r *Report) checkWorkloads(scanned *scan.Scan, podsUnread bool) Check {
+	r.Records = scanned.Workloads
+	r.Conclusions = conclusion.List(scanned.Workloads)
+	r.countVerdicts(scanned)
 
 	workloads := Check{Name: workloadsCheck, Result: OK}
-	if conclusion.Fails(conclusion.Of(scan.Workloads)...) {
+	if conclusion.Fails(conclusion.Of(scanned.Workloads)...) {
 		workloads.Result = Problem
 	}
-	r.addBlocked(&workloads, scan)
-	addProblems(&workloads, slices.Concat(scan.Problems, scan.Notes))
-	addOtherConclusions(&workloads, scan)
-	r.addUnread(&workloads, scan)
+	r.addBlocked(&workloads, scanned)
+	addProblems(&workloads, slices.Concat(scanned.Problems, scanned.Notes))
+	addOtherConclusions(&workloads, scanned)
+	r.addUnread(&workloads, scanned)
 
 	// The creator of a Pod without an owner has seen its denial, and nothing shows that the Pod is still wanted.
 	r.hasRecentDenials = slices.ContainsFunc(workloads.Findings, func(f Finding) bool { return isRecentDenial(f) && f.Object.Kind != "Pod" })
@@ -59,11 +59,11 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool) Check {
 	return workloads
 }
 
-func isRecentDenial(f Finding) bool { return f.Reason == string(audit.PodsDenied) }
+func isRecentDenial(f Finding) bool { return f.Reason == string(scan.PodsDenied) }
 
 // countVerdicts fills r.Pods and r.WorkloadsByVerdict.
-func (r *Report) countVerdicts(scan *audit.Scan) {
-	for _, s := range scan.Standings {
+func (r *Report) countVerdicts(scanned *scan.Scan) {
+	for _, s := range scanned.Standings {
 		isPod := !isTemplateStanding(s) && s.Object.Kind == state.Pod.Kind
 		if isPod {
 			r.Pods.Total++
@@ -76,7 +76,7 @@ func (r *Report) countVerdicts(scan *audit.Scan) {
 	}
 
 	r.WorkloadsByVerdict = map[review.Kind]int{}
-	for _, record := range scan.Workloads {
+	for _, record := range scanned.Workloads {
 		switch {
 		case len(record.Standings) == 0: // "affinityctl workloads" does not list it
 		case releases.CountsAsPending(record):
@@ -89,7 +89,7 @@ func (r *Report) countVerdicts(scan *audit.Scan) {
 
 // newBlocked describes the workload that a verdict blocks. If the verdict is on a Pod,
 // the entry names the Pod's workload and takes the number of missing Pods from it.
-func newBlocked(s *audit.Standing) Blocked {
+func newBlocked(s *scan.Standing) Blocked {
 	b := Blocked{Object: s.Object, Class: s.Class, Missing: s.Missing, Reason: s.Reason, Message: s.Message, Advice: s.Advice()}
 	if !isTemplateStanding(s) { // the template passes, but its Pods do not
 		b.Object = s.Workload.Object
@@ -105,11 +105,11 @@ func newBlocked(s *audit.Standing) Blocked {
 }
 
 // addBlocked lists the workloads for which a verdict is a problem, and adds a finding for each.
-func (r *Report) addBlocked(c *Check, scan *audit.Scan) {
-	for _, record := range scan.Workloads {
+func (r *Report) addBlocked(c *Check, scanned *scan.Scan) {
+	for _, record := range scanned.Workloads {
 		for _, f := range record.Findings {
 			isAboutVerdict := f.Standing != nil
-			if !isAboutVerdict || f.Severity != audit.SeverityProblem {
+			if !isAboutVerdict || f.Severity != scan.SeverityProblem {
 				continue
 			}
 
@@ -133,23 +133,23 @@ func (r *Report) addBlocked(c *Check, scan *audit.Scan) {
 //
 //   - verdicts that block no Pod now;
 //   - Pods that find no node, for a reason that may not be the policy.
-func addOtherConclusions(c *Check, scan *audit.Scan) {
-	for _, record := range scan.Workloads {
+func addOtherConclusions(c *Check, scanned *scan.Scan) {
+	for _, record := range scanned.Workloads {
 		for _, f := range record.Findings {
 			isAboutVerdict := f.Standing != nil
-			if isAboutVerdict && f.Severity != audit.SeverityProblem {
+			if isAboutVerdict && f.Severity != scan.SeverityProblem {
 				c.add(workloadFinding(record, record.Object, f.Reason, f.Conclusion()))
 			}
 		}
 		if record.Conclusion.Reason == corev1.PodReasonUnschedulable {
 			note := record.Conclusion
-			note.Severity = audit.SeverityNote // the workload's other findings are listed with their own severities
+			note.Severity = scan.SeverityNote // the workload's other findings are listed with their own severities
 			c.add(workloadFinding(record, record.Object, note.Reason, note))
 		}
 	}
 }
 
-func workloadFinding(record *audit.WorkloadRecord, object audit.Object, reason review.Reason, point audit.Conclusion) Finding {
+func workloadFinding(record *scan.WorkloadRecord, object scan.Object, reason review.Reason, point scan.Conclusion) Finding {
 	subject := conclusion.Title(record) + ": " + conclusion.Phrase(point) + ": "
 	f := advisedFinding(results[point.Severity], string(reason), subject, point.Advice)
 	f.Object = &object
@@ -159,7 +159,7 @@ func workloadFinding(record *audit.WorkloadRecord, object audit.Object, reason r
 
 // addProblems adds the faults that verdicts do not show. One without a severity is a warning. Each problem must
 // name at least one object.
-func addProblems(c *Check, problems []audit.Problem) {
+func addProblems(c *Check, problems []scan.Problem) {
 	for _, p := range problems {
 		subject := conclusion.Name(cmp.Or(p.Workload, p.Objects[0])) + ": "
 		f := advisedFinding(cmp.Or(results[p.Severity], Warning), string(p.Reason), subject, p.Advice)
@@ -174,7 +174,7 @@ func addProblems(c *Check, problems []audit.Problem) {
 
 // addUnread reports what was not evaluated. What the user may not read, or the snapshot lacks, is
 // named once and without the API server's messages.
-func (r *Report) addUnread(c *Check, scan *audit.Scan) {
+func (r *Report) addUnread(c *Check, scanned *scan.Scan) {
 	auditCommand := "affinityctl audit " + r.namespaceFlag()
 
 	// recordUnavailable collects the resource that an error names, if the user may not read it or the
@@ -192,14 +192,14 @@ func (r *Report) addUnread(c *Check, scan *audit.Scan) {
 		return resource != ""
 	}
 
-	for _, err := range scan.Unread {
+	for _, err := range scanned.Unread {
 		if !recordUnavailable(err) {
 			c.add(Finding{Result: Unknown, Reason: "Unread", Message: err.Error(), command: auditCommand})
 		}
 	}
 
-	var unknown []*audit.Standing
-	for _, s := range scan.Standings {
+	var unknown []*scan.Standing
+	for _, s := range scanned.Standings {
 		// RefusedOwner names a kind of owner that the server may not read. checkOwners reports those Pods.
 		if s.Verdict != review.Unknown || s.RefusedOwner() != "" {
 			continue
@@ -216,8 +216,8 @@ func (r *Report) addUnread(c *Check, scan *audit.Scan) {
 
 	// The unverified workloads are named only if there is no unavailable resource to report in their place.
 	if len(unavailable) == 0 {
-		if note := conclusion.UnverifiedNote(scan.Workloads); note != "" {
-			c.add(Finding{Result: NotChecked, Reason: string(audit.SchedulingUnknown), Message: note})
+		if note := conclusion.UnverifiedNote(scanned.Workloads); note != "" {
+			c.add(Finding{Result: NotChecked, Reason: string(scan.SchedulingUnknown), Message: note})
 		}
 		return
 	}
@@ -248,9 +248,9 @@ func (r *Report) namespaceFlag() string {
 const maxNamed = 3
 
 // describeObjects names the first few objects, workloads before their Pods.
-func describeObjects(standings []*audit.Standing) string {
+func describeObjects(standings []*scan.Standing) string {
 	standings = slices.Clone(standings)
 	// The Path of a Pod is empty, so the descending order puts the templates first.
-	slices.SortStableFunc(standings, func(a, b *audit.Standing) int { return cmp.Compare(b.Path, a.Path) })
-	return output.Some(output.MapSlice(standings, func(s *audit.Standing) string { return conclusion.Name(s.Object) }), maxNamed)
+	slices.SortStableFunc(standings, func(a, b *scan.Standing) int { return cmp.Compare(b.Path, a.Path) })
+	return output.Some(output.MapSlice(standings, func(s *scan.Standing) string { return conclusion.Name(s.Object) }), maxNamed)
 }

@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/affinityclass/nextpod"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/nextpod"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -19,7 +19,7 @@ import (
 
 // addServerAdvice adds the server's warning to the fixes of each workload that would be referred to an admin.
 func (e *explainer) addServerAdvice(report *Report) {
-	asked := map[*audit.WorkloadRecord]bool{}
+	asked := map[*scan.WorkloadRecord]bool{}
 	for n := range report.Items {
 		item := &report.Items[n]
 		c := &item.Record.Conclusion

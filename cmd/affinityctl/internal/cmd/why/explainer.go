@@ -18,8 +18,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -52,7 +52,7 @@ func (o *Options) newExplainer(ctx context.Context, src *source.Source, document
 	// Exemptions depend on who creates a Pod. The option Running infers the creator from the Pod's controller.
 	// That is wrong for a Pod from a file, which anyone may create.
 	hasPod := slices.ContainsFunc(documents, func(d manifest.Document) bool { return d.Object.GroupKind == state.Pod })
-	in, err := src.OpenInventory(ctx, options, audit.Options{Creator: o.Creator, Running: !hasPod, AssumeNoCreator: true})
+	in, err := src.OpenInventory(ctx, options, scan.Options{Creator: o.Creator, Running: !hasPod, AssumeNoCreator: true})
 
 	return &explainer{
 		ctx:             ctx,
@@ -100,7 +100,7 @@ func (e *explainer) noteUnreadReleaseClasses(report *Report, namespace string) {
 	}
 
 	// LoadPolicy marks the ConfigMaps as unread if a release may name a class in values that were not read.
-	missing := st.Unread(namespace, audit.ConfigMap)
+	missing := st.Unread(namespace, scan.ConfigMap)
 	isSnapshot := e.inventory.Snapshot != nil
 	if !isSnapshot { // in a cluster, listing the releases themselves may have failed
 		missing = cmp.Or(missing, st.Unread(namespace, state.HelmRelease))
@@ -135,7 +135,7 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 	// Asked returns ErrNoPod for an object without a Pod template, such as a release. Such an object is explained
 	// through its descendants.
 	_, err = e.inventory.Evaluator.Asked(found)
-	if errors.Is(err, audit.ErrNoPod) {
+	if errors.Is(err, scan.ErrNoPod) {
 		err = e.explainDescendants(report, found.Object)
 	} else if err == nil {
 		err = e.explainNamed(report, found)
@@ -160,20 +160,20 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 }
 
 // addItems scans one object, and adds an item for each of its Pods or Pod templates.
-func (e *explainer) addItems(report *Report, d *manifest.Document) (*audit.Scan, error) {
-	scan, err := e.inventory.ScanObject(e.ctx, e.inventory.Evaluator, d)
+func (e *explainer) addItems(report *Report, d *manifest.Document) (*scan.Scan, error) {
+	scanned, err := e.inventory.ScanObject(e.ctx, e.inventory.Evaluator, d)
 	if err != nil {
 		return nil, err
 	}
-	e.addItemsOf(report, scan, d)
-	return scan, nil
+	e.addItemsOf(report, scanned, d)
+	return scanned, nil
 }
 
 // addItemsOf adds an item for each Pod template of an object in a scan, or for the object itself if it is a Pod. It
 // returns the object's workload, or nil if the scan has no result for the object.
-func (e *explainer) addItemsOf(report *Report, scan *audit.Scan, d *manifest.Document) (record *audit.WorkloadRecord) {
-	for _, s := range scan.Standings { // one for each scanned Pod or Pod template
-		if s.Object == audit.ObjectOf(d) {
+func (e *explainer) addItemsOf(report *Report, scanned *scan.Scan, d *manifest.Document) (record *scan.WorkloadRecord) {
+	for _, s := range scanned.Standings { // one for each scanned Pod or Pod template
+		if s.Object == scan.ObjectOf(d) {
 			report.Items = append(report.Items, e.itemOf(s))
 			record = s.Workload
 		}
@@ -209,7 +209,7 @@ func wrapObjectError(err error, ref string) error {
 	if exit.HasCode(err) {
 		return err
 	}
-	if errors.Is(err, audit.ErrNoPod) {
+	if errors.Is(err, scan.ErrNoPod) {
 		err = fmt.Errorf("%w; run affinityctl lineage %s, or run affinityctl why KIND/NAME on its Pods or workloads", err, output.ShellWords(ref))
 	}
 	return fmt.Errorf("%s: %w", ref, err)

@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file explains the Pods and workloads in files.
@@ -82,12 +82,12 @@ func (e *explainer) explainFiles(report *Report, documents []manifest.Document) 
 
 // scanApplied returns the scan after applying the documents. It is empty if they change no stored object, or if the
 // stored objects could not be read.
-func (e *explainer) scanApplied(report *Report, documents []manifest.Document) (*audit.Scan, error) {
+func (e *explainer) scanApplied(report *Report, documents []manifest.Document) (*scan.Scan, error) {
 	// Leave out the objects whose Pods are unknown. The report lists them as not evaluated, so a mistake in one must
 	// not stop the others.
 	documents = slices.DeleteFunc(slices.Clone(documents), func(d manifest.Document) bool { return e.hasUnknownPods(&d) })
 	if !slices.ContainsFunc(documents, impact.IsApplied) {
-		return &audit.Scan{}, nil
+		return &scan.Scan{}, nil
 	}
 
 	// Send no dry runs for the workloads that already exist. Only the objects of the files get one.
@@ -95,7 +95,7 @@ func (e *explainer) scanApplied(report *Report, documents []manifest.Document) (
 	change, err := impact.Predict(e.ctx, e.inventory, documents)
 	if exit.CodeOf(err) == exit.CodeUnavailable {
 		report.noteUnevaluated("the change to the stored objects: " + err.Error())
-		return &audit.Scan{}, nil
+		return &scan.Scan{}, nil
 	}
 	if err != nil {
 		return nil, err
@@ -122,8 +122,8 @@ func (e *explainer) loadSubjects(report *Report, documents []manifest.Document) 
 		switch {
 		case e.hasUnknownPods(d):
 			report.noteUnevaluated(fmt.Sprintf("%s, which may create Pods; use affinityctl check -f FILE", d.Object))
-		case errors.Is(err, audit.ErrNoPod):
-			report.Notes = append(report.Notes, fmt.Sprintf("%s is not listed: %s", d.Object, audit.ErrNoPod))
+		case errors.Is(err, scan.ErrNoPod):
+			report.Notes = append(report.Notes, fmt.Sprintf("%s is not listed: %s", d.Object, scan.ErrNoPod))
 		case exit.HasCode(err): // it already has an exit status
 			return nil, err
 		case err != nil:
@@ -140,11 +140,11 @@ func (e *explainer) loadSubjects(report *Report, documents []manifest.Document) 
 // hasUnknownPods reports whether an object may create Pods, but has no Pod template that why can evaluate.
 func (e *explainer) hasUnknownPods(d *manifest.Document) bool {
 	_, err := e.inventory.Evaluator.Asked(d)
-	return errors.Is(err, audit.ErrNoPod) && check.MakesPods(d)
+	return errors.Is(err, scan.ErrNoPod) && check.MakesPods(d)
 }
 
 // explainApplied adds the items and problems of one object. applied is the scan after the change.
-func (e *explainer) explainApplied(report *Report, applied *audit.Scan, d *manifest.Document) error {
+func (e *explainer) explainApplied(report *Report, applied *scan.Scan, d *manifest.Document) error {
 	// IsApplied is false for a Pod and for an object with a generated name, which that scan does not include.
 	if impact.IsApplied(*d) {
 		if record := e.addItemsOf(report, applied, d); record != nil {

@@ -3,25 +3,25 @@ package why
 import (
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // ownerTree relates the Pods and Pod templates of a scan to their owners.
 type ownerTree struct {
-	standings []*audit.Standing
-	chains    map[*audit.Standing]*lineagecmd.Report
+	standings []*scan.Standing
+	chains    map[*scan.Standing]*lineagecmd.Report
 	// below lists the Pods and templates that an object owns, directly or through other objects.
-	below map[lineagecmd.ObjectName][]*audit.Standing
+	below map[lineagecmd.ObjectName][]*scan.Standing
 }
 
-func (e *explainer) ownerTreeOf(scan *audit.Scan) *ownerTree {
+func (e *explainer) ownerTreeOf(scanned *scan.Scan) *ownerTree {
 	tree := &ownerTree{
-		standings: scan.Standings,
-		chains:    map[*audit.Standing]*lineagecmd.Report{},
-		below:     map[lineagecmd.ObjectName][]*audit.Standing{},
+		standings: scanned.Standings,
+		chains:    map[*scan.Standing]*lineagecmd.Report{},
+		below:     map[lineagecmd.ObjectName][]*scan.Standing{},
 	}
-	for _, s := range scan.Standings {
+	for _, s := range scanned.Standings {
 		request, _ := s.Review()
 		chain := e.trace(subjectOf(request))
 		tree.chains[s] = chain
@@ -43,7 +43,7 @@ func (e *explainer) ownerTreeOf(scan *audit.Scan) *ownerTree {
 }
 
 // passingThrough returns the objects whose lineage passes through ancestor.
-func (t *ownerTree) passingThrough(ancestor *lineage.Object) (found []*audit.Standing) {
+func (t *ownerTree) passingThrough(ancestor *lineage.Object) (found []*scan.Standing) {
 	for _, s := range t.standings {
 		if lineagecmd.PassesThrough(t.chains[s], ancestor) {
 			found = append(found, s)
@@ -53,7 +53,7 @@ func (t *ownerTree) passingThrough(ancestor *lineage.Object) (found []*audit.Sta
 }
 
 // mayPassThrough returns the other objects whose owners could not be determined. A template stands for its Pods.
-func (t *ownerTree) mayPassThrough(ancestor *lineage.Object) (found []*audit.Standing) {
+func (t *ownerTree) mayPassThrough(ancestor *lineage.Object) (found []*scan.Standing) {
 	for _, s := range t.standings {
 		chain := t.chains[s]
 		if chain.Outcome != "Unknown" || lineagecmd.PassesThrough(chain, ancestor) {
@@ -69,7 +69,7 @@ func (t *ownerTree) mayPassThrough(ancestor *lineage.Object) (found []*audit.Sta
 }
 
 // belowTemplates returns the objects that are owned by one of the items, or by a workload that descends from ancestor.
-func (t *ownerTree) belowTemplates(items []Item, ancestor *lineage.Object) map[*audit.Standing]bool {
+func (t *ownerTree) belowTemplates(items []Item, ancestor *lineage.Object) map[*scan.Standing]bool {
 	workloads := output.MapSlice(items, func(i Item) lineagecmd.ObjectName { return i.Object })
 	for s, chain := range t.chains {
 		if isTemplate(s) && lineagecmd.PassesThrough(chain, ancestor) {
@@ -77,7 +77,7 @@ func (t *ownerTree) belowTemplates(items []Item, ancestor *lineage.Object) map[*
 		}
 	}
 
-	owned := map[*audit.Standing]bool{}
+	owned := map[*scan.Standing]bool{}
 	for _, workload := range workloads {
 		for _, s := range t.below[workload] {
 			owned[s] = true

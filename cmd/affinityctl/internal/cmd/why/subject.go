@@ -7,37 +7,37 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // subject is the part of a scan that a report is about.
 type subject struct {
-	objects sets.Set[audit.Object] // the named Pod or workload and all descendants, even those without an item
-	items   []Item                 // the findings about their releases belong in the report too
-	release string                 // namespace/name, if the user named a release
+	objects sets.Set[scan.Object] // the named Pod or workload and all descendants, even those without an item
+	items   []Item                // the findings about their releases belong in the report too
+	release string                // namespace/name, if the user named a release
 
 	// lineage has the named object and its owners, if it has no Pods. The Event about a denied Pod is on the top owner.
 	lineage map[lineagecmd.ObjectName]bool
 }
 
-func objectsOf(standings []*audit.Standing) sets.Set[audit.Object] {
-	objects := sets.New[audit.Object]()
+func objectsOf(standings []*scan.Standing) sets.Set[scan.Object] {
+	objects := sets.New[scan.Object]()
 	for _, s := range standings {
 		objects.Insert(s.Object)
 	}
 	return objects
 }
 
-func nameOf(o audit.Object) lineagecmd.ObjectName {
+func nameOf(o scan.Object) lineagecmd.ObjectName {
 	group := schema.FromAPIVersionAndKind(o.APIVersion, o.Kind).Group
 	return lineagecmd.ObjectName{Group: group, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
 }
 
 // problemsIn returns the findings about the subject. Each lists only the objects that belong to the subject.
-func (s subject) problemsIn(scan *audit.Scan) (problems []audit.Problem) {
-	covered := s.objects.Union(s.partsWithProblems(scan))
-	for _, p := range slices.Concat(scan.Problems, scan.Notes) {
+func (s subject) problemsIn(scanned *scan.Scan) (problems []scan.Problem) {
+	covered := s.objects.Union(s.partsWithProblems(scanned))
+	for _, p := range slices.Concat(scanned.Problems, scanned.Notes) {
 		p.Objects = s.relevantObjects(&p, covered)
 		if len(p.Objects) > 0 {
 			problems = append(problems, p)
@@ -47,9 +47,9 @@ func (s subject) problemsIn(scan *audit.Scan) (problems []audit.Problem) {
 }
 
 // partsWithProblems returns the objects that have a finding and are part of one of the subject's workloads.
-func (s subject) partsWithProblems(scan *audit.Scan) sets.Set[audit.Object] {
-	parts := sets.New[audit.Object]()
-	for _, record := range scan.Workloads {
+func (s subject) partsWithProblems(scanned *scan.Scan) sets.Set[scan.Object] {
+	parts := sets.New[scan.Object]()
+	for _, record := range scanned.Workloads {
 		if !s.objects.Has(record.Object) {
 			continue
 		}
@@ -65,7 +65,7 @@ func (s subject) partsWithProblems(scan *audit.Scan) sets.Set[audit.Object] {
 }
 
 // relevantObjects returns the objects of a problem that are covered, or that affect the whole subject.
-func (s subject) relevantObjects(p *audit.Problem, covered sets.Set[audit.Object]) []audit.Object {
+func (s subject) relevantObjects(p *scan.Problem, covered sets.Set[scan.Object]) []scan.Object {
 	switch {
 	case p.Objects[0].Kind == lineage.HelmRelease.Kind:
 		hasItem := slices.ContainsFunc(s.items, func(i Item) bool { return i.Release == p.Release() })
@@ -73,12 +73,12 @@ func (s subject) relevantObjects(p *audit.Problem, covered sets.Set[audit.Object
 			return p.Objects
 		}
 		return nil
-	case p.Reason == audit.PodsDenied && s.lineage[nameOf(p.Objects[0])]:
+	case p.Reason == scan.PodsDenied && s.lineage[nameOf(p.Objects[0])]:
 		return p.Objects
-	case p.Reason == audit.NamespaceAnnotation:
+	case p.Reason == scan.NamespaceAnnotation:
 		return p.Objects[:1] // the Namespace
-	case p.Reason == audit.HookWithoutRelease && s.release != "": // the hook may belong to that release
+	case p.Reason == scan.HookWithoutRelease && s.release != "": // the hook may belong to that release
 		return p.Objects
 	}
-	return slices.DeleteFunc(slices.Clone(p.Objects), func(o audit.Object) bool { return !covered.Has(o) })
+	return slices.DeleteFunc(slices.Clone(p.Objects), func(o scan.Object) bool { return !covered.Has(o) })
 }

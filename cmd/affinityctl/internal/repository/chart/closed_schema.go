@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -61,9 +61,9 @@ func (c *closedSchemaError) result(release *manifest.Document) check.Result {
 	violation := strings.TrimPrefix(strings.TrimSpace(schemaViolation.FindString(c.err.Error())), "- ")
 
 	result := check.Result{
-		Object:     audit.Object{APIVersion: release.APIVersion, Kind: release.Object.Kind, Namespace: release.Object.Namespace, Name: release.Object.Name},
+		Object:     scan.Object{APIVersion: release.APIVersion, Kind: release.Object.Kind, Namespace: release.Object.Namespace, Name: release.Object.Name},
 		Verdict:    review.Denied,
-		Reason:     audit.SchemaClosed,
+		Reason:     scan.SchemaClosed,
 		Violations: []affinityclass.Violation{},
 		Source:     check.Source{File: file, Document: 1, Line: line, End: line},
 		Problem:    fmt.Sprintf("the chart's values schema %s rejects the class (%s), so the release cannot be installed", file, violation),

@@ -19,10 +19,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/apply"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/apply"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/config/crd"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file computes the objects that would result from applying the manifests of a proposed policy
@@ -31,11 +31,11 @@ import (
 // Changes computes the result of applying the documents to a State, or of deleting them if gone is set.
 // The State must keep whole objects. The warnings point out likely typos, which would make the change
 // smaller than intended. An error gives the position of the document.
-func Changes(ctx context.Context, s *state.State, documents []manifest.Document, gone bool, merger *apply.Merger) (changes []audit.Change, warnings []string, err error) {
+func Changes(ctx context.Context, s *state.State, documents []manifest.Document, gone bool, merger *apply.Merger) (changes []scan.Change, warnings []string, err error) {
 	// The documents are loaded into a second State, whose observer records each decoded object as a change.
 	options := s.Options()
 	options.Observe = state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
-		changes = append(changes, audit.Change{Kind: kind, Object: object})
+		changes = append(changes, scan.Change{Kind: kind, Object: object})
 	}}
 	applied := state.New(options)
 	loader := files.NewLoader(applied)
@@ -54,7 +54,7 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 			return nil, nil, d.WrapError(fmt.Errorf("%s does not exist", d.Object))
 		}
 		if gone {
-			changes = append(changes, audit.Change{Kind: kind, Object: before, Gone: true})
+			changes = append(changes, scan.Change{Kind: kind, Object: before, Gone: true})
 			continue
 		}
 
@@ -84,7 +84,7 @@ func IsNew(s *state.State, d *manifest.Document) bool { return existingObject(s,
 
 // ignoredDefaults warns about each changed Namespace whose allow-list lacks its default class. Such a default has no
 // effect, so the verdicts say only that the Pods name no class. It skips a Namespace that Rejections reports.
-func ignoredDefaults(stored *state.State, applied *policy.Snapshot, changes []audit.Change) (warnings []string) {
+func ignoredDefaults(stored *state.State, applied *policy.Snapshot, changes []scan.Change) (warnings []string) {
 	for _, change := range changes {
 		if change.Kind != state.Namespace || len(validateNamespaceChange(stored, change)) > 0 {
 			continue
@@ -134,7 +134,7 @@ func keptSettings(d *manifest.Document, merged client.Object) (kept []string) {
 
 // Rejections returns the reasons for which the API server would reject the changes to a State, such as an invalid mode
 // of a Namespace, or an edit of a selector that was delivered to a HelmRelease.
-func Rejections(ctx context.Context, s *state.State, changes []audit.Change) (rejected []string, err error) {
+func Rejections(ctx context.Context, s *state.State, changes []scan.Change) (rejected []string, err error) {
 	for _, change := range changes {
 		for _, invalid := range validateNamespaceChange(s, change) {
 			rejected = append(rejected, "Namespace "+change.Object.GetName()+": "+invalid.Error())
@@ -168,7 +168,7 @@ func Rejections(ctx context.Context, s *state.State, changes []audit.Change) (re
 }
 
 // validateNamespaceChange returns the reasons for which the API server would reject a change, if it writes a Namespace.
-func validateNamespaceChange(s *state.State, change audit.Change) field.ErrorList {
+func validateNamespaceChange(s *state.State, change scan.Change) field.ErrorList {
 	if change.Kind != state.Namespace || change.Gone {
 		return nil
 	}

@@ -17,10 +17,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/apply"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/apply"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -90,16 +90,16 @@ func (w *world) documents(t *testing.T, only ...string) []manifest.Document {
 func (w *world) applyChange(t *testing.T) (string, func() map[string]string) {
 	t.Helper()
 	read, all := w.read(t)
-	kinds := audit.KnownKinds()
-	impact := audit.NewScanner(read, kinds)
+	kinds := scan.KnownKinds()
+	impact := scan.NewScanner(read, kinds)
 	for i := range all {
 		if err := impact.Add(&all[i]); err != nil {
 			t.Fatal(err)
 		}
 	}
-	options := audit.Options{Now: time.Now()}
+	options := scan.Options{Now: time.Now()}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
-	decision := audit.NewEvaluator(read, review.Files(manifest.NewIndex(all...)), kinds, options)
+	decision := scan.NewEvaluator(read, review.Files(manifest.NewIndex(all...)), kinds, options)
 
 	names := slices.DeleteFunc(keys(w.objects), func(name string) bool { return isEvaluated(strings.Fields(name)[0]) })
 	w.change = pick(w.rng, names...)
@@ -131,7 +131,7 @@ func isEvaluated(kind string) bool {
 	return slices.Contains([]string{"Pod", "Deployment", "HelmRelease"}, kind)
 }
 
-func byObject(report *audit.ImpactReport) map[string]string {
+func byObject(report *scan.ImpactReport) map[string]string {
 	found := map[string]string{}
 	for _, c := range report.Changes {
 		for _, who := range creators {
@@ -219,7 +219,7 @@ func decide(t *testing.T, reviewer *review.Reviewer, d *manifest.Document, reque
 		err = json.Unmarshal(d.JSON, asked.Object)
 		if ops := reviewer.CompleteRelease(t.Context(), asked); err == nil && len(ops) > 0 {
 			var text []byte
-			if text, err = audit.Patched(d.JSON, ops); err == nil {
+			if text, err = scan.Patched(d.JSON, ops); err == nil {
 				asked.Object = &review.HelmRelease{}
 				err = json.Unmarshal(text, asked.Object)
 			}
@@ -232,12 +232,12 @@ func decide(t *testing.T, reviewer *review.Reviewer, d *manifest.Document, reque
 		var template *review.Request
 		if template, err = review.NewTemplate(request.Namespace, "apps", d.JSON); err == nil {
 			template.Pod.Metadata.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: d.Object.Name, Controller: new(true)}}
-			request.Pod, err = audit.Completed(template.Pod)
+			request.Pod, err = scan.Completed(template.Pod)
 		}
 	default:
 		if err = json.Unmarshal(d.JSON, &request.Pod); err == nil {
 			request.Pod.Spec.NodeName = ""
-			request.Pod, err = audit.Completed(request.Pod)
+			request.Pod, err = scan.Completed(request.Pod)
 		}
 	}
 	if err != nil {

@@ -14,9 +14,9 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/suggest"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/lineage/typo"
 )
 
 // This file identifies the kinds that belong to Kubernetes or to this project.
@@ -60,10 +60,10 @@ func isBuiltInGroup(group string) bool {
 // closestOwnKind returns the kind of this project that an unknown kind is a misspelling of, or "".
 func closestOwnKind(kind schema.GroupKind) string {
 	const maxEdits = 2
-	if suggest.Closest(kind.Group, []string{state.AffinityClass.Group}, maxEdits) == "" {
+	if typo.Closest(kind.Group, []string{state.AffinityClass.Group}, maxEdits) == "" {
 		return ""
 	}
-	return suggest.Closest(kind.Kind, []string{state.AffinityClass.Kind, state.AffinityExemption.Kind}, maxEdits)
+	return typo.Closest(kind.Kind, []string{state.AffinityClass.Kind, state.AffinityExemption.Kind}, maxEdits)
 }
 
 // unknownKindMessage reports that a built-in API group has no such kind, and suggests a similar one.
@@ -78,7 +78,7 @@ func unknownKindMessage(document *manifest.Document) string {
 	names := output.MapSlice(known, func(k schema.GroupVersionKind) string { return k.Kind })
 
 	maxEdits := len(kind.Kind) / 2
-	closest := suggest.Closest(kind.Kind, names, maxEdits)
+	closest := typo.Closest(kind.Kind, names, maxEdits)
 	if closest == "" {
 		return text
 	}

@@ -1,7 +1,7 @@
 // Package check evaluates a set of manifests as the admission server would if each object were
 // created now, and writes the results as text, JUnit XML, SARIF or GitHub annotations.
 //
-// The verdicts come from webhook/audit. Each document is first reduced to an [Item], so that the
+// The verdicts come from cmd/internal/scan. Each document is first reduced to an [Item], so that the
 // full text of a large input is never in memory.
 package check
 
@@ -19,7 +19,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -115,7 +115,7 @@ func (in *Input) newChecker(ctx context.Context, documents []manifest.Document) 
 	values := valuesSources{}
 	values.add(documents)
 
-	options := audit.Options{Creator: in.Creator, Now: in.Now}
+	options := scan.Options{Creator: in.Creator, Now: in.Now}
 	options.Class = in.Class
 	options.Inject = in.Inject
 	options.Deliveries = in.Deliveries
@@ -148,7 +148,7 @@ func (in *Input) newChecker(ctx context.Context, documents []manifest.Document) 
 
 	// If the input has no Tenant at all, mark Tenants as unread for each tenant namespace in the State. The returned
 	// function does the same for a namespace that is known only by name.
-	noteNamespace := audit.LackTenants(st)
+	noteNamespace := scan.LackTenants(st)
 
 	c := &checker{
 		in:            in,
@@ -160,17 +160,17 @@ func (in *Input) newChecker(ctx context.Context, documents []manifest.Document) 
 		noteNamespace: noteNamespace,
 	}
 	c.readableOwners = in.ownerPredictorFor(documents)
-	c.Evaluator = audit.NewEvaluator(st, review.Files(c.owners), &in.Kinds.Kinds, options)
+	c.Evaluator = scan.NewEvaluator(st, review.Files(c.owners), &in.Kinds.Kinds, options)
 	// A second evaluator applies ChartClass directly. It finds no owners, so no release can change the class.
 	if in.ChartClass != "" {
 		chartOptions := options
 		chartOptions.Class = in.ChartClass
 		noOwners := review.Files(manifest.NewIndex())
-		c.chartClass = audit.NewEvaluator(st, noOwners, &in.Kinds.Kinds, chartOptions).WithoutTenants()
+		c.chartClass = scan.NewEvaluator(st, noOwners, &in.Kinds.Kinds, chartOptions).WithoutTenants()
 	}
 	if !in.Inject && !in.hasClassFlag() && in.Rules.Scope.AllMode == "" {
 		options.Inject = true
-		c.injecting = audit.NewEvaluator(st, review.Files(c.owners), &in.Kinds.Kinds, options)
+		c.injecting = scan.NewEvaluator(st, review.Files(c.owners), &in.Kinds.Kinds, options)
 	}
 	if in.Class != "" { // --class overrides Tenant restrictions
 		c.Evaluator = c.WithoutTenants()

@@ -9,8 +9,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -29,9 +29,9 @@ import (
 // checker evaluates items. It is safe for concurrent use, because all documents are loaded before
 // the first evaluation.
 type checker struct {
-	*audit.Evaluator
-	chartClass    *audit.Evaluator // applies Input.ChartClass; nil if that is empty
-	injecting     *audit.Evaluator // assumes injection; nil if the flags or the server's settings decide that
+	*scan.Evaluator
+	chartClass    *scan.Evaluator // applies Input.ChartClass; nil if that is empty
+	injecting     *scan.Evaluator // assumes injection; nil if the flags or the server's settings decide that
 	in            *Input
 	state         *state.State
 	noteNamespace func(namespace string) // marks the namespace's Tenants as unread if the input lacks them; call before evaluating
@@ -73,7 +73,7 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 
 	if object.Release != nil && object.Release.Remote {
 		report.addGap(gapRemote, "HelmRelease "+object.Namespace+"/"+object.Name)
-		report.markNotEvaluated(audit.ObjectOf(&item.document), releases)
+		report.markNotEvaluated(scan.ObjectOf(&item.document), releases)
 	}
 	if item.keepsGiven { // it got labels or annotations from its copy in the cluster's export
 		report.addGap(gapKept, object.Kind+" "+object.Name)
@@ -169,7 +169,7 @@ func (r *Report) addUnrendered(item *Item) {
 
 // addDeployer reports what was not rendered of an Application, an ApplicationSet or a Flux Kustomization.
 func (c *checker) addDeployer(report *Report, item *Item) {
-	object := audit.ObjectOf(&item.document)
+	object := scan.ObjectOf(&item.document)
 	report.cover(object, categoryOf(object), item.rendered && len(item.omissions) == 0)
 	if item.argo != nil {
 		c.addArgoItem(report, item)
@@ -224,7 +224,7 @@ func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item
 			return
 		}
 
-		report.markNotEvaluated(audit.ObjectOf(&item.document), workloads)
+		report.markNotEvaluated(scan.ObjectOf(&item.document), workloads)
 		if injected {
 			note = gapInjectedKinds
 		}

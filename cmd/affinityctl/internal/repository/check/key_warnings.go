@@ -5,8 +5,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -18,7 +18,7 @@ func KeyWarnings(object *lineage.Object) []string {
 }
 
 // DocumentKeyWarnings returns the warnings about the keys of a document and of its Pod templates.
-func DocumentKeyWarnings(ctx context.Context, evaluator *audit.Evaluator, d *manifest.Document) (warnings []string) {
+func DocumentKeyWarnings(ctx context.Context, evaluator *scan.Evaluator, d *manifest.Document) (warnings []string) {
 	requests, _ := evaluator.Requests(d) // the caller reports an invalid template when it evaluates the document
 	if len(requests) == 0 {
 		return KeyWarnings(d.Object)
@@ -28,13 +28,13 @@ func DocumentKeyWarnings(ctx context.Context, evaluator *audit.Evaluator, d *man
 	// template, so calling KeyWarnings too would repeat those warnings.
 	for _, request := range requests {
 		verdict := evaluator.Verdict(ctx, request)
-		warnings = append(warnings, podKeyWarnings(audit.ObjectOf(d), &verdict)...)
+		warnings = append(warnings, podKeyWarnings(scan.ObjectOf(d), &verdict)...)
 	}
 	return warnings
 }
 
 // podKeyWarnings returns the warnings about the keys of a Pod or Pod template, and of its top-level owners.
-func podKeyWarnings(object audit.Object, verdict *review.Verdict) []string {
+func podKeyWarnings(object scan.Object, verdict *review.Verdict) []string {
 	title := objectTitle(&Result{Object: object})
 	return output.MapSlice(verdict.Facts.Ignored, func(text string) string { return title + ": " + text })
 }

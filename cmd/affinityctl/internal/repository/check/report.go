@@ -9,17 +9,17 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Report is the result of a check. Its JSON form is described in docs/check.schema.json.
 type Report struct {
-	Results  []Result       `json:"results"`
-	Summary  audit.Verdicts `json:"summary"`
-	Coverage Coverage       `json:"coverage"`        // set by Finish
-	Notes    []string       `json:"notes,omitempty"` // what the check did not cover
+	Results  []Result      `json:"results"`
+	Summary  scan.Verdicts `json:"summary"`
+	Coverage Coverage      `json:"coverage"`        // set by Finish
+	Notes    []string      `json:"notes,omitempty"` // what the check did not cover
 	// Warnings report likely mistakes in the input, such as misspelled fields and class annotations that
 	// have no effect.
 	Warnings []string `json:"warnings,omitempty"`
@@ -35,7 +35,7 @@ type Report struct {
 
 // Result is the verdict on one Pod or Pod template.
 type Result struct {
-	Object     audit.Object              `json:"object"`
+	Object     scan.Object               `json:"object"`
 	Path       string                    `json:"path"` // of the template; empty for a Pod
 	Class      string                    `json:"class"`
 	Release    string                    `json:"release"`
@@ -104,9 +104,9 @@ func NewReport() *Report { return &Report{Results: []Result{}} }
 // result builds the Result for the item or, if template is set, for one of its Pod templates.
 func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 	result := Result{
-		Object:        audit.Object{APIVersion: i.document.APIVersion, Kind: i.document.Object.Kind, Namespace: v.Facts.Subject.Namespace, Name: v.Facts.Subject.Name},
+		Object:        scan.Object{APIVersion: i.document.APIVersion, Kind: i.document.Object.Kind, Namespace: v.Facts.Subject.Namespace, Name: v.Facts.Subject.Name},
 		Class:         v.Facts.Class(),
-		Release:       audit.ReleaseOf(v),
+		Release:       scan.ReleaseOf(v),
 		Verdict:       v.Kind,
 		Reason:        v.Reason,
 		Code:          v.Code,
@@ -114,7 +114,7 @@ func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 		Problem:       cmp.Or(v.Problem, v.Message),
 		Fixes:         v.Fixes,
 		Warnings:      v.Warnings,
-		Violations:    audit.ViolationsOf(template, v),
+		Violations:    scan.ViolationsOf(template, v),
 		Source:        SourceOf(&i.document),
 		Application:   i.Application,
 		Kustomization: i.Kustomization,

@@ -16,7 +16,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -108,14 +108,14 @@ func forbidUnknownFields(schema map[string]any) {
 // samplePolicyReports returns the reports of an audit that has one finding of each kind.
 func samplePolicyReports(t *testing.T) []map[string]any {
 	t.Helper()
-	found := func(verdict review.Kind, outside bool) audit.Finding {
-		return audit.Finding{Pod: "web-1", Node: "dc2-a", Verdict: verdict, Reason: review.ContractBroken, Outside: outside}
+	found := func(verdict review.Kind, outside bool) scan.Finding {
+		return scan.Finding{Pod: "web-1", Node: "dc2-a", Verdict: verdict, Reason: review.ContractBroken, Outside: outside}
 	}
-	all := &audit.Report{Namespaces: []string{"clean", "free", "shop"}, Releases: []audit.Release{
-		{Namespace: "free", Mode: policy.Deny, Findings: []audit.Finding{found(review.Unknown, false)}},
-		{Namespace: "shop", Release: "shop/web", Class: "dc1", Findings: []audit.Finding{found(review.Denied, false), found(review.Warned, false)}},
-		{Namespace: "shop", Release: "shop/db", Class: "dc1", Findings: []audit.Finding{found(review.Allowed, true)},
-			Workloads: []audit.Workload{{Kind: "StatefulSet", Name: "db", Missing: 2, Verdict: review.Denied, Reason: review.ContractBroken}}},
+	all := &scan.Report{Namespaces: []string{"clean", "free", "shop"}, Releases: []scan.Release{
+		{Namespace: "free", Mode: policy.Deny, Findings: []scan.Finding{found(review.Unknown, false)}},
+		{Namespace: "shop", Release: "shop/web", Class: "dc1", Findings: []scan.Finding{found(review.Denied, false), found(review.Warned, false)}},
+		{Namespace: "shop", Release: "shop/db", Class: "dc1", Findings: []scan.Finding{found(review.Allowed, true)},
+			Workloads: []scan.Workload{{Kind: "StatefulSet", Name: "db", Missing: 2, Verdict: review.Denied, Reason: review.ContractBroken}}},
 		{Namespace: "shop", Release: "shop/far", Class: "dc9", Underived: "AffinityClass \"dc9\" not found", Lost: true},
 	}}
 	text, err := json.Marshal(all.PolicyReports("affinity", "affinityctl", time.Unix(1, 0)))

@@ -18,8 +18,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/kustomize"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // Options name the entries that are not among the items of the input.
@@ -46,7 +46,7 @@ type Expansion struct {
 
 // Source is the outcome of rendering an entry that is a kustomization or a chart.
 type Source struct {
-	Object audit.Object
+	Object scan.Object
 	File   string
 	Err    error // what was not evaluated
 }

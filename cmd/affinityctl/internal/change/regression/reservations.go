@@ -1,0 +1,147 @@
+package regression
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/taints"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
+	"github.com/cozystack/affinityclass/cmd/internal/nodepool"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/webhook/fix"
+)
+
+// This file finds the reserved nodes that a change leaves without their taints. The server checks only the Pods
+// that tolerate those taints, and relies on the taints to repel all others.
+
+// pool describes a class with its nodes. It is zero for a class that is missing or invalid.
+type pool struct {
+	class    *affinityclass.Class
+	taints   []v1alpha1.ExclusiveTaint // empty unless the class reserves its nodes
+	grants   []string                  // spec.exclusive.namespaces
+	missing  map[string]int            // how many of the taints each node of the class lacks
+	expiries []policycheck.Expiry
+}
+
+func (p pool) reserves(node string) bool {
+	_, isMember := p.missing[node]
+	return isMember && len(p.taints) > 0
+}
+
+// isOpen reports whether a node is reserved, but has none of the taints.
+func (p pool) isOpen(node string) bool { return p.reserves(node) && p.missing[node] == len(p.taints) }
+
+func (p pool) describeTaints() string {
+	return strings.Join(output.MapSlice(p.taints, v1alpha1.ExclusiveTaint.String), " and ")
+}
+
+func (p pool) finding(severity scan.Severity, reason, problem string, kind fix.Kind, advice string) Finding {
+	return Finding{Finding: policycheck.ClassFinding(p.class.Name(), severity, reason, problem, fix.Fix{Kind: kind, Actor: fix.Admin, Text: advice})}
+}
+
+func readPools(st *state.State) map[string]pool {
+	nodes := state.Objects[*corev1.Node](st, state.Node)
+	nodePools := nodepool.Read(st)
+	all := map[string]pool{}
+	for _, object := range state.Objects[*v1alpha1.AffinityClass](st, state.AffinityClass) {
+		class, err := st.Policy().Class(object.Name)
+		if err != nil {
+			continue
+		}
+
+		p := pool{class: class, taints: class.ExclusiveTaints(), missing: map[string]int{}, expiries: policycheck.FindExpiries(st, nodePools, class)}
+		if object.Spec.Exclusive != nil {
+			p.grants = object.Spec.Exclusive.Namespaces
+		}
+		for _, node := range nodes {
+			if class.Has(node) {
+				isOnNode := func(taint v1alpha1.ExclusiveTaint) bool { return slices.ContainsFunc(node.Spec.Taints, taint.Matches) }
+				p.missing[node.Name] = len(slices.DeleteFunc(slices.Clone(p.taints), isOnNode))
+			}
+		}
+		all[object.Name] = p
+	}
+	return all
+}
+
+// compareReservation returns a problem for the reserved nodes that are newly unprotected, and a warning for the other
+// nodes that lack more taints than before.
+func compareReservation(was, is pool) (found []Finding) {
+	if len(is.missing) == 0 && len(was.taints) > 0 {
+		return compareEmptyReservation(was, is)
+	}
+
+	var opened, joined, weakened []string
+	for _, node := range slices.Sorted(maps.Keys(is.missing)) {
+		switch {
+		case is.isOpen(node) && !was.reserves(node):
+			joined = append(joined, node)
+		case is.isOpen(node) && !was.isOpen(node):
+			opened = append(opened, node)
+		case is.missing[node] > was.missing[node]:
+			weakened = append(weakened, node)
+		}
+	}
+
+	const reason, unprotected = policycheck.ReasonNodesUntainted, ", but none of its taints keeps other Pods away"
+	addTaint := func(nodes []string) string {
+		return fmt.Sprintf("first give %s the taint %s; check that step with affinityctl impact -f FILE", nameNodes(nodes), is.describeTaints())
+	}
+	if opened != nil {
+		f := is.finding(scan.SeverityProblem, reason, "still reserves "+nameNodes(opened)+unprotected,
+			fix.Correct, "also take "+nameNodes(opened)+" out of the class, or remove spec.exclusive from the class")
+		if slices.Equal(was.taints, is.taints) {
+			f.Correction.AddFor(scan.KeepTaint, was.describeTaints(), opened...)
+		} else {
+			// To undo only a part of a renamed taint would open other nodes, or leave the class without its toleration.
+			f.Correction.Add(scan.KeepClassAndNodes, f.Class)
+			f.Fixes[0].Text = fmt.Sprintf("give %s the taint %s in the same change", nameNodes(opened), is.describeTaints())
+		}
+		found = append(found, f)
+	}
+	if joined != nil {
+		f := is.finding(scan.SeverityProblem, reason, "would reserve "+nameNodes(joined)+unprotected, fix.TaintNodes, addTaint(joined))
+		f.Correction.AddFor(scan.SkipReservation, f.Class, joined...)
+		found = append(found, f)
+	}
+	if weakened != nil {
+		found = append(found, is.finding(scan.SeverityWarning, reason, "reserves its nodes, but a taint of the reservation is missing on "+nameNodes(weakened),
+			fix.TaintNodes, "if the class should reserve them, "+addTaint(weakened)))
+	}
+	return found
+}
+
+// compareEmptyReservation checks a reservation that has no node to confirm an edit. To replace all its taints with one
+// that the class does not tolerate is a problem, because the next node is then either unprotected or unusable.
+func compareEmptyReservation(was, is pool) []Finding {
+	old := sets.New(was.taints...)
+	if old.Equal(sets.New(is.taints...)) {
+		return nil
+	}
+
+	problem := fmt.Sprintf("would rely on the taint %s instead of %s, and has no node to confirm that", is.describeTaints(), was.describeTaints())
+	f := is.finding(scan.SeverityWarning, policycheck.ReasonNodesUntainted, problem, fix.TaintNodes, "give new nodes of the pool that taint, and have the class tolerate it")
+	f.isDoubt = true
+	losesToleration := taints.FindMissingToleration(is.class, nil) != nil && taints.FindMissingToleration(was.class, nil) == nil
+	if losesToleration && !old.HasAny(is.taints...) {
+		f.Severity = scan.SeverityProblem
+	}
+	f.Correction.Add(scan.KeepClassSpec, f.Class)
+	return []Finding{f}
+}
+
+func nameNodes(names []string) string {
+	if len(names) == 1 {
+		return "node " + names[0]
+	}
+	return "nodes " + output.Some(names, scan.Shown)
+}

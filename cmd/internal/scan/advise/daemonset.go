@@ -1,0 +1,71 @@
+package advise
+
+import (
+	"fmt"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
+)
+
+// OfReservations explains the Pod or template of a DaemonSet whose Pods would be denied on reserved nodes that are yet
+// to join.
+func OfReservations(d *diagnose.Diagnosis, trials Trials, it *admit.Item) Advice {
+	nodes := it.DaemonNodes
+	classes := nodes.Reservations.Classes
+	problem := fmt.Sprintf("its Pods will be denied on reserved nodes that join class %s, and those denials can keep it off other nodes too",
+		bounded.JoinTruncated(classes, MaxNames, len(classes)))
+	if nodes.Gained+nodes.Lost > 0 {
+		problem = describeOutdatedTemplate(nodes) + "; " + problem
+	}
+
+	if nodes.Reservations.RestartExcludes {
+		return newAdvice(problem, newAdviser(d, trials).restartForExclusion(it))
+	}
+
+	exclude := correct("before the nodes join, exclude them in its node affinity")
+	permit := fix.Fix{Kind: fix.GrantClass, Actor: fix.Admin, Text: "grant its namespace the class"}
+	if it.PlacementSpec().Host { // a node agent, which the new nodes may need
+		exclude.Text = "if it need not run there, exclude those nodes in its node affinity before they join"
+		permit = fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: "create an AffinityExemption for this node agent"}
+	}
+	return newAdvice(problem, exclude, permit)
+}
+
+// OfLostDelivery explains a DaemonSet that may leave a class which its chart no longer gets.
+func OfLostDelivery(class string) Advice {
+	return newAdvice(
+		fmt.Sprintf("its chart would no longer get class %s, and the server does not inject it into this DaemonSet; it leaves the class, unless the chart selects those nodes by itself", class),
+		correct(fmt.Sprintf("keep the delivery of the release, or first give the DaemonSet the annotation %s=%s in its chart", policy.ClassAnnotation, class)))
+}
+
+// OfNewDelivery explains a DaemonSet that selects a number of nodes outside the class which its chart would get.
+func OfNewDelivery(class string, outside int) Advice {
+	return newAdvice(
+		fmt.Sprintf("its chart would get class %s; if that reaches this DaemonSet, it loses its Pods on %d of its nodes", class, outside),
+		correct("keep the class and the delivery of the release, or deliver the class only to values that this DaemonSet does not use"))
+}
+
+// describeNoDaemonNodes explains a DaemonSet that no node accepts. A DaemonSet gets no default class, so it may lack only the
+// tolerations of that class.
+func (a *adviser) describeNoDaemonNodes(f *diagnose.Fact) Advice {
+	const symptom = "no node accepts its Pods: "
+	names := fixbuilder.TaintNames(f.Remedy.Taints)
+	if len(names) == 0 {
+		return newAdvice(symptom + "none matches its " + constraints.Describe(f.Restart.Failure.Pod))
+	}
+
+	advice := newAdvice(symptom + "every node that it selects has a taint that it does not tolerate (" + bounded.JoinTruncated(names, MaxNames, len(names)) + ")")
+	policies := a.Cluster.Policy()
+	if class, err := policies.Class(policies.Tenancy(f.Item.Object.Namespace).Default); err == nil && !f.Limit.HasClasses() {
+		advice.Fixes = a.newSearch(f, f.Item).NameOneOf([]*affinityclass.Class{class})
+	}
+	return advice
+}
+
+func losesAllNodes(it *admit.Item) bool { return it.DaemonNodes != nil && it.DaemonNodes.LosesAll }

@@ -1,0 +1,196 @@
+package compare
+
+import (
+	"crypto/sha256"
+
+	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// The effect of a change is predicted with two scans, one before and one after it. side.go reduces each scan to one
+// Assessment for each object, and change.go compares the two with the methods in this file.
+
+// Assessment is what one scan concludes about a Pod, template or release. It becomes an scan.Stand in a report.
+type Assessment struct {
+	Verdict  review.Kind
+	Reason   review.Reason
+	Code     int32
+	Class    string
+	Message  string
+	Injected bool
+	Prefers  string // the default class that injection makes it prefer
+	Release  *lineage.Object
+
+	// What would happen to the Pod that a restart creates. Each is a message, or empty.
+	Pending, Preempts, Unknown, Capacity string
+
+	// What holds for the running Pod.
+	Outside  bool   // its node is outside its class, or it has none yet and can get such a node
+	Reserved string // the class for which its node is reserved, if the Pod may not use that class
+	Evicted  string // why the change removes it from its node
+	Mismatch string // why its node no longer matches its constraints, or those of its DaemonSet
+
+	Stale string // which forbidden nodes the Pod can reach, if it has no node yet
+
+	Details *Details // may be nil; the Pods of a workload usually share one
+}
+
+// Details holds the parts of an Assessment that only a comparison needs.
+type Details struct {
+	daemonNodes  *admit.DaemonNodes // nil unless the object stands for Pods of a DaemonSet
+	reservations *advise.Advice     // nil unless daemonNodes has reservations that await their nodes
+
+	workload *inventory.Object
+	// failure is the conclusion about the workload, if that is a problem with the scheduling of its Pods.
+	failure Regression
+	// reachesReserved is true if the Stale of the Assessment is about reserved nodes.
+	reachesReserved bool
+	// reachesOutside is true if the Pod has no node yet, and can get one outside its class.
+	reachesOutside bool
+
+	// The advice on the Message, Preempts and Unknown of the Assessment, and on a stale Pod. Each may be nil.
+	verdict, preempts, unknown, stale *advise.Advice
+
+	// What the verdict does not show; see conflicts.go. Each is a message, or empty.
+	hiddenViolation, runtimeConflict string
+	// nodeIsDeleted is true for a Pod that its controller has to replace on another node.
+	nodeIsDeleted bool
+	// goesWithNodes is true for the template of a DaemonSet whose nodes are all deleted.
+	goesWithNodes bool
+
+	// Where its new Pod may run (reach.go), and whether there is room for it today (room.go).
+	reach       diagnose.Reach // of its workload
+	classNodes  *classNodes    // nil unless it has exactly one class
+	pending     *obstacle      // nil unless the Assessment has Pending
+	roomWarning *roomWarning   // nil unless the Assessment has Capacity
+
+	fields  classFields // the selectors, tolerations, preferred nodes and topology spread of its classes
+	doubted doubtedPod  // set only together with the field unknown
+	absent  bool        // the object is new, or is a release without a class
+	idle    bool        // it is the template of a workload that wants no Pods
+	// getsNewPods is true if the change gives its workload another template or more replicas, or resumes its rollout.
+	getsNewPods bool
+	// rolloutStall is why the rollout of its workload fails, and is set only for a change of Nodes. The scan before the change
+	// simulates that rollout only to set this field, so it does not report the failure as Pending. If both scans have
+	// the same stall, changesByCreator does not blame the change.
+	rolloutStall restart.CauseKind
+	// rivalsMayStay is true if the restart of its workload fails only because of Pods that may never be replaced.
+	rivalsMayStay bool
+}
+
+// obstacle explains why a new Pod would stay Pending.
+type obstacle struct {
+	advise.Advice
+	cause      *restart.Cause
+	isShortage bool // the Pod would fit on empty nodes
+	volumes    volumeAccess
+}
+
+// doubtedPod identifies a simulation whose result is unknown. If it is the same before and after a change, the
+// change does not affect that result.
+type doubtedPod struct {
+	specDigest     [sha256.Size]byte
+	onChangedNodes bool
+
+	// class and fields together replace specDigest if no new Pod can be built, for example because a Kubernetes
+	// operator builds the Pods from a custom resource.
+	class  string
+	fields classFields
+
+	driverGap restart.DriverGap // replaces all other fields if the change adds it
+}
+
+// absentAssessment is the result for an object that does not exist, or a release that has no class.
+var absentAssessment = Assessment{Verdict: review.NotGoverned, Details: &Details{absent: true}}
+
+func (a *Assessment) details() Details {
+	if a.Details == nil {
+		return Details{}
+	}
+	return *a.Details
+}
+
+// setUnknown adds a doubt that only a comparison of both sides shows. It copies the Details, which several Assessments
+// share.
+func (a *Assessment) setUnknown(advice advise.Advice, doubted doubtedPod) {
+	details := a.details()
+	details.unknown = &advice
+	details.doubted = doubted
+	a.Details = &details
+	a.Unknown = advice.Problem
+}
+
+func (a *Assessment) rank() review.Rank { return review.RankOf(a.Verdict, a.Message) }
+
+// Has reports whether a result holds for the object. Several can hold at once.
+func (a *Assessment) Has(result diagnose.Result) bool {
+	switch result {
+	case diagnose.ResultDenied:
+		return a.Verdict == review.Denied
+	case diagnose.ResultPending:
+		return a.Pending != ""
+	case diagnose.ResultEvicted:
+		return a.Evicted != ""
+	case diagnose.ResultPreempts:
+		return a.Preempts != ""
+	case diagnose.ResultMismatched:
+		return a.Mismatch != ""
+	case diagnose.ResultStale:
+		return a.Stale != ""
+	case diagnose.ResultUnknown:
+		return a.Verdict == review.Unknown || a.Unknown != ""
+	case diagnose.ResultTolerated: // a violation that is admitted, with or without a warning
+		return a.rank() == review.OnlyRecorded || a.rank() == review.WarnedOf
+	case diagnose.ResultCapacity:
+		return a.Capacity != ""
+	case diagnose.ResultForeign: // the Pod runs on a reserved node that it may not use
+		return a.Reserved != ""
+	case diagnose.ResultOutside:
+		return a.Outside
+	}
+	return false
+}
+
+// equivalent reports whether two results have the same effect. Reasons are ignored for objects that
+// are admitted without a message.
+func (a *Assessment) equivalent(after *Assessment) bool {
+	for _, regression := range regressions {
+		if a.Has(regression.Result) != after.Has(regression.Result) {
+			return false
+		}
+	}
+
+	was, is := a.details(), after.details()
+	sameReason := a.rank() == review.Clean || a.Reason == after.Reason
+	sameVerdict := a.rank() == after.rank() && sameReason && a.Injected == after.Injected && a.Prefers == after.Prefers
+	sameClass := !a.ChangesClass(after) && a.changedFields(after) == "" && a.Reserved == after.Reserved
+	sameRestart := was.doubted == is.doubted && was.nodeIsDeleted == is.nodeIsDeleted && was.goesWithNodes == is.goesWithNodes
+	return sameVerdict && sameClass && sameRestart
+}
+
+// ChangesClass reports whether an object gets another class. A new object with a class counts as a change. An existing
+// object counts only if the webhook evaluates it both before and after the change, so it does not count if its
+// namespace only becomes governed.
+func (a *Assessment) ChangesClass(after *Assessment) bool {
+	// The Reason is empty if the webhook is not called for the object.
+	wasEvaluated := a.Reason != ""
+	isEvaluated := after.Reason != ""
+	wasAbsent := a.details().absent
+	return (wasEvaluated || wasAbsent) && isEvaluated && a.Class != after.Class
+}
+
+// changedFields names the classFields that change in an object's class, or returns "".
+func (a *Assessment) changedFields(after *Assessment) string {
+	was, is := a.details().fields, after.details().fields
+	keepsClass := a.Class != "" && a.Class == after.Class
+	bothHaveFields := was != classFields{} && is != classFields{}
+	if !keepsClass || !bothHaveFields {
+		return ""
+	}
+	return was.diff(is)
+}

@@ -1,0 +1,102 @@
+package diagnose
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// recentDenial is longer than the longest delay between two attempts of a controller. That delay is 17 minutes with the
+// default rate limit, and 30 minutes in cert-manager.
+const recentDenial = 35 * time.Minute
+
+// unusableRequests are the reasons for denying a Pod that asks for a class, or to run near other Pods, and cannot.
+// Unlike a denial after a failed read, these denials recur at every attempt.
+var unusableRequests = []review.Reason{
+	review.ClassNotFound, review.ClassNotAllowed, review.ClassMalformed, review.ClassInvalid, review.ClassesConflict,
+	review.BinaryMalformed, review.RequireUnsatisfied,
+}
+
+// checkDenialEvents reports the recent denials that leave no other trace than the server's Events: those under
+// owners whose Pod template we cannot read, and those of Pods without an owner, such as the helpers of a volume
+// provisioner.
+func checkDenialEvents(d *Diagnosis) {
+	podExists := map[inventory.Object]bool{}
+	for _, w := range d.Workloads {
+		if w.Kind == state.Pod {
+			podExists[w.Object] = true
+		}
+	}
+
+	ownerless := map[string][]inventory.Object{} // by namespace
+	for _, key := range slices.SortedFunc(maps.Keys(d.Inventory.Denials), compareObjects) {
+		event := d.Inventory.Denials[key]
+		violatesClass := admit.ViolatesClass(review.Denied, review.Reason(event.Reason))
+		isLasting := violatesClass || slices.Contains(unusableRequests, review.Reason(event.Reason))
+		if !isRecent(d, event) || !isLasting || !d.Cluster.Includes(key.Namespace) {
+			continue
+		}
+
+		// The keys of Denials have no API version, from which KeyOf takes the group.
+		object := key
+		object.APIVersion = event.InvolvedObject.APIVersion
+		kind := inventory.KeyOf(object).GroupKind
+		pod := inventory.PodObject(key.Namespace, key.Name)
+		switch {
+		// The Event is on the Pod itself, so it had no owner, and no Pod of that name has been created since.
+		case kind == state.Pod && !podExists[pod]:
+			ownerless[pod.Namespace] = append(ownerless[pod.Namespace], pod)
+		// The Event is on an owner without a known Pod template: a custom resource, or the Service of a virtual cluster.
+		case kind != state.Pod && kind != state.HelmRelease && !d.Inventory.Kinds.Has(kind):
+			fact := Fact{Kind: DeniedRecently, Event: event}
+			if kind.Group != "" && violatesClass {
+				fact.Kind = DeniedUnknownOwner
+			}
+			finding := d.addFinding(fact, Group{Namespace: object.Namespace}, object)
+			finding.Workload = object
+		}
+	}
+
+	for _, namespace := range slices.Sorted(maps.Keys(ownerless)) {
+		d.addFinding(Fact{Kind: DeniedWithoutOwner}, Group{Namespace: namespace}, ownerless[namespace]...)
+	}
+}
+
+// checkReleaseDenials reports the failed releases whose denied Pod no workload shows. That is so for a hook that is a
+// bare Pod, or a Job that Helm has deleted.
+func checkReleaseDenials(d *Diagnosis) {
+	for _, release := range d.Releases {
+		object := inventory.ReleaseObject(release)
+		event := d.Inventory.Denials.Of(object)
+		if event == nil || !isRecent(d, event) {
+			continue
+		}
+
+		// The other reasons can also be those for denying an update of the release itself.
+		reason := review.Reason(event.Reason)
+		isAboutPod := reason == review.ContractBroken || reason == review.FenceBroken
+		showsDenial := func(it *admit.Item) bool {
+			owner := it.Facts().Release
+			return it.IsDenied() && owner != nil && inventory.ReleaseObject(owner) == object
+		}
+		if isAboutPod && !slices.ContainsFunc(d.Items, showsDenial) && d.Lookups.Upgrade(release).Failed {
+			d.addFinding(Fact{Kind: DeniedUnknownOwner, Event: event}, releaseGroup(release, release.Namespace), object)
+		}
+	}
+}
+
+func isRecent(d *Diagnosis, event *corev1.Event) bool {
+	return d.Cluster.Now.Sub(event.LastTimestamp.Time) < recentDenial
+}
+
+func compareObjects(a, b inventory.Object) int {
+	return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
+}

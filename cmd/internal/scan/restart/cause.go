@@ -1,0 +1,212 @@
+package restart
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/nodelimit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
+)
+
+// Cause explains why a Pod finds no node. scan.Cause is its form in a report.
+type Cause struct {
+	Kind        CauseKind
+	Term        string // the resource, taint, topology key or node constraint that the Kind is about
+	Detail      string // the scheduler's summary
+	Classes     []string
+	Fence       bool               // the Pod may use the nodes that are in any of the Classes, instead of in all
+	Rivals      []inventory.Object // the restarting workloads that compete for the same nodes
+	VolumeInUse bool               // another Pod holds one of its volumes, so more nodes would not help
+	// LacksDriver is true for a CauseVolume if the Pod gets a node, but that lacks the CSI driver in Term.
+	LacksDriver bool
+	// Taints keep the Pod off all nodes that have enough of the resource in Term. Only CauseResource can have them.
+	Taints []string
+}
+
+// CauseKind names the filter that rejects the nodes of a class.
+type CauseKind string
+
+// The kinds of Cause.
+const (
+	CauseNoNode       CauseKind = "NoNode"   // the class has no node
+	CauseSelector     CauseKind = "Selector" // the Pod's own node constraints exclude the class's nodes
+	CauseTaint        CauseKind = "Taint"
+	CauseCordon       CauseKind = "Cordon"
+	CauseVolume       CauseKind = "Volume"
+	CauseSpread       CauseKind = "Spread"
+	CauseAntiAffinity CauseKind = "AntiAffinity"
+	CauseAffinity     CauseKind = "Affinity"
+	CauseCapacity     CauseKind = "Capacity" // a node would fit if its resources were free
+	CauseResource     CauseKind = "Resource" // no node that the Pod can use has enough of a resource, even when it is empty
+	CauseQuota        CauseKind = "Quota"
+	CauseRollout      CauseKind = "Rollout" // the new Pods would fit if the old ones were deleted first
+	CauseOther        CauseKind = "Other"
+)
+
+// NewCause returns a Cause that names the classes to whose nodes the policy limits a Pod.
+func NewCause(kind CauseKind, l nodelimit.Limit) *Cause {
+	c := &Cause{Kind: kind, Fence: l.Fence}
+	for _, class := range l.Classes {
+		c.Classes = append(c.Classes, class.Name())
+	}
+	return c
+}
+
+// LacksSuitableNodes reports whether no node of the class matches the Pod's own constraints, volumes or requests,
+// however much capacity is free.
+func (c *Cause) LacksSuitableNodes() bool {
+	return c.Kind == CauseSelector || c.Kind == CauseVolume || c.Kind == CauseResource
+}
+
+// causeByStage has the scheduler's filters that imply a kind of Cause.
+var causeByStage = map[string]CauseKind{
+	placement.StageNodeSelector:  CauseSelector,
+	placement.StageNodeName:      CauseSelector,
+	placement.StageTaints:        CauseTaint,
+	placement.StageUnschedulable: CauseCordon,
+	placement.StageVolumeBinding: CauseVolume,
+	placement.StageVolumeZone:    CauseVolume,
+	stageCSIDriver:               CauseVolume,
+	placement.StageSpread:        CauseSpread,
+	placement.StageAntiAffinity:  CauseAntiAffinity,
+	placement.StageAffinity:      CauseAffinity,
+	placement.StageTags:          CauseAffinity,
+}
+
+// topologyKeyOf returns the topology key of the constraint between Pods that a reason names, or "".
+func topologyKeyOf(reason *placement.Reason) string {
+	switch causeByStage[reason.Stage] {
+	case CauseSpread, CauseAntiAffinity, CauseAffinity:
+		return reason.TopologyKey
+	}
+	return ""
+}
+
+// causeKindOf classifies the reason why no node fits a new Pod. What the restart as a whole shows takes
+// precedence over the filter that rejected the Pod.
+func causeKindOf(c *inventory.Cluster, limit nodelimit.Limit, reason *placement.Reason, result *placement.RestartResult) CauseKind {
+	// Pending and Conflicts count the Pods that find no node even after all old ones are deleted. If there are none,
+	// only the old Pods are in the way, unless the restart is Displaced: it then fails because of other workloads.
+	fitsWithoutOldPods := !result.Displaced && result.Pending+result.Conflicts == 0
+	switch {
+	case !slices.ContainsFunc(c.Nodes(), limit.Has):
+		return CauseNoNode
+	case reason.Stage == placement.StageQuota:
+		return CauseQuota
+	case fitsWithoutOldPods:
+		return CauseRollout
+	case result.Full: // only free resources are lacking
+		return CauseCapacity
+	case reason.Stage == placement.StageResources && len(reason.Short) > 0: // Short lists the insufficient resources
+		return CauseResource
+	}
+	return cmp.Or(causeByStage[reason.Stage], CauseOther)
+}
+
+// causeOf explains why no node fits a new Pod.
+func causeOf(admitted *admit.Admission, next admit.Replica, limit nodelimit.Limit, reason *placement.Reason, result *placement.RestartResult) *Cause {
+	c := NewCause(causeKindOf(admitted.Cluster, limit, reason, result), limit)
+	c.VolumeInUse = reason.Stage == "volume_restrictions"
+	if c.Kind != CauseNoNode && c.Kind != CauseSelector {
+		const maxDetailBytes = 256
+		c.Detail = bounded.Shorten(reason.Summary(), maxDetailBytes)
+	}
+
+	switch c.Kind {
+	case CauseCapacity, CauseResource, CauseQuota: // a quota has no Term if it rejects a container that omits a resource
+		if len(reason.Short) > 0 {
+			c.Term = reason.Short[0].Resource
+		}
+	case CauseSelector:
+		c.Term = constraints.Describe(withUnmatchedConstraints(admitted.NextPod(next, admit.WithoutPolicy), admitted.Cluster.Nodes(), limit))
+	case CauseVolume:
+		if reason.Stage == stageCSIDriver {
+			c.LacksDriver, c.Term = true, reason.Term
+		}
+	case CauseTaint:
+		c.Term = reason.Term
+	case CauseSpread:
+		c.Term = cmp.Or(reason.TopologyKey, reason.Lacks) // Lacks is a label that the node does not have
+	case CauseAntiAffinity, CauseAffinity:
+		c.Term = reason.TopologyKey
+	}
+
+	// The reason describes only the node that passed the most filters. A tainted node may have the resource.
+	if c.Kind == CauseResource {
+		pod := admitted.NextPod(next, admit.WithPolicy)
+		c.Taints = taintsOfProviders(admitted.Cluster.Nodes(), limit, pod, reason.Short[0])
+	}
+	return c
+}
+
+// withUnmatchedConstraints returns a Pod with only the nodeSelector entries that no node of a limit has. If there are none,
+// only a combination or the node affinity can be at fault, and it returns the Pod as it is.
+func withUnmatchedConstraints(pod *corev1.Pod, nodes []*corev1.Node, limit nodelimit.Limit) *corev1.Pod {
+	unmatched := maps.Clone(pod.Spec.NodeSelector)
+	maps.DeleteFunc(unmatched, func(key, value string) bool {
+		return slices.ContainsFunc(nodes, func(node *corev1.Node) bool {
+			return limit.Has(node) && labels.Set(node.Labels).Has(key) && node.Labels[key] == value
+		})
+	})
+	if len(unmatched) == 0 {
+		return pod
+	}
+	return &corev1.Pod{Spec: corev1.PodSpec{NodeSelector: unmatched}}
+}
+
+// taintsOfProviders returns the taints that keep a Pod off the nodes of a limit that have enough of a resource. It
+// returns nil if there is no such node, or if the Pod tolerates the taints of one.
+func taintsOfProviders(nodes []*corev1.Node, limit nodelimit.Limit, pod *corev1.Pod, request placement.Amount) []string {
+	var taints []corev1.Taint
+	for _, node := range nodes {
+		isProvider := limit.Has(node) && placement.Allocatable(node)[corev1.ResourceName(request.Resource)] >= request.Need
+		if !isProvider {
+			continue
+		}
+
+		untolerated := constraints.Untolerated(node, pod.Spec.Tolerations)
+		if len(untolerated) == 0 {
+			return nil
+		}
+		taints = append(taints, untolerated...)
+	}
+
+	return fixbuilder.TaintNames(taints)
+}
+
+// Rejection is what the real scheduler reports about a Pending Pod.
+type Rejection struct {
+	Cause       *Cause
+	ByAffinity  bool // it has ruled out nodes for that reason
+	ByRequests  bool // some nodes lack free CPU or memory
+	ByClaim     bool // a claim is missing, unbound or being deleted
+	ByOtherPods bool // it has ruled out nodes by the Pod's own Pod affinity, anti-affinity or spread
+}
+
+// ParseRejection reads the message of a Pod's PodScheduled condition, which has no structured form.
+func ParseRejection(message string, limit nodelimit.Limit) Rejection {
+	reasons, _, _ := strings.Cut(message, " preemption:")
+	c := NewCause(CauseOther, limit)
+	c.Detail = "the scheduler reports: " + reasons
+	if strings.Contains(reasons, "Insufficient") || strings.Contains(reasons, "Too many pods") {
+		c.Kind = CauseCapacity
+	}
+
+	return Rejection{
+		Cause:       c,
+		ByAffinity:  strings.Contains(reasons, "node affinity"),
+		ByRequests:  strings.Contains(reasons, "Insufficient cpu") || strings.Contains(reasons, "Insufficient memory"),
+		ByClaim:     strings.Contains(strings.ToLower(reasons), "persistentvolumeclaim"),
+		ByOtherPods: strings.Contains(reasons, "didn't match pod "),
+	}
+}

@@ -1,0 +1,37 @@
+package scan
+
+import (
+	"context"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// HasPodsOf reports whether an object owns an added Pod or workload, directly or through other owners. It compares
+// owner references, so the object itself need not be readable.
+func (sc *Scanner) HasPodsOf(ctx context.Context, evaluator *Evaluator, owner *lineage.Object) bool {
+	isOwned := func(object *lineage.Object) bool {
+		return object != nil && slices.ContainsFunc(object.Owners, func(ref metav1.OwnerReference) bool {
+			return ref.Name == owner.Name && schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).GroupKind() == owner.GroupKind
+		})
+	}
+
+	var previous *review.Request // the Pods of one template are adjacent, and share their request
+	for _, s := range sc.inventory.Subjects {
+		if s.Object.Namespace != owner.Namespace || s.Request == previous {
+			continue
+		}
+		previous = s.Request
+
+		subject := s.Request.Subject()
+		hops := lineage.Chain(evaluator.Lineage(ctx, subject))
+		if isOwned(subject) || slices.ContainsFunc(hops, func(hop lineage.Hop) bool { return isOwned(hop.Object) }) {
+			return true
+		}
+	}
+	return false
+}

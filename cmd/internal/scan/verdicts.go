@@ -1,0 +1,65 @@
+package scan
+
+import (
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file holds helpers that count verdicts and identify the objects that they apply to.
+
+// Object identifies an evaluated object. It is a comparable struct without methods:
+//
+//	scan.Object{APIVersion: "apps/v1", Kind: "Deployment", Namespace: "shop", Name: "web"}
+type Object = inventory.Object
+
+// ObjectOf returns the identity of a document's object.
+func ObjectOf(document *manifest.Document) Object { return inventory.ObjectOf(document) }
+
+// Verdicts counts verdicts by kind.
+type Verdicts struct {
+	Allowed     int `json:"allowed"`
+	Denied      int `json:"denied"`
+	Warned      int `json:"warned"`
+	NotGoverned int `json:"notGoverned"`
+	Unknown     int `json:"unknown"`
+}
+
+// Count counts one verdict.
+func (s *Verdicts) Count(kind review.Kind) {
+	switch kind {
+	case review.Allowed:
+		s.Allowed++
+	case review.Denied:
+		s.Denied++
+	case review.Warned:
+		s.Warned++
+	case review.NotGoverned:
+		s.NotGoverned++
+	case review.Unknown:
+		s.Unknown++
+	}
+}
+
+// ReleaseOf returns the verdict's release as namespace/name, or "" if it has none.
+func ReleaseOf(v *review.Verdict) string { return inventory.ReleaseName(v.Facts.Release) }
+
+// SourceOf describes where the verdict's classes come from, apart from those of its release. It returns ""
+// if there are no others.
+func SourceOf(v *review.Verdict) string { return admit.SourceOf(v) }
+
+// ViolationsOf returns a copy of the verdict's violations. If template is not nil, their field paths
+// are relative to the object that contains the template.
+func ViolationsOf(template *review.Template, v *review.Verdict) []affinityclass.Violation {
+	found := append([]affinityclass.Violation{}, v.Violations...)
+	if template == nil {
+		return found
+	}
+
+	for i := range found {
+		found[i].Field = template.Field(found[i].Field)
+	}
+	return found
+}

@@ -1,0 +1,539 @@
+package verdict
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/patch"
+)
+
+// A review is the evaluation of one admission request. The comments in this file use these terms:
+//
+//   - A class is an AffinityClass: a set of nodes on which a Pod must stay.
+//   - A release is a Flux HelmRelease. Its Pods get its class.
+//   - The fence of a namespace is the nodes of all classes in its allow-list. Every Pod must stay inside it.
+//   - The mode of a namespace is deny, warn or audit.
+//   - Binary affinity is an annotation that places a Pod near, or away from, Pods with a given tag.
+
+// Kind is the outcome of a review.
+type Kind string
+
+// The verdicts.
+//
+//reference:table verdicts
+const (
+	// Allowed means that the object is admitted. In `audit` mode, this includes violations.
+	Allowed Kind = "Allowed"
+
+	// Warned means that the object is admitted with a warning. It violates a rule that is not enforced, or it
+	// could not be evaluated and that is no reason to deny it.
+	Warned Kind = "Warned"
+
+	// Denied means that the object is rejected. Before it denies an object, the server confirms the verdict
+	// with data from the API server instead of its cache.
+	Denied Kind = "Denied"
+
+	// Unknown means that the verdict could not be determined, so the object is rejected.
+	Unknown Kind = "Unknown"
+
+	// NotGoverned means that no class applies, and the namespace is not restricted.
+	NotGoverned Kind = "NotGoverned"
+)
+
+// Reason identifies why a verdict was reached. The set is fixed, so it can be a metric label.
+//
+// Each reason's comment gives the verdict that it has in deny mode. In warn and audit mode, a Pod is Warned
+// instead of Denied or Unknown, except for the reasons about its binary affinity. In audit mode, a Pod
+// that only breaks a rule is Allowed.
+type Reason = policy.Reason
+
+// The reasons about the class of a Pod, restricted namespaces and reserved nodes.
+//
+//reference:table classes
+const (
+	// ContractBroken means that the Pod's constraints allow a node outside its class.
+	//
+	// Verdict: Denied. Code: 403.
+	ContractBroken Reason = "ContractBroken"
+
+	// FenceBroken means that the Pod could run outside the allowed classes of its restricted namespace, names
+	// another class, or is pinned to a node that it may not use.
+	//
+	// Verdict: Denied. Code: 403.
+	FenceBroken Reason = "FenceBroken"
+
+	// ClassReserved means that the Pod could run on reserved nodes that its namespace may not use. It is also the
+	// reason of the Event about an admitted Pod that is kept off those nodes, and that no other node suits. A
+	// HelmRelease or an application gets it if it newly names a class that is reserved for other namespaces. See
+	// docs/guides/classes.md#who-may-use-reserved-nodes.
+	//
+	// Verdict: Denied. Code: 403.
+	ClassReserved Reason = "ClassReserved"
+
+	// ClassesConflict means that the Pod has several classes, from annotations or releases, with no node in
+	// common.
+	//
+	// Verdict: Denied. Code: 409.
+	ClassesConflict Reason = "ClassesConflict"
+
+	// ClassNotFound means that the class does not exist or is being deleted. A new Pod gets code 409.
+	//
+	// Verdict: Denied. Code: 409, 403.
+	ClassNotFound Reason = "ClassNotFound"
+
+	// ClassMalformed means that the class name or a delivery annotation is invalid (400), or an AffinityClass
+	// violates its CRD (422).
+	//
+	// Verdict: Denied. Code: 400, 422.
+	ClassMalformed Reason = "ClassMalformed"
+
+	// ClassInvalid means that the stored class has no valid selector.
+	//
+	// Verdict: Denied. Code: 403.
+	ClassInvalid Reason = "ClassInvalid"
+
+	// ClassAwaited means that the release's class is not known yet, because an object in `spec.valuesFrom` is
+	// missing.
+	//
+	// Verdict: Unknown. Code: 503.
+	ClassAwaited Reason = "ClassAwaited"
+
+	// PolicyChanged means that the Pod was mutated before an edit of its class or its namespace, and would be admitted
+	// if it were sent again. client-go does that by itself. A restored Pod that has missed its gate gets this reason too. See docs/reference/policy.md#pods-that-are-created-during-an-edit.
+	//
+	// Verdict: Denied. Code: 429.
+	PolicyChanged Reason = "PolicyChanged"
+)
+
+// The reasons about failed reads. The three owner reasons are Warned even in deny mode if no owner could
+// change the verdict.
+//
+//reference:table failed-reads
+const (
+	// OwnerBroken means that an owner is missing or has another UID, or the chain of owners is cyclic or too
+	// long. A new Pod gets code 409. Usually the owner is being deleted. See
+	// docs/reference/limits.md#admission.
+	//
+	// Verdict: Denied. Code: 409, 403.
+	OwnerBroken Reason = "OwnerBroken"
+
+	// OwnerForbidden means that the server may not read an owner's kind (see the chart value
+	// `extraOwnerKinds`), or the kind is not installed. A retry does not help.
+	//
+	// Verdict: Unknown. Code: 403.
+	OwnerForbidden Reason = "OwnerForbidden"
+
+	// OwnerUnreadable means that reading an owner or release failed or timed out. The server's log has the
+	// error.
+	//
+	// Verdict: Unknown. Code: 503.
+	OwnerUnreadable Reason = "OwnerUnreadable"
+
+	// ClassForbidden means that the server's roles do not let it read a class, Tenant, release or node. See
+	// docs/reference/rbac.md.
+	//
+	// Verdict: Unknown. Code: 403.
+	ClassForbidden Reason = "ClassForbidden"
+
+	// ClassUnreadable means that the server could not read the policy, or could not list the objects that use
+	// a class.
+	//
+	// Verdict: Unknown. Code: 503.
+	ClassUnreadable Reason = "ClassUnreadable"
+
+	// RuntimeClassUnread means that a template's RuntimeClass was not read, and its selector or tolerations
+	// could change the verdict. Add it to the input, or get permission to list RuntimeClasses.
+	//
+	// Verdict: Unknown. Code: 503.
+	RuntimeClassUnread Reason = "RuntimeClassUnread"
+)
+
+// The reasons about binary affinity, which reject a Pod in every mode.
+//
+//reference:table binary-affinity
+const (
+	// BinaryMalformed means that the binary affinity annotation is invalid.
+	//
+	// Verdict: Denied. Code: 400.
+	BinaryMalformed Reason = "BinaryMalformed"
+
+	// RequireUnsatisfied means that no allowed node meets the Pod's tag requirements.
+	//
+	// Verdict: Denied. Code: 409.
+	RequireUnsatisfied Reason = "RequireUnsatisfied"
+
+	// BinaryLost means that the Pod lacks the translated affinity terms. Our mutating webhook was not called,
+	// or another one overwrote `spec.affinity`.
+	//
+	// Verdict: Unknown. Code: 503.
+	BinaryLost Reason = "BinaryLost"
+
+	// NeighboursForbidden means that the server may not list nodes or Pods.
+	//
+	// Verdict: Unknown. Code: 403.
+	NeighboursForbidden Reason = "NeighboursForbidden"
+
+	// NeighboursUnreadable means that nodes or Pods could not be listed in time.
+	//
+	// Verdict: Unknown. Code: 503.
+	NeighboursUnreadable Reason = "NeighboursUnreadable"
+)
+
+// The reasons for which a release, a Tenant or a class is rejected.
+//
+//reference:table other-objects
+const (
+	// ClassNotAllowed means that a release or application names a class that its namespace may not use, or a
+	// Tenant allows a class that its parent does not allow.
+	//
+	// Verdict: Denied. Code: 403.
+	ClassNotAllowed Reason = "ClassNotAllowed"
+
+	// ClassOfParent means that a child release names a different class than its parent.
+	//
+	// Verdict: Denied. Code: 403.
+	ClassOfParent Reason = "ClassOfParent"
+
+	// ValuesUnreadable means that an object in `spec.valuesFrom` could not be read and might name a class. At most 16 are read.
+	//
+	// Verdict: Unknown. Code: 503, 403.
+	ValuesUnreadable Reason = "ValuesUnreadable"
+
+	// ClassUnderived means that the release lacks the fields derived from its class. Another webhook may
+	// overwrite them.
+	//
+	// Verdict: Unknown. Code: 503.
+	ClassUnderived Reason = "ClassUnderived"
+
+	// ClassInUse means that releases, Tenants or Namespaces use the class that you are deleting.
+	//
+	// Verdict: Denied. Code: 409.
+	ClassInUse Reason = "ClassInUse"
+
+	// TenantMalformed means that the Tenant maps to no namespace (400) or violates its CRD (422).
+	//
+	// Verdict: Denied. Code: 400, 422.
+	TenantMalformed Reason = "TenantMalformed"
+
+	// TenantInUse means that the Tenant that you are deleting has children.
+	//
+	// Verdict: Denied. Code: 403.
+	TenantInUse Reason = "TenantInUse"
+)
+
+// The reasons for which an object is admitted.
+//
+//reference:table admitted
+const (
+	// ContractKept means that the Pod satisfies its class.
+	//
+	// Verdict: Allowed.
+	ContractKept Reason = "ContractKept"
+
+	// FenceKept means that the Pod has no class, and stays inside the allowed classes of its restricted
+	// namespace.
+	//
+	// Verdict: Allowed.
+	FenceKept Reason = "FenceKept"
+
+	// ClassChanging means that the Pod satisfies its release's previous class, and the upgrade is not
+	// finished.
+	//
+	// Verdict: Allowed.
+	ClassChanging Reason = "ClassChanging"
+
+	// Gated means that the Pod has scheduling gates and is validated when the last one is removed.
+	//
+	// Verdict: Allowed.
+	Gated Reason = "Gated"
+
+	// RestoreWaits means that a restored Pod cannot start in its class yet, and waits behind a scheduling gate in every
+	// mode. The message says what it waits for. It is also the reason of the leader's Event on the Pod, and of the problem
+	// that `status` and `why` report. See docs/operations/backup.md#if-a-restored-pod-waits.
+	//
+	// Verdict: Warned.
+	RestoreWaits Reason = "RestoreWaits"
+
+	// Exempt means that an AffinityExemption covers the Pod.
+	//
+	// Verdict: Allowed.
+	Exempt Reason = "Exempt"
+
+	// BinaryChanged means that the binary affinity annotation of an existing Pod changed, which has no effect.
+	//
+	// Verdict: Allowed.
+	BinaryChanged Reason = "BinaryChanged"
+
+	// NoRelease means that the Pod has no class and no HelmRelease.
+	//
+	// Verdict: NotGoverned.
+	NoRelease Reason = "NoRelease"
+
+	// NoClass means that the release or application has no class.
+	//
+	// Verdict: NotGoverned.
+	NoClass Reason = "NoClass"
+
+	// NodeAgent means that the Pod belongs to a node agent. In this namespace, the API server does not send such
+	// Pods to the server. See docs/reference/glossary.md.
+	//
+	// Verdict: NotGoverned.
+	NodeAgent Reason = "NodeAgent"
+
+	// MirrorPod means that a node created the Pod for a static Pod.
+	//
+	// Verdict: NotGoverned.
+	MirrorPod Reason = "MirrorPod"
+
+	// Unchanged means that the update changes nothing relevant.
+	//
+	// Verdict: NotGoverned.
+	Unchanged Reason = "Unchanged"
+
+	// ClassDerived means that the release has the fields derived from its class.
+	//
+	// Verdict: Allowed.
+	ClassDerived Reason = "ClassDerived"
+
+	// ClassPermitted means that the application may use the class that it names.
+	//
+	// Verdict: Allowed.
+	ClassPermitted Reason = "ClassPermitted"
+
+	// ClassWellFormed means that the AffinityClass is valid.
+	//
+	// Verdict: Allowed.
+	ClassWellFormed Reason = "ClassWellFormed"
+
+	// ClassUnused means that no release, Tenant or Namespace uses the class that is being deleted.
+	//
+	// Verdict: Allowed.
+	ClassUnused Reason = "ClassUnused"
+
+	// TenantSound means that the Tenant is valid.
+	//
+	// Verdict: Allowed.
+	TenantSound Reason = "TenantSound"
+)
+
+// Verdict is the result of a review.
+type Verdict struct {
+	Kind   Kind
+	Reason Reason
+	// Code is the HTTP status code of a denial. For Warned, it is the code that the denial would
+	// have had. It is 0 for Allowed.
+	Code       int32
+	Message    string    // the object, Problem and the first of Fixes; empty if there is no problem
+	Problem    string    // the cause alone
+	Fixes      []fix.Fix // the best one first
+	Causes     []metav1.StatusCause
+	Violations []affinityclass.Violation
+	// Warnings are for the user who sent the request, and fit the API server's limits.
+	Warnings []string
+	// Repeated is the number of trailing Warnings that repeat Message or Violations.
+	Repeated int
+	Facts    Facts
+}
+
+// Facts holds what a verdict is based on, for logs, metrics, audit annotations and Events.
+type Facts struct {
+	Subject Subject
+	Classes []string // more than one if the Pod belongs to several releases
+	Action  string   // the milder of the class's action and the namespace's mode
+	Exempt  string   // name and reason of the exemption that admitted the Pod
+	// Release is the Pod's release, or nil.
+	Release *lineage.Object
+	// Top is the top-level owner below the first release, where users look when Pods are missing.
+	// Top and Chain are set if the verdict has a Message. Top is also set with KeptOff and Weighted.
+	Top   *Owner
+	Chain string
+	// Labels are the Pod's labels as an exemption's podSelector sees them. They are set together
+	// with Top and Chain.
+	Labels map[string]string
+	// Sources says where each class comes from, for the classes that are not a release's.
+	Sources map[string]string
+	// ClassOwner is the owner whose annotation names the Pod's class, or nil. For the Job of a CronJob, it is the CronJob.
+	ClassOwner *lineage.Object
+	// DefaultClass is true if the Pod has a default class, because neither it nor its release has another.
+	DefaultClass bool
+	// OptOut is the Pod, workload or owner whose empty class annotation declines the cluster's default, or nil.
+	OptOut *lineage.Object
+	// KeptOff is set if injection keeps an admitted Pod off reserved nodes, and no other current node suits it.
+	KeptOff *KeptOff
+	// TemplateAvoids lists the classes whose reserved nodes an earlier injection has excluded in a DaemonSet's template.
+	TemplateAvoids []string
+	// Injection is what the mutating webhook would add to a Pod that has not passed it yet, or nil.
+	// InjectionPatch is the same as a patch of the Pod.
+	Injection      *affinityclass.Injection
+	InjectionPatch []patch.Op
+	// Reverted is an earlier injection that the mutating webhook would remove before it adds Injection, or nil.
+	Reverted *affinityclass.Injection
+	// Ignored describes the labels and annotations that have no effect. They are warnings too.
+	Ignored []string
+	// NoNode holds the warnings that no current node suits an admitted Pod.
+	NoNode []string
+	// Mistakes are the unknown and misplaced keys among Ignored, with their fixes.
+	Mistakes []Mistake
+	// Weighted is set if a deprecated binary-affinity value with weights was accepted.
+	Weighted *Weighted
+	Hops     int // the number of owners on the chain above the object
+	DryRun   bool
+	// ReservedNodesOnly is set if the verdict comes from the rule for reserved nodes alone, which also
+	// applies in namespaces that are not governed.
+	ReservedNodesOnly bool
+	// Tolerated is the reason for which required binary affinity would have denied the Pod, if it
+	// was admitted with a warning instead.
+	Tolerated Reason
+	// Err is the failed read behind an Unknown or Warned verdict. It is for the log only, because it
+	// may contain details that a tenant must not see.
+	Err error
+}
+
+// Class returns the class names, joined by commas.
+func (f *Facts) Class() string { return strings.Join(f.Classes, ",") }
+
+// Owner is an object that was reached through an owner reference.
+type Owner struct {
+	APIVersion string // from the owner reference
+	Object     *lineage.Object
+}
+
+// Subject identifies the reviewed object.
+type Subject struct {
+	Kind, Namespace, Name string
+}
+
+// Title formats a subject for a message.
+func Title(s Subject) string {
+	if s.Namespace == "" {
+		return s.Kind + " " + s.Name
+	}
+	return s.Kind + " " + s.Namespace + "/" + s.Name
+}
+
+// Answer is the recorded form of a verdict.
+type Answer struct {
+	Verdict  Kind     `json:"verdict"`
+	Reason   Reason   `json:"reason"`
+	Code     int32    `json:"code,omitempty"`
+	Message  string   `json:"message,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+	Class    string   `json:"class,omitempty"`
+	Exempt   string   `json:"exempt,omitempty"`
+}
+
+// Answer returns the verdict in its recorded form.
+func (v *Verdict) Answer() Answer {
+	return Answer{v.Kind, v.Reason, v.Code, v.Message, v.Warnings, v.Facts.Class(), v.Facts.Exempt}
+}
+
+// Admits reports whether the request is admitted.
+func (v *Verdict) Admits() bool { return v.Kind != Denied && v.Kind != Unknown }
+
+// Wrong reports whether the verdict has a problem to report: a denial, or a violation that was
+// tolerated.
+func (v *Verdict) Wrong() bool { return v.Message != "" }
+
+// EventMessage returns the message for an Event. If the request was admitted, the message starts by
+// saying so.
+func (v *Verdict) EventMessage() string {
+	text := message.Printable(v.Message)
+	switch {
+	case v.Kind == Warned:
+		return "admitted with a warning: " + text
+	case v.Admits() && v.Reason == Gated:
+		return "admitted until its last scheduling gate is removed: " + text
+	case v.Admits():
+		return "admitted and audited: " + text
+	}
+	return text
+}
+
+// StatusReason returns the Kubernetes status reason for the verdict's code.
+func (v *Verdict) StatusReason() metav1.StatusReason {
+	switch v.Code {
+	case http.StatusBadRequest:
+		return metav1.StatusReasonBadRequest
+	case http.StatusForbidden:
+		return metav1.StatusReasonForbidden
+	case http.StatusConflict:
+		return metav1.StatusReasonConflict
+	case http.StatusTooManyRequests:
+		return metav1.StatusReasonTooManyRequests
+	case http.StatusServiceUnavailable:
+		return metav1.StatusReasonServiceUnavailable
+	default:
+		return ""
+	}
+}
+
+// RuntimeClassRejected means that the API server would reject a template's Pods in every mode: its
+// RuntimeClass does not exist, or conflicts with its `nodeSelector`.
+//
+// Verdict: Denied. Code: 403.
+//
+//reference:table classes
+const RuntimeClassRejected Reason = "RuntimeClassRejected"
+
+// Weighted describes a deprecated binary-affinity value with weights that was accepted.
+type Weighted struct {
+	Message string // includes the value to write instead
+	// Self is the Pod or workload that has the value. It receives the Event if there is no release
+	// or owner.
+	Self Owner
+	// Once is a key for deduplicating Events. For a Pod it identifies the controller, which creates many
+	// identical Pods. For a workload it identifies the generation, which a client may send again after a
+	// conflict. If it is empty, every request is reported.
+	Once string
+}
+
+// KeptOff describes the reservation that leaves an admitted Pod no node.
+type KeptOff struct {
+	Class   string // the class that reserves the nodes which suit the Pod
+	Message string // for an Event; includes the fix
+}
+
+// Outside returns a function that reports whether a node is outside the Pod's class or its tenant's
+// fence. During a class change, only the fence is checked. The function returns false if the answer is not known:
+// for a nil node, and for every node if the fence could not be determined.
+func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*corev1.Node) bool {
+	// The fence depends only on the namespace and its Tenant. It can therefore be checked despite an Unknown verdict,
+	// if the failure concerns only the Pod's class and the Tenant is not missing.
+	tenancy := policies.Tenancy(namespace)
+	onlyClassIsUnknown := v.Reason == OwnerForbidden || v.Reason == OwnerUnreadable || v.Reason == ClassAwaited
+	fenceIsUnaffected := onlyClassIsUnknown && !tenancy.Missing
+	fenceIsUnknown := v.Kind == Unknown && !fenceIsUnaffected
+
+	// A node agent is never sent to the webhook, so neither a class nor the fence applies to it.
+	if v.Reason == NodeAgent || fenceIsUnknown {
+		return func(*corev1.Node) bool { return false }
+	}
+
+	// A node must be in at least one class of the fence, and in every class of the Pod.
+	var fenceClasses, podClasses []*affinityclass.Class
+	if tenancy.Restricted {
+		fenceClasses = policies.ExistingClasses(tenancy.Allowed)
+	}
+	if v.Reason != ClassChanging { // during a change, the Pod may still run in its previous class
+		podClasses = policies.ExistingClasses(v.Facts.Classes)
+	}
+
+	return func(node *corev1.Node) bool {
+		if node == nil {
+			return false
+		}
+		has := func(class *affinityclass.Class) bool { return class.Has(node) }
+		lacks := func(class *affinityclass.Class) bool { return !class.Has(node) }
+		outsideFence := tenancy.Restricted && !slices.ContainsFunc(fenceClasses, has)
+		return outsideFence || slices.ContainsFunc(podClasses, lacks)
+	}
+}
