@@ -277,11 +277,3 @@ func (a *Audit) groupFor(k diagnose.Group) *Release {
 	}
 	return a.groups[k]
 }
-
-// Unread means that an object could not be read or decoded. It is also the rule of such a result in a
-// PolicyReport.
-//
-// Fix: See the message for the object and cause.
-//
-//reference:table affinityctl
-const Unread review.Reason = inventory.ReasonUnread

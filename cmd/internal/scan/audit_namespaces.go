@@ -6,6 +6,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // ReportEach is like Report for several namespaces, whose workloads are restarted together. It returns one
@@ -34,7 +35,7 @@ func (a *Audit) ReportEach(ctx context.Context, scanner *Scanner, namespaces []s
 
 // setWorkloads adds the workloads that are in the report's namespace.
 func (r *Report) setWorkloads(all []*WorkloadRecord) {
-	r.PodsByWorkload = map[Object]int{}
+	r.PodsByWorkload = map[inventory.Object]int{}
 	for _, w := range all {
 		if w.Object.Namespace == r.Namespace {
 			r.Workloads = append(r.Workloads, w)

@@ -11,6 +11,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policyreport"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -56,7 +58,7 @@ func (r *Report) PolicyReports(name, source string, now time.Time) []*policyrepo
 		allAreIncomplete := slices.Contains(r.Summary.unread, metav1.NamespaceAll)
 		if allAreIncomplete || slices.Contains(r.Summary.unread, namespace) {
 			unread := common
-			unread.Rule = Unread
+			unread.Rule = inventory.ReasonUnread
 			unread.Result = "error"
 			unread.Message = "some objects could not be read, so this report may be incomplete; run affinityctl audit or see the server log for details"
 			noRelease := &Release{} // a Namespace is cluster-scoped, so the result names neither a release nor a namespace
@@ -73,7 +75,7 @@ func (r *Report) PolicyReports(name, source string, now time.Time) []*policyrepo
 }
 
 // warningReasons are the reasons of the Problems that a PolicyReport lists as "warn". All others are "fail".
-var warningReasons = []review.Reason{ClassChangeRunning, PodsMissing, NotSpread, TemplateOutdated}
+var warningReasons = []review.Reason{diagnose.ReasonClassChangeRunning, diagnose.ReasonPodsMissing, diagnose.ReasonNotSpread, diagnose.ReasonTemplateOutdated}
 
 // addReleaseResults adds the results for a release's Pods, its missing Pods and the release itself. common has the
 // fields that all results share.

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -33,8 +34,8 @@ type Report struct {
 	OtherNotes []string `json:"-"`
 	// PodsByWorkload has the number of Pods of every workload, and Classes their sorted classes. Only ReportEach
 	// sets them.
-	PodsByWorkload map[Object]int `json:"-"`
-	Classes        []string       `json:"-"`
+	PodsByWorkload map[inventory.Object]int `json:"-"`
+	Classes        []string                 `json:"-"`
 }
 
 // Summary counts Pods.
@@ -78,7 +79,7 @@ type Release struct {
 // Workload describes a workload whose missing or future Pods would be denied.
 type Workload struct {
 	// Top is its top-level owner, or the workload itself.
-	Top        Object                    `json:"-"`
+	Top        inventory.Object          `json:"-"`
 	Kind       string                    `json:"kind"`
 	Name       string                    `json:"name"`
 	Missing    int                       `json:"missing"`        // number of missing Pods; 0 if only future Pods would be denied
@@ -88,7 +89,7 @@ type Workload struct {
 	Code       int32                     `json:"code"`
 	Message    string                    `json:"message"`
 	Violations []affinityclass.Violation `json:"violations"`
-	Advice
+	advise.Advice
 }
 
 // Finding describes the problem with one Pod.
@@ -108,8 +109,8 @@ type Finding struct {
 	// Stranded is true if a volume of the Pod is outside its class.
 	Stranded bool `json:"stranded,omitempty"`
 	// Workload is the Pod's top-level owner, or the Pod itself.
-	Workload Object `json:"workload,omitzero"`
-	Advice
+	Workload inventory.Object `json:"workload,omitzero"`
+	advise.Advice
 }
 
 // addProblems converts the findings of a scan to Problems, and adds each to the entry of its release. One with the

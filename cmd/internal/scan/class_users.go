@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -19,8 +20,8 @@ import (
 
 // ClassUser is a workload whose Pods or templates have a class.
 type ClassUser struct {
-	Object Object `json:"object"`
-	Pods   int    `json:"pods"` // its unfinished Pods that have the class
+	Object inventory.Object `json:"object"`
+	Pods   int              `json:"pods"` // its unfinished Pods that have the class
 }
 
 // ClassUsers returns the users of each class in the governed namespaces, and the number of workloads
@@ -47,7 +48,7 @@ func (s *Scan) ClassUsage(namespace string) (users map[string][]ClassUser, prefe
 }
 
 func countClassUsage(admitted *admit.Admission, namespace string) (users map[string][]ClassUser, preferred map[string]*PreferredDefault, unknown int) {
-	isCovered := func(o Object) bool { return namespace == "" || o.Namespace == namespace }
+	isCovered := func(o inventory.Object) bool { return namespace == "" || o.Namespace == namespace }
 
 	users = map[string][]ClassUser{}
 	for _, w := range admitted.Workloads {

@@ -3,17 +3,18 @@ package scan
 import (
 	"cmp"
 
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Conclusion reports whether a workload is all right, and if not, why. The zero value counts as unknown.
 type Conclusion struct {
-	Result Result `json:"result"`
+	Result diagnose.Result `json:"result"`
 	// Reason is that of the deciding verdict or finding. It is empty if the workload runs.
 	Reason review.Reason `json:"reason,omitempty"`
 	// Severity is the highest among the workload's findings. It is empty if the workload runs.
-	Severity Severity `json:"severity,omitempty"`
+	Severity diagnose.Severity `json:"severity,omitempty"`
 	// ByPolicy is true if the policy, or the predicted change, is known to be a cause of the Result.
 	ByPolicy bool `json:"byPolicy"`
 	// Observed is true if Pods are Pending now. Otherwise the Result is a prediction about new Pods.
@@ -22,7 +23,7 @@ type Conclusion struct {
 	Pods int `json:"-"`
 	// Err is the failed read that makes the Result unknown, if that is the cause.
 	Err error `json:"-"`
-	Advice
+	advise.Advice
 }
 
 // Compare orders conclusions by severity and then by result, the worst first.

@@ -25,24 +25,6 @@ import (
 // This file is the public form of the Evaluator in evaluate. Most methods only forward to that one, which
 // is the field core.
 
-// CreatorUnknown means that the Pod would be denied unless an exemption covers it, which depends on its
-// creator. Neither files nor a cluster record who creates a Pod, and an exemption that could not be read
-// might name any user.
-//
-// Code: 403, 409. Fix: Pass `--creator`.
-//
-//reference:table affinityctl
-const CreatorUnknown review.Reason = evaluate.CreatorUnknown
-
-// InvalidLabel means that a `nodeSelector` or node affinity has a key or value that is not a valid label,
-// such as `${ZONE}`. The API server would reject the Pod. If any class reserves its nodes, this also
-// covers tolerations.
-//
-// Fix: Substitute the variables first.
-//
-//reference:table affinityctl
-const InvalidLabel review.Reason = evaluate.InvalidLabel
-
 // Evaluator runs the admission logic of package review on objects from files or from a cluster,
 // outside an admission request. It is safe for concurrent use.
 type Evaluator struct {

@@ -29,10 +29,10 @@ type changedCluster struct {
 
 // remarks is what a report has to say about a proposal, apart from its effect on each object.
 type remarks struct {
-	rejected []string // why the API server would reject a part of it
-	caveats  []string // what the prediction assumes
-	notes    []string // what could not be determined
-	rollouts []Object // the workloads whose rollout it starts
+	rejected []string           // why the API server would reject a part of it
+	caveats  []string           // what the prediction assumes
+	notes    []string           // what could not be determined
+	rollouts []inventory.Object // the workloads whose rollout it starts
 }
 
 func (r *remarks) add(other remarks) {
@@ -169,7 +169,7 @@ func startsRollout(stored *manifest.Document, written []byte) bool {
 
 // findReplicaSet returns the ReplicaSet that has both running Pods and the written template of a Deployment, or nil. The
 // controller scales that one up instead of creating another. If it cannot be read, all Pods count as replaced.
-func findReplicaSet(ctx context.Context, objects Objects, in *inventory.Inventory, deployment Object, written []byte) *inventory.Controller {
+func findReplicaSet(ctx context.Context, objects Objects, in *inventory.Inventory, deployment inventory.Object, written []byte) *inventory.Controller {
 	applied, _, err := workload.Find(inventory.Deployment, written)
 	if err != nil {
 		return nil

@@ -77,12 +77,12 @@ func (sc *Scanner) Reject(why string) { sc.rejected = append(sc.rejected, why) }
 
 // customWorkload is a custom resource that creates Pods from a template that the scan cannot read.
 type customWorkload struct {
-	object Object
+	object inventory.Object
 	owner  *lineage.Object
 }
 
 // AddCustomWorkload adds an object that creates Pods from a template that cannot be read. If it has no Pods, and
 // the change affects its policy or its nodes, Foretell reports it as unknown.
 func (sc *Scanner) AddCustomWorkload(d *manifest.Document) {
-	sc.customWorkloads = append(sc.customWorkloads, customWorkload{ObjectOf(d), d.Object})
+	sc.customWorkloads = append(sc.customWorkloads, customWorkload{inventory.ObjectOf(d), d.Object})
 }

@@ -4,13 +4,16 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // RejectPods records that another admission plugin would reject the new Pods of a workload after the change. A scan
 // does not keep the fields that such plugins read, so the caller has to find that out. The first rejection of a
 // workload counts.
-func (r *ImpactReport) RejectPods(workload Object, advice Advice) {
+func (r *ImpactReport) RejectPods(workload inventory.Object, advice advise.Advice) {
 	isDenied := func(c ImpactChange) bool {
 		return c.Workload == workload && c.After.Verdict == review.Denied && c.Before.Verdict != review.Denied
 	}
@@ -30,7 +33,7 @@ func (r *ImpactReport) RejectPods(workload Object, advice Advice) {
 	})
 
 	after := &rejected.After
-	after.Verdict, after.Reason, after.Code, after.Message = review.Denied, RejectedByAdmission, http.StatusForbidden, advice.Problem
+	after.Verdict, after.Reason, after.Code, after.Message = review.Denied, diagnose.ReasonRejectedByAdmission, http.StatusForbidden, advice.Problem
 	r.Changes = append(r.Changes, rejected)
 	r.Summary.Worse++
 	if r.After != nil {

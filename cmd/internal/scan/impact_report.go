@@ -3,7 +3,9 @@ package scan
 import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/compare"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -21,7 +23,7 @@ type ImpactReport struct {
 	// Caveats lists what the prediction assumes.
 	Caveats []string `json:"caveats,omitempty"`
 	// Rollouts lists the workloads whose rollout the change starts. It is meant for affinityctl.
-	Rollouts []Object `json:"-"`
+	Rollouts []inventory.Object `json:"-"`
 	// After is the scan of all namespaces that were read, with the change applied. If the change makes a workload
 	// worse, its Conclusion is the worst of the Conclusions of its Changes.
 	After *Scan `json:"-"`
@@ -37,9 +39,9 @@ type ImpactSummary struct {
 
 // ImpactChange describes an object whose verdict changes or could not be determined.
 type ImpactChange struct {
-	Release string `json:"release"` // namespace/name; empty for none
-	Object  Object `json:"object"`
-	Path    string `json:"path,omitempty"` // path of the Pod template in the object
+	Release string           `json:"release"` // namespace/name; empty for none
+	Object  inventory.Object `json:"object"`
+	Path    string           `json:"path,omitempty"` // path of the Pod template in the object
 	// Creator is set if the change applies only when this account creates the Pod.
 	Creator string `json:"creator,omitempty"`
 	// Unless lists the exempt accounts to which the change does not apply.
@@ -50,14 +52,14 @@ type ImpactChange struct {
 	// for an autoscaler.
 	Effect string `json:"effect,omitempty"`
 	// Workload is the top-level owner of Object. It is zero for a release.
-	Workload Object `json:"workload,omitzero"`
+	Workload inventory.Object `json:"workload,omitzero"`
 	// Advice is about the problem that the object has after the change.
-	Advice
+	advise.Advice
 	// Cause is set if the change keeps a new Pod Pending. LacksRoom is true if that Pod would fit on empty nodes.
 	Cause     *Cause `json:"cause,omitempty"`
 	LacksRoom bool   `json:"lacksRoom,omitempty"`
 	// Correction is the first of the Fixes as a value, if that corrects the change. It is meant for affinityctl.
-	Correction Correction `json:"-"`
+	Correction correction.Correction `json:"-"`
 	// LeavesPlatform is true if the result is unknown because the Pods can get nodes of another architecture or
 	// operating system. It is meant for affinityctl.
 	LeavesPlatform bool `json:"-"`

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan/compare"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // This file fills an ImpactReport with the result of package compare, which finds the differences between the scans
@@ -54,7 +55,7 @@ func (s *ImpactSummary) counterOf(c *compare.Change) *int {
 // overwriteWorsenedConclusions replaces the Conclusion of each workload in r.After that the edit makes worse. For example,
 // if the edit leaves one Pod outside its class and gets the template denied, the Conclusion of the workload is Denied.
 func (r *ImpactReport) overwriteWorsenedConclusions() {
-	byWorkload := map[Object][]*ImpactChange{}
+	byWorkload := map[inventory.Object][]*ImpactChange{}
 	for i := range r.Changes {
 		c := &r.Changes[i]
 		byWorkload[c.Workload] = append(byWorkload[c.Workload], c)

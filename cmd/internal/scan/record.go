@@ -8,6 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -49,7 +50,7 @@ type Scan struct {
 // WorkloadRecord is the result for one workload: a top-level owner below its release, or a Pod that
 // has no owner. A Pod that another Pod or a Service owns is a workload of its own too.
 type WorkloadRecord struct {
-	Object Object
+	Object inventory.Object
 	// Owner has the workload's labels, and those of its annotations that affect a verdict or name the
 	// tool that deployed it. It is nil if the workload could not be read.
 	Owner   *lineage.Object
@@ -61,7 +62,7 @@ type WorkloadRecord struct {
 	Conclusion Conclusion
 	// Outcome is the part of the Conclusion that reports whether new Pods would run. A pending workload has
 	// a finding in Problems only if the policy is a cause.
-	Outcome Outcome
+	Outcome diagnose.Outcome
 	// Worst is the Pod or template with the worst prediction, preferably a template.
 	Worst     *Standing
 	Standings []*Standing // its templates, then its Pods
@@ -79,12 +80,12 @@ type WorkloadRecord struct {
 
 // Includes reports whether an object that one of the Problems names is the workload, one of its
 // Pods, or a workload that it controls.
-func (r *WorkloadRecord) Includes(object Object) bool {
+func (r *WorkloadRecord) Includes(object inventory.Object) bool {
 	return r.advice != nil && r.advice.Owners[object] == r.workload
 }
 
 // Advice returns the text and the fixes of the workload's most urgent finding.
-func (r *WorkloadRecord) Advice() Advice {
+func (r *WorkloadRecord) Advice() advise.Advice {
 	// Search both lists: only Findings covers the verdicts, and only Problems covers the release.
 	var worst *Problem
 	for _, p := range slices.Concat(r.Findings, r.Problems) {
@@ -94,7 +95,7 @@ func (r *WorkloadRecord) Advice() Advice {
 	}
 
 	// An Unknown verdict adds no finding to either list, but is more urgent than a note.
-	hasOnlyNotes := worst == nil || worst.Severity == SeverityNote
+	hasOnlyNotes := worst == nil || worst.Severity == diagnose.Note
 	if hasOnlyNotes {
 		for _, st := range r.Standings {
 			// A verdict has a message only if something is wrong. A denial or a violation would have caused a finding,
@@ -107,7 +108,7 @@ func (r *WorkloadRecord) Advice() Advice {
 	}
 
 	if worst == nil {
-		return Advice{}
+		return advise.Advice{}
 	}
 	return worst.Advice
 }
@@ -127,7 +128,7 @@ type Observed struct {
 
 // Standing is the result for a Pod or Pod template under the current policy.
 type Standing struct {
-	Object Object
+	Object inventory.Object
 	Path   string // path of the template; empty for a Pod
 	Node   string
 	Stand  // the verdict, with its reason and message
@@ -164,7 +165,7 @@ func (s *Standing) Review() (*review.Request, *review.Verdict) {
 
 // Advice explains the verdict on a Pod or template, or else why a Pod is outside its class. A Pod gets
 // the advice of its template if both have the same reason, so the Pods of a workload agree.
-func (s *Standing) Advice() Advice { return s.Workload.advice.OnItem(s.item) }
+func (s *Standing) Advice() advise.Advice { return s.Workload.advice.OnItem(s.item) }
 
 // RefusedOwner returns the kind of an owner that the server may not read, if that is the cause of the verdict.
 // It returns "" if there is another cause, such as the caller's own RBAC permissions.

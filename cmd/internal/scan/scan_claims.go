@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/nodelimit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/volumes"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
@@ -21,7 +22,7 @@ import (
 // namespace is empty for all namespaces. The error says which claims or volumes could not be read.
 //
 // UnmountedClaims reads with the context of the scan, and is not safe for concurrent use. Call it before the State changes.
-func (s *Scan) UnmountedClaims(namespace string) (canMount map[Object]bool, _ error) {
+func (s *Scan) UnmountedClaims(namespace string) (canMount map[inventory.Object]bool, _ error) {
 	cluster, reads := s.admitted.Cluster, s.lookups
 	if cluster.UnreadNodes() != nil {
 		return nil, nil // the scan reports that
@@ -37,7 +38,7 @@ func (s *Scan) UnmountedClaims(namespace string) (canMount map[Object]bool, _ er
 	}
 	used := s.diagnosis.ClaimsOfWorkloads(namespaces)
 
-	canMount = map[Object]bool{}
+	canMount = map[inventory.Object]bool{}
 	tried := map[string]mountResult{} // a cache, because a namespace can have thousands of volumes in a few zones
 	for _, claim := range claims {
 		if used.Has(claim) {
@@ -61,7 +62,7 @@ func (s *Scan) UnmountedClaims(namespace string) (canMount map[Object]bool, _ er
 			tried[key] = s.tryMount(claim)
 		}
 		if result := tried[key]; result != podCannotRun {
-			object := Object{APIVersion: "v1", Kind: state.PersistentVolumeClaim.Kind, Namespace: claim.Namespace, Name: claim.Name}
+			object := inventory.Object{APIVersion: "v1", Kind: state.PersistentVolumeClaim.Kind, Namespace: claim.Namespace, Name: claim.Name}
 			canMount[object] = result == mounts
 		}
 	}

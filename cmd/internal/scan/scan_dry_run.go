@@ -23,13 +23,13 @@ func (d dryRuns) Create(ctx context.Context, pod *corev1.Pod) (*corev1.Pod, erro
 // Template returns the complete Pod template of a workload, or nil if it is to get no dry run. The inventory keeps
 // only the fields that affect placement, so the template comes from the first of these that has the workload: the
 // manifest that ScanObject scans, the objects that a change applies, and the cluster.
-func (d dryRuns) Template(ctx context.Context, object Object) (*corev1.PodTemplateSpec, error) {
+func (d dryRuns) Template(ctx context.Context, object inventory.Object) (*corev1.PodTemplateSpec, error) {
 	if d.scenario.Manifest != nil {
 		return templateOf(d.scenario.Manifest.Document)
 	}
 	if change := d.scenario.Change; change != nil && change.IsAfter {
 		for _, written := range d.scanner.writes {
-			if ObjectOf(written.sent) == object {
+			if inventory.ObjectOf(written.sent) == object {
 				return templateOf(written.sent)
 			}
 		}

@@ -130,7 +130,7 @@ func (l *lookups) HasParent(release *lineage.Object) bool {
 
 // KueueFlavors returns the flavors of a queued workload. chosen is false if Kueue has chosen none, or if the Scanner
 // does not look them up.
-func (l *lookups) KueueFlavors(members []Object) (flavors []string, chosen bool) {
+func (l *lookups) KueueFlavors(members []inventory.Object) (flavors []string, chosen bool) {
 	if l.scanner.KueueFlavors == nil {
 		return nil, false
 	}

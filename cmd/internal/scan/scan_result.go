@@ -69,7 +69,7 @@ func newRecord(results *stageResults, w *admit.Workload) *WorkloadRecord {
 
 	// The conclusion comes from the one finding that the diagnose stage has chosen as decisive. A workload without such a
 	// finding runs.
-	conclusion := Conclusion{Result: ResultRuns}
+	conclusion := Conclusion{Result: diagnose.ResultRuns}
 	if decided := summary.Conclusion; decided.Finding != nil {
 		conclusion = newConclusion(decided.Finding, results.advice.OnConclusion(results.diagnosis, w))
 		conclusion.Severity = decided.Severity

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -120,7 +121,7 @@ func scanFindings(t *testing.T, objects []any) (found []string) {
 			if f.Cause != nil {
 				line += " " + string(f.Cause.Kind)
 			}
-			if t.Log(line, ": ", f.Message); f.Reason != scan.OutsideClass {
+			if t.Log(line, ": ", f.Message); f.Reason != diagnose.ReasonOutsideClass {
 				found = append(found, line)
 			}
 		}

@@ -35,7 +35,7 @@ type Scanner struct {
 	NodePools func(*corev1.Pod) []string
 	// KueueFlavors, if set, adds a KueueFlavor finding to each queued workload that cannot run in its class. It gets
 	// the workload and its Pods, and returns their flavors if they are known, or false if Kueue has chosen none.
-	KueueFlavors func(ctx context.Context, members []Object) (flavors []string, chosen bool)
+	KueueFlavors func(ctx context.Context, members []inventory.Object) (flavors []string, chosen bool)
 	// ExtraReleases are scanned too, if the State does not hold them.
 	ExtraReleases []*lineage.Object
 	// LoadPlacement, if set, is called once before the first Pod is placed. It adds to the State what a

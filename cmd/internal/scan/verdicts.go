@@ -2,21 +2,12 @@ package scan
 
 import (
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file holds helpers that count verdicts and identify the objects that they apply to.
-
-// Object identifies an evaluated object. It is a comparable struct without methods:
-//
-//	scan.Object{APIVersion: "apps/v1", Kind: "Deployment", Namespace: "shop", Name: "web"}
-type Object = inventory.Object
-
-// ObjectOf returns the identity of a document's object.
-func ObjectOf(document *manifest.Document) Object { return inventory.ObjectOf(document) }
 
 // Verdicts counts verdicts by kind.
 type Verdicts struct {

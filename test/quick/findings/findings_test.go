@@ -46,7 +46,9 @@ func declarationOf(t *testing.T, path, name string) ast.Node {
 
 // rowsOf returns the columns of each row of a table, without package names and quotes.
 func rowsOf(t *testing.T, path, name string) map[string][]string {
-	text := func(e ast.Expr) string { return strings.Trim(strings.TrimPrefix(types.ExprString(e), "audit."), `"`) }
+	text := func(e ast.Expr) string {
+		return strings.Trim(strings.TrimPrefix(types.ExprString(e), "diagnose."), `"`)
+	}
 	rows := map[string][]string{}
 	for _, element := range declarationOf(t, path, name).(*ast.ValueSpec).Values[0].(*ast.CompositeLit).Elts {
 		row := element.(*ast.KeyValueExpr)
@@ -82,7 +84,7 @@ func TestFindings_HaveFailOnGroup(t *testing.T) {
 	for kind, rule := range rowsOf(t, stages+"diagnose/severity.go", "rules") {
 		const failOnColumn = 2
 		row := byResult[rule[0]]
-		hasGroup := row != nil && row[failOnColumn] != "nil" || byReason[strings.TrimPrefix(rule[1], "Reason")]
+		hasGroup := row != nil && row[failOnColumn] != "nil" || byReason[rule[1]]
 		if hasGroup == slices.Contains(informational, kind) {
 			t.Errorf("the finding %s needs either a --fail-on group in cmdutil/fail_on.go, or an entry in informational", kind)
 		}

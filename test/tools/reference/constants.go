@@ -46,7 +46,7 @@ func (c constant) needsDescription() bool {
 	return c.typeName == "Reason" || isResult || keyPattern.MatchString(c.value)
 }
 
-// findConstants returns the string constants of a file, and its other constants that have a directive.
+// findConstants returns the string constants of a file.
 func findConstants(files *token.FileSet, file *ast.File) []constant {
 	var constants []constant
 	for _, declaration := range file.Decls {
@@ -64,12 +64,11 @@ func findConstants(files *token.FileSet, file *ast.File) []constant {
 			for i, expression := range spec.Values {
 				name := spec.Names[i].Name
 				value := stringValue(expression)
-				if value == "" && table == "" {
+				if value == "" {
 					continue
 				}
-				// A constant that exports one of an internal package is named after its value.
 				constants = append(constants, constant{
-					name: name, value: cmp.Or(value, name), typeName: lastName(spec.Type),
+					name: name, value: value, typeName: lastName(spec.Type),
 					table: table, comment: doc.Text(), position: files.Position(spec.Pos()),
 				})
 			}

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // This file says what it means for views to agree, and for a headline to match its body.
@@ -41,9 +43,9 @@ func byResult(c scan.Conclusion) string { return fmt.Sprintf("%s, reason %q", c.
 // byFailure describes only whether new Pods are known to fail. A change has other severities than the present state.
 func byFailure(c scan.Conclusion) string {
 	switch c.Result {
-	case scan.ResultDenied:
+	case diagnose.ResultDenied:
 		return "denied"
-	case scan.ResultPending, scan.ResultMayStayPending:
+	case diagnose.ResultPending, diagnose.ResultMayStayPending:
 		return "finds no node"
 	}
 	return "is not known to fail"
@@ -55,7 +57,7 @@ var checkOfWhy = regexp.MustCompile(`^(its Pods run, but it could not restart: |
 // disagreements compares what the responses say about each workload that several of them list.
 func disagreements(describe func(scan.Conclusion) string, responses ...*response) (found []string) {
 	type claim struct{ command, description string }
-	first := map[scan.Object]claim{}
+	first := map[inventory.Object]claim{}
 
 	for _, r := range responses {
 		for _, w := range r.conclusions {
@@ -92,11 +94,11 @@ func (r *response) contradictions() (found []string) {
 		return slices.ContainsFunc(r.conclusions, func(w conclusion.Workload) bool { return matches(w.Conclusion) })
 	}
 	headline := r.headline()
-	hasProblem := has(func(c scan.Conclusion) bool { return c.Severity == scan.SeverityProblem })
-	hasFinding := has(func(c scan.Conclusion) bool { return c.Result != scan.ResultRuns })
-	hasDenial := has(func(c scan.Conclusion) bool { return c.Result == scan.ResultDenied })
+	hasProblem := has(func(c scan.Conclusion) bool { return c.Severity == diagnose.Problem })
+	hasFinding := has(func(c scan.Conclusion) bool { return c.Result != diagnose.ResultRuns })
+	hasDenial := has(func(c scan.Conclusion) bool { return c.Result == diagnose.ResultDenied })
 	hasFailure := has(func(c scan.Conclusion) bool {
-		return c.Result == scan.ResultDenied || c.Result == scan.ResultPending
+		return c.Result == diagnose.ResultDenied || c.Result == diagnose.ResultPending
 	})
 	saysProblem := strings.HasPrefix(headline, "Problems found")
 
@@ -193,9 +195,9 @@ func TestAgreementRules_Refusals(t *testing.T) {
 }
 
 func TestAgreementRules_CanFail(t *testing.T) {
-	web := scan.Object{Kind: "Deployment", Namespace: "shop", Name: "web"}
-	runs := []conclusion.Workload{{Object: web, Conclusion: scan.Conclusion{Result: scan.ResultRuns}}}
-	pending := []conclusion.Workload{{Object: web, Conclusion: scan.Conclusion{Result: scan.ResultPending, Reason: scan.PendingInClass, Severity: scan.SeverityProblem}}}
+	web := inventory.Object{Kind: "Deployment", Namespace: "shop", Name: "web"}
+	runs := []conclusion.Workload{{Object: web, Conclusion: scan.Conclusion{Result: diagnose.ResultRuns}}}
+	pending := []conclusion.Workload{{Object: web, Conclusion: scan.Conclusion{Result: diagnose.ResultPending, Reason: diagnose.ReasonPendingInClass, Severity: diagnose.Problem}}}
 
 	for _, describe := range []func(scan.Conclusion) string{exactly, byResult, byFailure} {
 		if found := disagreements(describe, &response{conclusions: runs}, &response{conclusions: pending}); len(found) != 1 {

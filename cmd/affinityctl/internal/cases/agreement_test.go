@@ -28,6 +28,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/ui"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 	"github.com/cozystack/affinityclass/test/framework/harness/chains"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
@@ -158,7 +159,7 @@ func (c *comparison) run() {
 	items := output.MapSlice(c.documents, func(d manifest.Document) string { return string(d.JSON) })
 	c.file = clitest.WriteFile(c.t, `{"apiVersion":"v1","kind":"List","items":[`+strings.Join(items, ",")+"]}")
 
-	byNamespace := map[string][]scan.Object{}
+	byNamespace := map[string][]inventory.Object{}
 	for _, w := range c.invoke("workloads", "--snapshot", c.file).conclusions {
 		byNamespace[w.Object.Namespace] = append(byNamespace[w.Object.Namespace], w.Object)
 	}
@@ -181,10 +182,10 @@ func (c *comparison) run() {
 func firstOf[T any](all []T) []T { return all[:min(len(all), draws.Size(2, len(all)))] }
 
 // comparePresent compares the views of a namespace as it is, and as it would be in deny mode.
-func (c *comparison) comparePresent(namespace string, workloads []scan.Object) {
+func (c *comparison) comparePresent(namespace string, workloads []inventory.Object) {
 	scope := []string{"-n", namespace, "--snapshot", c.file}
 	status := c.invoke("status", scope...)
-	if status.code == exit.CodeUsage && c.find(scan.Object{Kind: "Namespace", Name: namespace}) == nil {
+	if status.code == exit.CodeUsage && c.find(inventory.Object{Kind: "Namespace", Name: namespace}) == nil {
 		return // no view accepts a namespace that the snapshot leaves out
 	}
 	listed := c.invoke("workloads", scope...)
@@ -262,7 +263,7 @@ func (c *comparison) compareUI(namespace string, status, listed *response) {
 
 // compareAdoption compares adopt with audit if the namespace is in deny mode, and otherwise with the impact of that mode.
 func (c *comparison) compareAdoption(namespace string) {
-	stored := c.find(scan.Object{Kind: "Namespace", Name: namespace})
+	stored := c.find(inventory.Object{Kind: "Namespace", Name: namespace})
 	if stored == nil {
 		return
 	}
@@ -279,7 +280,7 @@ func (c *comparison) compareAdoption(namespace string) {
 }
 
 // compareRollout compares the views of a new template for a workload.
-func (c *comparison) compareRollout(w scan.Object) {
+func (c *comparison) compareRollout(w inventory.Object) {
 	hasTemplate := w.Kind == "Deployment" || w.Kind == "StatefulSet" || w.Kind == "DaemonSet"
 	if stored := c.find(w); stored != nil && hasTemplate {
 		c.compareChange(c.edit(stored, "next", "spec", "template", "metadata", "labels", "example.com/version"))
@@ -307,7 +308,7 @@ func (c *comparison) invoke(name string, args ...string) *response {
 	var report struct {
 		Conclusions []conclusion.Workload
 		Workloads   []struct {
-			Object     scan.Object
+			Object     inventory.Object
 			Conclusion scan.Conclusion
 		}
 	}
@@ -348,7 +349,7 @@ func (c *comparison) report(faults []string) {
 }
 
 // find returns the document of an object, or nil.
-func (c *comparison) find(object scan.Object) *manifest.Document {
+func (c *comparison) find(object inventory.Object) *manifest.Document {
 	for i, d := range c.documents {
 		if d.Object.Kind == object.Kind && d.Object.Namespace == object.Namespace && d.Object.Name == object.Name {
 			return &c.documents[i]
@@ -358,7 +359,7 @@ func (c *comparison) find(object scan.Object) *manifest.Document {
 }
 
 func (c *comparison) isInDenyMode(namespace string) bool {
-	stored := c.find(scan.Object{Kind: "Namespace", Name: namespace})
+	stored := c.find(inventory.Object{Kind: "Namespace", Name: namespace})
 	return stored != nil && stored.Object.Labels[policy.EnforceLabel] == string(policy.Deny)
 }
 
@@ -385,7 +386,7 @@ func (c *comparison) serve() *apiserver.Server {
 	for _, d := range c.documents {
 		kind := d.Object.GroupKind
 		if known, served := chains.Kinds()[kind.Kind]; !served || known.Group != kind.Group {
-			version := schema.FromAPIVersionAndKind(scan.ObjectOf(&d).APIVersion, kind.Kind)
+			version := schema.FromAPIVersionAndKind(inventory.ObjectOf(&d).APIVersion, kind.Kind)
 			cluster.Serve(chains.Kind{GroupVersionKind: version, Resource: state.Resource(kind), ClusterScoped: d.Object.Namespace == ""})
 		}
 		cluster.Add(c.t, d.JSON)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/regression"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -83,7 +83,7 @@ func TestImpact_HeadlineGivesExitStatusAndFirstFixOpensNothing(t *testing.T) {
 }
 
 func checkFirstFixes(t *testing.T, text, input string) {
-	var report struct{ Changes, Conclusions, Findings []scan.Advice }
+	var report struct{ Changes, Conclusions, Findings []advise.Advice }
 	if err := json.Unmarshal([]byte(text), &report); err != nil {
 		t.Fatal(err)
 	}

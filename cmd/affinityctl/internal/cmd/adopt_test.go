@@ -7,7 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/adopt"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
@@ -138,7 +138,7 @@ func TestAdopt_StopsBeforeStrandingVolume(t *testing.T) {
 		cluster.Forbid(tt.forbidden)
 		var report adopt.Report
 		code := clitest.InvokeJSON(t, "", &report, "adopt", "shop", "--inject", "--apply", "--kubeconfig", cluster.Kubeconfig(t, ""))
-		if found := report.Audit.ProblemCounts[scan.VolumeOutsideClass] == 1; code != 1 || report.Next != "" || report.InjectNext || found != (tt.forbidden == "") {
+		if found := report.Audit.ProblemCounts[diagnose.ReasonVolumeOutsideClass] == 1; code != 1 || report.Next != "" || report.InjectNext || found != (tt.forbidden == "") {
 			t.Errorf("%s: exit code %d: %+v, %+v", tt.name, code, report, report.Audit)
 		}
 	}
@@ -154,12 +154,12 @@ func TestAdopt_StopsBeforeEmptyClass(t *testing.T) {
 			cluster.Forbid(forbidden)
 			var stopped, allowed adopt.Report
 			code := clitest.InvokeJSON(t, "", &stopped, append(args, "--apply")...)
-			if found := stopped.Audit.ProblemCounts[scan.NoNodeInClass] > 0; code != 1 || stopped.Next != "" || stopped.InjectNext || found != (forbidden == "") {
+			if found := stopped.Audit.ProblemCounts[diagnose.ReasonNoNodeInClass] > 0; code != 1 || stopped.Next != "" || stopped.InjectNext || found != (forbidden == "") {
 				t.Errorf("labels %q, forbidden %q: exit code %d: %+v", labels, forbidden, code, stopped)
 			}
 			goOn := append(slices.Clip(args), "--allow-empty-class")
 			if forbidden != "" { // without nodes, the restart cannot be predicted
-				if code := clitest.InvokeJSON(t, "", &stopped, goOn...); code != 1 || stopped.Audit.ProblemCounts[scan.SchedulingUnknown] != 1 {
+				if code := clitest.InvokeJSON(t, "", &stopped, goOn...); code != 1 || stopped.Audit.ProblemCounts[diagnose.ReasonSchedulingUnknown] != 1 {
 					t.Errorf("labels %q, without nodes and --force: exit code %d: %+v", labels, code, stopped.Audit)
 				}
 				goOn = append(goOn, "--force")
@@ -244,7 +244,7 @@ func TestAdopt_StopsBeforeBlockingRecovery(t *testing.T) {
 			kubeconfig := apiserver.New(t, clitest.TwoZones("affinity.cozystack.io/enforce: "+mode, "", workload)).Kubeconfig(t, "")
 			var report adopt.Report
 			code := clitest.InvokeJSON(t, "", &report, "adopt", "shop", "--kubeconfig", kubeconfig)
-			warns, stops := report.Audit.ProblemCounts[scan.BlocksRecovery] == 1, code == 1 && report.Next == ""
+			warns, stops := report.Audit.ProblemCounts[diagnose.ReasonBlocksRecovery] == 1, code == 1 && report.Next == ""
 			if warns != tt.blocks || stops != (tt.blocks && mode == "warn") {
 				t.Errorf("%+v in %s mode: adopt warns: %t, and stops: %t", tt, mode, warns, stops)
 			}
@@ -252,7 +252,7 @@ func TestAdopt_StopsBeforeBlockingRecovery(t *testing.T) {
 				t.Errorf("%+v in %s mode: exit code %d with --force:\n%s", tt, mode, code, out)
 			}
 			_, out, _ := clitest.Invoke(t, "", "status", "--kubeconfig", kubeconfig)
-			if strings.Contains(out, "("+string(scan.BlocksRecovery)+")") != (tt.blocks && mode == "deny") {
+			if strings.Contains(out, "("+string(diagnose.ReasonBlocksRecovery)+")") != (tt.blocks && mode == "deny") {
 				t.Errorf("%+v in %s mode: status prints\n%s", tt, mode, out)
 			}
 		}

@@ -15,6 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
@@ -81,21 +83,21 @@ func TestScan_PredictsScheduling(t *testing.T) {
 	same := func(spec string, nodes ...string) string { return replicated(spec, spec, nodes...) }
 	for name, tt := range map[string]struct {
 		world  string
-		cause  scan.CauseKind
+		cause  restart.CauseKind
 		status []string
 	}{
 		"it fits":                          {poolWorld("", one, same("", "a", "b")), "", nil},
-		"a taint":                          {poolWorld("", sizedNode("p1", "pool: p", tainted), same("", "a")), scan.CauseTaint, []string{notTolerated, "Problem PendingInClass"}},
+		"a taint":                          {poolWorld("", sizedNode("p1", "pool: p", tainted), same("", "a")), restart.CauseTaint, []string{notTolerated, "Problem PendingInClass"}},
 		"a taint that the class tolerates": {poolWorld(tolerating, sizedNode("p1", "pool: p", tainted), same("", "a")), "", nil},
-		"its own selector":                 {poolWorld("", one, same("nodeSelector: {old: 'yes'}", "a")), scan.CauseSelector, []string{"Problem PendingInClass"}},
-		"anti-affinity":                    {poolWorld("", one, same(apart, "a", "b")), scan.CauseAntiAffinity, []string{"Problem PendingInClass"}},
+		"its own selector":                 {poolWorld("", one, same("nodeSelector: {old: 'yes'}", "a")), restart.CauseSelector, []string{"Problem PendingInClass"}},
+		"anti-affinity":                    {poolWorld("", one, same(apart, "a", "b")), restart.CauseAntiAffinity, []string{"Problem PendingInClass"}},
 		"anti-affinity with enough nodes":  {poolWorld("", one, sizedNode("p2", "pool: p", ""), same(apart, "a", "b")), "", nil},
-		"spread":                           {poolWorld("topologySpread: [{topologyKey: rack, whenUnsatisfiable: DoNotSchedule}]", one, same("", "a")), scan.CauseSpread, []string{"Problem PendingInClass"}},
-		"capacity":                         {poolWorld("", one, same(large, "a", "b")), scan.CauseCapacity, []string{"Problem PendingInClass"}},
+		"spread":                           {poolWorld("topologySpread: [{topologyKey: rack, whenUnsatisfiable: DoNotSchedule}]", one, same("", "a")), restart.CauseSpread, []string{"Problem PendingInClass"}},
+		"capacity":                         {poolWorld("", one, same(large, "a", "b")), restart.CauseCapacity, []string{"Problem PendingInClass"}},
 		"Pending without its class too":    {poolWorld("", one, same(huge, "")), "", []string{"Note PendingAnyway"}},
 		"a pool that scales from zero":     {poolWorld("", nodePool, same("", "a")), "", []string{"Note AwaitingNodePool", "Warning AwaitingNodePool"}},
 		"a CronJob without Pods": {poolWorld("", sizedNode("p1", "pool: p", tainted), clitest.Object("v1", "Pod", "p", "", "spec: {nodeName: p1, "+inPool+", "+tolerating+"}"),
-			clitest.Object("batch/v1", "CronJob", "nightly", "", "spec: {jobTemplate: {spec: {template: {spec: {}}}}}")), scan.CauseTaint, []string{notTolerated, "Problem PendingInClass"}},
+			clitest.Object("batch/v1", "CronJob", "nightly", "", "spec: {jobTemplate: {spec: {template: {spec: {}}}}}")), restart.CauseTaint, []string{notTolerated, "Problem PendingInClass"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -106,10 +108,10 @@ func TestScan_PredictsScheduling(t *testing.T) {
 			}
 			var report scan.Report
 			code = clitest.InvokeJSON(t, tt.world, &report, "audit", "--snapshot", "-")
-			var cause scan.CauseKind
+			var cause restart.CauseKind
 			for _, release := range report.Releases {
 				for _, p := range release.Problems {
-					if p.Reason != scan.AwaitingNodePool { // it has no cause
+					if p.Reason != diagnose.ReasonAwaitingNodePool { // it has no cause
 						cause = p.Cause.Kind
 					}
 				}

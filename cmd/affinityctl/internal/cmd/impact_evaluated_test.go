@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 )
 
 // This file checks that impact calls a change safe only if it has evaluated it, or knows it to be harmless.
@@ -56,7 +56,7 @@ func TestImpact_PodSecurity(t *testing.T) {
 		privileged = "containers: [{name: a, securityContext: {privileged: true}}]"
 		newImage   = ", containers: [{name: a, image: new}]"
 	)
-	isRejected := concludes("StatefulSet", "db", scan.ResultDenied)
+	isRejected := concludes("StatefulSet", "db", diagnose.ResultDenied)
 	violating := smallCluster(enforcesBaseline, runningDatabase(onHostNetwork))
 	mutated := smallCluster(enforcesBaseline, databaseSet("", 1, onHostNetwork), databasePod(""))
 	nightly := clitest.Object("batch/v1", "CronJob", "nightly", "", "spec: {jobTemplate: {spec: {template: {spec: {"+onHostNetwork+"}}}}}")
@@ -64,7 +64,7 @@ func TestImpact_PodSecurity(t *testing.T) {
 	newSysctl := "securityContext: {sysctls: [{name: net.ipv4.tcp_keepalive_time, value: '60'}]}" // allowed since 1.29
 
 	runImpactCases(t, []impactCase{
-		{"a new workload", smallCluster(enforcesBaseline), newDeployment("shop", onHostNetwork), "denied", concludes("Deployment", "web", scan.ResultDenied)},
+		{"a new workload", smallCluster(enforcesBaseline), newDeployment("shop", onHostNetwork), "denied", concludes("Deployment", "web", diagnose.ResultDenied)},
 		{"a level that only warns", smallCluster("pod-security.kubernetes.io/warn: baseline"), newDeployment("shop", onHostNetwork), "", ""},
 		{"an unchanged workload", violating, databaseSet("", 1, onHostNetwork), "", ""},
 		{"a new image for an old violation", violating, databaseSet("", 1, onHostNetwork+newImage), "denied", isRejected},
@@ -75,7 +75,7 @@ func TestImpact_PodSecurity(t *testing.T) {
 
 		{"a new level", smallCluster("", runningDatabase(onHostNetwork)), shopWithLabels(enforcesBaseline), "denied", isRejected + " and (.conclusions | length == 1)"},
 		{"a new level that is met", smallCluster("", runningDatabase(""), finished), shopWithLabels(enforcesBaseline), "", ""},
-		{"a new level and an idle workload", smallCluster("", runningDatabase(""), nightly), shopWithLabels(enforcesBaseline), "denied", concludes("CronJob", "nightly", scan.ResultDenied)},
+		{"a new level and an idle workload", smallCluster("", runningDatabase(""), nightly), shopWithLabels(enforcesBaseline), "denied", concludes("CronJob", "nightly", diagnose.ResultDenied)},
 		{"a new level and an injected sidecar", smallCluster("", databaseSet("", 1, ""), databasePod(privileged)), shopWithLabels(enforcesBaseline), "denied", isRejected},
 		{"a new level and the repair", smallCluster("", runningDatabase(onHostNetwork)), joinDocuments(shopWithLabels(enforcesBaseline), databaseSet("", 1, "")), "", ""},
 		{"an unchanged level", violating, shopWithLabels(enforcesBaseline + ", team: a"), "", ""},

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 )
 
 // impactCase is a change, with the values of --fail-on that select it and an optional jq expression
@@ -16,7 +16,7 @@ import (
 type impactCase struct{ name, world, change, findings, want string }
 
 // concludes returns a jq expression that is true if a workload in the namespace shop has the result.
-func concludes(kind, name string, result scan.Result) string {
+func concludes(kind, name string, result diagnose.Result) string {
 	return fmt.Sprintf(`any(.conclusions[]; [.object.kind, .object.namespace, .object.name, .result] == [%q, "shop", %q, %q])`, kind, name, result)
 }
 
@@ -69,7 +69,7 @@ func TestImpact_OmittedFields(t *testing.T) {
 	mutated := clitest.TwoZones(clitest.Injecting, defaultDC1, clitest.StatefulSet("", "", inDC1, "n1"))
 	const otherTemplate = "tolerations: [{key: spot, operator: Exists}]"
 	runImpactCases(t, []impactCase{
-		{"its applier owns it", stored(manager("flux", "Apply", selector+", "+account)), omits, "denied", concludes("StatefulSet", "db", scan.ResultDenied)},
+		{"its applier owns it", stored(manager("flux", "Apply", selector+", "+account)), omits, "denied", concludes("StatefulSet", "db", diagnose.ResultDenied)},
 		{"Helm 3 owns it", stored(manager("helm", "Update", selector+", "+account)), omits, "denied", ""},
 		{"a person has patched it", stored(manager("flux", "Apply", account), manager("kubectl-patch", "Update", selector)), omits, "", ""},
 		{"another applier owns it", stored(manager("flux", "Apply", account), manager("operator", "Apply", selector)), omits, "", ""},
@@ -94,7 +94,7 @@ func TestImpact_ScaleDown(t *testing.T) {
 		return strings.Replace(moved, "{template:", "{replicas: "+replicas+", template:", 1)
 	}
 	runImpactCases(t, []impactCase{
-		{"both Pods move", world, moveToOneNode("2"), "outside,pending", concludes("StatefulSet", "db", scan.ResultPending)},
+		{"both Pods move", world, moveToOneNode("2"), "outside,pending", concludes("StatefulSet", "db", diagnose.ResultPending)},
 		{"the second Pod is deleted", world, moveToOneNode("1"), "outside", movesToDC2},
 	})
 }
@@ -116,9 +116,9 @@ func TestImpact_OtherKinds(t *testing.T) {
 		{"a changed quota", world(fmt.Sprintf(quota, 9)), fmt.Sprintf(quota, 1), "unknown", mentions("ResourceQuota q can affect placement")},
 		{"an unchanged quota", world(fmt.Sprintf(quota, 9)), fmt.Sprintf(quota, 9), "", mentions("skipped")},
 		{"a new custom workload", world(), custom, "unknown", mentions("Batch nightly can affect placement")},
-		{"an idle custom workload moves", world(custom), move, "outside,unknown", concludes("Batch", "nightly", scan.ResultUnknown)},
+		{"an idle custom workload moves", world(custom), move, "outside,unknown", concludes("Batch", "nightly", diagnose.ResultUnknown)},
 		{"an idle custom workload is not affected", world(custom), clitest.Class("dc3", inDC2), "", ""},
-		{"an idle operator resource moves", world(operated), move, "outside,unknown", concludes("Cluster", "pg", scan.ResultUnknown)},
+		{"an idle operator resource moves", world(operated), move, "outside,unknown", concludes("Cluster", "pg", diagnose.ResultUnknown)},
 	})
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/why"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 )
 
 // Package test/integration/cli/advice follows the fixes on a control plane. These tests cover the advice that must not
@@ -23,7 +23,7 @@ func checkNamed(t *testing.T, world, name string) status.Check {
 	return report.Checks[slices.IndexFunc(report.Checks, func(c status.Check) bool { return c.Name == name })]
 }
 
-func describeFix(reason any, advice scan.Advice) string {
+func describeFix(reason any, advice advise.Advice) string {
 	if advice.Problem == "" || len(advice.Fixes) == 0 {
 		return fmt.Sprint(reason, " without advice")
 	}

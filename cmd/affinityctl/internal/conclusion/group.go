@@ -10,6 +10,10 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -18,7 +22,7 @@ import (
 
 // Point is one statement about one object. Only Object and the Advice of the Conclusion are required.
 type Point struct {
-	Object scan.Object
+	Object inventory.Object
 	scan.Conclusion
 	Cause *scan.Cause // set for Pods that find no node
 
@@ -37,8 +41,8 @@ func PointOf(record *scan.WorkloadRecord, c scan.Conclusion) Point {
 		switch {
 		case f.Problem == c.Problem && f.Cause != nil:
 			point.Cause = f.Cause
-		case f.Reason == scan.VolumeOutsideClass && strings.HasSuffix(c.Problem, f.Problem): // a denial quotes that finding
-			point.Cause = &scan.Cause{Kind: scan.CauseVolume, Classes: record.Classes}
+		case f.Reason == diagnose.ReasonVolumeOutsideClass && strings.HasSuffix(c.Problem, f.Problem): // a denial quotes that finding
+			point.Cause = &scan.Cause{Kind: restart.CauseVolume, Classes: record.Classes}
 		}
 	}
 	return point
@@ -66,10 +70,10 @@ func (p Point) Key() CauseKey {
 	switch c := p.Cause; {
 	case c != nil:
 		key.cause = fmt.Sprint(c.Kind, c.Classes, c.Term)
-		if c.Kind == scan.CauseVolume && len(p.Fixes) > 0 { // a lost zone needs a node, and a local volume another class
+		if c.Kind == restart.CauseVolume && len(p.Fixes) > 0 { // a lost zone needs a node, and a local volume another class
 			key.cause += string(p.Fixes[0].Kind)
 		}
-		if c.Kind == scan.CauseOther { // only the text distinguishes these causes, such as two host ports
+		if c.Kind == restart.CauseOther { // only the text distinguishes these causes, such as two host ports
 			key.cause += c.Detail
 		}
 	case p.Problem == "":
@@ -84,10 +88,10 @@ func (p Point) Key() CauseKey {
 // such as its requests.
 func (p Point) anonymousProblem() string {
 	text := p.Problem
-	if p.Result == scan.ResultTolerated { // the rest says why the violation is admitted
+	if p.Result == diagnose.ResultTolerated { // the rest says why the violation is admitted
 		text, _, _ = strings.Cut(text, "; ")
 	}
-	if p.Reason == scan.ForeignPod { // the cause is the class, whichever of its nodes the Pod is on
+	if p.Reason == diagnose.ReasonForeignPod { // the cause is the class, whichever of its nodes the Pod is on
 		text = nodeName.ReplaceAllString(text, "node *")
 	}
 	if p.Object.Name == "" {
@@ -115,7 +119,7 @@ func GroupByCause(points []Point) (groups []Group) {
 	}
 
 	for _, same := range output.GroupBy(points, Point.Key) {
-		byObject := output.GroupBy(same, func(p Point) scan.Object { return p.Object })
+		byObject := output.GroupBy(same, func(p Point) inventory.Object { return p.Object })
 		if len(byObject) == 1 {
 			groups = append(groups, splitOwn(same)...)
 			continue
@@ -134,7 +138,7 @@ func GroupByCause(points []Point) (groups []Group) {
 // next Pod. A later Point keeps its Problem only if that is about another volume, or has no Cause to compare.
 func splitOwn(same []Point) (groups []Group) {
 	for i, p := range same {
-		isRepeated := i > 0 && p.Cause != nil && (p.Cause.Kind != scan.CauseVolume || strings.Contains(same[0].Problem, p.Problem))
+		isRepeated := i > 0 && p.Cause != nil && (p.Cause.Kind != restart.CauseVolume || strings.Contains(same[0].Problem, p.Problem))
 		if isRepeated {
 			p.Problem = ""
 		}
@@ -147,7 +151,7 @@ func splitOwn(same []Point) (groups []Group) {
 // of one severity, it starts with the one that hits the most objects.
 func (g Group) Compare(other Group) int {
 	urgency := func(p Point) int {
-		return slices.Index([]bool{Fails(p.Conclusion), p.Observed, p.Severity == scan.SeverityWarning, true}, true)
+		return slices.Index([]bool{Fails(p.Conclusion), p.Observed, p.Severity == diagnose.Warning, true}, true)
 	}
 	return cmp.Or(urgency(g[0])-urgency(other[0]), len(other)-len(g), g[0].Compare(other[0].Conclusion))
 }
@@ -186,13 +190,13 @@ func (g Group) Names(prefix string) string {
 
 // Advice returns the cause and the fixes for the whole group. Where the objects differ, it gives those of the first as
 // an example, and isPartial reports whether the fixes then leave out something that another object needs.
-func (g Group) Advice() (advice scan.Advice, isPartial bool) {
+func (g Group) Advice() (advice advise.Advice, isPartial bool) {
 	first := g[0]
 	if len(g) == 1 {
 		return first.Advice, false
 	}
 
-	advice = scan.Advice{Problem: first.Problem, Fixes: ForEach(first.Object, first.Fixes)}
+	advice = advise.Advice{Problem: first.Problem, Fixes: ForEach(first.Object, first.Fixes)}
 	if slices.ContainsFunc(g, func(p Point) bool { return !strings.HasPrefix(p.Problem, first.Problem) }) {
 		advice.Problem = Example(first.Object) + ": " + first.Problem
 	}
@@ -259,7 +263,7 @@ func (g Group) fixText(width int) string {
 // Entries formats an entry for each group. The causes that only one object has share that object's entry.
 func Entries(groups []Group, width int) []string {
 	type entryKey struct {
-		object scan.Object
+		object inventory.Object
 		shared *Point
 	}
 	keyOf := func(g Group) entryKey {
@@ -322,7 +326,7 @@ func Statements(groups []Group, width int) string {
 
 // Underived returns the Point for a Statement about a release that has not received its class.
 func Underived(namespace, name, class, cause string) Point {
-	point := Point{Object: scan.Object{Kind: "HelmRelease", Namespace: namespace, Name: name}}
+	point := Point{Object: inventory.Object{Kind: "HelmRelease", Namespace: namespace, Name: name}}
 	point.Problem = fmt.Sprintf("%s: class %s not received: %s", Name(point.Object), class, cause)
 	return point
 }
@@ -331,10 +335,12 @@ func Underived(namespace, name, class, cause string) Point {
 const SameHolds = "  The same holds for "
 
 // Example introduces what is true of only one object of a group, as in "for shop/web".
-func Example(object scan.Object) string { return "for " + path.Join(object.Namespace, object.Name) }
+func Example(object inventory.Object) string {
+	return "for " + path.Join(object.Namespace, object.Name)
+}
 
 // ForEach words the fixes of a workload for its whole group.
-func ForEach(workload scan.Object, fixes []fix.Fix) []fix.Fix {
+func ForEach(workload inventory.Object, fixes []fix.Fix) []fix.Fix {
 	return output.MapSlice(fixes, func(f fix.Fix) fix.Fix {
 		if workload.Name != "" {
 			f.Text = strings.ReplaceAll(f.Text, workload.Kind+" "+workload.Name, "each of these workloads")

@@ -7,14 +7,18 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 func deniedPoint(namespace, name, problem string, fixes ...fix.Fix) Point {
 	return Point{
-		Object: scan.Object{Kind: "Deployment", Namespace: namespace, Name: name},
+		Object: inventory.Object{Kind: "Deployment", Namespace: namespace, Name: name},
 		Conclusion: scan.Conclusion{
-			Result: scan.ResultDenied, Reason: "Reason", Severity: scan.SeverityProblem, Advice: scan.Advice{Problem: problem, Fixes: fixes},
+			Result: diagnose.ResultDenied, Reason: "Reason", Severity: diagnose.Problem, Advice: advise.Advice{Problem: problem, Fixes: fixes},
 		},
 	}
 }
@@ -33,12 +37,12 @@ func reserved(namespace string) Point {
 
 func lackingRoom(name, class string) Point {
 	p := deniedPoint("shop", name, class+" has no room for "+name)
-	p.Cause = &scan.Cause{Kind: scan.CauseCapacity, Classes: []string{class}, Detail: name}
+	p.Cause = &scan.Cause{Kind: restart.CauseCapacity, Classes: []string{class}, Detail: name}
 	return p
 }
 
 func warned(p Point) Point {
-	p.Result, p.Severity = scan.ResultTolerated, scan.SeverityWarning
+	p.Result, p.Severity = diagnose.ResultTolerated, diagnose.Warning
 	p.Problem += "; admitted in warn mode"
 	return p
 }

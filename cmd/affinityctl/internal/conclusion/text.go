@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -42,7 +43,7 @@ func phraseFor(c scan.Conclusion, pods string) string {
 
 // byResult groups the conclusions by their CountPhrase, the worst first. It leaves out the workloads that run.
 func byResult(all []scan.Conclusion) [][]scan.Conclusion {
-	notable := slices.DeleteFunc(slices.Clone(all), func(c scan.Conclusion) bool { return c.Result == scan.ResultRuns })
+	notable := slices.DeleteFunc(slices.Clone(all), func(c scan.Conclusion) bool { return c.Result == diagnose.ResultRuns })
 	slices.SortStableFunc(notable, scan.Conclusion.Compare)
 	return output.GroupBy(notable, CountPhrase)
 }

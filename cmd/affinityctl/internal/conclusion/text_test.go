@@ -5,15 +5,16 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 )
 
 func TestHeadline_NamesTheTwoWorstResults(t *testing.T) {
-	some := func(n int, result scan.Result, severity scan.Severity) []scan.Conclusion {
+	some := func(n int, result diagnose.Result, severity diagnose.Severity) []scan.Conclusion {
 		return slices.Repeat([]scan.Conclusion{{Result: result, Severity: severity}}, n)
 	}
-	denied, pending := some(15, scan.ResultDenied, scan.SeverityProblem), some(3, scan.ResultPending, scan.SeverityProblem)
-	tolerated, outside := some(7, scan.ResultTolerated, scan.SeverityWarning), some(1, scan.ResultOutside, scan.SeverityWarning)
-	runs := some(4, scan.ResultRuns, "")
+	denied, pending := some(15, diagnose.ResultDenied, diagnose.Problem), some(3, diagnose.ResultPending, diagnose.Problem)
+	tolerated, outside := some(7, diagnose.ResultTolerated, diagnose.Warning), some(1, diagnose.ResultOutside, diagnose.Warning)
+	runs := some(4, diagnose.ResultRuns, "")
 
 	const twoWorst = "Problems found: 15 workloads would be denied, and 3 workloads could not restart"
 	for _, tt := range []struct {

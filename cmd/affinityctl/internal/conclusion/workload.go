@@ -5,11 +5,13 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // Workload is the conclusion about one workload, as the reports list it in JSON.
 type Workload struct {
-	Object scan.Object `json:"object"`
+	Object inventory.Object `json:"object"`
 	scan.Conclusion
 }
 
@@ -19,7 +21,7 @@ func List(records []*scan.WorkloadRecord) []Workload {
 }
 
 // Name names an object, such as "Deployment shop/web".
-func Name(object scan.Object) string {
+func Name(object inventory.Object) string {
 	return object.Kind + " " + path.Join(object.Namespace, object.Name)
 }
 
@@ -38,12 +40,12 @@ func Title(record *scan.WorkloadRecord) string {
 // IsUnverified reports whether new Pods would be admitted and nothing is known against them, but the scan could not
 // show that they would be scheduled.
 func IsUnverified(c scan.Conclusion) bool {
-	return c.Result == scan.ResultUnknown && c.Severity == scan.SeverityNote
+	return c.Result == diagnose.ResultUnknown && c.Severity == diagnose.Note
 }
 
 // NeedsEntry reports whether a report has more to say about a workload than its headline and its notes do.
 func NeedsEntry(record *scan.WorkloadRecord) bool {
-	isQuiet := record.Conclusion.Result == scan.ResultRuns || IsUnverified(record.Conclusion)
+	isQuiet := record.Conclusion.Result == diagnose.ResultRuns || IsUnverified(record.Conclusion)
 	return !isQuiet || len(record.Findings) > 0
 }
 
@@ -65,4 +67,4 @@ func UnverifiedNote(records []*scan.WorkloadRecord) string {
 }
 
 // MayLackRoom reports whether a conclusion is the warning about capacity.
-func MayLackRoom(c scan.Conclusion) bool { return c.Result == scan.ResultCapacity }
+func MayLackRoom(c scan.Conclusion) bool { return c.Result == diagnose.ResultCapacity }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -56,16 +56,16 @@ func MayRejectMore(previous, level Level) bool {
 
 // CheckLevelChange explains why a new level rejects an existing Pod or workload. It returns the zero Advice if the new
 // level forbids nothing more in it than the previous one.
-func (c *Checker) CheckLevelChange(ctx context.Context, stored *manifest.Document, previous, level Level) scan.Advice {
+func (c *Checker) CheckLevelChange(ctx context.Context, stored *manifest.Document, previous, level Level) advise.Advice {
 	template := TemplateOf(stored)
 	if template == nil || without(violationsOf(template, level), violationsOf(template, previous)) == nil {
-		return scan.Advice{}
+		return advise.Advice{}
 	}
 	return c.checkSecurity(ctx, stored, template, level)
 }
 
 // checkSecurity explains why a level rejects the Pods of a template, or returns the zero Advice. stored may be nil.
-func (c *Checker) checkSecurity(ctx context.Context, stored *manifest.Document, template *corev1.PodTemplateSpec, level Level) scan.Advice {
+func (c *Checker) checkSecurity(ctx context.Context, stored *manifest.Document, template *corev1.PodTemplateSpec, level Level) advise.Advice {
 	violations := violationsOf(template, level)
 
 	// A mutating webhook may complete the securityContext, as on OpenShift. It is assumed to do so again.
@@ -75,11 +75,11 @@ func (c *Checker) checkSecurity(ctx context.Context, stored *manifest.Document, 
 		}
 	}
 	if violations == nil {
-		return scan.Advice{}
+		return advise.Advice{}
 	}
 
 	result := policy.AggregateCheckResults(violations)
-	return scan.Advice{
+	return advise.Advice{
 		Problem: fmt.Sprintf("the API server rejects a Pod that violates the Pod Security level %q of namespace %s: %s", level.String(), template.Namespace, result.ForbiddenDetail()),
 		Fixes:   []fix.Fix{{Kind: fix.Correct, Actor: fix.User, Text: "change those fields, so that the Pods meet the level " + string(level.Level)}},
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -33,7 +34,7 @@ type Checker struct {
 
 // Result says why the API server would create no Pod. It is zero if the Pods are known to be admitted.
 type Result struct {
-	Rejection scan.Advice
+	Rejection advise.Advice
 	// UnreadAccount is a newly named ServiceAccount that may not exist, and Err says why it was not read.
 	UnreadAccount string
 	Err           error
@@ -61,7 +62,7 @@ func (c *Checker) Check(ctx context.Context, stored, applied *manifest.Document,
 	case err != nil && (old == nil || AccountOf(old) != account):
 		return Result{UnreadAccount: account, Err: err}
 	case err == nil && !exists:
-		return Result{Rejection: scan.Advice{
+		return Result{Rejection: advise.Advice{
 			Problem: "the API server rejects a Pod whose ServiceAccount " + account + " does not exist",
 			Fixes:   []fix.Fix{{Kind: fix.Correct, Actor: fix.User, Text: "correct serviceAccountName, or create ServiceAccount " + account}},
 		}}

@@ -14,6 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/nodepool"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -30,11 +33,11 @@ const ReasonNoNodes = "NoNodes"
 const ReasonNoReadyNodes = "NoReadyNodes"
 
 // ClassFinding returns a finding whose message is the name of the class, followed by the problem.
-func ClassFinding(class string, severity scan.Severity, reason, problem string, fixes ...fix.Fix) Finding {
+func ClassFinding(class string, severity diagnose.Severity, reason, problem string, fixes ...fix.Fix) Finding {
 	return Finding{
-		Object: scan.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class},
+		Object: inventory.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class},
 		Class:  class, Reason: reason, Severity: severity,
-		Advice: scan.Advice{Problem: "class " + class + " " + problem, Fixes: fix.Order(fixes)},
+		Advice: advise.Advice{Problem: "class " + class + " " + problem, Fixes: fix.Order(fixes)},
 	}
 }
 
@@ -67,13 +70,13 @@ func referencedClasses(namespaces []namespace, standings []*scan.Standing) (used
 // checkClass reports why a class cannot run Pods or does not reserve its nodes. A class without nodes is a problem
 // only if it is in use, because a node pool may be scaled to zero. started has the nodes without their startup taints.
 func checkClass(st *state.State, class *v1alpha1.AffinityClass, used bool, started []*corev1.Node, pools *nodepool.Pools, scanned *scan.Scan) (found []Finding) {
-	add := func(severity scan.Severity, reason, problem string, fixes ...fix.Fix) {
+	add := func(severity diagnose.Severity, reason, problem string, fixes ...fix.Fix) {
 		found = append(found, ClassFinding(class.Name, severity, reason, problem, fixes...))
 	}
 
 	compiled, err := st.Policy().Class(class.Name)
 	if err != nil {
-		add(scan.SeverityProblem, "ClassInvalid", "is invalid: "+err.Error(), correct("create it again with a valid spec"))
+		add(diagnose.Problem, "ClassInvalid", "is invalid: "+err.Error(), correct("create it again with a valid spec"))
 		return found
 	}
 	nodes := state.Objects[*corev1.Node](st, state.Node)
@@ -82,14 +85,14 @@ func checkClass(st *state.State, class *v1alpha1.AffinityClass, used bool, start
 		return nil
 	}
 
-	severity := scan.SeverityWarning
+	severity := diagnose.Warning
 	if used {
-		severity = scan.SeverityProblem
+		severity = diagnose.Problem
 	}
 	if counts.Ready == 0 {
 		switch advice, expected := scanned.ExpectsNode(compiled); {
 		case expected:
-			add(scan.SeverityNote, string(scan.AwaitingNodePool), advice.Problem)
+			add(diagnose.Note, string(diagnose.ReasonAwaitingNodePool), advice.Problem)
 		case counts.Matching == 0:
 			add(severity, ReasonNoNodes, advice.Problem, correct(advice.Fixes[0].Text))
 		default:
@@ -103,10 +106,10 @@ func checkClass(st *state.State, class *v1alpha1.AffinityClass, used bool, start
 		if firstStep := taints.AdviceBeforeTainting(compiled, st.Policy(), nodes); firstStep != "" {
 			taint.Text, taint.Command = firstStep, ""
 		}
-		add(scan.SeverityProblem, ReasonNodesUntainted, problem, taint)
+		add(diagnose.Problem, ReasonNodesUntainted, problem, taint)
 	}
 	if missing := taints.FindMissingToleration(compiled, started); missing != nil {
-		add(scan.SeverityWarning, ReasonNodesNotTolerated, missing.Problem, correct(missing.Fix))
+		add(diagnose.Warning, ReasonNodesNotTolerated, missing.Problem, correct(missing.Fix))
 	}
 	if expiries := FindExpiries(st, pools, compiled); len(expiries) > 0 {
 		found = append(found, expiries[0].Finding(class.Name))

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/cmd/internal/nodepool"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 )
 
 // This file finds the classes that tolerate a lasting NoExecute taint of their nodes only for a limited time. The
@@ -32,7 +32,7 @@ type Expiry struct {
 // Finding returns the warning about the class that has the Expiry.
 func (e Expiry) Finding(class string) Finding {
 	problem := fmt.Sprintf("tolerates the taint %s of %s for only %d seconds, so each of its Pods there is evicted after that time", e.Taint, e.source, e.Seconds)
-	return ClassFinding(class, scan.SeverityWarning, ReasonTolerationExpires, problem,
+	return ClassFinding(class, diagnose.Warning, ReasonTolerationExpires, problem,
 		correct("if the taint is permanent, remove tolerationSeconds from that toleration of the class, and restart the Pods that have the limit"))
 }
 

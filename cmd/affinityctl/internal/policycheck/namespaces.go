@@ -13,6 +13,9 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage/typo"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -93,7 +96,7 @@ func (n *namespace) check(st *state.State, excluded bool, scanned *scan.Scan) (f
 	switch {
 	case n.tenantsUnread: // its restrictions are not known
 	case n.Missing && n.isGoverned():
-		found = append(found, n.finding(scan.SeverityProblem, "TenantMissing", "", "may use no class, because its Tenant or an ancestor does not exist",
+		found = append(found, n.finding(diagnose.Problem, "TenantMissing", "", "may use no class, because its Tenant or an ancestor does not exist",
 			correct("create the Tenant again, or delete the namespace")))
 	default:
 		if severity, problem := n.whyNotEnforced(); problem != "" {
@@ -109,7 +112,7 @@ func (n *namespace) check(st *state.State, excluded bool, scanned *scan.Scan) (f
 
 	hasInvalidMode := n.declared.Unknown
 	if hasInvalidMode {
-		found = append(found, n.finding(scan.SeverityWarning, reasonUnknownMode, "", "has an invalid mode, which counts as deny",
+		found = append(found, n.finding(diagnose.Warning, reasonUnknownMode, "", "has an invalid mode, which counts as deny",
 			correct("set its label "+policy.EnforceLabel+" to audit, warn or deny")))
 	}
 
@@ -117,7 +120,7 @@ func (n *namespace) check(st *state.State, excluded bool, scanned *scan.Scan) (f
 	// could cause that too, so leave those cases to the switch above.
 	defaultIgnored := n.declared.DefaultClass != "" && !n.DefaultByNamespace
 	if defaultIgnored && !n.Missing && !n.tenantsUnread {
-		found = append(found, n.finding(scan.SeverityProblem, ReasonDefaultNotAllowed, n.declared.DefaultClass, "has the default class "+n.declared.DefaultClass+", which it may not use",
+		found = append(found, n.finding(diagnose.Problem, ReasonDefaultNotAllowed, n.declared.DefaultClass, "has the default class "+n.declared.DefaultClass+", which it may not use",
 			changeDefault, fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: "decide whether to add " + n.declared.DefaultClass + " to its allowed classes"}))
 	}
 
@@ -125,26 +128,26 @@ func (n *namespace) check(st *state.State, excluded bool, scanned *scan.Scan) (f
 }
 
 // finding returns a finding whose message is the name of the namespace, followed by the problem.
-func (n *namespace) finding(severity scan.Severity, reason, class, problem string, fixes ...fix.Fix) Finding {
+func (n *namespace) finding(severity diagnose.Severity, reason, class, problem string, fixes ...fix.Fix) Finding {
 	return Finding{
-		Object: scan.Object{APIVersion: "v1", Kind: state.Namespace.Kind, Name: n.name},
+		Object: inventory.Object{APIVersion: "v1", Kind: state.Namespace.Kind, Name: n.name},
 		Class:  class, Reason: reason, Severity: severity,
-		Advice: scan.Advice{Problem: "namespace " + n.name + " " + problem, Fixes: fix.Order(fixes)},
+		Advice: advise.Advice{Problem: "namespace " + n.name + " " + problem, Fixes: fix.Order(fixes)},
 	}
 }
 
 // whyNotEnforced explains why the mode of a namespace does not enforce its settings. The problem is empty if it does.
-func (n *namespace) whyNotEnforced() (severity scan.Severity, problem string) {
+func (n *namespace) whyNotEnforced() (severity diagnose.Severity, problem string) {
 	restricted := "is restricted (allowed: " + cmp.Or(strings.Join(n.Allowed, ","), "none") + "), but "
 	switch {
 	case n.Restricted && !n.isGoverned():
-		return scan.SeverityProblem, restricted + "it is not governed, so its Pods can leave these classes"
+		return diagnose.Problem, restricted + "it is not governed, so its Pods can leave these classes"
 	case n.hasRules() && !n.isGoverned():
-		return scan.SeverityWarning, "has a default class or injection, but it is not governed, so they have no effect"
+		return diagnose.Warning, "has a default class or injection, but it is not governed, so they have no effect"
 	case n.Restricted && n.declared.Unlabelled: // its mode comes only from the chart value platformNamespaces.all
-		return scan.SeverityWarning, restricted + "only the label " + policy.EnforceLabel + "=deny makes that a security boundary"
+		return diagnose.Warning, restricted + "only the label " + policy.EnforceLabel + "=deny makes that a security boundary"
 	case n.Restricted && n.declared.Mode != policy.Deny:
-		return scan.SeverityWarning, restricted + string(n.declared.Mode) + " mode admits Pods outside these classes"
+		return diagnose.Warning, restricted + string(n.declared.Mode) + " mode admits Pods outside these classes"
 	}
 	return "", ""
 }
@@ -168,11 +171,11 @@ func classReferenceFindings(st *state.State, n *namespace) []Finding {
 		isExclusive := err == nil && len(class.ExclusiveTaints()) > 0
 		switch {
 		case !exists && isDefault:
-			found = append(found, n.finding(scan.SeverityProblem, "ClassNotFound", name, "has the default class "+name+", which does not exist", correct(missingClassFix(st, name))))
+			found = append(found, n.finding(diagnose.Problem, "ClassNotFound", name, "has the default class "+name+", which does not exist", correct(missingClassFix(st, name))))
 		case !exists:
-			found = append(found, n.finding(scan.SeverityWarning, "ClassNotFound", name, "allows class "+name+", which does not exist", correct(missingClassFix(st, name))))
+			found = append(found, n.finding(diagnose.Warning, "ClassNotFound", name, "allows class "+name+", which does not exist", correct(missingClassFix(st, name))))
 		case isDefault && isExclusive && !n.tenantsUnread && !n.Entitles(name):
-			found = append(found, n.finding(scan.SeverityProblem, "ClassReserved", name, "has the default class "+name+", which is reserved for other namespaces",
+			found = append(found, n.finding(diagnose.Problem, "ClassReserved", name, "has the default class "+name+", which is reserved for other namespaces",
 				changeDefault, fix.Fix{Kind: fix.GrantClass, Actor: fix.Admin, Text: "add " + n.name + " to spec.exclusive.namespaces of " + name + " if it should use the pool"}))
 		}
 	}

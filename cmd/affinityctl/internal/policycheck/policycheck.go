@@ -10,17 +10,20 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/nodepool"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // Finding is a fault of a class or a namespace.
 type Finding struct {
-	Object scan.Object `json:"object"`
-	Reason string      `json:"reason"`
+	Object inventory.Object `json:"object"`
+	Reason string           `json:"reason"`
 	// Severity is, after a change, "problem" for a broken reservation or for new Pods that the policy sends where
 	// they can no longer run, and "warning" for any other finding.
-	Severity scan.Severity `json:"severity"`
-	scan.Advice
+	Severity diagnose.Severity `json:"severity"`
+	advise.Advice
 
 	Class string `json:"-"` // the class that it is about, if any
 }

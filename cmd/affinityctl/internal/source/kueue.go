@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // This file reads which ResourceFlavors Kueue has assigned to a workload. A flavor adds its own nodeSelector to the
@@ -37,9 +37,9 @@ type kueueWorkload struct {
 //
 // The function returns the flavors, and whether Kueue may have chosen the nodes of the members. That is ruled out
 // only if the namespace has Workloads, and none has a flavor for the members.
-func kueueFlavors(cluster *Cluster) func(context.Context, []scan.Object) ([]string, bool) {
+func kueueFlavors(cluster *Cluster) func(context.Context, []inventory.Object) ([]string, bool) {
 	byNamespace := map[string][]kueueWorkload{}
-	return func(ctx context.Context, members []scan.Object) ([]string, bool) {
+	return func(ctx context.Context, members []inventory.Object) ([]string, bool) {
 		namespace := members[0].Namespace
 		workloads, listed := byNamespace[namespace]
 		if !listed && cluster != nil {
@@ -75,9 +75,9 @@ func (c *Cluster) kueueWorkloads(ctx context.Context, namespace string) []kueueW
 }
 
 // flavorsOf returns the flavors that Kueue assigned to the workload or to its Pods, sorted.
-func flavorsOf(members []scan.Object, workloads []kueueWorkload) (flavors []string) {
+func flavorsOf(members []inventory.Object, workloads []kueueWorkload) (flavors []string) {
 	isMember := func(owner metav1.OwnerReference) bool {
-		return slices.ContainsFunc(members, func(o scan.Object) bool { return o.Kind == owner.Kind && o.Name == owner.Name })
+		return slices.ContainsFunc(members, func(o inventory.Object) bool { return o.Kind == owner.Kind && o.Name == owner.Name })
 	}
 	for _, workload := range workloads {
 		if slices.ContainsFunc(workload.Metadata.OwnerReferences, isMember) {

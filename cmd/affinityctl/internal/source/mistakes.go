@@ -8,6 +8,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -18,9 +21,9 @@ func PolicyMistakes(st *state.State) (found []scan.Problem) {
 	add := func(apiVersion string, mistakes []review.Mistake) {
 		for _, m := range mistakes {
 			found = append(found, scan.Problem{
-				Reason: m.Reason, Severity: scan.SeverityWarning, Message: m.Problem + "; " + m.Fix.String(),
-				Objects: []scan.Object{{APIVersion: apiVersion, Kind: m.Object.Kind, Name: m.Object.Name}},
-				Advice:  scan.Advice{Problem: m.Problem, Fixes: []review.Fix{m.Fix}},
+				Reason: m.Reason, Severity: diagnose.Warning, Message: m.Problem + "; " + m.Fix.String(),
+				Objects: []inventory.Object{{APIVersion: apiVersion, Kind: m.Object.Kind, Name: m.Object.Name}},
+				Advice:  advise.Advice{Problem: m.Problem, Fixes: []review.Fix{m.Fix}},
 			})
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/nextpod"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/lineage/namedclass"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -157,10 +158,10 @@ func (m *PodModel) Request(pod *corev1.Pod) (*placement.Request, error) {
 
 // outcome is what admission did to a Pod, in words that are the same for all Pods of a workload.
 type outcome struct {
-	denial  *scan.Advice  // nil unless the webhook denies the Pod
-	warned  bool          // the webhook admits the Pod with a warning
-	reason  review.Reason // of the denial or the warning
-	problem string        // likewise
+	denial  *advise.Advice // nil unless the webhook denies the Pod
+	warned  bool           // the webhook admits the Pod with a warning
+	reason  review.Reason  // of the denial or the warning
+	problem string         // likewise
 	remarks []string
 }
 
@@ -197,11 +198,11 @@ func (m *PodModel) Remarks(requests ...*placement.Request) (remarks []string) {
 func (m *PodModel) Notes() []string { return m.notes }
 
 // Rejection explains why the Pod of a request would not be created. It is zero if the Pod is admitted.
-func (m *PodModel) Rejection(r *placement.Request) scan.Advice {
+func (m *PodModel) Rejection(r *placement.Request) advise.Advice {
 	if admitted := m.outcomes[r.Pod]; admitted != nil && admitted.denial != nil {
 		return *admitted.denial
 	}
-	return scan.Advice{Problem: r.Admission.Rejected}
+	return advise.Advice{Problem: r.Admission.Rejected}
 }
 
 func (m *PodModel) note(text string) {
@@ -231,7 +232,7 @@ func (m *PodModel) admit(pod *corev1.Pod, template *review.Template, admitted *o
 	switch {
 	case verdict.Kind == review.Denied && admitted.denial == nil:
 		admitted.reason, admitted.problem = verdict.Reason, problem
-		admitted.denial = &scan.Advice{
+		admitted.denial = &advise.Advice{
 			Problem: fmt.Sprintf("the affinity webhook denies it (%s): %s", verdict.Reason, verdict.Problem),
 			Fixes:   scan.AdviceOf(&verdict).Fixes,
 		}

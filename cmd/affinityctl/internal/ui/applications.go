@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -30,7 +31,7 @@ func applicationPath(namespace, name string) string {
 }
 
 // workloadPath returns the path of a workload's page. release is namespace/name, or "".
-func workloadPath(o scan.Object, release string) string {
+func workloadPath(o inventory.Object, release string) string {
 	_, name, _ := strings.Cut(release, "/")
 	return applicationPath(o.Namespace, name) + "?" + url.Values{"workload": {kindAndName(o)}}.Encode()
 }
@@ -46,7 +47,7 @@ func recordPath(record *scan.WorkloadRecord) string {
 	return workloadPath(record.Object, record.Release.Namespace+"/"+record.Release.Name)
 }
 
-func kindAndName(o scan.Object) string { return o.Kind + "/" + o.Name }
+func kindAndName(o inventory.Object) string { return o.Kind + "/" + o.Name }
 
 // shortSource removes the prefix of annotation keys from the source of a class.
 func shortSource(source string) string {

@@ -7,6 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -17,7 +18,7 @@ import (
 type chip struct{ Kind, Text string }
 
 // severityKinds holds the chip kind for a severity. Any other severity has no colour.
-var severityKinds = map[scan.Severity]string{scan.SeverityWarning: "warned", scan.SeverityProblem: "denied"}
+var severityKinds = map[diagnose.Severity]string{diagnose.Warning: "warned", diagnose.Problem: "denied"}
 
 // verdicts lists the verdicts in the order of the overview and the filters.
 var verdicts = []review.Kind{review.Allowed, review.Warned, review.Denied, review.Unknown, review.NotGoverned}
@@ -69,7 +70,7 @@ func stateChip(w *releases.Workload) chip {
 
 // conclusionChip returns the chip for the scan's conclusion about a workload. Only a workload that runs is green.
 func conclusionChip(c scan.Conclusion) chip {
-	if c.Result == scan.ResultRuns {
+	if c.Result == diagnose.ResultRuns {
 		return chip{"kept", conclusion.Phrase(c)}
 	}
 	if isPendingNow(c) {
@@ -80,12 +81,12 @@ func conclusionChip(c scan.Conclusion) chip {
 
 // isPendingNow reports whether a workload has Pods that find no node. Its severity is only a note if the policy is
 // not the cause, but it must not look milder than a workload that runs and awaits a restart.
-func isPendingNow(c scan.Conclusion) bool { return c.Result == scan.ResultPending && c.Observed }
+func isPendingNow(c scan.Conclusion) bool { return c.Result == diagnose.ResultPending && c.Observed }
 
 // workloadChips returns the chips for the conclusion about a workload, and for the verdict on its Pods.
 func workloadChips(w *releases.Workload) []chip {
 	first := conclusionChip(w.Conclusion)
-	if w.Conclusion.Result == scan.ResultDenied && first.Kind == "denied" { // the verdict would repeat its text and colour
+	if w.Conclusion.Result == diagnose.ResultDenied && first.Kind == "denied" { // the verdict would repeat its text and colour
 		return []chip{first}
 	}
 

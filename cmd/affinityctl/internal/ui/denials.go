@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -23,7 +23,7 @@ type denialSection struct {
 
 // denialGroup is a cause with the denials that have it.
 type denialGroup struct {
-	scan.Advice
+	advise.Advice
 	Denials   denials.Group
 	More      int  // denials that Denials leaves out
 	IsPartial bool // the fixes do not cover every workload

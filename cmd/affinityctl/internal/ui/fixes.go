@@ -1,7 +1,7 @@
 package ui
 
 import (
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -9,13 +9,13 @@ import (
 type shownFixes map[objectFix]bool
 
 type objectFix struct {
-	object scan.Object
+	object inventory.Object
 	fix    fix.Fix
 }
 
 // omitRepeated returns fixes, or nil if the page already shows the best of them for the object.
-func (s shownFixes) omitRepeated(object scan.Object, fixes []fix.Fix) []fix.Fix {
-	if len(fixes) == 0 || object == (scan.Object{}) {
+func (s shownFixes) omitRepeated(object inventory.Object, fixes []fix.Fix) []fix.Fix {
+	if len(fixes) == 0 || object == (inventory.Object{}) {
 		return fixes
 	}
 

@@ -8,6 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 )
 
 // This file builds the web UI page that shows the policy of each namespace.
@@ -36,7 +37,7 @@ func markRepeats(rows []namespaceRow) {
 	first := map[conclusion.CauseKey]string{}
 	for _, row := range rows {
 		for i, f := range row.Findings {
-			key := conclusion.Point{Object: *f.Object, Conclusion: scan.Conclusion{Advice: scan.Advice{Problem: cmp.Or(f.Problem, f.Message)}}}.Key()
+			key := conclusion.Point{Object: *f.Object, Conclusion: scan.Conclusion{Advice: advise.Advice{Problem: cmp.Or(f.Problem, f.Message)}}}.Key()
 			row.Findings[i].SameAs = first[key]
 			first[key] = cmp.Or(first[key], row.Name)
 		}

@@ -11,6 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -39,7 +41,7 @@ type overviewView struct {
 type cause struct {
 	Chip    chip
 	Heading string // empty if the Problem names the object
-	scan.Advice
+	advise.Advice
 	IsPartial bool // the fixes are those of the first object
 
 	Workloads []workloadLink
@@ -48,7 +50,7 @@ type cause struct {
 }
 
 type workloadLink struct {
-	scan.Object
+	inventory.Object
 	Path string
 }
 
@@ -161,13 +163,13 @@ func (v *overviewView) setCounts() {
 // setCauses lists each cause once: those of denials, those of other stopped workloads, and the rest. A note is listed
 // only if its workload does not run, because it may then explain why.
 func (v *overviewView) setCauses() {
-	paths := map[scan.Object]string{}
+	paths := map[inventory.Object]string{}
 	for _, record := range v.Records {
 		paths[record.Object] = recordPath(record)
 	}
 
 	type key struct {
-		scan.Object
+		inventory.Object
 		reason string
 	}
 	isBlocked := map[key]bool{}
@@ -204,12 +206,12 @@ func (v *overviewView) setCauses() {
 }
 
 func blockedPoint(b status.Blocked) conclusion.Point {
-	advice := scan.Advice{Problem: cmp.Or(b.Problem, b.Message), Fixes: b.Fixes}
+	advice := advise.Advice{Problem: cmp.Or(b.Problem, b.Message), Fixes: b.Fixes}
 	return conclusion.Point{Object: b.Object, Conclusion: scan.Conclusion{Reason: b.Reason, Advice: advice}}
 }
 
 // newCause describes a group. paths has the page of each workload.
-func newCause(g conclusion.Group, paths map[scan.Object]string) cause {
+func newCause(g conclusion.Group, paths map[inventory.Object]string) cause {
 	var c cause
 	c.Advice, c.IsPartial = g.Advice()
 	for _, point := range g {
@@ -221,7 +223,7 @@ func newCause(g conclusion.Group, paths map[scan.Object]string) cause {
 	return c
 }
 
-func entryCause(e status.Entry, paths map[scan.Object]string) cause {
+func entryCause(e status.Entry, paths map[inventory.Object]string) cause {
 	c := newCause(e.Group, paths)
 	c.Chip = resultChip(e.Result)
 

@@ -32,7 +32,7 @@ func worseSeverity(a, b Severity) Severity {
 	return slices.MinFunc([]Severity{a, b}, CompareSeverities)
 }
 
-// rules is the only place that gives a finding its result, reason and severity. Package scan documents the reasons.
+// rules is the only place that gives a finding its result, reason and severity. reasons.go documents the reasons.
 // Two rows have an empty reason, which classify fills in from the finding.
 //
 // Each row has two severities. The column inChange replaces the column severity when new Pods are about to be created:
@@ -44,12 +44,12 @@ var rules = map[Kind]struct {
 	severity, inChange Severity
 }{
 	Blocked:           {ResultDenied, "", Problem, Problem},
-	DeniedLater:       {ResultDenied, "WouldBeDenied", Warning, Problem},
-	DeniedIfRecreated: {ResultAttention, "WouldBeDenied", Warning, Warning},
+	DeniedLater:       {ResultDenied, ReasonWouldBeDenied, Warning, Problem},
+	DeniedIfRecreated: {ResultAttention, ReasonWouldBeDenied, Warning, Warning},
 	RestoreWaits:      {ResultPending, review.RestoreWaits, Problem, Problem},
-	Tolerated:         {ResultTolerated, "Tolerated", Warning, Warning},
-	Outside:           {ResultOutside, "OutsideClass", Warning, Warning},
-	MayBeOutside:      {ResultAttention, "OutsideClass", Warning, Warning},
+	Tolerated:         {ResultTolerated, ReasonTolerated, Warning, Warning},
+	Outside:           {ResultOutside, ReasonOutsideClass, Warning, Warning},
+	MayBeOutside:      {ResultAttention, ReasonOutsideClass, Warning, Warning},
 
 	Unschedulable:  {ResultPending, corev1.PodReasonUnschedulable, Note, Note},
 	VerdictUnknown: {ResultUnknown, inventory.ReasonUnread, Warning, Problem},
@@ -79,76 +79,53 @@ var rules = map[Kind]struct {
 	InDoubt:          {ResultUnknown, ReasonSchedulingUnknown, Warning, Problem},
 	InDoubtWhileIdle: {ResultUnknown, ReasonSchedulingUnknown, Note, Problem},
 
-	RolloutStalled:        {ResultPending, "PendingAnyway", Note, Note},
-	LacksResource:         {ResultPending, "PendingAnyway", Note, Note},
-	PendingWithoutClass:   {ResultPending, "PendingAnyway", Note, Note},
-	PendingUntilChange:    {ResultPending, "PendingAnyway", Note, Note},
+	RolloutStalled:        {ResultPending, ReasonPendingAnyway, Note, Note},
+	LacksResource:         {ResultPending, ReasonPendingAnyway, Note, Note},
+	PendingWithoutClass:   {ResultPending, ReasonPendingAnyway, Note, Note},
+	PendingUntilChange:    {ResultPending, ReasonPendingAnyway, Note, Note},
 	PendingUntilRecreated: {ResultPending, ReasonPendingInClass, Problem, Problem},
-	DriverMissing:         {ResultPending, "DriverMissing", Problem, Problem},
+	DriverMissing:         {ResultPending, ReasonDriverMissing, Problem, Problem},
 	AwaitsVolume:          {ResultUnknown, ReasonSchedulingUnknown, Note, Note}, // the volume may be only seconds away
 
-	Stale:        {ResultStale, "StaleConstraints", Warning, Warning},
-	StaleOutside: {ResultOutside, "OutsideClass", Warning, Warning},
+	Stale:        {ResultStale, ReasonStaleConstraints, Warning, Warning},
+	StaleOutside: {ResultOutside, ReasonOutsideClass, Warning, Warning},
 
 	DeniedDespiteTemplate: {ResultDenied, ReasonPodsDenied, Problem, Problem},
 	DeniedUnknownOwner:    {ResultUnknown, ReasonPodsDenied, Warning, Warning}, // it may have been fixed since
 	DeniedRecently:        {ResultAttention, ReasonPodsDenied, Note, Note},
 	DeniedWithoutOwner:    {ResultAttention, ReasonPodsDenied, Note, Note}, // nothing shows whether the Pod is still wanted
-	CreateFailed:          {ResultUnknown, "PodsMissing", Warning, Warning},
-	CreateFailedEarlier:   {ResultUnknown, "PodsMissing", Warning, Warning},
+	CreateFailed:          {ResultUnknown, ReasonPodsMissing, Warning, Warning},
+	CreateFailedEarlier:   {ResultUnknown, ReasonPodsMissing, Warning, Warning},
 
-	KeyIgnored:          {ResultAttention, "ClassIgnored", Warning, Warning},
-	NamespaceExcluded:   {ResultAttention, "ClassIgnored", Warning, Warning},
-	NamespaceUngoverned: {ResultAttention, "ClassIgnored", Warning, Warning},
+	KeyIgnored:          {ResultAttention, ReasonClassIgnored, Warning, Warning},
+	NamespaceExcluded:   {ResultAttention, ReasonClassIgnored, Warning, Warning},
+	NamespaceUngoverned: {ResultAttention, ReasonClassIgnored, Warning, Warning},
 
-	NeedsAssumedConstraint:   {ResultUnknown, "ConstraintNotInTemplate", Warning, Problem},
-	NeedsAddedConstraint:     {ResultAttention, "ConstraintNotInTemplate", Note, Warning},
-	LimitedByAddedConstraint: {ResultAttention, "ConstraintNotInTemplate", Warning, Warning},
-	ConflictsWithInjection:   {ResultUnknown, "ConstraintNotInTemplate", Warning, Problem},
-	RejectedByPlugin:         {ResultDenied, "RejectedByAdmission", Problem, Problem},
-	AnnotationInactive:       {ResultAttention, "NamespaceAnnotation", Note, Note},
+	NeedsAssumedConstraint:   {ResultUnknown, ReasonConstraintNotInTemplate, Warning, Problem},
+	NeedsAddedConstraint:     {ResultAttention, ReasonConstraintNotInTemplate, Note, Warning},
+	LimitedByAddedConstraint: {ResultAttention, ReasonConstraintNotInTemplate, Warning, Warning},
+	ConflictsWithInjection:   {ResultUnknown, ReasonConstraintNotInTemplate, Warning, Problem},
+	RejectedByPlugin:         {ResultDenied, ReasonRejectedByAdmission, Problem, Problem},
+	AnnotationInactive:       {ResultAttention, ReasonNamespaceAnnotation, Note, Note},
 
 	OnReservedNode:    {ResultForeign, ReasonForeignPod, Warning, Warning},
-	JobDenied:         {ResultDenied, "JobBlocked", Problem, Problem},
-	HookUnlabelled:    {ResultAttention, "HookWithoutRelease", Warning, Warning},
-	Skewed:            {ResultAttention, "NotSpread", Warning, Warning},
-	SingleDomain:      {ResultAttention, "NotSpread", Warning, Warning},
-	NodeAgentInDeny:   {ResultAttention, "BlocksRecovery", Warning, Warning},
-	CertManagerInDeny: {ResultAttention, "BlocksRecovery", Warning, Warning},
-	TemplateOutdated:  {ResultAttention, "TemplateOutdated", Warning, Warning},
-	NoDaemonNodes:     {ResultAttention, "NoDaemonNodes", Note, Note},
+	JobDenied:         {ResultDenied, ReasonJobBlocked, Problem, Problem},
+	HookUnlabelled:    {ResultAttention, ReasonHookWithoutRelease, Warning, Warning},
+	Skewed:            {ResultAttention, ReasonNotSpread, Warning, Warning},
+	SingleDomain:      {ResultAttention, ReasonNotSpread, Warning, Warning},
+	NodeAgentInDeny:   {ResultAttention, ReasonBlocksRecovery, Warning, Warning},
+	CertManagerInDeny: {ResultAttention, ReasonBlocksRecovery, Warning, Warning},
+	TemplateOutdated:  {ResultAttention, ReasonTemplateOutdated, Warning, Warning},
+	NoDaemonNodes:     {ResultAttention, ReasonNoDaemonNodes, Note, Note},
 	QueuedByKueue:     {ResultAttention, ReasonKueueFlavor, Problem, Problem},
 
 	ReleaseKeyMistake: {ResultAttention, "", Warning, Warning},
-	ReleaseUngoverned: {ResultAttention, "ClassIgnored", Warning, Warning},
-	ClassChanging:     {ResultAttention, "ClassChangeRunning", Warning, Warning},
-	ClassChangeStuck:  {ResultAttention, "ClassChangeStuck", Problem, Problem},
-	SchemaClosed:      {ResultAttention, "SchemaClosed", Problem, Problem},
-	ReleaseUnreached:  {ResultAttention, "NoPodInRelease", Warning, Warning},
+	ReleaseUngoverned: {ResultAttention, ReasonClassIgnored, Warning, Warning},
+	ClassChanging:     {ResultAttention, ReasonClassChangeRunning, Warning, Warning},
+	ClassChangeStuck:  {ResultAttention, ReasonClassChangeStuck, Problem, Problem},
+	SchemaClosed:      {ResultAttention, ReasonSchemaClosed, Problem, Problem},
+	ReleaseUnreached:  {ResultAttention, ReasonNoPodInRelease, Warning, Warning},
 }
-
-// The reasons that other findings or advice depend on.
-const (
-	ReasonVolumeOutsideClass review.Reason = "VolumeOutsideClass"
-	ReasonPendingInClass     review.Reason = "PendingInClass"
-	ReasonMayStayPending     review.Reason = "MayStayPending"
-	ReasonNoNodeInClass      review.Reason = "NoNodeInClass"
-	ReasonWouldPreempt       review.Reason = "WouldPreempt"
-	ReasonSchedulingUnknown  review.Reason = "SchedulingUnknown"
-	ReasonMayLackRoom        review.Reason = "MayLackRoom"
-	ReasonAwaitingNodePool   review.Reason = "AwaitingNodePool"
-	ReasonPodsDenied         review.Reason = "PodsDenied"
-	ReasonForeignPod         review.Reason = "ForeignPod"
-
-	// ReasonKueueFlavor means that a workload that Kueue admitted is denied or Pending because of its node
-	// constraints, which include those of its flavor. `status`, `workloads` and `why` report it.
-	//
-	// Fix: Put the class's `nodeSelector` in each Pod template, or use a queue whose flavors are inside the
-	// class. See docs/guides/integrations.md#kueue.
-	//
-	//reference:table affinityctl
-	ReasonKueueFlavor review.Reason = "KueueFlavor"
-)
 
 // ruleKind returns the Kind whose rule applies to a fact. A volume that the class cannot reach gets a milder rule
 // if the new Pod is admitted outside the class, because it can then still mount the volume. Waiting for an autoscaler

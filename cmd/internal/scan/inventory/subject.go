@@ -31,7 +31,12 @@ type Subject struct {
 	firstReplica *review.Request // see Group
 }
 
-// ReasonUnread is the reason of the verdict on a Pod that could not be decoded.
+// ReasonUnread means that an object could not be read or decoded. It is also the rule of such a result in a
+// PolicyReport.
+//
+// Fix: See the message for the object and cause.
+//
+//reference:table affinityctl
 const ReasonUnread review.Reason = "Unread"
 
 // PodSubject returns the subject that evaluates a Pod as if it were created again.

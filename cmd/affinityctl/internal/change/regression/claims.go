@@ -5,18 +5,20 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // findStrandedClaims compares two results of Scan.UnmountedClaims. A lost claim is only a warning, because nothing shows
 // that it is still needed, or that its next Pod gets the default class.
-func findStrandedClaims(couldMount, canMount map[scan.Object]bool) (found []Finding) {
+func findStrandedClaims(couldMount, canMount map[inventory.Object]bool) (found []Finding) {
 	for claim, isReachable := range canMount {
 		if isReachable || !couldMount[claim] {
 			continue
 		}
-		found = append(found, newWarning(claim, scan.VolumeOutsideClass, "", scan.Advice{
+		found = append(found, newWarning(claim, diagnose.ReasonVolumeOutsideClass, "", advise.Advice{
 			Problem: conclusion.Name(claim) + " is not mounted now, and a new Pod that names no class would have no node that can mount it",
 			Fixes: []fix.Fix{{Kind: fix.Correct, Actor: fix.User,
 				Text: "if the data is still needed, keep a node for it in the default class, or have its Pods name a class that has one"}},

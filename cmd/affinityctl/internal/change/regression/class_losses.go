@@ -13,7 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/plainpod"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -77,7 +78,7 @@ func (c comparison) findEarlierEvictions() (found []Finding) {
 }
 
 func newClassLoss(class, reason, phrase, problem string) Finding {
-	return Finding{Finding: policycheck.ClassFinding(class, scan.SeverityWarning, reason, problem), phrase: phrase}
+	return Finding{Finding: policycheck.ClassFinding(class, diagnose.Warning, reason, problem), phrase: phrase}
 }
 
 // compareClass returns the worst loss of a class that is valid before the change.
@@ -101,7 +102,7 @@ func (c comparison) compareClass(name string) (f Finding, isLoss bool) {
 		}
 
 		f.Correction = c.correctClass(name)
-		if is.Reason == policycheck.ReasonNodesNotTolerated && f.Correction.Has(scan.SkipTaint) {
+		if is.Reason == policycheck.ReasonNodesNotTolerated && f.Correction.Has(correction.SkipTaint) {
 			f.Fixes = []fix.Fix{{Kind: fix.TolerateInClass, Actor: fix.Admin, Text: "have class " + name + " tolerate each new taint in the same change"}}
 		}
 		if was.CanRun() {

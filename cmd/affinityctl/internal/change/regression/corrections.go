@@ -9,37 +9,37 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
 )
 
 // This file finds the part of a change that causes a finding. The scan does the same for workloads.
 
 // correctClass keeps what the change takes from a class. It keeps a single field only if nothing else changes: to
 // undo one half of a renamed taint or label would open a reserved pool, or empty the class.
-func (c comparison) correctClass(name string) (keep scan.Correction) {
+func (c comparison) correctClass(name string) (keep correction.Correction) {
 	old, edited := c.before.pools[name].class, c.after.pools[name].class
 	if old == nil {
 		return keep
 	}
 	if edited == nil {
-		keep.Add(scan.KeepClass, name)
+		keep.Add(correction.KeepClass, name)
 		return keep
 	}
 
 	changedFields, lost := countChangedFields(old, edited), lostTolerations(old, edited)
 	switch editsNodes := c.editsNodesOf(name); {
 	case editsNodes && changedFields > 0:
-		keep.Add(scan.KeepClassAndNodes, name)
+		keep.Add(correction.KeepClassAndNodes, name)
 	case editsNodes:
 		if keep = c.keepNodes(old); keep.IsEmpty() {
-			keep.Add(scan.KeepClassAndNodes, name)
+			keep.Add(correction.KeepClassAndNodes, name)
 		}
 	case changedFields == 1 && len(lost) > 0:
-		keep.AddFor(scan.KeepToleration, name, lost...)
+		keep.AddFor(correction.KeepToleration, name, lost...)
 	case changedFields == 1 && old.String() != edited.String():
-		keep.AddFor(scan.KeepSelector, name, old.String())
+		keep.AddFor(correction.KeepSelector, name, old.String())
 	case changedFields > 0:
-		keep.Add(scan.KeepClassSpec, name)
+		keep.Add(correction.KeepClassSpec, name)
 	}
 	return keep
 }
@@ -73,7 +73,7 @@ func (c comparison) editsNodesOf(class string) bool {
 func isSameTaint(a, b corev1.Taint) bool { return a.MatchTaint(&b) && a.Value == b.Value }
 
 // keepNodes keeps the nodes that the Pods of an unchanged class could use, with their labels and taints.
-func (c comparison) keepNodes(class *affinityclass.Class) (keep scan.Correction) {
+func (c comparison) keepNodes(class *affinityclass.Class) (keep correction.Correction) {
 	keys := strictSpreadKeys(class)
 	for _, term := range class.Scheduling().NodeAffinity.Required.NodeSelectorTerms {
 		for _, requirement := range term.MatchExpressions {
@@ -84,21 +84,21 @@ func (c comparison) keepNodes(class *affinityclass.Class) (keep scan.Correction)
 	for _, was := range c.before.plain.Naming(class.Name()).Nodes {
 		is := c.after.nodes[was.Name]
 		if is == nil {
-			keep.Add(scan.KeepNode, was.Name)
+			keep.Add(correction.KeepNode, was.Name)
 			continue
 		}
 
 		for _, key := range keys {
 			old, had := was.Labels[key]
 			if value, has := is.Labels[key]; had && (!has || value != old) {
-				keep.AddFor(scan.KeepLabel, key+"="+old, was.Name)
+				keep.AddFor(correction.KeepLabel, key+"="+old, was.Name)
 			}
 		}
 		for _, taint := range lastingTaintsNotOn(is, was.Spec.Taints) {
-			keep.AddFor(scan.KeepTaint, taint, was.Name)
+			keep.AddFor(correction.KeepTaint, taint, was.Name)
 		}
 		for _, taint := range lastingTaintsNotOn(c.before.nodes[was.Name], taints.Blocking(class, is)) {
-			keep.AddFor(scan.SkipTaint, taint, was.Name)
+			keep.AddFor(correction.SkipTaint, taint, was.Name)
 		}
 	}
 	return keep
@@ -115,7 +115,7 @@ func lastingTaintsNotOn(node *corev1.Node, all []corev1.Taint) (absent []string)
 }
 
 // correctNamespace keeps what the change takes from a namespace whose Pods cannot use a class.
-func (c comparison) correctNamespace(name, class string) (keep scan.Correction) {
+func (c comparison) correctNamespace(name, class string) (keep correction.Correction) {
 	old, edited := c.before.pools[class].class, c.after.pools[class].class
 	oldSettings, _ := c.before.policies.Namespace(name)
 	settings, _ := c.after.policies.Namespace(name)
@@ -127,11 +127,11 @@ func (c comparison) correctNamespace(name, class string) (keep scan.Correction) 
 
 	switch {
 	case old != nil && edited == nil:
-		keep.Add(scan.KeepClass, class)
+		keep.Add(correction.KeepClass, class)
 	case changesDefault && !changesAllowed && was.Default != "" && !was.DefaultByCluster:
-		keep.AddFor(scan.KeepDefault, was.Default, name)
+		keep.AddFor(correction.KeepDefault, was.Default, name)
 	case settings != oldSettings, changesAllowed, changesDefault && !is.DefaultByCluster:
-		keep.Add(scan.KeepSettings, name)
+		keep.Add(correction.KeepSettings, name)
 	case changesDefault: // another class becomes the cluster's default, and the finding says what that class needs
 	default:
 		if keep = c.keepAccess(name, class); keep.IsEmpty() {
@@ -142,7 +142,7 @@ func (c comparison) correctNamespace(name, class string) (keep scan.Correction) 
 }
 
 // keepAccess keeps the reservations from closing the nodes of a class to a namespace. It never adds a grant.
-func (c comparison) keepAccess(namespace, class string) (keep scan.Correction) {
+func (c comparison) keepAccess(namespace, class string) (keep correction.Correction) {
 	for _, reserved := range c.after.policies.Exclusive() {
 		name := reserved.Name()
 		if c.after.policies.Tenancy(namespace).Entitles(name) {
@@ -154,11 +154,11 @@ func (c comparison) keepAccess(namespace, class string) (keep scan.Correction) {
 		switch {
 		case name != class && len(shared) == 0:
 		case was.class != nil && was.class.Grants(namespace):
-			keep.AddFor(scan.KeepGrant, name, namespace)
+			keep.AddFor(correction.KeepGrant, name, namespace)
 		case was.class != nil:
 			keep.Merge(c.correctClass(name))
 		case len(shared) > 0:
-			keep.AddFor(scan.SkipReservation, name, shared...)
+			keep.AddFor(correction.SkipReservation, name, shared...)
 		}
 	}
 	return keep

@@ -11,6 +11,10 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -23,7 +27,7 @@ import (
 // node can confirm still makes the result unknown.
 type Finding struct {
 	policycheck.Finding
-	Correction scan.Correction `json:"-"`
+	Correction correction.Correction `json:"-"`
 
 	phrase string // for the headline; may be empty
 
@@ -35,7 +39,7 @@ type Finding struct {
 
 // GroupKey is the same for the findings that can share an entry in a report.
 func (f Finding) GroupKey() string {
-	if f.Reason == string(scan.VolumeOutsideClass) { // one entry lists all unmounted claims
+	if f.Reason == string(diagnose.ReasonVolumeOutsideClass) { // one entry lists all unmounted claims
 		return f.Reason
 	}
 	subject := cmp.Or(f.cause, f.Class, conclusion.Name(f.Object))
@@ -79,9 +83,9 @@ func (c comparison) findings() []Finding {
 // subtractFindings returns the findings that are not among the known ones, whatever their advice.
 func subtractFindings(all, known []Finding) []Finding {
 	type key struct {
-		object   scan.Object
+		object   inventory.Object
 		reason   string
-		severity scan.Severity
+		severity diagnose.Severity
 	}
 	isKnown := map[key]bool{}
 	for _, f := range known {
@@ -112,9 +116,9 @@ func (w *Watcher) Findings(report *scan.ImpactReport, unclear string, failOn []s
 
 	for _, alternative := range w.alternatives {
 		for _, f := range subtractFindings(comparison{w.before, alternative}.findings(), found) {
-			f.Correction = scan.Correction{}
-			f.Advice = scan.Advice{Problem: unclear + "; in the worse case, " + f.Problem}
-			if f.Severity != scan.SeverityProblem {
+			f.Correction = correction.Correction{}
+			f.Advice = advise.Advice{Problem: unclear + "; in the worse case, " + f.Problem}
+			if f.Severity != diagnose.Problem {
 				found = append(found, f)
 			} else if !slices.Contains(notes, f.Problem) {
 				notes = append(notes, f.Problem)

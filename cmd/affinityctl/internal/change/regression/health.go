@@ -13,6 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -27,7 +30,7 @@ type health struct {
 	nodes    map[string]*corev1.Node
 	selected string // the only namespace to report on, if any
 
-	canMount     map[scan.Object]bool // by unmounted claim
+	canMount     map[inventory.Object]bool // by unmounted claim
 	unreadClaims error
 }
 
@@ -41,7 +44,7 @@ func checkHealth(ctx context.Context, in *source.Inventory, scanned *scan.Scan) 
 	// These checks find what is no loss for a plain Pod, such as an empty class that comes into use.
 	checked := policycheck.Run(in, scanned, in.Selected())
 	for _, f := range slices.Concat(checked.OfNamespaces, checked.OfClasses) {
-		if f.Severity == scan.SeverityProblem && f.Reason != policycheck.ReasonNodesUntainted { // reservations are compared node by node
+		if f.Severity == diagnose.Problem && f.Reason != policycheck.ReasonNodesUntainted { // reservations are compared node by node
 			h.problems = append(h.problems, newWarning(f.Object, review.Reason(f.Reason), f.Class, f.Advice))
 		}
 	}
@@ -64,14 +67,14 @@ func checkHealth(ctx context.Context, in *source.Inventory, scanned *scan.Scan) 
 	return h
 }
 
-func newWarning(object scan.Object, reason review.Reason, class string, advice scan.Advice) Finding {
-	return Finding{Finding: policycheck.Finding{Object: object, Reason: string(reason), Class: class, Severity: scan.SeverityWarning, Advice: advice}}
+func newWarning(object inventory.Object, reason review.Reason, class string, advice advise.Advice) Finding {
+	return Finding{Finding: policycheck.Finding{Object: object, Reason: string(reason), Class: class, Severity: diagnose.Warning, Advice: advice}}
 }
 
 func newSuspendedFinding(release *lineage.Object, class string) Finding {
 	apiVersion := state.Lookup(state.HelmRelease).GroupVersion().String()
-	object := scan.Object{APIVersion: apiVersion, Kind: release.Kind, Namespace: release.Namespace, Name: release.Name}
-	return newWarning(object, scan.ClassChangeStuck, class, scan.Advice{
+	object := inventory.Object{APIVersion: apiVersion, Kind: release.Kind, Namespace: release.Namespace, Name: release.Name}
+	return newWarning(object, diagnose.ReasonClassChangeStuck, class, advise.Advice{
 		Problem: conclusion.Name(object) + " is suspended, so its Pods get class " + class + " only after it is resumed",
 	})
 }
@@ -88,13 +91,13 @@ func needsReplacement(c scan.Conclusion) bool {
 }
 
 func newPendingFinding(w *scan.WorkloadRecord) Finding {
-	advice := scan.Advice{Problem: conclusion.Name(w.Object) + ": " + w.Conclusion.Problem}
+	advice := advise.Advice{Problem: conclusion.Name(w.Object) + ": " + w.Conclusion.Problem}
 	for _, f := range w.Conclusion.Fixes {
 		f.Command = "" // it would be safe only in a cluster that already has the change
 		advice.Fixes = append(advice.Fixes, f)
 	}
 
-	found := newWarning(w.Object, scan.PendingInClass, "", advice)
+	found := newWarning(w.Object, diagnose.ReasonPendingInClass, "", advice)
 	if needsReplacement(w.Conclusion) {
 		found.phrase = "would have Pending Pods to replace"
 	}

@@ -4,7 +4,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/plainpod"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -50,7 +50,7 @@ func (f *Finding) fail(result *plainpod.Result) {
 	default:
 		f.failOn = "pending"
 	}
-	f.Severity = scan.SeverityProblem
+	f.Severity = diagnose.Problem
 }
 
 // orderFixes puts the correction first.

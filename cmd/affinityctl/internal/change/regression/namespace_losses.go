@@ -15,6 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -142,7 +144,7 @@ func (n *namespaceComparison) isLossOfClass(class string, result *plainpod.Resul
 }
 
 func (n *namespaceComparison) newLoss(class string) Finding {
-	return newWarning(scan.Object{APIVersion: "v1", Kind: state.Namespace.Kind, Name: n.name}, "", class, scan.Advice{})
+	return newWarning(inventory.Object{APIVersion: "v1", Kind: state.Namespace.Kind, Name: n.name}, "", class, advise.Advice{})
 }
 
 // newStop returns a warning about the Pods that name a class, or that name none if named is empty.

@@ -9,7 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -28,7 +29,7 @@ func (c comparison) findOpenedPlatform(reported []Finding) []Finding {
 			continue
 		}
 
-		f := newWarning(scan.Object{APIVersion: "v1", Kind: state.Node.Kind, Name: node.Name}, reasonNewPlatform, "", scan.Advice{
+		f := newWarning(inventory.Object{APIVersion: "v1", Kind: state.Node.Kind, Name: node.Name}, reasonNewPlatform, "", advise.Advice{
 			Problem: "node " + node.Name + " has " + platform + " and no taint, so it can get Pods whose images may not run there",
 			Fixes:   []fix.Fix{{Kind: fix.TaintNodes, Actor: fix.Admin, Text: "unless all images run there, keep a taint on those nodes, which the classes that use them must tolerate first"}},
 		})

@@ -7,6 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 )
 
 // This file gives each cause one entry. A workload, a plain Pod and a check of status can all show the same cause.
@@ -17,8 +19,8 @@ func (f *Finding) isAboutClass() bool { return f.Object.Kind == state.AffinityCl
 func (c comparison) mergeFindings(reservations, losses, problems []Finding) []Finding {
 	// A reservation that fails the check explains a doubt about its class. Without nodes, it also explains a failure.
 	for _, r := range reservations {
-		explainsDoubt := r.Severity == scan.SeverityProblem || r.isDoubt
-		explainsFailure := r.Severity == scan.SeverityProblem && len(c.after.pools[r.Class].missing) == 0
+		explainsDoubt := r.Severity == diagnose.Problem || r.isDoubt
+		explainsFailure := r.Severity == diagnose.Problem && len(c.after.pools[r.Class].missing) == 0
 		losses = slices.DeleteFunc(losses, func(f Finding) bool {
 			return f.Object == r.Object && (f.isDoubt && explainsDoubt || f.failOn != "" && explainsFailure)
 		})
@@ -27,7 +29,7 @@ func (c comparison) mergeFindings(reservations, losses, problems []Finding) []Fi
 	// If a reserved node's taint is replaced, restoring it is not enough: the new taint would still stop the class.
 	for i, r := range reservations {
 		for _, f := range losses {
-			if f.Object == r.Object && r.Correction.Has(scan.KeepTaint) && f.Correction.Has(scan.SkipTaint) {
+			if f.Object == r.Object && r.Correction.Has(correction.KeepTaint) && f.Correction.Has(correction.SkipTaint) {
 				reservations[i].Correction.Merge(f.Correction)
 			}
 		}
@@ -51,7 +53,7 @@ func (c comparison) mergeFindings(reservations, losses, problems []Finding) []Fi
 		switch {
 		case at < 0:
 			others = append(others, problem)
-		case problem.isAboutClass(), losses[at].Correction.Has(scan.KeepClass): // the loss says it all
+		case problem.isAboutClass(), losses[at].Correction.Has(correction.KeepClass): // the loss says it all
 		case losses[at].failOn == "":
 			losses[at] = problem
 		default: // status names the setting that is wrong
@@ -75,8 +77,8 @@ func (f *Finding) concerns(w *Affected) bool {
 // repeats reports whether the entry of a workload shows the cause of a finding. It must also fail whenever the finding
 // does, so that the exit status does not depend on what is running.
 func (f *Finding) repeats(w *Affected, failOn []string) bool {
-	if f.Reason == string(scan.PendingInClass) {
-		return f.Object == w.Object && w.ByPolicy && (w.Result == scan.ResultPending || w.Result == scan.ResultDenied)
+	if f.Reason == string(diagnose.ReasonPendingInClass) {
+		return f.Object == w.Object && w.ByPolicy && (w.Result == diagnose.ResultPending || w.Result == diagnose.ResultDenied)
 	}
 	hasOwnCause := slices.Contains([]string{policycheck.ReasonNodesUntainted, policycheck.ReasonTolerationExpires, reasonNewPlatform}, f.Reason)
 	if hasOwnCause || !f.concerns(w) {
@@ -85,7 +87,7 @@ func (f *Finding) repeats(w *Affected, failOn []string) bool {
 
 	has := func(values ...string) bool {
 		return slices.ContainsFunc(w.Regressions(), func(c scan.Conclusion) bool {
-			return c.Result != scan.ResultEvicted && Item{failOn: conclusion.FailOn(c)}.isSelectedBy(values...)
+			return c.Result != diagnose.ResultEvicted && Item{failOn: conclusion.FailOn(c)}.isSelectedBy(values...)
 		})
 	}
 	switch isLoss := f.phrase != ""; {

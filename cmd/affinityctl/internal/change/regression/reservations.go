@@ -17,6 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/internal/nodepool"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -44,7 +46,7 @@ func (p pool) describeTaints() string {
 	return strings.Join(output.MapSlice(p.taints, v1alpha1.ExclusiveTaint.String), " and ")
 }
 
-func (p pool) finding(severity scan.Severity, reason, problem string, kind fix.Kind, advice string) Finding {
+func (p pool) finding(severity diagnose.Severity, reason, problem string, kind fix.Kind, advice string) Finding {
 	return Finding{Finding: policycheck.ClassFinding(p.class.Name(), severity, reason, problem, fix.Fix{Kind: kind, Actor: fix.Admin, Text: advice})}
 }
 
@@ -97,24 +99,24 @@ func compareReservation(was, is pool) (found []Finding) {
 		return fmt.Sprintf("first give %s the taint %s; check that step with affinityctl impact -f FILE", nameNodes(nodes), is.describeTaints())
 	}
 	if opened != nil {
-		f := is.finding(scan.SeverityProblem, reason, "still reserves "+nameNodes(opened)+unprotected,
+		f := is.finding(diagnose.Problem, reason, "still reserves "+nameNodes(opened)+unprotected,
 			fix.Correct, "also take "+nameNodes(opened)+" out of the class, or remove spec.exclusive from the class")
 		if slices.Equal(was.taints, is.taints) {
-			f.Correction.AddFor(scan.KeepTaint, was.describeTaints(), opened...)
+			f.Correction.AddFor(correction.KeepTaint, was.describeTaints(), opened...)
 		} else {
 			// To undo only a part of a renamed taint would open other nodes, or leave the class without its toleration.
-			f.Correction.Add(scan.KeepClassAndNodes, f.Class)
+			f.Correction.Add(correction.KeepClassAndNodes, f.Class)
 			f.Fixes[0].Text = fmt.Sprintf("give %s the taint %s in the same change", nameNodes(opened), is.describeTaints())
 		}
 		found = append(found, f)
 	}
 	if joined != nil {
-		f := is.finding(scan.SeverityProblem, reason, "would reserve "+nameNodes(joined)+unprotected, fix.TaintNodes, addTaint(joined))
-		f.Correction.AddFor(scan.SkipReservation, f.Class, joined...)
+		f := is.finding(diagnose.Problem, reason, "would reserve "+nameNodes(joined)+unprotected, fix.TaintNodes, addTaint(joined))
+		f.Correction.AddFor(correction.SkipReservation, f.Class, joined...)
 		found = append(found, f)
 	}
 	if weakened != nil {
-		found = append(found, is.finding(scan.SeverityWarning, reason, "reserves its nodes, but a taint of the reservation is missing on "+nameNodes(weakened),
+		found = append(found, is.finding(diagnose.Warning, reason, "reserves its nodes, but a taint of the reservation is missing on "+nameNodes(weakened),
 			fix.TaintNodes, "if the class should reserve them, "+addTaint(weakened)))
 	}
 	return found
@@ -129,13 +131,13 @@ func compareEmptyReservation(was, is pool) []Finding {
 	}
 
 	problem := fmt.Sprintf("would rely on the taint %s instead of %s, and has no node to confirm that", is.describeTaints(), was.describeTaints())
-	f := is.finding(scan.SeverityWarning, policycheck.ReasonNodesUntainted, problem, fix.TaintNodes, "give new nodes of the pool that taint, and have the class tolerate it")
+	f := is.finding(diagnose.Warning, policycheck.ReasonNodesUntainted, problem, fix.TaintNodes, "give new nodes of the pool that taint, and have the class tolerate it")
 	f.isDoubt = true
 	losesToleration := taints.FindMissingToleration(is.class, nil) != nil && taints.FindMissingToleration(was.class, nil) == nil
 	if losesToleration && !old.HasAny(is.taints...) {
-		f.Severity = scan.SeverityProblem
+		f.Severity = diagnose.Problem
 	}
-	f.Correction.Add(scan.KeepClassSpec, f.Class)
+	f.Correction.Add(correction.KeepClassSpec, f.Class)
 	return []Finding{f}
 }
 

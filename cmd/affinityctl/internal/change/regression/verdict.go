@@ -11,6 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // DefaultFailOn is the default of --fail-on: whatever will or may stop a Pod, violates the policy, or was not evaluated.
@@ -19,8 +21,8 @@ var DefaultFailOn = []string{"denied", "missing", "unknown", "warned", "pending"
 
 // Item is one thing that a change makes worse.
 type Item struct {
-	failOn []string    // the values of --fail-on that select it
-	object scan.Object // zero if it is about the whole change
+	failOn []string         // the values of --fail-on that select it
+	object inventory.Object // zero if it is about the whole change
 	// The headline counts the objects, as in "2 workloads would be denied". Without a noun, it has only the phrase.
 	noun, phrase string
 	intent       intent
@@ -50,7 +52,7 @@ func List(report *scan.ImpactReport, findings []Finding) (items []Item) {
 		switch {
 		case f.failOn != "":
 			items = append(items, Item{[]string{f.failOn}, f.Object, f.Object.Kind, f.phrase, mayBeIntended})
-		case f.Severity == scan.SeverityProblem:
+		case f.Severity == diagnose.Problem:
 			items = append(items, Item{[]string{"ineffective"}, f.Object, "reservation", "would leave nodes unprotected", isMistake})
 		case f.isDoubt: // the user may know the nodes that the pool will get
 			items = append(items, Item{[]string{"unknown"}, f.Object, f.Object.Kind, "could not be checked against a node", mayBeIntended})
@@ -62,14 +64,14 @@ func List(report *scan.ImpactReport, findings []Finding) (items []Item) {
 	for _, w := range ByWorkload(report) {
 		for _, c := range w.Regressions() {
 			failOn := conclusion.FailOn(c)
-			if c.Result == scan.ResultAttention { // a DaemonSet needs a restart
+			if c.Result == diagnose.ResultAttention { // a DaemonSet needs a restart
 				failOn = []string{"stuck"}
 			}
 			it := Item{failOn, w.Object, "workload", conclusion.CountPhrase(c), mayBeIntended}
 
 			// If an unknown result has a correction, the change is known to take something away, such as a platform,
 			// and the user may know that this is harmless.
-			if c.Result == scan.ResultUnknown && w.Worst.Correction.IsEmpty() {
+			if c.Result == diagnose.ResultUnknown && w.Worst.Correction.IsEmpty() {
 				it.intent = isNotKnown
 			}
 			items = append(items, it)
@@ -105,7 +107,7 @@ func (v Verdict) Failed() bool { return v.Outcome != Passes && v.Outcome != Pass
 // Decide returns the Verdict on a result of List, given the values of --fail-on.
 func Decide(items []Item, failOn []string) Verdict {
 	var selected, accepted, warnings []Item
-	fails := map[scan.Object]bool{}
+	fails := map[inventory.Object]bool{}
 	for _, it := range items {
 		switch {
 		case it.isSelectedBy(failOn...):
@@ -163,7 +165,7 @@ func CountUnaccepted(items []Item, failOn, accepted []string) string {
 
 // worstOfEach keeps the first Item of each object.
 func worstOfEach(items []Item) (worst []Item) {
-	seen := map[scan.Object]bool{}
+	seen := map[inventory.Object]bool{}
 	for _, it := range items {
 		if it.noun == "" || !seen[it.object] {
 			worst = append(worst, it)

@@ -6,6 +6,9 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // Affected is a workload or release that a predicted change affects.
@@ -19,7 +22,7 @@ type Affected struct {
 
 // ByWorkload groups the changes of a report by workload, the worst first.
 func ByWorkload(report *scan.ImpactReport) []*Affected {
-	after := map[scan.Object]scan.Conclusion{}
+	after := map[inventory.Object]scan.Conclusion{}
 	if report.After != nil {
 		for _, record := range report.After.Workloads {
 			after[record.Object] = record.Conclusion
@@ -27,7 +30,7 @@ func ByWorkload(report *scan.ImpactReport) []*Affected {
 	}
 
 	var all []*Affected
-	byObject := map[scan.Object]*Affected{}
+	byObject := map[inventory.Object]*Affected{}
 	for i := range report.Changes {
 		change := &report.Changes[i]
 		object := cmp.Or(change.Workload, change.Object)
@@ -57,9 +60,9 @@ func asNote(c scan.Conclusion) scan.Conclusion {
 	// A workload that runs has no Severity. Neither has a release, for which c is the zero Conclusion.
 	runs := c.Severity == ""
 	if runs {
-		return scan.Conclusion{Result: scan.ResultRuns}
+		return scan.Conclusion{Result: diagnose.ResultRuns}
 	}
-	return scan.Conclusion{Result: c.Result, Reason: c.Reason, Severity: scan.SeverityNote, Observed: c.Observed, Advice: scan.Advice{Problem: c.Problem}}
+	return scan.Conclusion{Result: c.Result, Reason: c.Reason, Severity: diagnose.Note, Observed: c.Observed, Advice: advise.Advice{Problem: c.Problem}}
 }
 
 // CapacityWarning returns the warning that the change may leave the workload without room, unless the workload fails

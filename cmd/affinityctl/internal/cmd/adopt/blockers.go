@@ -5,6 +5,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 )
 
 // This file determines what keeps a namespace from taking its next step: from ungoverned to audit mode, then to warn
@@ -26,7 +27,7 @@ func (r *Report) blocked() bool {
 	// namespace is governed.
 	lacksDerivedClass := r.isGoverned() && summary.Underived > 0
 	awaitsOwnRelease := len(r.Awaited) > 0 // a release is getting its class, or is being upgraded
-	classChangeIsStuck := summary.Problems[scan.ClassChangeStuck] > 0
+	classChangeIsStuck := summary.Problems[diagnose.ReasonClassChangeStuck] > 0
 	releasesUnsettled := awaitsOwnRelease || lacksDerivedClass || classChangeIsStuck || r.awaitsOtherNamespace()
 
 	return releasesUnsettled || hasDenials(summary) || r.hasDeniedWorkload() || r.mayStrandPods()
@@ -35,7 +36,7 @@ func (r *Report) blocked() bool {
 // hasDeniedWorkload reports whether the scan concludes that a workload is denied. An Event can show a denial
 // even if every verdict admits the workload.
 func (r *Report) hasDeniedWorkload() bool {
-	return slices.ContainsFunc(r.Audit.Workloads, func(w *scan.WorkloadRecord) bool { return w.Conclusion.Result == scan.ResultDenied })
+	return slices.ContainsFunc(r.Audit.Workloads, func(w *scan.WorkloadRecord) bool { return w.Conclusion.Result == diagnose.ResultDenied })
 }
 
 // awaitsOtherNamespace reports whether a release in another namespace is changing the class of Pods
@@ -44,7 +45,7 @@ func (r *Report) awaitsOtherNamespace() bool {
 	return slices.ContainsFunc(r.Audit.Releases, func(release scan.Release) bool {
 		return slices.ContainsFunc(release.Problems, func(p scan.Problem) bool {
 			// The first object of a class change is its HelmRelease.
-			return p.Reason == scan.ClassChangeRunning && p.Objects[0].Namespace != r.Audit.Namespace
+			return p.Reason == diagnose.ReasonClassChangeRunning && p.Objects[0].Namespace != r.Audit.Namespace
 		})
 	})
 }
@@ -56,10 +57,10 @@ func (r *Report) mayStrandPods() bool {
 
 // stopsPods reports whether a finding keeps new Pods from running in any mode.
 func (r *Report) stopsPods(c scan.Conclusion) bool {
-	if c.Reason == scan.NoNodeInClass {
+	if c.Reason == diagnose.ReasonNoNodeInClass {
 		return !r.allowEmptyClass
 	}
-	return c.Result == scan.ResultPending || c.Reason == scan.RejectedByAdmission
+	return c.Result == diagnose.ResultPending || c.Reason == diagnose.ReasonRejectedByAdmission
 }
 
 // hasRiskyRestart reports whether a restart is not known to be safe, for a reason that --force overrides.
@@ -69,7 +70,7 @@ func (r *Report) hasRiskyRestart() bool {
 
 // isRisk reports whether a finding means that a restart may fail or preempt other Pods.
 func isRisk(c scan.Conclusion) bool {
-	return c.Result == scan.ResultMayStayPending || c.Result == scan.ResultPreempts || c.Result == scan.ResultUnknown
+	return c.Result == diagnose.ResultMayStayPending || c.Result == diagnose.ResultPreempts || c.Result == diagnose.ResultUnknown
 }
 
 // hasProblem reports whether matches accepts one of the findings that have the severity of a problem.
@@ -87,12 +88,12 @@ func (r *Report) hasProblem(matches func(scan.Conclusion) bool) bool {
 // mayBlockRecovery reports whether deny mode could keep the server from recovering after an outage, unless
 // --force accepts that.
 func (r *Report) mayBlockRecovery() bool {
-	return !r.force && r.Audit.Summary.Problems[scan.BlocksRecovery] > 0
+	return !r.force && r.Audit.Summary.Problems[diagnose.ReasonBlocksRecovery] > 0
 }
 
 // hasEmptyClass reports whether a class has no nodes, unless the user has allowed that.
 func (r *Report) hasEmptyClass() bool {
-	return !r.allowEmptyClass && r.Audit.Summary.Problems[scan.NoNodeInClass] > 0
+	return !r.allowEmptyClass && r.Audit.Summary.Problems[diagnose.ReasonNoNodeInClass] > 0
 }
 
 // releasesWithLostClass returns the releases whose class is missing or not allowed.

@@ -8,13 +8,15 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // This file finds the workloads and releases that need attention, and prints each of their causes once.
 
 // entry holds the findings to print about one workload or release.
 type entry struct {
-	object scan.Object
+	object inventory.Object
 	points []scan.Conclusion    // the findings; never empty, and the first one heads the entry
 	record *scan.WorkloadRecord // nil unless the points come from an audit of the workload
 }
@@ -49,9 +51,9 @@ func entriesOf(report *scan.Report) (entries []entry) {
 func pointsOf(record *scan.WorkloadRecord) []scan.Conclusion {
 	isStuck := conclusion.Fails(record.Conclusion)
 	return slices.DeleteFunc(conclusion.Points(record), func(c scan.Conclusion) bool {
-		isQuiet := c.Result == scan.ResultRuns || c.Severity == scan.SeverityNote
+		isQuiet := c.Result == diagnose.ResultRuns || c.Severity == diagnose.Note
 		// A Pod outside its class normally needs only a restart. Do not suggest one while it would fail.
-		cannotMoveYet := isStuck && c.Result == scan.ResultOutside
+		cannotMoveYet := isStuck && c.Result == diagnose.ResultOutside
 		return isQuiet || cannotMoveYet
 	})
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -210,9 +210,9 @@ func (r *Report) firstObstacle() string {
 
 	// Recreated Pods might not run, whatever the mode. If a class has no nodes, the more specific advice for
 	// that replaces the general one for Pending Pods.
-	case problems[scan.VolumeOutsideClass] > 0:
+	case problems[diagnose.ReasonVolumeOutsideClass] > 0:
 		return "First move the volumes listed above, or name classes that contain them; their Pods would stay Pending in any mode"
-	case problems[scan.PendingInClass] > 0 && !r.hasEmptyClass(), problems[scan.RejectedByAdmission] > 0:
+	case problems[diagnose.ReasonPendingInClass] > 0 && !r.hasEmptyClass(), problems[diagnose.ReasonRejectedByAdmission] > 0:
 		return "First fix the problems listed above, which apply in any mode"
 	case r.hasEmptyClass():
 		return "First add nodes to the classes listed above, or name other classes. If their node pools scale from zero, add --allow-empty-class"
@@ -250,7 +250,7 @@ func (r *Report) remainingWork() string {
 	switch {
 	case summary.Outside > 0:
 		return output.Plural(summary.Outside, "Pod") + " listed above can run outside the class until recreated; restart the workloads to move them"
-	case summary.Problems[scan.NotSpread] > 0:
+	case summary.Problems[diagnose.ReasonNotSpread] > 0:
 		return "The Pods listed above are not spread as their class asks; restart the workloads to spread them"
 	case len(summary.Problems) > 0:
 		return "No Pod is rejected, but the problems listed above remain"

@@ -9,6 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -81,7 +83,7 @@ func (r *Report) failed() bool {
 	}
 	// There is no next step. That is a success only if the last one was reached and nothing is blocked.
 	// A stale Pod stops no earlier step, because its replacement may need that step to get the right constraints.
-	hasStalePods := r.Audit.Summary.Problems[scan.StaleConstraints] > 0
+	hasStalePods := r.Audit.Summary.Problems[diagnose.ReasonStaleConstraints] > 0
 	return !r.isFenced() || r.blocked() || r.injectBlocked || hasStalePods
 }
 
@@ -156,8 +158,8 @@ func (r *UndoReport) namespace() string { return r.Namespace }
 
 // ClassLoss is a workload whose new Pods would no longer get their class.
 type ClassLoss struct {
-	Workload scan.Object `json:"workload"`
-	Class    string      `json:"class"`
+	Workload inventory.Object `json:"workload"`
+	Class    string           `json:"class"`
 }
 
 // UndoneRelease is a HelmRelease that has derived fields.

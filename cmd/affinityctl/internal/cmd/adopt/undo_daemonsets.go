@@ -19,6 +19,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -117,7 +120,7 @@ func describePodLoss(daemonSet *appsv1.DaemonSet, needed map[string]string) conc
 	tolerations := output.MapSlice(names, func(taint string) string { return needed[taint] })
 	problem := "its next update can remove the injected tolerations, and with them its Pods on the nodes with the taint " + strings.Join(names, " or ")
 	text := fmt.Sprintf("add exactly %s to the tolerations in %s; that starts a rollout", strings.Join(tolerations, ", "), sourceOf(daemonSet))
-	return newDaemonSetLoss(daemonSet, scan.ResultMismatched, problem, text)
+	return newDaemonSetLoss(daemonSet, diagnose.ResultMismatched, problem, text)
 }
 
 // describeFuturePodLoss explains a DaemonSet whose pool has no node. No taint is known, so the tolerations cannot be
@@ -125,7 +128,7 @@ func describePodLoss(daemonSet *appsv1.DaemonSet, needed map[string]string) conc
 func describeFuturePodLoss(daemonSet *appsv1.DaemonSet, tolerations []string) conclusion.Workload {
 	const problem = "its pool has no node now, and its next update can remove the injected tolerations, which new nodes may need"
 	text := fmt.Sprintf("add %s to the tolerations in %s; if this entry remains, add --allow-empty-class", strings.Join(tolerations, ", "), sourceOf(daemonSet))
-	return newDaemonSetLoss(daemonSet, scan.ResultMayStayPending, problem, text)
+	return newDaemonSetLoss(daemonSet, diagnose.ResultMayStayPending, problem, text)
 }
 
 // sourceOf names the place from which the next write of a DaemonSet takes its template.
@@ -136,15 +139,15 @@ func sourceOf(daemonSet *appsv1.DaemonSet) string {
 	return "its manifest"
 }
 
-func newDaemonSetLoss(daemonSet *appsv1.DaemonSet, result scan.Result, problem, fixText string) conclusion.Workload {
-	object := scan.Object{APIVersion: "apps/v1", Kind: "DaemonSet", Namespace: daemonSet.Namespace, Name: daemonSet.Name}
+func newDaemonSetLoss(daemonSet *appsv1.DaemonSet, result diagnose.Result, problem, fixText string) conclusion.Workload {
+	object := inventory.Object{APIVersion: "apps/v1", Kind: "DaemonSet", Namespace: daemonSet.Namespace, Name: daemonSet.Name}
 	// The fix has no command or patch, because the next apply would undo a change that is made only in the cluster.
-	advice := scan.Advice{Problem: problem, Fixes: []fix.Fix{{
+	advice := advise.Advice{Problem: problem, Fixes: []fix.Fix{{
 		Kind:   fix.AddToleration,
 		Actor:  fix.User,
 		Text:   fixText,
 		Object: fix.Object{Group: appsv1.GroupName, Kind: object.Kind, Namespace: object.Namespace, Name: object.Name},
 		Field:  "spec.template.spec.tolerations",
 	}}}
-	return conclusion.Workload{Object: object, Conclusion: scan.Conclusion{Result: result, Severity: scan.SeverityProblem, ByPolicy: true, Advice: advice}}
+	return conclusion.Workload{Object: object, Conclusion: scan.Conclusion{Result: result, Severity: diagnose.Problem, ByPolicy: true, Advice: advice}}
 }

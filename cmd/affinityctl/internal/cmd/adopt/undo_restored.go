@@ -10,6 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -22,7 +25,7 @@ func findWaitingPods(ctx context.Context, c client.Reader, namespace string) (wa
 		return nil, fmt.Errorf("list the restored Pods of namespace %s: %w", namespace, err)
 	}
 
-	advice := scan.Advice{
+	advice := advise.Advice{
 		Problem: "the restored Pod waits for the server to give it its class",
 		Fixes: []fix.Fix{{Kind: fix.Inspect, Actor: fix.Admin,
 			Text: "remove the cause that its Events name; if the server is gone, follow docs/operations/backup.md#release-pods-without-the-server"}},
@@ -30,9 +33,9 @@ func findWaitingPods(ctx context.Context, c client.Reader, namespace string) (wa
 	for i := range pods.Items {
 		if pod := &pods.Items[i]; affinityclass.HasRestoreGate(pod.Labels, pod.Spec.SchedulingGates) {
 			waiting = append(waiting, conclusion.Workload{
-				Object: scan.Object{APIVersion: "v1", Kind: "Pod", Namespace: namespace, Name: pod.Name},
+				Object: inventory.Object{APIVersion: "v1", Kind: "Pod", Namespace: namespace, Name: pod.Name},
 				Conclusion: scan.Conclusion{
-					Result: scan.ResultPending, Severity: scan.SeverityProblem, Reason: review.RestoreWaits, Observed: true, ByPolicy: true, Advice: advice,
+					Result: diagnose.ResultPending, Severity: diagnose.Problem, Reason: review.RestoreWaits, Observed: true, ByPolicy: true, Advice: advice,
 				},
 			})
 		}

@@ -8,13 +8,15 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // A refusal replaces the report, and must keep its reason.
 func TestUndo_RefusalForLackOfRoomStaysAFailure(t *testing.T) {
 	web := conclusion.Workload{
-		Object:     scan.Object{Kind: "Deployment", Namespace: "shop", Name: "web"},
-		Conclusion: scan.Conclusion{Result: scan.ResultCapacity, Severity: scan.SeverityWarning},
+		Object:     inventory.Object{Kind: "Deployment", Namespace: "shop", Name: "web"},
+		Conclusion: scan.Conclusion{Result: diagnose.ResultCapacity, Severity: diagnose.Warning},
 	}
 	plan := &undoPlan{namespace: &corev1.Namespace{}, report: &UndoReport{RemovesLabel: true, MayLackRoom: []conclusion.Workload{web}}}
 	if err := (&Options{}).carryOut(t.Context(), nil, nil, plan); err != nil {

@@ -15,6 +15,10 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -36,7 +40,7 @@ type baseline struct {
 // scalesFromZero, and gives a workload that needs an injected toleration the fix to copy it.
 func (o *Options) checkTolerations(report *scan.ImpactReport, before baseline) {
 	type subject struct {
-		object scan.Object
+		object inventory.Object
 		path   string
 	}
 	injected := map[subject][]corev1.Toleration{}
@@ -62,7 +66,7 @@ func (o *Options) checkTolerations(report *scan.ImpactReport, before baseline) {
 			}
 			c.Problem = fmt.Sprintf("it relies on an autoscaler to add a node of class %q, and that node may need the injected tolerations", class.Name())
 			c.Fixes, c.Cause = copyTolerations(c.Workload, tolerations), nil
-		case losesToleration && c.Cause != nil && c.Cause.Kind == scan.CauseTaint:
+		case losesToleration && c.Cause != nil && c.Cause.Kind == restart.CauseTaint:
 			c.Fixes = copyTolerations(c.Workload, tolerations)
 		}
 		kept = append(kept, c)
@@ -86,7 +90,7 @@ func findGrowingClass(policies *policy.Snapshot, c *scan.ImpactChange) *affinity
 }
 
 // copyTolerations returns the fix that gives a workload the tolerations that are injected now.
-func copyTolerations(workload scan.Object, tolerations []corev1.Toleration) []fix.Fix {
+func copyTolerations(workload inventory.Object, tolerations []corev1.Toleration) []fix.Fix {
 	group := schema.FromAPIVersionAndKind(workload.APIVersion, workload.Kind).Group
 	return []fix.Fix{{
 		Kind:   fix.AddToleration,
@@ -99,7 +103,7 @@ func copyTolerations(workload scan.Object, tolerations []corev1.Toleration) []fi
 // findDeliveredTolerations returns the releases from whose charts the plan takes a class that has tolerations. The scan
 // sees only the templates that the charts have rendered with that class.
 func (p *undoPlan) findDeliveredTolerations(in *source.Inventory) (found []conclusion.Workload) {
-	unknown := scan.Conclusion{Result: scan.ResultUnknown, Severity: scan.SeverityProblem, Advice: scan.Advice{
+	unknown := scan.Conclusion{Result: diagnose.ResultUnknown, Severity: diagnose.Problem, Advice: advise.Advice{
 		Problem: "its chart is not rendered, so its Pods may stay Pending without the tolerations that were delivered with its class",
 		Fixes:   []fix.Fix{{Kind: fix.Correct, Actor: fix.User, Text: "add the tolerations of its class to the values of the release, and then use --force"}},
 	}}
@@ -112,7 +116,7 @@ func (p *undoPlan) findDeliveredTolerations(in *source.Inventory) (found []concl
 
 		class, err := in.State().Policy().Class(policy.OfRelease(release).Class)
 		if err == nil && len(class.Scheduling().Tolerations) > 0 {
-			object := scan.Object{Kind: release.Kind, Namespace: release.Namespace, Name: release.Name}
+			object := inventory.Object{Kind: release.Kind, Namespace: release.Namespace, Name: release.Name}
 			found = append(found, conclusion.Workload{Object: object, Conclusion: unknown})
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -66,7 +68,7 @@ func (r Report) headline() string {
 
 // workloadEntries has an entry for each cause that needs attention, the main one first.
 func (r Report) workloadEntries(width int) string {
-	podFindings := map[scan.Object][]scan.Finding{} // by workload
+	podFindings := map[inventory.Object][]scan.Finding{} // by workload
 	for i := range r.Releases {
 		for _, f := range r.Releases[i].Findings {
 			podFindings[f.Workload] = append(podFindings[f.Workload], f)
@@ -114,7 +116,7 @@ func pointsOf(record *scan.WorkloadRecord, listed []scan.Finding) []conclusion.P
 
 // otherProblems returns the problems that are not among the findings of a workload.
 func (r Report) otherProblems() (others []scan.Problem) {
-	hasFindings := map[scan.Object]bool{}
+	hasFindings := map[inventory.Object]bool{}
 	for _, record := range r.Workloads {
 		hasFindings[record.Object] = len(record.Findings) > 0
 	}
@@ -134,7 +136,7 @@ func (r Report) otherEntries(width int) string {
 	var points []conclusion.Point
 	for _, p := range r.otherProblems() {
 		point := conclusion.Point{Object: cmp.Or(p.Workload, p.Objects[0]), Conclusion: p.Conclusion()} // a problem of a release has no Workload
-		point.Advice = scan.Advice{Problem: fmt.Sprintf("%s: %s: %s", conclusion.Name(point.Object), p.Reason, p.Problem), Fixes: p.Fixes}
+		point.Advice = advise.Advice{Problem: fmt.Sprintf("%s: %s: %s", conclusion.Name(point.Object), p.Reason, p.Problem), Fixes: p.Fixes}
 		if affected := AffectedObjects(&p, point.Object); affected != "" {
 			point.Details = []string{affected}
 		}
@@ -166,10 +168,10 @@ func (r Report) Listing() output.Listing {
 		Title:  r.headline(), Empty: r.headline(), Summary: r.scope(), Notes: r.Notes,
 	}
 
-	named := map[scan.Object]bool{} // -o name prints each object once
+	named := map[inventory.Object]bool{} // -o name prints each object once
 	for i := range r.Releases {
 		release := &r.Releases[i]
-		add := func(namespace, kind, name string, verdict review.Kind, reason review.Reason, node string, advice scan.Advice) {
+		add := func(namespace, kind, name string, verdict review.Kind, reason review.Reason, node string, advice advise.Advice) {
 			row := output.Row{
 				Cells: []string{
 					namespace, strings.ToLower(kind) + "/" + name, cmp.Or(string(verdict), "-"), string(reason),
@@ -178,7 +180,7 @@ func (r Report) Listing() output.Listing {
 				Note:  advice.Problem,
 				Fixes: advice.Fixes,
 			}
-			object := scan.Object{Kind: kind, Namespace: namespace, Name: name}
+			object := inventory.Object{Kind: kind, Namespace: namespace, Name: name}
 			if !named[object] {
 				named[object] = true
 				row.Names = output.Names("", kind, name)
@@ -192,10 +194,10 @@ func (r Report) Listing() output.Listing {
 			add(release.Namespace, "Pod", f.Pod, f.Verdict, f.Reason, f.Node, adviceOn(&f))
 		}
 		for _, w := range release.Workloads {
-			add(release.Namespace, w.Kind, w.Name, w.Verdict, w.Reason, noNode, scan.Advice{Problem: w.Lacks() + ": " + w.Problem, Fixes: w.Fixes})
+			add(release.Namespace, w.Kind, w.Name, w.Verdict, w.Reason, noNode, advise.Advice{Problem: w.Lacks() + ": " + w.Problem, Fixes: w.Fixes})
 		}
 		if release.Underived != "" {
-			add(release.Namespace, "HelmRelease", path.Base(release.Release), noVerdict, review.ClassUnderived, noNode, scan.Advice{Problem: release.Underived})
+			add(release.Namespace, "HelmRelease", path.Base(release.Release), noVerdict, review.ClassUnderived, noNode, advise.Advice{Problem: release.Underived})
 		}
 		for _, p := range release.Problems {
 			for _, object := range p.Objects {
@@ -215,23 +217,23 @@ func (r Report) scope() string {
 }
 
 // adviceOn returns the text and the fixes to print for a finding about a Pod.
-func adviceOn(f *scan.Finding) scan.Advice {
+func adviceOn(f *scan.Finding) advise.Advice {
 	if f.Problem == "" {
-		return scan.Advice{Problem: f.Sentence()}
+		return advise.Advice{Problem: f.Sentence()}
 	}
 	if f.Verdict == review.Unknown {
-		return scan.Advice{Problem: "verdict unknown: " + f.Problem, Fixes: f.Fixes}
+		return advise.Advice{Problem: "verdict unknown: " + f.Problem, Fixes: f.Fixes}
 	}
 	return f.Advice
 }
 
 // AffectedObjects returns a line that lists the objects that a problem affects apart from its subject, or "".
-func AffectedObjects(p *scan.Problem, subject scan.Object) string {
-	others := slices.DeleteFunc(slices.Clone(p.Objects), func(o scan.Object) bool { return o == subject })
+func AffectedObjects(p *scan.Problem, subject inventory.Object) string {
+	others := slices.DeleteFunc(slices.Clone(p.Objects), func(o inventory.Object) bool { return o == subject })
 	if len(others) == 0 {
 		return ""
 	}
-	return output.ListLine("affects: ", output.MapSlice(others, func(o scan.Object) string { return o.Kind + " " + o.Name }), scan.Shown)
+	return output.ListLine("affects: ", output.MapSlice(others, func(o inventory.Object) string { return o.Kind + " " + o.Name }), scan.Shown)
 }
 
 // podNames lists the Pods of a group. It adds the node of each Pod that is outside its class.

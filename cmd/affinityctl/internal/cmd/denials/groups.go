@@ -8,6 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -51,8 +53,8 @@ func (d Denial) groupKey() groupKey {
 func (d Denial) point() conclusion.Point {
 	kind, name, _ := strings.Cut(d.objects()[0], "/")
 	return conclusion.Point{
-		Object:     scan.Object{Kind: kind, Namespace: d.Namespace, Name: name},
-		Conclusion: scan.Conclusion{Reason: review.Reason(d.Reason), Advice: scan.Advice{Problem: cmp.Or(d.Problem, d.Message), Fixes: d.Fixes}},
+		Object:     inventory.Object{Kind: kind, Namespace: d.Namespace, Name: name},
+		Conclusion: scan.Conclusion{Reason: review.Reason(d.Reason), Advice: advise.Advice{Problem: cmp.Or(d.Problem, d.Message), Fixes: d.Fixes}},
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -48,7 +49,7 @@ type Denial struct {
 	Verdict review.Kind `json:"verdict,omitempty"`
 	State   State       `json:"state,omitempty"`
 	// Advice is set if the problem is current. It reflects the cluster as it is now.
-	scan.Advice
+	advise.Advice
 
 	// Workload is the workload of the first of the Objects, for the links of the web UI. It is nil if none was found,
 	// as for a Pod that was never created. ReleaseExists reports the same for the Release.

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -65,7 +67,7 @@ func (p *presentVerdicts) workloadOf(d *Denial) *scan.WorkloadRecord {
 	if len(d.Objects) == 0 {
 		return nil
 	}
-	isFirst := func(o scan.Object) bool { return o.Kind+"/"+o.Name == d.Objects[0] }
+	isFirst := func(o inventory.Object) bool { return o.Kind+"/"+o.Name == d.Objects[0] }
 	for _, s := range p.byNamespace[d.Namespace] {
 		if isFirst(s.Object) || isFirst(s.Workload.Object) {
 			return s.Workload
@@ -100,7 +102,7 @@ func (p *presentVerdicts) stateOf(d *Denial) State {
 func (p *presentVerdicts) objectState(d *Denial, object string) State {
 	kind, name, _ := strings.Cut(object, "/")
 	group, hasGroup := d.groups[object]
-	isObject := func(o scan.Object) bool {
+	isObject := func(o inventory.Object) bool {
 		// The Event or the scan may not record the API group, and the kind and name then have to do.
 		sameGroup := !hasGroup || o.APIVersion == "" || groupOf(o.APIVersion) == group
 		return sameGroup && o.Kind == kind && o.Name == name
@@ -184,7 +186,7 @@ func repeats(d *Denial, s *scan.Standing) bool {
 func isStillKeptOff(d *Denial, s *scan.Standing) bool {
 	conclusion := s.Workload.Conclusion
 	_, v := s.Review()
-	hasNoNode := v.Facts.KeptOff != nil || (conclusion.Result == scan.ResultPending && conclusion.ByPolicy)
+	hasNoNode := v.Facts.KeptOff != nil || (conclusion.Result == diagnose.ResultPending && conclusion.ByPolicy)
 	return d.Verdict == review.Warned && d.Reason == string(review.ClassReserved) && hasNoNode
 }
 

@@ -13,6 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/podadmission"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -64,7 +66,7 @@ func (c *change) checkDeletion(ctx context.Context, in *source.Inventory, object
 		in.Note(fmt.Sprintf("the new Pods of %s may not start without %s", users[0].Object, object))
 	default:
 		for _, d := range users {
-			found = append(found, rejection{scan.ObjectOf(d), scan.Advice{
+			found = append(found, rejection{inventory.ObjectOf(d), advise.Advice{
 				Problem: "the API server rejects a Pod whose ServiceAccount " + object.Name + " is deleted",
 				Fixes:   []fix.Fix{{Kind: fix.Correct, Actor: fix.User, Text: "first give the Pods another serviceAccountName"}},
 			}})

@@ -6,7 +6,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/regression"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -34,7 +34,7 @@ func (g group) effect() Effect {
 		effect.Lines, effect.Fixes = first.details(), first.Worst.Fixes
 	default:
 		effect.Lines = g.details()
-		effect.Fixes = mergeFixes(g, func(e *entry) (scan.Correction, []fix.Fix) { return e.Worst.Correction, e.sharedFixes() }, fixesAlike)
+		effect.Fixes = mergeFixes(g, func(e *entry) (correction.Correction, []fix.Fix) { return e.Worst.Correction, e.sharedFixes() }, fixesAlike)
 	}
 	effect.Lines = output.MapSlice(effect.Lines, sentence)
 	return effect

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -28,14 +30,14 @@ type entry struct {
 }
 
 // isRelease reports whether the entry is about a HelmRelease. The comparison of a release has no Workload.
-func (e *entry) isRelease() bool { return e.Worst.Workload == scan.Object{} }
+func (e *entry) isRelease() bool { return e.Worst.Workload == inventory.Object{} }
 
 // getsWorse reports whether the change makes anything worse. In the conclusion on a predicted change, ByPolicy
 // marks a result that the change causes, as opposed to a problem that exists already.
 func (e *entry) getsWorse() bool { return e.ByPolicy }
 
 // isHarmful reports whether the change does something worse than to leave running Pods outside their new class.
-func (e *entry) isHarmful() bool { return e.getsWorse() && e.Result != scan.ResultOutside }
+func (e *entry) isHarmful() bool { return e.getsWorse() && e.Result != diagnose.ResultOutside }
 
 func (e *entry) text(width int) string {
 	c := e.Worst
@@ -79,7 +81,7 @@ func (e *entry) heading() string {
 		return fmt.Sprintf("would be denied (%s)", after.Reason)
 	case e.isHarmful():
 		return conclusion.Phrase(e.Conclusion)
-	case remainsBad && e.Result != scan.ResultRuns:
+	case remainsBad && e.Result != diagnose.ResultRuns:
 		return conclusion.Phrase(e.Conclusion) + ", which is no worse than before"
 	case after.Reason == review.Exempt:
 		return "is exempt"
@@ -126,7 +128,7 @@ func (e *entry) describeHarmless() string {
 		return "would no longer be denied"
 	case hadViolation:
 		return "would no longer violate the policy"
-	case wasPending && e.Result == scan.ResultPending && !e.Observed: // another of its new Pods finds no node
+	case wasPending && e.Result == diagnose.ResultPending && !e.Observed: // another of its new Pods finds no node
 		return "new Pods would still stay Pending"
 	case wasPending:
 		return "new Pods would no longer stay Pending"
@@ -160,7 +162,7 @@ func compactLines(lines []string) []string {
 
 func (e *entry) cause() string {
 	c := e.Worst
-	if e.Result == scan.ResultUnknown {
+	if e.Result == diagnose.ResultUnknown {
 		return cmp.Or(c.Problem, c.After.Message, c.Before.Message)
 	}
 	return c.Problem
@@ -170,15 +172,15 @@ func (e *entry) cause() string {
 func (e *entry) warnings() []string {
 	c := e.Worst
 	lines := []string{c.Effect}
-	if e.Result == scan.ResultEvicted || e.Result == scan.ResultMismatched || e.Result == scan.ResultTolerated {
+	if e.Result == diagnose.ResultEvicted || e.Result == diagnose.ResultMismatched || e.Result == diagnose.ResultTolerated {
 		lines = append(lines, cmp.Or(c.After.Unknown, c.After.Capacity)) // why it is not known whether the Pod's replacement would be scheduled
 	}
 	losesNode := slices.IndexFunc(e.Changes, func(each *scan.ImpactChange) bool { return each.After.Mismatch != "" })
-	if e.Result == scan.ResultDenied && losesNode >= 0 { // a restart of a DaemonSet ends the denials, but not the loss
+	if e.Result == diagnose.ResultDenied && losesNode >= 0 { // a restart of a DaemonSet ends the denials, but not the loss
 		lines = append(lines, e.Changes[losesNode].After.Mismatch)
 	}
 	// podLists shows the other results.
-	aboutNewPods := []scan.Result{scan.ResultPending, scan.ResultMayStayPending, scan.ResultPreempts, scan.ResultUnknown, scan.ResultTolerated, scan.ResultCapacity, scan.ResultAttention}
+	aboutNewPods := []diagnose.Result{diagnose.ResultPending, diagnose.ResultMayStayPending, diagnose.ResultPreempts, diagnose.ResultUnknown, diagnose.ResultTolerated, diagnose.ResultCapacity, diagnose.ResultAttention}
 	for _, other := range e.Regressions() {
 		if other.Result != e.Result && slices.Contains(aboutNewPods, other.Result) {
 			lines = append(lines, "in addition, "+conclusion.Phrase(other))

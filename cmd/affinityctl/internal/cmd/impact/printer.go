@@ -8,7 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/regression"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -24,11 +25,11 @@ func (r Report) Text(width int) string {
 	}
 
 	harmed, unharmed := r.entries()
-	sections := append([]string{start}, r.findingSections(scan.SeverityProblem, "Problem", width)...)
+	sections := append([]string{start}, r.findingSections(diagnose.Problem, "Problem", width)...)
 	for _, same := range output.GroupBy(harmed, (*entry).groupKey) {
 		sections = append(sections, group(same).text(width))
 	}
-	sections = append(sections, r.findingSections(scan.SeverityWarning, "Warning", width)...)
+	sections = append(sections, r.findingSections(diagnose.Warning, "Warning", width)...)
 	if unharmed != nil {
 		text := describeUnharmed(unharmed)
 		if r.Verdict().Outcome != regression.Passes { // otherwise the headline says so
@@ -82,14 +83,14 @@ func (r Report) findingGroups(ifDifferent string) (groups []FindingGroup) {
 	for _, same := range output.GroupBy(r.Findings, regression.Finding.GroupKey) {
 		others := output.MapSlice(same[1:], func(f regression.Finding) string { return conclusion.Name(f.Object) })
 		g := FindingGroup{same[0], strings.TrimPrefix(output.ListLine(conclusion.SameHolds, others, maxNamed), conclusion.SameHolds)}
-		g.Fixes = mergeFixes(same, func(f regression.Finding) (scan.Correction, []fix.Fix) { return f.Correction, f.Fixes }, ifDifferent)
+		g.Fixes = mergeFixes(same, func(f regression.Finding) (correction.Correction, []fix.Fix) { return f.Correction, f.Fixes }, ifDifferent)
 		groups = append(groups, g)
 	}
 	return groups
 }
 
 // findingSections returns one section for each of the FindingGroups that have a severity.
-func (r Report) findingSections(severity scan.Severity, label string, width int) (sections []string) {
+func (r Report) findingSections(severity diagnose.Severity, label string, width int) (sections []string) {
 	for _, g := range r.findingGroups(seeYAML) {
 		if g.Severity != severity {
 			continue

@@ -15,6 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // This file handles a manifest of a workload that exists already. The preview places each new Pod, but does not
@@ -45,11 +47,11 @@ func (s *previewState) isStored(ctx context.Context, d *manifest.Document) bool 
 func (s *previewState) scanStored(ctx context.Context, src *source.Source, replicas *int, scheduler *placement.Scheduler) []*scan.WorkloadRecord {
 	var documents []manifest.Document
 	var namespaces []string
-	existing := map[scan.Object]bool{}
+	existing := map[inventory.Object]bool{}
 	for _, d := range s.documents {
 		documents = append(documents, withReplicas(*d, replicas))
 		if s.isStored(ctx, d) {
-			existing[scan.ObjectOf(d)] = true
+			existing[inventory.ObjectOf(d)] = true
 			namespaces = append(namespaces, d.Object.Namespace)
 		}
 	}
@@ -156,11 +158,11 @@ func (r *Report) overrule(record *scan.WorkloadRecord, verdict placement.Verdict
 // verdictsFor returns the verdicts that agree with the conclusion about a workload, the most fitting one first.
 func verdictsFor(record *scan.WorkloadRecord) []placement.Verdict {
 	switch record.Conclusion.Result {
-	case scan.ResultDenied, scan.ResultPending:
+	case diagnose.ResultDenied, diagnose.ResultPending:
 		return []placement.Verdict{placement.Unsatisfiable, placement.NoCapacity}
-	case scan.ResultMayStayPending, scan.ResultPreempts:
+	case diagnose.ResultMayStayPending, diagnose.ResultPreempts:
 		return []placement.Verdict{placement.NoCapacity, placement.Unsatisfiable}
-	case scan.ResultUnknown, scan.ResultCapacity:
+	case diagnose.ResultUnknown, diagnose.ResultCapacity:
 		return []placement.Verdict{placement.MayFit, placement.NoCapacity, placement.Unsatisfiable}
 	}
 	return []placement.Verdict{placement.Fits}

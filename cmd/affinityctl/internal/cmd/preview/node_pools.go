@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // This file asks a scan which NodePools may add a node. The scan also knows the volumes of a Pod, and whether Karpenter
@@ -17,24 +18,24 @@ import (
 // addNodePools sets the NodePools of the items. Call it after scanStored.
 func (s *previewState) addNodePools(ctx context.Context, src *source.Source, items []Item, fromManifests bool) (err error) {
 	// A manifest may cure a refusal. So the present scan describes only that of an existing Pod.
-	existingPods := sets.New[scan.Object]()
+	existingPods := sets.New[inventory.Object]()
 	for _, d := range s.documents {
 		if d.Object.UID != "" && s.existing.podUIDs.Has(d.Object.UID) {
-			existingPods.Insert(scan.ObjectOf(d))
+			existingPods.Insert(inventory.ObjectOf(d))
 		}
 	}
 
-	workloads := map[*Item]scan.Object{}
+	workloads := map[*Item]inventory.Object{}
 	namespaces := sets.New[string]()
 	for i := range items {
 		item := &items[i]
 		switch {
 		case item.needsNode == nil:
 		case !fromManifests, existingPods.Has(item.workload), s.afterChange != nil:
-			workloads[item] = cmp.Or(item.workload, scan.Object(item.Object))
+			workloads[item] = cmp.Or(item.workload, inventory.Object(item.Object))
 			namespaces.Insert(item.Object.Namespace)
 		default:
-			workloads[item] = scan.Object{}
+			workloads[item] = inventory.Object{}
 		}
 	}
 	if len(workloads) == 0 || s.Held(state.NodePool) == 0 {

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 )
 
 // Text formats the answer, and then the Pods by their result. A single Pod, and every Pod with --explain, also gets
@@ -76,7 +77,7 @@ func (r *Report) printConclusions(p *summary.Printer) {
 
 	var points []conclusion.Point
 	for _, record := range r.Records {
-		if record.Conclusion.Result != scan.ResultRuns {
+		if record.Conclusion.Result != diagnose.ResultRuns {
 			points = append(points, conclusion.PointOf(record, record.Conclusion))
 		}
 	}
@@ -88,7 +89,7 @@ func (r *Report) withoutExplained(group []*Item) []*Item {
 	return slices.DeleteFunc(group, func(i *Item) bool {
 		explains := func(record *scan.WorkloadRecord) bool {
 			result := record.Conclusion.Result
-			return record.Object == i.workload && (result == scan.ResultDenied || result == scan.ResultPending)
+			return record.Object == i.workload && (result == diagnose.ResultDenied || result == diagnose.ResultPending)
 		}
 		return i.severity() == summary.Blocking && len(i.Matrix) == 0 && slices.ContainsFunc(r.Records, explains)
 	})

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // This file defines the report of "affinityctl preview": the possible nodes of each Pod or Kairon
@@ -63,12 +65,12 @@ type Item struct {
 	Reasons           []string          `json:"reasons"`
 	Matrix            []Row             `json:"matrix,omitempty"` // with --explain
 	// Advice is set for a Pod without a candidate. It has fixes if the affinity webhook denies the Pod.
-	scan.Advice
+	advise.Advice
 
 	// IsWorkload is true if the item stands for all Pods of a workload, and only repeats its conclusion.
 	IsWorkload bool `json:"-"`
 
-	workload   scan.Object        // the object in the manifests that the Pod comes from
+	workload   inventory.Object   // the object in the manifests that the Pod comes from
 	needsNode  *corev1.Pod        // the Pod, if it fits nowhere and a new node could help
 	total      int                // number of nodes considered
 	unknown    []string           // lines of text output that say what was not evaluated or not read

@@ -22,6 +22,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // This file turns the manifests, or the named workload, into placement requests.
@@ -49,7 +50,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 		return nil, fmt.Errorf("--replicas requires -f or a workload: %s is neither", o.Object)
 	}
 	s.documents = documents
-	s.workloadOf = map[*placement.Request]scan.Object{}
+	s.workloadOf = map[*placement.Request]inventory.Object{}
 
 	checker := s.newAdmissionChecker(src)
 	autoscalers, err := readAutoscalers(documents)
@@ -95,7 +96,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 		}
 		for _, request := range overrides.apply(d.Object.Kind, d.Object.Name, found) {
 			all = append(all, request)
-			s.workloadOf[request] = scan.ObjectOf(d)
+			s.workloadOf[request] = inventory.ObjectOf(d)
 		}
 		if s.isSnapshot() {
 			s.coverage.AddWorkload(d.Object.GroupKind, d.Object.Namespace, d.JSON)

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 )
 
 // This file sums up a preview, for the text report and the web UI. Several lines are about binary affinity, which is an
@@ -31,7 +31,7 @@ func (r *Report) Headline() string {
 		return answer + "; " + name + ": " + phrase + "."
 	case r.Incomplete:
 		return answer + "; " + phrase + "."
-	case r.Worst() == placement.Fits && record.Conclusion.Result == scan.ResultRuns:
+	case r.Worst() == placement.Fits && record.Conclusion.Result == diagnose.ResultRuns:
 		return name + " fits: its " + phrase + "."
 	case r.Worst() == placement.Fits:
 		return name + " fits; " + phrase + "."

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -35,7 +37,7 @@ func (r *Report) Listing() output.Listing {
 	// A HelmRelease gets one row for all its workloads, unless the user asked for workloads by name. Otherwise
 	// each workload gets a row, and its parts (its Pods and Pod templates) are printed below that row.
 	groups := r.workloadsByGroup()
-	parts := map[scan.Object][]string{}
+	parts := map[inventory.Object][]string{}
 	for i := range r.Releases {
 		one := &r.Releases[i]
 		isHelmRelease := one.Name != "" // an entry without a name holds what belongs to no release
@@ -101,7 +103,7 @@ func (w *Workload) pointRows(prefix string, shared sharedCauses) (rows []output.
 }
 
 // causeRow returns the lines for one cause. A long one starts below its heading.
-func causeRow(heading string, advice scan.Advice) output.Row {
+func causeRow(heading string, advice advise.Advice) output.Row {
 	note := heading + ": " + advice.Problem
 	if len("  "+note) > output.MaxLine {
 		return output.Row{Note: heading + ":", Lines: []string{"  " + advice.Problem}, Fixes: advice.Fixes}

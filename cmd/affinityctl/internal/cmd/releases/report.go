@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -65,7 +66,7 @@ type OtherClass struct {
 
 // Part is a Pod or a Pod template of a release.
 type Part struct {
-	Object  scan.Object        `json:"object"`
+	Object  inventory.Object   `json:"object"`
 	Path    string             `json:"path,omitempty"` // path of the Pod template; empty for a Pod
 	Node    string             `json:"node,omitempty"`
 	Class   string             `json:"class"`
@@ -76,7 +77,7 @@ type Part struct {
 	Lineage *lineagecmd.Report `json:"lineage,omitempty"` // set only if a release or workload is named
 
 	// Workload is the workload that it belongs to.
-	Workload scan.Object `json:"workload,omitzero"`
+	Workload inventory.Object `json:"workload,omitzero"`
 	// ClassSource says where the classes come from that are not the release's own.
 	ClassSource string `json:"classSource,omitempty"`
 	// PreferredDefault is the default class that it only prefers, for the web UI.
@@ -162,7 +163,7 @@ func (r *Report) workloadsByGroup() map[groupKey][]Workload {
 // ObjectFinding is a Finding about a workload or a release.
 type ObjectFinding struct {
 	Finding
-	Object scan.Object
+	Object inventory.Object
 }
 
 // Findings returns the findings about the release itself, and then those of the given workloads that
@@ -170,7 +171,7 @@ type ObjectFinding struct {
 func (r *Release) Findings(workloads []Workload) (found []ObjectFinding) {
 	releaseReasons := map[review.Reason]bool{}
 	for _, p := range r.Problems {
-		isAboutRelease := p.Workload == scan.Object{}
+		isAboutRelease := p.Workload == inventory.Object{}
 		if isAboutRelease {
 			found = append(found, ObjectFinding{Finding{p.Reason, p.Severity, p.Advice}, p.Objects[0]})
 			releaseReasons[p.Reason] = true

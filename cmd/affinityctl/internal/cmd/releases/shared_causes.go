@@ -7,7 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 )
 
 // sharedCauses has the causes that several workloads or releases have. They are printed once, above the table.
@@ -53,7 +53,7 @@ func (s sharedCauses) text(width int) string {
 
 func (f ObjectFinding) point() conclusion.Point {
 	point := conclusion.Point{Object: f.Object}
-	point.Advice = scan.Advice{Problem: fmt.Sprintf("%s: %s: %s", f.Reason, conclusion.Name(f.Object), f.Problem), Fixes: f.Fixes}
+	point.Advice = advise.Advice{Problem: fmt.Sprintf("%s: %s: %s", f.Reason, conclusion.Name(f.Object), f.Problem), Fixes: f.Fixes}
 	return point
 }
 

@@ -9,6 +9,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -18,8 +21,8 @@ import (
 
 // Workload summarizes a top-level owner below its HelmRelease, if any, or a Pod that has no owner.
 type Workload struct {
-	Object  scan.Object `json:"object"`
-	Release string      `json:"release,omitempty"` // namespace/name of its HelmRelease
+	Object  inventory.Object `json:"object"`
+	Release string           `json:"release,omitempty"` // namespace/name of its HelmRelease
 	// DeployedBy is the Helm release, Argo CD application or Flux Kustomization that its metadata names, if it has no
 	// HelmRelease. Anyone who may edit the workload can set that, so it affects no verdict.
 	DeployedBy *lineage.Deployer `json:"deployedBy,omitempty"`
@@ -44,8 +47,8 @@ type Workload struct {
 	// Conclusion reports whether the workload is all right.
 	Conclusion scan.Conclusion `json:"conclusion"`
 	// Outcome is runs, unknown, pending or denied: what would happen if its Pods were created again.
-	Outcome  scan.Outcome `json:"outcome"`
-	Findings []Finding    `json:"findings,omitempty"` // the most important one first
+	Outcome  diagnose.Outcome `json:"outcome"`
+	Findings []Finding        `json:"findings,omitempty"` // the most important one first
 	// Points has the Conclusion and then the other Findings, if they need a line.
 	Points []scan.Conclusion `json:"-"`
 
@@ -70,9 +73,9 @@ const (
 
 // Finding is one cause with its fixes.
 type Finding struct {
-	Reason   review.Reason `json:"reason"`
-	Severity scan.Severity `json:"severity"`
-	scan.Advice
+	Reason   review.Reason     `json:"reason"`
+	Severity diagnose.Severity `json:"severity"`
+	advise.Advice
 }
 
 // VerdictOf returns the worst verdict on the Pods and Pod templates of a workload.
@@ -164,7 +167,7 @@ func stateOf(record *scan.WorkloadRecord, withoutNode int, podsUnread bool) Stat
 	waitsForAdmission := seen.Missing+seen.Gated > 0 // to create a Pod, or to remove its gates
 	hasUngatedWithoutNode := withoutNode > seen.Gated
 	switch {
-	case record.Conclusion.Result == scan.ResultDenied && waitsForAdmission:
+	case record.Conclusion.Result == diagnose.ResultDenied && waitsForAdmission:
 		return Blocked
 	case hasUngatedWithoutNode:
 		return Pending
@@ -204,12 +207,12 @@ func (w *Workload) HasPart(match func(name string) bool) bool {
 
 // includes reports whether ref names the workload, or one of its Pods or templates.
 func (w *Workload) includes(ref source.ObjectRef) bool {
-	matches := func(o scan.Object) bool {
+	matches := func(o inventory.Object) bool {
 		return ref.Matches(&lineage.Object{GroupKind: groupKindOf(o), Name: o.Name})
 	}
 	return matches(w.Object) || slices.ContainsFunc(w.standings, func(s *scan.Standing) bool { return matches(s.Object) })
 }
 
-func groupKindOf(o scan.Object) schema.GroupKind {
+func groupKindOf(o inventory.Object) schema.GroupKind {
 	return schema.FromAPIVersionAndKind(o.APIVersion, o.Kind).GroupKind()
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -26,7 +27,7 @@ import (
 // checkClasses calls the checks here, and each adds its findings to c.
 
 // addClassFinding adds a finding about a class, with a fix for an admin.
-func (c *Check) addClassFinding(severity scan.Severity, class, reason, problem, advice string) {
+func (c *Check) addClassFinding(severity diagnose.Severity, class, reason, problem, advice string) {
 	c.addPolicyFindings(policycheck.ClassFinding(class, severity, reason, problem, fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: advice}))
 }
 
@@ -62,7 +63,7 @@ func (r *Report) checkReservation(c *Check, st *state.State, evaluator *scan.Eva
 	}
 
 	if len(open) > 0 {
-		c.addClassFinding(scan.SeverityWarning, class.Name(), "ReservationOpen",
+		c.addClassFinding(diagnose.Warning, class.Name(), "ReservationOpen",
 			fmt.Sprintf("reserves its nodes, but a Pod that tolerates its taint can use them from %s not in deny mode: %s", output.Plural(len(open), "namespace"), output.JoinShort(open)),
 			"set the chart value reservedNodes.mode to deny; affinityctl status --reserved-nodes=deny shows beforehand what that would deny")
 	}
@@ -85,7 +86,7 @@ func (r *Report) checkGrants(c *Check, st *state.State) {
 		}
 		missing := slices.DeleteFunc(slices.Clone(class.Exclusive.Namespaces), isPrefixOrExists)
 		if len(missing) > 0 {
-			c.addClassFinding(scan.SeverityWarning, class.Name, "NamespaceNotFound",
+			c.addClassFinding(diagnose.Warning, class.Name, "NamespaceNotFound",
 				"lists namespaces that do not exist, and anyone who creates one can use its nodes: "+output.JoinShort(missing),
 				"create each namespace, or remove it from spec.exclusive.namespaces")
 		}
@@ -99,12 +100,12 @@ func checkListedTaints(c *Check, server *settings.Settings, class *affinityclass
 		return
 	}
 
-	severity := scan.SeverityWarning
+	severity := diagnose.Warning
 	if len(server.ReservedNodes.Taints) == 0 { // the admin has not asked for a reservation that outlasts the server
 		if server.WaitForServer {
 			return
 		}
-		severity = scan.SeverityNote
+		severity = diagnose.Note
 	}
 
 	for _, taint := range class.ExclusiveTaints() {
@@ -132,14 +133,14 @@ func (r *Report) checkDefaultClass(c *Check, st *state.State) {
 	}
 
 	for _, older := range defaults[1:] {
-		c.addClassFinding(scan.SeverityWarning, older, "SeveralDefaults", "is marked as the default, but the newer class "+defaults[0]+" is too, and only that one applies",
+		c.addClassFinding(diagnose.Warning, older, "SeveralDefaults", "is marked as the default, but the newer class "+defaults[0]+" is too, and only that one applies",
 			"remove the annotation "+policy.IsDefaultClassAnnotation+" from one of them")
 	}
 
 	class, _ := st.Policy().Class(defaults[0]) // only valid classes are defaults
 	nodes := state.Objects[*corev1.Node](st, state.Node)
 	if platforms := taints.OtherPlatforms(class, nodes); len(platforms) > 0 {
-		c.addClassFinding(scan.SeverityWarning, defaults[0], "OtherPlatformUntainted", "is the default, but Pods that only prefer it can run on nodes with "+output.JoinShort(platforms),
+		c.addClassFinding(diagnose.Warning, defaults[0], "OtherPlatformUntainted", "is the default, but Pods that only prefer it can run on nodes with "+output.JoinShort(platforms),
 			taints.AdviceForOtherPlatforms(platforms, st.Policy(), nodes))
 	}
 
@@ -150,7 +151,7 @@ func (r *Report) checkDefaultClass(c *Check, st *state.State) {
 		}
 	}
 	if len(uninjected) > 0 {
-		c.addClassFinding(scan.SeverityWarning, defaults[0], "DefaultNotInjected", "is the default, but Pods do not get it where injection is off: "+output.JoinShort(uninjected),
+		c.addClassFinding(diagnose.Warning, defaults[0], "DefaultNotInjected", "is the default, but Pods do not get it where injection is off: "+output.JoinShort(uninjected),
 			"turn on injection with the chart value platformNamespaces.inject or the label "+policy.InjectLabel+", or opt out with an empty annotation "+policy.DefaultClassAnnotation)
 	}
 }

@@ -9,6 +9,10 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -27,13 +31,13 @@ type Entry struct {
 	check string
 	// also has the reasons of the other findings about the objects, and alsoOf is the first object that has one.
 	also   []string
-	alsoOf scan.Object
+	alsoOf inventory.Object
 }
 
 // Entries returns what needs attention, the most urgent first. It leaves out the objects whose worst finding is omitted,
 // unless that function is nil.
 func (r *Report) Entries(omitted func(Finding) bool) []Entry {
-	records := map[scan.Object]*scan.WorkloadRecord{}
+	records := map[inventory.Object]*scan.WorkloadRecord{}
 	for _, record := range r.Records {
 		records[record.Object] = record
 	}
@@ -60,9 +64,9 @@ func (r *Report) Entries(omitted func(Finding) bool) []Entry {
 
 // findingsByWorkload groups the findings about the same workload. Any other finding is its own group.
 func (c *Check) findingsByWorkload() (groups [][]Finding) {
-	index := map[scan.Object]int{}
+	index := map[inventory.Object]int{}
 	for _, f := range c.Findings {
-		isAboutWorkload := f.Workload != scan.Object{}
+		isAboutWorkload := f.Workload != inventory.Object{}
 		if at, known := index[f.Workload]; known && isAboutWorkload {
 			groups[at] = append(groups[at], f)
 			continue
@@ -79,7 +83,7 @@ func newEntry(c *Check, worstFirst []Finding, record *scan.WorkloadRecord) Entry
 	f := worstFirst[0]
 	e := Entry{Finding: f, check: c.Name, alsoOf: f.Workload, IsStopped: isStopped(record) || slices.ContainsFunc(worstFirst, isRecentDenial)}
 
-	if record != nil && c.Name == workloadsCheck && record.Conclusion.Result != scan.ResultRuns {
+	if record != nil && c.Name == workloadsCheck && record.Conclusion.Result != diagnose.ResultRuns {
 		e.IsConclusion = true
 		e.Group = conclusion.Group{conclusion.PointOf(record, record.Conclusion)}
 		e.also = output.MapSlice(conclusion.Points(record)[1:], func(c scan.Conclusion) string { return string(c.Reason) })
@@ -87,7 +91,7 @@ func newEntry(c *Check, worstFirst []Finding, record *scan.WorkloadRecord) Entry
 	}
 
 	point := conclusion.Point{Object: f.Workload}
-	point.Advice = scan.Advice{Problem: cmp.Or(f.Problem, f.Message), Fixes: f.Fixes}
+	point.Advice = advise.Advice{Problem: cmp.Or(f.Problem, f.Message), Fixes: f.Fixes}
 	if f.Object != nil {
 		point.Object = cmp.Or(f.Workload, *f.Object)
 	}
@@ -106,7 +110,7 @@ func isStopped(w *scan.WorkloadRecord) bool {
 	if w == nil {
 		return false
 	}
-	isDenied := w.Conclusion.Result == scan.ResultDenied && conclusion.Fails(w.Conclusion)
+	isDenied := w.Conclusion.Result == diagnose.ResultDenied && conclusion.Fails(w.Conclusion)
 	return isDenied || releases.HasPendingPods(w)
 }
 
@@ -139,10 +143,10 @@ func mergeEntries(same []Entry) Entry {
 }
 
 // classFaults has, for each finding about a class, the cause that it becomes for the Pods of that class.
-var classFaults = map[string]scan.CauseKind{
-	policycheck.ReasonNoNodes:           scan.CauseNoNode,
-	policycheck.ReasonNoReadyNodes:      scan.CauseCordon,
-	policycheck.ReasonNodesNotTolerated: scan.CauseTaint,
+var classFaults = map[string]restart.CauseKind{
+	policycheck.ReasonNoNodes:           restart.CauseNoNode,
+	policycheck.ReasonNoReadyNodes:      restart.CauseCordon,
+	policycheck.ReasonNodesNotTolerated: restart.CauseTaint,
 }
 
 // isCoveredBy reports whether e is about a fault of a class, and an entry about workloads explains and fixes that fault.

@@ -7,6 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -15,7 +17,7 @@ import (
 // addReleasesWithoutClass warns about the releases that have workloads but no class, although their Tenant has a
 // default. A release takes that default only when it is created.
 func addReleasesWithoutClass(c *Check, policies *policy.Snapshot, scanned *scan.Scan) {
-	listed := map[scan.Object]bool{}
+	listed := map[inventory.Object]bool{}
 	for _, workload := range scanned.Workloads {
 		release := workload.Release
 		if release == nil {
@@ -33,7 +35,7 @@ func addReleasesWithoutClass(c *Check, policies *policy.Snapshot, scanned *scan.
 		derived := policy.OfRelease(release)
 		hasClass := derived.Class != "" || derived.Awaited() || namesOwnClass(workload)
 
-		object := scan.Object{APIVersion: state.HelmRelease.Group + "/v2", Kind: release.Kind, Namespace: release.Namespace, Name: release.Name}
+		object := inventory.Object{APIVersion: state.HelmRelease.Group + "/v2", Kind: release.Kind, Namespace: release.Namespace, Name: release.Name}
 		if !hasTenantDefault || hasClass || listed[object] {
 			continue
 		}
@@ -43,7 +45,7 @@ func addReleasesWithoutClass(c *Check, policies *policy.Snapshot, scanned *scan.
 		if namespace.Inject {
 			effect = "its new Pods only prefer"
 		}
-		f := advisedFinding(Warning, "ReleaseWithoutClass", conclusion.Name(object)+" ", scan.Advice{
+		f := advisedFinding(Warning, "ReleaseWithoutClass", conclusion.Name(object)+" ", advise.Advice{
 			Problem: fmt.Sprintf("has no class; %s its Tenant's default class %s", effect, tenancy.Default),
 			Fixes:   []review.Fix{nameClassFix(release)},
 		})

@@ -14,6 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -25,7 +27,7 @@ import (
 func isTemplateStanding(s *scan.Standing) bool { return s.Path != "" }
 
 // results has the Result for each severity of the scan.
-var results = map[scan.Severity]Result{scan.SeverityNote: Note, scan.SeverityWarning: Warning, scan.SeverityProblem: Problem}
+var results = map[diagnose.Severity]Result{diagnose.Note: Note, diagnose.Warning: Warning, diagnose.Problem: Problem}
 
 // checkWorkloads returns the check on the scanned workloads. It also fills the report's Records,
 // Conclusions, Pods, WorkloadsByVerdict and Blocked.
@@ -59,7 +61,7 @@ func (r *Report) checkWorkloads(scanned *scan.Scan, podsUnread bool) Check {
 	return workloads
 }
 
-func isRecentDenial(f Finding) bool { return f.Reason == string(scan.PodsDenied) }
+func isRecentDenial(f Finding) bool { return f.Reason == string(diagnose.ReasonPodsDenied) }
 
 // countVerdicts fills r.Pods and r.WorkloadsByVerdict.
 func (r *Report) countVerdicts(scanned *scan.Scan) {
@@ -109,7 +111,7 @@ func (r *Report) addBlocked(c *Check, scanned *scan.Scan) {
 	for _, record := range scanned.Workloads {
 		for _, f := range record.Findings {
 			isAboutVerdict := f.Standing != nil
-			if !isAboutVerdict || f.Severity != scan.SeverityProblem {
+			if !isAboutVerdict || f.Severity != diagnose.Problem {
 				continue
 			}
 
@@ -137,19 +139,19 @@ func addOtherConclusions(c *Check, scanned *scan.Scan) {
 	for _, record := range scanned.Workloads {
 		for _, f := range record.Findings {
 			isAboutVerdict := f.Standing != nil
-			if isAboutVerdict && f.Severity != scan.SeverityProblem {
+			if isAboutVerdict && f.Severity != diagnose.Problem {
 				c.add(workloadFinding(record, record.Object, f.Reason, f.Conclusion()))
 			}
 		}
 		if record.Conclusion.Reason == corev1.PodReasonUnschedulable {
 			note := record.Conclusion
-			note.Severity = scan.SeverityNote // the workload's other findings are listed with their own severities
+			note.Severity = diagnose.Note // the workload's other findings are listed with their own severities
 			c.add(workloadFinding(record, record.Object, note.Reason, note))
 		}
 	}
 }
 
-func workloadFinding(record *scan.WorkloadRecord, object scan.Object, reason review.Reason, point scan.Conclusion) Finding {
+func workloadFinding(record *scan.WorkloadRecord, object inventory.Object, reason review.Reason, point scan.Conclusion) Finding {
 	subject := conclusion.Title(record) + ": " + conclusion.Phrase(point) + ": "
 	f := advisedFinding(results[point.Severity], string(reason), subject, point.Advice)
 	f.Object = &object
@@ -217,7 +219,7 @@ func (r *Report) addUnread(c *Check, scanned *scan.Scan) {
 	// The unverified workloads are named only if there is no unavailable resource to report in their place.
 	if len(unavailable) == 0 {
 		if note := conclusion.UnverifiedNote(scanned.Workloads); note != "" {
-			c.add(Finding{Result: NotChecked, Reason: string(scan.SchedulingUnknown), Message: note})
+			c.add(Finding{Result: NotChecked, Reason: string(diagnose.ReasonSchedulingUnknown), Message: note})
 		}
 		return
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -173,7 +174,7 @@ func (e *explainer) addItems(report *Report, d *manifest.Document) (*scan.Scan, 
 // returns the object's workload, or nil if the scan has no result for the object.
 func (e *explainer) addItemsOf(report *Report, scanned *scan.Scan, d *manifest.Document) (record *scan.WorkloadRecord) {
 	for _, s := range scanned.Standings { // one for each scanned Pod or Pod template
-		if s.Object == scan.ObjectOf(d) {
+		if s.Object == inventory.ObjectOf(d) {
 			report.Items = append(report.Items, e.itemOf(s))
 			record = s.Workload
 		}

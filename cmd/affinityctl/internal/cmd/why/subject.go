@@ -8,28 +8,30 @@ import (
 
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
 // subject is the part of a scan that a report is about.
 type subject struct {
-	objects sets.Set[scan.Object] // the named Pod or workload and all descendants, even those without an item
-	items   []Item                // the findings about their releases belong in the report too
-	release string                // namespace/name, if the user named a release
+	objects sets.Set[inventory.Object] // the named Pod or workload and all descendants, even those without an item
+	items   []Item                     // the findings about their releases belong in the report too
+	release string                     // namespace/name, if the user named a release
 
 	// lineage has the named object and its owners, if it has no Pods. The Event about a denied Pod is on the top owner.
 	lineage map[lineagecmd.ObjectName]bool
 }
 
-func objectsOf(standings []*scan.Standing) sets.Set[scan.Object] {
-	objects := sets.New[scan.Object]()
+func objectsOf(standings []*scan.Standing) sets.Set[inventory.Object] {
+	objects := sets.New[inventory.Object]()
 	for _, s := range standings {
 		objects.Insert(s.Object)
 	}
 	return objects
 }
 
-func nameOf(o scan.Object) lineagecmd.ObjectName {
+func nameOf(o inventory.Object) lineagecmd.ObjectName {
 	group := schema.FromAPIVersionAndKind(o.APIVersion, o.Kind).Group
 	return lineagecmd.ObjectName{Group: group, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
 }
@@ -47,8 +49,8 @@ func (s subject) problemsIn(scanned *scan.Scan) (problems []scan.Problem) {
 }
 
 // partsWithProblems returns the objects that have a finding and are part of one of the subject's workloads.
-func (s subject) partsWithProblems(scanned *scan.Scan) sets.Set[scan.Object] {
-	parts := sets.New[scan.Object]()
+func (s subject) partsWithProblems(scanned *scan.Scan) sets.Set[inventory.Object] {
+	parts := sets.New[inventory.Object]()
 	for _, record := range scanned.Workloads {
 		if !s.objects.Has(record.Object) {
 			continue
@@ -65,7 +67,7 @@ func (s subject) partsWithProblems(scanned *scan.Scan) sets.Set[scan.Object] {
 }
 
 // relevantObjects returns the objects of a problem that are covered, or that affect the whole subject.
-func (s subject) relevantObjects(p *scan.Problem, covered sets.Set[scan.Object]) []scan.Object {
+func (s subject) relevantObjects(p *scan.Problem, covered sets.Set[inventory.Object]) []inventory.Object {
 	switch {
 	case p.Objects[0].Kind == lineage.HelmRelease.Kind:
 		hasItem := slices.ContainsFunc(s.items, func(i Item) bool { return i.Release == p.Release() })
@@ -73,12 +75,12 @@ func (s subject) relevantObjects(p *scan.Problem, covered sets.Set[scan.Object])
 			return p.Objects
 		}
 		return nil
-	case p.Reason == scan.PodsDenied && s.lineage[nameOf(p.Objects[0])]:
+	case p.Reason == diagnose.ReasonPodsDenied && s.lineage[nameOf(p.Objects[0])]:
 		return p.Objects
-	case p.Reason == scan.NamespaceAnnotation:
+	case p.Reason == diagnose.ReasonNamespaceAnnotation:
 		return p.Objects[:1] // the Namespace
-	case p.Reason == scan.HookWithoutRelease && s.release != "": // the hook may belong to that release
+	case p.Reason == diagnose.ReasonHookWithoutRelease && s.release != "": // the hook may belong to that release
 		return p.Objects
 	}
-	return slices.DeleteFunc(slices.Clone(p.Objects), func(o scan.Object) bool { return !covered.Has(o) })
+	return slices.DeleteFunc(slices.Clone(p.Objects), func(o inventory.Object) bool { return !covered.Has(o) })
 }

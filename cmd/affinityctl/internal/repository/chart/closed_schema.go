@@ -12,7 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -61,9 +62,9 @@ func (c *closedSchemaError) result(release *manifest.Document) check.Result {
 	violation := strings.TrimPrefix(strings.TrimSpace(schemaViolation.FindString(c.err.Error())), "- ")
 
 	result := check.Result{
-		Object:     scan.Object{APIVersion: release.APIVersion, Kind: release.Object.Kind, Namespace: release.Object.Namespace, Name: release.Object.Name},
+		Object:     inventory.Object{APIVersion: release.APIVersion, Kind: release.Object.Kind, Namespace: release.Object.Namespace, Name: release.Object.Name},
 		Verdict:    review.Denied,
-		Reason:     scan.SchemaClosed,
+		Reason:     diagnose.ReasonSchemaClosed,
 		Violations: []affinityclass.Violation{},
 		Source:     check.Source{File: file, Document: 1, Line: line, End: line},
 		Problem:    fmt.Sprintf("the chart's values schema %s rejects the class (%s), so the release cannot be installed", file, violation),

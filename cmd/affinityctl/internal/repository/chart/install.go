@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/flux"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -89,7 +89,7 @@ func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Docu
 	// The release of --chart has no item, so the omission goes directly into the report. After a failed query of
 	// the cluster, the error is returned instead, which ends the check.
 	case isFromChartFlag && p.Lookup.Failed == nil:
-		p.remarks.AddSource(scan.ObjectOf(release), c.options.Dir, incomplete)
+		p.remarks.AddSource(inventory.ObjectOf(release), c.options.Dir, incomplete)
 		return nil
 	}
 	return incomplete

@@ -13,7 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // Finder implements Helm's lookup function. It returns one object, or a list if name is empty. The
@@ -31,7 +31,7 @@ type Lookup struct {
 	Failed error
 
 	objects map[check.Key][]manifest.Document // the given objects by kind and name; the name "" lists the whole kind
-	unknown []scan.Object                     // the lookups that had no data source
+	unknown []inventory.Object                // the lookups that had no data source
 	absent  []string                          // the lookups that found nothing while Known is true
 }
 
@@ -66,14 +66,14 @@ func (l *Lookup) addValuesSources(documents []manifest.Document) []manifest.Docu
 func (l *Lookup) findForTemplate(apiVersion, kind, namespace, name string) (map[string]any, error) {
 	found, err := l.find(apiVersion, kind, namespace, name)
 	if err == nil && len(found) == 0 {
-		l.recordMiss(scan.Object{APIVersion: apiVersion, Kind: kind, Namespace: namespace, Name: name})
+		l.recordMiss(inventory.Object{APIVersion: apiVersion, Kind: kind, Namespace: namespace, Name: name})
 	}
 	return found, err
 }
 
 // recordMiss records a lookup that found nothing. If the given objects are complete, the object is absent.
 // Otherwise it is unknown, unless a cluster was queried.
-func (l *Lookup) recordMiss(object scan.Object) {
+func (l *Lookup) recordMiss(object inventory.Object) {
 	switch {
 	case l.Known:
 		l.absent = append(l.absent, describeLookup(object.Kind, object.Namespace, object.Name))

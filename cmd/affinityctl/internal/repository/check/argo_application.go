@@ -10,7 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -91,7 +91,7 @@ func (c *checker) addArgoItem(report *Report, item *Item) {
 		return
 	}
 
-	title := objectTitle(&Result{Object: scan.ObjectOf(&item.document)})
+	title := objectTitle(&Result{Object: inventory.ObjectOf(&item.document)})
 	for _, mistake := range review.KeyMistakes(argo.namespace) {
 		report.Warn(title + ": managedNamespaceMetadata: " + mistake.Problem + "; " + cmp.Or(mistake.Edit, mistake.Fix.Text))
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -102,7 +102,7 @@ const (
 )
 
 // categoryOf classifies an object by its kind. It knows only the built-in workloads.
-func categoryOf(object scan.Object) category {
+func categoryOf(object inventory.Object) category {
 	switch kind := schema.FromAPIVersionAndKind(object.APIVersion, object.Kind).GroupKind(); {
 	case kind == FluxKustomization, kind.Group == kustomizeGroup:
 		return kustomizations
@@ -115,11 +115,11 @@ func categoryOf(object scan.Object) category {
 }
 
 // markNotEvaluated records that an object was not evaluated in full.
-func (r *Report) markNotEvaluated(object scan.Object, c category) { r.cover(object, c, false) }
+func (r *Report) markNotEvaluated(object inventory.Object, c category) { r.cover(object, c, false) }
 
 // cover records whether an object was evaluated in full. Once a call has recorded false for an object, later calls
 // cannot change that.
-func (r *Report) cover(object scan.Object, c category, evaluated bool) {
+func (r *Report) cover(object inventory.Object, c category, evaluated bool) {
 	r.coverKey(coveredObject{object.Kind, object.Namespace, object.Name, c}, evaluated)
 }
 
@@ -134,7 +134,7 @@ func (r *Report) coverKey(key coveredObject, evaluated bool) {
 }
 
 // AddSource reports on a chart or a kustomization. err says what was not evaluated, and may be nil.
-func (r *Report) AddSource(object scan.Object, file string, err error) {
+func (r *Report) AddSource(object inventory.Object, file string, err error) {
 	for _, omission := range mergeOmissions(omissionsIn(err)) {
 		r.Add(omission.Result(object, Source{File: file, Document: 1, Line: 1}))
 	}
@@ -148,7 +148,7 @@ func (r *Report) AddBadFile(file string, err error) {
 		source.Document, source.Line = where.Index, where.Line
 		err = fmt.Errorf("line %d: %w", where.Line, where.Err)
 	}
-	r.Add(invalidInput(err).Result(scan.Object{Kind: FileKind, Name: file}, source))
+	r.Add(invalidInput(err).Result(inventory.Object{Kind: FileKind, Name: file}, source))
 }
 
 // countCoverage fills in r.Coverage from the results and from the earlier calls of cover.
@@ -221,7 +221,7 @@ func (r *Report) Finish(input string, wantsPods, strict bool) {
 		return
 	}
 	if strict {
-		r.AddSource(scan.Object{Kind: "Input", Name: input}, input, Omit(OutOfScope, "%s", problem))
+		r.AddSource(inventory.Object{Kind: "Input", Name: input}, input, Omit(OutOfScope, "%s", problem))
 	} else {
 		r.provesNothing = true
 		r.Warn(problem)

@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -73,7 +74,7 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 
 	if object.Release != nil && object.Release.Remote {
 		report.addGap(gapRemote, "HelmRelease "+object.Namespace+"/"+object.Name)
-		report.markNotEvaluated(scan.ObjectOf(&item.document), releases)
+		report.markNotEvaluated(inventory.ObjectOf(&item.document), releases)
 	}
 	if item.keepsGiven { // it got labels or annotations from its copy in the cluster's export
 		report.addGap(gapKept, object.Kind+" "+object.Name)
@@ -169,7 +170,7 @@ func (r *Report) addUnrendered(item *Item) {
 
 // addDeployer reports what was not rendered of an Application, an ApplicationSet or a Flux Kustomization.
 func (c *checker) addDeployer(report *Report, item *Item) {
-	object := scan.ObjectOf(&item.document)
+	object := inventory.ObjectOf(&item.document)
 	report.cover(object, categoryOf(object), item.rendered && len(item.omissions) == 0)
 	if item.argo != nil {
 		c.addArgoItem(report, item)
@@ -224,7 +225,7 @@ func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item
 			return
 		}
 
-		report.markNotEvaluated(scan.ObjectOf(&item.document), workloads)
+		report.markNotEvaluated(inventory.ObjectOf(&item.document), workloads)
 		if injected {
 			note = gapInjectedKinds
 		}

@@ -6,12 +6,12 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 func TestGitHub_WritesAnnotations(t *testing.T) {
-	pod := scan.Object{Kind: "Pod", Namespace: "shop", Name: "web"}
+	pod := inventory.Object{Kind: "Pod", Namespace: "shop", Name: "web"}
 	result := func(verdict review.Kind, source check.Source, violations ...affinityclass.Violation) check.Result {
 		return check.Result{Object: pod, Verdict: verdict, Reason: review.ContractBroken, Problem: "50%\nof it", Source: source, Violations: violations}
 	}

@@ -17,7 +17,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -27,8 +27,8 @@ const hostile = `it names "\[click](https://example.com)" {0} <b> & 50%; name an
 
 // sampleReport has every kind of verdict, and names that need escaping.
 func sampleReport() *check.Report {
-	object := func(name string) scan.Object {
-		return scan.Object{APIVersion: "v1", Kind: "Pod", Namespace: "shop", Name: name}
+	object := func(name string) inventory.Object {
+		return inventory.Object{APIVersion: "v1", Kind: "Pod", Namespace: "shop", Name: name}
 	}
 	at := func(file string, line, end int) check.Source {
 		return check.Source{File: file, Document: 1, Line: line, End: end}

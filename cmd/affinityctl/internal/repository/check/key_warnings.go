@@ -6,6 +6,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -28,13 +29,13 @@ func DocumentKeyWarnings(ctx context.Context, evaluator *scan.Evaluator, d *mani
 	// template, so calling KeyWarnings too would repeat those warnings.
 	for _, request := range requests {
 		verdict := evaluator.Verdict(ctx, request)
-		warnings = append(warnings, podKeyWarnings(scan.ObjectOf(d), &verdict)...)
+		warnings = append(warnings, podKeyWarnings(inventory.ObjectOf(d), &verdict)...)
 	}
 	return warnings
 }
 
 // podKeyWarnings returns the warnings about the keys of a Pod or Pod template, and of its top-level owners.
-func podKeyWarnings(object scan.Object, verdict *review.Verdict) []string {
+func podKeyWarnings(object inventory.Object, verdict *review.Verdict) []string {
 	title := objectTitle(&Result{Object: object})
 	return output.MapSlice(verdict.Facts.Ignored, func(text string) string { return title + ": " + text })
 }

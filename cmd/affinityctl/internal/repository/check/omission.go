@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -132,7 +132,7 @@ func appendNew(list []string, more ...string) []string {
 }
 
 // Result returns the Unknown result for an object whose Pods were not checked.
-func (o *Omission) Result(object scan.Object, source Source) Result {
+func (o *Omission) Result(object inventory.Object, source Source) Result {
 	result := Result{
 		Object: object, Verdict: review.Unknown, Reason: NotChecked, Cause: o.Cause, Source: source,
 		Violations: []affinityclass.Violation{}, Problem: "not checked: " + o.Detail, omission: *o,

@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -35,7 +36,7 @@ type Report struct {
 
 // Result is the verdict on one Pod or Pod template.
 type Result struct {
-	Object     scan.Object               `json:"object"`
+	Object     inventory.Object          `json:"object"`
 	Path       string                    `json:"path"` // of the template; empty for a Pod
 	Class      string                    `json:"class"`
 	Release    string                    `json:"release"`
@@ -104,7 +105,7 @@ func NewReport() *Report { return &Report{Results: []Result{}} }
 // result builds the Result for the item or, if template is set, for one of its Pod templates.
 func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 	result := Result{
-		Object:        scan.Object{APIVersion: i.document.APIVersion, Kind: i.document.Object.Kind, Namespace: v.Facts.Subject.Namespace, Name: v.Facts.Subject.Name},
+		Object:        inventory.Object{APIVersion: i.document.APIVersion, Kind: i.document.Object.Kind, Namespace: v.Facts.Subject.Namespace, Name: v.Facts.Subject.Name},
 		Class:         v.Facts.Class(),
 		Release:       scan.ReleaseOf(v),
 		Verdict:       v.Kind,

@@ -10,7 +10,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // This file reports objects that may create Pods but have no Pod template that can be evaluated.
@@ -185,7 +185,7 @@ func (i *Item) unknownWorkload() *Omission {
 
 // notChecked returns the Unknown result for the item, or for its field at path.
 func (i *Item) notChecked(path string, omission *Omission) Result {
-	result := omission.Result(scan.ObjectOf(&i.document), SourceOf(&i.document))
+	result := omission.Result(inventory.ObjectOf(&i.document), SourceOf(&i.document))
 	result.deployers = i.Deployers
 	result.Path = path
 	result.Application = i.Application

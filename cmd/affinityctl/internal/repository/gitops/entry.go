@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/flux"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/kustomize"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // This file lists the entries: the files and directories at which a deployment may start. A deployer is an object
@@ -130,9 +130,9 @@ func (e *expander) identify(entries []*entry) {
 // source describes a kustomization or a chart for the report.
 func (n *entry) source(err error) Source {
 	if n.kind == foundChart {
-		object := scan.Object{APIVersion: "v2", Kind: check.ChartKind, Name: n.path} // v2 is the apiVersion of Helm 3 charts
+		object := inventory.Object{APIVersion: "v2", Kind: check.ChartKind, Name: n.path} // v2 is the apiVersion of Helm 3 charts
 		return Source{Object: object, File: filepath.Join(n.path, "Chart.yaml"), Err: err}
 	}
-	object := scan.Object{APIVersion: types.KustomizationVersion, Kind: types.KustomizationKind, Name: n.path}
+	object := inventory.Object{APIVersion: types.KustomizationVersion, Kind: types.KustomizationKind, Name: n.path}
 	return Source{Object: object, File: cmp.Or(kustomize.FindFile(n.path), n.path), Err: err}
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/kustomize"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -46,7 +46,7 @@ type Expansion struct {
 
 // Source is the outcome of rendering an entry that is a kustomization or a chart.
 type Source struct {
-	Object scan.Object
+	Object inventory.Object
 	File   string
 	Err    error // what was not evaluated
 }

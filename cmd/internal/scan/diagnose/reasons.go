@@ -1,15 +1,15 @@
-package scan
+package diagnose
 
 import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// The reasons of a Problem. "Fails on" gives the value of --fail-on with which the finding makes
+// The reasons of findings. "Fails on" gives the value of --fail-on with which the finding makes
 // affinityctl audit fail.
 //
 //reference:table findings
 const (
-	// VolumeOutsideClass means that no node of the class can reach a bound volume. For StatefulSets and known
+	// ReasonVolumeOutsideClass means that no node of the class can reach a bound volume. For StatefulSets and known
 	// operators, the check also covers claims that no Pod currently mounts. If the class has no nodes, check its selector.
 	// If it allows the zone of the volume, add a node there. Otherwise name a class that reaches all the volumes, and move
 	// the data only if there is none. Then replace the Pending Pod.
@@ -17,187 +17,187 @@ const (
 	// `warn` mode admits the Pod outside its class. `impact` also warns about unmounted claims that belong to no workload.
 	//
 	// Fails on: `pending`.
-	VolumeOutsideClass review.Reason = "VolumeOutsideClass"
+	ReasonVolumeOutsideClass review.Reason = "VolumeOutsideClass"
 
-	// NoNodeInClass means that a recreated Pod would move into a class without nodes. It is a problem if a Pod
+	// ReasonNoNodeInClass means that a recreated Pod would move into a class without nodes. It is a problem if a Pod
 	// that runs now could not be replaced for this reason.
 	//
 	// Fails on: `pending`, if it is a problem.
-	NoNodeInClass review.Reason = "NoNodeInClass"
+	ReasonNoNodeInClass review.Reason = "NoNodeInClass"
 
-	// PendingInClass means that the policy keeps a Pod Pending, now or when the Pod is recreated, or leaves a
+	// ReasonPendingInClass means that the policy keeps a Pod Pending, now or when the Pod is recreated, or leaves a
 	// DaemonSet no node. It also covers a Pod with a class for which its autoscaler refuses to add a node.
 	// See docs/reference/predictions.md#the-cause-of-a-pending-pod.
 	//
 	// Fails on: `pending`.
-	PendingInClass review.Reason = "PendingInClass"
+	ReasonPendingInClass review.Reason = "PendingInClass"
 
-	// DriverMissing means that a Pod cannot start, because its node lacks the CSI driver of one of its volumes. For a Pod
+	// ReasonDriverMissing means that a Pod cannot start, because its node lacks the CSI driver of one of its volumes. For a Pod
 	// that waits for a new volume, that is the node which the scheduler has selected for the claim. It is not reported for
 	// a node that is not ready, or that joined in the last five minutes.
 	//
 	// Fails on: `pending`.
-	DriverMissing review.Reason = "DriverMissing"
+	ReasonDriverMissing review.Reason = "DriverMissing"
 
-	// MayStayPending means that a recreated Pod would find its class full at the moment, or would be kept
+	// ReasonMayStayPending means that a recreated Pod would find its class full at the moment, or would be kept
 	// Pending by its template's own constraints for the class. `adopt` also reports a Pod that may take
 	// capacity that another namespace needs. The finding also appears if something other than the class, such
 	// as a full quota, would stall a restart or keep an idle workload from starting. It also covers a build or a Job that
 	// waits for others to finish. Only `why` tries the next rollout of a workload that does not move.
 	//
 	// Fails on: never.
-	MayStayPending review.Reason = "MayStayPending"
+	ReasonMayStayPending review.Reason = "MayStayPending"
 
-	// WouldPreempt means that the scheduler would evict the named Pods for a new one. The result is `Preempts` if
+	// ReasonWouldPreempt means that the scheduler would evict the named Pods for a new one. The result is `Preempts` if
 	// they would not run again, and otherwise `Capacity`.
 	//
 	// Fails on: `capacity`.
-	WouldPreempt review.Reason = "WouldPreempt"
+	ReasonWouldPreempt review.Reason = "WouldPreempt"
 
-	// MayLackRoom means that a restart would succeed on empty nodes, but may find no room today. Usually the order in
+	// ReasonMayLackRoom means that a restart would succeed on empty nodes, but may find no room today. Usually the order in
 	// which Pods are scheduled decides. It also covers a workload that can move or scale up, but whose next rollout would find no
 	// node for its extra Pod. See docs/reference/predictions.md#restarts.
 	//
 	// Fails on: `capacity`.
-	MayLackRoom review.Reason = "MayLackRoom"
+	ReasonMayLackRoom review.Reason = "MayLackRoom"
 
-	// SchedulingUnknown means that the restart could not be predicted. It is a note for a workload without Pods and for
+	// ReasonSchedulingUnknown means that the restart could not be predicted. It is a note for a workload without Pods and for
 	// a Pod whose claim has no volume yet. Otherwise it is a problem in an adoption. See docs/reference/predictions.md#restarts.
 	//
 	// Fails on: `unknown`, unless it is a note.
-	SchedulingUnknown review.Reason = "SchedulingUnknown"
+	ReasonSchedulingUnknown review.Reason = "SchedulingUnknown"
 
-	// NotSpread means that a workload is not spread as its class asks. If its Pods predate the spread, restart them.
+	// ReasonNotSpread means that a workload is not spread as its class asks. If its Pods predate the spread, restart them.
 	// If they have a strict spread and are still in one domain, their volumes or the class keep them there.
 	// See docs/reference/injection.md#spread.
 	//
 	// Fails on: never.
-	NotSpread review.Reason = "NotSpread"
+	ReasonNotSpread review.Reason = "NotSpread"
 
-	// ConstraintNotInTemplate means that the result depends on a constraint that another admission plugin
+	// ReasonConstraintNotInTemplate means that the result depends on a constraint that another admission plugin
 	// added to the Pods, and that their template lacks. Run `affinityctl why` to find out whether it is still
 	// added. See docs/reference/injection.md#other-admission-plugins.
 	//
 	// Fails on: `unknown`, if it leaves the result unknown.
-	ConstraintNotInTemplate review.Reason = "ConstraintNotInTemplate"
+	ReasonConstraintNotInTemplate review.Reason = "ConstraintNotInTemplate"
 
-	// RejectedByAdmission means that another admission plugin rejects the Pod. In `impact`, the Pod violates the Pod
+	// ReasonRejectedByAdmission means that another admission plugin rejects the Pod. In `impact`, the Pod violates the Pod
 	// Security level of its namespace, or its ServiceAccount does not exist. In `adopt` and `why`, a dry run shows
 	// that a plugin rejects the Pod once it has the constraints of its class.
 	//
 	// Fails on: `denied`, only in `adopt` and `impact`.
-	RejectedByAdmission review.Reason = "RejectedByAdmission"
+	ReasonRejectedByAdmission review.Reason = "RejectedByAdmission"
 
-	// NamespaceAnnotation means that the Namespace has an annotation of an optional admission plugin, which
+	// ReasonNamespaceAnnotation means that the Namespace has an annotation of an optional admission plugin, which
 	// had no effect on a dry run.
 	//
 	// Fails on: never.
-	NamespaceAnnotation review.Reason = "NamespaceAnnotation"
+	ReasonNamespaceAnnotation review.Reason = "NamespaceAnnotation"
 
-	// BlocksRecovery means that a node agent or cert-manager is in a `deny` namespace. That workload then
+	// ReasonBlocksRecovery means that a node agent or cert-manager is in a `deny` namespace. That workload then
 	// depends on the server, which may itself need the workload in order to recover from an outage. See
 	// docs/guides/tenants.md#node-agents-and-cert-manager.
 	//
 	// Fails on: never.
-	BlocksRecovery review.Reason = "BlocksRecovery"
+	ReasonBlocksRecovery review.Reason = "BlocksRecovery"
 
-	// TemplateOutdated means that a restart would give a DaemonSet other nodes, because the policy has changed.
+	// ReasonTemplateOutdated means that a restart would give a DaemonSet other nodes, because the policy has changed.
 	// The finding says how many nodes it would gain and lose. Restart the DaemonSet to follow the policy. It is also
 	// reported if the DaemonSet's Pods would be denied on reserved nodes that are yet to join. See
 	// docs/reference/injection.md#daemonsets-and-new-reservations.
 	//
 	// Fails on: never.
-	TemplateOutdated review.Reason = "TemplateOutdated"
+	ReasonTemplateOutdated review.Reason = "TemplateOutdated"
 
-	// PodsMissing means that a controller cannot create Pods, for example because of a quota. The finding quotes
+	// ReasonPodsMissing means that a controller cannot create Pods, for example because of a quota. The finding quotes
 	// the controller's error.
 	//
 	// Fails on: never.
-	PodsMissing review.Reason = "PodsMissing"
+	ReasonPodsMissing review.Reason = "PodsMissing"
 
-	// PendingAnyway means that a Pod would be Pending without its class too. This is only a note.
+	// ReasonPendingAnyway means that a Pod would be Pending without its class too. This is only a note.
 	//
 	// Fails on: never.
-	PendingAnyway review.Reason = "PendingAnyway"
+	ReasonPendingAnyway review.Reason = "PendingAnyway"
 
-	// NoDaemonNodes means that no node accepts the Pods of a DaemonSet, and its class is not the cause. This is only a note. If
+	// ReasonNoDaemonNodes means that no node accepts the Pods of a DaemonSet, and its class is not the cause. This is only a note. If
 	// the DaemonSet selects no node, as one for Windows may, only `why` reports it.
 	//
 	// Fails on: never.
-	NoDaemonNodes review.Reason = "NoDaemonNodes"
+	ReasonNoDaemonNodes review.Reason = "NoDaemonNodes"
 
-	// AwaitingNodePool means that a Karpenter NodePool, or the autoscaler of a class with `scalesFromZero`,
+	// ReasonAwaitingNodePool means that a Karpenter NodePool, or the autoscaler of a class with `scalesFromZero`,
 	// may add a node for a Pod, or an autoscaler is adding one. It is a warning for the replacement of a
 	// running Pod, for a kind of node that the class does not have, and in a proposed change. Otherwise it is a note.
 	//
 	// Fails on: `capacity`, unless it is a note.
-	AwaitingNodePool review.Reason = "AwaitingNodePool"
+	ReasonAwaitingNodePool review.Reason = "AwaitingNodePool"
 
-	// PodsDenied means that Events show that a workload's Pods are denied, although its template passes.
+	// ReasonPodsDenied means that Events show that a workload's Pods are denied, although its template passes.
 	// Another webhook or a queue changes them. If the template could not be evaluated, the finding only quotes the denial.
 	// If the Pods' owner is of an unknown kind, a violation in the last 35 minutes is a warning. Any other denial in
 	// that time is a note, as for a missing class, or for a Pod that has no owner or that a Service owns.
 	// A failed HelmRelease gets the warning if no workload shows the denial, as with a hook that is a bare Pod.
 	//
 	// Fails on: `missing`, unless it is a note.
-	PodsDenied review.Reason = "PodsDenied"
+	ReasonPodsDenied review.Reason = "PodsDenied"
 
-	// ClassChangeStuck means that the upgrade of a release to a new class failed, was rolled back or is
+	// ReasonClassChangeStuck means that the upgrade of a release to a new class failed, was rolled back or is
 	// suspended.
 	//
 	// Fails on: `stuck`.
-	ClassChangeStuck review.Reason = "ClassChangeStuck"
+	ReasonClassChangeStuck review.Reason = "ClassChangeStuck"
 
-	// ClassChangeRunning means that the upgrade of a release to a new class is in progress. It needs only
+	// ReasonClassChangeRunning means that the upgrade of a release to a new class is in progress. It needs only
 	// time.
 	//
 	// Fails on: never.
-	ClassChangeRunning review.Reason = "ClassChangeRunning"
+	ReasonClassChangeRunning review.Reason = "ClassChangeRunning"
 
-	// SchemaClosed means that a release with a class has failed, because its chart's values schema rejects
+	// ReasonSchemaClosed means that a release with a class has failed, because its chart's values schema rejects
 	// `affinityClass`, `_scheduling` or the tenant's `_namespace`. During a class change, this is reported as
 	// `ClassChangeStuck`.
 	//
 	// Fails on: `stuck`.
-	SchemaClosed review.Reason = "SchemaClosed"
+	ReasonSchemaClosed review.Reason = "SchemaClosed"
 
-	// JobBlocked means that a Job's Pods are denied, and its template is immutable. Fix its owner, then delete
+	// ReasonJobBlocked means that a Job's Pods are denied, and its template is immutable. Fix its owner, then delete
 	// the Job.
 	//
 	// Fails on: `stuck`.
-	JobBlocked review.Reason = "JobBlocked"
+	ReasonJobBlocked review.Reason = "JobBlocked"
 
-	// ClassIgnored means that a class annotation is in an ungoverned namespace or is overridden by a higher owner
+	// ReasonClassIgnored means that a class annotation is in an ungoverned namespace or is overridden by a higher owner
 	// or the Pod template, or a key is unknown or misplaced. See docs/reference/messages.md#mistakes.
 	//
 	// Fails on: `ineffective`.
-	ClassIgnored review.Reason = "ClassIgnored"
+	ReasonClassIgnored review.Reason = "ClassIgnored"
 
-	// NoPodInRelease means that a release has a class, but no Pod's owners lead to that release. If its
+	// ReasonNoPodInRelease means that a release has a class, but no Pod's owners lead to that release. If its
 	// operator sets no owner references, use a default class and injection. A release that only has the
 	// default class is reported only if there are also Pods without a release or class.
 	//
 	// Fails on: `ineffective`.
-	NoPodInRelease review.Reason = "NoPodInRelease"
+	ReasonNoPodInRelease review.Reason = "NoPodInRelease"
 
-	// HookWithoutRelease means that a Helm hook has no Flux label and no class, so the class of its release
+	// ReasonHookWithoutRelease means that a Helm hook has no Flux label and no class, so the class of its release
 	// does not apply. See docs/guides/charts.md#hooks.
 	//
 	// Fails on: `ineffective`.
-	HookWithoutRelease review.Reason = "HookWithoutRelease"
+	ReasonHookWithoutRelease review.Reason = "HookWithoutRelease"
 
-	// ForeignPod means that a Pod runs on a node that is reserved for others. Excluded namespaces, exempt Pods,
+	// ReasonForeignPod means that a Pod runs on a node that is reserved for others. Excluded namespaces, exempt Pods,
 	// ungoverned DaemonSets and the node agents that the server skips are left out. `status` warns with
 	// `ReservationOpen` about the namespaces from which that can happen.
 	//
 	// Fails on: `foreign`.
-	ForeignPod review.Reason = "ForeignPod"
+	ReasonForeignPod review.Reason = "ForeignPod"
 
-	// StaleConstraints means that a Pending Pod keeps the constraints that it was created with, and can be scheduled
+	// ReasonStaleConstraints means that a Pending Pod keeps the constraints that it was created with, and can be scheduled
 	// outside the allowed classes of its namespace, or on nodes that are reserved for others.
 	//
 	// Fails on: `warned`.
-	StaleConstraints review.Reason = "StaleConstraints"
+	ReasonStaleConstraints review.Reason = "StaleConstraints"
 )
 
 // The reasons of the findings that come from verdicts. A workload that is blocked has its verdict's
@@ -205,21 +205,30 @@ const (
 //
 //reference:table findings
 const (
-	// WouldBeDenied means that the workload is not blocked now, but would be if it were created again or
+	// ReasonWouldBeDenied means that the workload is not blocked now, but would be if it were created again or
 	// scaled up.
 	//
 	// Fails on: `missing`, or `denied` for a running Pod.
-	WouldBeDenied review.Reason = "WouldBeDenied"
+	ReasonWouldBeDenied review.Reason = "WouldBeDenied"
 
-	// Tolerated means that the workload's Pods are admitted despite a violation.
+	// ReasonTolerated means that the workload's Pods are admitted despite a violation.
 	//
 	// Fails on: `denied`, or `warned` if its class or `--mode` only warns.
-	Tolerated review.Reason = "Tolerated"
+	ReasonTolerated review.Reason = "Tolerated"
 
-	// OutsideClass means that an admitted Pod runs on a node outside its class, or a Pending Pod with old
+	// ReasonOutsideClass means that an admitted Pod runs on a node outside its class, or a Pending Pod with old
 	// constraints can start on one. If the nodes were not read, it means that a running Pod lacks the
 	// constraints of its class.
 	//
 	// Fails on: `outside`, if the nodes were read.
-	OutsideClass review.Reason = "OutsideClass"
+	ReasonOutsideClass review.Reason = "OutsideClass"
 )
+
+// ReasonKueueFlavor means that a workload that Kueue admitted is denied or Pending because of its node
+// constraints, which include those of its flavor. `status`, `workloads` and `why` report it.
+//
+// Fix: Put the class's `nodeSelector` in each Pod template, or use a queue whose flavors are inside the
+// class. See docs/guides/integrations.md#kueue.
+//
+//reference:table affinityctl
+const ReasonKueueFlavor review.Reason = "KueueFlavor"
