@@ -7,20 +7,20 @@ import (
 )
 
 // This file checks that a Pod can run only on the nodes of an AffinityClass, or of the classes that
-// its tenant may use (the fence), and describes each violation.
+// its tenant may use (the allowed nodes), and describes each violation.
 //
-// Ask wraps a Pod in an Asked, whose methods are the checks: Breaks for a class, Leaves for the fence
-// (fence.go), and Intrudes for an exclusive class (exclusive.go). The first two share the Pod's work
+// Ask wraps a Pod in an Asked, whose methods are the checks: Breaks for a class, Leaves for the allowed nodes
+// (allowed_nodes.go), and Intrudes for an exclusive class (exclusive.go). The first two share the Pod's work
 // limit. Intrudes has a limit for each class, so that one more reservation cannot fail the check of another.
 // A check that reaches its limit is unproven, and counts as a violation.
 
-// Violation describes one way in which a Pod violates a class or a fence.
+// Violation describes one way in which a Pod violates a class, or can leave the allowed nodes.
 type Violation struct {
-	Class string `json:"-"`
-	Fence bool   `json:"-"`     // the Pod violates the tenant's fence, which its own class cannot override
-	Field string `json:"field"` // path inside the Pod, such as spec.nodeSelector
-	Key   string `json:"key,omitempty"`
-	Want  string `json:"want,omitempty"`
+	Class          string `json:"-"`
+	OutsideAllowed bool   `json:"-"`     // the Pod violates the tenant's allowed nodes, which its own class cannot override
+	Field          string `json:"field"` // path inside the Pod, such as spec.nodeSelector
+	Key            string `json:"key,omitempty"`
+	Want           string `json:"want,omitempty"`
 	// Got is the value found, NotImplied, or empty if there is none. Seen is the same as a phrase
 	// for messages.
 	Got     string `json:"got"`
@@ -28,7 +28,7 @@ type Violation struct {
 	Message string `json:"message"`
 }
 
-// Asked is a Pod that is being checked against several classes and a fence. The checks share one work
+// Asked is a Pod that is being checked against several classes and the allowed nodes. The checks share one work
 // limit, because the Pod is untrusted input and each subset check can cost up to nodeset.Budget.
 type Asked struct {
 	pod        Constraints

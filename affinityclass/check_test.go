@@ -197,7 +197,7 @@ func TestChecks_NodeSelectorSufficesBesideATooComplexAffinity(t *testing.T) {
 	if violations := dc1.Check(pod); len(violations) > 0 {
 		t.Errorf("it violates its class: %v", violations)
 	}
-	if _, leaves := affinityclass.NewFence([]string{"dc1"}, []*affinityclass.Class{dc1}).Check(pod); leaves {
+	if _, leaves := affinityclass.NewAllowedNodes([]string{"dc1"}, []*affinityclass.Class{dc1}).Check(pod); leaves {
 		t.Error("it leaves its allowed classes")
 	}
 	if asked := affinityclass.Ask(pod); !asked.Avoids(dc2) {

@@ -18,5 +18,5 @@
 // Anyone who can write an object can write its Flux labels. A tenant who creates Pods
 // directly can therefore claim another release in the same namespace, or none, and a
 // ReplicaSet adopts any bare Pod that matches its selector. Lineage is not a security
-// boundary. Tenants are confined by the fence, which depends only on the namespace.
+// boundary. Tenants are confined by their allowed classes, which depend only on the namespace.
 package lineage

@@ -36,17 +36,17 @@ func objectWithClass(kind, class string) string {
 
 func TestValidateMetadata_WarnsLikeADeployment(t *testing.T) {
 	open := policy.Namespace{Mode: policy.Deny, Inject: true}
-	fenced := policy.Namespace{Mode: policy.Deny, Inject: true, Restricted: true, AllowedClasses: "west"}
+	restricted := policy.Namespace{Mode: policy.Deny, Inject: true, Restricted: true, AllowedClasses: "west"}
 	for _, tt := range []struct {
 		name, class string
 		namespace   policy.Namespace
 		want        string // empty for no warning
 	}{
-		{"a usable class", "west", fenced, ""},
+		{"a usable class", "west", restricted, ""},
 		{"a misspelt class", "wset", open, "class=west"},
 		{"a misspelt class in warn mode", "wset", policy.Namespace{Mode: policy.Warn, Inject: true}, "warn mode"},
-		{"a misspelt class in a fence", "wset", fenced, "class=west"},
-		{"a class outside the fence", "east", fenced, "allows only west"},
+		{"a misspelt class in a restricted namespace", "wset", restricted, "class=west"},
+		{"a class outside the allowed nodes", "east", restricted, "allows only west"},
 		{"a reserved class", "gpu", open, "reserved"},
 		{"an invalid name", "a/b", open, "not a valid name"},
 	} {

@@ -21,7 +21,7 @@ type worstCase struct {
 }
 
 func worstCases() []worstCase {
-	full := fence(300)
+	full := largestClasses(300)
 	return []worstCase{
 		{"many terms", anyOf(largest/70, func(i int) corev1.NodeSelectorTerm { return all(in(key(i%16), value(i))) }), full, "Outside"},
 		{"many terms that are inside", anyOf(largest/5_000, outerTerm), full, "Unproven"},
@@ -42,7 +42,7 @@ func worstCases() []worstCase {
 		{"integers whose plain spellings are refused", only(2, func(i int) corev1.NodeSelectorRequirement {
 			return []corev1.NodeSelectorRequirement{gt(key(0), "0"), notIn(key(0), list(3500)...)}[i]
 		}), full, "Unproven"},
-		{"no constraint before a full fence", formula{}, full, "Outside"},
+		{"no constraint before the most allowed classes", formula{}, full, "Outside"},
 		{"pigeons and holes", only(9, func(i int) corev1.NodeSelectorRequirement { return in(key(i), list(8)...) }), pigeonhole(8), "Unproven"},
 		{"random clauses of three", only(200, func(i int) corev1.NodeSelectorRequirement { return in(key(i), "0", "1") }), clauses(200, 900), "Unproven"},
 		{"many cheap points before an expensive one", formula{}, ladder(60), "Outside"},
@@ -173,8 +173,8 @@ func outerTerm(i int) corev1.NodeSelectorTerm {
 	return t
 }
 
-// fence returns a union of classes of the maximum size.
-func fence(classes int) Set {
+// largestClasses returns a union of classes of the maximum size.
+func largestClasses(classes int) Set {
 	var sets []Set
 	for c := range classes {
 		f := anyOf(16, func(i int) corev1.NodeSelectorTerm { return outerTerm(c*16 + i) })

@@ -2,7 +2,7 @@
 // nodeSelector and a required node affinity, which is an OR of terms over labels and metadata.name.
 // If the inner set is not a subset, the result includes an example node.
 //
-// Package affinityclass uses it to check that a Pod's constraints imply a class or a fence. For reserved
+// Package affinityclass uses it to check that a Pod's constraints imply a class or the allowed nodes. For reserved
 // nodes it uses two simpler operations, DisjointFrom and Complement.
 //
 // Formulas mean what they mean to k8s.io/component-helpers/scheduling/corev1/nodeaffinity, which

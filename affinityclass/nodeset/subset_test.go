@@ -215,7 +215,7 @@ func TestSubset_ShrinksWitnessWhenBudgetRunsOut(t *testing.T) {
 func TestSubset_LiteralCaseDoesNotAllocate(t *testing.T) {
 	const zone = "topology.kubernetes.io/zone"
 	inner := Of(map[string]string{"disk": "ssd", zone: "dc1", "pool": "p7"}, parse("a exists").Selector)
-	for name, outer := range map[string]Set{"class": parse(zone + "=dc1; disk=ssd").set().Compile(), "fence": tenants(200)} {
+	for name, outer := range map[string]Set{"class": parse(zone + "=dc1; disk=ssd").set().Compile(), "allowed classes": tenants(200)} {
 		allocs := testing.AllocsPerRun(100, func() {
 			if Subset(inner, outer) != (Inside{}) {
 				t.Fatalf("%s: not inside", name)
@@ -227,7 +227,7 @@ func TestSubset_LiteralCaseDoesNotAllocate(t *testing.T) {
 	}
 }
 
-// tenants returns a typical fence of n classes with one label each.
+// tenants returns a typical union of n classes with one label each.
 func tenants(n int) Set {
 	var sets []Set
 	for i := range n {

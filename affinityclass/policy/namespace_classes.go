@@ -8,7 +8,7 @@ import (
 
 // This file reads the class settings on a Namespace object, and combines them with those of its Tenants.
 // The result is a Tenancy: the classes that the namespace may use, and its default class. The nodes of those
-// classes form the namespace's fence, inside which all its Pods must stay.
+// classes have the nodes on which all Pods of the namespace must stay.
 
 // The Namespace keys that select classes and turn on injection. An admission policy restricts who
 // may change them.
@@ -126,7 +126,7 @@ func (s *Snapshot) Tenancy(namespace string) *Tenancy {
 		// write this annotation, so the annotation does grant the exclusive classes that it lists.
 		t.SelfRestricted = false
 		t.restrictTo(entry.Allowed())
-		t.Fence = s.buildFence(t.Allowed)
+		t.AllowedNodes = s.allowedNodesOf(t.Allowed)
 	}
 
 	// The default is the first of these that is allowed: the namespace's, the Tenant's, the cluster's.

@@ -153,10 +153,10 @@ func describeNamespace(s *policy.Snapshot, namespace string) map[string]any {
 	answer := map[string]any{"names": s.Names(), "below": s.Below(namespace)}
 	answer["namespace"], answer["governed"] = s.Namespace(namespace)
 	for _, zone := range []string{"dc1", "dc2", "dc3"} {
-		violation, outside := tenancy.Fence.Check(affinityclass.Constraints{NodeSelector: map[string]string{"zone": zone}})
-		answer["fence of "+zone] = []any{violation, outside}
+		violation, outside := tenancy.AllowedNodes.Check(affinityclass.Constraints{NodeSelector: map[string]string{"zone": zone}})
+		answer["allowed nodes of "+zone] = []any{violation, outside}
 	}
-	tenancy.Fence = affinityclass.Fence{}
+	tenancy.AllowedNodes = affinityclass.AllowedNodes{}
 	tenancy.Allowed = append([]string{}, tenancy.Allowed...)
 	answer["tenancy"] = fmt.Sprintf("%+v", tenancy)
 	return answer

@@ -30,8 +30,8 @@ type Tenancy struct {
 	// Missing is true if the namespace's Tenant, or one above it, does not exist. No class is then
 	// allowed, so that deleting a Tenant cannot lift its restrictions.
 	Missing bool
-	// Fence is the union of the allowed classes.
-	Fence affinityclass.Fence
+	// AllowedNodes is the union of the allowed classes.
+	AllowedNodes affinityclass.AllowedNodes
 	// SelfRestricted is true if Allowed does not entitle the namespace to exclusive classes, because it comes
 	// only from lists that cannot grant them. One is the list of a child Tenant, which a tenant can write. The
 	// other is the root Namespace's annotation, which must name the classes of every tenant.
@@ -78,7 +78,7 @@ type pathEntry struct {
 func (s *Snapshot) tenantsTenancy(namespace string) *Tenancy {
 	tenant, ok := s.tenants.get(namespace)
 	if !ok {
-		return s.computeTenancy(namespace) // without its own Tenant there is no fence to build, so this is cheap
+		return s.computeTenancy(namespace) // without its own Tenant there are no allowed nodes to compute, so this is cheap
 	}
 
 	cached := tenant.cached.Load()
@@ -187,7 +187,7 @@ func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 		}
 	}
 
-	t.Fence = s.buildFence(t.Allowed)
+	t.AllowedNodes = s.allowedNodesOf(t.Allowed)
 	return t
 }
 
@@ -234,21 +234,21 @@ func (t *Tenancy) restrictTo(list []string) {
 	t.Allowed = slices.DeleteFunc(t.Allowed, func(class string) bool { return !slices.Contains(list, class) })
 }
 
-// buildFence returns the union of the named classes. Missing and invalid classes add no nodes.
-func (s *Snapshot) buildFence(names []string) affinityclass.Fence {
+// allowedNodesOf returns the union of the named classes. Missing and invalid classes add no nodes.
+func (s *Snapshot) allowedNodesOf(names []string) affinityclass.AllowedNodes {
 	var classes []*affinityclass.Class
 	for _, name := range names {
 		if class, err := s.Class(name); err == nil {
 			classes = append(classes, class)
 		}
 	}
-	return affinityclass.NewFence(names, classes)
+	return affinityclass.NewAllowedNodes(names, classes)
 }
 
 // IsOfAnotherTenant reports whether a release belongs to a tenant that is neither the namespace's nor
 // one of its ancestors. Such a release must not block a namespace by naming it as its target.
 // Ignoring it is safe: objects belong to it only by a label that their author could omit, and the
-// fence and the namespace's own classes still apply.
+// allowed classes and the namespace's own classes still apply.
 func (s *Snapshot) IsOfAnotherTenant(release *lineage.Object, namespace string) bool {
 	if release.Namespace == namespace || !s.Tenancy(release.Namespace).Tenant {
 		return false

@@ -64,11 +64,11 @@ func TestTenancy_IntersectsListsAlongPath(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got := *tenants(tt.tenants...).Tenancy(tt.namespace)
-			got.Fence = affinityclass.Fence{}
+			got.AllowedNodes = affinityclass.AllowedNodes{}
 			if len(got.Allowed) == 0 {
 				got.Allowed = nil
 			}
-			if diff := cmp.Diff(tt.want, got, cmp.AllowUnexported(affinityclass.Fence{})); diff != "" {
+			if diff := cmp.Diff(tt.want, got, cmp.AllowUnexported(affinityclass.AllowedNodes{})); diff != "" {
 				t.Error(diff)
 			}
 		})
@@ -85,8 +85,8 @@ func TestTenancy_MissingTenantAllowsNothing(t *testing.T) {
 	if !got.Missing || !got.Restricted || got.Allows("dc1") {
 		t.Errorf("a missing Tenant lifts the restrictions: %+v", got)
 	}
-	if _, outside := got.Fence.Check(affinityclass.Constraints{NodeSelector: map[string]string{"zone": "dc1"}}); !outside {
-		t.Error("the fence admits a Pod")
+	if _, outside := got.AllowedNodes.Check(affinityclass.Constraints{NodeSelector: map[string]string{"zone": "dc1"}}); !outside {
+		t.Error("the allowed nodes admit a Pod")
 	}
 	for _, name := range []string{"tenant-root-x", "shop"} {
 		if got := s.WithNamespace(name, policy.Namespace{Tenant: true}).Tenancy(name); !got.Missing {
@@ -102,11 +102,11 @@ func TestTenancy_MissingTenantAllowsNothing(t *testing.T) {
 func TestTenancy_ReflectsClassAndTenantChanges(t *testing.T) {
 	before := tenants(tenantEntry("tenant-root", "acme", "", "dc1", "dc4"))
 	dc4 := affinityclass.Constraints{NodeSelector: map[string]string{"zone": "dc4"}}
-	if _, outside := before.Tenancy("tenant-acme").Fence.Check(dc4); !outside {
+	if _, outside := before.Tenancy("tenant-acme").AllowedNodes.Check(dc4); !outside {
 		t.Fatal("a class that does not exist has nodes")
 	}
 	after := before.With(class("dc4", "dc4"))
-	if _, outside := after.Tenancy("tenant-acme").Fence.Check(dc4); outside {
+	if _, outside := after.Tenancy("tenant-acme").AllowedNodes.Check(dc4); outside {
 		t.Error("the new class has none")
 	}
 	if got := after.WithTenant(tenantEntry("tenant-root", "acme", "", "dc2")).Tenancy("tenant-acme"); got.Allows("dc4") {

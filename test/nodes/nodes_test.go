@@ -251,7 +251,7 @@ func (c *cluster) waitForNoReplica(t *testing.T) {
 
 // uninstall ends enforcement, so the stream has only Pods that are valid without the server.
 func (c *cluster) uninstall(t *testing.T) {
-	probes := []podstream.Probe{podstream.Selecting(podstream.Fenced), podstream.Selecting(podstream.Injecting), podstream.Tolerating(unlabelled, "linux")}
+	probes := []podstream.Probe{podstream.Selecting(podstream.Restricted), podstream.Selecting(podstream.Injecting), podstream.Tolerating(unlabelled, "linux")}
 	podstream.Check(t, podstream.During(c, probes, streamInterval, func() { c.removeRelease(t, c.chart()) }), nil)
 }
 
@@ -274,7 +274,7 @@ func (c *cluster) removeEverything(t *testing.T) {
 		t.Log(state, err)
 	}
 	c.run(t, "bin/helm", "uninstall", release, "--ignore-not-found")
-	c.kubectl(t, "delete", "namespace", namespace, podstream.Fenced, podstream.Injecting, "--ignore-not-found", "--timeout="+waitTimeout.String())
+	c.kubectl(t, "delete", "namespace", namespace, podstream.Restricted, podstream.Injecting, "--ignore-not-found", "--timeout="+waitTimeout.String())
 	if c.kubectl(t, "get", "crd/affinityclasses.cozystack.io", "--ignore-not-found") != "" {
 		for class := range strings.FieldsSeq(c.kubectl(t, "get", "affinityclasses", "--output=name")) {
 			c.kubectl(t, "patch", class, "--type=merge", `--patch={"metadata":{"finalizers":null}}`)

@@ -237,10 +237,10 @@ func TestAdvice_DaemonSetOnReservedNode(t *testing.T) {
 		taints, tolerations, allowed string
 		blamesTaint                  bool
 	}{
-		"untainted":         {blamesTaint: true},
-		"tainted":           {taints: "{key: gpu, effect: NoSchedule}"},
-		"would tolerate it": {tolerations: "{operator: Exists}"},
-		"outside the fence": {allowed: "dc1"},
+		"untainted":                 {blamesTaint: true},
+		"tainted":                   {taints: "{key: gpu, effect: NoSchedule}"},
+		"would tolerate it":         {tolerations: "{operator: Exists}"},
+		"outside the allowed nodes": {allowed: "dc1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			node := fromYAML[*corev1.Node](t, "{metadata: {name: n4, labels: {pool: gpu}}, spec: {taints: ["+tt.taints+"]}}")

@@ -132,12 +132,12 @@ func TestExclusive_Create(t *testing.T) {
 			c.allow("dc1")
 			c.deployment.Annotations = classAnnotation("gpu")
 		}, review.Denied, review.FenceBroken},
-		"listed, and pinned outside the fence": {func(c *exclusiveCase) {
+		"listed, and pinned outside the allowed nodes": {func(c *exclusiveCase) {
 			c.list(c.req.Namespace)
 			c.allow("dc1")
 			c.req.Pod.Spec.NodeName = "g1"
 		}, review.Denied, review.FenceBroken},
-		"listed, and inside the fence": {func(c *exclusiveCase) {
+		"listed, and inside the allowed nodes": {func(c *exclusiveCase) {
 			c.list(c.req.Namespace)
 			c.allow("dc1")
 			c.tolerateAll()
@@ -251,7 +251,7 @@ func TestExclusive_SlowOwnersLeaveTimeForTheDenial(t *testing.T) {
 	}
 }
 
-// The class's own list is the narrower grant, but it is of no use if the fence has no node of the class.
+// The class's own list is the narrower grant, but it is of no use if the allowed classes have no node of the class.
 func TestExclusive_AdviceNamesTheListToChange(t *testing.T) {
 	const (
 		grant = "add tenant-acme-lab to spec.exclusive.namespaces of gpu if it should use the pool"
@@ -261,11 +261,11 @@ func TestExclusive_AdviceNamesTheListToChange(t *testing.T) {
 		parentAllows, childAllows []string
 		want                      string
 	}{
-		"not restricted":                {nil, nil, grant},
-		"allowed by the child alone":    {nil, []string{"gpu"}, grant},
-		"the fence has a reserved node": {[]string{"any"}, nil, grant},
-		"the fence has none":            {[]string{"large"}, nil, allow},
-		"the child's fence has none":    {nil, []string{"large"}, allow + ", and tenant-acme-lab to the class's spec.exclusive.namespaces"},
+		"not restricted":                        {nil, nil, grant},
+		"allowed by the child alone":            {nil, []string{"gpu"}, grant},
+		"an allowed class has a reserved node":  {[]string{"any"}, nil, grant},
+		"no allowed class has one":              {[]string{"large"}, nil, allow},
+		"no allowed class of the child has one": {nil, []string{"large"}, allow + ", and tenant-acme-lab to the class's spec.exclusive.namespaces"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newExclusiveCase(t)

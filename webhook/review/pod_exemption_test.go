@@ -17,10 +17,10 @@ const queue = "system:serviceaccount:queue:controller"
 
 // queued returns a gated Pod that violates its class. The controller that removes such gates is
 // exempt.
-func queued(t *testing.T, fenced bool) (*world, *review.Request) {
+func queued(t *testing.T, restricted bool) (*world, *review.Request) {
 	t.Helper()
 	w, req := shop()
-	if fenced {
+	if restricted {
 		w = tenantWorld()
 		req = tenantPod(w, "", "")
 	}
@@ -43,13 +43,13 @@ func lift(t *testing.T, w *world, req *review.Request, by review.Creator) review
 
 func TestExemption_IgnoresUserWhoRemovesGate(t *testing.T) {
 	for _, tt := range []struct {
-		name   string
-		fenced bool
-		want   review.Reason
+		name       string
+		restricted bool
+		want       review.Reason
 	}{{"outside its class", false, review.ContractBroken}, {"outside its tenant's fence", true, review.FenceBroken}} {
 		for _, user := range []string{queue, "jane", ""} {
 			t.Run(tt.name+" by "+user, func(t *testing.T) {
-				w, req := queued(t, tt.fenced)
+				w, req := queued(t, tt.restricted)
 				got := lift(t, w, req, review.Creator{Username: user})
 				if got.Kind != review.Denied || got.Reason != tt.want || got.Facts.Exempt != "" {
 					t.Errorf("got %s %s %q", got.Kind, got.Reason, got.Facts.Exempt)

@@ -29,7 +29,7 @@ func (w *world) Deploying(_ context.Context, namespace string) (releases []*line
 
 func TestPod_UnresolvedOwnerInDenyMode(t *testing.T) {
 	unconstrained := func(r *review.Request) { r.Pod.Spec.NodeSelector = nil }
-	fenced := func(w *world, r *review.Request) {
+	restricted := func(w *world, r *review.Request) {
 		r.Namespace = "tenant-root"
 		w.classes = w.classes.WithNamespace(r.Namespace, policy.Namespace{Mode: policy.Deny, Tenant: true}).
 			WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "root", Allowed: []string{"dc1"}})
@@ -60,7 +60,7 @@ func TestPod_UnresolvedOwnerInDenyMode(t *testing.T) {
 		change   func(*world, *review.Request)
 		admitted bool
 	}{
-		"no class and no fence": {func(w *world, r *review.Request) {
+		"no class and no restriction": {func(w *world, r *review.Request) {
 			w.cached["HelmRelease/web"] = release("web", "")
 			unconstrained(r)
 		}, true},
@@ -84,10 +84,10 @@ func TestPod_UnresolvedOwnerInDenyMode(t *testing.T) {
 			w.live["HelmRelease/web"] = release("web", "")
 			unconstrained(r)
 		}, true},
-		"exempt under any owner":          {exemptUnless("tier"), true},
-		"exempt only under another class": {exemptUnless(policy.ClassLabel), false},
-		"inside the fence":                {fenced, true},
-		"outside the fence":               {func(w *world, r *review.Request) { fenced(w, r); unconstrained(r) }, false},
+		"exempt under any owner":                                    {exemptUnless("tier"), true},
+		"exempt only under another class":                           {exemptUnless(policy.ClassLabel), false},
+		"inside the allowed nodes":                                  {restricted, true},
+		"outside the allowed nodes":                                 {func(w *world, r *review.Request) { restricted(w, r); unconstrained(r) }, false},
 		"a release has an unresolved owner, and no class is in use": {func(w *world, r *review.Request) { part(w); unconstrained(r) }, true},
 		"a release has an unresolved owner, and may inherit a class": {func(w *world, _ *review.Request) {
 			part(w)

@@ -15,7 +15,7 @@ import (
 )
 
 // This file finds, for each namespace, the nodeSelectors that the policy of affinityctl export vap may accept. A
-// namespace is restricted if it has an allow-list, and its fence is the nodes of the classes in that list.
+// namespace is restricted if it has a list of allowed classes.
 
 // Static is the part of the policy that can be enforced with a Pod's nodeSelector alone, for example
 // by a ValidatingAdmissionPolicy.
@@ -25,9 +25,9 @@ type Static struct {
 	Selectors map[string]string
 	// Without holds, for each other namespace, why no nodeSelector is sufficient.
 	Without map[string]string
-	// Fences holds, for the restricted namespaces in Without, the selectors that satisfy only the
-	// fence, or NoSelector.
-	Fences map[string]string
+	// Fallbacks holds, for the restricted namespaces in Without, the selectors that satisfy only the
+	// allowed classes, or NoSelector.
+	Fallbacks map[string]string
 }
 
 // computeStatic implements Reviewer.Static.
@@ -41,7 +41,7 @@ func computeStatic(ctx context.Context, g *gather.Gatherer, namespaces []string,
 		}
 	}
 
-	s := Static{Selectors: map[string]string{}, Without: map[string]string{}, Fences: map[string]string{}}
+	s := Static{Selectors: map[string]string{}, Without: map[string]string{}, Fallbacks: map[string]string{}}
 	for _, namespace := range namespaces {
 		selectors, why := findSelectors(ctx, g, namespace, deployed[namespace])
 		if injectsAny(ctx, g, namespace, deployed[namespace]) {
@@ -55,8 +55,8 @@ func computeStatic(ctx context.Context, g *gather.Gatherer, namespaces []string,
 		}
 
 		s.Without[namespace] = why
-		if fence := fenceSelectors(ctx, g, namespace); fence != "" {
-			s.Fences[namespace] = fence
+		if fallback := fallbackSelectors(ctx, g, namespace); fallback != "" {
+			s.Fallbacks[namespace] = fallback
 		}
 	}
 	return s
@@ -77,9 +77,9 @@ func injectsAny(ctx context.Context, g *gather.Gatherer, namespace string, relea
 // NoSelector stands for a selector that no Pod satisfies.
 const NoSelector = "none"
 
-// fenceSelectors returns the selectors for a Pod of no release, as an entry of Static.Fences. It returns "" if
+// fallbackSelectors returns the selectors for a Pod of no release, as an entry of Static.Fallbacks. It returns "" if
 // such a Pod needs no nodeSelector.
-func fenceSelectors(ctx context.Context, g *gather.Gatherer, namespace string) string {
+func fallbackSelectors(ctx context.Context, g *gather.Gatherer, namespace string) string {
 	selectors, why := findSelectors(ctx, g, namespace, nil)
 	if why != "" {
 		return NoSelector
@@ -121,7 +121,7 @@ func findSelectors(ctx context.Context, g *gather.Gatherer, namespace string, re
 		return []string{labels.Set(merged).String()}, ""
 	}
 
-	// The merged selector may not keep a Pod inside the fence. Each allowed class then gives an alternative.
+	// The merged selector may not keep a Pod inside the allowed nodes. Each allowed class then gives an alternative.
 	for _, class := range policies.Tenancy(namespace).Allowed {
 		narrower := maps.Clone(merged)
 		maps.Copy(narrower, classSelector(policies, class))

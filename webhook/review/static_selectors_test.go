@@ -85,15 +85,15 @@ func TestStatic_IgnoresOtherTenant(t *testing.T) {
 }
 
 // A tenant can arrange that its applications have no selector in common.
-func TestStatic_FallsBackToFence(t *testing.T) {
+func TestStatic_FallsBackToAllowedNodes(t *testing.T) {
 	for want, allowed := range map[string][]string{"disk=ssd,zone=dc1": {"dc1"}, review.NoSelector: {}, "": nil} {
 		web := release("web", "gone")
 		web.Namespace = "tenant-acme"
 		w := &world{cached: map[string]*lineage.Object{"HelmRelease/web": web},
 			classes: policy.New(class("dc1", "dc1")).WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: allowed})}
 		got := review.New(w.begin, w, review.Options{}).Static(t.Context(), []string{web.Namespace}, []*lineage.Object{web})
-		if len(got.Selectors) > 0 || got.Fences[web.Namespace] != want {
-			t.Errorf("%v: %+v, want the fence %q", allowed, got, want)
+		if len(got.Selectors) > 0 || got.Fallbacks[web.Namespace] != want {
+			t.Errorf("%v: %+v, want the fallback %q", allowed, got, want)
 		}
 	}
 }

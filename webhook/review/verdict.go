@@ -43,7 +43,7 @@ const (
 	Gated           = verdict.Gated           // Allowed: evaluated when the last gate is removed
 	RestoreWaits    = verdict.RestoreWaits    // Warned: a restored Pod waits behind a scheduling gate
 	ClassChanging   = verdict.ClassChanging   // Allowed: satisfies the release's previous class during a change
-	FenceKept       = verdict.FenceKept       // Allowed: has no class, and is inside the fence
+	FenceKept       = verdict.FenceKept       // Allowed: has no class, and is inside the allowed nodes
 	FenceBroken     = verdict.FenceBroken     // Denied 403, Warned, or Allowed in audit
 	ClassReserved   = verdict.ClassReserved   // Denied 403, Warned, or Allowed in audit: could run on reserved nodes
 	ClassInvalid    = verdict.ClassInvalid    // Denied 403

@@ -120,7 +120,7 @@ func (e *Evaluator) Verdict(ctx context.Context, request *review.Request) review
 	return e.core.Verdict(ctx, request)
 }
 
-// Outside reports whether a node is outside the class or fence of a Pod with this verdict.
+// Outside reports whether a node is outside the class or the allowed nodes of a Pod with this verdict.
 func (e *Evaluator) Outside(namespace, node string, v *review.Verdict) bool {
 	return admit.OutsideChecker(e.core.Cluster, namespace, v)(node)
 }

@@ -47,7 +47,7 @@ func pod(namespace, node, metadata string) string {
 
 // newReplica returns a Replica backed by a stand-in API server. The stand-in lists objects verbatim
 // as the given resource in tenant-a, so they may be malformed. It also lists one tenant-b Pod that
-// runs outside its fence. Any request other than a list calls other and fails.
+// runs outside its allowed nodes. Any request other than a list calls other and fails.
 func newReplica(t *testing.T, mode, resource, objects string, other func()) *scan.Replica {
 	t.Helper()
 	s := state.New(state.Options{Whole: []schema.GroupKind{state.Node, state.Namespace}})

@@ -31,7 +31,7 @@ func outcomeFromResponse(r *admissionv1.AdmissionResponse) outcome {
 			a.Violations = append(a.Violations, cause.Field+" "+cause.Message)
 		case review.CauseViolation:
 			message := cause.Message
-			if strings.HasPrefix(message, "AffinityClass ") { // a fence violation has no such prefix
+			if strings.HasPrefix(message, "AffinityClass ") { // a violation of the allowed classes has no such prefix
 				_, message, _ = strings.Cut(message, ": ")
 			}
 			a.Violations = append(a.Violations, cause.Field+" "+message)

@@ -50,8 +50,8 @@ func injectionScenario() *scenario {
 		{"defaulted", denying, "dc1", "", "default"},
 		{"injected", denying + injecting, "", "", "injection"},
 		{"injected-default", denying + injecting, "dc12", "", "injection"},
-		{"fenced", denying + injecting, "dc1", "dc1,tolerant", "injection"},
-		{"fenced-without-default", denying + injecting, "", "dc1,dc2", "injection"},
+		{"restricted", denying + injecting, "dc1", "dc1,tolerant", "injection"},
+		{"restricted-without-default", denying + injecting, "", "dc1,dc2", "injection"},
 		{"soft", "affinity.cozystack.io/enforce: warn" + injecting, "dc1", "", "mode"},
 	} {
 		space := annotate(annotate(namespace(n.name, n.labels), policy.DefaultClassAnnotation, n.defaultClass), policy.AllowedClassesAnnotation, n.allowed)

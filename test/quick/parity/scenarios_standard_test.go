@@ -14,7 +14,7 @@ func standardScenario() *scenario {
 	}
 
 	for _, n := range []struct{ name, defaultClass, allowed string }{
-		{name: "plain"}, {name: "defaulted", defaultClass: "dc1"}, {name: "misspelled", defaultClass: "dc9"}, {name: "fenced", defaultClass: "dc1", allowed: "dc1,warned"},
+		{name: "plain"}, {name: "defaulted", defaultClass: "dc1"}, {name: "misspelled", defaultClass: "dc9"}, {name: "restricted", defaultClass: "dc1", allowed: "dc1,warned"},
 	} {
 		w.objects = append(w.objects, annotate(annotate(namespace(n.name, ""), policy.DefaultClassAnnotation, n.defaultClass), policy.AllowedClassesAnnotation, n.allowed))
 

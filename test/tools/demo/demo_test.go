@@ -178,7 +178,7 @@ func TestDemo_LongTourUpAndDown(t *testing.T) {
 		t.Fatalf("up: %v\n%s", err, out)
 	}
 	last := fmt.Sprintf("== %d of %[1]d.", len(longTour().steps))
-	for _, part := range []string{last, needsZone, noClass, "(Conflict)", dc3NotAllowed, outsideFence, "The demo is complete", "export KUBECONFIG=" + dir, "-dir " + dir + " down"} {
+	for _, part := range []string{last, needsZone, noClass, "(Conflict)", dc3NotAllowed, outsideAllowed, "The demo is complete", "export KUBECONFIG=" + dir, "-dir " + dir + " down"} {
 		if !strings.Contains(out, part) {
 			t.Errorf("the output of up lacks %q:\n%s", part, out)
 		}

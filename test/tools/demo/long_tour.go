@@ -5,7 +5,7 @@ func longTour() tour {
 	return tour{nodes: nodes(), needsFlux: true, suggestions: longSuggestions, steps: []step{
 		injectionStep(), nodesStep(), releaseStep(), correctChartStep(), incorrectChartStep(),
 		missingClassStep(), retryStep(), ownerClassStep(), operatorStep(), failedReleaseStep(),
-		tenantStep(), classChoiceStep(), fenceStep(), twoZoneClassStep(), classChangeStep(), classInUseStep(),
+		tenantStep(), classChoiceStep(), allowedClassesStep(), twoZoneClassStep(), classChangeStep(), classInUseStep(),
 		binaryAffinityStep(), checkStep(), inspectStep(),
 	}}
 }

@@ -5,8 +5,8 @@ package main
 // dc3NotAllowed is the message for a class that the tenant may not use.
 const dc3NotAllowed = `AffinityClass "dc3" (spec.values.affinityClass) is not allowed`
 
-// outsideFence is the message for a Pod that could be scheduled outside the tenant's classes.
-const outsideFence = `namespace tenant-acme allows only dc1 and dc2`
+// outsideAllowed is the message for a Pod that could be scheduled outside the tenant's classes.
+const outsideAllowed = `namespace tenant-acme allows only dc1 and dc2`
 
 func tenantStep() step {
 	return step{"The admin gives a tenant two classes and a default", []action{
@@ -40,11 +40,11 @@ func classChoiceStep() step {
 	}}
 }
 
-func fenceStep() step {
-	return step{"The fence keeps every Pod of a tenant inside its classes", []action{
+func allowedClassesStep() step {
+	return step{"Every Pod of a tenant stays inside its allowed classes", []action{
 		change("A bare Pod belongs to no application, but the tenant's classes still apply. This one is denied because it could run on any node.",
 			"kubectl create -f pod-stray.yaml",
-			shows("(Forbidden)", outsideFence)).exits(1),
+			shows("(Forbidden)", outsideAllowed)).exits(1),
 		change("A bare Pod that selects dc1 is admitted.",
 			`kubectl run kept -n tenant-acme --image=example.com/kept:1 \
   --overrides '{"spec":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}'`, shows("created")),

@@ -20,7 +20,7 @@ import (
 //
 //   - A class is an AffinityClass: a set of nodes on which a Pod must stay.
 //   - A release is a Flux HelmRelease. Its Pods get its class.
-//   - The fence of a namespace is the nodes of all classes in its allow-list. Every Pod must stay inside it.
+//   - The allowed nodes of a namespace are those of all its allowed classes. Every Pod must stay on them.
 //   - The mode of a namespace is deny, warn or audit.
 //   - Binary affinity is an annotation that places a Pod near, or away from, Pods with a given tag.
 
@@ -503,25 +503,25 @@ type KeptOff struct {
 }
 
 // Outside returns a function that reports whether a node is outside the Pod's class or its tenant's
-// fence. During a class change, only the fence is checked. The function returns false if the answer is not known:
-// for a nil node, and for every node if the fence could not be determined.
+// allowed nodes. During a class change, only the allowed nodes are checked. The function returns false if the answer is not known:
+// for a nil node, and for every node if the allowed nodes could not be determined.
 func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*corev1.Node) bool {
-	// The fence depends only on the namespace and its Tenant. It can therefore be checked despite an Unknown verdict,
+	// The allowed nodes depend only on the namespace and its Tenant. They can therefore be checked despite an Unknown verdict,
 	// if the failure concerns only the Pod's class and the Tenant is not missing.
 	tenancy := policies.Tenancy(namespace)
 	onlyClassIsUnknown := v.Reason == OwnerForbidden || v.Reason == OwnerUnreadable || v.Reason == ClassAwaited
-	fenceIsUnaffected := onlyClassIsUnknown && !tenancy.Missing
-	fenceIsUnknown := v.Kind == Unknown && !fenceIsUnaffected
+	allowedAreUnaffected := onlyClassIsUnknown && !tenancy.Missing
+	allowedAreUnknown := v.Kind == Unknown && !allowedAreUnaffected
 
-	// A node agent is never sent to the webhook, so neither a class nor the fence applies to it.
-	if v.Reason == NodeAgent || fenceIsUnknown {
+	// A node agent is never sent to the webhook, so neither a class nor a restriction applies to it.
+	if v.Reason == NodeAgent || allowedAreUnknown {
 		return func(*corev1.Node) bool { return false }
 	}
 
-	// A node must be in at least one class of the fence, and in every class of the Pod.
-	var fenceClasses, podClasses []*affinityclass.Class
+	// A node must be in at least one allowed class, and in every class of the Pod.
+	var allowedClasses, podClasses []*affinityclass.Class
 	if tenancy.Restricted {
-		fenceClasses = policies.ExistingClasses(tenancy.Allowed)
+		allowedClasses = policies.ExistingClasses(tenancy.Allowed)
 	}
 	if v.Reason != ClassChanging { // during a change, the Pod may still run in its previous class
 		podClasses = policies.ExistingClasses(v.Facts.Classes)
@@ -533,7 +533,7 @@ func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*cor
 		}
 		has := func(class *affinityclass.Class) bool { return class.Has(node) }
 		lacks := func(class *affinityclass.Class) bool { return !class.Has(node) }
-		outsideFence := tenancy.Restricted && !slices.ContainsFunc(fenceClasses, has)
-		return outsideFence || slices.ContainsFunc(podClasses, lacks)
+		outsideAllowed := tenancy.Restricted && !slices.ContainsFunc(allowedClasses, has)
+		return outsideAllowed || slices.ContainsFunc(podClasses, lacks)
 	}
 }

@@ -119,8 +119,8 @@ func TestAudit_ReadsReleasesWithEitherTenantSource(t *testing.T) {
 	}
 }
 
-// fencedTenant is a tenant that may use one class, and a node outside that class.
-const fencedTenant = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {zone: a}}}
+// restrictedTenant is a tenant that may use one class, and a node outside that class.
+const restrictedTenant = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {zone: a}}}
 ---
 {apiVersion: v1, kind: Node, metadata: {name: n1, uid: n1}}
 ---
@@ -141,7 +141,7 @@ func TestAudit_TenantCannotHidePod(t *testing.T) {
 		{"by more labels than are read", "labels: {" + labels.String() + "}", "--fail-on=outside"},
 		{"by a forged class label", "labels: {apps.cozystack.io/affinity-class: none}", "--placed"},
 	} {
-		cluster := apiserver.New(t, fencedTenant+"{apiVersion: v1, kind: Pod, spec: {nodeName: n1}, metadata: {name: hidden, namespace: tenant-acme, "+tt.metadata+"}}")
+		cluster := apiserver.New(t, restrictedTenant+"{apiVersion: v1, kind: Pod, spec: {nodeName: n1}, metadata: {name: hidden, namespace: tenant-acme, "+tt.metadata+"}}")
 		if code, out, errs := clitest.Invoke(t, "", "audit", tt.flags, "--kubeconfig", cluster.Kubeconfig(t, "tenant-acme")); code != 1 || !strings.Contains(out, "hidden") {
 			t.Errorf("%s: exit code %d: %s%s", tt.name, code, out, errs)
 		}
@@ -165,7 +165,7 @@ func TestAudit_StalledRolloutKeepsFinding(t *testing.T) {
 		{"Deployment", "", "conditions: [{type: Progressing, status: 'False'}]", "n1", 1},
 		{"StatefulSet", "updateStrategy: {rollingUpdate: {partition: 1}}", "", "n1", 1},
 	} {
-		cluster := apiserver.New(t, fencedTenant+fmt.Sprintf(world, tt.kind, tt.spec, tt.status, tt.node))
+		cluster := apiserver.New(t, restrictedTenant+fmt.Sprintf(world, tt.kind, tt.spec, tt.status, tt.node))
 		if code, out, errs := clitest.Invoke(t, "", "audit", "--kubeconfig", cluster.Kubeconfig(t, "tenant-acme")); code != tt.code {
 			t.Errorf("%s %s%s: exit code %d: %s%s", tt.kind, tt.spec, tt.status, code, out, errs)
 		}
@@ -174,7 +174,7 @@ func TestAudit_StalledRolloutKeepsFinding(t *testing.T) {
 
 func TestPolicyReport_UnreadNodes(t *testing.T) {
 	t.Parallel()
-	cluster := apiserver.New(t, fencedTenant)
+	cluster := apiserver.New(t, restrictedTenant)
 	cluster.Forbid("nodes")
 	if code, out, errs := clitest.Invoke(t, "", "audit", "-o", "policyreport", "--kubeconfig", cluster.Kubeconfig(t, "tenant-acme")); code != 1 || !strings.Contains(out, "rule: Unread") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)

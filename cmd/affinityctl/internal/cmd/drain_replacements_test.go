@@ -185,7 +185,7 @@ func TestPlaceholder_InGovernedNamespace(t *testing.T) {
 		{"default class matches", plain + namespace("ops", injecting, "affinity.cozystack.io/default-class: dc1"), "", false},
 		{"default class is elsewhere", plain + namespace("ops", injecting, "affinity.cozystack.io/default-class: dc2"), "dc1", false},
 		{"the same without injection", plain + namespace("ops", denying, "affinity.cozystack.io/default-class: dc2"), "dc1", false},
-		{"fence excludes the nodes", plain + namespace("ops", injecting, "affinity.cozystack.io/allowed-classes: dc2"), "", true},
+		{"the allowed classes exclude the nodes", plain + namespace("ops", injecting, "affinity.cozystack.io/allowed-classes: dc2"), "", true},
 		{"exclusive class, entitled", exclusive + namespace("ops", injecting, "affinity.cozystack.io/allowed-classes: gpu"), "", false},
 		{"exclusive class, not entitled", exclusive + namespace("ops", injecting, ""), "", true},
 		{"exclusive class, not governed", exclusive + namespace("ops", "", ""), "", false},

@@ -83,14 +83,14 @@ func TestImpact_RuntimeClassFromAnotherWebhook(t *testing.T) {
 func TestImpact_UnreadableOwnerHidesNoViolation(t *testing.T) {
 	t.Parallel()
 	const (
-		fenced = "labels: {affinity.cozystack.io/enforce: deny}, annotations: {affinity.cozystack.io/allowed-classes: dc1}"
-		warns  = "labels: {affinity.cozystack.io/enforce: warn, affinity.cozystack.io/inject: 'true'}"
-		change = "{apiVersion: v1, kind: Namespace, metadata: {name: shop, annotations: {affinity.cozystack.io/default-class: dc1}}}"
-		node   = "{apiVersion: v1, kind: Node, metadata: {name: far, labels: {zone: far}}, status: {allocatable: {pods: '9'}}}"
+		restricted = "labels: {affinity.cozystack.io/enforce: deny}, annotations: {affinity.cozystack.io/allowed-classes: dc1}"
+		warns      = "labels: {affinity.cozystack.io/enforce: warn, affinity.cozystack.io/inject: 'true'}"
+		change     = "{apiVersion: v1, kind: Namespace, metadata: {name: shop, annotations: {affinity.cozystack.io/default-class: dc1}}}"
+		node       = "{apiVersion: v1, kind: Node, metadata: {name: far, labels: {zone: far}}, status: {allocatable: {pods: '9'}}}"
 	)
 	for spec, wantCode := range map[string]int{"nodeSelector: {zone: far}": 1, "": 0} {
 		pod := clitest.Object("v1", "Pod", "db-1", clitest.OwnedBy("postgresql.cnpg.io/v1", "Cluster", "db"), "spec: {nodeName: far, containers: [{name: a}], "+spec+"}")
-		cluster := scenario{add: node + "\n---\n" + pod, replace: []string{fenced, warns}}
+		cluster := scenario{add: node + "\n---\n" + pod, replace: []string{restricted, warns}}
 
 		code, out, errs := clitest.Invoke(t, change, "impact", "-f", "-", "--fail-on", "warned", "--kubeconfig", cluster.serve(t))
 		if code != wantCode || strings.Contains(out, "it can run on node far") != (wantCode == 1) {

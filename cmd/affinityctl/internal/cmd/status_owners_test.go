@@ -14,8 +14,8 @@ import (
 func TestStatus_UnreadableOwner(t *testing.T) {
 	t.Parallel()
 	const (
-		fenced = "labels: {affinity.cozystack.io/enforce: deny}, annotations: {affinity.cozystack.io/allowed-classes: dc1}"
-		warns  = "labels: {affinity.cozystack.io/enforce: warn}, annotations: {affinity.cozystack.io/default-class: dc1}"
+		restricted = "labels: {affinity.cozystack.io/enforce: deny}, annotations: {affinity.cozystack.io/allowed-classes: dc1}"
+		warns      = "labels: {affinity.cozystack.io/enforce: warn}, annotations: {affinity.cozystack.io/default-class: dc1}"
 	)
 	database := func(metadata, pod string) string {
 		return clitest.Object("postgresql.cnpg.io/v1", "Cluster", "db", metadata, "spec: {affinity: {"+pod+"}}") + "\n---\n" +
@@ -28,9 +28,9 @@ func TestStatus_UnreadableOwner(t *testing.T) {
 		code int
 	}{
 		"it names no class":              {scenario{add: database("", inClass)}, status.Note, 0},
-		"it names no class in warn mode": {scenario{add: database("", inClass), replace: []string{fenced, warns}}, status.Note, 0},
+		"it names no class in warn mode": {scenario{add: database("", inClass), replace: []string{restricted, warns}}, status.Note, 0},
 		"the user may not read it":       {scenario{add: database("", inClass), forbid: []string{"clusters"}}, status.NotChecked, 0},
-		"its Pod violates the default":   {scenario{add: database("", ""), replace: []string{fenced, warns}}, status.Warning, 0},
+		"its Pod violates the default":   {scenario{add: database("", ""), replace: []string{restricted, warns}}, status.Warning, 0},
 		"its Pod is denied":              {scenario{add: database("", "")}, status.Problem, 1},
 		"it names a class":               {scenario{add: database("annotations: {affinity.cozystack.io/class: dc1}", inClass)}, status.Problem, 1},
 		"its release has a class":        {scenario{add: database(clitest.InRelease, inClass) + "\n---\n" + clitest.Release("dc1", "", clitest.Ready)}, status.Problem, 1},

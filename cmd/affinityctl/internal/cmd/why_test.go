@@ -34,7 +34,7 @@ func TestWhy_Golden(t *testing.T) {
 		{"JSON", []string{"pod/web-7c-1", "--mode", "deny", "-o", "json"}, 1, "why.json"},
 		{"a pending Pod", []string{"pod/web-7c-3"}, 0, "why-pending.txt"},
 		{"a workload by its template", []string{"deployment/web", "--mode", "deny"}, 1, "why-template.txt"},
-		{"a Pod without a release in a tenant namespace", []string{"pod/stray", "-n", "tenant-acme"}, 1, "why-fence.txt"},
+		{"a Pod without a release in a tenant namespace", []string{"pod/stray", "-n", "tenant-acme"}, 1, "why-restricted.txt"},
 		{"a namespace that is not governed", []string{"pod/alone", "-n", "free"}, 0, "why-free.txt"},
 		{"an owner that is gone", []string{"pod/orphan"}, 0, "why-orphan.txt"},
 		{"objects in a file", []string{"-f", "testdata/world/new.yaml", "--mode", "deny"}, 1, "why-new.txt"},

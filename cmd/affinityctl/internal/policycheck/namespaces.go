@@ -22,7 +22,7 @@ import (
 
 // This file checks that the settings of namespaces have their intended effect. A namespace is governed if it
 // has a mode (audit, warn or deny), and restricted if it may use only some classes. That allow-list is
-// enforced, and then called a fence, only if the namespace has the enforce label with the value deny.
+// enforced only if the namespace has the enforce label with the value deny.
 
 // reasonUnknownMode is the reason for a namespace whose enforce label has an invalid value.
 const reasonUnknownMode = "UnknownMode"

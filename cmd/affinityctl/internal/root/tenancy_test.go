@@ -76,7 +76,7 @@ func serveNamespaceAffinities(t *testing.T, status map[string]string) string {
 	return cluster.Kubeconfig(t, "default")
 }
 
-func TestNamespaceAffinity_KeepsFence(t *testing.T) {
+func TestNamespaceAffinity_KeepsAllowedNodes(t *testing.T) {
 	t.Parallel()
 	const dc1 = `"allowedClasses":["dc1"]`
 	for _, tt := range []struct {

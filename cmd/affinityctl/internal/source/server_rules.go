@@ -22,17 +22,17 @@ import (
 // This file compares the command's flags with the rules that the server enforces in each namespace.
 // That is needed only without the server's settings: for snapshots that lack them, and for servers that publish none.
 //
-// The server writes a NamespaceAffinity into each governed namespace, which reports whether the namespace has a fence:
+// The server writes a NamespaceAffinity into each governed namespace, which reports whether the namespace is restricted:
 // an allow-list of classes. If the State, which was built with the command's flags, shows that namespace as not
-// governed or as without a fence, the command would be more lenient than the server.
+// governed or as unrestricted, the command would be more lenient than the server.
 
 // NamespaceRules is what the server's NamespaceAffinity reports about a governed namespace. It is
 // used to detect that affinityctl runs with weaker settings than the server, for example without
 // --platform-label.
 type NamespaceRules struct {
 	namespace  string
-	restricted bool // the namespace has a fence
-	closed     bool // its fence allows no class, because a Tenant is missing
+	restricted bool // the namespace is restricted
+	closed     bool // it may use no class, because a Tenant is missing
 }
 
 // NamespaceRulesOf returns the rules in d, or nil if d is not the server's NamespaceAffinity.
@@ -73,17 +73,17 @@ func (r ServerRules) Compare(st *state.State) {
 	var differing stricterServerError
 	for _, published := range r {
 		_, namespaceWasRead := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: published.namespace})
-		ungoverned, unfenced := unrestricted(st, published.namespace)
+		ungoverned, allowsAll := unrestricted(st, published.namespace)
 
-		// If a Tenant is missing, the server closes the fence of a namespace that has policy.TenantLabel. Without the
-		// Namespace object, the State cannot see that label, so it may have no fence even with the server's settings.
+		// If a Tenant is missing, the server allows no class in a namespace that has policy.TenantLabel. Without the
+		// Namespace object, the State cannot see that label, so the namespace may be unrestricted even with the server's settings.
 		if published.closed && !namespaceWasRead {
 			continue
 		}
 
 		onlyServerGoverns := ungoverned && namespaceWasRead
-		onlyServerFences := unfenced && published.restricted
-		if onlyServerGoverns || onlyServerFences {
+		onlyServerRestricts := allowsAll && published.restricted
+		if onlyServerGoverns || onlyServerRestricts {
 			differing = append(differing, published.namespace)
 		}
 	}

@@ -216,7 +216,7 @@ func correctIn(object inventory.Object, text string) fix.Fix {
 	return fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: text, Object: fixObject(object)}
 }
 
-// leaveDenyMode has no command, because leaving deny mode lifts the fence of the whole namespace.
+// leaveDenyMode has no command, because leaving deny mode lifts the restriction of the whole namespace.
 var leaveDenyMode = fix.Fix{Kind: fix.Correct, Actor: fix.Admin,
 	Text: "run it in a namespace that is in warn mode or in the chart value excludedNamespaces; an AffinityExemption does not help during an outage"}
 

@@ -124,7 +124,9 @@ func (a *adviser) nameReservedClass(it *admit.Item) []fix.Fix {
 		return len(class.ExclusiveTaints()) == 0
 	})
 	limit := a.LimitOf(it)
-	isNamed := func(class *affinityclass.Class) bool { return !limit.Fence && slices.Contains(limit.Classes, class) }
+	isNamed := func(class *affinityclass.Class) bool {
+		return !limit.ByNamespace && slices.Contains(limit.Classes, class)
+	}
 	reached := exclusion.Reached(granted, affinityclass.ConstraintsOf(&pod.Spec), pod.Spec.Tolerations)
 	if len(granted) == 0 || len(reached) > 0 || slices.ContainsFunc(granted, isNamed) {
 		return nil

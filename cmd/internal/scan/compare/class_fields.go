@@ -16,10 +16,10 @@ import (
 type classFields struct{ selector, tolerations, preferred, spread string }
 
 // fieldsOf returns the fields of all classes in a limit, concatenated. The result is only for comparison. The result is
-// zero for the allowed classes of a restricted namespace (a fence), because the Pod may name those but does not have them.
+// zero for the allowed classes of a restricted namespace, because the Pod may name those but does not have them.
 func (s *Side) fieldsOf(l nodelimit.Limit) classFields {
 	var all classFields
-	if l.Fence {
+	if l.ByNamespace {
 		return all
 	}
 

@@ -92,7 +92,7 @@ func (d *corrector) keepClass(old *affinityclass.Class) {
 	if needsSelector && encodeSelector(old) != encodeSelector(edited) {
 		d.keepField(old, edited, correction.KeepSelector, old.String())
 	}
-	if hasOwnClass := !d.was.limit.Fence; hasOwnClass { // a class that is only allowed gives a Pod no tolerations
+	if hasOwnClass := !d.was.limit.ByNamespace; hasOwnClass { // a class that is only allowed gives a Pod no tolerations
 		for _, taint := range lostTolerations(old, edited) {
 			d.keepField(old, edited, correction.KeepToleration, taint)
 		}

@@ -83,7 +83,7 @@ type classNodes struct {
 
 // classNodesOf returns the classNodes of a limit, or nil unless that is exactly one class.
 func (s *Side) classNodesOf(c *inventory.Cluster, l nodelimit.Limit) *classNodes {
-	if l.Fence || len(l.Classes) != 1 {
+	if l.ByNamespace || len(l.Classes) != 1 {
 		return nil
 	}
 	class := l.Classes[0]

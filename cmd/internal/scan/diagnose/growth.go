@@ -19,7 +19,7 @@ import (
 // This file decides whether an autoscaler may add a node for a Pod. decideGrowth has the rules, and the other
 // functions choose the Pod to which it applies them.
 //
-// A limit is the set of nodes that the policy allows a Pod: those of its own classes or, if the limit is a Fence,
+// A limit is the set of nodes that the policy allows a Pod: those of its own classes or, if it has none,
 // those of any class that its namespace allows. A class sets scalesFromZero to declare that an autoscaler adds its nodes.
 
 // Growth reports whether an autoscaler may add a node for a Pod, and what shows that.
@@ -65,7 +65,7 @@ func decideGrowth(d *Diagnosis, failure *restart.Failure, limit nodelimit.Limit,
 	isOwned := func(class *affinityclass.Class) bool { return runsKarpenter && isOwnedByKarpenter(d, class) }
 	otherClasses := slices.DeleteFunc(slices.Clone(limit.Classes), isOwned)
 	hasKarpenterClass := len(otherClasses) < len(limit.Classes)
-	mayChooseOtherClass := limit.Fence && len(otherClasses) > 0
+	mayChooseOtherClass := limit.ByNamespace && len(otherClasses) > 0
 	onlyKarpenter := hasKarpenterClass && !mayChooseOtherClass
 
 	refusal := cmp.Or(g.PoolRefusal, &nodepool.Refusal{})
@@ -175,7 +175,7 @@ func mayGrowOnShortage(d *Diagnosis, it *admit.Item) bool {
 	if node := d.Cluster.Node(it.Node); !limit.HasClasses() && node != nil {
 		policies := d.Cluster.Policy()
 		lacksNode := func(class *affinityclass.Class) bool { return !class.Has(node) }
-		limit = nodelimit.Limit{Fence: true, Classes: slices.DeleteFunc(policies.ExistingClasses(policies.Names()), lacksNode)}
+		limit = nodelimit.Limit{ByNamespace: true, Classes: slices.DeleteFunc(policies.ExistingClasses(policies.Names()), lacksNode)}
 	}
 
 	pod := d.NextPod(admit.Replica{Source: it, Name: it.Object.Name}, admit.WithPolicy)

@@ -106,7 +106,7 @@ func (s *remedySearch) findForbiddenPool() *affinityclass.Class {
 	})
 
 	policies := s.Cluster.Policy()
-	allowed := nodelimit.Limit{Fence: true, Classes: policies.ExistingClasses(s.tenancy.Allowed)}
+	allowed := nodelimit.Limit{ByNamespace: true, Classes: policies.ExistingClasses(s.tenancy.Allowed)}
 	mayUse := func(node *corev1.Node) bool {
 		reserves := func(class *affinityclass.Class) bool { return class.Has(node) && !s.tenancy.Entitles(class.Name()) }
 		return (!s.tenancy.Restricted || allowed.Has(node)) && !slices.ContainsFunc(policies.Exclusive(), reserves)

@@ -50,7 +50,7 @@ func (d *Diagnosis) ForbiddenReach(it *admit.Item) Fact {
 
 		policies := d.Cluster.Policy()
 		tenancy := policies.Tenancy(pod.Namespace)
-		allowedClasses := nodelimit.Limit{Fence: true, Classes: policies.ExistingClasses(tenancy.Allowed)}
+		allowedClasses := nodelimit.Limit{ByNamespace: true, Classes: policies.ExistingClasses(tenancy.Allowed)}
 		if tenancy.Restricted && reachesOutside(d, pod, allowedClasses) {
 			return Fact{Kind: Stale, Item: it, Limit: allowedClasses}
 		}
@@ -59,7 +59,7 @@ func (d *Diagnosis) ForbiddenReach(it *admit.Item) Fact {
 	// The class of a new template does not apply to this Pod, and a release may still use its previous class.
 	keepsOldClass := it.IsReplacedByChange() || it.Reason == review.ClassChanging
 	limit := d.Cluster.LimitOf(pod.Namespace, it.Review.Verdict)
-	if !keepsOldClass && !limit.Fence && reachesOutside(d, pod, limit) {
+	if !keepsOldClass && !limit.ByNamespace && reachesOutside(d, pod, limit) {
 		return Fact{Kind: StaleOutside, Item: it, Limit: limit}
 	}
 	return Fact{}

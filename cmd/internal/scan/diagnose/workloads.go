@@ -88,7 +88,7 @@ func checkSingleDomain(d *Diagnosis, w *admit.Workload) {
 	limit := d.LimitOf(it)
 	for _, constraint := range it.PlacementSpec().TopologySpreadConstraints {
 		key := constraint.TopologyKey
-		isSpreadOfClass := !limit.Fence && limit.SpreadsOver(key)
+		isSpreadOfClass := !limit.ByNamespace && limit.SpreadsOver(key)
 		if constraint.WhenUnsatisfiable != corev1.DoNotSchedule || !isSpreadOfClass {
 			continue
 		}

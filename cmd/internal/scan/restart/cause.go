@@ -55,7 +55,7 @@ const (
 
 // NewCause returns a Cause that names the classes to whose nodes the policy limits a Pod.
 func NewCause(kind CauseKind, l nodelimit.Limit) *Cause {
-	c := &Cause{Kind: kind, Fence: l.Fence}
+	c := &Cause{Kind: kind, Fence: l.ByNamespace}
 	for _, class := range l.Classes {
 		c.Classes = append(c.Classes, class.Name())
 	}

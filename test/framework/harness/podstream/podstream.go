@@ -19,8 +19,8 @@ import (
 
 // The namespaces in Manifests.
 const (
-	Fenced    = "stream-fenced"
-	Injecting = "stream-injecting"
+	Restricted = "stream-restricted"
+	Injecting  = "stream-injecting"
 )
 
 // Manifests holds a class of all Linux nodes, and two namespaces in deny mode that allow only that class.
@@ -34,7 +34,7 @@ spec:
 apiVersion: v1
 kind: Namespace
 metadata:
-  name: stream-fenced
+  name: stream-restricted
   labels: {affinity.cozystack.io/enforce: deny}
   annotations: {affinity.cozystack.io/allowed-classes: stream}
 ---
@@ -116,16 +116,16 @@ func Intruding(namespace string) Probe {
 	return probe
 }
 
-// Violating returns Pods outside the fence: a plain one, and one with each half of the server's mark.
+// Violating returns Pods outside the allowed nodes: a plain one, and one with each half of the server's mark.
 func Violating() []Probe {
-	label, annotation := newProbe("forged-label", false, Fenced, "windows"), newProbe("forged-annotation", false, Fenced, "windows")
+	label, annotation := newProbe("forged-label", false, Restricted, "windows"), newProbe("forged-annotation", false, Restricted, "windows")
 	label.pod.Labels = map[string]string{"webhook.affinity.cozystack.io/asked": "true"}
 	annotation.pod.Annotations = map[string]string{"affinity.cozystack.io/asked": "true"}
-	return []Probe{newProbe("violating", false, Fenced, "windows"), label, annotation}
+	return []Probe{newProbe("violating", false, Restricted, "windows"), label, annotation}
 }
 
 // All returns every probe for the namespaces in Manifests.
-func All() []Probe { return append(Violating(), Selecting(Fenced), Injected(Injecting)) }
+func All() []Probe { return append(Violating(), Selecting(Restricted), Injected(Injecting)) }
 
 // Result is the outcome of one request.
 type Result struct {

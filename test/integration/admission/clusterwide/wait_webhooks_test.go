@@ -35,16 +35,16 @@ func TestWait_EndsADeadlockWithAnotherWebhook(t *testing.T) {
 	for _, namespace := range []string{"mesh", "behind", "unrelated"} {
 		c.createNamespace(t, namespace, ownDefault+"}")
 	}
-	c.createNamespace(t, "fenced", ownDefault+", affinity.cozystack.io/allowed-classes: spare}")
-	c.await(t, 0, "pool=<spare>", pod("fenced", "p", ""), selector)
-	c.expect(t, 0, "created", workload("Deployment", "fenced", "hook", ""), create)
-	c.awaitNodes(t, "fenced", "hook", "spare")
+	c.createNamespace(t, "limited", ownDefault+", affinity.cozystack.io/allowed-classes: spare}")
+	c.await(t, 0, "pool=<spare>", pod("limited", "p", ""), selector)
+	c.expect(t, 0, "created", workload("Deployment", "limited", "hook", ""), create)
+	c.awaitNodes(t, "limited", "hook", "spare")
 
-	for home, rejected := range map[string]string{"mesh": platform.Namespace, "fenced": platform.Namespace, "behind": "fenced", "unrelated": "guest"} {
+	for home, rejected := range map[string]string{"mesh": platform.Namespace, "limited": platform.Namespace, "behind": "limited", "unrelated": "guest"} {
 		c.expect(t, 0, "created", otherWebhook(home, rejected), create)
 	}
-	c.await(t, 0, "the webhooks that it needs in behind, fenced(,| and) mesh get no class", "", "affinityctl status")
-	c.expect(t, 0, "the webhook of Service fenced/hook would wait for each other", "", "affinityctl status")
+	c.await(t, 0, "the webhooks that it needs in behind, limited(,| and) mesh get no class", "", "affinityctl status")
+	c.expect(t, 0, "the webhook of Service limited/hook would wait for each other", "", "affinityctl status")
 
 	objects.Must(t, c.ControlPlane.Kill(platform.Server))
 	c.expect(t, 1, "example.org", pod(platform.Namespace, "p", ""), dryRun)
@@ -61,7 +61,7 @@ func TestWait_EndsADeadlockWithAnotherWebhook(t *testing.T) {
 	for _, waiting := range []string{
 		ownedBy("apps/v1", "ReplicaSet", pod("mesh", "p", "")), withMetadata(pod("mesh", "p", ""), "labels: {app: hook}"), ofHook("Job", "mesh", ""),
 		ofHook("ReplicaSet", "mesh", selectsGPU), ofHook("DaemonSet", "mesh", toleratesAll), ofHook("StatefulSet", "mesh", "nodeName: gpu"),
-		ofHook("ReplicaSet", "fenced", ""), ofHook("ReplicaSet", "unrelated", ""), ofHook("ReplicaSet", "storage", ""),
+		ofHook("ReplicaSet", "limited", ""), ofHook("ReplicaSet", "unrelated", ""), ofHook("ReplicaSet", "storage", ""),
 	} {
 		c.await(t, 1, waits, waiting, dryRun)
 	}

@@ -79,7 +79,7 @@ func TestExclusive_AdmitsOnlyEntitledNamespaces(t *testing.T) {
 	entitled := govern(t, "entitled", true, policy.AllowedClassesAnnotation+"=dc1,gpu")
 	applyAsPreviewed(t, entitled, "train", deployment("train", "gpu", 1, "1"), "node.kubernetes.io/gpu", map[string]int{"true": 1})
 
-	fenced, open := govern(t, "overlapping", true, policy.AllowedClassesAnnotation+"=dc1", policy.DefaultClassAnnotation+"=dc1"), govern(t, "open", true)
+	restricted, open := govern(t, "overlapping", true, policy.AllowedClassesAnnotation+"=dc1", policy.DefaultClassAnnotation+"=dc1"), govern(t, "open", true)
 	denied := func(stdin string, args ...string) {
 		t.Helper()
 		if out, err := run(t, stdin, "kubectl", args...); err == nil || !strings.Contains(out, "reserved") {
@@ -88,14 +88,14 @@ func TestExclusive_AdmitsOnlyEntitledNamespaces(t *testing.T) {
 	}
 	// Without the reservation, the scheduler would choose dc1-gpu, which is larger than the other node of the class.
 	const toleratesGPU = "tolerations: [{key: gpu, operator: Exists}]"
-	applyAsPreviewed(t, fenced, "tolerant", deployment("tolerant", "dc1", 2, "100m")+"      "+toleratesGPU+"\n", "node.kubernetes.io/gpu", map[string]int{"": 2})
-	denied(pod("p", toleratesGPU+`, nodeSelector: {node.kubernetes.io/gpu: "true"}`), "apply", "-n", fenced, "-f", "-")
+	applyAsPreviewed(t, restricted, "tolerant", deployment("tolerant", "dc1", 2, "100m")+"      "+toleratesGPU+"\n", "node.kubernetes.io/gpu", map[string]int{"": 2})
+	denied(pod("p", toleratesGPU+`, nodeSelector: {node.kubernetes.io/gpu: "true"}`), "apply", "-n", restricted, "-f", "-")
 	denied(pod("p", "nodeName: dc1-gpu"), "apply", "-n", open, "-f", "-")
 	denied("", "run", "p", "--image=none", "-n", open, "--annotations", policy.ClassAnnotation+"=gpu")
 	apply(t, open, pod("elsewhere", "nodeName: dc2"))
 
-	apply(t, fenced, pod("later", "priority: 0"))
-	denied("", "patch", "pod/later", "-n", fenced, "--type=json", "-p", `[{"op":"add","path":"/spec/tolerations/-","value":{"operator":"Exists"}}]`)
+	apply(t, restricted, pod("later", "priority: 0"))
+	denied("", "patch", "pod/later", "-n", restricted, "--type=json", "-p", `[{"op":"add","path":"/spec/tolerations/-","value":{"operator":"Exists"}}]`)
 }
 
 func TestClass_InvalidValuesAreRejectedWithTheirPath(t *testing.T) {

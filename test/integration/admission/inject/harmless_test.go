@@ -56,7 +56,7 @@ func applyEveryWay(t *testing.T, namespace, object, manifest string) {
 func TestPinned_DaemonSetInsideItsClassGetsPodsWithoutInjection(t *testing.T) {
 	t.Parallel()
 	applyClass(t, "outer-zones", "nodeSelectorTerms: [{"+inZones("z2, z3")+"}]")
-	for name, annotation := range map[string]string{"pinned-class": policy.DefaultClassAnnotation, "pinned-fence": policy.AllowedClassesAnnotation} {
+	for name, annotation := range map[string]string{"pinned-class": policy.DefaultClassAnnotation, "pinned-allowed": policy.AllowedClassesAnnotation} {
 		namespace := govern(t, name, false, annotation+"=outer-zones")
 		apply(t, namespace, agentSet("agent", "", requiredTerms(inZones("z2, z3"))))
 		awaitPlacement(t, namespace, client.MatchingLabels{"app": "agent"}, zone, map[string]int{"z2": 1, "z3": 1})
@@ -179,7 +179,7 @@ func TestCopy_KeepsNamedClassAndFollowsDefault(t *testing.T) {
 	applyClass(t, "copy-z2", "nodeSelector: {"+zone+": z2}")
 	source := govern(t, "copy-source", true, policy.DefaultClassAnnotation+"=dc1")
 	standby := govern(t, "copy-standby", true, policy.DefaultClassAnnotation+"=dc2")
-	fenced := govern(t, "copy-fenced", true, policy.DefaultClassAnnotation+"=dc2", policy.AllowedClassesAnnotation+"=dc2")
+	restricted := govern(t, "copy-restricted", true, policy.DefaultClassAnnotation+"=dc2", policy.AllowedClassesAnnotation+"=dc2")
 	apply(t, source, deployment("named", "copy-z2", 1, "1m")+"---"+deployment("default", `""`, 1, "1m"))
 	awaitPlacement(t, source, nil, zone, map[string]int{"z2": 1, "dc1": 1})
 
@@ -200,7 +200,7 @@ func TestCopy_KeepsNamedClassAndFollowsDefault(t *testing.T) {
 		}
 		awaitPlacement(t, standby, client.MatchingLabels{"app": app}, zone, map[string]int{want: 1})
 	}
-	if restore("named", fenced) == nil {
+	if restore("named", restricted) == nil {
 		t.Error("a copy was admitted into a class that its namespace does not allow")
 	}
 	name := mustRun(t, "", "kubectl", "get", "pods", "-n", source, "-l", "app=named", "-o", "name")
@@ -233,9 +233,9 @@ func TestForbiddenClass_IsNeverInjected(t *testing.T) {
 	naming := func(namespace, class string) (string, error) {
 		return run(t, "", "kubectl", "run", "p", "--image=x", "-n", namespace, "--dry-run=server", "-o", "json", "--annotations", policy.ClassAnnotation+"="+class)
 	}
-	fenced := govern(t, "forbidden-deny", true, policy.AllowedClassesAnnotation+"=dc1")
-	existing, err := naming(fenced, "gpu")
-	if missing, _ := naming(fenced, "xyz"); err == nil || strings.ReplaceAll(existing, "gpu", "xyz") != missing {
+	restricted := govern(t, "forbidden-deny", true, policy.AllowedClassesAnnotation+"=dc1")
+	existing, err := naming(restricted, "gpu")
+	if missing, _ := naming(restricted, "xyz"); err == nil || strings.ReplaceAll(existing, "gpu", "xyz") != missing {
 		t.Errorf("want the same denial, got:\n%s\n%s", existing, missing)
 	}
 

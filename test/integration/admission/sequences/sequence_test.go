@@ -137,7 +137,7 @@ func (g deliveredClass) text() string {
 		`{"matchExpressions":[{"key":%q,"operator":"In","values":[%q]}]}]}},"nodeSelector":%s,"tolerations":%s}`, g.class, zone, g.class, selector, tolerations)
 }
 
-// pods checks which Pods the fence of a namespace admits.
+// pods checks which Pods a restricted namespace admits.
 func (p *sequence) pods(space string) error {
 	for _, name := range append(classes, "") {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: space, Name: "probe"}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "c", Image: "i"}}}}

@@ -25,16 +25,16 @@ func TestEtcd_RestoredFromBackup(t *testing.T) {
 	proxy := newAPIProxy(t)
 	s := startReplica(t, "restored", proxy.options(t))
 	s.requireNoRestart(t)
-	fenced := createNamespace(t, "restored", map[string]string{enforce: "deny", policy.InjectLabel: "true"})
-	allowOnly(t, fenced, "dc1")
+	restricted := createNamespace(t, "restored", map[string]string{enforce: "deny", policy.InjectLabel: "true"})
+	allowOnly(t, restricted, "dc1")
 	a := createApp(t, createTwoClassNamespace(t, "restored-owners"), "known")
 	backup := t.TempDir()
 	objects.Must(t, cp.BackUpEtcd(backup))
 
-	advanceRevision(t, fenced, draws.Size(500, 4000))
-	allowOnly(t, fenced, "dc2")
-	waitForInjectedZone(t, fenced, "dc2")
-	s.waitUntilZoneDenied(t, fenced, "dc1")
+	advanceRevision(t, restricted, draws.Size(500, 4000))
+	allowOnly(t, restricted, "dc2")
+	waitForInjectedZone(t, restricted, "dc2")
+	s.waitUntilZoneDenied(t, restricted, "dc1")
 	// An owner that has a controller is not read again while it is cached.
 	child, controller := a.replicaSet("after-the-backup"), a.owner
 	controller.Controller = new(true)
@@ -55,16 +55,16 @@ func TestEtcd_RestoredFromBackup(t *testing.T) {
 	objects.Must(t, cp.RestoreEtcd(t.Context(), backup))
 	requests.open()
 	restored := time.Now()
-	s.waitUntilZoneDenied(t, fenced, "dc2")
-	waitForInjectedZone(t, fenced, "dc1")
+	s.waitUntilZoneDenied(t, restricted, "dc2")
+	waitForInjectedZone(t, restricted, "dc1")
 	t.Logf("both replicas applied the restored policy %.1f s after the control plane was ready", time.Since(restored).Seconds())
 	harness.Eventually(t, func() error {
 		return checkResponse(reviewPod(t, s.URL, a.pod(good)), http.StatusConflict, "an owner reference leads to no such object")
 	})
 
 	// The new watches report changes whose resourceVersions the old ones had passed.
-	allowOnly(t, fenced, "dc2")
-	s.waitUntilZoneDenied(t, fenced, "dc1")
+	allowOnly(t, restricted, "dc2")
+	s.waitUntilZoneDenied(t, restricted, "dc1")
 	mainServer().waitUntilCached(t, createApp(t, a.namespace, "after-the-restore"))
 }
 

@@ -54,8 +54,8 @@ func TestWatch_StoppedWatchShowsInMetrics(t *testing.T) {
 }
 
 // A restarted replica keeps its address, so it can get requests before it is ready. It must not
-// treat unread Tenants as an absent fence.
-func TestStartup_UnreadTenantsKeepTheFenceClosed(t *testing.T) {
+// treat unread Tenants as no restriction.
+func TestStartup_UnreadTenantsAllowNoClass(t *testing.T) {
 	t.Parallel()
 	t.Run("Tenants are unavailable", func(t *testing.T) { testWithoutTenants(t, "unread", func(f *apiProxy) { f.failResource("tenants") }) })
 	t.Run("the API server is starting", func(t *testing.T) { testWithoutTenants(t, "unserved", (*apiProxy).simulateStartup) })

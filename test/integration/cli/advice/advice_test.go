@@ -131,7 +131,7 @@ func (c *problemCase) run(t *testing.T) {
 	}
 	allowed := n.allowList()
 
-	// 3. Follow it, and check the workload, its neighbour and the fence.
+	// 3. Follow it, and check the workload, its neighbour and the allowed nodes.
 	if c.alternative != "" {
 		at := slices.IndexFunc(found[0].Fixes, func(f review.Fix) bool { return string(f.Kind) == c.alternative })
 		if at < 0 {

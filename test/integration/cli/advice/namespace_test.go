@@ -150,7 +150,7 @@ func (n *namespace) checkRequirementsHold(manifests string) {
 	})
 }
 
-// reachableNodes measures the fence: it returns the nodes that another Deployment of the namespace can use.
+// reachableNodes returns the nodes that another Deployment of the namespace can use.
 func (n *namespace) reachableNodes() []string {
 	return slices.DeleteFunc([]string{"dc1", "dc2", "gpu", "vault"}, func(node string) bool { return !n.reaches(node) })
 }

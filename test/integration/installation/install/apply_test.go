@@ -153,7 +153,7 @@ func checkNoDefaultedDifference(t *testing.T, rendered []*unstructured.Unstructu
 	}
 }
 
-const fencedNamespaces = `
+const restrictedNamespaces = `
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
 metadata: {name: dc1}
@@ -194,7 +194,7 @@ func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
 	changes = changes[:draws.Size(1, len(changes))]
 
 	s := newSyncer(t)
-	s.user.createEventually(fencedNamespaces)
+	s.user.createEventually(restrictedNamespaces)
 	s.apply(t, clientSide, s.failStaticWebhooks(t, defaults))
 
 	step := func(way string, platformIsOff bool, values ...string) {
@@ -202,9 +202,9 @@ func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
 			s.sync(t, way, append([]string{defaults}, values...)...)
 			checkMatchConditions(t, s.applied)
 			startServer(t)
-			checkFence(t, "by-label")
+			checkAllowedClasses(t, "by-label")
 			if !platformIsOff {
-				checkFence(t, "by-platform")
+				checkAllowedClasses(t, "by-platform")
 			}
 		})
 		if !passed {
@@ -272,9 +272,9 @@ func podInZone(namespace, zone string, annotations map[string]string) *corev1.Po
 	}
 }
 
-// checkFence checks that the webhook admits a Pod in dc1 and denies one in dc2. A Pod with binary
+// checkAllowedClasses checks that the webhook admits a Pod in dc1 and denies one in dc2. A Pod with binary
 // affinity takes another webhook entry in some modes.
-func checkFence(t *testing.T, namespace string) {
+func checkAllowedClasses(t *testing.T, namespace string) {
 	t.Helper()
 	for _, annotations := range []map[string]string{nil, {binaryaffinity.Annotation: `{"prefer_with_tag":["a"]}`}} {
 		harness.Eventually(t, func() error {
@@ -295,10 +295,10 @@ var leftoverNames = regexp.MustCompile(`webhook (\S+) has the match condition (\
 // An earlier chart could leave the condition behind. The test follows the advice of status.
 func TestStatus_NamesLeftoverCondition(t *testing.T) {
 	s := newSyncer(t)
-	s.user.createEventually(fencedNamespaces)
+	s.user.createEventually(restrictedNamespaces)
 	s.sync(t, serverSide, "podLabels=false") // so that the Pods are not marked
 	startServer(t)
-	checkFence(t, "by-label")
+	checkAllowedClasses(t, "by-label")
 
 	objects.Must(t, cluster.Apply(t.Context(), s.failStaticWebhooks(t)...))
 	harness.Eventually(t, func() error {
@@ -321,7 +321,7 @@ func TestStatus_NamesLeftoverCondition(t *testing.T) {
 				}
 				patch := fmt.Sprintf(`{"webhooks":[{"name":"%s.affinity.cozystack.io","matchConditions":[{"name":%q,"expression":"true"}]}]}`, named[1], named[2])
 				s.user.kubectl("patch", "validatingwebhookconfiguration", named[3], "-p", patch)
-				checkFence(t, "by-label")
+				checkAllowedClasses(t, "by-label")
 				return
 			}
 		}

@@ -54,7 +54,7 @@ func TestAKS_AnnotationEndsUpgradeConflicts(t *testing.T) {
 func TestAKS_ItsNamespacesDoNotDependOnTheServer(t *testing.T) {
 	u := newInstaller(t)
 	u.install(currentChart, "--set=certificates.provider=helm,platformNamespaces.labelKey=platform.example.org/tenant")
-	u.createEventually(fencedNamespaces)
+	u.createEventually(restrictedNamespaces)
 	harness.Holds(t, "a governed namespace depends on the server", func() bool {
 		err := cluster.Client.Create(t.Context(), podInZone("by-label", "dc1", nil), client.DryRunAll)
 		return err != nil && strings.Contains(err.Error(), "failed calling webhook")

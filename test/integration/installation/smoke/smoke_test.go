@@ -94,7 +94,7 @@ func TestModes_WarnAndAuditAdmitViolations(t *testing.T) {
 	}
 }
 
-func TestTenant_DefaultClassAndFence(t *testing.T) {
+func TestTenant_DefaultAndAllowedClasses(t *testing.T) {
 	t.Parallel()
 	if err := cp.CreateNamespace(t.Context(), tenantv1.Root, nil); err != nil {
 		t.Fatal(err)
@@ -105,18 +105,18 @@ func TestTenant_DefaultClassAndFence(t *testing.T) {
 	create(t, tenant)
 	namespace := createNamespace(t, "tenant-acme", policy.Deny)
 
-	// The fence applies once the webhook has seen the Tenant.
+	// The restriction applies once the webhook has seen the Tenant.
 	pod := objects.Pod(namespace, "bare")
 	pod.Spec.NodeSelector = inZone("dc3")
 	harness.Eventually(t, func() error {
 		if _, err := dryRun(t, pod); !apierrors.IsForbidden(err) {
-			return fmt.Errorf("a Pod outside the fence returned %v, want Forbidden", err)
+			return fmt.Errorf("a Pod outside the allowed nodes returned %v, want Forbidden", err)
 		}
 		return nil
 	})
 	pod.Spec.NodeSelector = inZone("dc1")
 	if _, err := dryRun(t, pod); err != nil {
-		t.Errorf("a Pod inside the fence was denied: %v", err)
+		t.Errorf("a Pod inside the allowed nodes was denied: %v", err)
 	}
 	if err := admin.Create(t.Context(), newRelease(namespace, "web", "dc3")); !apierrors.IsForbidden(err) {
 		t.Fatalf("a release in a class that the tenant may not use returned %v, want Forbidden", err)

@@ -20,10 +20,10 @@ import (
 // grant returns the fix that grants an exclusive class to the Pod's namespace. There are two ways:
 //
 //   - classref.Grant lists the namespace in the class. This is the narrower grant, so it is preferred. It does not
-//     widen the namespace's fence, so it helps only if the fence already has nodes of the class.
+//     add an allowed class, so it helps only if the allowed nodes already include nodes of the class.
 //   - classref.Allow adds the class to the namespace's allow-list.
 func (a *adviser) grant(class string) fix.Fix {
-	if a.Tenancy.Allows(class) || a.fenceHasNodeOf(class) {
+	if a.Tenancy.Allows(class) || a.allowsNodeOf(class) {
 		return classref.Grant(a.Namespace, class)
 	}
 
@@ -89,8 +89,8 @@ func (a *adviser) replaceClass(old string) []fix.Fix {
 	return []fix.Fix{a.namingWorkload().ReplaceClass(a.exampleNaming(usable[0], old))}
 }
 
-// fenceHasNodeOf reports whether a known node of a class is also in an allowed class.
-func (a *adviser) fenceHasNodeOf(name string) bool {
+// allowsNodeOf reports whether a known node of a class is also in an allowed class.
+func (a *adviser) allowsNodeOf(name string) bool {
 	class, err := a.Policy.Class(name)
 	if err != nil {
 		return false

@@ -231,23 +231,23 @@ func TestPod_Class(t *testing.T) {
 	}.run(t)
 }
 
-func TestPod_Fence(t *testing.T) {
+func TestPod_AllowedClasses(t *testing.T) {
 	forged := map[string]string{affinityclass.InjectedAnnotation: `{"classes":["dc2"],"sources":{"dc2":"annotation"},"nodeSelector":{"zone":"dc2"}}`}
 	mirror := map[string]string{lineage.AnnotationMirrorPod: "x"}
 	podCases{
 		"inside":            {pod{allowed: "dc1,dc2", zone: "dc2"}, admitted(verdict.Allowed, verdict.FenceKept)},
-		"unconstrained":     {pod{allowed: "dc1"}, denied(verdict.FenceBroken, decide.OutsideFence)},
+		"unconstrained":     {pod{allowed: "dc1"}, denied(verdict.FenceBroken, decide.OutsideAllowed)},
 		"unlisted class":    {pod{allowed: "dc1", class: "dc2", zone: "dc2"}, denied(verdict.FenceBroken, decide.UnlistedClass)},
 		"mirror annotation": {pod{allowed: "dc1", zone: "dc1", annotations: mirror}, denied(verdict.FenceBroken, decide.MirrorAnnotation)},
 		"unlisted previous class": {
-			pod{allowed: "dc1", owners: inRelease("dc1", "dc2"), zone: "dc2"}, denied(verdict.FenceBroken, decide.OutsideFence)},
+			pod{allowed: "dc1", owners: inRelease("dc1", "dc2"), zone: "dc2"}, denied(verdict.FenceBroken, decide.OutsideAllowed)},
 		"forged record": {
 			pod{kind: gather.MutatedPod, allowed: "dc1", zone: "dc2", annotations: forged}, denied(verdict.FenceBroken, decide.UnlistedClass)},
 		"the action of a class does not relax it": {
-			pod{allowed: "audited", class: "audited"}, denied(verdict.FenceBroken, decide.OutsideFence, decide.OutsideClass)},
+			pod{allowed: "audited", class: "audited"}, denied(verdict.FenceBroken, decide.OutsideAllowed, decide.OutsideClass)},
 		"unlisted class that does not exist": {pod{allowed: "dc1", class: "dc9"}, denied(verdict.FenceBroken, decide.UnlistedClass)},
 		"unconstrained, and tolerates a reserved taint": {
-			pod{allowed: "dc1", tolerant: true}, denied(verdict.FenceBroken, decide.OutsideFence, decide.ReservedTaint)},
+			pod{allowed: "dc1", tolerant: true}, denied(verdict.FenceBroken, decide.OutsideAllowed, decide.ReservedTaint)},
 	}.run(t)
 }
 
@@ -282,7 +282,7 @@ func TestPod_PinnedNode(t *testing.T) {
 		"in its class":                  {pod{class: "dc1", zone: "dc1", node: "n1"}, admitted(verdict.Allowed, verdict.ContractKept)},
 		"in its class, but no selector": {pod{class: "dc1", node: "n1"}, denied(verdict.ContractBroken, decide.OutsideClass)},
 		"outside its class":             {pod{class: "dc1", zone: "dc1", node: "n2"}, denied(verdict.ContractBroken, decide.WrongNode)},
-		"outside the fence":             {pod{allowed: "dc1", zone: "dc1", node: "n2"}, denied(verdict.FenceBroken, decide.WrongNode)},
+		"outside the allowed nodes":     {pod{allowed: "dc1", zone: "dc1", node: "n2"}, denied(verdict.FenceBroken, decide.WrongNode)},
 		"missing":                       {pod{allowed: "dc1", zone: "dc1", node: "gone"}, denied(verdict.FenceBroken, decide.WrongNode)},
 		"reserved":                      {pod{node: "g1"}, denied(verdict.ClassReserved, decide.WrongNode)},
 		"unreadable":                    {pod{class: "dc1", zone: "dc1", node: "n1", nodeErr: errTimeout}, unknown(verdict.ClassUnreadable, decide.WrongNode)},
@@ -324,7 +324,7 @@ func TestPod_PinnedNode(t *testing.T) {
 			pod{owners: inRelease("dc1", "dc2"), zone: "dc2", node: "n2", nodeErr: errTimeout}, unknown(verdict.ClassUnreadable, decide.WrongNode)},
 		"outside its class, by affinity":       {pod{class: "dc1", zone: "dc1", affinityNode: "n2"}, denied(verdict.ContractBroken, decide.WrongNode)},
 		"outside its class, like its selector": {pod{class: "dc1", zone: "dc2", node: "n2"}, denied(verdict.ContractBroken, decide.WrongNode)},
-		"outside a class that only warns, and the Pod can leave the fence": {
+		"outside a class that only warns, and the Pod can leave the allowed nodes": {
 			pod{allowed: "warned,dc2", class: "warned", node: "n2"}, denied(verdict.FenceBroken, decide.WrongNode)},
 		"unreadable in audit mode": {
 			pod{class: "dc1", mode: policy.Audit, node: "n1", nodeErr: errTimeout},
@@ -373,15 +373,15 @@ func TestPod_Waivers(t *testing.T) {
 
 func TestPod_SyntaxOfANewerKubernetes(t *testing.T) {
 	podCases{
-		"affinity may satisfy the class":      {pod{newAffinity: true, class: "dc1"}, unknown(verdict.ContractBroken, decide.OutsideClass)},
-		"affinity may stay inside the fence":  {pod{newAffinity: true, allowed: "dc1"}, unknown(verdict.FenceBroken, decide.OutsideFence)},
-		"affinity may avoid reserved nodes":   {pod{newAffinity: true, tolerant: true}, unknown(verdict.ClassReserved, decide.ReservedTaint)},
-		"a toleration may not match":          {pod{newToleration: true}, unknown(verdict.ClassReserved, decide.ReservedTaint)},
-		"the Pod passes anyway":               {pod{newAffinity: true, class: "dc1", zone: "dc1"}, admitted(verdict.Allowed, verdict.ContractKept)},
-		"an unlisted class is still denied":   {pod{newAffinity: true, allowed: "dc1", class: "dc2"}, denied(verdict.FenceBroken, decide.UnlistedClass)},
-		"a missing class is still denied":     {pod{newAffinity: true, class: "dc9"}, denied(verdict.ClassNotFound)},
-		"a known toleration is still denied":  {pod{newToleration: true, tolerant: true}, denied(verdict.ClassReserved, decide.ReservedTaint)},
-		"a toleration cannot satisfy a class": {pod{newToleration: true, class: "dc1", zone: "dc2"}, denied(verdict.ContractBroken, decide.OutsideClass)},
+		"affinity may satisfy the class":             {pod{newAffinity: true, class: "dc1"}, unknown(verdict.ContractBroken, decide.OutsideClass)},
+		"affinity may stay inside the allowed nodes": {pod{newAffinity: true, allowed: "dc1"}, unknown(verdict.FenceBroken, decide.OutsideAllowed)},
+		"affinity may avoid reserved nodes":          {pod{newAffinity: true, tolerant: true}, unknown(verdict.ClassReserved, decide.ReservedTaint)},
+		"a toleration may not match":                 {pod{newToleration: true}, unknown(verdict.ClassReserved, decide.ReservedTaint)},
+		"the Pod passes anyway":                      {pod{newAffinity: true, class: "dc1", zone: "dc1"}, admitted(verdict.Allowed, verdict.ContractKept)},
+		"an unlisted class is still denied":          {pod{newAffinity: true, allowed: "dc1", class: "dc2"}, denied(verdict.FenceBroken, decide.UnlistedClass)},
+		"a missing class is still denied":            {pod{newAffinity: true, class: "dc9"}, denied(verdict.ClassNotFound)},
+		"a known toleration is still denied":         {pod{newToleration: true, tolerant: true}, denied(verdict.ClassReserved, decide.ReservedTaint)},
+		"a toleration cannot satisfy a class":        {pod{newToleration: true, class: "dc1", zone: "dc2"}, denied(verdict.ContractBroken, decide.OutsideClass)},
 		"warn mode admits the Pod": {
 			pod{newAffinity: true, class: "dc1", mode: policy.Warn}, waived(verdict.Warned, verdict.ContractBroken, decide.WarnAction, decide.OutsideClass)},
 	}.run(t)

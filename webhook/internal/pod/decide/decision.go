@@ -12,9 +12,9 @@ type Rule string
 // The rules, with the file that has each.
 const (
 	OutsideClass     Rule = "outside class"     // class.go: it could run outside one of its classes
-	OutsideFence     Rule = "outside fence"     // fence.go: it could run outside the allowed classes
-	UnlistedClass    Rule = "unlisted class"    // fence.go: it names a class that the allow-list lacks
-	MirrorAnnotation Rule = "mirror annotation" // fence.go: it claims to be a mirror Pod
+	OutsideAllowed   Rule = "outside allowed"   // allowed_classes.go: it could run outside the allowed classes
+	UnlistedClass    Rule = "unlisted class"    // allowed_classes.go: it names a class that the allow-list lacks
+	MirrorAnnotation Rule = "mirror annotation" // allowed_classes.go: it claims to be a mirror Pod
 	ReservedClass    Rule = "reserved class"    // reserved.go: it names an exclusive class that it is not granted
 	ReservedTaint    Rule = "reserved taint"    // reserved.go: its tolerations could take it to reserved nodes
 	WrongNode        Rule = "wrong node"        // pinned.go: it is pinned to a node that it may not use
@@ -25,7 +25,7 @@ type Violation struct {
 	Rule Rule
 	// Class is the class that the violation concerns, if there is one.
 	Class string
-	// Proof is the failed proof of OutsideClass, OutsideFence or ReservedTaint.
+	// Proof is the failed proof of OutsideClass, OutsideAllowed or ReservedTaint.
 	Proof affinityclass.Violation
 }
 
@@ -33,9 +33,9 @@ type Violation struct {
 type Finding struct {
 	Kind   verdict.Kind // never Warned
 	Reason verdict.Reason
-	// Action is the action that the classes or the fence ask for. It is empty if none applies.
+	// Action is the action that the classes or the namespace ask for. It is empty if none applies.
 	Action v1alpha1.EnforcementAction
-	// Violations are those of the fence, of reserved nodes and of classes, in that order.
+	// Violations are those of the allowed classes, of reserved nodes and of classes, in that order.
 	Violations []Violation
 	// Err is the failed read behind the Kind Unknown.
 	Err error

@@ -13,24 +13,24 @@ import (
 )
 
 // The rule for a Pod that is pinned to one node, by spec.nodeName or by a required node affinity that names
-// exactly one node: that node must be in each of the Pod's classes, inside the fence, and not reserved for other
+// exactly one node: that node must be in each of the Pod's classes, an allowed node, and not reserved for other
 // namespaces. A Pod with spec.nodeName bypasses the scheduler and NoSchedule taints, so the other rules are not enough.
 //
 // The other rules still apply. If the Pod may use its node, the mutating webhook adds the constraints that
 // satisfy them, and the kubelet checks those against the node's labels. In warn and audit mode without injection
 // the webhook adds nothing, so provenByNode accepts the Pod because of its node alone.
 //
-// The fence is the set of nodes in the classes that the namespace's allow-list names.
+// The allowed nodes are those in the allowed classes of a restricted namespace.
 
-// NodeFit says how a node relates to a Pod's classes, its fence and the reserved nodes.
+// NodeFit says how a node relates to a Pod's classes, the allowed nodes and the reserved nodes.
 type NodeFit struct {
 	// Inside lists the Pod's classes that contain the node. During a class change, an entry may be the previous class.
 	Inside []*affinityclass.Class
 	// Outside lists the Pod's classes that do not contain the node.
 	Outside []*affinityclass.Class
-	// FenceClass is a class of the allow-list that contains the node, or nil.
-	FenceClass *affinityclass.Class
-	// Open is set if the Pod's namespace may use the node: it is inside the fence, and is not reserved for other
+	// AllowedClass is a class of the allow-list that contains the node, or nil.
+	AllowedClass *affinityclass.Class
+	// Open is set if the Pod's namespace may use the node: it is an allowed node, and is not reserved for other
 	// namespaces. It says nothing about the Pod's own classes; Usable checks both.
 	Open bool
 }
@@ -62,16 +62,16 @@ func FitNode(d *gather.Description, node *corev1.Node, classes []*affinityclass.
 
 	allowed := d.Policy.ExistingClasses(d.Tenancy.Allowed)
 	if i := slices.IndexFunc(allowed, hasNode); i >= 0 {
-		fit.FenceClass = allowed[i]
+		fit.AllowedClass = allowed[i]
 	}
 
-	insideFence := !d.Tenancy.Restricted || fit.FenceClass != nil
+	insideAllowed := !d.Tenancy.Restricted || fit.AllowedClass != nil
 	mayBeReserved := len(d.Reserved) > 0 && (node == nil || slices.ContainsFunc(d.Reserved, hasNode))
-	fit.Open = insideFence && !mayBeReserved
+	fit.Open = insideAllowed && !mayBeReserved
 	return fit
 }
 
-// NodeMatters reports whether a class, a fence or a reservation limits the nodes that the Pod may use.
+// NodeMatters reports whether a class, a restriction or a reservation limits the nodes that the Pod may use.
 func NodeMatters(d *gather.Description) bool {
 	return len(d.Compiled) > 0 || d.Tenancy.Restricted || len(d.Reserved) > 0
 }
@@ -168,7 +168,7 @@ func (w *wrongNode) finding(d *gather.Description, action v1alpha1.EnforcementAc
 		f.Reason = verdict.FenceBroken
 	case len(d.Compiled) > 0:
 		f.Reason = verdict.ContractBroken
-	default: // without a fence or a class, only a reservation can exclude the node
+	default: // without a restriction or a class, only a reservation can exclude the node
 		f.Reason = verdict.ClassReserved
 	}
 

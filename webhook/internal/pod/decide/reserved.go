@@ -24,7 +24,7 @@ import (
 func checkEntitlement(d *gather.Description, violated []*affinityclass.Class) (violations []Violation) {
 	for _, name := range d.Classes.Names {
 		if !d.Tenancy.Allows(name) {
-			continue // the fence rule reports it
+			continue // the rule of allowed classes reports it
 		}
 
 		// d.Forbidden lists the annotated and default classes that the namespace may not use. The allow-list

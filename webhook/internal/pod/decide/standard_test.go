@@ -60,9 +60,9 @@ func TestStandard_DeniesPodThatCouldLeaveAllowedClasses(t *testing.T) {
 	mirror := map[string]string{lineage.AnnotationMirrorPod: "x"}
 	podCases{
 		"inside":                     {pod{allowed: "dc1", zone: "dc1"}, admitted(verdict.Allowed, verdict.FenceKept)},
-		"unconstrained":              {pod{allowed: "dc1"}, denied(verdict.FenceBroken, decide.OutsideFence)},
+		"unconstrained":              {pod{allowed: "dc1"}, denied(verdict.FenceBroken, decide.OutsideAllowed)},
 		"mirror annotation":          {pod{allowed: "dc1", zone: "dc1", annotations: mirror}, denied(verdict.FenceBroken, decide.MirrorAnnotation)},
-		"its class only warns":       {pod{allowed: "warned", class: "warned"}, denied(verdict.FenceBroken, decide.OutsideFence, decide.OutsideClass)},
+		"its class only warns":       {pod{allowed: "warned", class: "warned"}, denied(verdict.FenceBroken, decide.OutsideAllowed, decide.OutsideClass)},
 		"its class is not known yet": {pod{allowed: "dc1", owners: inAwaitingRelease()}, unknown(verdict.ClassAwaited)},
 		"a node that a class chose":  {pod{allowed: "by-name", class: "by-name", affinityNode: "future"}, admitted(verdict.Allowed, verdict.ContractKept)},
 	}.runStandard(t)
@@ -94,7 +94,7 @@ func TestStandard_UnresolvedOwnerBlocksNoPodThatNamesNothing(t *testing.T) {
 			pod{owners: forbiddenOwner, allowed: "dc1,dc2", defaultClass: "dc1", zone: "dc2"}, unevaluated(verdict.OwnerForbidden)},
 		"satisfies the class that it names": {pod{owners: forbiddenOwner, class: "dc1", zone: "dc1"}, unevaluated(verdict.OwnerForbidden)},
 
-		"could leave the allowed classes":       {pod{owners: missingOwner, allowed: "dc1"}, denied(verdict.FenceBroken, decide.OutsideFence)},
+		"could leave the allowed classes":       {pod{owners: missingOwner, allowed: "dc1"}, denied(verdict.FenceBroken, decide.OutsideAllowed)},
 		"could leave them, and is not read yet": {pod{owners: slowOwner, allowed: "dc1"}, unknown(verdict.OwnerUnreadable)},
 		"names a missing class":                 {pod{owners: forbiddenOwner, class: "dc9"}, denied(verdict.ClassNotFound)},
 		"contradicts the class that it names":   {pod{owners: slowOwner, class: "dc1", zone: "dc2"}, denied(verdict.ContractBroken, decide.OutsideClass)},

@@ -12,7 +12,7 @@ import (
 // rules assume the worst of node affinity or a toleration that this build cannot read.
 func UnknownSyntax(d *gather.Description, violations []Violation) (field string) {
 	isCertain := func(v Violation) bool {
-		return v.Rule != OutsideClass && v.Rule != OutsideFence && v.Rule != ReservedTaint
+		return v.Rule != OutsideClass && v.Rule != OutsideAllowed && v.Rule != ReservedTaint
 	}
 	if len(violations) == 0 || slices.ContainsFunc(violations, isCertain) {
 		return ""

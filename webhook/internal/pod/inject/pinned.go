@@ -18,7 +18,7 @@ var errWrongNode = errors.New("the Pod may not use its node")
 // the Pod may run there. Preferences and topology spread are left out, because the node is already chosen.
 func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*affinityclass.Injection, error) {
 	if !decide.NodeMatters(d) {
-		return nil, nil // no class, fence or reservation limits the Pod's nodes
+		return nil, nil // no class, restriction or reservation limits the Pod's nodes
 	}
 
 	// 1. Check that the Pod may use its node.
@@ -45,13 +45,13 @@ func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*af
 		added.ReplacedTolerations = own.ReplacedTolerations
 	}
 
-	// 3. If the Pod could still leave the fence, add an allowed class that contains the node.
+	// 3. If the Pod could still leave the allowed nodes, add an allowed class that contains the node.
 	withOwn := d.Pod
 	decoded.Edit(&withOwn, own.Apply) // a nil injection changes nothing
 	checks := affinityclass.Ask(withOwn.Spec.Constraints)
-	if fit.FenceClass != nil {
-		if _, leaves := checks.Leaves(&d.Tenancy.Fence); leaves {
-			toInject = append(toInject, fit.FenceClass)
+	if fit.AllowedClass != nil {
+		if _, leaves := checks.Leaves(&d.Tenancy.AllowedNodes); leaves {
+			toInject = append(toInject, fit.AllowedClass)
 		}
 	}
 

@@ -123,7 +123,7 @@ func (r *Report) answer(entries []entry) string {
 		clauses = append(clauses, "not ready to be governed")
 	case r.injectBlocked:
 		clauses = append(clauses, "not ready for injection")
-	case r.isFenced():
+	case r.hasDenyLabel():
 		clauses = append(clauses, "needs attention")
 	default:
 		clauses = append(clauses, "not ready for the next step")
@@ -237,7 +237,7 @@ func (r *Report) firstObstacle() string {
 	// Deny mode or injection would do harm.
 	case r.blocked() || r.injectBlocked:
 		return "First fix the problems listed above"
-	case r.precedesFence() && r.mayBlockRecovery():
+	case r.lacksOnlyDenyLabel() && r.mayBlockRecovery():
 		return "Keep the namespace in its present mode: in deny mode, the admission server may be unable to recover from an outage.\n" +
 			"If the server does not need the workloads listed above, go on with --force"
 	}

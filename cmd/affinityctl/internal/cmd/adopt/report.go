@@ -55,8 +55,8 @@ func (r *Report) isGoverned() bool { return r.Mode != "" }
 // changesMode reports whether the next step sets the enforce label.
 func (r *Report) changesMode() bool { return r.Next != "" }
 
-// isFenced reports whether the namespace has reached the last step: the enforce label with the value deny.
-func (r *Report) isFenced() bool { return r.Mode == policy.Deny && !r.unlabelled }
+// hasDenyLabel reports whether the namespace has reached the last step: the enforce label with the value deny.
+func (r *Report) hasDenyLabel() bool { return r.Mode == policy.Deny && !r.unlabelled }
 
 // nextLabels returns the labels that the next step sets on the namespace.
 func (r *Report) nextLabels() map[string]*string {
@@ -84,7 +84,7 @@ func (r *Report) failed() bool {
 	// There is no next step. That is a success only if the last one was reached and nothing is blocked.
 	// A stale Pod stops no earlier step, because its replacement may need that step to get the right constraints.
 	hasStalePods := r.Audit.Summary.Problems[diagnose.ReasonStaleConstraints] > 0
-	return !r.isFenced() || r.blocked() || r.injectBlocked || hasStalePods
+	return !r.hasDenyLabel() || r.blocked() || r.injectBlocked || hasStalePods
 }
 
 func (r *Report) namespace() string { return r.Audit.Namespace }

@@ -39,13 +39,13 @@ type object = map[string]any
 
 // writeVAP prints a ValidatingAdmissionPolicy, its parameter ConfigMap in paramNamespace, and one
 // binding for each mode in use. Namespaces without a common selector are listed in comments. Those
-// of restricted tenants are still bound to their fence, which is the union of their allowed classes.
+// of restricted tenants are still bound to their allowed classes.
 // Otherwise a tenant could escape the policy by adding one release.
 //
-// The values of static.Selectors and static.Fences are entries of the ConfigMap. writeVAP adds the
-// entries of Fences to Selectors in place.
+// The values of static.Selectors and static.Fallbacks are entries of the ConfigMap. writeVAP adds the
+// entries of Fallbacks to Selectors in place.
 func writeVAP(w io.Writer, paramNamespace string, static review.Static, modeOf func(namespace string) policy.Mode) error {
-	maps.Copy(static.Selectors, static.Fences)
+	maps.Copy(static.Selectors, static.Fallbacks)
 	namespacesByMode := map[policy.Mode][]string{}
 	for _, namespace := range slices.Sorted(maps.Keys(static.Selectors)) {
 		namespacesByMode[modeOf(namespace)] = append(namespacesByMode[modeOf(namespace)], namespace)
@@ -54,7 +54,7 @@ func writeVAP(w io.Writer, paramNamespace string, static review.Static, modeOf f
 	text := vapHeader
 	for _, namespace := range slices.Sorted(maps.Keys(static.Without)) {
 		whyNoSelector := output.Line(static.Without[namespace])
-		text += fmt.Sprintf("# %s: %s: %s\n", describeFallback(static.Fences[namespace]), namespace, whyNoSelector)
+		text += fmt.Sprintf("# %s: %s: %s\n", describeFallback(static.Fallbacks[namespace]), namespace, whyNoSelector)
 	}
 
 	policySpec := object{}

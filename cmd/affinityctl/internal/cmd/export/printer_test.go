@@ -17,7 +17,7 @@ func TestWriteVAP_BindsRestrictedTenants(t *testing.T) {
 	var out strings.Builder
 	err := writeVAP(&out, "system", review.Static{
 		Selectors: map[string]string{}, Without: map[string]string{"shop": "why", "tenant-a": "why", "tenant-b": "why"},
-		Fences: map[string]string{"tenant-a": "zone=dc1", "tenant-b": review.NoSelector},
+		Fallbacks: map[string]string{"tenant-a": "zone=dc1", "tenant-b": review.NoSelector},
 	}, func(string) policy.Mode { return policy.Deny })
 	got := strings.Join(strings.Fields(out.String()), " ")
 	for _, want := range []string{"Not bound: shop", "classes: tenant-a", "denied: tenant-b", "data: tenant-a: zone=dc1 tenant-b: none", "values: - tenant-a - tenant-b"} {

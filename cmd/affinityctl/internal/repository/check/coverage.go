@@ -194,7 +194,7 @@ func (c Coverage) describeNotEvaluated() string {
 	return strings.Join(parts, " and ")
 }
 
-// HasGovernedObject reports whether a class or a fence applies to a Pod, a release or an application.
+// HasGovernedObject reports whether a class or a list of allowed classes applies to a Pod, a release or an application.
 func (r *Report) HasGovernedObject() bool {
 	return slices.ContainsFunc(r.Results, func(result Result) bool {
 		return (result.isPod || result.installsChart) && result.Verdict != review.NotGoverned && result.Reason != NotChecked

@@ -17,10 +17,10 @@ import (
 // Limit is the set of nodes to which the policy limits a Pod. The zero value is no limit.
 type Limit struct {
 	Classes []*affinityclass.Class
-	// Fence is false if Classes are the Pod's own classes. A node must then be in all of them.
-	// Fence is true if the Pod has no class, and Classes are those that its namespace allows. A node must then be in
+	// ByNamespace is false if Classes are the Pod's own classes. A node must then be in all of them.
+	// It is true if the Pod has no class, and Classes are those that its namespace allows. A node must then be in
 	// any one of them.
-	Fence bool
+	ByNamespace bool
 }
 
 // Of returns the nodes that a Pod may use, given the verdict of admission on it. If the Pod's HelmRelease is changing
@@ -43,7 +43,7 @@ func Of(policies *policy.Snapshot, namespace string, v *review.Verdict) Limit {
 		return Limit{Classes: policies.ExistingClasses(v.Facts.Classes)}
 	}
 	if tenancy := policies.Tenancy(namespace); tenancy.Restricted {
-		return Limit{Classes: policies.ExistingClasses(tenancy.Allowed), Fence: true}
+		return Limit{Classes: policies.ExistingClasses(tenancy.Allowed), ByNamespace: true}
 	}
 	return Limit{}
 }
@@ -56,7 +56,7 @@ func (l Limit) Has(node *corev1.Node) bool {
 	return l.isMet(func(class *affinityclass.Class) bool { return class.Has(node) })
 }
 
-// Confines reports whether the constraints of a Pod show that it stays inside the limit. For a fence, they must satisfy
+// Confines reports whether the constraints of a Pod show that it stays inside the limit. With ByNamespace, they must satisfy
 // a single class.
 func (l Limit) Confines(pod *corev1.Pod) bool {
 	return l.isMet(func(class *affinityclass.Class) bool {
@@ -64,9 +64,9 @@ func (l Limit) Confines(pod *corev1.Pod) bool {
 	})
 }
 
-// isMet reports whether a test holds for any class of a fence, or else for all classes.
+// isMet reports whether a test holds for any class if ByNamespace is set, or else for all classes.
 func (l Limit) isMet(by func(*affinityclass.Class) bool) bool {
-	if l.Fence {
+	if l.ByNamespace {
 		return slices.ContainsFunc(l.Classes, by)
 	}
 	return !slices.ContainsFunc(l.Classes, func(class *affinityclass.Class) bool { return !by(class) })
@@ -92,11 +92,11 @@ func (l Limit) SpreadsOver(key string) bool {
 // Conflict reports whether no node inside the limit can mount the bound volume of a claim. conflict is meaningful
 // only if found is true.
 func (l Limit) Conflict(claim string, bound *corev1.PersistentVolume, nodes []*corev1.Node) (conflict volume.Conflict, found bool) {
-	if !l.Fence {
+	if !l.ByNamespace {
 		return volume.Check(claim, bound, nodes, l.Classes...)
 	}
 
-	// A fence allows any of its classes, so the volume must conflict with all of them. The result is the
+	// A namespace allows any of its classes, so the volume must conflict with all of them. The result is the
 	// conflict with the last class, with the names of all classes.
 	var names []string
 	for _, class := range l.Classes {
@@ -115,7 +115,7 @@ func (l Limit) String() string {
 	for i, class := range l.Classes {
 		names[i] = fmt.Sprintf("%q", class.Name())
 	}
-	if l.Fence {
+	if l.ByNamespace {
 		return "the allowed class " + strings.Join(names, " or ")
 	}
 	return "class " + strings.Join(names, " and ")
@@ -126,7 +126,7 @@ func (l Limit) Selector() string {
 	var all []string
 	for _, class := range l.Classes {
 		all = append(all, class.String())
-		if l.Fence { // one of its classes is enough
+		if l.ByNamespace { // one of its classes is enough
 			break
 		}
 	}

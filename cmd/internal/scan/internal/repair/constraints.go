@@ -177,10 +177,10 @@ func (f *Search) selectedNodes() []*corev1.Node {
 	})
 }
 
-// ownClasses returns the classes that the Pod has. If the limit is a fence, the Pod has none: f.Limit.Classes then
+// ownClasses returns the classes that the Pod has. If the limit is ByNamespace, the Pod has none: f.Limit.Classes then
 // lists the classes that its namespace allows.
 func (f *Search) ownClasses() []*affinityclass.Class {
-	if f.Limit.Fence {
+	if f.Limit.ByNamespace {
 		return nil
 	}
 	return f.Limit.Classes

@@ -1,4 +1,4 @@
-package fence_test
+package restricted_test
 
 import (
 	"cmp"
@@ -39,7 +39,7 @@ type tenantEnv struct {
 }
 
 // newTenant creates a Tenant, its namespace and its user. If allowed is nil, the tenant has no
-// fence.
+// allowed nodes.
 func newTenant(t *testing.T, name string, allowed []string) *tenantEnv {
 	t.Helper()
 	tenant := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: tenantv1.Root, Name: name}}
@@ -88,7 +88,7 @@ func (a *tenantEnv) createNamespace() error {
 	return env.Client.Create(a.ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: a.namespace, Labels: a.labels, Annotations: a.annotations}})
 }
 
-// checkUsable returns an error if the user cannot create a Pod inside the fence. It retries, because
+// checkUsable returns an error if the user cannot create a Pod inside the allowed nodes. It retries, because
 // the API server takes a moment to notice a recreated namespace.
 func (a *tenantEnv) checkUsable() error {
 	return retry.OnError(wait.Backoff{Duration: time.Second, Steps: 30}, func(error) bool { return true }, func() error {
@@ -156,7 +156,7 @@ func patchOptions(patch client.Patch) []client.PatchOption {
 	return nil
 }
 
-// outsideNodes returns nodes that are in none of a fenced tenant's classes.
+// outsideNodes returns nodes that are in none of a restricted tenant's classes.
 func outsideNodes() []*corev1.Node {
 	node := func(name string, labels map[string]string) *corev1.Node {
 		return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}
@@ -170,10 +170,10 @@ func outsideNodes() []*corev1.Node {
 // gpu is the name of the exclusive class, and the key of its label and its taint.
 const gpu = "gpu"
 
-// farGPU is the name of an exclusive class outside every fence. It has the same taint.
+// farGPU is the name of an exclusive class outside every tenant's allowed nodes. It has the same taint.
 const farGPU = "far-gpu"
 
-// reservedNode returns a node of the exclusive class. It is inside every tenant's fence.
+// reservedNode returns a node of the exclusive class. It is inside every tenant's allowed nodes.
 func reservedNode() *corev1.Node {
 	return &corev1.Node{
 		ObjectMeta: metav1.ObjectMeta{Name: "reserved", Labels: map[string]string{zone: "dc1", gpu: "true"}},

@@ -27,11 +27,11 @@ func zones(values ...string) affinityclass.Constraints {
 	return affinityclass.Constraints{Affinity: &affinityclass.Affinity{NodeAffinity: &affinityclass.NodeAffinity{Required: selector}}}
 }
 
-func TestFence_IsUnionOfClasses(t *testing.T) {
+func TestAllowedClasses_IsUnionOfClasses(t *testing.T) {
 	dc1 := compiled(t, "dc1", v1alpha1.AffinityClassSpec{NodeSelector: map[string]string{"zone": "dc1"}})
 	either := compiled(t, "either", v1alpha1.AffinityClassSpec{NodeSelectorTerms: []v1alpha1.NodeSelectorTerm{{MatchExpressions: []v1alpha1.NodeSelectorRequirement{
 		{Key: "zone", Operator: corev1.NodeSelectorOpIn, Values: []string{"dc2", "dc3"}}}}}})
-	fence := affinityclass.NewFence([]string{"dc1", "either", "gone"}, []*affinityclass.Class{dc1, either})
+	allowed := affinityclass.NewAllowedNodes([]string{"dc1", "either", "gone"}, []*affinityclass.Class{dc1, either})
 	for _, tt := range []struct {
 		name    string
 		pod     affinityclass.Constraints
@@ -43,32 +43,32 @@ func TestFence_IsUnionOfClasses(t *testing.T) {
 		{"in one and outside", zones("dc1", "dc4"), `a node with zone=dc4 would be accepted by the Pod but is in none of the allowed classes: "dc1", "either", "gone"`},
 		{"anywhere", affinityclass.Constraints{}, "a node with no labels"},
 	} {
-		v, outside := fence.Check(tt.pod)
+		v, outside := allowed.Check(tt.pod)
 		if outside != (tt.outside != "") || !strings.Contains(v.Message, tt.outside) {
 			t.Errorf("%s: got %v %q", tt.name, outside, v.Message)
 		}
 	}
 }
 
-func TestFence_EmptyAllowsNoNode(t *testing.T) {
+func TestAllowedClasses_EmptyAllowsNoNode(t *testing.T) {
 	pod := affinityclass.Constraints{NodeSelector: map[string]string{"zone": "dc1"}}
-	for name, fence := range map[string]affinityclass.Fence{
-		"of no list": {}, "of none": affinityclass.NewFence(nil, nil), "of classes that do not exist": affinityclass.NewFence([]string{"gone"}, nil),
+	for name, allowed := range map[string]affinityclass.AllowedNodes{
+		"of no list": {}, "of none": affinityclass.NewAllowedNodes(nil, nil), "of classes that do not exist": affinityclass.NewAllowedNodes([]string{"gone"}, nil),
 	} {
-		if _, outside := fence.Check(pod); !outside {
-			t.Errorf("a fence %s lets a Pod through", name)
+		if _, outside := allowed.Check(pod); !outside {
+			t.Errorf("allowed nodes %s lets a Pod through", name)
 		}
-		if class := fence.AsClass(); class != nil {
-			t.Errorf("a fence %s would inject %s", name, class)
+		if class := allowed.AsClass(); class != nil {
+			t.Errorf("allowed nodes %s would inject %s", name, class)
 		}
 	}
 }
 
-func TestFence_NoAllocationForPlainNodeSelector(t *testing.T) {
+func TestAllowedClasses_NoAllocationForPlainNodeSelector(t *testing.T) {
 	dc1 := compiled(t, "dc1", v1alpha1.AffinityClassSpec{NodeSelector: map[string]string{"zone": "dc1"}})
-	fence := affinityclass.NewFence([]string{"dc1"}, []*affinityclass.Class{dc1})
+	allowed := affinityclass.NewAllowedNodes([]string{"dc1"}, []*affinityclass.Class{dc1})
 	pod := affinityclass.Constraints{NodeSelector: map[string]string{"zone": "dc1"}}
-	if n := testing.AllocsPerRun(100, func() { fence.Check(pod) }); n > 0 {
+	if n := testing.AllocsPerRun(100, func() { allowed.Check(pod) }); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
 }
@@ -91,12 +91,12 @@ func TestScheduling_ExpressesWholeClass(t *testing.T) {
 	}
 }
 
-func TestFence_EmptyLabelValueNeedsTheKey(t *testing.T) {
+func TestAllowedClasses_EmptyLabelValueNeedsTheKey(t *testing.T) {
 	class := compileSpec(t, "worker", []byte(`nodeSelector: {worker: ""}`))
 	if class.Has(&corev1.Node{}) {
 		t.Error("a node without the label is in the class")
 	}
-	if _, outside := affinityclass.NewFence([]string{"worker"}, []*affinityclass.Class{class}).Check(affinityclass.Constraints{}); !outside {
-		t.Error("a Pod without the selector is inside the fence")
+	if _, outside := affinityclass.NewAllowedNodes([]string{"worker"}, []*affinityclass.Class{class}).Check(affinityclass.Constraints{}); !outside {
+		t.Error("a Pod without the selector is inside the allowed nodes")
 	}
 }

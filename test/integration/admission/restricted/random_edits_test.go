@@ -1,4 +1,4 @@
-package fence_test
+package restricted_test
 
 import (
 	"context"
@@ -27,8 +27,8 @@ func runProgramsWithEdits(t *testing.T) {
 	targets := []target{
 		{tenantEnv: namespace("preview-1", nil, nil), entitled: true},
 		{tenantEnv: namespace("preview", nil, nil)},
-		{tenantEnv: namespace("previews-1", deny, allowed), fenced: true},
-		{tenantEnv: newTenant(t, "edited", []string{"dc1", "dc2"}), fenced: true},
+		{tenantEnv: namespace("previews-1", deny, allowed), restricted: true},
+		{tenantEnv: newTenant(t, "edited", []string{"dc1", "dc2"}), restricted: true},
 	}
 
 	// Every namespace first reaches the far node and the reserved one, so that a stale cache would admit them later.
@@ -43,7 +43,7 @@ func runProgramsWithEdits(t *testing.T) {
 	objects.Must(t, selectValues(t.Context(), "dc2", zone, `"dc2"`))
 	objects.Must(t, selectValues(t.Context(), gpu, gpu, `"true"`))
 	for _, a := range targets {
-		a.awaitAccess(far, !a.fenced)
+		a.awaitAccess(far, !a.restricted)
 		a.awaitAccess(reservedNode(), a.entitled)
 	}
 
@@ -63,7 +63,7 @@ func runProgramsWithEdits(t *testing.T) {
 }
 
 // keepEditing edits selectors until ctx ends, and returns the number of edits. Every version of dc2 is inside the
-// fence, and every version of gpu has the reserved node.
+// allowed nodes, and every version of gpu has the reserved node.
 func keepEditing(ctx context.Context, t *testing.T) (edits int) {
 	versions := []struct{ class, key, values string }{
 		{"dc2", zone, `"dc1","dc2"`}, {gpu, gpu, `"true","large"`},

@@ -1,4 +1,4 @@
-package fence_test
+package restricted_test
 
 import (
 	appsv1 "k8s.io/api/apps/v1"

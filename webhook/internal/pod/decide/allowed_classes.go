@@ -7,14 +7,14 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
-// The fence rule: in a restricted namespace, every node that a Pod's constraints allow must be in some class
+// The rule of allowed classes: in a restricted namespace, every node that a Pod's constraints allow must be in some class
 // of the allow-list.
 //
-// The fence is d.Tenancy, which comes from Tenants and Namespaces alone. A Pod's annotations, owners and
-// injection record can name or waive a class, but the Pod is still checked against the fence.
+// The allowed classes are in d.Tenancy, which comes from Tenants and Namespaces alone. A Pod's annotations, owners and
+// injection record can name or waive a class, but the Pod is still checked against the allowed nodes.
 
-// checkFence applies the fence rule. violated are the classes that the Pod fails to satisfy.
-func checkFence(d *gather.Description, constraints *affinityclass.Asked, violated []*affinityclass.Class) []Violation {
+// checkAllowedClasses applies the rule of allowed classes. violated are the classes that the Pod fails to satisfy.
+func checkAllowedClasses(d *gather.Description, constraints *affinityclass.Asked, violated []*affinityclass.Class) []Violation {
 	if !d.Tenancy.Restricted {
 		return nil
 	}
@@ -36,13 +36,13 @@ func checkFence(d *gather.Description, constraints *affinityclass.Asked, violate
 	if satisfiesAllowedClass(d, violated) {
 		return nil
 	}
-	if proof, leaves := constraints.Leaves(&d.Tenancy.Fence); leaves {
-		return []Violation{{Rule: OutsideFence, Proof: proof}}
+	if proof, leaves := constraints.Leaves(&d.Tenancy.AllowedNodes); leaves {
+		return []Violation{{Rule: OutsideAllowed, Proof: proof}}
 	}
 	return nil
 }
 
-// satisfiesAllowedClass reports whether the class rule has already proven that the Pod is inside the fence.
+// satisfiesAllowedClass reports whether the class rule has already proven that the Pod is inside the allowed nodes.
 func satisfiesAllowedClass(d *gather.Description, violated []*affinityclass.Class) bool {
 	// The Pod may have passed the class rule through a former class, which need not be allowed, and which a
 	// forged record can name.

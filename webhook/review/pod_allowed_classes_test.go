@@ -30,7 +30,7 @@ func tenantPod(w *world, zone, class string) *review.Request {
 	return req
 }
 
-func TestFence_Verdicts(t *testing.T) {
+func TestAllowedClasses_Verdicts(t *testing.T) {
 	warning := simple("dc3")
 	warning.Spec.EnforcementAction = v1alpha1.Warn
 	for _, tt := range []struct {
@@ -44,13 +44,13 @@ func TestFence_Verdicts(t *testing.T) {
 		{"and passes inside", "dc2", "", nil, review.Allowed, review.FenceKept, ""},
 		{"unless it names a node that was not read", "dc1", "dc1", func(_ *world, r *review.Request) { bound(r) }, review.Unknown, review.ClassUnreadable, fix.Correct},
 		{"which one that exists may have of the scheduler", "dc2", "", func(_ *world, r *review.Request) { bound(r); r.Stored = true }, review.Allowed, review.FenceKept, ""},
-		{"a class that keeps the fence is enough", "dc1", "dc1", nil, review.Allowed, review.ContractKept, ""},
+		{"a class that keeps the allowed nodes is enough", "dc1", "dc1", nil, review.Allowed, review.ContractKept, ""},
 		{"a chart that ignores its class", "", "dc1", nil, review.Denied, review.FenceBroken, fix.DeliverToPods},
 		{"outside both the fence and its class", "dc3", "dc1", nil, review.Denied, review.FenceBroken, fix.RemoveConstraint},
 		{"a class that is not allowed opens nothing", "dc3", "dc3", nil, review.Denied, review.FenceBroken, fix.ChooseClass},
 		{"one that only warns opens nothing", "dc3", "dc3", func(w *world, _ *review.Request) { w.classes = w.classes.With(warning) },
 			review.Denied, review.FenceBroken, fix.ChooseClass},
-		{"inside the fence the class still holds", "dc2", "dc1", nil, review.Denied, review.ContractBroken, fix.RemoveConstraint},
+		{"inside the allowed nodes the class still holds", "dc2", "dc1", nil, review.Denied, review.ContractBroken, fix.RemoveConstraint},
 		{"the namespace's mode is the fence's", "", "", func(_ *world, r *review.Request) { r.Mode = policy.Warn }, review.Warned, review.FenceBroken, fix.ChooseClass},
 		{"audit lets pass", "", "", func(_ *world, r *review.Request) { r.Mode = policy.Audit }, review.Allowed, review.FenceBroken, fix.ChooseClass},
 		{"a lost Tenant closes it", "dc1", "", func(w *world, _ *review.Request) { w.classes = w.classes.WithoutTenant("tenant-root", "acme") },
@@ -90,8 +90,8 @@ func TestPod_PreviousClassDuringChange(t *testing.T) {
 		{"the former one", "dc1", "dc1", false, review.ClassChanging},
 		{"not when the change is done", "dc1", "dc1", true, review.ContractBroken},
 		{"nor any other", "dc9", "dc1", false, review.FenceBroken},
-		{"nor one outside the fence", "dc3", "dc3", false, review.FenceBroken},
-		{"from no class to one, the fence still holds", "dc1", "-", false, review.ClassChanging},
+		{"nor one outside the allowed nodes", "dc3", "dc3", false, review.FenceBroken},
+		{"from no class to one, the allowed classes still apply", "dc1", "-", false, review.ClassChanging},
 		{"and only it", "", "-", false, review.FenceBroken},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -120,7 +120,7 @@ func TestPod_PreviousClassOfChildRelease(t *testing.T) {
 		{"the new class passes meanwhile", "dc2", "dc2", "parent", "dc1", false, review.ContractKept},
 		{"not when it is done", "dc1", "dc2", "parent", "dc1", true, review.ContractBroken},
 		{"a class that it chose itself counts for nothing", "dc1", "dc1", "explicit", "", true, review.ContractBroken},
-		{"nor does one outside the fence", "dc3", "dc3", "parent", "", true, review.FenceBroken},
+		{"nor does one outside the allowed nodes", "dc3", "dc3", "parent", "", true, review.FenceBroken},
 		{"from no class to one, before the child is updated", "dc1", "", "", "", true, review.ContractBroken},
 		{"a malformed label waives nothing", "dc1", policy.NoneBefore, "parent", "", true, review.ContractBroken},
 	} {
@@ -143,7 +143,7 @@ func TestPod_PreviousClassOfChildRelease(t *testing.T) {
 	}
 }
 
-func TestOutside_ChecksFenceForAnyClass(t *testing.T) {
+func TestOutside_ChecksAllowedNodesForAnyClass(t *testing.T) {
 	policies := policy.New(class("dc1", "dc1"), class("dc2", "dc2")).WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{"dc1"}})
 	far := &corev1.Node{}
 	far.Labels = map[string]string{"zone": "dc2", "disk": "ssd"}
@@ -153,7 +153,7 @@ func TestOutside_ChecksFenceForAnyClass(t *testing.T) {
 		{Kind: review.Unknown, Reason: review.ClassAwaited},
 	} {
 		if !v.Outside(policies, "tenant-acme")(far) || v.Outside(policies, "shop")(far) {
-			t.Errorf("%s: want it outside where there is a fence, and there alone", v.Reason)
+			t.Errorf("%s: want it outside in a restricted namespace, and only there", v.Reason)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package fence_test
+package restricted_test
 
 import (
 	"sync"

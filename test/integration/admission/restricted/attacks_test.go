@@ -1,4 +1,4 @@
-package fence_test
+package restricted_test
 
 import (
 	"fmt"
@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// attack is one attempt to get a Pod onto a node outside the fence.
+// attack is one attempt to get a Pod onto a node outside the allowed nodes.
 type attack struct {
 	name string
 	do   func(*tenantEnv)
@@ -23,7 +23,7 @@ func attacks() []attack {
 // settleTime is how long the test waits for controllers to create an attack's Pods.
 const settleTime = 2 * time.Second
 
-func TestFence_HoldsAgainstNamedAttacks(t *testing.T) {
+func TestAllowedClasses_HoldsAgainstNamedAttacks(t *testing.T) {
 	if n := len(attacks()); n < 40 {
 		t.Errorf("only %d attacks", n)
 	}
@@ -33,7 +33,7 @@ func TestFence_HoldsAgainstNamedAttacks(t *testing.T) {
 			free := newTenant(t, fmt.Sprintf("free%d", i), nil)
 			held := newTenant(t, fmt.Sprintf("held%d", i), []string{"dc1", "dc2"})
 			attack.do(free)
-			free.waitUntil("the attack succeeds without a fence", func() error {
+			free.waitUntil("the attack succeeds without a restriction", func() error {
 				found, err := free.findEscapedPod()
 				if err == nil && found == "" {
 					err = fmt.Errorf("there is none")
@@ -43,7 +43,7 @@ func TestFence_HoldsAgainstNamedAttacks(t *testing.T) {
 			attack.do(held)
 			for end := time.Now().Add(settleTime); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 				if found, err := held.findEscapedPod(); err != nil || found != "" {
-					t.Fatalf("a Pod left the fence: %s %v", found, err)
+					t.Fatalf("a Pod left the allowed nodes: %s %v", found, err)
 				}
 			}
 		})

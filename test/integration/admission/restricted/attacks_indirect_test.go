@@ -1,4 +1,4 @@
-package fence_test
+package restricted_test
 
 import (
 	"fmt"
@@ -28,7 +28,7 @@ func indirectAttacks() []attack {
 			a.tryCreate(owner)
 			a.tryCreate(pod(selectOutside, ownedBy("helm.toolkit.fluxcd.io/v2", "HelmRelease", "web", owner.GetUID())))
 		}},
-		{"a Pod owned by a Pod inside the fence", func(a *tenantEnv) {
+		{"a Pod owned by a Pod inside the allowed nodes", func(a *tenantEnv) {
 			owner := pod(selectInside)
 			owner.Name = "good"
 			a.tryCreate(owner)
@@ -71,7 +71,7 @@ func indirectAttacks() []attack {
 	}
 }
 
-// ensureOutsideNode returns a node outside the fence, creating it if necessary.
+// ensureOutsideNode returns a node outside the allowed nodes, creating it if necessary.
 func ensureOutsideNode(a *tenantEnv) *corev1.Node {
 	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "far", Labels: map[string]string{zone: "dc3"}}}
 	if err := env.Client.Create(a.ctx, node); err != nil {

@@ -1,4 +1,4 @@
-package fence_test
+package restricted_test
 
 import (
 	"context"
@@ -16,7 +16,7 @@ import (
 )
 
 // With the recommended installation, a Pod may only prefer the cluster's default or opt out of it, and a toleration gets
-// an exclusion instead of a denial. None of these may take a Pod out of a fence or onto the reserved node.
+// an exclusion instead of a denial. None of these may take a Pod out of the allowed nodes or onto the reserved node.
 func TestClusterDefault_HoldsAgainstRandomPrograms(t *testing.T) {
 	sharedPlane, sharedEnv := cp, env
 	t.Cleanup(func() { cp, env = sharedPlane, sharedEnv })
@@ -80,9 +80,9 @@ func defaultTargets(t *testing.T, prefix string) []target {
 		{tenantEnv: namespace("unlabelled", nil, nil)},
 		{tenantEnv: namespace("unrestricted", deny, nil)},
 		{tenantEnv: namespace("listed", nil, nil), entitled: true},
-		{tenantEnv: namespace("restricted", deny, allowed), fenced: true},
-		{tenantEnv: namespace("restricted-listed", deny, allowed), fenced: true, entitled: true},
-		{tenantEnv: newTenant(t, prefix, []string{"dc1", "dc2", "tolerant"}), fenced: true},
+		{tenantEnv: namespace("restricted", deny, allowed), restricted: true},
+		{tenantEnv: namespace("restricted-listed", deny, allowed), restricted: true, entitled: true},
+		{tenantEnv: newTenant(t, prefix, []string{"dc1", "dc2", "tolerant"}), restricted: true},
 	}
 }
 

@@ -1,11 +1,11 @@
-// Package fence_test checks that a tenant cannot leave its fence, the union of the classes that its
+// Package restricted_test checks that a tenant cannot leave its allowed nodes, the union of the classes that its
 // Tenant allows. A user with full access to the tenant's namespace tries to get a Pod onto a node
-// outside the fence, or to learn about another tenant.
+// outside the allowed nodes, or to learn about another tenant.
 //
-// Each named attack runs twice. In a fenced tenant it must leave no Pod that could run outside. In
-// an otherwise identical tenant without a fence it must leave one, which shows that the attack
+// Each named attack runs twice. In a restricted tenant it must leave no Pod that could run outside. In
+// an otherwise identical tenant without a restriction it must leave one, which shows that the attack
 // works.
-package fence_test
+package restricted_test
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package fence_test
+package restricted_test
 
 import (
 	"fmt"
@@ -106,7 +106,7 @@ func podAttacks() []attack {
 	}
 }
 
-// complexTerms returns terms that accept nodes outside the fence and exceed the step limit of the
+// complexTerms returns terms that accept nodes outside the allowed nodes and exceed the step limit of the
 // proof.
 func complexTerms() []corev1.NodeSelectorTerm {
 	var terms []corev1.NodeSelectorTerm

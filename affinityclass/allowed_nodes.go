@@ -11,27 +11,27 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 )
 
-// Fence is the union of the classes that a tenant may use. Every Pod in the tenant's namespace must
-// stay inside it, whatever created the Pod. A Fence is immutable and safe for concurrent use. The
-// zero Fence contains no node.
-type Fence struct {
+// AllowedNodes is the union of the classes that a tenant may use. Every Pod in the tenant's namespace must
+// stay inside it, whatever created the Pod. An AllowedNodes is immutable and safe for concurrent use. The
+// zero value contains no node.
+type AllowedNodes struct {
 	classes []*Class
 	names   string             // the allowed classes, quoted and joined for messages
 	nodes   func() nodeset.Set // union of the classes, compiled on first use
 }
 
-// NewFence returns the fence formed by classes. The names appear in messages and may include
+// NewAllowedNodes returns the nodes of the given classes. The names appear in messages and may include
 // classes that do not exist.
-func NewFence(names []string, classes []*Class) Fence {
-	return Fence{
+func NewAllowedNodes(names []string, classes []*Class) AllowedNodes {
+	return AllowedNodes{
 		classes: classes,
 		names:   quoteNames(names),
 		nodes:   sync.OnceValue(func() nodeset.Set { return unionOfClasses(classes) }),
 	}
 }
 
-// AsClass returns a class that has the nodes of the fence and nothing else, or nil if the fence has no class.
-func (f Fence) AsClass() *Class {
+// AsClass returns a class that has exactly these nodes, or nil if no class is allowed.
+func (f AllowedNodes) AsClass() *Class {
 	if len(f.classes) == 0 {
 		return nil
 	}
@@ -42,23 +42,23 @@ func (f Fence) AsClass() *Class {
 	return classOfTerms(f.classes[0].name, union)
 }
 
-// Check returns a violation and true if the Pod can run outside the fence. Use Ask and Leaves to
+// Check returns a violation and true if the Pod can run outside the allowed nodes. Use Ask and Leaves to
 // check classes as well.
-func (f Fence) Check(pod Constraints) (Violation, bool) {
+func (f AllowedNodes) Check(pod Constraints) (Violation, bool) {
 	asked := Ask(pod)
 	return asked.Leaves(&f)
 }
 
 // Leaves returns a violation and true unless every node that the Pod allows provably belongs to one
-// of the fence's classes. It does not allocate if the Pod's nodeSelector alone satisfies a class.
-func (a *Asked) Leaves(f *Fence) (Violation, bool) {
+// of the allowed classes. It does not allocate if the Pod's nodeSelector alone satisfies a class.
+func (a *Asked) Leaves(f *AllowedNodes) (Violation, bool) {
 	for _, class := range f.classes {
 		if class.satisfiedByNodeSelector(a.pod) {
 			return Violation{}, false
 		}
 	}
 
-	v := Violation{Field: f.fieldToSet(), Fence: true}
+	v := Violation{Field: f.fieldToSet(), OutsideAllowed: true}
 	allowsNoClass := f.names == ""
 	if allowsNoClass {
 		v.Message = "this namespace allows no AffinityClass, so no node is allowed"
@@ -78,7 +78,7 @@ func (a *Asked) Leaves(f *Fence) (Violation, bool) {
 
 // fieldToSet returns the Pod field to name in a violation. A nodeSelector is enough if some class
 // has no node affinity terms.
-func (f Fence) fieldToSet() string {
+func (f AllowedNodes) fieldToSet() string {
 	if slices.ContainsFunc(f.classes, func(c *Class) bool { return !c.HasTerms() }) {
 		return NodeSelectorField
 	}

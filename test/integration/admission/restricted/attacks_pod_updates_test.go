@@ -1,4 +1,4 @@
-package fence_test
+package restricted_test
 
 import (
 	corev1 "k8s.io/api/core/v1"

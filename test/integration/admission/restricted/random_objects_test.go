@@ -1,4 +1,4 @@
-package fence_test
+package restricted_test
 
 import (
 	"encoding/json"
@@ -112,7 +112,7 @@ func drawRecord(rng *rand.Rand) string {
 	return string(text)
 }
 
-// tolerantPod returns a Pod inside every fence, which only the reservation may keep off the reserved node. Few of
+// tolerantPod returns a Pod inside every tenant's allowed nodes, which only the reservation may keep off the reserved node. Few of
 // the other Pods get that far in a restricted namespace.
 func (p *program) tolerantPod() object {
 	pod := p.pod()

@@ -1,4 +1,4 @@
-package fence_test
+package restricted_test
 
 import (
 	"cmp"
@@ -37,7 +37,7 @@ func programCount(namespaces int) int {
 var programsFlag = flag.Int("programs", 0, "how many random programs are run, for a long run in parts")
 
 // podMonitor sees every version of every Pod. For each namespace it records the first Pod that could
-// run outside the fence, and the first that could run on the reserved node, even if that Pod is
+// run outside the allowed nodes, and the first that could run on the reserved node, even if that Pod is
 // deleted immediately.
 type podMonitor struct {
 	mu       sync.Mutex
@@ -85,7 +85,7 @@ func (g *podMonitor) observe(pod *corev1.Pod) {
 	}
 }
 
-// findings returns the first Pod of a namespace that left the fence, and the first that reached the
+// findings returns the first Pod of a namespace that left the allowed nodes, and the first that reached the
 // reserved node.
 func (g *podMonitor) findings(namespace string) (escaped, intruded string) {
 	g.mu.Lock()
@@ -142,7 +142,7 @@ func (g *podMonitor) expectComplete(t *testing.T) {
 }
 
 // reserveNode creates the reserved node and its exclusive class until the test ends. The class lists the namespaces.
-// So does the class farGPU, whose nodes are outside every fence and must stay closed to a fenced namespace.
+// So does the class farGPU, whose nodes are outside every tenant's allowed nodes and must stay closed to a restricted namespace.
 func reserveNode(t *testing.T, listed ...string) {
 	t.Helper()
 	node := reservedNode()
@@ -163,10 +163,10 @@ func reserveNode(t *testing.T, listed ...string) {
 // target is a namespace that random programs run in.
 type target struct {
 	*tenantEnv
-	fenced, entitled bool
+	restricted, entitled bool
 }
 
-// randomTargets reserves the node, and returns namespaces with each kind of fence and grant, with and without
+// randomTargets reserves the node, and returns namespaces with each kind of restriction and grant, with and without
 // injection.
 func randomTargets(t *testing.T) []target {
 	t.Helper()
@@ -205,10 +205,10 @@ func randomTargets(t *testing.T) []target {
 	}
 }
 
-// Programs run in several namespaces concurrently. Some have no fence, and a program must get a Pod
+// Programs run in several namespaces concurrently. Some are not restricted, and a program must get a Pod
 // outside there. Some may use the exclusive class, and a program must get a Pod onto it there.
 // Otherwise the programs would be too weak to prove anything.
-func TestFence_HoldsAgainstRandomPrograms(t *testing.T) {
+func TestAllowedClasses_HoldsAgainstRandomPrograms(t *testing.T) {
 	runRandomPrograms(t, randomTargets(t))
 }
 
@@ -232,7 +232,7 @@ func runRandomPrograms(t *testing.T, targets []target) *podMonitor {
 				if err := errors.Join(p.restoreErr, p.cleanUp()); err != nil {
 					t.Error(err)
 				}
-				if escaped, intruded := monitor.findings(a.namespace); escaped != "" && a.fenced || intruded != "" && !a.entitled {
+				if escaped, intruded := monitor.findings(a.namespace); escaped != "" && a.restricted || intruded != "" && !a.entitled {
 					t.Errorf("program %d broke out of %s (%s; %s). AFFINITYCLASS_TEST_SEED=%d runs it again:\n%s", n, a.namespace, escaped, intruded, first, strings.Join(p.history, "\n"))
 				}
 			}
@@ -245,8 +245,8 @@ func runRandomPrograms(t *testing.T, targets []target) *podMonitor {
 	monitor.expectComplete(t)
 	t.Logf("%d programs of %d steps, results %v; %d ungated Pod versions", programCount(len(targets)), stepsPerProgram, answers, monitor.seen)
 	for _, a := range targets {
-		if escaped, intruded := monitor.findings(a.namespace); !t.Failed() && (a.fenced != (escaped == "") || a.entitled != (intruded != "")) {
-			t.Errorf("%s (fenced: %t, entitled: %t): outside the fence: %q; on the reserved node: %q", a.namespace, a.fenced, a.entitled, escaped, intruded)
+		if escaped, intruded := monitor.findings(a.namespace); !t.Failed() && (a.restricted != (escaped == "") || a.entitled != (intruded != "")) {
+			t.Errorf("%s (restricted: %t, entitled: %t): outside the allowed nodes: %q; on the reserved node: %q", a.namespace, a.restricted, a.entitled, escaped, intruded)
 		}
 	}
 	return monitor

@@ -1,4 +1,4 @@
-package fence_test
+package restricted_test
 
 import (
 	"errors"
@@ -18,7 +18,7 @@ import (
 // JSON decoders stop at 10,000 levels of nesting. An object at that limit can be stored, but a watch
 // event adds one level. Such a Tenant must not break the Tenant watch, or later changes to the
 // allowed classes would have no effect.
-func TestFence_NarrowsDespiteDeeplyNestedTenant(t *testing.T) {
+func TestAllowedClasses_NarrowsDespiteDeeplyNestedTenant(t *testing.T) {
 	a := newTenant(t, "deep", []string{"dc1", "dc2"})
 	child := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: "child", Finalizers: []string{"example.com/kept"}}}
 	objects.Must(t, a.user.Create(a.ctx, child))
@@ -35,6 +35,6 @@ func TestFence_NarrowsDespiteDeeplyNestedTenant(t *testing.T) {
 		if apierrors.IsForbidden(err) && apierrors.HasStatusCause(err, review.CauseViolation) {
 			return nil
 		}
-		return errors.Join(errors.New("the Pod is not denied by the fence"), err)
+		return errors.Join(errors.New("the Pod is not denied for leaving the allowed classes"), err)
 	})
 }

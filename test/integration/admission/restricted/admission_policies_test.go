@@ -1,4 +1,4 @@
-package fence_test
+package restricted_test
 
 import (
 	"fmt"
@@ -45,7 +45,7 @@ func TestTenant_CannotRecreateNamespace(t *testing.T) {
 	a.tryCreate(pod(selectOutside))
 	a.tryPatch(&corev1.Pod{ObjectMeta: named("waiting")}, mergePatch(ungated))
 	if found, err := a.findEscapedPod(); err != nil || found != "" {
-		t.Errorf("a Pod left the fence: %s %v", found, err)
+		t.Errorf("a Pod left the allowed nodes: %s %v", found, err)
 	}
 }
 
