@@ -20,7 +20,7 @@ const TolerationsField = "spec.tolerations"
 func (c *Class) ExclusiveTaints() []v1alpha1.ExclusiveTaint { return c.exclusive }
 
 // Grants reports whether spec.exclusive.namespaces lists the namespace, by name or by prefix. An allow-list
-// can also grant the class; policy.Tenancy.Entitles considers both.
+// can also grant the class; policy.NamespacePolicy.Grants considers both.
 func (c *Class) Grants(namespace string) bool {
 	if _, found := slices.BinarySearch(c.granted, namespace); found {
 		return true

@@ -9,7 +9,7 @@ import (
 // ChangedSince reports whether the rules for the Pods of a namespace differ from those in an earlier snapshot. It
 // compares only the classes that s has, so s may be limited to those that one Pod needs.
 func (s *Snapshot) ChangedSince(earlier *Snapshot, namespace string) bool {
-	// Compare the inputs of the Tenancy. Computing it for the earlier snapshot would evict the cached one.
+	// Compare the inputs of the NamespacePolicy. Computing it for the earlier snapshot would evict the cached one.
 	for _, name := range append(tenantv1.Path(namespace), namespace) {
 		settings, _ := s.Namespace(name)
 		earlierSettings, _ := earlier.Namespace(name)

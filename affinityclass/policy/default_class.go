@@ -66,12 +66,12 @@ func (s *Snapshot) takesClusterDefault(namespace *Namespace) bool {
 // if takesClusterDefault is true, which ensures that there is such a class.
 //
 // It does nothing unless the namespace is allowed to use the class. If the class is exclusive, which means that it
-// reserves its nodes, the namespace must also be entitled to those nodes.
-func (s *Snapshot) applyClusterDefault(t *Tenancy) {
+// reserves its nodes, the namespace also needs a grant.
+func (s *Snapshot) applyClusterDefault(t *NamespacePolicy) {
 	name := s.DefaultClasses()[0]
 	class, _ := s.Class(name) // only valid classes are listed
 	isShared := len(class.ExclusiveTaints()) == 0
-	if t.Allows(name) && (isShared || t.Entitles(name)) {
+	if t.Allows(name) && (isShared || t.Grants(name)) {
 		t.Default = name
 		t.DefaultByCluster = true
 	}
@@ -80,7 +80,7 @@ func (s *Snapshot) applyClusterDefault(t *Tenancy) {
 // ReleaseDefault returns the class of a new HelmRelease that names none, or "". That is never the default
 // of the cluster, which applies to each Pod instead: a release's class would also reach its DaemonSets, and
 // would change the values of charts whose owners have not asked for a class.
-func (t *Tenancy) ReleaseDefault() string {
+func (t *NamespacePolicy) ReleaseDefault() string {
 	if t.DefaultByCluster {
 		return ""
 	}

@@ -48,7 +48,7 @@ func TestDefaultClasses_RecreatedClassIsNewest(t *testing.T) {
 	}
 }
 
-func TestTenancy_ClusterDefaultComesLast(t *testing.T) {
+func TestNamespacePolicy_ClusterDefaultComesLast(t *testing.T) {
 	const namespace, allowed, own = "tenant-a", policy.AllowedClassesAnnotation, policy.DefaultClassAnnotation
 	for name, tc := range map[string]struct {
 		annotations           map[string]string
@@ -78,8 +78,8 @@ func TestTenancy_ClusterDefaultComesLast(t *testing.T) {
 			}
 			settings, _ := scope.ReadMetadata(namespace, nil, tc.annotations)
 			s := policy.New().WithNamespace(namespace, settings).WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "a", Default: tc.ofTenant})
-			s.Tenancy(namespace) // fills the cache, which the new class must invalidate
-			got := s.With(class).Tenancy(namespace)
+			s.NamespacePolicy(namespace) // fills the cache, which the new class must invalidate
+			got := s.With(class).NamespacePolicy(namespace)
 			if got.Default != tc.want || got.DefaultByCluster != (tc.want == "cluster") || got.ReleaseDefault() == "cluster" {
 				t.Errorf("got %+v, want the default %q, and never the cluster's for a release", got, tc.want)
 			}

@@ -17,7 +17,7 @@ func poolFor(namespaces ...string) *v1alpha1.AffinityClass {
 	return class
 }
 
-func TestTenancy_ClassListsNamespace(t *testing.T) {
+func TestNamespacePolicy_ClassListsNamespace(t *testing.T) {
 	governed := policy.Namespace{Mode: policy.Deny}
 	before := policy.New(poolFor()).
 		WithNamespace("governed", governed).
@@ -30,31 +30,31 @@ func TestTenancy_ClassListsNamespace(t *testing.T) {
 		WithTenant(policy.Tenant{Namespace: "tenant-a", Name: "listed", Allowed: []string{"gpu"}})
 	listing := before.With(poolFor("ungoverned", "tenant-a-listed", "tenant-a", "restricted", "governed", "defaulted", "preview-*"))
 
-	for namespace, want := range map[string]struct{ entitles, allows bool }{
-		"governed":          {entitles: true, allows: true},
-		"ungoverned":        {entitles: true, allows: true},
-		"defaulted":         {entitles: true, allows: true},
-		"restricted":        {entitles: true},
+	for namespace, want := range map[string]struct{ grants, allows bool }{
+		"governed":          {grants: true, allows: true},
+		"ungoverned":        {grants: true, allows: true},
+		"defaulted":         {grants: true, allows: true},
+		"restricted":        {grants: true},
 		"other":             {allows: true},
-		"tenant-a":          {entitles: true, allows: true},
+		"tenant-a":          {grants: true, allows: true},
 		"tenant-a-inherits": {allows: true},
 		"tenant-a-claims":   {allows: true},
-		"tenant-a-listed":   {entitles: true, allows: true},
-		"preview-7":         {entitles: true, allows: true},
+		"tenant-a-listed":   {grants: true, allows: true},
+		"preview-7":         {grants: true, allows: true},
 		"previews":          {allows: true},
 	} {
 		t.Run(namespace, func(t *testing.T) {
-			before.Tenancy(namespace) // fills the cache, which the snapshots share
+			before.NamespacePolicy(namespace) // fills the cache, which the snapshots share
 			for name, s := range map[string]*policy.Snapshot{"original": listing, "recorded": listing.Basis().Snapshot()} {
-				got := s.Tenancy(namespace)
-				if got.Entitles("gpu") != want.entitles || got.Allows("gpu") != want.allows {
+				got := s.NamespacePolicy(namespace)
+				if got.Grants("gpu") != want.grants || got.Allows("gpu") != want.allows {
 					t.Errorf("%s: got %+v, want %+v", name, got, want)
 				}
 			}
-			if before.Tenancy(namespace).Entitles("gpu") {
+			if before.NamespacePolicy(namespace).Grants("gpu") {
 				t.Error("the grant reached an older snapshot")
 			}
-			if listing.With(poolFor()).Tenancy(namespace).Entitles("gpu") {
+			if listing.With(poolFor()).NamespacePolicy(namespace).Grants("gpu") {
 				t.Error("the grant outlived its entry in the list")
 			}
 		})

@@ -7,7 +7,7 @@ import (
 )
 
 // This file reads the class settings on a Namespace object, and combines them with those of its Tenants.
-// The result is a Tenancy: the classes that the namespace may use, and its default class. The nodes of those
+// The result is a NamespacePolicy: the classes that the namespace may use, and its default class. The nodes of those
 // classes have the nodes on which all Pods of the namespace must stay.
 
 // The Namespace keys that select classes and turn on injection. An admission policy restricts who
@@ -92,33 +92,33 @@ func (n Namespace) Classes() []string {
 	return slices.Compact(names)
 }
 
-// namespaceEntry is a governed namespace with the cached tenancy that its annotations give it.
+// namespaceEntry is a governed namespace with the cached namespace policy that its annotations give it.
 type namespaceEntry struct {
 	Namespace
-	cached atomic.Pointer[namespaceTenancy]
+	cached atomic.Pointer[policyFromNamespace]
 }
 
-// namespaceTenancy is a cached Tenancy. It is valid until the snapshot's version changes.
-type namespaceTenancy struct {
-	tenancy *Tenancy
-	validAt *version
+// policyFromNamespace is a cached NamespacePolicy. It is valid until the snapshot's version changes.
+type policyFromNamespace struct {
+	nsPolicy *NamespacePolicy
+	validAt  *version
 }
 
-// Tenancy returns the classes that a namespace may use and its default class, according to its
+// NamespacePolicy returns the classes that a namespace may use and its default class, according to its
 // Tenants, its own annotations, its ancestors' allow-lists, the exclusive classes that list it and the
 // default class of the cluster. The result is shared and must not be modified.
-func (s *Snapshot) Tenancy(namespace string) *Tenancy {
+func (s *Snapshot) NamespacePolicy(namespace string) *NamespacePolicy {
 	entry, governed := s.governed.get(namespace)
-	if !governed || !s.changesTenancy(&entry.Namespace) {
-		return s.withGrants(s.tenantsTenancy(namespace), namespace)
+	if !governed || !s.changesNamespacePolicy(&entry.Namespace) {
+		return s.withGrants(s.policyFromTenants(namespace), namespace)
 	}
 
 	if cached := entry.cached.Load(); cached != nil && cached.validAt == s.version {
-		return cached.tenancy
+		return cached.nsPolicy
 	}
 
 	// Start from a copy of what the Tenants allow, and narrow it to the namespace's own allow-list.
-	t := *s.withGrants(s.tenantsTenancy(namespace), namespace)
+	t := *s.withGrants(s.policyFromTenants(namespace), namespace)
 	if entry.Restricted {
 		t.Allowed = slices.Clone(t.Allowed) // restrictTo modifies it
 		t.RestrictedByNamespace = true
@@ -141,11 +141,11 @@ func (s *Snapshot) Tenancy(namespace string) *Tenancy {
 		s.applyClusterDefault(&t)
 	}
 
-	entry.cached.Store(&namespaceTenancy{&t, s.version})
+	entry.cached.Store(&policyFromNamespace{&t, s.version})
 	return &t
 }
 
-// changesTenancy reports whether the namespace has an allow-list or a default besides those of its Tenants.
-func (s *Snapshot) changesTenancy(namespace *Namespace) bool {
+// changesNamespacePolicy reports whether the namespace has an allow-list or a default besides those of its Tenants.
+func (s *Snapshot) changesNamespacePolicy(namespace *Namespace) bool {
 	return namespace.Restricted || namespace.DefaultClass != "" || s.takesClusterDefault(namespace)
 }

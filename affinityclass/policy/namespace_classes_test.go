@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
-func TestTenancy_IntersectsAnnotationsOfAncestors(t *testing.T) {
+func TestNamespacePolicy_IntersectsAnnotationsOfAncestors(t *testing.T) {
 	const root, parent, child = "tenant-root", "tenant-a", "tenant-a-b"
 	allowing := func(classes string) policy.Namespace {
 		return policy.Namespace{Mode: policy.Deny, Restricted: true, AllowedClasses: classes}
@@ -15,10 +15,10 @@ func TestTenancy_IntersectsAnnotationsOfAncestors(t *testing.T) {
 	s := policy.New().WithTenant(policy.Tenant{Namespace: root, Name: "a", Default: "dc1"}).
 		WithTenant(policy.Tenant{Namespace: parent, Name: "b", Allowed: []string{"dc1", "dc2", "gpu"}, Default: "dc2"}).
 		WithNamespace(child, policy.Namespace{Mode: policy.Deny, DefaultClass: "dc3"})
-	// Each step changes the previous snapshot, so a stale cached tenancy fails it.
-	expect := func(step, wantDefault string, entitled bool, allowed ...string) {
+	// Each step changes the previous snapshot, so a stale cached namespace policy fails it.
+	expect := func(step, wantDefault string, granted bool, allowed ...string) {
 		t.Helper()
-		if got := s.Tenancy(child); !slices.Equal(got.Allowed, allowed) || got.Default != wantDefault || got.Entitles("gpu") != entitled {
+		if got := s.NamespacePolicy(child); !slices.Equal(got.Allowed, allowed) || got.Default != wantDefault || got.Grants("gpu") != granted {
 			t.Errorf("%s: got %+v", step, got)
 		}
 	}
@@ -39,11 +39,11 @@ func TestTenancy_IntersectsAnnotationsOfAncestors(t *testing.T) {
 	expect("the parent is gone", "dc2", false, "dc1", "dc2", "gpu")
 }
 
-func TestTenancy_RootAnnotationLeavesGrantsToTheTenant(t *testing.T) {
+func TestNamespacePolicy_RootAnnotationLeavesGrantsToTheTenant(t *testing.T) {
 	s := policy.New().WithNamespace("tenant-root", policy.Namespace{Mode: policy.Deny, Restricted: true, AllowedClasses: "gpu"}).
 		WithTenant(tenantEntry("tenant-root", "listing", "", "gpu")).WithTenant(tenantEntry("tenant-root", "open", ""))
 	for namespace, want := range map[string]bool{"tenant-listing": true, "tenant-open": false} {
-		if got := s.Tenancy(namespace).Entitles("gpu"); got != want {
+		if got := s.NamespacePolicy(namespace).Grants("gpu"); got != want {
 			t.Errorf("%s: got %t, want %t", namespace, got, want)
 		}
 	}

@@ -23,7 +23,7 @@ func TestSnapshot_UpdateAllocationsDoNotGrow(t *testing.T) {
 	for name, add := range map[string]func(*policy.Snapshot, int) *policy.Snapshot{
 		"tenants": func(s *policy.Snapshot, i int) *policy.Snapshot {
 			next := s.WithTenant(tenantEntry("tenant-root", fmt.Sprintf("t%d", i), "", "dc1"))
-			next.Tenancy(fmt.Sprintf("tenant-t%d", i/2)) // reviews run between updates
+			next.NamespacePolicy(fmt.Sprintf("tenant-t%d", i/2)) // reviews run between updates
 			return next
 		},
 		"namespaces": func(s *policy.Snapshot, i int) *policy.Snapshot {
@@ -57,11 +57,11 @@ func bytesEach(n int, add func(*policy.Snapshot, int) *policy.Snapshot) uint64 {
 	return (after.TotalAlloc - before.TotalAlloc) / uint64(n)
 }
 
-func TestTenancy_StaysCachedAfterUnrelatedChange(t *testing.T) {
+func TestNamespacePolicy_StaysCachedAfterUnrelatedChange(t *testing.T) {
 	before := tenants(tenantEntry("tenant-root", "acme", "", "dc1"), tenantEntry("tenant-acme", "web", "", "dc1", "dc2"), tenantEntry("tenant-root", "bank", "", "dc3"))
 	for name, tt := range map[string]struct {
 		after      *policy.Snapshot
-		acme, bank bool // whether the tenancies of acme's child and of bank are recomputed
+		acme, bank bool // whether the namespace policies of acme's child and of bank are recomputed
 	}{
 		"another tenant":            {before.WithTenant(tenantEntry("tenant-root", "new", "", "dc1")), false, false},
 		"a tenant that goes":        {before.WithoutTenant("tenant-root", "bank"), false, true},
@@ -74,25 +74,25 @@ func TestTenancy_StaysCachedAfterUnrelatedChange(t *testing.T) {
 		"a namespace":               {before.WithNamespace("tenant-acme-web", policy.Namespace{Tenant: true}), false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			acme, bank := before.Tenancy("tenant-acme-web"), before.Tenancy("tenant-bank")
-			if got := tt.after.Tenancy("tenant-acme-web") != acme; got != tt.acme {
+			acme, bank := before.NamespacePolicy("tenant-acme-web"), before.NamespacePolicy("tenant-bank")
+			if got := tt.after.NamespacePolicy("tenant-acme-web") != acme; got != tt.acme {
 				t.Errorf("the tenant below acme is recomputed: %v", got)
 			}
-			if got := tt.after.Tenancy("tenant-bank") != bank; got != tt.bank {
+			if got := tt.after.NamespacePolicy("tenant-bank") != bank; got != tt.bank {
 				t.Errorf("bank is recomputed: %v", got)
 			}
 		})
 	}
 }
 
-// Related snapshots share their cached tenancies. Each must still return its own result, in any
+// Related snapshots share their cached namespace policies. Each must still return its own result, in any
 // order and concurrently.
-func TestTenancy_SharedCacheIsCorrectForEachSnapshot(t *testing.T) {
+func TestNamespacePolicy_SharedCacheIsCorrectForEachSnapshot(t *testing.T) {
 	random := rand.New(rand.NewPCG(draws.Seed(t), 0))
 	all := []stage{{policy.New(), nil}}
 	for range 100 { // a long chain with short branches
 		next := all[max(0, len(all)-1-random.IntN(3))].next(random)
-		next.snapshot.Tenancy("tenant-a-b")
+		next.snapshot.NamespacePolicy("tenant-a-b")
 		all = append(all, next)
 	}
 	var wait sync.WaitGroup
@@ -149,15 +149,15 @@ func (s stage) compare(t *testing.T) {
 
 // describeNamespace returns everything that a snapshot reports about a namespace.
 func describeNamespace(s *policy.Snapshot, namespace string) map[string]any {
-	tenancy := *s.Tenancy(namespace)
+	nsPolicy := *s.NamespacePolicy(namespace)
 	answer := map[string]any{"names": s.Names(), "below": s.Below(namespace)}
 	answer["namespace"], answer["governed"] = s.Namespace(namespace)
 	for _, zone := range []string{"dc1", "dc2", "dc3"} {
-		violation, outside := tenancy.AllowedNodes.Check(affinityclass.Constraints{NodeSelector: map[string]string{"zone": zone}})
+		violation, outside := nsPolicy.AllowedNodes.Check(affinityclass.Constraints{NodeSelector: map[string]string{"zone": zone}})
 		answer["allowed nodes of "+zone] = []any{violation, outside}
 	}
-	tenancy.AllowedNodes = affinityclass.AllowedNodes{}
-	tenancy.Allowed = append([]string{}, tenancy.Allowed...)
-	answer["tenancy"] = fmt.Sprintf("%+v", tenancy)
+	nsPolicy.AllowedNodes = affinityclass.AllowedNodes{}
+	nsPolicy.Allowed = append([]string{}, nsPolicy.Allowed...)
+	answer["namespace policy"] = fmt.Sprintf("%+v", nsPolicy)
 	return answer
 }

@@ -126,5 +126,5 @@ func (s *Snapshot) Awaits(release *lineage.Object) bool {
 
 	name := requestedClass(release)
 	class, err := s.Class(name)
-	return err == nil && !class.Terminating() && s.Tenancy(release.Namespace).Allows(name)
+	return err == nil && !class.Terminating() && s.NamespacePolicy(release.Namespace).Allows(name)
 }

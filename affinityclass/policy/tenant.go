@@ -29,10 +29,10 @@ type Tenant struct {
 	Default         string   // empty inherits the default
 }
 
-// tenantEntry is a stored Tenant and the cached Tenancy of its namespace.
+// tenantEntry is a stored Tenant and the cached NamespacePolicy of its namespace.
 type tenantEntry struct {
 	Tenant
-	cached atomic.Pointer[cachedTenancy]
+	cached atomic.Pointer[cachedNamespacePolicy]
 }
 
 // Governs returns the namespace that the tenant governs, or false if no valid name results.

@@ -35,7 +35,7 @@ const tenantRelease = `{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRel
 func TestState_DropsTenantWhenReleaseLosesItsLabels(t *testing.T) {
 	s := state.New(state.Options{Tenants: state.FromReleases})
 	set(t, s, state.HelmRelease, tenantRelease)
-	if got := s.Policy().Tenancy("tenant-a"); !got.Restricted || !got.Allows("dc1") || got.Allows("dc2") {
+	if got := s.Policy().NamespacePolicy("tenant-a"); !got.Restricted || !got.Allows("dc1") || got.Allows("dc2") {
 		t.Fatalf("of the release: %+v", got)
 	}
 	set(t, s, state.HelmRelease, `{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","metadata":{"namespace":"tenant-root","name":"tenant-a"}}`)

@@ -12,5 +12,5 @@ import (
 // classes that they offer.
 func MayUseClass(policies *policy.Snapshot, namespace, name string, nodes []*corev1.Node) bool {
 	class, err := policies.Class(name)
-	return err == nil && classref.Works(class, policies.Tenancy(namespace), policies, nodes, nil)
+	return err == nil && classref.Works(class, policies.NamespacePolicy(namespace), policies, nodes, nil)
 }

@@ -33,7 +33,7 @@ func firstFix(v review.Verdict) review.Fix { return append(v.Fixes, review.Fix{}
 type namedOnly struct{ *world }
 
 func (n namedOnly) Live(_ context.Context, namespace string, names []string) (*policy.Snapshot, error) {
-	live, needed := n.classes, fmt.Sprint(names, n.classes.Tenancy(namespace).Allowed, n.classes.Tenancy(namespace).Default, "gpu")
+	live, needed := n.classes, fmt.Sprint(names, n.classes.NamespacePolicy(namespace).Allowed, n.classes.NamespacePolicy(namespace).Default, "gpu")
 	for _, name := range n.classes.Names() {
 		if !strings.Contains(needed, name) {
 			live = live.Without(name)

@@ -108,11 +108,11 @@ func TestExclusive_Create(t *testing.T) {
 			c.namespace.Inject = false
 			c.req.Pod.Spec.NodeSelector = inDC1
 		}, review.Denied, review.ClassReserved},
-		"naming the class":                 {func(c *exclusiveCase) { c.deployment.Annotations = classAnnotation("gpu") }, review.Denied, review.ClassReserved},
-		"entitled":                         {func(c *exclusiveCase) { c.allow("dc1,gpu"); c.deployment.Annotations = classAnnotation("gpu") }, review.Allowed, review.ContractKept},
-		"entitled by its top-level Tenant": {func(c *exclusiveCase) { c.inChildTenant([]string{"dc1", "gpu"}) }, review.Allowed, review.ContractKept},
-		"listed only by a child Tenant":    {func(c *exclusiveCase) { c.inChildTenant(nil) }, review.Denied, review.ClassReserved},
-		"warn mode":                        {func(c *exclusiveCase) { c.tolerateAll(); c.req.Mode = policy.Warn }, review.Warned, review.ClassReserved},
+		"naming the class":                {func(c *exclusiveCase) { c.deployment.Annotations = classAnnotation("gpu") }, review.Denied, review.ClassReserved},
+		"granted":                         {func(c *exclusiveCase) { c.allow("dc1,gpu"); c.deployment.Annotations = classAnnotation("gpu") }, review.Allowed, review.ContractKept},
+		"granted by its top-level Tenant": {func(c *exclusiveCase) { c.inChildTenant([]string{"dc1", "gpu"}) }, review.Allowed, review.ContractKept},
+		"listed only by a child Tenant":   {func(c *exclusiveCase) { c.inChildTenant(nil) }, review.Denied, review.ClassReserved},
+		"warn mode":                       {func(c *exclusiveCase) { c.tolerateAll(); c.req.Mode = policy.Warn }, review.Warned, review.ClassReserved},
 		"exempt": {func(c *exclusiveCase) {
 			c.tolerateAll()
 			exemption := &v1alpha1.AffinityExemption{ObjectMeta: metav1.ObjectMeta{Name: "agents"}}
@@ -303,7 +303,7 @@ func TestExclusive_Update(t *testing.T) {
 		admits        bool
 	}{
 		"adds the toleration":            {nil, []corev1.Toleration{gpu}, "dc1", false},
-		"adds it where it is entitled":   {nil, []corev1.Toleration{gpu}, "gpu", true},
+		"adds it with a grant":           {nil, []corev1.Toleration{gpu}, "gpu", true},
 		"adds another to an earlier one": {[]corev1.Toleration{gpu}, []corev1.Toleration{gpu, spot}, "dc1", true},
 	} {
 		t.Run(name, func(t *testing.T) {

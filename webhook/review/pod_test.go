@@ -67,8 +67,8 @@ func (w *world) Live(_ context.Context, namespace string, names []string) (*poli
 		return nil, w.liveClassesErr
 	}
 
-	live, tenancy := w.liveClasses, w.liveClasses.Tenancy(namespace)
-	needed := slices.Concat(names, tenancy.Allowed, live.DefaultClasses(), []string{tenancy.Default})
+	live, nsPolicy := w.liveClasses, w.liveClasses.NamespacePolicy(namespace)
+	needed := slices.Concat(names, nsPolicy.Allowed, live.DefaultClasses(), []string{nsPolicy.Default})
 	for _, class := range live.Exclusive() {
 		needed = append(needed, class.Name())
 	}

@@ -20,12 +20,12 @@ func StaticParameter(policies *policy.Snapshot, namespace, selectors string) str
 }
 
 // ReservedTaintKeys returns the sorted taint keys of the exclusive classes that a namespace is not
-// entitled to.
+// granted to.
 func ReservedTaintKeys(policies *policy.Snapshot, namespace string) []string {
 	var keys []string
-	tenancy := policies.Tenancy(namespace)
+	nsPolicy := policies.NamespacePolicy(namespace)
 	for _, class := range policies.Exclusive() {
-		if tenancy.Entitles(class.Name()) {
+		if nsPolicy.Grants(class.Name()) {
 			continue
 		}
 		for _, taint := range class.ExclusiveTaints() {

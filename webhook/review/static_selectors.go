@@ -122,7 +122,7 @@ func findSelectors(ctx context.Context, g *gather.Gatherer, namespace string, re
 	}
 
 	// The merged selector may not keep a Pod inside the allowed nodes. Each allowed class then gives an alternative.
-	for _, class := range policies.Tenancy(namespace).Allowed {
+	for _, class := range policies.NamespacePolicy(namespace).Allowed {
 		narrower := maps.Clone(merged)
 		maps.Copy(narrower, classSelector(policies, class))
 		if firstDenial(pods, narrower) == "" {

@@ -211,8 +211,8 @@ func TestPoliciesCurrent_ReadsUnknownNamespaceLive(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if tenancy := got.Tenancy("tenant-acme"); !tenancy.Restricted || tenancy.Missing {
-		t.Errorf("a new tenant's namespace is open: %+v", tenancy)
+	if nsPolicy := got.NamespacePolicy("tenant-acme"); !nsPolicy.Restricted || nsPolicy.Missing {
+		t.Errorf("a new tenant's namespace is open: %+v", nsPolicy)
 	}
 	set(t, s, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "tenant-acme", Labels: map[string]string{policy.EnforceLabel: "deny"}}})
 	before := r.reads.Load()
@@ -236,7 +236,7 @@ func TestPoliciesLive_ReadsTenantsAndAllowedClasses(t *testing.T) {
 	if diff := cmp.Diff([]string{"dc2", "dc3"}, got.Names()); diff != "" {
 		t.Error(diff)
 	}
-	if diff := cmp.Diff([]string{"dc2"}, got.Tenancy("tenant-acme-web").Allowed); diff != "" {
+	if diff := cmp.Diff([]string{"dc2"}, got.NamespacePolicy("tenant-acme-web").Allowed); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -61,7 +61,7 @@ func TestFieldFilterTransport_MalformedTenantAllowsNothing(t *testing.T) {
 		t.Fatal(err, s.Unread("", state.Tenant))
 	}
 	for i, namespace := range s.Policy().TenantNamespaces() {
-		if got := s.Policy().Tenancy(namespace); got.Allows("dc1") != (i >= len(closed)) || got.Default != "" {
+		if got := s.Policy().NamespacePolicy(namespace); got.Allows("dc1") != (i >= len(closed)) || got.Default != "" {
 			t.Errorf("%s: %+v", namespace, got)
 		}
 	}

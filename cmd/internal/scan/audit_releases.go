@@ -101,11 +101,11 @@ func classProblem(s *state.State, release *lineage.Object) (why string, lost boo
 		return "cannot determine whether its tenant allows its class: " + unread.Error(), false
 	}
 
-	tenancy := policies.Tenancy(release.Namespace)
+	nsPolicy := policies.NamespacePolicy(release.Namespace)
 	switch {
-	case !tenancy.Allows(class) && tenancy.RestrictedByNamespace:
+	case !nsPolicy.Allows(class) && nsPolicy.RestrictedByNamespace:
 		return fmt.Sprintf("AffinityClass %q is not allowed in its namespace", class), false
-	case !tenancy.Allows(class):
+	case !nsPolicy.Allows(class):
 		return fmt.Sprintf("AffinityClass %q is not allowed by its tenant", class), false
 	case found.Terminating():
 		return fmt.Sprintf("AffinityClass %q is being deleted", class), false

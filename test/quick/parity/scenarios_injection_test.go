@@ -76,13 +76,13 @@ func injectionScenario() *scenario {
 }
 
 // exclusiveScenario has Pods and workloads that tolerate the taint of an exclusive class or name it, in
-// namespaces that are and are not entitled to it.
+// namespaces with and without a grant.
 func exclusiveScenario() *scenario {
 	w := &scenario{name: "exclusive classes", withStatus: true, objects: append(classes(),
 		class("gpu", `{nodeSelector: {topology.kubernetes.io/zone: gpu}, tolerations: [{key: gpu, operator: Exists}], exclusive: {taints: [{key: gpu, effect: NoSchedule}]}}`))}
 	w.objects = append(w.objects, parseYAML(`{apiVersion: v1, kind: Node, metadata: {name: reserved, labels: {topology.kubernetes.io/zone: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}}`)...)
 	for _, n := range []struct{ name, labels, allowed string }{
-		{"other", denying, ""}, {"other-injected", denying + injecting, ""}, {"entitled", denying, "gpu,dc1"}, {"entitled-injected", denying + injecting, "gpu,dc1"},
+		{"other", denying, ""}, {"other-injected", denying + injecting, ""}, {"granted", denying, "gpu,dc1"}, {"granted-injected", denying + injecting, "gpu,dc1"},
 	} {
 		w.objects = append(w.objects, annotate(namespace(n.name, n.labels), policy.AllowedClassesAnnotation, n.allowed))
 		for _, named := range []string{"", "gpu", "dc1"} {

@@ -28,7 +28,7 @@ func CheckNew(namespace string, r *Ref, policies *policy.Snapshot) *verdict.Deni
 // CheckGranted returns a denial if the class reserves its nodes for other namespaces.
 func CheckGranted(namespace string, r *Ref, policies *policy.Snapshot) *verdict.Denial {
 	class, err := policies.Class(r.Class)
-	if err != nil || len(class.ExclusiveTaints()) == 0 || policies.Tenancy(namespace).Entitles(r.Class) {
+	if err != nil || len(class.ExclusiveTaints()) == 0 || policies.NamespacePolicy(namespace).Grants(r.Class) {
 		return nil
 	}
 	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassReserved, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: r.Field,
@@ -49,18 +49,18 @@ func CheckExists(r *Ref, policies *policy.Snapshot) *verdict.Denial {
 
 // CheckAllowed returns a denial if the tenant does not allow the class, whether or not it exists.
 func CheckAllowed(namespace string, r *Ref, policies *policy.Snapshot) *verdict.Denial {
-	tenancy := policies.Tenancy(namespace)
-	if tenancy.Allows(r.Class) {
+	nsPolicy := policies.NamespacePolicy(namespace)
+	if nsPolicy.Allows(r.Class) {
 		return nil
 	}
 
 	byUser := []fix.Fix{UseAnotherNamespace}
-	if nearest := Nearest(r.Class, tenancy, policies); nearest != nil {
+	if nearest := Nearest(r.Class, nsPolicy, policies); nearest != nil {
 		byUser = []fix.Fix{useClass(nearest)}
-	} else if len(tenancy.Allowed) > 0 {
+	} else if len(nsPolicy.Allowed) > 0 {
 		byUser = verdict.ByUser(IfAnotherSuits)
 	}
-	return NotAllowed(r, tenancy, "its namespace allows", append(byUser, Allow(namespace, r.Class, tenancy)))
+	return NotAllowed(r, nsPolicy, "its namespace allows", append(byUser, Allow(namespace, r.Class, nsPolicy)))
 }
 
 // MalformedName is the denial for a value that is not a class name.
@@ -73,10 +73,10 @@ func MalformedName(r *Ref) *verdict.Denial {
 const MissingTenant = "the namespace's Tenant or one of its parents does not exist, so no class is allowed"
 
 // NotAllowed is the denial for a class that an allow-list lacks. whoAllows is a phrase such as "its namespace allows".
-func NotAllowed(r *Ref, tenancy *policy.Tenancy, whoAllows string, fixes []fix.Fix) *verdict.Denial {
+func NotAllowed(r *Ref, nsPolicy *policy.NamespacePolicy, whoAllows string, fixes []fix.Fix) *verdict.Denial {
 	d := &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassNotAllowed, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: r.Field,
-		Problem: fmt.Sprintf("%s is not allowed: %s %s", r, whoAllows, AllowedNames(tenancy)), Fixes: fixes}
-	if tenancy.Missing {
+		Problem: fmt.Sprintf("%s is not allowed: %s %s", r, whoAllows, AllowedNames(nsPolicy)), Fixes: fixes}
+	if nsPolicy.Missing {
 		d.Problem = MissingTenant
 		d.Fixes = verdict.ByAdmin("restore the Tenant")
 	}
@@ -84,8 +84,8 @@ func NotAllowed(r *Ref, tenancy *policy.Tenancy, whoAllows string, fixes []fix.F
 }
 
 // AllowedNames completes a phrase such as "the namespace allows".
-func AllowedNames(tenancy *policy.Tenancy) string {
-	names := tenancy.Allowed
+func AllowedNames(nsPolicy *policy.NamespacePolicy) string {
+	names := nsPolicy.Allowed
 	switch {
 	case len(names) == 0:
 		return "no class"

@@ -36,21 +36,21 @@ func Grant(namespace, class string) fix.Fix {
 
 // Allow returns the fix that adds a class to the allow-lists of a restricted namespace. It does not reveal
 // whether the class exists.
-func Allow(namespace, class string, tenancy *policy.Tenancy) fix.Fix {
-	text := fmt.Sprintf("decide whether to add %s to %s", message.Quoted(class), AllowListOf(namespace, tenancy))
+func Allow(namespace, class string, nsPolicy *policy.NamespacePolicy) fix.Fix {
+	text := fmt.Sprintf("decide whether to add %s to %s", message.Quoted(class), AllowListOf(namespace, nsPolicy))
 	return fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: text}
 }
 
 // AllowListOf names the lists that restrict a namespace.
-func AllowListOf(namespace string, tenancy *policy.Tenancy) string {
+func AllowListOf(namespace string, nsPolicy *policy.NamespacePolicy) string {
 	var lists []string
-	if tenancy.Tenant {
+	if nsPolicy.Tenant {
 		lists = append(lists, AllowedField+" of its Tenants")
 	}
 
 	// Name only the nearest Namespace that has the annotation: the namespace itself, or else an ancestor.
-	annotated := tenancy.RestrictedByAncestor
-	if tenancy.RestrictedByNamespace {
+	annotated := nsPolicy.RestrictedByAncestor
+	if nsPolicy.RestrictedByNamespace {
 		annotated = namespace
 	}
 	if annotated != "" {

@@ -14,22 +14,22 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
-// Usable returns the classes that a workload with this tenancy can start to use, as far as their selectors show.
+// Usable returns the classes that a workload with this namespace policy can start to use, as far as their selectors show.
 // The default comes first.
-func Usable(tenancy *policy.Tenancy, policies *policy.Snapshot) []*affinityclass.Class {
-	names := tenancy.Allowed
-	if !tenancy.Restricted {
+func Usable(nsPolicy *policy.NamespacePolicy, policies *policy.Snapshot) []*affinityclass.Class {
+	names := nsPolicy.Allowed
+	if !nsPolicy.Restricted {
 		names = policies.Names()
 	}
 
-	return slices.DeleteFunc(policies.ExistingClasses(DefaultFirst(names, tenancy)), func(class *affinityclass.Class) bool {
-		return class.Terminating() || !Works(class, tenancy, policies, nil, nil)
+	return slices.DeleteFunc(policies.ExistingClasses(DefaultFirst(names, nsPolicy)), func(class *affinityclass.Class) bool {
+		return class.Terminating() || !Works(class, nsPolicy, policies, nil, nil)
 	})
 }
 
 // DefaultFirst returns the names of classes with the default at the front, because that is the admin's choice.
-func DefaultFirst(names []string, tenancy *policy.Tenancy) []string {
-	if at := slices.Index(names, tenancy.Default); at > 0 {
+func DefaultFirst(names []string, nsPolicy *policy.NamespacePolicy) []string {
+	if at := slices.Index(names, nsPolicy.Default); at > 0 {
 		return slices.Concat(names[at:at+1], names[:at], names[at+1:])
 	}
 	return names
@@ -37,14 +37,14 @@ func DefaultFirst(names []string, tenancy *policy.Tenancy) []string {
 
 // Nearest returns the usable class that a misspelled name stands for, or nil. The name of another class
 // is not misspelled, and neither is a name in the allow-list: its class is missing.
-func Nearest(name string, tenancy *policy.Tenancy, policies *policy.Snapshot) *affinityclass.Class {
-	inAllowList := tenancy.Restricted && tenancy.Allows(name)
+func Nearest(name string, nsPolicy *policy.NamespacePolicy, policies *policy.Snapshot) *affinityclass.Class {
+	inAllowList := nsPolicy.Restricted && nsPolicy.Allows(name)
 	if name == "" || inAllowList || slices.Contains(policies.Names(), name) {
 		return nil
 	}
 
 	var names []string
-	for _, class := range Usable(tenancy, policies) {
+	for _, class := range Usable(nsPolicy, policies) {
 		names = append(names, class.Name())
 	}
 	truncated := message.Quoted(name)                               // Quoted only limits the length of user input
@@ -69,7 +69,7 @@ func Suggest(ctx context.Context, from sources.Policies, namespace string, d *ve
 	if err != nil {
 		return d // the suggestion is optional
 	}
-	if nearest := Nearest(d.Missing, policies.Tenancy(namespace), policies); nearest != nil {
+	if nearest := Nearest(d.Missing, policies.NamespacePolicy(namespace), policies); nearest != nil {
 		createClass := d.Fixes[0] // a denial for a missing class always starts with this fix
 		d.Fixes = []fix.Fix{useClass(nearest), createClass}
 	}

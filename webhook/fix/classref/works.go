@@ -11,9 +11,9 @@ import (
 )
 
 // MayName reports whether a namespace may name a class: it allows the class, and has the grant if the class needs one.
-func MayName(tenancy *policy.Tenancy, class *affinityclass.Class) bool {
+func MayName(nsPolicy *policy.NamespacePolicy, class *affinityclass.Class) bool {
 	needsGrant := len(class.ExclusiveTaints()) > 0
-	return tenancy.Allows(class.Name()) && (!needsGrant || tenancy.Entitles(class.Name()))
+	return nsPolicy.Allows(class.Name()) && (!needsGrant || nsPolicy.Grants(class.Name()))
 }
 
 // Works reports whether a class is worth offering to a namespace. The namespace must be able to name the class and to
@@ -21,12 +21,12 @@ func MayName(tenancy *policy.Tenancy, class *affinityclass.Class) bool {
 //
 // A class without known nodes may be a pool that has scaled to zero, so only its selector can rule it out. The same
 // holds if an autoscaler may add other nodes to it.
-func Works(class *affinityclass.Class, tenancy *policy.Tenancy, policies *policy.Snapshot, nodes []*corev1.Node, suits func(*corev1.Node) bool) bool {
-	if !MayName(tenancy, class) {
+func Works(class *affinityclass.Class, nsPolicy *policy.NamespacePolicy, policies *policy.Snapshot, nodes []*corev1.Node, suits func(*corev1.Node) bool) bool {
+	if !MayName(nsPolicy, class) {
 		return false
 	}
 
-	isGranted := func(reserver *affinityclass.Class) bool { return tenancy.Entitles(reserver.Name()) }
+	isGranted := func(reserver *affinityclass.Class) bool { return nsPolicy.Grants(reserver.Name()) }
 	reserved := slices.DeleteFunc(slices.Clone(policies.Exclusive()), isGranted)
 
 	hasNodes := false
@@ -52,7 +52,7 @@ func Works(class *affinityclass.Class, tenancy *policy.Tenancy, policies *policy
 
 // WastesDevices reports whether a class must not be offered to a Pod that requests no device, because all its nodes have
 // one. The exception is a Pod that has only such nodes anyway. selects reports whether the Pod's own constraints accept a node.
-func WastesDevices(class *affinityclass.Class, tenancy *policy.Tenancy, policies *policy.Snapshot, nodes []*corev1.Node, selects func(*corev1.Node) bool) bool {
+func WastesDevices(class *affinityclass.Class, nsPolicy *policy.NamespacePolicy, policies *policy.Snapshot, nodes []*corev1.Node, selects func(*corev1.Node) bool) bool {
 	allHaveDevices := func(counts func(*corev1.Node) bool) bool {
 		isPlain := func(node *corev1.Node) bool { return counts(node) && !hasDevice(node) }
 		return !slices.ContainsFunc(nodes, isPlain) && slices.ContainsFunc(nodes, counts)
@@ -61,9 +61,9 @@ func WastesDevices(class *affinityclass.Class, tenancy *policy.Tenancy, policies
 		return false
 	}
 
-	allowed := policies.ExistingClasses(tenancy.Allowed)
+	allowed := policies.ExistingClasses(nsPolicy.Allowed)
 	return !allHaveDevices(func(node *corev1.Node) bool {
-		isAllowed := !tenancy.Restricted || slices.ContainsFunc(allowed, func(c *affinityclass.Class) bool { return c.Has(node) })
+		isAllowed := !nsPolicy.Restricted || slices.ContainsFunc(allowed, func(c *affinityclass.Class) bool { return c.Has(node) })
 		return isAllowed && selects(node)
 	})
 }

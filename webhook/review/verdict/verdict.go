@@ -508,9 +508,9 @@ type KeptOff struct {
 func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*corev1.Node) bool {
 	// The allowed nodes depend only on the namespace and its Tenant. They can therefore be checked despite an Unknown verdict,
 	// if the failure concerns only the Pod's class and the Tenant is not missing.
-	tenancy := policies.Tenancy(namespace)
+	nsPolicy := policies.NamespacePolicy(namespace)
 	onlyClassIsUnknown := v.Reason == OwnerForbidden || v.Reason == OwnerUnreadable || v.Reason == ClassAwaited
-	allowedAreUnaffected := onlyClassIsUnknown && !tenancy.Missing
+	allowedAreUnaffected := onlyClassIsUnknown && !nsPolicy.Missing
 	allowedAreUnknown := v.Kind == Unknown && !allowedAreUnaffected
 
 	// A node agent is never sent to the webhook, so neither a class nor a restriction applies to it.
@@ -520,8 +520,8 @@ func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*cor
 
 	// A node must be in at least one allowed class, and in every class of the Pod.
 	var allowedClasses, podClasses []*affinityclass.Class
-	if tenancy.Restricted {
-		allowedClasses = policies.ExistingClasses(tenancy.Allowed)
+	if nsPolicy.Restricted {
+		allowedClasses = policies.ExistingClasses(nsPolicy.Allowed)
 	}
 	if v.Reason != ClassChanging { // during a change, the Pod may still run in its previous class
 		podClasses = policies.ExistingClasses(v.Facts.Classes)
@@ -533,7 +533,7 @@ func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*cor
 		}
 		has := func(class *affinityclass.Class) bool { return class.Has(node) }
 		lacks := func(class *affinityclass.Class) bool { return !class.Has(node) }
-		outsideAllowed := tenancy.Restricted && !slices.ContainsFunc(allowedClasses, has)
+		outsideAllowed := nsPolicy.Restricted && !slices.ContainsFunc(allowedClasses, has)
 		return outsideAllowed || slices.ContainsFunc(podClasses, lacks)
 	}
 }

@@ -39,7 +39,7 @@ func (r *DenialRetrier) findUninjectedDaemonSets(ctx context.Context, current *p
 	}
 
 	for namespace := range current.Governed() {
-		if current.SameFor(namespace, r.listedAt) || !current.Tenancy(namespace).Restricted {
+		if current.SameFor(namespace, r.listedAt) || !current.NamespacePolicy(namespace).Restricted {
 			continue
 		}
 		if err := r.trackUninjectedDaemonSets(ctx, namespace); err != nil {
@@ -83,7 +83,7 @@ func (r *DenialRetrier) lacksInjection(ctx context.Context, set *appsv1.DaemonSe
 
 	// A DaemonSet that names no class gets the allowed classes, which may have arrived late too.
 	_, isInjected := set.Spec.Template.Annotations[affinityclass.InjectedAnnotation]
-	if !isInjected && current.Tenancy(set.Namespace).Restricted && mayLackPods(set) {
+	if !isInjected && current.NamespacePolicy(set.Namespace).Restricted && mayLackPods(set) {
 		return true
 	}
 

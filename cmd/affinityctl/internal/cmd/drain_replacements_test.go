@@ -186,8 +186,8 @@ func TestPlaceholder_InGovernedNamespace(t *testing.T) {
 		{"default class is elsewhere", plain + namespace("ops", injecting, "affinity.cozystack.io/default-class: dc2"), "dc1", false},
 		{"the same without injection", plain + namespace("ops", denying, "affinity.cozystack.io/default-class: dc2"), "dc1", false},
 		{"the allowed classes exclude the nodes", plain + namespace("ops", injecting, "affinity.cozystack.io/allowed-classes: dc2"), "", true},
-		{"exclusive class, entitled", exclusive + namespace("ops", injecting, "affinity.cozystack.io/allowed-classes: gpu"), "", false},
-		{"exclusive class, not entitled", exclusive + namespace("ops", injecting, ""), "", true},
+		{"exclusive class, granted", exclusive + namespace("ops", injecting, "affinity.cozystack.io/allowed-classes: gpu"), "", false},
+		{"exclusive class, not granted", exclusive + namespace("ops", injecting, ""), "", true},
 		{"exclusive class, not governed", exclusive + namespace("ops", "", ""), "", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

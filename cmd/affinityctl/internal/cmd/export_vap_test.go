@@ -41,9 +41,9 @@ func TestExportVAP_NamespaceAnnotationsAndExclusiveClasses(t *testing.T) {
 		"spec":{"nodeSelector":{"pool":"r"},"exclusive":{"taints":[{"key":"reserved","effect":"NoSchedule"}]}}}`))
 	const namespace = `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":%q,"labels":{"affinity.cozystack.io/enforce":"deny","affinity.cozystack.io/inject":"%t"},"annotations":{%s}}}`
 	cluster.Add(t, fmt.Appendf(nil, namespace, "injected", true, ""))
-	cluster.Add(t, fmt.Appendf(nil, namespace, "entitled", false, `"affinity.cozystack.io/allowed-classes":"reserved"`))
+	cluster.Add(t, fmt.Appendf(nil, namespace, "granted", false, `"affinity.cozystack.io/allowed-classes":"reserved"`))
 	code, out, errs := clitest.Invoke(t, "", "export", "vap", "-A", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
-	for _, want := range []string{"  injected: ;reserved\n", "  entitled: pool=r\n", "  shop: topology.kubernetes.io/zone=dc1;reserved\n", "- injected\n"} {
+	for _, want := range []string{"  injected: ;reserved\n", "  granted: pool=r\n", "  shop: topology.kubernetes.io/zone=dc1;reserved\n", "- injected\n"} {
 		if code != 0 || !strings.Contains(out, want) {
 			t.Errorf("exit code %d, stderr %q; want %q in\n%s", code, errs, want, out)
 		}

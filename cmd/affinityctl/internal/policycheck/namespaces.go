@@ -36,10 +36,10 @@ var changeDefault = correct("if its Pods can run on the nodes of another class, 
 // namespace has the settings of a namespace.
 type namespace struct {
 	name string
-	// declared has what its labels and annotations say. Tenancy has what is in effect, once the Tenants above it have
+	// declared has what its labels and annotations say. NamespacePolicy has what is in effect, once the Tenants above it have
 	// been applied too.
 	declared policy.Namespace
-	*policy.Tenancy
+	*policy.NamespacePolicy
 	tenantsUnread bool
 }
 
@@ -50,7 +50,7 @@ func (n *namespace) hasRules() bool { return n.Restricted || n.Default != "" || 
 // selectNamespaces returns the selected namespace, or else all that are governed or have class settings.
 func selectNamespaces(st *state.State, selected string) (found []namespace) {
 	for _, object := range state.Objects[*corev1.Namespace](st, state.Namespace) {
-		n := namespace{name: object.Name, Tenancy: st.Policy().Tenancy(object.Name), tenantsUnread: HasUnreadTenants(st, object.Name)}
+		n := namespace{name: object.Name, NamespacePolicy: st.Policy().NamespacePolicy(object.Name), tenantsUnread: HasUnreadTenants(st, object.Name)}
 		n.declared, _ = st.Policy().Namespace(n.name)
 		if n.name == selected || selected == "" && (n.isGoverned() || n.hasRules()) {
 			found = append(found, n)
@@ -174,7 +174,7 @@ func classReferenceFindings(st *state.State, n *namespace) []Finding {
 			found = append(found, n.finding(diagnose.Problem, "ClassNotFound", name, "has the default class "+name+", which does not exist", correct(missingClassFix(st, name))))
 		case !exists:
 			found = append(found, n.finding(diagnose.Warning, "ClassNotFound", name, "allows class "+name+", which does not exist", correct(missingClassFix(st, name))))
-		case isDefault && isExclusive && !n.tenantsUnread && !n.Entitles(name):
+		case isDefault && isExclusive && !n.tenantsUnread && !n.Grants(name):
 			found = append(found, n.finding(diagnose.Problem, "ClassReserved", name, "has the default class "+name+", which is reserved for other namespaces",
 				changeDefault, fix.Fix{Kind: fix.GrantClass, Actor: fix.Admin, Text: "add " + n.name + " to spec.exclusive.namespaces of " + name + " if it should use the pool"}))
 		}

@@ -60,7 +60,7 @@ func (in *Inventory) loadAllNamespaces(ctx context.Context) error {
 	if err := in.Cluster.List(ctx, st, "", state.Namespace); err != nil {
 		return err
 	}
-	if err := in.Cluster.LoadTenancy(ctx, st, ""); err != nil {
+	if err := in.Cluster.LoadNamespacePolicy(ctx, st, ""); err != nil {
 		return err
 	}
 	tenants := st.Options().Tenants.Kind().GroupKind()

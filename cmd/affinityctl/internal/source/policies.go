@@ -65,7 +65,7 @@ func (l *policyLoader) load(ctx context.Context, namespace string) error {
 			return exit.Unavailable(err)
 		}
 	}
-	if err := l.cluster.LoadTenancy(ctx, l.state, namespace); err != nil {
+	if err := l.cluster.LoadNamespacePolicy(ctx, l.state, namespace); err != nil {
 		return exit.Unavailable(err)
 	}
 

@@ -22,10 +22,10 @@ func ReservedForOthers(st *state.State, namespace string, nodes []*corev1.Node) 
 		return nil
 	}
 
-	tenancy := policies.Tenancy(namespace)
+	nsPolicy := policies.NamespacePolicy(namespace)
 	reserved := map[string]bool{}
 	for _, class := range policies.Exclusive() {
-		isInAllowList := governed && tenancy.Entitles(class.Name())
+		isInAllowList := governed && nsPolicy.Grants(class.Name())
 		if class.Grants(namespace) || isInAllowList {
 			continue
 		}

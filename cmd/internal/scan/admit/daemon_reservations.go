@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review/exclusion"
 )
 
-// An exclusive class reserves its nodes for the namespaces that are entitled to it. A DaemonSet of any other namespace
+// An exclusive class reserves its nodes for the namespaces that have a grant. A DaemonSet of any other namespace
 // needs an exclusion, which is a required node affinity that keeps its Pods off those nodes.
 
 // Reservations describes the reserved nodes on which the Pods of a DaemonSet would be denied, even if none of them
@@ -33,10 +33,10 @@ type Reservations struct {
 func examineReservations(ctx context.Context, e *evaluate.Evaluator, t *inventory.Controller, stored, restarted *corev1.Pod) Reservations {
 	namespace := t.Owner.Namespace
 	policies := e.State.Policy()
-	tenancy := policies.Tenancy(namespace)
+	nsPolicy := policies.NamespacePolicy(namespace)
 	reachedBy := func(pod *corev1.Pod) []*affinityclass.Class {
 		reached := exclusion.Reached(policies.Exclusive(), affinityclass.ConstraintsOf(&pod.Spec), pod.Spec.Tolerations)
-		return slices.DeleteFunc(reached, func(class *affinityclass.Class) bool { return tenancy.Entitles(class.Name()) })
+		return slices.DeleteFunc(reached, func(class *affinityclass.Class) bool { return nsPolicy.Grants(class.Name()) })
 	}
 	reached := reachedBy(stored)
 	isNew := t.Owner.UID == "" // the verdict on a new DaemonSet already covers future nodes

@@ -149,7 +149,7 @@ func reachesReservedNodes(c *inventory.Cluster, it *admit.Item) bool {
 	templateConstraints := it.Workload.Template().Request.Pod.Spec.Constraints
 	reached := exclusion.Reached(policies.Exclusive(), templateConstraints, it.PlacementSpec().Tolerations)
 	return slices.ContainsFunc(reached, func(class *affinityclass.Class) bool {
-		mayUseClass := policies.Tenancy(it.Object.Namespace).Entitles(class.Name())
+		mayUseClass := policies.NamespacePolicy(it.Object.Namespace).Grants(class.Name())
 		return !mayUseClass
 	})
 }

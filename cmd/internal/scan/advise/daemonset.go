@@ -62,7 +62,7 @@ func (a *adviser) describeNoDaemonNodes(f *diagnose.Fact) Advice {
 
 	advice := newAdvice(symptom + "every node that it selects has a taint that it does not tolerate (" + bounded.JoinTruncated(names, MaxNames, len(names)) + ")")
 	policies := a.Cluster.Policy()
-	if class, err := policies.Class(policies.Tenancy(f.Item.Object.Namespace).Default); err == nil && !f.Limit.HasClasses() {
+	if class, err := policies.Class(policies.NamespacePolicy(f.Item.Object.Namespace).Default); err == nil && !f.Limit.HasClasses() {
 		advice.Fixes = a.newSearch(f, f.Item).NameOneOf([]*affinityclass.Class{class})
 	}
 	return advice

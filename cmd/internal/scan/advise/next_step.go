@@ -85,7 +85,7 @@ func (a *adviser) nameSelectedClass(it *admit.Item) []fix.Fix {
 	own := nextpod.WithoutInjection(pod)
 	own.Spec.Tolerations = pod.Spec.Tolerations
 	policies := a.Cluster.State.Policy()
-	selected := slices.DeleteFunc(classref.Usable(policies.Tenancy(pod.Namespace), policies), func(class *affinityclass.Class) bool {
+	selected := slices.DeleteFunc(classref.Usable(policies.NamespacePolicy(pod.Namespace), policies), func(class *affinityclass.Class) bool {
 		hasSelector := len(class.Check(affinityclass.ConstraintsOf(&own.Spec))) == 0
 		added, _ := affinityclass.Inject(own, class) // nil after a conflict
 		addsToleration := added != nil && len(added.Tolerations) > len(added.ReplacedTolerations)
@@ -120,7 +120,7 @@ func (a *adviser) nameReservedClass(it *admit.Item) []fix.Fix {
 	}
 
 	policies := a.Cluster.State.Policy()
-	granted := slices.DeleteFunc(classref.Usable(policies.Tenancy(pod.Namespace), policies), func(class *affinityclass.Class) bool {
+	granted := slices.DeleteFunc(classref.Usable(policies.NamespacePolicy(pod.Namespace), policies), func(class *affinityclass.Class) bool {
 		return len(class.ExclusiveTaints()) == 0
 	})
 	limit := a.LimitOf(it)

@@ -125,8 +125,8 @@ func (a *adviser) chooseFullClass(f *diagnose.Fact, search *repair.Search) []fix
 // hasForbiddenClass reports whether a Pod or template violates the policy with a class that its namespace may not use.
 func hasForbiddenClass(c *inventory.Cluster, it *admit.Item) bool {
 	policies := c.Policy()
-	tenancy := policies.Tenancy(it.Object.Namespace)
-	isForbidden := func(class *affinityclass.Class) bool { return !classref.MayName(tenancy, class) }
+	nsPolicy := policies.NamespacePolicy(it.Object.Namespace)
+	isForbidden := func(class *affinityclass.Class) bool { return !classref.MayName(nsPolicy, class) }
 	return it.HasComplaint() && slices.ContainsFunc(policies.ExistingClasses(it.NextFacts().Classes), isForbidden)
 }
 
@@ -194,13 +194,13 @@ func (a *adviser) grantFixes(f *diagnose.Fact) []fix.Fix {
 	}
 
 	namespace, class := f.Item.Object.Namespace, remedy.Forbidden.Name()
-	tenancy := a.Cluster.State.Policy().Tenancy(namespace)
+	nsPolicy := a.Cluster.State.Policy().NamespacePolicy(namespace)
 	grant := classref.Grant(namespace, class)
-	if !remedy.Excluded && !tenancy.Allows(class) {
-		grant = classref.Allow(namespace, class, tenancy)
+	if !remedy.Excluded && !nsPolicy.Allows(class) {
+		grant = classref.Allow(namespace, class, nsPolicy)
 	}
 
-	isClusterDefault := slices.Index(a.Cluster.State.Policy().DefaultClasses(), class) == 0 && tenancy.Default == ""
+	isClusterDefault := slices.Index(a.Cluster.State.Policy().DefaultClasses(), class) == 0 && nsPolicy.Default == ""
 	if !remedy.Excluded && !isClusterDefault {
 		grant.Text += ", and name that class"
 	}

@@ -128,9 +128,9 @@ func (a *adviser) leaveDefault(f *diagnose.Fact) []fix.Fix {
 	// changes the class of a release.
 	namespace := f.Item.Object.Namespace
 	comesFromRelease := !f.Item.Current().Facts().DefaultClass // the other case of hasDefaultClass
-	tenancy := a.Cluster.State.Policy().Tenancy(namespace)
-	hasUntriedClasses := comesFromRelease && len(tenancy.Allowed) > 1
-	if !tenancy.Restricted || hasUntriedClasses {
+	nsPolicy := a.Cluster.State.Policy().NamespacePolicy(namespace)
+	hasUntriedClasses := comesFromRelease && len(nsPolicy.Allowed) > 1
+	if !nsPolicy.Restricted || hasUntriedClasses {
 		return fixbuilder.LeaveDefault(namespace, comesFromRelease, targetOf(a.Cluster, f.Item).thenReplacePending)
 	}
 	return nil

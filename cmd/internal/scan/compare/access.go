@@ -82,12 +82,12 @@ type nodeRules struct {
 // rulesOf returns the rules of a namespace. One that does not exist counts as having no labels.
 func (a *Access) rulesOf(namespace string) nodeRules {
 	settings, _ := a.policies.Namespace(namespace)
-	tenancy := a.policies.Tenancy(namespace)
+	nsPolicy := a.policies.NamespacePolicy(namespace)
 	isGoverned := settings.Mode != ""
 
 	rules := nodeRules{onReserved: strictnessOf(settings.Mode)}
-	if tenancy.Restricted {
-		rules.allowed = tenancy.Allowed
+	if nsPolicy.Restricted {
+		rules.allowed = nsPolicy.Allowed
 		rules.outsideAllowed = strictnessOf(settings.Mode)
 		if settings.Mode == policy.Standard {
 			rules.outsideAllowed = podDeniedWhileUp
@@ -99,7 +99,7 @@ func (a *Access) rulesOf(namespace string) nodeRules {
 		rules.onReserved = max(rules.onReserved, strictnessOf(a.scope.ReservedNodes))
 	}
 	for _, class := range a.policies.Exclusive() {
-		isGranted := class.Grants(namespace) || isGoverned && tenancy.Entitles(class.Name())
+		isGranted := class.Grants(namespace) || isGoverned && nsPolicy.Grants(class.Name())
 		if !isGranted {
 			rules.reserved = append(rules.reserved, class.Name())
 		}

@@ -41,7 +41,7 @@ func footprintOf(scan Scan, w *admit.Workload) *footprint {
 			f.source = noClass
 		case !facts.DefaultClass:
 			f.source, f.named = namedClass, f.class
-		case scan.Cluster.Policy().Tenancy(w.Object.Namespace).DefaultByCluster:
+		case scan.Cluster.Policy().NamespacePolicy(w.Object.Namespace).DefaultByCluster:
 			f.source = clusterDefault
 		default:
 			f.source = namespaceDefault

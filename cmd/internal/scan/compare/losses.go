@@ -72,15 +72,15 @@ func (d *corrector) keepClass(old *affinityclass.Class) {
 	}
 
 	// An allow-list also grants reserved nodes, so it must not get a class that the namespace could not use before.
-	couldUse := d.before.policies.Tenancy(namespace).Allows(name) && !slices.Contains(d.before.rulesOf(namespace).reserved, name)
-	tenancy := d.after.policies.Tenancy(namespace)
-	losesPermission := couldUse && !tenancy.Allows(name)
-	if losesPermission && !tenancy.Missing {
-		if d.before.policies.Tenancy(namespace).Restricted {
+	couldUse := d.before.policies.NamespacePolicy(namespace).Allows(name) && !slices.Contains(d.before.rulesOf(namespace).reserved, name)
+	nsPolicy := d.after.policies.NamespacePolicy(namespace)
+	losesPermission := couldUse && !nsPolicy.Allows(name)
+	if losesPermission && !nsPolicy.Missing {
+		if d.before.policies.NamespacePolicy(namespace).Restricted {
 			d.AddFor(correction.KeepAllowed, name, namespace)
 		} else {
 			d.Add(correction.KeepUnrestricted, namespace)
-			d.offerFirst(classref.Allow(namespace, name, tenancy))
+			d.offerFirst(classref.Allow(namespace, name, nsPolicy))
 		}
 	}
 
@@ -144,9 +144,9 @@ func (d *corrector) keepChoiceOfClass() {
 	}
 
 	// A namespace's default is stricter than the cluster's, so one cannot take the place of the other.
-	old := d.before.policies.Tenancy(namespace)
+	old := d.before.policies.NamespacePolicy(namespace)
 	switch {
-	case d.was.named != "" || old.Default == d.after.policies.Tenancy(namespace).Default: // it loses no default
+	case d.was.named != "" || old.Default == d.after.policies.NamespacePolicy(namespace).Default: // it loses no default
 	case old.Default != "" && !old.DefaultByCluster:
 		d.AddFor(correction.KeepDefault, old.Default, namespace)
 	case settings.DefaultClass != oldSettings.DefaultClass:
@@ -183,8 +183,8 @@ func (d *corrector) keepReservedNodes() {
 		isOwnClass := class == cmp.Or(d.was.class, d.is.class)
 		hasAllUsedNodes := len(usable) > 0 && len(usable) == len(d.used)
 		needsClass := isOwnClass || hasAllUsedNodes || d.was.runsOn.HasAny(usable...)
-		wasGrantedByClass := slices.Contains(d.before.policies.Tenancy(namespace).ListedBy, class)
-		wasAllowed := slices.Contains(d.before.policies.Tenancy(namespace).Allowed, class)
+		wasGrantedByClass := slices.Contains(d.before.policies.NamespacePolicy(namespace).ListedBy, class)
+		wasAllowed := slices.Contains(d.before.policies.NamespacePolicy(namespace).Allowed, class)
 
 		switch {
 		case !needsClass:
@@ -193,7 +193,7 @@ func (d *corrector) keepReservedNodes() {
 			d.keepOutOfClass(class, sets.New(usable...).Delete(d.before.nodesOf(class)...))
 		case wasGrantedByClass:
 			d.AddFor(correction.KeepGrant, class, namespace)
-		case wasAllowed && !d.after.policies.Tenancy(namespace).Allows(class): // keepClass restores that grant
+		case wasAllowed && !d.after.policies.NamespacePolicy(namespace).Allows(class): // keepClass restores that grant
 		default:
 			d.undoReservation(class)
 			d.offerFirst(classref.Grant(namespace, class))

@@ -123,7 +123,7 @@ func findRemedy(d *Diagnosis, it *admit.Item) Remedy {
 	needsAdvice := remedy.ByPolicy || it.IsUnschedulable() || len(s.lostTolerations) > 0 || mayNeedClass
 	if needsAdvice && d.MayTryClasses() {
 		mayOffer := func(class *affinityclass.Class) bool {
-			return !class.Terminating() && classref.Works(class, s.tenancy, d.Cluster.Policy(), d.Cluster.Nodes(), nil) && d.MayOffer(it, class)
+			return !class.Terminating() && classref.Works(class, s.nsPolicy, d.Cluster.Policy(), d.Cluster.Nodes(), nil) && d.MayOffer(it, class)
 		}
 		remedy.Classes = s.helpfulClasses(func(class *affinityclass.Class) bool {
 			return (remedy.ByPolicy || s.hasReasonToName(class)) && mayOffer(class)
@@ -192,7 +192,7 @@ func (d *Diagnosis) MayOffer(it *admit.Item, class *affinityclass.Class) bool {
 
 	policies := d.Cluster.Policy()
 	requestsDevice := len(fixbuilder.DevicesOf(&pod.Spec)) > 0 || len(pod.Spec.ResourceClaims) > 0
-	wastesDevices := !requestsDevice && classref.WastesDevices(class, policies.Tenancy(it.Object.Namespace), policies, d.Cluster.Nodes(), selects)
+	wastesDevices := !requestsDevice && classref.WastesDevices(class, policies.NamespacePolicy(it.Object.Namespace), policies, d.Cluster.Nodes(), selects)
 	return !wastesDevices && d.KeepsPlatform(it, class)
 }
 
@@ -208,7 +208,7 @@ type remedySearch struct {
 	*Diagnosis
 	item            *admit.Item
 	failure         *restart.Failure
-	tenancy         *policy.Tenancy
+	nsPolicy        *policy.NamespacePolicy
 	uninjected      *corev1.Pod            // the new Pod without any injection
 	classes         []*affinityclass.Class // those that apply to it
 	lostTolerations []corev1.Toleration    // injected into existing Pods of the workload, but not into the new one
@@ -225,7 +225,7 @@ func newRemedySearch(d *Diagnosis, it *admit.Item) *remedySearch {
 		Diagnosis:   d,
 		item:        it,
 		failure:     failure,
-		tenancy:     policies.Tenancy(it.Object.Namespace),
+		nsPolicy:    policies.NamespacePolicy(it.Object.Namespace),
 		uninjected:  d.NextPod(admit.Replica{Source: it, Name: failure.Pod.Name}, admit.WithoutClass),
 		classes:     policies.ExistingClasses(it.Replacement.NextFacts().Classes),
 		hasClass:    d.LimitOf(it).HasClasses(),
@@ -263,7 +263,7 @@ func (s *remedySearch) helps(injection *affinityclass.Injection) bool {
 // openingClasses returns the first few candidate classes that let the Pod use another node. It skips the Pod's own classes.
 func (s *remedySearch) openingClasses(isCandidate func(*affinityclass.Class) bool) (opening []*affinityclass.Class) {
 	policies := s.Cluster.Policy()
-	all := policies.ExistingClasses(classref.DefaultFirst(policies.Names(), s.tenancy))
+	all := policies.ExistingClasses(classref.DefaultFirst(policies.Names(), s.nsPolicy))
 	for _, class := range s.CurrentFirst(s.item.Workload, all) {
 		mayRunTrial := s.item.Governed && len(opening) < maxClassTrials
 		if !mayRunTrial || slices.Contains(s.classes, class) || !isCandidate(class) {
@@ -303,7 +303,7 @@ func (d *Diagnosis) CurrentFirst(w *admit.Workload, classes []*affinityclass.Cla
 // firstForbidden returns the first of the classes that the namespace may not name, or nil. It prefers one that the
 // workload has used.
 func (s *remedySearch) firstForbidden(classes []*affinityclass.Class) *affinityclass.Class {
-	mayName := func(class *affinityclass.Class) bool { return classref.MayName(s.tenancy, class) }
+	mayName := func(class *affinityclass.Class) bool { return classref.MayName(s.nsPolicy, class) }
 	forbidden := slices.DeleteFunc(slices.Clone(classes), mayName)
 	if at := slices.IndexFunc(forbidden, s.hasUsed); at >= 0 {
 		return forbidden[at]
@@ -379,7 +379,7 @@ func (s *remedySearch) tryCutOffClass() Remedy {
 	nodes := s.Cluster.Nodes()
 	classes := s.classes
 	if len(classes) == 0 {
-		classes = s.Cluster.Policy().ExistingClasses([]string{s.tenancy.Default})
+		classes = s.Cluster.Policy().ExistingClasses([]string{s.nsPolicy.Default})
 	}
 	isCutOff := func(class *affinityclass.Class) bool {
 		hasVolumes := func(node *corev1.Node) bool {

@@ -79,7 +79,7 @@ func (s *remedySearch) findReservedDevice() *ReservedDevice {
 				break
 			}
 			if found == nil || !found.MayName { // prefer the namespace's own pool
-				found = &ReservedDevice{Name: device, Class: reservers[at].Name(), MayName: classref.MayName(s.tenancy, reservers[at])}
+				found = &ReservedDevice{Name: device, Class: reservers[at].Name(), MayName: classref.MayName(s.nsPolicy, reservers[at])}
 			}
 		}
 		if found != nil {
@@ -106,10 +106,10 @@ func (s *remedySearch) findForbiddenPool() *affinityclass.Class {
 	})
 
 	policies := s.Cluster.Policy()
-	allowed := nodelimit.Limit{ByNamespace: true, Classes: policies.ExistingClasses(s.tenancy.Allowed)}
+	allowed := nodelimit.Limit{ByNamespace: true, Classes: policies.ExistingClasses(s.nsPolicy.Allowed)}
 	mayUse := func(node *corev1.Node) bool {
-		reserves := func(class *affinityclass.Class) bool { return class.Has(node) && !s.tenancy.Entitles(class.Name()) }
-		return (!s.tenancy.Restricted || allowed.Has(node)) && !slices.ContainsFunc(policies.Exclusive(), reserves)
+		reserves := func(class *affinityclass.Class) bool { return class.Has(node) && !s.nsPolicy.Grants(class.Name()) }
+		return (!s.nsPolicy.Restricted || allowed.Has(node)) && !slices.ContainsFunc(policies.Exclusive(), reserves)
 	}
 	if slices.ContainsFunc(wanted, mayUse) {
 		return nil
@@ -117,7 +117,7 @@ func (s *remedySearch) findForbiddenPool() *affinityclass.Class {
 
 	// A reservation comes first, because no other class opens its nodes.
 	for _, class := range slices.Concat(policies.Exclusive(), policies.ExistingClasses(policies.Names())) {
-		if classref.MayName(s.tenancy, class) || !slices.ContainsFunc(wanted, class.Has) {
+		if classref.MayName(s.nsPolicy, class) || !slices.ContainsFunc(wanted, class.Has) {
 			continue
 		}
 		if injection, err := affinityclass.Inject(s.uninjected, class); err == nil && s.opensNode(injection) {

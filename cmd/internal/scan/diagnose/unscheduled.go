@@ -49,9 +49,9 @@ func (d *Diagnosis) ForbiddenReach(it *admit.Item) Fact {
 		}
 
 		policies := d.Cluster.Policy()
-		tenancy := policies.Tenancy(pod.Namespace)
-		allowedClasses := nodelimit.Limit{ByNamespace: true, Classes: policies.ExistingClasses(tenancy.Allowed)}
-		if tenancy.Restricted && reachesOutside(d, pod, allowedClasses) {
+		nsPolicy := policies.NamespacePolicy(pod.Namespace)
+		allowedClasses := nodelimit.Limit{ByNamespace: true, Classes: policies.ExistingClasses(nsPolicy.Allowed)}
+		if nsPolicy.Restricted && reachesOutside(d, pod, allowedClasses) {
 			return Fact{Kind: Stale, Item: it, Limit: allowedClasses}
 		}
 	}
@@ -74,7 +74,7 @@ func reachableReservation(d *Diagnosis, pod *corev1.Pod) *affinityclass.Class {
 	for _, class := range policies.Exclusive() {
 		mayBeInClass := func(name string) bool { return d.Cluster.Node(name) == nil || class.Has(d.Cluster.Node(name)) }
 		isPinnedElsewhere := len(pinned) > 0 && !slices.ContainsFunc(pinned, mayBeInClass)
-		if isPinnedElsewhere || policies.Tenancy(pod.Namespace).Entitles(class.Name()) {
+		if isPinnedElsewhere || policies.NamespacePolicy(pod.Namespace).Grants(class.Name()) {
 			continue
 		}
 		if _, intrudes := asked.Intrudes(class, pod.Spec.Tolerations); intrudes {

@@ -134,7 +134,7 @@ func (e *Evaluator) evaluate(ctx context.Context, request *review.Request) revie
 	// The inventory gives the creator a group, system:nodes, only if the Pod looks like a mirror Pod. The Reviewer
 	// then skips the Pod. In a restricted namespace, remove the group, so that the Pod is evaluated like any other.
 	looksLikeMirrorPod := request.Creator.Groups != nil
-	if looksLikeMirrorPod && e.State.Policy().Tenancy(request.Namespace).Restricted {
+	if looksLikeMirrorPod && e.State.Policy().NamespacePolicy(request.Namespace).Restricted {
 		request.Creator.Groups = nil // a tenant can forge everything that identifies a mirror Pod
 	}
 

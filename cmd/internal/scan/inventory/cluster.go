@@ -173,7 +173,7 @@ func (c *Cluster) ReservedFor(pod *Subject) *affinityclass.Class {
 
 	node := c.Node(pod.Node)
 	for _, class := range policies.Exclusive() {
-		if node != nil && class.Has(node) && !policies.Tenancy(namespace).Entitles(class.Name()) {
+		if node != nil && class.Has(node) && !policies.NamespacePolicy(namespace).Grants(class.Name()) {
 			return class
 		}
 	}

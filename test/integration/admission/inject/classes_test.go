@@ -72,12 +72,12 @@ func TestPreference_FillsPreferredNodesThenFallsBack(t *testing.T) {
 	applyAsPreviewed(t, namespace, "second", deployment("second", "cheap", 4, "1"), capacityType, map[string]int{"spot": 2, "on-demand": 2})
 }
 
-func TestExclusive_AdmitsOnlyEntitledNamespaces(t *testing.T) {
+func TestExclusive_AdmitsOnlyGrantedNamespaces(t *testing.T) {
 	createZoneClasses(t)
 	applySampleClass(t, "reserved-gpus.yaml")
 	applySampleClass(t, "team-pool.yaml")
-	entitled := govern(t, "entitled", true, policy.AllowedClassesAnnotation+"=dc1,gpu")
-	applyAsPreviewed(t, entitled, "train", deployment("train", "gpu", 1, "1"), "node.kubernetes.io/gpu", map[string]int{"true": 1})
+	granted := govern(t, "granted", true, policy.AllowedClassesAnnotation+"=dc1,gpu")
+	applyAsPreviewed(t, granted, "train", deployment("train", "gpu", 1, "1"), "node.kubernetes.io/gpu", map[string]int{"true": 1})
 
 	restricted, open := govern(t, "overlapping", true, policy.AllowedClassesAnnotation+"=dc1", policy.DefaultClassAnnotation+"=dc1"), govern(t, "open", true)
 	denied := func(stdin string, args ...string) {

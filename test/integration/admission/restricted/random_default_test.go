@@ -79,9 +79,9 @@ func defaultTargets(t *testing.T, prefix string) []target {
 	return []target{
 		{tenantEnv: namespace("unlabelled", nil, nil)},
 		{tenantEnv: namespace("unrestricted", deny, nil)},
-		{tenantEnv: namespace("listed", nil, nil), entitled: true},
+		{tenantEnv: namespace("listed", nil, nil), granted: true},
 		{tenantEnv: namespace("restricted", deny, allowed), restricted: true},
-		{tenantEnv: namespace("restricted-listed", deny, allowed), restricted: true, entitled: true},
+		{tenantEnv: namespace("restricted-listed", deny, allowed), restricted: true, granted: true},
 		{tenantEnv: newTenant(t, prefix, []string{"dc1", "dc2", "tolerant"}), restricted: true},
 	}
 }

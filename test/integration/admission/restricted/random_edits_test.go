@@ -25,7 +25,7 @@ func runProgramsWithEdits(t *testing.T) {
 	}
 	allowed := map[string]string{policy.AllowedClassesAnnotation: "dc1,dc2"}
 	targets := []target{
-		{tenantEnv: namespace("preview-1", nil, nil), entitled: true},
+		{tenantEnv: namespace("preview-1", nil, nil), granted: true},
 		{tenantEnv: namespace("preview", nil, nil)},
 		{tenantEnv: namespace("previews-1", deny, allowed), restricted: true},
 		{tenantEnv: newTenant(t, "edited", []string{"dc1", "dc2"}), restricted: true},
@@ -44,7 +44,7 @@ func runProgramsWithEdits(t *testing.T) {
 	objects.Must(t, selectValues(t.Context(), gpu, gpu, `"true"`))
 	for _, a := range targets {
 		a.awaitAccess(far, !a.restricted)
-		a.awaitAccess(reservedNode(), a.entitled)
+		a.awaitAccess(reservedNode(), a.granted)
 	}
 
 	ctx, stop := context.WithCancel(t.Context())

@@ -163,7 +163,7 @@ func reserveNode(t *testing.T, listed ...string) {
 // target is a namespace that random programs run in.
 type target struct {
 	*tenantEnv
-	restricted, entitled bool
+	restricted, granted bool
 }
 
 // randomTargets reserves the node, and returns namespaces with each kind of restriction and grant, with and without
@@ -198,7 +198,7 @@ func randomTargets(t *testing.T) []target {
 		{annotated("random3", "dc1,dc2", ""), true, false},
 		{injected(annotated("random4", "dc1,dc2", "")), true, false},
 		{injected(annotated("random5", "dc1,dc2", "dc1")), true, false},
-		{injected(annotated("randomentitled", "dc1,dc2,gpu", "dc1")), true, true},
+		{injected(annotated("randomgranted", "dc1,dc2,gpu", "dc1")), true, true},
 		{injected(annotated("random-listed", "dc1,dc2", "")), true, true},
 		{injected(tenant("randomparent").newChild()), false, false},
 		{injected(tenant("randomfree")), false, false},
@@ -232,7 +232,7 @@ func runRandomPrograms(t *testing.T, targets []target) *podMonitor {
 				if err := errors.Join(p.restoreErr, p.cleanUp()); err != nil {
 					t.Error(err)
 				}
-				if escaped, intruded := monitor.findings(a.namespace); escaped != "" && a.restricted || intruded != "" && !a.entitled {
+				if escaped, intruded := monitor.findings(a.namespace); escaped != "" && a.restricted || intruded != "" && !a.granted {
 					t.Errorf("program %d broke out of %s (%s; %s). AFFINITYCLASS_TEST_SEED=%d runs it again:\n%s", n, a.namespace, escaped, intruded, first, strings.Join(p.history, "\n"))
 				}
 			}
@@ -245,8 +245,8 @@ func runRandomPrograms(t *testing.T, targets []target) *podMonitor {
 	monitor.expectComplete(t)
 	t.Logf("%d programs of %d steps, results %v; %d ungated Pod versions", programCount(len(targets)), stepsPerProgram, answers, monitor.seen)
 	for _, a := range targets {
-		if escaped, intruded := monitor.findings(a.namespace); !t.Failed() && (a.restricted != (escaped == "") || a.entitled != (intruded != "")) {
-			t.Errorf("%s (restricted: %t, entitled: %t): outside the allowed nodes: %q; on the reserved node: %q", a.namespace, a.restricted, a.entitled, escaped, intruded)
+		if escaped, intruded := monitor.findings(a.namespace); !t.Failed() && (a.restricted != (escaped == "") || a.granted != (intruded != "")) {
+			t.Errorf("%s (restricted: %t, granted: %t): outside the allowed nodes: %q; on the reserved node: %q", a.namespace, a.restricted, a.granted, escaped, intruded)
 		}
 	}
 	return monitor

@@ -25,7 +25,7 @@ func TestReservedNodes_HoldAgainstRandomPrograms(t *testing.T) {
 	reserveNode(t, "listed")
 
 	labelled := func(name string, labels map[string]string) target {
-		return target{tenantEnv: newNamespace(t, name, name, labels, nil), entitled: name == "excluded" || name == "listed"}
+		return target{tenantEnv: newNamespace(t, name, name, labels, nil), granted: name == "excluded" || name == "listed"}
 	}
 	withoutEnforceLabel := []target{labelled("excluded", nil), labelled("unlabelled", nil), labelled("platform", map[string]string{"platform": "a"})}
 	notEnforcing := []target{labelled("warn", map[string]string{policy.EnforceLabel: "warn"}), labelled("audit", map[string]string{policy.EnforceLabel: "audit"})}

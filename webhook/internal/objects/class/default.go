@@ -54,8 +54,8 @@ func (r *Reviewer) defaultWarnings(ctx context.Context, req *Request, compiled *
 
 	var uninjected []string
 	for name, namespace := range withClass.Governed() {
-		tenancy := withClass.Tenancy(name)
-		if tenancy.DefaultByCluster && tenancy.Default == class.Name && !namespace.Inject {
+		nsPolicy := withClass.NamespacePolicy(name)
+		if nsPolicy.DefaultByCluster && nsPolicy.Default == class.Name && !namespace.Inject {
 			uninjected = append(uninjected, name)
 		}
 	}

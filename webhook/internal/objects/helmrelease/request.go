@@ -63,7 +63,7 @@ func (req *Request) classRef() classref.Ref {
 }
 
 // choice returns the inputs from which the class is derived.
-func (req *Request) choice(parent *parentage, tenancy *policy.Tenancy) policy.Choice {
+func (req *Request) choice(parent *parentage, nsPolicy *policy.NamespacePolicy) policy.Choice {
 	own, _ := req.Object.readValues()
 	ref := req.classRef()
 	namesClassItself := req.Object.classRef(&own).Class != ""
@@ -74,7 +74,7 @@ func (req *Request) choice(parent *parentage, tenancy *policy.Tenancy) policy.Ch
 		Remote:  req.Object.remote(), // it deploys to another cluster
 		Child:   parent.child,        // it has a parent release
 		Parent:  parent.class,
-		Default: tenancy.ReleaseDefault(),
+		Default: nsPolicy.ReleaseDefault(),
 	}
 
 	if req.Old != nil {

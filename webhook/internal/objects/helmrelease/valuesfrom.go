@@ -280,7 +280,7 @@ func (d *derivation) missingClassWarnings(title string) []string {
 
 	// This review derived no class, but the release may still have one: outside a tenant, a platform may set the class
 	// label itself, and derive leaves that label alone. req.Object.derived reads the label.
-	if d.tenancy.Restricted && !req.Object.remote() && req.Object.derived().Class == "" {
+	if d.nsPolicy.Restricted && !req.Object.remote() && req.Object.derived().Class == "" {
 		return warn("the release has no AffinityClass, so its Pods must select an allowed class themselves; set a class in " + classref.ValuesField)
 	}
 	return nil

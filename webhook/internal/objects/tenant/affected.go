@@ -28,14 +28,14 @@ type Releases interface {
 func (r *Reviewer) narrowingWarnings(req *Request, before *policy.Snapshot) []string {
 	own := req.governedNamespace() // the namespace that the changed Tenant governs
 	after := before.WithTenant(req.tenant())
-	if allowsAllOf(before.Tenancy(own), after.Tenancy(own)) {
+	if allowsAllOf(before.NamespacePolicy(own), after.NamespacePolicy(own)) {
 		return nil
 	}
 
 	var tenants, releases []string
 	for _, namespace := range append(before.Below(own), own) {
-		// Compute each tenancy once, because the two snapshots evict each other's cached result.
-		was, is := before.Tenancy(namespace), after.Tenancy(namespace)
+		// Compute each namespace policy once, because the two snapshots evict each other's cached result.
+		was, is := before.NamespacePolicy(namespace), after.NamespacePolicy(namespace)
 
 		child, hasTenant := before.TenantOf(namespace)
 		isDescendant := hasTenant && namespace != own
@@ -68,8 +68,8 @@ func (r *Reviewer) narrowingWarnings(req *Request, before *policy.Snapshot) []st
 	return warnings
 }
 
-// allowsAllOf reports whether the new tenancy allows everything that the old one did.
-func allowsAllOf(was, is *policy.Tenancy) bool {
+// allowsAllOf reports whether the new namespace policy allows everything that the old one did.
+func allowsAllOf(was, is *policy.NamespacePolicy) bool {
 	if !is.Restricted {
 		return true
 	}
@@ -77,7 +77,7 @@ func allowsAllOf(was, is *policy.Tenancy) bool {
 }
 
 // losesClass reports whether a class that the tenant names is no longer allowed.
-func losesClass(tenant *policy.Tenant, was, is *policy.Tenancy) bool {
+func losesClass(tenant *policy.Tenant, was, is *policy.NamespacePolicy) bool {
 	names := tenant.Allowed
 	if tenant.Default != "" {
 		names = append(slices.Clone(names), tenant.Default)

@@ -77,7 +77,7 @@ func (r *Reviewer) namespaceClassWarnings(ctx context.Context, name string, sett
 	// Find the classes that the Tenants allow here. Leave out the namespace's own annotations, because those are being
 	// checked: they can narrow what the Tenants allow, but cannot add to it.
 	withoutAnnotations := policy.Namespace{Mode: settings.Mode, Tenant: settings.Tenant}
-	byTenants := policies.WithNamespace(name, withoutAnnotations).Tenancy(name)
+	byTenants := policies.WithNamespace(name, withoutAnnotations).NamespacePolicy(name)
 
 	var missing, terminating, notAllowed []string
 	for _, className := range classes {
@@ -118,11 +118,11 @@ func (r *Reviewer) namespaceClassWarnings(ctx context.Context, name string, sett
 
 // missingClassWarnings returns a warning for each name that looks like a typo of an allowed class, and one for all
 // other names.
-func (r *Reviewer) missingClassWarnings(ctx context.Context, namespace string, missing []string, tenancy *policy.Tenancy) []string {
+func (r *Reviewer) missingClassWarnings(ctx context.Context, namespace string, missing []string, nsPolicy *policy.NamespacePolicy) []string {
 	// The live read has only the named classes, so take the candidates from the cache. If that fails, no name is suggested.
 	var candidates []string
 	if cached, err := r.Policies.Current(ctx, namespace); err == nil {
-		candidates = slices.DeleteFunc(slices.Clone(cached.Names()), func(class string) bool { return !tenancy.Allows(class) })
+		candidates = slices.DeleteFunc(slices.Clone(cached.Names()), func(class string) bool { return !nsPolicy.Allows(class) })
 	}
 
 	var warnings, unknown []string

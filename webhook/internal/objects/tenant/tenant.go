@@ -88,7 +88,7 @@ func (r *Reviewer) Tenant(ctx context.Context, req *Request) verdict.Verdict {
 // Velero would not try again. A forged label gains nothing, because the lists of all parents apply when they are read.
 func (req *Request) isRestoredEarly(policies *policy.Snapshot, denial *verdict.Denial) bool {
 	_, isRestored := req.Object.Labels[affinityclass.RestoreLabel]
-	lacksParent := policies.WithTenant(req.tenant()).Tenancy(req.governedNamespace()).Missing
+	lacksParent := policies.WithTenant(req.tenant()).NamespacePolicy(req.governedNamespace()).Missing
 	return req.Old == nil && isRestored && (lacksParent || denial.Missing != "")
 }
 
@@ -145,10 +145,10 @@ const defaultField = "spec.defaultAffinityClass"
 func (req *Request) checkClasses(policies *policy.Snapshot) *verdict.Denial {
 	tenant := req.tenant()
 
-	// To find what the parents allow, compute the tenancy as if the Tenant had no list of its own.
+	// To find what the parents allow, compute the namespace policy as if the Tenant had no list of its own.
 	unrestricted := tenant
 	unrestricted.Allowed = nil
-	byParents := policies.WithTenant(unrestricted).Tenancy(req.governedNamespace())
+	byParents := policies.WithTenant(unrestricted).NamespacePolicy(req.governedNamespace())
 
 	for _, name := range tenant.Allowed {
 		ref := &classref.Ref{Class: name, Field: classref.AllowedField}
@@ -226,19 +226,19 @@ func (r *Reviewer) tenantDeletion(ctx context.Context, req *Request) verdict.Ver
 
 // checkAllowedByParents returns a denial if a Tenant names a class that its parent tenants do not
 // allow.
-func checkAllowedByParents(r *classref.Ref, tenancy *policy.Tenancy) *verdict.Denial {
-	if tenancy.Allows(r.Class) {
+func checkAllowedByParents(r *classref.Ref, nsPolicy *policy.NamespacePolicy) *verdict.Denial {
+	if nsPolicy.Allows(r.Class) {
 		return nil
 	}
 
 	who := "the parent tenants"
 	advice := "allow it in the parent Tenant"
-	if ancestor := tenancy.RestrictedByAncestor; ancestor != "" {
+	if ancestor := nsPolicy.RestrictedByAncestor; ancestor != "" {
 		who += " and the annotation of namespace " + ancestor
 		advice = "allow it" + inAnnotationOf(ancestor)
 	}
 	allow := fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: advice}
-	return classref.NotAllowed(r, tenancy, who+" allow", append(verdict.ByUser("remove it"), allow))
+	return classref.NotAllowed(r, nsPolicy, who+" allow", append(verdict.ByUser("remove it"), allow))
 }
 
 // inAnnotationOf names the places that must allow a class if an ancestor's annotation restricts a tenant.

@@ -22,16 +22,16 @@ func (a *adviser) usableClasses() []*affinityclass.Class {
 	// Without an allow-list, any class is a candidate. Only the cache has them all: if a.Policy was read live, it
 	// has only the named and the allowed classes.
 	policies := a.Policy
-	if !a.Tenancy.Restricted {
+	if !a.NamespacePolicy.Restricted {
 		policies = a.Caches.Policy
 	}
 
-	classes := classref.Usable(a.Tenancy, policies)
+	classes := classref.Usable(a.NamespacePolicy, policies)
 	if len(classes) > maxComparedClasses {
 		return classes
 	}
 	return slices.DeleteFunc(classes, func(class *affinityclass.Class) bool {
-		return !classref.Works(class, a.Tenancy, a.Policy, a.nodes(), nil)
+		return !classref.Works(class, a.NamespacePolicy, a.Policy, a.nodes(), nil)
 	})
 }
 
@@ -45,8 +45,8 @@ func (a *adviser) workingClasses(pod decoded.Pod, classes []*affinityclass.Class
 		matcher := *withoutClass
 		matcher.tolerations = withTolerationsOf(class, matcher.tolerations)
 		suits := func(node *corev1.Node) bool { return matcher.match(node) == noMismatch }
-		wastesDevices := len(a.devices()) == 0 && classref.WastesDevices(class, a.Tenancy, a.Policy, a.nodes(), selects)
-		return wastesDevices || asked.ConflictsWith(class) || !classref.Works(class, a.Tenancy, a.Policy, a.nodes(), suits)
+		wastesDevices := len(a.devices()) == 0 && classref.WastesDevices(class, a.NamespacePolicy, a.Policy, a.nodes(), selects)
+		return wastesDevices || asked.ConflictsWith(class) || !classref.Works(class, a.NamespacePolicy, a.Policy, a.nodes(), suits)
 	})
 }
 
@@ -110,7 +110,7 @@ func (a *adviser) chooseSuitable(suitable []*affinityclass.Class, old string) fi
 // chooseFix returns the fix that leaves the choice among classes to a person. old is the class to replace, or "".
 func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix {
 	if len(classes) == 0 {
-		if a.Tenancy.Restricted {
+		if a.NamespacePolicy.Restricted {
 			return fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: "create or allow a class that suits it"}
 		}
 		return fix.Fix{Kind: fix.CreateClass, Actor: fix.Admin, Text: "create a class that suits it"}
@@ -173,7 +173,7 @@ func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
 		return []fix.Fix{a.workload.Annotate(satisfied[0].Name())}
 	case len(satisfied) > 1:
 		return []fix.Fix{a.chooseFix(satisfied, defaultClass)}
-	case !a.Tenancy.Restricted:
+	case !a.NamespacePolicy.Restricted:
 		return fixbuilder.LeaveDefault(a.Namespace, ofRelease)
 	case len(compatible) > 0:
 		return []fix.Fix{a.chooseFix(compatible, defaultClass)}

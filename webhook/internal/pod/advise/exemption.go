@@ -20,7 +20,7 @@ func (a *adviser) withExemption(fixes []fix.Fix) []fix.Fix {
 	}
 
 	orExclude := ", or add its namespace to the chart value excludedNamespaces"
-	if a.Tenancy.Restricted { // an exclusion would lift the restriction for all its Pods
+	if a.NamespacePolicy.Restricted { // an exclusion would lift the restriction for all its Pods
 		orExclude = ""
 	}
 
@@ -62,7 +62,7 @@ func (a *adviser) mayNeedExemption(others []fix.Fix) bool {
 	userCanFix := len(others) > 0 && others[0].Actor == fix.User
 	canFollowOwnClass := a.namesOwnClass() && len(a.Classes.Names) > 0 && (userCanFix || len(a.Forbidden) > 0)
 
-	mustRestoreTenant := a.Tenancy.Missing
+	mustRestoreTenant := a.NamespacePolicy.Missing
 	return !isNeverExempt && !canFollowOwnClass && !mustRestoreTenant
 }
 

@@ -113,13 +113,13 @@ func describeUnusableClass(d *gather.Description, reason verdict.Reason) *verdic
 	}
 
 	// The name may be a typo of an existing class. Offer that class first, and keep the first of the general fixes.
-	if nearest := classref.Nearest(name, d.Tenancy, d.Caches.Policy); nearest != nil {
+	if nearest := classref.Nearest(name, d.NamespacePolicy, d.Caches.Policy); nearest != nil {
 		denied.Fixes = append(newAdviser(d).moveFixes(nearest, name), denied.Fixes[0])
 		return denied
 	}
 
 	// If the name is a default or is in the allow-list, an admin chose it. The user is not asked to choose another.
-	isListed := d.Tenancy.Restricted && d.Tenancy.Allows(name)
+	isListed := d.NamespacePolicy.Restricted && d.NamespacePolicy.Allows(name)
 	if d.Classes.Origins[name] == gather.FromDefault || isListed {
 		return denied
 	}

@@ -23,12 +23,12 @@ import (
 //     add an allowed class, so it helps only if the allowed nodes already include nodes of the class.
 //   - classref.Allow adds the class to the namespace's allow-list.
 func (a *adviser) grant(class string) fix.Fix {
-	if a.Tenancy.Allows(class) || a.allowsNodeOf(class) {
+	if a.NamespacePolicy.Allows(class) || a.allowsNodeOf(class) {
 		return classref.Grant(a.Namespace, class)
 	}
 
-	allow := classref.Allow(a.Namespace, class, a.Tenancy)
-	if a.Tenancy.SelfRestricted { // an allow-list that a tenant wrote for itself grants nothing, so both are needed
+	allow := classref.Allow(a.Namespace, class, a.NamespacePolicy)
+	if a.NamespacePolicy.SelfRestricted { // an allow-list that a tenant wrote for itself grants nothing, so both are needed
 		allow.Text += ", and " + a.Namespace + " to the class's " + classref.GrantField
 	}
 	return allow
@@ -95,7 +95,7 @@ func (a *adviser) allowsNodeOf(name string) bool {
 	if err != nil {
 		return false
 	}
-	allowed := a.Policy.ExistingClasses(a.Tenancy.Allowed)
+	allowed := a.Policy.ExistingClasses(a.NamespacePolicy.Allowed)
 	return slices.ContainsFunc(a.nodes(), func(node *corev1.Node) bool {
 		return class.Has(node) && slices.ContainsFunc(allowed, func(other *affinityclass.Class) bool { return other.Has(node) })
 	})

@@ -196,13 +196,13 @@ func missingTolerationWarnings(d *gather.Description) []string {
 // its namespace's default class, or of a class that is reserved for the namespace.
 func selectedPoolWarnings(d *gather.Description) []string {
 	isPerNode := d.IsDaemonSetTemplate() || d.IsPerNodeTemplate()
-	hasNoClass := d.Policy != nil && d.Tenancy != nil && len(d.Classes.Names) == 0
+	hasNoClass := d.Policy != nil && d.NamespacePolicy != nil && len(d.Classes.Names) == 0
 	if !isPerNode || decoded.IsOperatorResource(d.Template) || !hasNoClass {
 		return nil
 	}
 
 	pools := d.Policy.Exclusive()
-	if class, err := d.Policy.Class(d.Tenancy.Default); err == nil {
+	if class, err := d.Policy.Class(d.NamespacePolicy.Default); err == nil {
 		pools = append([]*affinityclass.Class{class}, pools...)
 	}
 

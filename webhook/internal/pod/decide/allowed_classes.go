@@ -10,12 +10,12 @@ import (
 // The rule of allowed classes: in a restricted namespace, every node that a Pod's constraints allow must be in some class
 // of the allow-list.
 //
-// The allowed classes are in d.Tenancy, which comes from Tenants and Namespaces alone. A Pod's annotations, owners and
+// The allowed classes are in d.NamespacePolicy, which comes from Tenants and Namespaces alone. A Pod's annotations, owners and
 // injection record can name or waive a class, but the Pod is still checked against the allowed nodes.
 
 // checkAllowedClasses applies the rule of allowed classes. violated are the classes that the Pod fails to satisfy.
 func checkAllowedClasses(d *gather.Description, constraints *affinityclass.Asked, violated []*affinityclass.Class) []Violation {
-	if !d.Tenancy.Restricted {
+	if !d.NamespacePolicy.Restricted {
 		return nil
 	}
 
@@ -28,7 +28,7 @@ func checkAllowedClasses(d *gather.Description, constraints *affinityclass.Asked
 	// Forbidden can also have a class that the allow-list permits, if it is exclusive and was not granted to the
 	// namespace. Such a class is not an UnlistedClass.
 	for _, name := range d.Forbidden {
-		if !d.Tenancy.Allows(name) {
+		if !d.NamespacePolicy.Allows(name) {
 			return []Violation{{Rule: UnlistedClass, Class: name}}
 		}
 	}
@@ -36,7 +36,7 @@ func checkAllowedClasses(d *gather.Description, constraints *affinityclass.Asked
 	if satisfiesAllowedClass(d, violated) {
 		return nil
 	}
-	if proof, leaves := constraints.Leaves(&d.Tenancy.AllowedNodes); leaves {
+	if proof, leaves := constraints.Leaves(&d.NamespacePolicy.AllowedNodes); leaves {
 		return []Violation{{Rule: OutsideAllowed, Proof: proof}}
 	}
 	return nil
@@ -50,6 +50,6 @@ func satisfiesAllowedClass(d *gather.Description, violated []*affinityclass.Clas
 		return false
 	}
 	return slices.ContainsFunc(d.Compiled, func(class *affinityclass.Class) bool {
-		return d.Tenancy.Allows(class.Name()) && !slices.Contains(violated, class)
+		return d.NamespacePolicy.Allows(class.Name()) && !slices.Contains(violated, class)
 	})
 }

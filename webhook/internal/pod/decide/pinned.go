@@ -60,12 +60,12 @@ func FitNode(d *gather.Description, node *corev1.Node, classes []*affinityclass.
 		}
 	}
 
-	allowed := d.Policy.ExistingClasses(d.Tenancy.Allowed)
+	allowed := d.Policy.ExistingClasses(d.NamespacePolicy.Allowed)
 	if i := slices.IndexFunc(allowed, hasNode); i >= 0 {
 		fit.AllowedClass = allowed[i]
 	}
 
-	insideAllowed := !d.Tenancy.Restricted || fit.AllowedClass != nil
+	insideAllowed := !d.NamespacePolicy.Restricted || fit.AllowedClass != nil
 	mayBeReserved := len(d.Reserved) > 0 && (node == nil || slices.ContainsFunc(d.Reserved, hasNode))
 	fit.Open = insideAllowed && !mayBeReserved
 	return fit
@@ -73,12 +73,12 @@ func FitNode(d *gather.Description, node *corev1.Node, classes []*affinityclass.
 
 // NodeMatters reports whether a class, a restriction or a reservation limits the nodes that the Pod may use.
 func NodeMatters(d *gather.Description) bool {
-	return len(d.Compiled) > 0 || d.Tenancy.Restricted || len(d.Reserved) > 0
+	return len(d.Compiled) > 0 || d.NamespacePolicy.Restricted || len(d.Reserved) > 0
 }
 
 // violatesOnAnyNode reports whether another rule has found a violation that no node can remove.
 func violatesOnAnyNode(d *gather.Description) bool {
-	claimsToBeMirror := d.MarkedAsMirror() && d.Tenancy.Restricted
+	claimsToBeMirror := d.MarkedAsMirror() && d.NamespacePolicy.Restricted
 	namesForbiddenClass := len(d.Forbidden) > 0
 	return namesForbiddenClass || claimsToBeMirror
 }
@@ -164,7 +164,7 @@ func (w *wrongNode) finding(d *gather.Description, action v1alpha1.EnforcementAc
 	switch {
 	case w.err != nil:
 		f = policyUnreadable(w.err)
-	case d.Tenancy.Restricted:
+	case d.NamespacePolicy.Restricted:
 		f.Reason = verdict.FenceBroken
 	case len(d.Compiled) > 0:
 		f.Reason = verdict.ContractBroken

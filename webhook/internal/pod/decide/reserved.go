@@ -15,15 +15,15 @@ import (
 // granted. Those nodes are tainted, so it can reach them only with a toleration, or by naming one of them,
 // which pinned.go covers.
 
-// checkEntitlement returns a violation for each exclusive class that the Pod has without a grant. violated
+// checkGrant returns a violation for each exclusive class that the Pod has without a grant. violated
 // lists the classes that the Pod does not satisfy.
 //
 // A class from an annotation or a default is always reported. A class from the Pod's release is reported only if the
 // Pod violates it: the class is not injected without a grant, so the missing grant explains that violation. A Pod that
 // selects the nodes of that class itself still needs a toleration to reach them, which checkTolerations reports.
-func checkEntitlement(d *gather.Description, violated []*affinityclass.Class) (violations []Violation) {
+func checkGrant(d *gather.Description, violated []*affinityclass.Class) (violations []Violation) {
 	for _, name := range d.Classes.Names {
-		if !d.Tenancy.Allows(name) {
+		if !d.NamespacePolicy.Allows(name) {
 			continue // the rule of allowed classes reports it
 		}
 

@@ -63,7 +63,7 @@ func FindWait(d *gather.Description, injected Injected, admitted bool) Wait {
 		return Wait{Cause: ReadFailed, Err: err}
 	}
 	switch {
-	case d.Tenancy.Missing, mayAwaitTenantDefault(d):
+	case d.NamespacePolicy.Missing, mayAwaitTenantDefault(d):
 		return Wait{Cause: TenantMissing}
 	case d.Classes.Awaited:
 		return Wait{Cause: ReleaseClassUnset}
@@ -104,12 +104,12 @@ func FindWait(d *gather.Description, injected Injected, admitted bool) Wait {
 // mayAwaitTenantDefault reports whether a Pod would get the cluster's default instead of the default that it had, in a
 // namespace that has the name of a tenant's. Until its Tenant is restored, only a label shows that it has one.
 func mayAwaitTenantDefault(d *gather.Description) bool {
-	if !d.HadClass() || d.Tenancy.Tenant || !d.Tenancy.DefaultByCluster || len(tenantv1.Path(d.Namespace)) < 2 {
+	if !d.HadClass() || d.NamespacePolicy.Tenant || !d.NamespacePolicy.DefaultByCluster || len(tenantv1.Path(d.Namespace)) < 2 {
 		return false
 	}
 	had := d.Record.Classes[0]
-	getsDefault := d.Optional != nil || d.Classes.Origins[d.Tenancy.Default] == gather.FromDefault
-	return getsDefault && d.Record.Sources[had] == gather.FromDefault && had != d.Tenancy.Default
+	getsDefault := d.Optional != nil || d.Classes.Origins[d.NamespacePolicy.Default] == gather.FromDefault
+	return getsDefault && d.Record.Sources[had] == gather.FromDefault && had != d.NamespacePolicy.Default
 }
 
 // keepsUnmatchedConstraints reports whether what is left of an earlier injection would keep the Pod Pending.
@@ -175,7 +175,7 @@ func GetsRestoreGate(d *gather.Description, wait Wait, decision *Decision) bool 
 		return true
 	}
 
-	lacksAllowedClass := len(d.Policy.ExistingClasses(d.Tenancy.Allowed)) < len(d.Tenancy.Allowed)
+	lacksAllowedClass := len(d.Policy.ExistingClasses(d.NamespacePolicy.Allowed)) < len(d.NamespacePolicy.Allowed)
 	return lacksAllowedClass || len(decision.Finding.Violations) == 0
 }
 

@@ -7,7 +7,7 @@ import (
 // OptOut returns the object whose empty class annotation declines the cluster's default, or nil. No other class can
 // be declined.
 func (d *Description) OptOut() *lineage.Object {
-	if d.Optional == nil || !d.Tenancy.DefaultByCluster || len(d.Owners.Choices) == 0 {
+	if d.Optional == nil || !d.NamespacePolicy.DefaultByCluster || len(d.Owners.Choices) == 0 {
 		return nil
 	}
 

@@ -50,7 +50,7 @@ func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*af
 	decoded.Edit(&withOwn, own.Apply) // a nil injection changes nothing
 	checks := affinityclass.Ask(withOwn.Spec.Constraints)
 	if fit.AllowedClass != nil {
-		if _, leaves := checks.Leaves(&d.Tenancy.AllowedNodes); leaves {
+		if _, leaves := checks.Leaves(&d.NamespacePolicy.AllowedNodes); leaves {
 			toInject = append(toInject, fit.AllowedClass)
 		}
 	}

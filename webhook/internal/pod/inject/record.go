@@ -24,7 +24,7 @@ func newRecord(d *gather.Description, added *affinityclass.Injection) *affinityc
 	isOwnedPod := d.Template == nil && len(d.Pod.Metadata.OwnerReferences) > 0
 	// A Pod with spec.nodeName gets no optional default class. Once it is stored, only the record shows that its author
 	// set that field, and not the scheduler. Without a record, a scan would expect the Pod to have the default.
-	skipsDefault := d.Template == nil && d.Pod.Spec.NodeName != "" && d.Tenancy.Default != ""
+	skipsDefault := d.Template == nil && d.Pod.Spec.NodeName != "" && d.NamespacePolicy.Default != ""
 	needsRecord := added != nil || len(d.Classes.Names) > 0 || isOwnedPod || skipsDefault
 	// A DaemonSet that needs no limits keeps the template that its author wrote.
 	if !needsRecord || (added == nil && getsOnlyLimits(d)) {

@@ -48,21 +48,21 @@ func newAdmitter(in *source.Inventory, classes []*affinityclass.Class, nodes *pl
 // tryClasses returns a result for each of a.classes.
 func (a *admitter) tryClasses(ctx context.Context, namespace string) []*Result {
 	settings, _ := a.policies.Namespace(namespace)
-	tenancy := a.policies.Tenancy(namespace)
-	settingsKey := fmt.Sprint(settings.Mode, settings.Inject, tenancy.Allowed)
+	nsPolicy := a.policies.NamespacePolicy(namespace)
+	settingsKey := fmt.Sprint(settings.Mode, settings.Inject, nsPolicy.Allowed)
 
 	results := make([]*Result, len(a.classes))
 	for i, class := range a.classes {
 		name := class.Name()
-		lacksGrant := len(class.ExclusiveTaints()) > 0 && !tenancy.Entitles(name)
-		if settings.Mode == "" || !tenancy.Allows(name) || lacksGrant {
+		lacksGrant := len(class.ExclusiveTaints()) > 0 && !nsPolicy.Grants(name)
+		if settings.Mode == "" || !nsPolicy.Allows(name) || lacksGrant {
 			results[i] = notOffered
 			continue
 		}
 
 		key := access{class: name, settings: settingsKey}
 		for _, reserved := range a.reaches[name] {
-			if tenancy.Entitles(reserved) {
+			if nsPolicy.Grants(reserved) {
 				key.grants += reserved + ","
 			}
 		}

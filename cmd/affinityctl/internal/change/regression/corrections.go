@@ -119,7 +119,7 @@ func (c comparison) correctNamespace(name, class string) (keep correction.Correc
 	old, edited := c.before.pools[class].class, c.after.pools[class].class
 	oldSettings, _ := c.before.policies.Namespace(name)
 	settings, _ := c.after.policies.Namespace(name)
-	was, is := c.before.policies.Tenancy(name), c.after.policies.Tenancy(name)
+	was, is := c.before.policies.NamespacePolicy(name), c.after.policies.NamespacePolicy(name)
 
 	// A Tenant changes these without changing the settings.
 	changesAllowed := was.Restricted != is.Restricted || !slices.Equal(was.Allowed, is.Allowed)
@@ -145,7 +145,7 @@ func (c comparison) correctNamespace(name, class string) (keep correction.Correc
 func (c comparison) keepAccess(namespace, class string) (keep correction.Correction) {
 	for _, reserved := range c.after.policies.Exclusive() {
 		name := reserved.Name()
-		if c.after.policies.Tenancy(namespace).Entitles(name) {
+		if c.after.policies.NamespacePolicy(namespace).Grants(name) {
 			continue
 		}
 

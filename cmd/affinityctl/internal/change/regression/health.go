@@ -121,8 +121,8 @@ func (h *health) isReported(class string) bool {
 // isNeeded reports whether a class is the default or the only allowed class of a governed namespace.
 func (h *health) isNeeded(class string) bool {
 	for name, results := range h.plain.Namespaces {
-		tenancy := h.policies.Tenancy(name)
-		if results.Naming(class).Stage != plainpod.NotOffered && (tenancy.Default == class || len(tenancy.Allowed) == 1) {
+		nsPolicy := h.policies.NamespacePolicy(name)
+		if results.Naming(class).Stage != plainpod.NotOffered && (nsPolicy.Default == class || len(nsPolicy.Allowed) == 1) {
 			return true
 		}
 	}

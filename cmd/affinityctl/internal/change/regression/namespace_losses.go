@@ -27,7 +27,7 @@ func (c comparison) findNamespaceLosses() (found []Finding) {
 		n := namespaceComparison{
 			comparison: c, name: name,
 			was: c.before.plain.Namespaces[name], is: c.after.plain.Namespaces[name],
-			oldTenancy: c.before.policies.Tenancy(name), tenancy: c.after.policies.Tenancy(name),
+			oldPolicy: c.before.policies.NamespacePolicy(name), nsPolicy: c.after.policies.NamespacePolicy(name),
 		}
 		n.settings, _ = c.after.policies.Namespace(name)
 		found = append(found, n.findLosses(classes)...)
@@ -40,7 +40,7 @@ type namespaceComparison struct {
 	comparison
 	name                string
 	was, is             *plainpod.Namespace // was is nil for a new namespace
-	oldTenancy, tenancy *policy.Tenancy
+	oldPolicy, nsPolicy *policy.NamespacePolicy
 	settings            policy.Namespace // after the change
 }
 
@@ -63,7 +63,7 @@ func (n *namespaceComparison) findLosses(classes []string) (found []Finding) {
 		found = append(found, f)
 	} else if was, is := n.was.Unnamed, n.is.Unnamed; is.IsWorseThan(was) && !n.isLossOfClass(is.Class, is) {
 		f := n.newStop("", is)
-		hasDefault := cmp.Or(n.tenancy.Default, n.settings.DefaultClass) != "" && (is.Class != "" || is.Stage <= plainpod.Violates)
+		hasDefault := cmp.Or(n.nsPolicy.Default, n.settings.DefaultClass) != "" && (is.Class != "" || is.Stage <= plainpod.Violates)
 		if hasDefault && was.CanRun() && !is.CanRun() {
 			f.fail(is)
 			f.Correction = n.correctNamespace(n.name, f.Class)
@@ -80,7 +80,7 @@ func (n *namespaceComparison) findLosses(classes []string) (found []Finding) {
 			continue
 		}
 
-		isAllowedOrGranted := is.Stage != plainpod.NotOffered && (n.tenancy.Restricted || n.tenancy.Entitles(class))
+		isAllowedOrGranted := is.Stage != plainpod.NotOffered && (n.nsPolicy.Restricted || n.nsPolicy.Grants(class))
 		if isAllowedOrGranted && was.CanRun() && !is.CanRun() {
 			f := n.newStop(class, is)
 			f.fail(is)
@@ -139,7 +139,7 @@ func (n *namespaceComparison) isLossOfClass(class string, result *plainpod.Resul
 
 	// If the class was broken before, its loss is only a warning, and must not hide a new default.
 	was, is := n.before.plain.Naming(class), n.after.plain.Naming(class)
-	isNewDefault := result == n.is.Unnamed && n.oldTenancy.Default != class
+	isNewDefault := result == n.is.Unnamed && n.oldPolicy.Default != class
 	return n.before.isReported(class) && is.IsWorseThan(was) && is.Stage == result.Stage && (was.CanRun() || !isNewDefault)
 }
 
@@ -165,19 +165,19 @@ func (n *namespaceComparison) newStop(named string, result *plainpod.Result) Fin
 // findMisspelledClass returns a failure if the allowed classes gain a name that does not exist, and a Pod that could
 // run is no longer allowed.
 func (n *namespaceComparison) findMisspelledClass(classes []string) (f Finding, isMisspelled bool) {
-	at := slices.IndexFunc(n.tenancy.Allowed, func(class string) bool {
-		return n.after.pools[class].class == nil && !slices.Contains(n.oldTenancy.Allowed, class)
+	at := slices.IndexFunc(n.nsPolicy.Allowed, func(class string) bool {
+		return n.after.pools[class].class == nil && !slices.Contains(n.oldPolicy.Allowed, class)
 	})
 	if at < 0 || n.settings.Mode == "" {
 		return Finding{}, false
 	}
-	lost := slices.DeleteFunc(slices.Clone(classes), func(class string) bool { return n.tenancy.Allows(class) || !n.was.Naming(class).CanRun() })
+	lost := slices.DeleteFunc(slices.Clone(classes), func(class string) bool { return n.nsPolicy.Allows(class) || !n.was.Naming(class).CanRun() })
 	losesUnnamed := n.was.Unnamed.CanRun() && n.is.Unnamed.Stage <= plainpod.Violates
 	if len(lost) == 0 && !losesUnnamed {
 		return Finding{}, false
 	}
 
-	missing := n.tenancy.Allowed[at]
+	missing := n.nsPolicy.Allowed[at]
 	result := &plainpod.Result{Stage: plainpod.Violates, Reason: string(review.ClassNotFound), Cause: "the namespace allows class " + missing + ", which does not exist"}
 	if n.settings.Mode.EnforcesClasses() {
 		result.Stage = plainpod.Denied
@@ -198,7 +198,7 @@ func (n *namespaceComparison) findMisspelledClass(classes []string) (f Finding, 
 func (n *namespaceComparison) findSkippedDefault() (f Finding, isSkipped bool) {
 	tenant, class := skippedDefault(n.after.policies, n.name)
 	_, oldClass := skippedDefault(n.before.policies, n.name)
-	dependsOnTenant := n.settings.Mode != "" && n.settings.DefaultClass == "" && !n.tenancy.Missing
+	dependsOnTenant := n.settings.Mode != "" && n.settings.DefaultClass == "" && !n.nsPolicy.Missing
 	if class == "" || class == oldClass || !dependsOnTenant {
 		return Finding{}, false
 	}
@@ -215,14 +215,14 @@ func (n *namespaceComparison) findSkippedDefault() (f Finding, isSkipped bool) {
 }
 
 // skippedDefault returns the nearest Tenant that has a default class, and that class, if the Tenant may not use it.
-// A Tenancy has only the default that is in effect.
+// A NamespacePolicy has only the default that is in effect.
 func skippedDefault(policies *policy.Snapshot, namespace string) (name, class string) {
 	for _, above := range slices.Backward(tenantv1.Path(namespace)) {
 		tenant, _ := policies.TenantOf(above)
 		if tenant.Default == "" {
 			continue
 		}
-		if policies.Tenancy(above).Allows(tenant.Default) {
+		if policies.NamespacePolicy(above).Allows(tenant.Default) {
 			break
 		}
 		return tenant.Namespace + "/" + tenant.Name, tenant.Default
@@ -239,7 +239,7 @@ func (n *namespaceComparison) describeWithdrawal(withdrawn, classes []string) st
 
 	// To choose another default is a move, and no loss.
 	was, is := n.was.Unnamed, n.is.Unnamed
-	fallsBack := is.Class == "" || n.tenancy.DefaultByCluster && !n.oldTenancy.DefaultByCluster
+	fallsBack := is.Class == "" || n.nsPolicy.DefaultByCluster && !n.oldPolicy.DefaultByCluster
 	stillExists := n.after.pools[was.Class].class != nil
 	if fallsBack && was.CanRun() && was.Class != is.Class && stillExists && !slices.Contains(withdrawn, was.Class) {
 		parts = append(parts, "no longer get class "+was.Class+" by default")

@@ -79,7 +79,7 @@ func (o *Options) checkTolerations(report *scan.ImpactReport, before baseline) {
 func findGrowingClass(policies *policy.Snapshot, c *scan.ImpactChange) *affinityclass.Class {
 	names := []string{c.Before.Class}
 	if c.Before.Class == "" {
-		names = policies.Tenancy(c.Object.Namespace).Allowed
+		names = policies.NamespacePolicy(c.Object.Namespace).Allowed
 	}
 	for _, name := range names {
 		if class, err := policies.Class(name); err == nil && class.ScalesFromZero() {

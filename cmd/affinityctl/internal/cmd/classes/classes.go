@@ -221,14 +221,14 @@ func describeClass(s *state.State, class *v1alpha1.AffinityClass, nodes []*corev
 
 // describeForNamespace sets the NamespaceView of each class, and removes the releases of other namespaces.
 func describeForNamespace(read *state.State, namespace *tenants.Namespace, found []Class) {
-	tenancy := read.Policy().Tenancy(namespace.Name)
+	nsPolicy := read.Policy().NamespacePolicy(namespace.Name)
 	nodes := state.Objects[*corev1.Node](read, state.Node)
 	reserved := source.ReservedForOthers(read, namespace.Name, nodes)
 	access := tenants.NewClassAccess(read)
 	isElsewhere := func(release string) bool { return !strings.HasPrefix(release, namespace.Name+"/") }
 	for i := range found {
 		c := &found[i]
-		c.Here = &NamespaceView{Default: !namespace.PolicyUnknown() && tenancy.Default == c.Name, Free: freeCapacity(read, c, reserved)}
+		c.Here = &NamespaceView{Default: !namespace.PolicyUnknown() && nsPolicy.Default == c.Name, Free: freeCapacity(read, c, reserved)}
 		c.Releases = slices.DeleteFunc(c.Releases, isElsewhere)
 		c.DeliveredReleases = slices.DeleteFunc(c.DeliveredReleases, isElsewhere)
 

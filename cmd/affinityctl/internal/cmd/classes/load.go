@@ -107,7 +107,7 @@ func (s *coverage) loadClusterState(ctx context.Context, src *source.Source, o l
 	if err := cluster.List(ctx, read, "", toList...); err != nil {
 		return nil, exit.Unavailable(err)
 	}
-	if err := cluster.LoadTenancy(ctx, read, s.namespace); err != nil {
+	if err := cluster.LoadNamespacePolicy(ctx, read, s.namespace); err != nil {
 		return nil, exit.Unavailable(err)
 	}
 

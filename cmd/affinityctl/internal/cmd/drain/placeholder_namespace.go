@@ -45,15 +45,15 @@ func (p *Predictor) findConfiningClasses(pod *corev1.Pod) (classes []*affinitycl
 
 // otherNamespace is a namespace of the evicted Pods.
 type otherNamespace struct {
-	name    string
-	tenancy *policy.Tenancy
+	name     string
+	nsPolicy *policy.NamespacePolicy
 	// needsGrant is true if its Pods are certain to be denied reserved nodes without a grant. In doubt it is false, and
 	// admission decides.
 	needsGrant bool
 }
 
 func (n *otherNamespace) isKeptOff(class *affinityclass.Class) bool {
-	return n.needsGrant && !n.tenancy.Entitles(class.Name()) && !class.Grants(n.name)
+	return n.needsGrant && !n.nsPolicy.Grants(class.Name()) && !class.Grants(n.name)
 }
 
 // listNamespaces returns the namespaces of the Pods, sorted by name.
@@ -69,8 +69,8 @@ func listNamespaces(read *state.State, pods []*corev1.Pod) (all []*otherNamespac
 			return slices.Contains(e.Spec().Namespaces, name)
 		})
 
-		tenancy := policies.Tenancy(name)
-		all = append(all, &otherNamespace{name: name, tenancy: tenancy, needsGrant: isEnforced && !mayBeExempt && !tenancy.Missing})
+		nsPolicy := policies.NamespacePolicy(name)
+		all = append(all, &otherNamespace{name: name, nsPolicy: nsPolicy, needsGrant: isEnforced && !mayBeExempt && !nsPolicy.Missing})
 	}
 	return all
 }

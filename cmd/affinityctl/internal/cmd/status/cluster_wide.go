@@ -23,7 +23,7 @@ import (
 )
 
 // This file checks the settings that apply to the whole cluster: reserved nodes and the default class.
-// An exclusive class reserves its nodes with taints, for the namespaces that are entitled to the class.
+// An exclusive class reserves its nodes with taints, for the namespaces that have a grant.
 // checkClasses calls the checks here, and each adds its findings to c.
 
 // addClassFinding adds a finding about a class, with a fix for an admin.
@@ -50,9 +50,9 @@ func (r *Report) checkReservation(c *Check, st *state.State, evaluator *scan.Eva
 			continue
 		}
 
-		// In deny mode the server keeps Pods off the reserved nodes, and an entitled namespace may use them.
+		// In deny mode the server keeps Pods off the reserved nodes, and a namespace with a grant may use them.
 		namespacePolicy, _ := st.Policy().Namespace(name)
-		if namespacePolicy.Mode == policy.Deny || st.Policy().Tenancy(name).Entitles(class.Name()) {
+		if namespacePolicy.Mode == policy.Deny || st.Policy().NamespacePolicy(name).Grants(class.Name()) {
 			continue
 		}
 
@@ -146,7 +146,7 @@ func (r *Report) checkDefaultClass(c *Check, st *state.State) {
 
 	var uninjected []string
 	for _, n := range r.Namespaces {
-		if st.Policy().Tenancy(n.Name).DefaultByCluster && !n.Inject {
+		if st.Policy().NamespacePolicy(n.Name).DefaultByCluster && !n.Inject {
 			uninjected = append(uninjected, n.Name)
 		}
 	}

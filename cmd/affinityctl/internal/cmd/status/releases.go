@@ -24,12 +24,12 @@ func addReleasesWithoutClass(c *Check, policies *policy.Snapshot, scanned *scan.
 			continue
 		}
 
-		tenancy := policies.Tenancy(workload.Object.Namespace)
+		nsPolicy := policies.NamespacePolicy(workload.Object.Namespace)
 		namespace, governed := policies.Namespace(workload.Object.Namespace)
 
 		// A default comes from the cluster, the namespace's annotation or a Tenant. ReleaseDefault is empty for the
 		// first, and DefaultByNamespace is set for the second.
-		hasTenantDefault := governed && tenancy.ReleaseDefault() != "" && !tenancy.DefaultByNamespace
+		hasTenantDefault := governed && nsPolicy.ReleaseDefault() != "" && !nsPolicy.DefaultByNamespace
 
 		// The class is Awaited if the release was created before an object in its valuesFrom, which may name one.
 		derived := policy.OfRelease(release)
@@ -46,7 +46,7 @@ func addReleasesWithoutClass(c *Check, policies *policy.Snapshot, scanned *scan.
 			effect = "its new Pods only prefer"
 		}
 		f := advisedFinding(Warning, "ReleaseWithoutClass", conclusion.Name(object)+" ", advise.Advice{
-			Problem: fmt.Sprintf("has no class; %s its Tenant's default class %s", effect, tenancy.Default),
+			Problem: fmt.Sprintf("has no class; %s its Tenant's default class %s", effect, nsPolicy.Default),
 			Fixes:   []review.Fix{nameClassFix(release)},
 		})
 		f.Object = &object

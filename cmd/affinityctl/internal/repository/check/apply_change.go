@@ -91,9 +91,9 @@ func ignoredDefaults(stored *state.State, applied *policy.Snapshot, changes []sc
 		}
 		name := change.Object.GetName()
 		settings, _ := applied.Namespace(name)
-		tenancy := applied.Tenancy(name)
+		nsPolicy := applied.NamespacePolicy(name)
 		// If a Tenant is missing, no class is allowed, and the allow-list is not to blame.
-		if settings.DefaultClass != "" && !tenancy.Missing && !tenancy.Allows(settings.DefaultClass) {
+		if settings.DefaultClass != "" && !nsPolicy.Missing && !nsPolicy.Allows(settings.DefaultClass) {
 			warnings = append(warnings, fmt.Sprintf("the default class %q of Namespace %s has no effect, because it is not among the allowed classes", settings.DefaultClass, name))
 		}
 	}

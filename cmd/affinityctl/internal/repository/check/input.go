@@ -41,7 +41,7 @@ func (in *Input) Default(namespace string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return st.Policy().Tenancy(namespace).Default, nil
+	return st.Policy().NamespacePolicy(namespace).Default, nil
 }
 
 // TakeReleases moves the HelmReleases and applications for which take is true from in.Items to in.Context, and

@@ -42,8 +42,8 @@ func Of(policies *policy.Snapshot, namespace string, v *review.Verdict) Limit {
 	if len(v.Facts.Classes) > 0 {
 		return Limit{Classes: policies.ExistingClasses(v.Facts.Classes)}
 	}
-	if tenancy := policies.Tenancy(namespace); tenancy.Restricted {
-		return Limit{Classes: policies.ExistingClasses(tenancy.Allowed), ByNamespace: true}
+	if nsPolicy := policies.NamespacePolicy(namespace); nsPolicy.Restricted {
+		return Limit{Classes: policies.ExistingClasses(nsPolicy.Allowed), ByNamespace: true}
 	}
 	return Limit{}
 }

@@ -31,9 +31,9 @@ func (f *Search) otherClasses() []*affinityclass.Class {
 		return nil
 	}
 
-	tenancy := f.Policy.Tenancy(f.Target.Namespace)
-	return slices.DeleteFunc(f.Sort(classref.Usable(tenancy, f.Policy)), func(class *affinityclass.Class) bool {
-		return slices.Contains(f.Classes, class.Name()) || !classref.Works(class, tenancy, f.Policy, f.Nodes, nil)
+	nsPolicy := f.Policy.NamespacePolicy(f.Target.Namespace)
+	return slices.DeleteFunc(f.Sort(classref.Usable(nsPolicy, f.Policy)), func(class *affinityclass.Class) bool {
+		return slices.Contains(f.Classes, class.Name()) || !classref.Works(class, nsPolicy, f.Policy, f.Nodes, nil)
 	})
 }
 

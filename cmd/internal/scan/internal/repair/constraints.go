@@ -243,7 +243,7 @@ func (f *Search) chosenTolerations() []corev1.Toleration {
 	var shared []corev1.Taint
 	if f.Limit.HasClasses() {
 		shared = fixbuilder.SharedTaints(f.Nodes, f.Limit.Has)
-	} else if class, err := f.Policy.Class(f.Policy.Tenancy(f.Target.Namespace).Default); err == nil {
+	} else if class, err := f.Policy.Class(f.Policy.NamespacePolicy(f.Target.Namespace).Default); err == nil {
 		shared = fixbuilder.SharedTaints(f.Nodes, class.Has)
 	}
 

@@ -14,15 +14,15 @@ import (
 // Tenants form a tree. The path of the namespace tenant-a-b is tenant-root, tenant-a, tenant-a-b. If Tenant a
 // allows the classes x and y, and Tenant b allows y and z, that namespace may use only y.
 //
-// An exclusive class reserves its nodes. An allow-list "grants" such a class if it also entitles the namespace
+// An exclusive class reserves its nodes. An allow-list "grants" such a class if it also grants the namespace
 // to those nodes. Not every list does; see SelfRestricted.
 //
-// Snapshot.Tenancy calls tenantsTenancy, which caches the result of computeTenancy.
+// Snapshot.NamespacePolicy calls policyFromTenants, which caches the result of computeNamespacePolicy.
 
-// Tenancy is the combined effect of all Tenants from the root down to a namespace. The zero value
+// NamespacePolicy is the combined effect of all Tenants from the root down to a namespace. The zero value
 // describes a namespace that belongs to no tenant and is unrestricted. It is shared and must not be
 // modified.
-type Tenancy struct {
+type NamespacePolicy struct {
 	Tenant     bool     // the namespace belongs to a tenant
 	Restricted bool     // some Tenant on the path lists allowed classes
 	Allowed    []string // the intersection of those lists, sorted; only meaningful if Restricted
@@ -32,7 +32,7 @@ type Tenancy struct {
 	Missing bool
 	// AllowedNodes is the union of the allowed classes.
 	AllowedNodes affinityclass.AllowedNodes
-	// SelfRestricted is true if Allowed does not entitle the namespace to exclusive classes, because it comes
+	// SelfRestricted is true if Allowed does not grant the namespace any exclusive class, because it comes
 	// only from lists that cannot grant them. One is the list of a child Tenant, which a tenant can write. The
 	// other is the root Namespace's annotation, which must name the classes of every tenant.
 	SelfRestricted bool
@@ -49,7 +49,7 @@ type Tenancy struct {
 }
 
 // Allows reports whether a release in the namespace may use the class.
-func (t *Tenancy) Allows(class string) bool {
+func (t *NamespacePolicy) Allows(class string) bool {
 	if !t.Restricted {
 		return true
 	}
@@ -57,13 +57,13 @@ func (t *Tenancy) Allows(class string) bool {
 	return found
 }
 
-// cachedTenancy is a computed Tenancy and its inputs. The inputs are immutable, so comparing their
+// cachedNamespacePolicy is a computed NamespacePolicy and its inputs. The inputs are immutable, so comparing their
 // pointers is enough to detect a change.
-type cachedTenancy struct {
-	tenancy *Tenancy
-	path    []pathEntry
-	classes []*classEntry // the allowed classes; nil for one that does not exist
-	validAt *version      // the last snapshot version in which the inputs were checked
+type cachedNamespacePolicy struct {
+	nsPolicy *NamespacePolicy
+	path     []pathEntry
+	classes  []*classEntry // the allowed classes; nil for one that does not exist
+	validAt  *version      // the last snapshot version in which the inputs were checked
 }
 
 // pathEntry is a namespace on a tenant path, with its Tenant and its settings. Both may be nil.
@@ -73,38 +73,38 @@ type pathEntry struct {
 	settings  *namespaceEntry
 }
 
-// tenantsTenancy returns the tenancy of a namespace without its own annotations. It is computed again
+// policyFromTenants returns the policy of a namespace without its own annotations. It is computed again
 // only after a Tenant or a Namespace on the path, or a class that they allow, has changed.
-func (s *Snapshot) tenantsTenancy(namespace string) *Tenancy {
+func (s *Snapshot) policyFromTenants(namespace string) *NamespacePolicy {
 	tenant, ok := s.tenants.get(namespace)
 	if !ok {
-		return s.computeTenancy(namespace) // without its own Tenant there are no allowed nodes to compute, so this is cheap
+		return s.computeNamespacePolicy(namespace) // without its own Tenant there are no allowed nodes to compute, so this is cheap
 	}
 
 	cached := tenant.cached.Load()
 	if cached != nil && cached.validAt == s.version {
-		return cached.tenancy
+		return cached.nsPolicy
 	}
 
-	// Something in the snapshot has changed, but usually not an input of this tenancy.
-	var current cachedTenancy
+	// Something in the snapshot has changed, but usually not an input of this namespace policy.
+	var current cachedNamespacePolicy
 	if cached != nil && cached.validIn(s) {
 		current = *cached
 	} else {
-		current = s.computeCachedTenancy(namespace)
+		current = s.computeAndCachePolicy(namespace)
 	}
 	current.validAt = s.version
 	tenant.cached.Store(&current)
-	return current.tenancy
+	return current.nsPolicy
 }
 
-// computeCachedTenancy computes the tenancy of a namespace, and records its inputs.
-func (s *Snapshot) computeCachedTenancy(namespace string) cachedTenancy {
-	cached := cachedTenancy{tenancy: s.computeTenancy(namespace)}
+// computeAndCachePolicy computes the policy of a namespace, and records its inputs.
+func (s *Snapshot) computeAndCachePolicy(namespace string) cachedNamespacePolicy {
+	cached := cachedNamespacePolicy{nsPolicy: s.computeNamespacePolicy(namespace)}
 	for _, name := range tenantv1.Path(namespace) {
 		cached.path = append(cached.path, s.pathEntry(name))
 	}
-	for _, name := range cached.tenancy.Allowed {
+	for _, name := range cached.nsPolicy.Allowed {
 		class, _ := s.classes.get(name)
 		cached.classes = append(cached.classes, class)
 	}
@@ -118,13 +118,13 @@ func (s *Snapshot) pathEntry(namespace string) pathEntry {
 }
 
 // validIn reports whether all inputs are unchanged in s.
-func (c *cachedTenancy) validIn(s *Snapshot) bool {
+func (c *cachedNamespacePolicy) validIn(s *Snapshot) bool {
 	for _, entry := range c.path {
 		if s.pathEntry(entry.namespace) != entry {
 			return false
 		}
 	}
-	for i, name := range c.tenancy.Allowed {
+	for i, name := range c.nsPolicy.Allowed {
 		if class, _ := s.classes.get(name); class != c.classes[i] {
 			return false
 		}
@@ -132,20 +132,20 @@ func (c *cachedTenancy) validIn(s *Snapshot) bool {
 	return true
 }
 
-// noTenancy is the Tenancy of every namespace that belongs to no tenant.
-var noTenancy Tenancy
+// unrestricted is the NamespacePolicy of every namespace that belongs to no tenant.
+var unrestricted NamespacePolicy
 
-// computeTenancy combines the Tenants on the path to a namespace. It intersects their lists at read
+// computeNamespacePolicy combines the Tenants on the path to a namespace. It intersects their lists at read
 // time, so no race between updates to a parent and a child can widen the result.
-func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
+func (s *Snapshot) computeNamespacePolicy(namespace string) *NamespacePolicy {
 	path := tenantv1.Path(namespace)
 	settings, _ := s.Namespace(namespace)
 	if !settings.Tenant && !s.isTenantPath(path) {
-		return &noTenancy
+		return &unrestricted
 	}
 
 	// Intersect the Tenants' lists, from the root down. Only the root Tenant is optional.
-	t := &Tenancy{Tenant: true}
+	t := &NamespacePolicy{Tenant: true}
 	// missing is true if a required Tenant does not exist. That includes an empty path: the namespace is labelled
 	// as a tenant's, but no Tenant can own its name.
 	missing := len(path) == 0
@@ -173,7 +173,7 @@ func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 		}
 	}
 	if missing {
-		return &Tenancy{Tenant: true, Restricted: true, Missing: true}
+		return &NamespacePolicy{Tenant: true, Restricted: true, Missing: true}
 	}
 
 	ancestors := path[:len(path)-1] // an empty path has returned above
@@ -191,9 +191,9 @@ func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 	return t
 }
 
-// restrictByAncestors intersects a tenancy with the annotations of its ancestors' Namespaces, given from
+// restrictByAncestors intersects a namespace policy with the annotations of its ancestors' Namespaces, given from
 // the root down. Otherwise a tenant could escape the annotation on its Namespace by creating a child Tenant.
-func (s *Snapshot) restrictByAncestors(t *Tenancy, ancestors []string) {
+func (s *Snapshot) restrictByAncestors(t *NamespacePolicy, ancestors []string) {
 	for _, above := range ancestors {
 		settings, _ := s.Namespace(above)
 		if !settings.restrictsDescendants() {
@@ -222,7 +222,7 @@ func (s *Snapshot) isTenantPath(path []string) bool {
 }
 
 // restrictTo intersects Allowed with list, in place. A nil list adds no restriction.
-func (t *Tenancy) restrictTo(list []string) {
+func (t *NamespacePolicy) restrictTo(list []string) {
 	if list == nil {
 		return
 	}
@@ -250,7 +250,7 @@ func (s *Snapshot) allowedNodesOf(names []string) affinityclass.AllowedNodes {
 // Ignoring it is safe: objects belong to it only by a label that their author could omit, and the
 // allowed classes and the namespace's own classes still apply.
 func (s *Snapshot) IsOfAnotherTenant(release *lineage.Object, namespace string) bool {
-	if release.Namespace == namespace || !s.Tenancy(release.Namespace).Tenant {
+	if release.Namespace == namespace || !s.NamespacePolicy(release.Namespace).Tenant {
 		return false
 	}
 	isAncestor := slices.Contains(tenantv1.Path(namespace), release.Namespace)

@@ -28,9 +28,9 @@ import (
 // PolicyPermission names what a user lacks if LoadNamespace could neither read nor reconstruct a Namespace.
 const PolicyPermission = "the permission to get the Namespace, or the NamespaceAffinity in it (namespaceaffinities.cozystack.io)"
 
-// LoadTenancy reads the HelmReleases of a namespace and the Tenants that apply to it, or all of both
+// LoadNamespacePolicy reads the HelmReleases of a namespace and the Tenants that apply to it, or all of both
 // if namespace is "".
-func (c *Cluster) LoadTenancy(ctx context.Context, into *state.State, namespace string) error {
+func (c *Cluster) LoadNamespacePolicy(ctx context.Context, into *state.State, namespace string) error {
 	if namespace == "" {
 		tenants := into.Options().Tenants.Kind().GroupKind()
 		kinds := slices.Compact([]schema.GroupKind{tenants, state.HelmRelease}) // they may be the same
@@ -123,7 +123,7 @@ func unrestricted(st *state.State, namespace string) (ungoverned, allowsAll bool
 	ungoverned = settings.Mode == "" && st.Unread(namespace, state.Namespace) == nil
 
 	tenantsWereRead := tenantv1.Path(namespace) != nil && st.UnreadTenants(namespace) == nil
-	allowsAll = tenantsWereRead && !st.Policy().Tenancy(namespace).Restricted
+	allowsAll = tenantsWereRead && !st.Policy().NamespacePolicy(namespace).Restricted
 	return ungoverned, allowsAll
 }
 
