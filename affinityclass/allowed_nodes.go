@@ -42,16 +42,16 @@ func (f AllowedNodes) AsClass() *Class {
 	return classOfTerms(f.classes[0].name, union)
 }
 
-// Check returns a violation and true if the Pod can run outside the allowed nodes. Use Ask and Leaves to
+// Check returns a violation and true if the Pod can run outside the allowed nodes. Use NewChecker and Leaves to
 // check classes as well.
 func (f AllowedNodes) Check(pod Constraints) (Violation, bool) {
-	asked := Ask(pod)
+	asked := NewChecker(pod)
 	return asked.Leaves(&f)
 }
 
 // Leaves returns a violation and true unless every node that the Pod allows provably belongs to one
 // of the allowed classes. It does not allocate if the Pod's nodeSelector alone satisfies a class.
-func (a *Asked) Leaves(f *AllowedNodes) (Violation, bool) {
+func (a *Checker) Leaves(f *AllowedNodes) (Violation, bool) {
 	for _, class := range f.classes {
 		if class.satisfiedByNodeSelector(a.pod) {
 			return Violation{}, false

@@ -9,9 +9,9 @@ import (
 // This file checks that a Pod can run only on the nodes of an AffinityClass, or of the classes that
 // its tenant may use (the allowed nodes), and describes each violation.
 //
-// Ask wraps a Pod in an Asked, whose methods are the checks: Breaks for a class, Leaves for the allowed nodes
-// (allowed_nodes.go), and Intrudes for an exclusive class (exclusive.go). The first two share the Pod's work
-// limit. Intrudes has a limit for each class, so that one more reservation cannot fail the check of another.
+// NewChecker wraps a Pod in a Checker, whose methods are the checks: Violations for a class, Leaves for the allowed nodes
+// (allowed_nodes.go), and ReachesReserved for an exclusive class (exclusive.go). The first two share the Pod's work
+// limit. ReachesReserved has a limit for each class, so that one more reservation cannot fail the check of another.
 // A check that reaches its limit is unproven, and counts as a violation.
 
 // Violation describes one way in which a Pod violates a class, or can leave the allowed nodes.
@@ -28,9 +28,9 @@ type Violation struct {
 	Message string `json:"message"`
 }
 
-// Asked is a Pod that is being checked against several classes and the allowed nodes. The checks share one work
+// Checker holds a Pod that is being checked against several classes and the allowed nodes. The checks share one work
 // limit, because the Pod is untrusted input and each subset check can cost up to nodeset.Budget.
-type Asked struct {
+type Checker struct {
 	pod        Constraints
 	allowance  nodeset.Allowance
 	isDisjoint func(nodeset.Set) bool // holds the parsed Pod; nil until Avoids needs it
@@ -41,23 +41,23 @@ type Asked struct {
 // checks cost about 1% of a budget.
 const maxBudgetsPerPod = 4
 
-// Ask starts a series of checks on one Pod.
-func Ask(pod Constraints) Asked {
-	return Asked{pod: pod, allowance: nodeset.NewAllowance(maxBudgetsPerPod)}
+// NewChecker starts a series of checks on one Pod.
+func NewChecker(pod Constraints) Checker {
+	return Checker{pod: pod, allowance: nodeset.NewAllowance(maxBudgetsPerPod)}
 }
 
-// Check returns the Pod's violations of the class. Use Ask and Breaks to check several classes.
+// Check returns the Pod's violations of the class. Use NewChecker and Violations to check several classes.
 func (c *Class) Check(pod Constraints) []Violation {
-	asked := Ask(pod)
-	return asked.Breaks(c)
+	asked := NewChecker(pod)
+	return asked.Violations(c)
 }
 
-// Breaks returns the Pod's violations of the class, or nil if every node that the Pod allows is in
+// Violations returns the Pod's violations of the class, or nil if every node that the Pod allows is in
 // the class. There is one violation for each nodeSelector label that the Pod does not imply, sorted
 // by key. One more, without a key, follows if the Pod does not imply the nodeSelectorTerms.
 //
-// Breaks does not allocate if the class has no terms and the Pod's nodeSelector has all its labels.
-func (a *Asked) Breaks(c *Class) []Violation {
+// Violations does not allocate if the class has no terms and the Pod's nodeSelector has all its labels.
+func (a *Checker) Violations(c *Class) []Violation {
 	check := classCheck{asked: a}
 
 	var violations []Violation
@@ -80,7 +80,7 @@ func (a *Asked) Breaks(c *Class) []Violation {
 // classCheck checks a Pod against one class. After one unproven result it skips the remaining
 // subset checks.
 type classCheck struct {
-	asked    *Asked
+	asked    *Checker
 	unproven bool
 }
 

@@ -200,7 +200,7 @@ func TestChecks_NodeSelectorSufficesBesideATooComplexAffinity(t *testing.T) {
 	if _, leaves := affinityclass.NewAllowedNodes([]string{"dc1"}, []*affinityclass.Class{dc1}).Check(pod); leaves {
 		t.Error("it leaves its allowed classes")
 	}
-	if asked := affinityclass.Ask(pod); !asked.Avoids(dc2) {
+	if asked := affinityclass.NewChecker(pod); !asked.Avoids(dc2) {
 		t.Error("it reaches the nodes of another zone")
 	}
 	if injection, err := affinityclass.Inject(podWith(pod), dc1); injection != nil || err != nil {

@@ -59,16 +59,16 @@ func (c Constraints) required() *corev1.NodeSelector {
 	return c.Affinity.NodeAffinity.Required
 }
 
-// Nevers describes the node affinity terms that match no node, each with its field path. The API
+// UnsatisfiableTerms describes the node affinity terms that match no node, each with its field path. The API
 // server accepts such terms. The order is by severity: preferred terms that can leave the Pod pending,
 // then required terms, then preferred terms that have no effect.
-func (c Constraints) Nevers() []string {
+func (c Constraints) UnsatisfiableTerms() []string {
 	fatal, harmless := c.preferredNevers()
 
 	texts := fatal
-	for _, never := range nodeset.Nevers(c.NodeSelector, c.required()) {
+	for _, never := range nodeset.UnsatisfiableTerms(c.NodeSelector, c.required()) {
 		if hasUnknownRequirement(c.required().NodeSelectorTerms[never.Term]) {
-			never = nodeset.Never{Term: never.Term, Why: unknownTermText}
+			never = nodeset.UnsatisfiableTerm{Term: never.Term, Why: unknownTermText}
 		}
 		texts = append(texts, fmt.Sprintf("%s.nodeSelectorTerms[%d]: %s", NodeAffinityField, never.Term, never))
 	}
@@ -92,7 +92,7 @@ func (c Constraints) preferredNevers() (fatal, harmless []string) {
 	}
 
 	// Only required terms are combined with the nodeSelector, so none is passed here.
-	for _, never := range nodeset.Nevers(nil, all) {
+	for _, never := range nodeset.UnsatisfiableTerms(nil, all) {
 		at := fmt.Sprintf("%s[%d].preference: ", preferredField, never.Term)
 		switch {
 		case hasUnknownRequirement(terms[never.Term].Preference):

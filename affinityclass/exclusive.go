@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// This file checks that a Pod stays off the nodes of an exclusive class. An Asked is the Pod under check.
+// This file checks that a Pod stays off the nodes of an exclusive class. A Checker holds the Pod under check.
 
 // TolerationsField is the Pod field that a violation of an exclusive class names.
 const TolerationsField = "spec.tolerations"
@@ -38,10 +38,10 @@ func namespacePrefixes(entries []string) (prefixes []string) {
 	return prefixes
 }
 
-// Intrudes returns a violation and true if the Pod can be scheduled on the reserved nodes of an exclusive
+// ReachesReserved returns a violation and true if the Pod can be scheduled on the reserved nodes of an exclusive
 // class: it tolerates one of the class's taints, and does not provably avoid the class's nodes. One
 // taint is enough, because a node may lack the others.
-func (a *Asked) Intrudes(c *Class, tolerations []corev1.Toleration) (Violation, bool) {
+func (a *Checker) ReachesReserved(c *Class, tolerations []corev1.Toleration) (Violation, bool) {
 	for i, taint := range c.exclusive {
 		tolerated := slices.ContainsFunc(tolerations, func(t corev1.Toleration) bool { return mayTolerate(t, taint) })
 		if !tolerated {
@@ -71,7 +71,7 @@ func comparesValue(operator corev1.TolerationOperator) bool {
 }
 
 // Avoids reports whether the Pod's constraints provably match no node of the class.
-func (a *Asked) Avoids(c *Class) bool {
+func (a *Checker) Avoids(c *Class) bool {
 	// Two different values for one label exclude each other, which needs no proof.
 	for _, p := range c.pairs {
 		if value, ok := a.pod.NodeSelector[p.key]; ok && value != p.value {

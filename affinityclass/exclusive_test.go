@@ -28,7 +28,7 @@ func TestAvoids_AgreesWithSchedulerMatcher(t *testing.T) {
 		members := slices.DeleteFunc(slices.Clone(nodes), func(node *corev1.Node) bool { return !inClass(node) })
 		for range 20 {
 			pod := requiring(randomConstraints(random, true))
-			asked := affinityclass.Ask(pod)
+			asked := affinityclass.NewChecker(pod)
 			got, want := asked.Avoids(class), !slices.ContainsFunc(members, schedulerMatcher(pod))
 			if outcomes[got]++; got != want {
 				text, _ := json.Marshal(pod)
@@ -41,7 +41,7 @@ func TestAvoids_AgreesWithSchedulerMatcher(t *testing.T) {
 	}
 }
 
-func TestIntrudes_Tolerations(t *testing.T) {
+func TestReachesReserved_Tolerations(t *testing.T) {
 	anyValue := compileSpec(t, "any", []byte(`{nodeSelector: {gpu: "true"}, exclusive: {taints: [{key: other, effect: NoExecute}, {key: gpu, effect: NoSchedule}]}}`))
 	oneValue := compileSpec(t, "one", []byte(`{nodeSelector: {gpu: "true"}, exclusive: {taints: [{key: gpu, value: "8", effect: NoSchedule}]}}`))
 	for toleration, want := range map[corev1.Toleration][2]bool{
@@ -56,8 +56,8 @@ func TestIntrudes_Tolerations(t *testing.T) {
 		{Key: "spot", Operator: "Exists"}:                     {false, false},
 	} {
 		for i, class := range []*affinityclass.Class{anyValue, oneValue} {
-			asked := affinityclass.Ask(affinityclass.Constraints{})
-			if _, got := asked.Intrudes(class, []corev1.Toleration{toleration}); got != want[i] {
+			asked := affinityclass.NewChecker(affinityclass.Constraints{})
+			if _, got := asked.ReachesReserved(class, []corev1.Toleration{toleration}); got != want[i] {
 				t.Errorf("%+v on class %s: got %t, want %t", toleration, class.Name(), got, want[i])
 			}
 		}

@@ -77,7 +77,7 @@ func withStableLabels(pairs map[string]string, terms *corev1.NodeSelector) nodes
 
 // ConflictsWith reports whether the Pod's constraints leave it no node of the class. Unlike Avoids, it assumes that the beta
 // labels for the architecture and the operating system equal the stable ones. Do not use it to admit a Pod.
-func (a *Asked) ConflictsWith(c *Class) bool {
+func (a *Checker) ConflictsWith(c *Class) bool {
 	if a.Avoids(c) {
 		return true
 	}

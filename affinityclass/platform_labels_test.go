@@ -35,7 +35,7 @@ func TestBetaLabels_ConflictLikeStableOnes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			class := compile(t, objects.Class("pool", map[string]string{tt.classKey: tt.classValue}))
-			asked := affinityclass.Ask(tt.pod)
+			asked := affinityclass.NewChecker(tt.pod)
 			if got := asked.ConflictsWith(class); got != tt.conflicts {
 				t.Errorf("ConflictsWith returned %t, want %t", got, tt.conflicts)
 			}
@@ -47,7 +47,7 @@ func TestBetaLabels_ConflictLikeStableOnes(t *testing.T) {
 			}
 
 			// The two labels of a node can differ for a moment, so neither may admit a Pod.
-			if asked.Avoids(class) || len(asked.Breaks(class)) == 0 {
+			if asked.Avoids(class) || len(asked.Violations(class)) == 0 {
 				t.Error("one label was taken as a proof about the other")
 			}
 		})

@@ -22,7 +22,7 @@ import (
 // payroll is every source of names in a cluster. Each name contains "payroll", which no request does.
 type payroll struct{}
 
-func (payroll) Foretell(context.Context, schema.GroupKind, []byte, bool) ([]string, error) {
+func (payroll) PredictChange(context.Context, schema.GroupKind, []byte, bool) ([]string, error) {
 	return []string{"Pod salaries in namespace payroll would be outside the class"}, nil
 }
 

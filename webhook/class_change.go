@@ -39,7 +39,7 @@ func warnAboutRestart(ctx context.Context, config *Config, req *request[jsontext
 
 	// A violation must be fixed before a restart, and has its own warning.
 	selectsClassItself := len(verdict.Facts.Classes) > 0 && verdict.Facts.Injection == nil
-	if verdict.Wrong() || selectsClassItself || changesTemplate(req, updated) {
+	if verdict.HasViolation() || selectsClassItself || changesTemplate(req, updated) {
 		return nil
 	}
 

@@ -158,7 +158,7 @@ func checkVolumes(ctx context.Context, config *Config, facts review.Facts, find 
 	}
 
 	verdict := review.VolumeVerdict(facts, conflicts, err, hidesNames(ctx))
-	hasProblem := verdict.Wrong()
+	hasProblem := verdict.HasViolation()
 	if hasProblem && !facts.DryRun {
 		config.Recorder.Record(&verdict)
 	}

@@ -7,7 +7,7 @@
 // deny malformed values, add the terms and check that some node remains.
 //
 // A tag is a Pod label, never a property of a node. Only scheduled, unfinished Pods in the
-// requesting Pod's namespace count as neighbours. Asker.Neighbour implements that rule for both
+// requesting Pod's namespace count as neighbours. Requester.Neighbour implements that rule for both
 // filtering and scoring.
 //
 // The package is deterministic: it uses no clock, randomness, I/O or locks, and sorts anything that

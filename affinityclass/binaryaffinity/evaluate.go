@@ -8,19 +8,19 @@ import (
 // This file evaluates a Pod's binary affinity annotation against one node. The annotation requires
 // or prefers a node with, or without, Pods that have certain tags.
 //
-// The entry point is Ask.Look. An Ask holds the annotation's value and the Pod that has it (the Asker). Look
-// takes the Pods on one node (each a Placed), and returns the result for that node (a Sight). Only neighbours
-// count: the other unfinished Pods on the node that are in the same namespace and have tags (see Asker.Neighbour).
+// The entry point is Request.Evaluate. A Request holds the annotation's value and the Pod that has it (the Requester). Evaluate
+// takes the Pods on one node (each a Placed), and returns the result for that node (a NodeResult). Only neighbours
+// count: the other unfinished Pods on the node that are in the same namespace and have tags (see Requester.Neighbour).
 
-// Ask pairs a binary affinity value with the Pod that requests it.
-type Ask struct {
-	Value Value
-	Asker Asker
+// Request pairs a binary affinity value with the Pod that requests it.
+type Request struct {
+	Value     Value
+	Requester Requester
 }
 
-// Sight is the result of evaluating a value against the Pods on one node: the node's score, and whether
-// the node is acceptable. Look returns it.
-type Sight struct {
+// NodeResult is the result of evaluating a value against the Pods on one node: the node's score, and whether
+// the node is acceptable. Evaluate returns it.
+type NodeResult struct {
 	// Score adds 1 for each PreferWith tag and subtracts 1 for each PreferWithout tag, for every
 	// neighbour. Many matches of one kind therefore outweigh a few of the other.
 	Score int64
@@ -32,46 +32,46 @@ type Sight struct {
 	Refusal Refusal
 }
 
-// Look evaluates the value against the Pods on one node. It does not iterate over pods if the value
+// Evaluate evaluates the value against the Pods on one node. It does not iterate over pods if the value
 // is empty.
-func (a Ask) Look(pods iter.Seq[*Placed]) Sight {
+func (a Request) Evaluate(pods iter.Seq[*Placed]) NodeResult {
 	if a.Value.Empty() || pods == nil {
-		return Sight{}
+		return NodeResult{}
 	}
 
-	var sight Sight
+	var result NodeResult
 	// firstForbidden starts past the end of the list, which means that no forbidden tag has been found.
 	required := tagMatches{firstForbidden: len(a.Value.RequireWithout)}
 	for p := range pods {
-		if !a.Asker.Neighbour(p) {
+		if !a.Requester.Neighbour(p) {
 			continue
 		}
 		required.add(a.Value, p)
 
 		score, matches := a.Value.score(p)
-		sight.Score += score
+		result.Score += score
 		if matches {
-			sight.InstanceCount++
-			sight.Considered = append(sight.Considered, p.Name)
+			result.InstanceCount++
+			result.Considered = append(result.Considered, p.Name)
 		}
 	}
 
-	slices.Sort(sight.Considered)
-	sight.Refusal = required.refusal(a.Value)
-	return sight
+	slices.Sort(result.Considered)
+	result.Refusal = required.refusal(a.Value)
+	return result
 }
 
 // score returns one neighbour's contribution to the score, and whether the neighbour has any tag
 // named in a preference.
 func (v Value) score(p *Placed) (sum int64, matches bool) {
 	for _, tag := range v.PreferWith {
-		if p.Bears(tag) {
+		if p.HasTag(tag) {
 			sum++
 			matches = true
 		}
 	}
 	for _, tag := range v.PreferWithout {
-		if p.Bears(tag) {
+		if p.HasTag(tag) {
 			sum--
 			matches = true
 		}
@@ -114,7 +114,7 @@ type tagMatches struct {
 func (m *tagMatches) add(v Value, p *Placed) {
 	count := 0
 	for _, tag := range v.RequireWith {
-		if !p.Bears(tag) {
+		if !p.HasTag(tag) {
 			continue
 		}
 		if m.found == nil {
@@ -129,7 +129,7 @@ func (m *tagMatches) add(v Value, p *Placed) {
 
 	// Keep the forbidden tag that comes first in the annotation, so that the result does not depend on the order
 	// of the neighbours. Only the tags before the one already found can replace it.
-	if i := slices.IndexFunc(v.RequireWithout[:m.firstForbidden], p.Bears); i >= 0 {
+	if i := slices.IndexFunc(v.RequireWithout[:m.firstForbidden], p.HasTag); i >= 0 {
 		m.firstForbidden = i
 	}
 }
@@ -155,7 +155,7 @@ func (m *tagMatches) refusal(v Value) Refusal {
 // FirstOfGroup returns the RequireWith tags that the Pod has itself but no scheduled Pod has. Such a Pod
 // stays pending by design. To start a group, create a Pod that has the tag and either does not require
 // it or uses prefer_with_tag. own lists the Pod's own tags.
-func (a Ask) FirstOfGroup(own []string, scheduledPodHas func(tag string) bool) (tags []string) {
+func (a Request) FirstOfGroup(own []string, scheduledPodHas func(tag string) bool) (tags []string) {
 	for _, tag := range a.Value.RequireWith {
 		if slices.Contains(own, tag) && !scheduledPodHas(tag) {
 			tags = append(tags, tag)
@@ -172,27 +172,27 @@ type Placed struct {
 	Finished             bool     // the Pod succeeded or failed
 }
 
-// Bears reports whether the Pod has the tag.
-func (p *Placed) Bears(tag string) bool {
+// HasTag reports whether the Pod has the tag.
+func (p *Placed) HasTag(tag string) bool {
 	_, found := slices.BinarySearch(p.Tags, tag)
 	return found
 }
 
-// Asker identifies the Pod whose value is being evaluated. UID is empty if the Pod is not stored
+// Requester identifies the Pod whose value is being evaluated. UID is empty if the Pod is not stored
 // yet. Name is also empty if such a Pod uses generateName.
-type Asker struct {
+type Requester struct {
 	Namespace, Name, UID string
 }
 
 // Neighbour reports whether p counts for filtering and scoring. A neighbour is a scheduled,
 // unfinished Pod in the same namespace that has at least one tag and is not the asking Pod itself.
-func (a Asker) Neighbour(p *Placed) bool {
+func (a Requester) Neighbour(p *Placed) bool {
 	isActive := p.Node != "" && !p.Finished
 	return isActive && !a.isSamePod(p) && len(p.Tags) > 0 && p.Namespace == a.Namespace
 }
 
 // isSamePod compares UIDs if both are known, because a name can be reused.
-func (a Asker) isSamePod(p *Placed) bool {
+func (a Requester) isSamePod(p *Placed) bool {
 	if a.UID != "" && p.UID != "" {
 		return a.UID == p.UID
 	}

@@ -21,8 +21,8 @@ func value(t testing.TB, text string) binaryaffinity.Value {
 	return parsed.Value
 }
 
-func ask(t testing.TB, text string) binaryaffinity.Ask {
-	return binaryaffinity.Ask{Value: value(t, text), Asker: binaryaffinity.Asker{Namespace: "shop", Name: "new", UID: "new-uid"}}
+func ask(t testing.TB, text string) binaryaffinity.Request {
+	return binaryaffinity.Request{Value: value(t, text), Requester: binaryaffinity.Requester{Namespace: "shop", Name: "new", UID: "new-uid"}}
 }
 
 func pod(name, node string, tags ...string) binaryaffinity.Placed {
@@ -63,16 +63,16 @@ func TestNeighbour_Exclusions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			with, without, draw := ask(t, `{"require_with_tag":["web"]}`), ask(t, `{"require_without_tag":["web"]}`), ask(t, `{"prefer_with_tag":["web"]}`)
-			if got := with.Asker.Neighbour(&test.p); got != test.want {
+			if got := with.Requester.Neighbour(&test.p); got != test.want {
 				t.Errorf("a neighbour: %v", got)
 			}
-			if fits := with.Look(all(test.p)).Refusal == (binaryaffinity.Refusal{}); fits != test.want {
+			if fits := with.Evaluate(all(test.p)).Refusal == (binaryaffinity.Refusal{}); fits != test.want {
 				t.Errorf("satisfies: %v", fits)
 			}
-			if trips := without.Look(all(test.p)).Refusal != (binaryaffinity.Refusal{}); trips != test.want {
+			if trips := without.Evaluate(all(test.p)).Refusal != (binaryaffinity.Refusal{}); trips != test.want {
 				t.Errorf("trips: %v", trips)
 			}
-			if scores := draw.Look(all(test.p)).Score != 0; scores != test.want {
+			if scores := draw.Evaluate(all(test.p)).Score != 0; scores != test.want {
 				t.Errorf("scores: %v", scores)
 			}
 		})
@@ -80,15 +80,15 @@ func TestNeighbour_Exclusions(t *testing.T) {
 }
 
 func TestNeighbour_ManifestWithoutUIDIsThePodOfItsName(t *testing.T) {
-	asker := binaryaffinity.Asker{Namespace: "shop", Name: "web"}
-	if asker.Neighbour(new(pod("web", "n1", "web"))) {
+	requester := binaryaffinity.Requester{Namespace: "shop", Name: "web"}
+	if requester.Neighbour(new(pod("web", "n1", "web"))) {
 		t.Error("the Pod is its own neighbour")
 	}
 }
 
 func TestNeighbour_UnnamedPodsAreDistinct(t *testing.T) {
-	asker := binaryaffinity.Asker{Namespace: "shop"}
-	if !asker.Neighbour(new(pod("", "n1", "web"))) {
+	requester := binaryaffinity.Requester{Namespace: "shop"}
+	if !requester.Neighbour(new(pod("", "n1", "web"))) {
 		t.Error("two Pods without names count as the same Pod")
 	}
 }
@@ -113,7 +113,7 @@ func TestLook_Refusals(t *testing.T) {
 		"with, by label value it is the same": {`{"require_with_tag":["a"]}`, []binaryaffinity.Placed{pod("x", "n", binaryaffinity.TagsOf(map[string]string{"tag.affinity.cozystack.io/a": "no"})...)}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(test.want, ask(t, test.value).Look(all(test.pods...)).Refusal.String()); diff != "" {
+			if diff := cmp.Diff(test.want, ask(t, test.value).Evaluate(all(test.pods...)).Refusal.String()); diff != "" {
 				t.Error(diff)
 			}
 		})
@@ -138,11 +138,11 @@ const both = `{"prefer_with_tag":["a"],"prefer_without_tag":["b"]}`
 type scoreCase struct {
 	value string
 	pods  []binaryaffinity.Placed
-	want  binaryaffinity.Sight
+	want  binaryaffinity.NodeResult
 }
 
 func (s scoreCase) check(t *testing.T) {
-	if diff := cmp.Diff(s.want, ask(t, s.value).Look(all(s.pods...))); diff != "" {
+	if diff := cmp.Diff(s.want, ask(t, s.value).Evaluate(all(s.pods...))); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -150,12 +150,12 @@ func (s scoreCase) check(t *testing.T) {
 func TestLook_ScoreSumsNeighboursAndTags(t *testing.T) {
 	a := func(name string) binaryaffinity.Placed { return pod(name, "n", "a") }
 	for name, test := range map[string]scoreCase{
-		"nobody there":                          {both, nil, binaryaffinity.Sight{}},
-		"one with and none without is less":     {both, []binaryaffinity.Placed{a("1")}, binaryaffinity.Sight{Score: 1, InstanceCount: 1, Considered: []string{"1"}}},
-		"five weigh more than one":              {`{"prefer_with_tag":["a"]}`, []binaryaffinity.Placed{a("1"), a("2"), a("3"), a("4"), a("5")}, binaryaffinity.Sight{Score: 5, InstanceCount: 5, Considered: []string{"1", "2", "3", "4", "5"}}},
-		"both tags on one Pod, it counts twice": {`{"prefer_with_tag":["a","b"]}`, []binaryaffinity.Placed{pod("1", "n", "a", "b")}, binaryaffinity.Sight{Score: 2, InstanceCount: 1, Considered: []string{"1"}}},
-		"what is required scores nothing":       {`{"require_with_tag":["a"]}`, []binaryaffinity.Placed{a("1")}, binaryaffinity.Sight{}},
-		"other tags score nothing":              {both, []binaryaffinity.Placed{pod("1", "n", "c")}, binaryaffinity.Sight{}},
+		"nobody there":                          {both, nil, binaryaffinity.NodeResult{}},
+		"one with and none without is less":     {both, []binaryaffinity.Placed{a("1")}, binaryaffinity.NodeResult{Score: 1, InstanceCount: 1, Considered: []string{"1"}}},
+		"five weigh more than one":              {`{"prefer_with_tag":["a"]}`, []binaryaffinity.Placed{a("1"), a("2"), a("3"), a("4"), a("5")}, binaryaffinity.NodeResult{Score: 5, InstanceCount: 5, Considered: []string{"1", "2", "3", "4", "5"}}},
+		"both tags on one Pod, it counts twice": {`{"prefer_with_tag":["a","b"]}`, []binaryaffinity.Placed{pod("1", "n", "a", "b")}, binaryaffinity.NodeResult{Score: 2, InstanceCount: 1, Considered: []string{"1"}}},
+		"what is required scores nothing":       {`{"require_with_tag":["a"]}`, []binaryaffinity.Placed{a("1")}, binaryaffinity.NodeResult{}},
+		"other tags score nothing":              {both, []binaryaffinity.Placed{pod("1", "n", "c")}, binaryaffinity.NodeResult{}},
 	} {
 		t.Run(name, test.check)
 	}
@@ -166,9 +166,9 @@ func TestLook_PreferWithout(t *testing.T) {
 	a := func(name string) binaryaffinity.Placed { return pod(name, "n", "a") }
 	b := func(name string) binaryaffinity.Placed { return pod(name, "n", "b") }
 	for name, test := range map[string]scoreCase{
-		"three with outvote one without":       {both, []binaryaffinity.Placed{a("1"), b("4"), a("3"), a("2")}, binaryaffinity.Sight{Score: 2, InstanceCount: 4, Considered: []string{"1", "2", "3", "4"}}},
-		"avoided, each counts against":         {`{"prefer_without_tag":["b"]}`, []binaryaffinity.Placed{b("1"), b("2")}, binaryaffinity.Sight{Score: -2, InstanceCount: 2, Considered: []string{"1", "2"}}},
-		"for and against cancel, and are seen": {both, []binaryaffinity.Placed{pod("1", "n", "a", "b")}, binaryaffinity.Sight{InstanceCount: 1, Considered: []string{"1"}}},
+		"three with outvote one without":       {both, []binaryaffinity.Placed{a("1"), b("4"), a("3"), a("2")}, binaryaffinity.NodeResult{Score: 2, InstanceCount: 4, Considered: []string{"1", "2", "3", "4"}}},
+		"avoided, each counts against":         {`{"prefer_without_tag":["b"]}`, []binaryaffinity.Placed{b("1"), b("2")}, binaryaffinity.NodeResult{Score: -2, InstanceCount: 2, Considered: []string{"1", "2"}}},
+		"for and against cancel, and are seen": {both, []binaryaffinity.Placed{pod("1", "n", "a", "b")}, binaryaffinity.NodeResult{InstanceCount: 1, Considered: []string{"1"}}},
 	} {
 		t.Run(name, test.check)
 	}
@@ -178,8 +178,8 @@ func TestLook_PreferWithout(t *testing.T) {
 }
 
 func TestLook_EmptyValueReadsNoPods(t *testing.T) {
-	got := ask(t, `{}`).Look(func(func(*binaryaffinity.Placed) bool) { t.Error("a neighbour was read") })
-	if diff := cmp.Diff(binaryaffinity.Sight{}, got); diff != "" {
+	got := ask(t, `{}`).Evaluate(func(func(*binaryaffinity.Placed) bool) { t.Error("a neighbour was read") })
+	if diff := cmp.Diff(binaryaffinity.NodeResult{}, got); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -188,7 +188,7 @@ func TestLook_EmptyValueReadsNoPods(t *testing.T) {
 func weightedScore(weights map[string]int64, pods []binaryaffinity.Placed) (sum int64) {
 	for i := range pods {
 		for tag, weight := range weights {
-			if pods[i].Bears(tag) {
+			if pods[i].HasTag(tag) {
 				sum += weight
 			}
 		}
@@ -210,7 +210,7 @@ func checkOrderKept(t *testing.T, sign func(*rand.Rand) int64) {
 		one, two := randomPods(random), randomPods(random)
 		text, _ := json.Marshal(weights)
 		a := ask(t, string(text))
-		binary := a.Look(all(one...)).Score - a.Look(all(two...)).Score
+		binary := a.Evaluate(all(one...)).Score - a.Evaluate(all(two...)).Score
 		if weighted := weightedScore(weights, one) - weightedScore(weights, two); weighted != magnitude*binary {
 			t.Fatalf("%s: %d and %d for %v and %v", text, weighted, binary, one, two)
 		}
@@ -237,7 +237,7 @@ func TestWeighted_MixedMagnitudesChangeOrder(t *testing.T) {
 	if weightedScore(weights, hasA) <= weightedScore(weights, hasB) {
 		t.Error("by weight, a must win")
 	}
-	if got, want := a.Look(all(hasA...)).Score, a.Look(all(hasB...)).Score; got != want || got != 1 {
+	if got, want := a.Evaluate(all(hasA...)).Score, a.Evaluate(all(hasB...)).Score; got != want || got != 1 {
 		t.Errorf("binary, they score %d and %d, wanted 1 and 1", got, want)
 	}
 }

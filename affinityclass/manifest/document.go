@@ -25,10 +25,10 @@ type Document struct {
 	Line  int // first line, from 1
 	End   int // last line, or 0 if unknown, as for a List item
 
-	JSON       []byte   // the object, with duplicate fields removed
-	Twice      []string // paths of the duplicate fields; the last occurrence of each was kept
-	APIVersion string
-	Object     *lineage.Object
+	JSON            []byte   // the object, with duplicate fields removed
+	DuplicateFields []string // paths of the duplicate fields; the last occurrence of each was kept
+	APIVersion      string
+	Object          *lineage.Object
 	// GenerateName is metadata.generateName.
 	GenerateName string
 

@@ -338,7 +338,7 @@ func TestRead_ReportsDuplicateFields(t *testing.T) {
 				t.Fatal(err)
 			}
 			d := documents[len(documents)-1]
-			if got := fmt.Sprint(d.Twice); got != tt.twice || !strings.Contains(string(d.JSON), tt.last) {
+			if got := fmt.Sprint(d.DuplicateFields); got != tt.twice || !strings.Contains(string(d.JSON), tt.last) {
 				t.Errorf("duplicates are %s, want %s; the object is %s, want %s", got, tt.twice, d.JSON, tt.last)
 			}
 		})

@@ -12,7 +12,7 @@ func TestSplitConcatenated(t *testing.T) {
 	if err != nil || len(all) != 3 || all[0].Object.Name != "a" || all[1].Line != 9 || all[2].Object.Name != "c" {
 		t.Errorf("got %+v, %v; want the Nodes a, b and c, with b on line 9", all, err)
 	}
-	if all, err = Read("nodes", strings.NewReader(text)); err != nil || len(all) != 2 || len(all[0].Twice) == 0 {
+	if all, err = Read("nodes", strings.NewReader(text)); err != nil || len(all) != 2 || len(all[0].DuplicateFields) == 0 {
 		t.Errorf("without the option, got %+v, %v; want duplicate fields", all, err)
 	}
 }

@@ -10,25 +10,25 @@ import (
 // This file finds node selector terms that can never match a node, and explains why. In all its functions, pairs is
 // the parsed nodeSelector, and the meter m counts the work against Budget.
 
-// Never describes a term that cannot match any node. The API server accepts such terms and
+// UnsatisfiableTerm describes a term that cannot match any node. The API server accepts such terms and
 // kube-scheduler silently skips them.
-type Never struct {
+type UnsatisfiableTerm struct {
 	Term int    // index in nodeSelectorTerms
 	At   string // the requirement at fault, if it is a single one
 	Why  string // the reason, as a phrase for a message
 }
 
-func (n Never) String() string {
+func (n UnsatisfiableTerm) String() string {
 	if n.At == "" {
 		return n.Why
 	}
 	return n.At + ": " + n.Why
 }
 
-// Nevers returns the terms of selector that match no node when combined with the nodeSelector
+// UnsatisfiableTerms returns the terms of selector that match no node when combined with the nodeSelector
 // labels, each with the first reason found. If Budget runs out, the remaining terms are not
 // reported.
-func Nevers(labels map[string]string, selector *corev1.NodeSelector) []Never {
+func UnsatisfiableTerms(labels map[string]string, selector *corev1.NodeSelector) []UnsatisfiableTerm {
 	if selector == nil {
 		return nil
 	}
@@ -39,7 +39,7 @@ func Nevers(labels map[string]string, selector *corev1.NodeSelector) []Never {
 		return nil // the nodeSelector is invalid, which the API server rejects
 	}
 
-	var found []Never
+	var found []UnsatisfiableTerm
 	for i := range selector.NodeSelectorTerms {
 		selectorTerm := &selector.NodeSelectorTerms[i]
 		if _, satisfiable := parseTerm(selectorTerm, pairs, m); satisfiable {
@@ -50,7 +50,7 @@ func Nevers(labels map[string]string, selector *corev1.NodeSelector) []Never {
 		if m.exhausted() {
 			return found // parseTerm also fails when the budget runs out, so this term may be satisfiable
 		}
-		found = append(found, Never{Term: i, At: at, Why: why})
+		found = append(found, UnsatisfiableTerm{Term: i, At: at, Why: why})
 	}
 	return found
 }

@@ -51,7 +51,7 @@ func TestNevers(t *testing.T) {
 			if tt.want != "" {
 				want = []string{"1: " + tt.want}
 			}
-			for _, never := range nodeset.Nevers(labels, selector) {
+			for _, never := range nodeset.UnsatisfiableTerms(labels, selector) {
 				got = append(got, fmt.Sprintf("%d: %s", never.Term, never))
 			}
 			if diff := cmp.Diff(want, got); diff != "" {

@@ -30,10 +30,10 @@ type Options struct {
 	// Done, when closed, has the same effect as exceeding Limit. It is ignored if Limit is 0. It
 	// guards against work that steps underestimate, but makes the result depend on timing.
 	Done <-chan struct{}
-	// Heard, if not empty, is the only namespace whose existing Pods can exclude a request through
+	// TermsNamespace, if not empty, is the only namespace whose existing Pods can exclude a request through
 	// their anti-affinity. The preview then reveals no terms from other namespaces, but may have
 	// more candidates than kube-scheduler finds.
-	Heard string
+	TermsNamespace string
 	// Retry makes Rank try a request once more after the others are placed, if it found no node and its affinity or
 	// spread depends on other Pods. If it then fits, the new preview takes the place of the first.
 	Retry bool

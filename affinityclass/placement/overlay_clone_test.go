@@ -35,7 +35,7 @@ func TestOverlay_UndoMovesPodBack(t *testing.T) {
 	o := cluster(node("a"), node("b"), running).Overlay()
 	probe := request(t, pod("web", asks(v1.ResourceCPU, "1")))
 
-	undo := o.Place(request(t, running).Anew(), "b")
+	undo := o.Place(request(t, running).Recreated(), "b")
 	if got := o.Preview(probe, placement.Options{}); !slices.Equal(names(got), []string{"a"}) {
 		t.Errorf("after the move, the candidates are %v, want a", names(got))
 	}

@@ -32,7 +32,7 @@ type previewBuilder struct {
 // Source: schedulePod of k8s.io/kubernetes/pkg/scheduler, v1.37.2.
 func buildPreview(o *cluster.Overlay, r *Request, options Options) *Preview {
 	o.CountPods = options.CountPods
-	termsNamespace := options.Heard // if set, only the Pods of this namespace apply their anti-affinity to r
+	termsNamespace := options.TermsNamespace // if set, only the Pods of this namespace apply their anti-affinity to r
 	c := o.NewCycle(r, termsNamespace)
 	considered := o.Considered(options.Nodes)
 

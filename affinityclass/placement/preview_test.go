@@ -248,7 +248,7 @@ func TestReason_Fields(t *testing.T) {
 		{[]any{node("a")}, pod("web", near("db", "rack")),
 			placement.Reason{Stage: placement.StageAffinity, Term: "rack", Lacks: "rack", Rule: "node has no label rack"}},
 		{[]any{node("a", taint("pool", "db", v1.TaintEffectNoSchedule))}, pod("web"),
-			placement.Reason{Stage: placement.StageTaints, Term: "pool=db:NoSchedule", Rule: "untolerated NoSchedule taint pool=db", Mend: "tolerate pool=db:NoSchedule"}},
+			placement.Reason{Stage: placement.StageTaints, Term: "pool=db:NoSchedule", Rule: "untolerated NoSchedule taint pool=db", Remedy: "tolerate pool=db:NoSchedule"}},
 		{[]any{node("a")}, pod("web", binary(withWeb)),
 			placement.Reason{Stage: placement.StageTags, Term: "require_with_tag web", Rule: "require_with_tag web: no Pod on the node has this tag"}},
 	}

@@ -60,25 +60,25 @@ const (
 	Explicit Source = "explicit" // the release names it
 	Default  Source = "default"  // the tenant's default when the release was created
 	Parent   Source = "parent"   // inherited from the parent release
-	// Taken means that an object in valuesFrom names the class. If the class is empty, it is not
+	// FromValuesFrom means that an object in valuesFrom names the class. If the class is empty, it is not
 	// known yet; see Derived.Awaited.
-	Taken Source = "valuesFrom"
+	FromValuesFrom Source = "valuesFrom"
 )
 
 // Choice holds everything that decides the class of a release. It is the input to Derive.
 type Choice struct {
-	Named  string   // the class that the release names, if any
-	Taken  bool     // Named comes from valuesFrom
-	Unread bool     // an object in valuesFrom that may name a class does not exist yet
-	Remote bool     // the release deploys to another cluster
-	Child  bool     // the release has a parent release
-	Parent string   // the parent's class, if any
-	Before *Derived // the stored release's class; nil on creation
+	Named          string   // the class that the release names, if any
+	FromValuesFrom bool     // Named comes from valuesFrom
+	Unread         bool     // an object in valuesFrom that may name a class does not exist yet
+	Remote         bool     // the release deploys to another cluster
+	Child          bool     // the release has a parent release
+	Parent         string   // the parent's class, if any
+	Before         *Derived // the stored release's class; nil on creation
 	// Settled is true if Flux has deployed the spec of the stored release, so no Pods of its
 	// previous classes remain.
-	Settled bool
-	Default string // the tenant's effective default class
-	Anew    bool   // apply the tenant's default on this update, as on creation
+	Settled          bool
+	Default          string // the tenant's effective default class
+	ReappliesDefault bool   // apply the tenant's default on this update, as on creation
 }
 
 // Derived is the class information that admission sets on a release. Users cannot set it directly.
@@ -90,7 +90,7 @@ type Derived struct {
 
 // Awaited reports whether the class is still unknown because an object in valuesFrom did not exist
 // when the release was created. Callers must not treat such a release as having no class.
-func (d *Derived) Awaited() bool { return d.Class == "" && d.Source == Taken }
+func (d *Derived) Awaited() bool { return d.Class == "" && d.Source == FromValuesFrom }
 
 // Derive computes the class of a release. The parent's class takes precedence, then the class that
 // the release names, then the tenant's default. The default is applied on creation or when an
@@ -122,8 +122,8 @@ func (c *Choice) selectClass() Derived {
 		return Derived{Class: c.Parent, Source: Parent}
 	case c.Unread:
 		return c.whileUnresolved()
-	case c.Named != "" && c.Taken:
-		return Derived{Class: c.Named, Source: Taken}
+	case c.Named != "" && c.FromValuesFrom:
+		return Derived{Class: c.Named, Source: FromValuesFrom}
 	case c.Named != "":
 		return Derived{Class: c.Named, Source: Explicit}
 	case !c.isCreation() && c.Before.Source == Default:
@@ -144,7 +144,7 @@ func (c *Choice) takesCurrentDefault() bool {
 	if c.Child {
 		return false
 	}
-	return c.isCreation() || c.Anew || c.Before.Source == Taken
+	return c.isCreation() || c.ReappliesDefault || c.Before.Source == FromValuesFrom
 }
 
 // whileUnresolved returns the class to use while an object in valuesFrom is missing. An existing
@@ -152,14 +152,14 @@ func (c *Choice) takesCurrentDefault() bool {
 func (c *Choice) whileUnresolved() Derived {
 	if c.isCreation() {
 		// An empty class with this source marks the class as not known yet; see Derived.Awaited.
-		return Derived{Source: Taken}
+		return Derived{Source: FromValuesFrom}
 	}
 
 	// Record that the class now depends on valuesFrom, so that the controller keeps checking it. A class from
 	// the default keeps its source, because selectClass needs that to preserve the class later.
 	d := Derived{Class: c.Before.Class, Source: c.Before.Source}
 	if d.Class != "" && d.Source != Default {
-		d.Source = Taken
+		d.Source = FromValuesFrom
 	}
 	return d
 }

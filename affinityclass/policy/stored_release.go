@@ -92,10 +92,10 @@ func DeliveredClass(release *lineage.Object) string {
 	return release.Labels[ClassLabel]
 }
 
-// MayTake reports whether the objects in a release's valuesFrom could give it a different class.
+// MayUseValuesFrom reports whether the objects in a release's valuesFrom could give it a different class.
 // kinds lists the kinds of such objects that the server reads. Only admission reads them, so the
 // caller must send the release through admission to find out.
-func (s *Snapshot) MayTake(release *lineage.Object, kinds []string) bool {
+func (s *Snapshot) MayUseValuesFrom(release *lineage.Object, kinds []string) bool {
 	_, governed := s.Namespace(release.Namespace)
 	if !governed || !isLocalAndActive(release) {
 		return false
@@ -103,7 +103,7 @@ func (s *Snapshot) MayTake(release *lineage.Object, kinds []string) bool {
 
 	d := OfRelease(release)
 	// The class was taken from valuesFrom, whose objects may have changed since.
-	if d.Source == Taken {
+	if d.Source == FromValuesFrom {
 		return true
 	}
 

@@ -105,15 +105,15 @@ func TestMayTake(t *testing.T) {
 	}{
 		{"one without a class", governed, release("", "", "ConfigMap"), true},
 		{"valuesFrom of a kind that is not read", governed, release("", "", "Secret"), false},
-		{"one whose class is named there", governed, release("dc1", policy.Taken, "ConfigMap"), true},
-		{"an unresolved class", governed, release("", policy.Taken), true},
+		{"one whose class is named there", governed, release("dc1", policy.FromValuesFrom, "ConfigMap"), true},
+		{"an unresolved class", governed, release("", policy.FromValuesFrom), true},
 		{"one with a class of its own", governed, release("dc1", policy.Explicit, "ConfigMap"), false},
 		{"an empty class annotation", governed, withEmptyClassAnnotation(release("", "", "ConfigMap")), false},
 		{"an ungoverned namespace", policy.New(), release("", "", "ConfigMap"), false},
 		{"a remote release", governed, &lineage.Object{Namespace: "shop", Release: &lineage.Release{Remote: true, TakesFrom: []string{"ConfigMap"}}}, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if got := tt.policy.MayTake(tt.release, []string{"ConfigMap"}); got != tt.want {
+			if got := tt.policy.MayUseValuesFrom(tt.release, []string{"ConfigMap"}); got != tt.want {
 				t.Errorf("got %t", got)
 			}
 		})

@@ -24,7 +24,7 @@ import (
 // Reports maintains a PolicyReport in each governed namespace. No decision depends on the reports.
 type Reports struct {
 	// Audit calls its argument once per namespace, with the report and any error that made it
-	// incomplete. The server uses Replica.PolicyReports of package cmd/internal/scan.
+	// incomplete. The server uses ServerScanner.PolicyReports of package cmd/internal/scan.
 	Audit  func(context.Context, func(*policyreport.Report, error)) error
 	Reader client.Reader // must not be cached
 	Every  time.Duration // the pause between audits

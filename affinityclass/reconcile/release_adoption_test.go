@@ -213,7 +213,7 @@ func TestAdoption_AppliesChangedDelivery(t *testing.T) {
 func TestAdoption_RetriesUnresolvedClassSoon(t *testing.T) {
 	c, _ := newCluster()
 	object := release("shop/web")
-	object.Annotations = map[string]string{policy.SourceAnnotation: string(policy.Taken)}
+	object.Annotations = map[string]string{policy.SourceAnnotation: string(policy.FromValuesFrom)}
 	c.releases[web.NamespacedName] = object
 	enableAdoption(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
 	result, err := c.children.newResyncReconciler(c).Reconcile(t.Context(), web)

@@ -86,8 +86,8 @@ func convertDocument(d *manifest.Document) (*placement.Scheduler, error) {
 	if want := configv1.SchemeGroupVersion.String(); d.APIVersion != want || d.Object.Kind != kind {
 		return nil, fmt.Errorf("%s %s is not supported; use %s %s", d.APIVersion, d.Object.Kind, want, kind)
 	}
-	if len(d.Twice) > 0 {
-		return nil, fmt.Errorf("duplicate field %q", d.Twice[0])
+	if len(d.DuplicateFields) > 0 {
+		return nil, fmt.Errorf("duplicate field %q", d.DuplicateFields[0])
 	}
 
 	var config configv1.KubeSchedulerConfiguration

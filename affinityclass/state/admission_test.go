@@ -41,7 +41,7 @@ func TestLimitRanges_UnreadUnlessAbsentFromFiles(t *testing.T) {
 	}
 	huge := &corev1.LimitRange{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "huge"}}
 	huge.Spec.Limits = make([]corev1.LimitRangeItem, 5000)
-	state.Lookup(state.LimitRange).Cut(s.Options(), huge)
+	state.Lookup(state.LimitRange).Strip(s.Options(), huge)
 	s.SetUnread(state.LimitRange, "", nil)
 	if err := s.Set(state.LimitRange, huge); err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func TestLimitRanges_UnreadUnlessAbsentFromFiles(t *testing.T) {
 func TestNamespaceNodeSelector_SurvivesStripping(t *testing.T) {
 	s := state.New(state.Options{})
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop", Annotations: map[string]string{podmodel.NodeSelectorAnnotation: "pool=a"}}}
-	state.Lookup(state.Namespace).Cut(s.Options(), namespace)
+	state.Lookup(state.Namespace).Strip(s.Options(), namespace)
 	if err := s.Set(state.Namespace, namespace); err != nil || s.NamespaceNodeSelector("shop") != "pool=a" {
 		t.Errorf("got %q, %v", s.NamespaceNodeSelector("shop"), err)
 	}

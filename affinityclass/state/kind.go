@@ -106,9 +106,9 @@ func (k *Kind) New() client.Object {
 	return object
 }
 
-// Cut strips, in place, the fields that a State with these options does not read. It keeps the
+// Strip strips, in place, the fields that a State with these options does not read. It keeps the
 // resourceVersion, which a watch needs, and is idempotent.
-func (k *Kind) Cut(options Options, object client.Object) {
+func (k *Kind) Strip(options Options, object client.Object) {
 	if k.strip != nil {
 		k.strip(options, object)
 	}

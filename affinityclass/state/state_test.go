@@ -51,7 +51,7 @@ func TestStripRelease_KeepsAllowedClassesOnlyForTenantReleases(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		entry.Cut(state.Options{Tenants: source}, object)
+		entry.Strip(state.Options{Tenants: source}, object)
 		_, kept := source.Read(object)
 		tenant, _ := state.FromReleases.Read(object)
 		if got := len(tenant.Allowed) == 1; got != want || !kept && source == state.FromReleases {
@@ -165,7 +165,7 @@ func TestStripRelease_KeepsOnlyUsedFields(t *testing.T) {
 	}
 	before := lineage.FromRelease(&unstructured.Unstructured{Object: whole}, whole)
 	object := &unstructured.Unstructured{Object: whole}
-	state.Lookup(state.HelmRelease).Cut(state.Options{}, object)
+	state.Lookup(state.HelmRelease).Strip(state.Options{}, object)
 	if diff := cmp.Diff(before, lineage.FromRelease(object, object.Object)); diff != "" {
 		t.Errorf("whole (-), trimmed (+):\n%s", diff)
 	}

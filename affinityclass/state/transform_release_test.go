@@ -66,7 +66,7 @@ func TestStripRelease_BoundsMetadata(t *testing.T) {
 	release.SetLabels(apilabels.Merge(many, labels))
 	release.SetAnnotations(apilabels.Merge(many, annotations))
 	release.SetOwnerReferences(owners)
-	Lookup(HelmRelease).Cut(Options{}, release)
+	Lookup(HelmRelease).Strip(Options{}, release)
 	if text, err := release.MarshalJSON(); err != nil || len(text) > 4<<10 {
 		t.Fatalf("%d bytes are kept: %v", len(text), err)
 	}

@@ -74,7 +74,7 @@ func TestCut_BoundsEveryNamespacedKind(t *testing.T) {
 			if !kind.Is(object) {
 				continue
 			}
-			if kind.Cut(options, object); placement.ExceedsLimits(object) || len(object.GetLabels()) == len(labelled.Labels) {
+			if kind.Strip(options, object); placement.ExceedsLimits(object) || len(object.GetLabels()) == len(labelled.Labels) {
 				t.Errorf("%s %d was not stripped", kind.Kind, i)
 			}
 		}
@@ -98,7 +98,7 @@ func retainedBytes(t *testing.T, object func(word string) client.Object) int64 {
 		o.SetName(fmt.Sprint(i))
 		for _, kind := range Kinds(s.Options()) {
 			if kind.Is(o) {
-				kind.Cut(s.Options(), o)
+				kind.Strip(s.Options(), o)
 				if err := s.Set(kind.GroupKind(), o); err != nil {
 					t.Fatal(err)
 				}

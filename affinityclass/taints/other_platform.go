@@ -24,7 +24,7 @@ func OtherPlatforms(class *affinityclass.Class, nodes []*corev1.Node) (labels []
 		own := labelValues(members, key)
 		for _, value := range labelValues(reachable, key) {
 			// Only the selector shows the platform of a class that has no nodes now.
-			platform := affinityclass.Ask(affinityclass.Constraints{NodeSelector: map[string]string{key: value}})
+			platform := affinityclass.NewChecker(affinityclass.Constraints{NodeSelector: map[string]string{key: value}})
 			differsFromMembers := len(own) > 0 && !slices.Contains(own, value)
 			if differsFromMembers || platform.ConflictsWith(class) {
 				labels = append(labels, key+"="+value)

@@ -28,7 +28,7 @@ func TestOwnerCache_DoesNotRetainLongStrings(t *testing.T) {
 		"the version of an unserved kind": func(i int) (string, string) { return "apps/" + strings.Repeat("v", long), fmt.Sprint("K", i) },
 		"the annotations of a release":    func(int) (string, string) { return releases, "HelmRelease" },
 	} {
-		reader := newReader(t, server, cluster.Options{Pace: time.Nanosecond, RefreshPace: time.Nanosecond, Share: cluster.Share{RefreshBurst: many}})
+		reader := newReader(t, server, cluster.Options{MinInterval: time.Nanosecond, RefreshPace: time.Nanosecond, Share: cluster.Share{RefreshBurst: many}})
 		before := cluster.Heap()
 		for i := range many {
 			owner := metav1.OwnerReference{Name: fmt.Sprint(i), UID: "u"}

@@ -78,10 +78,10 @@ func newKindResolver(client *discovery.DiscoveryClient, reader *Reader, options 
 		missAge:   cmp.Or(options.MissAge, 30*time.Second),
 		kindCalls: NewGroup[kindRequest, resource](Sharing{Timeout: options.Timeout}),
 		discoveryCalls: NewGroup[struct{}, *discoveryResult](Sharing{
-			Timeout: options.Timeout,
-			Pace:    cmp.Or(options.RefreshPace, time.Second),
+			Timeout:     options.Timeout,
+			MinInterval: cmp.Or(options.RefreshPace, time.Second),
 		}),
-		releaseGroupCalls: NewGroup[struct{}, bool](Sharing{Timeout: options.Timeout, Pace: readyInterval}),
+		releaseGroupCalls: NewGroup[struct{}, bool](Sharing{Timeout: options.Timeout, MinInterval: readyInterval}),
 	}
 	k.known.Store(&discoveryResult{})
 	return k

@@ -28,7 +28,7 @@ func isTemporary(err error) bool {
 
 func TestDiscovery_CachesUnservedKind(t *testing.T) {
 	server := serve(t)
-	reader := newReader(t, server, cluster.Options{MissAge: 200 * time.Millisecond, RefreshPace: time.Nanosecond, Pace: time.Nanosecond})
+	reader := newReader(t, server, cluster.Options{MissAge: 200 * time.Millisecond, RefreshPace: time.Nanosecond, MinInterval: time.Nanosecond})
 	get := func() error {
 		_, err := reader.Begin("shop").Get(t.Context(), unknownKindRef(1))
 		return err
@@ -39,8 +39,8 @@ func TestDiscovery_CachesUnservedKind(t *testing.T) {
 		}
 	}
 	// The first discovery is repeated before a kind is reported as unserved.
-	if server.Asked("/apis") != 2 {
-		t.Errorf("%d discoveries, wanted 2", server.Asked("/apis"))
+	if server.RequestCount("/apis") != 2 {
+		t.Errorf("%d discoveries, wanted 2", server.RequestCount("/apis"))
 	}
 	kind := schema.GroupVersionKind{Group: "g1.example.org", Version: "v1", Kind: "Thing"}
 	server.Serve(chains.Kind{GroupVersionKind: kind, Resource: "things"})
@@ -64,8 +64,8 @@ func TestDiscovery_ManyUnknownGroupsInOnePod(t *testing.T) {
 	if got, ok := outcome.(lineage.Unknown); !ok || !got.Lasting {
 		t.Errorf("%T %+v, wanted unknown permanently", outcome, outcome)
 	}
-	if server.Asked("/apis") != 2 || server.Reads() != 0 {
-		t.Errorf("%d discoveries, %d reads", server.Asked("/apis"), server.Reads())
+	if server.RequestCount("/apis") != 2 || server.Reads() != 0 {
+		t.Errorf("%d discoveries, %d reads", server.RequestCount("/apis"), server.Reads())
 	}
 }
 
@@ -88,8 +88,8 @@ func TestDiscovery_RateLimitedPerNamespace(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if none != 3 || later != 297 || server.Asked("/apis") != 5 {
-		t.Errorf("%d unserved, %d rate limited, %d discoveries; wanted 3, 297 and 5", none, later, server.Asked("/apis"))
+	if none != 3 || later != 297 || server.RequestCount("/apis") != 5 {
+		t.Errorf("%d unserved, %d rate limited, %d discoveries; wanted 3, 297 and 5", none, later, server.RequestCount("/apis"))
 	}
 	server.Serve(chains.Kinds()["Kafka"])
 	if _, err := reader.Begin("quiet").Get(t.Context(), refOf(world.Find("Kafka", "k"))); err != nil {
@@ -111,8 +111,8 @@ func TestDiscovery_SharedAcrossNamespaces(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if bound := int(time.Since(began)/(200*time.Millisecond)) + 2; server.Asked("/apis") > bound {
-		t.Errorf("%d discoveries in %s, wanted at most %d", server.Asked("/apis"), time.Since(began), bound)
+	if bound := int(time.Since(began)/(200*time.Millisecond)) + 2; server.RequestCount("/apis") > bound {
+		t.Errorf("%d discoveries in %s, wanted at most %d", server.RequestCount("/apis"), time.Since(began), bound)
 	}
 }
 
@@ -158,7 +158,7 @@ func TestDiscovery_FollowsVersionChange(t *testing.T) {
 	world := chains.Draw("Pod shop/p < Kafka k")
 	kafka := world.Find("Kafka", "k")
 	server := serve(t, world)
-	reader := newReader(t, server, cluster.Options{RefreshPace: time.Nanosecond, Pace: time.Nanosecond})
+	reader := newReader(t, server, cluster.Options{RefreshPace: time.Nanosecond, MinInterval: time.Nanosecond})
 	get := func() error {
 		_, err := reader.Begin("shop").Live().Get(context.Background(), refOf(kafka))
 		return err
@@ -197,8 +197,8 @@ func TestReads_HelmReleaseAbsenceIsNotCached(t *testing.T) {
 			t.Fatalf("without releases: %+v", outcome)
 		}
 	}
-	if server.Asked("/apis") > 2 {
-		t.Errorf("%d discoveries", server.Asked("/apis"))
+	if server.RequestCount("/apis") > 2 {
+		t.Errorf("%d discoveries", server.RequestCount("/apis"))
 	}
 	server.Serve(chains.Kinds()["HelmRelease"])
 	assertResolves(t, world, reader.Begin("shop"))

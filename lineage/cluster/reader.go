@@ -28,10 +28,10 @@ type Options struct {
 	// Observer, if set, is notified of API requests and cache lookups.
 	Observer Observer
 
-	MemoAge time.Duration // time to live of a cached owner (10 min)
+	CacheTTL time.Duration // time to live of a cached owner (10 min)
 
-	Timeout time.Duration // timeout of one live read, including queueing (5 s)
-	Pace    time.Duration // minimum interval between two reads of one object (50 ms)
+	Timeout     time.Duration // timeout of one live read, including queueing (5 s)
+	MinInterval time.Duration // minimum interval between two reads of one object (50 ms)
 
 	MissAge     time.Duration // how long an unserved kind is cached (30 s)
 	RefreshPace time.Duration // minimum interval between two discoveries (1 s)
@@ -132,10 +132,10 @@ func New(options Options) (*Reader, error) {
 	options.Timeout = cmp.Or(options.Timeout, 5*time.Second)
 	r.shares = NewShares(options.Share)
 	r.kinds = newKindResolver(discoveryClient, r, options)
-	r.cache = newOwnerCache(maxCachedOwners, cmp.Or(options.MemoAge, 10*time.Minute))
+	r.cache = newOwnerCache(maxCachedOwners, cmp.Or(options.CacheTTL, 10*time.Minute))
 	r.flights = NewGroup[flightKey, readResult](Sharing{
-		Timeout: options.Timeout,
-		Pace:    cmp.Or(options.Pace, 50*time.Millisecond),
+		Timeout:     options.Timeout,
+		MinInterval: cmp.Or(options.MinInterval, 50*time.Millisecond),
 	})
 	return r, nil
 }

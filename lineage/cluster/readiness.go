@@ -19,7 +19,7 @@ import (
 const readyInterval = 100 * time.Millisecond
 
 func newReadiness() *Group[struct{}, struct{}] {
-	return NewGroup[struct{}, struct{}](Sharing{Pace: readyInterval})
+	return NewGroup[struct{}, struct{}](Sharing{MinInterval: readyInterval})
 }
 
 // Ready returns nil if a /readyz request that started after this call succeeds. The default RBAC

@@ -16,7 +16,7 @@ import (
 func TestReads_StartupResponsesAreTemporary(t *testing.T) {
 	world := chains.Draw("Pod shop/p < Kafka k", "Pod shop/p <- Cluster c")
 	server := serve(t, world)
-	reader := newReader(t, server, cluster.Options{RefreshPace: time.Nanosecond, Pace: time.Nanosecond, MissAge: time.Hour})
+	reader := newReader(t, server, cluster.Options{RefreshPace: time.Nanosecond, MinInterval: time.Nanosecond, MissAge: time.Hour})
 	get := func(kind, name string) error {
 		_, err := reader.Begin("shop").Live().Get(t.Context(), refOf(world.Find(kind, name)))
 		return err

@@ -89,9 +89,9 @@ func TestReads_OneRequestPerHopThenCached(t *testing.T) {
 			if server.Reads() != owners {
 				t.Errorf("cold: %d requests, wanted %d", server.Reads(), owners)
 			}
-			discovered := server.Asked("/apis")
+			discovered := server.RequestCount("/apis")
 			assertResolves(t, world, reader.Begin("shop"))
-			if server.Reads() != owners || server.Asked("/apis") != discovered {
+			if server.Reads() != owners || server.RequestCount("/apis") != discovered {
 				t.Errorf("warm: %d requests, wanted none", server.Reads()-owners)
 			}
 		})
@@ -104,8 +104,8 @@ func TestReads_ConcurrentPodsShareRequests(t *testing.T) {
 	server.Before(func(*http.Request) { time.Sleep(2 * time.Millisecond) })
 	reader := newReader(t, server, cluster.Options{Releases: staticReleases{world}})
 	runConcurrently(500, func() { assertResolves(t, world, reader.Begin("shop")) })
-	if server.Reads() != 2 || server.Asked("/apis") != 1 {
-		t.Errorf("%d reads, %d discoveries, wanted 2 and 1", server.Reads(), server.Asked("/apis"))
+	if server.Reads() != 2 || server.RequestCount("/apis") != 1 {
+		t.Errorf("%d reads, %d discoveries, wanted 2 and 1", server.Reads(), server.RequestCount("/apis"))
 	}
 }
 
@@ -172,7 +172,7 @@ func TestLive_DoesNotJoinEarlierRead(t *testing.T) {
 	all.Go(func() { _, _ = reader.Begin("shop").Live().Get(t.Context(), refOf(owner)) })
 	<-arrived
 	late := reader.Begin("shop")
-	before := server.Asked(apiserver.Path(owner))
+	before := server.RequestCount(apiserver.Path(owner))
 	all.Go(func() {
 		if _, err := late.Live().Get(t.Context(), refOf(owner)); err != nil {
 			t.Error(err)
@@ -180,7 +180,7 @@ func TestLive_DoesNotJoinEarlierRead(t *testing.T) {
 	})
 	close(held)
 	all.Wait()
-	if got := server.Asked(apiserver.Path(owner)) - before; got != 1 {
+	if got := server.RequestCount(apiserver.Path(owner)) - before; got != 1 {
 		t.Errorf("%d reads after the review began, wanted 1", got)
 	}
 }
@@ -303,8 +303,8 @@ func TestReads_InvalidReferenceMakesNoRequest(t *testing.T) {
 					t.Errorf("got %v, wanted %v", err, test.is)
 				}
 			}
-			if server.Reads() != 0 || server.Asked("/apis") != 0 {
-				t.Errorf("%d reads, %d discoveries", server.Reads(), server.Asked("/apis"))
+			if server.Reads() != 0 || server.RequestCount("/apis") != 0 {
+				t.Errorf("%d reads, %d discoveries", server.Reads(), server.RequestCount("/apis"))
 			}
 		})
 	}
@@ -362,7 +362,7 @@ func TestReads_CacheExpires(t *testing.T) {
 	world := chains.Draw("Pod shop/p < ConfigMap c")
 	owner := world.Find("ConfigMap", "c")
 	server := serve(t, world)
-	reader := newReader(t, server, cluster.Options{MemoAge: time.Nanosecond})
+	reader := newReader(t, server, cluster.Options{CacheTTL: time.Nanosecond})
 	for range 2 {
 		if _, err := reader.Begin("shop").Get(t.Context(), refOf(owner)); err != nil {
 			t.Fatal(err)

@@ -27,10 +27,10 @@ func (t Ticket) After(other Ticket) bool { return t.at.After(other.at) }
 type Sharing struct {
 	// Timeout limits each call; zero means 5 s. A call is not canceled when its callers give up.
 	Timeout time.Duration
-	// Pace is the minimum interval between the starts of two calls for one key. A steady stream
+	// MinInterval is the minimum interval between the starts of two calls for one key. A steady stream
 	// of callers then causes one call per interval rather than one per round trip. The first
 	// caller does not wait.
-	Pace time.Duration
+	MinInterval time.Duration
 	// PaceFactor extends the interval to this multiple of the previous call's duration, if that
 	// is longer. With 4, calls for one key run at most a quarter of the time.
 	PaceFactor int
@@ -155,7 +155,7 @@ func (g *Group[K, V]) execute(key K, c *call[V]) {
 	g.mu.Unlock()
 
 	took := time.Since(c.begun.at)
-	interval := max(g.Pace, time.Duration(g.PaceFactor)*took)
+	interval := max(g.MinInterval, time.Duration(g.PaceFactor)*took)
 	if interval > took {
 		time.AfterFunc(interval-took, func() { g.startNext(key) })
 		return

@@ -78,7 +78,7 @@ func TestGroup_NeverReturnsCallOlderThanTicket(t *testing.T) {
 
 func TestGroup_KeysAreIndependent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		group, calls := cluster.NewGroup[int, int64](cluster.Sharing{Pace: time.Minute}), &counter{takes: time.Second}
+		group, calls := cluster.NewGroup[int, int64](cluster.Sharing{MinInterval: time.Minute}), &counter{takes: time.Second}
 		began := time.Now()
 		var crowd sync.WaitGroup
 		for key := range 50 {
@@ -149,7 +149,7 @@ func TestGroup_SkipsAbandonedCall(t *testing.T) {
 
 func TestGroup_Pace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		group, calls := cluster.NewGroup[string, int64](cluster.Sharing{Pace: 100 * time.Millisecond}), &counter{takes: time.Millisecond}
+		group, calls := cluster.NewGroup[string, int64](cluster.Sharing{MinInterval: 100 * time.Millisecond}), &counter{takes: time.Millisecond}
 		var crowd sync.WaitGroup
 		for range 500 {
 			crowd.Go(func() {
@@ -169,7 +169,7 @@ func TestGroup_Pace(t *testing.T) {
 
 func TestGroup_PaceFactor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		group := cluster.NewGroup[string, int64](cluster.Sharing{Pace: 100 * time.Millisecond, PaceFactor: 4})
+		group := cluster.NewGroup[string, int64](cluster.Sharing{MinInterval: 100 * time.Millisecond, PaceFactor: 4})
 		calls := &counter{takes: 10 * time.Millisecond}
 		for _, step := range []struct {
 			who         string
@@ -193,7 +193,7 @@ func TestGroup_PaceFactor(t *testing.T) {
 
 func TestGroup_FinishedCallServesOnlyEarlierTickets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		group, calls := cluster.NewGroup[string, int64](cluster.Sharing{Pace: time.Second}), &counter{takes: time.Millisecond}
+		group, calls := cluster.NewGroup[string, int64](cluster.Sharing{MinInterval: time.Second}), &counter{takes: time.Millisecond}
 		before := cluster.Now()
 		time.Sleep(time.Millisecond)
 		for _, step := range []struct {

@@ -222,7 +222,7 @@ func TestAdvice_FirstFix(t *testing.T) {
 				}
 			case first.Object.Kind == kind && first.Kind != fix.Recreate && first.Kind != fix.ChooseClass:
 				after := evaluate(jsonpatch.MergePatch(object, []byte(first.Patch)))
-				if after.Wrong() || len(after.Warnings) > 0 {
+				if after.HasViolation() || len(after.Warnings) > 0 {
 					t.Errorf("after the patch %s: %s %q", first.Patch, after.Message, after.Warnings)
 				}
 			}

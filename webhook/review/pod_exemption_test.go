@@ -133,7 +133,7 @@ func TestExemption_CoversTemplatesByTheirCreator(t *testing.T) {
 			w.classes = w.classes.WithExemption(exemption)
 			owner := &lineage.Object{GroupKind: c.kind, Namespace: "shop", Name: "own", Annotations: map[string]string{policy.ClassAnnotation: "dc1"}}
 			req := &review.Request{Namespace: "shop", Creator: review.Creator{Username: c.creator}, Template: &review.Template{Owner: owner, Path: "spec.template"}}
-			req.Maker = c.maker
+			req.TemplateController = c.maker
 			if c.gated {
 				req.Pod = gatedBy(req.Pod, "quota")
 			}

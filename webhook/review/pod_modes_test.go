@@ -70,7 +70,7 @@ func TestPod_WarnAndAuditNeverDeny(t *testing.T) {
 			req.Mode = mode
 			tt.change(w, req)
 			got := evaluatePod(w, req)
-			warned := got.Kind == review.Warned && len(got.Warnings) > 0 && got.Wrong()
+			warned := got.Kind == review.Warned && len(got.Warnings) > 0 && got.HasViolation()
 			if got.Reason != tt.reason || got.Admits() != (mode != policy.Deny) || got.Admits() != warned {
 				t.Errorf("%s in %s: got %s %s with warnings %q", name, mode, got.Kind, got.Reason, got.Warnings)
 			}

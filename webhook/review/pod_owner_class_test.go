@@ -174,7 +174,7 @@ func TestOwnerClass_DaemonSetIgnoresTheClassOfItsOperatorsDeployment(t *testing.
 		c.req.Pod, c.req.Template = review.Pod{}, &review.Template{Owner: set, Path: "spec.template"}
 		return c.reviewer().Template(t.Context(), c.req)
 	}
-	if v := evaluateUnder(c.deployment); v.Facts.Injection != nil || v.Wrong() || len(v.Facts.Classes) > 0 {
+	if v := evaluateUnder(c.deployment); v.Facts.Injection != nil || v.HasViolation() || len(v.Facts.Classes) > 0 {
 		t.Errorf("under a Deployment, got the injection %+v and %q", v.Facts.Injection, v.Message)
 	}
 

@@ -97,7 +97,7 @@ func TestPod_UnresolvedOwnerInDenyMode(t *testing.T) {
 		}, false},
 		"a release awaits its class": {func(w *world, _ *review.Request) {
 			w.cached["HelmRelease/z"] = release("z", "")
-			w.cached["HelmRelease/z"].Annotations = map[string]string{policy.SourceAnnotation: string(policy.Taken)}
+			w.cached["HelmRelease/z"].Annotations = map[string]string{policy.SourceAnnotation: string(policy.FromValuesFrom)}
 		}, false},
 		"a release inherits a class through its Flux label": {func(w *world, _ *review.Request) {
 			part(w)

@@ -105,7 +105,7 @@ func predictDraft(g gather.Gatherer, draft *Draft, template *Template, pod *core
 // value reservedNodes would deny all its Pods. A DaemonSet loses only its Pods on the reserved nodes, and a gated Pod
 // is denied later.
 func (r *Reviewer) withReservedNodes(ctx context.Context, req Request, v Verdict) Verdict {
-	mayBeDenied := r.pods.Settings.ReservedNodes == policy.Deny && v.Admits() && v.Wrong()
+	mayBeDenied := r.pods.Settings.ReservedNodes == policy.Deny && v.Admits() && v.HasViolation()
 	if !mayBeDenied || req.Template.Owner.GroupKind == decoded.DaemonSetKind || len(req.Pod.Spec.SchedulingGates) > 0 {
 		return v
 	}

@@ -28,8 +28,8 @@ type Recording struct {
 	Mode      Mode      `json:"mode"`
 	Now       time.Time `json:"now"`
 
-	Hops       []Heard     `json:"hops"`                 // owners and releases, in the order read
-	Neighbours *Neighbours `json:"neighbours,omitempty"` // set if required tags were checked
+	Hops       []RecordedRead `json:"hops"`                 // owners and releases, in the order read
+	Neighbours *Neighbours    `json:"neighbours,omitempty"` // set if required tags were checked
 	// Deployers are the releases that the Pod might belong to, by the namespace that they deploy
 	// into. It is set only if an owner of the Pod is missing.
 	Deployers map[string][]*lineage.Object `json:"deployers,omitempty"`
@@ -46,8 +46,8 @@ type Answer = verdict.Answer
 // Neighbours is the result of checking a Pod's required tags against the scheduled Pods.
 type Neighbours = gather.Neighbours
 
-// Heard is one recorded read of an owner or release.
-type Heard struct {
+// RecordedRead is one recorded read of an owner or release.
+type RecordedRead struct {
 	Live   bool            `json:"live,omitempty"`
 	Ref    lineage.Ref     `json:"ref"`
 	Object *lineage.Object `json:"object,omitempty"` // nil if it was not found
@@ -76,7 +76,7 @@ func RecordReads(begin Begin) Begin {
 type recordingReads struct{ Reads }
 
 func (o recordingReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	return recordRead(ctx, o.Reads, Heard{Ref: ref})
+	return recordRead(ctx, o.Reads, RecordedRead{Ref: ref})
 }
 
 func (o recordingReads) Live() lineage.Getter { return recordingLiveReads{o.Reads.Live()} }
@@ -84,12 +84,12 @@ func (o recordingReads) Live() lineage.Getter { return recordingLiveReads{o.Read
 type recordingLiveReads struct{ lineage.Getter }
 
 func (o recordingLiveReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	return recordRead(ctx, o.Getter, Heard{Live: true, Ref: ref})
+	return recordRead(ctx, o.Getter, RecordedRead{Live: true, Ref: ref})
 }
 
 // recordRead reads the owner or release that hop.Ref names. If the context has a recording, it adds hop to it, with
 // the object that was read.
-func recordRead(ctx context.Context, get lineage.Getter, hop Heard) (*lineage.Object, error) {
+func recordRead(ctx context.Context, get lineage.Getter, hop RecordedRead) (*lineage.Object, error) {
 	object, err := get.Get(ctx, hop.Ref)
 	rec, isRecording := gather.RecorderOf(ctx).(recorder)
 	if !isRecording {

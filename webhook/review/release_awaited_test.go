@@ -141,7 +141,7 @@ func TestRelease_NeverShowsSecretContent(t *testing.T) {
 func TestPod_ExemptWhileClassIsAwaited(t *testing.T) {
 	w, req := queued(t, false)
 	awaits := release("web", "")
-	awaits.Annotations = map[string]string{policy.SourceAnnotation: string(policy.Taken)}
+	awaits.Annotations = map[string]string{policy.SourceAnnotation: string(policy.FromValuesFrom)}
 	w.cached["HelmRelease/web"] = awaits
 	for user, want := range map[string]review.Reason{queue: review.Exempt, "jane": review.ClassAwaited} {
 		req.Creator.Username = user

@@ -153,7 +153,7 @@ func TestRelease_ValuesFromFollowsTheRulesOfANamedClass(t *testing.T) {
 func TestTaken_ReturnsTheReadError(t *testing.T) {
 	w := tenantWorld()
 	r := review.New(w.begin, w, review.Options{Values: &kept{err: context.DeadlineExceeded}})
-	class, err := r.Taken(t.Context(), &review.ReleaseRequest{Namespace: elsewhere, Object: decodeRelease(t, takesCommon)})
+	class, err := r.ClassFromValues(t.Context(), &review.ReleaseRequest{Namespace: elsewhere, Object: decodeRelease(t, takesCommon)})
 	if !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("got the class %q and the error %v", class, err)
 	}

@@ -34,7 +34,7 @@ func (rec *Recording) Replay(ctx context.Context, by *policy.Snapshot, options O
 	reviewer.pods.RecordedNeighbours = rec.Neighbours
 
 	req := &Request{Namespace: rec.Namespace, Pod: rec.Pod, Creator: rec.Creator, DryRun: rec.DryRun, Mode: rec.Mode, Now: rec.Now}
-	return reviewer.Judge(ctx, req, rec.Old)
+	return reviewer.CreateOrUpdate(ctx, req, rec.Old)
 }
 
 // readNode serves the recorded node, as Options.ReadNode.
@@ -53,7 +53,7 @@ var errNotRecorded = errors.New("not in the recording, because the original revi
 // recordedReads serves the reads of a recording. If an object was not read live at the time, it
 // returns the cached one.
 type recordedReads struct {
-	hops []Heard
+	hops []RecordedRead
 	live bool
 }
 
@@ -62,7 +62,7 @@ func (r recordedReads) Live() lineage.Getter { return recordedReads{hops: r.hops
 func (r recordedReads) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error) {
 	// A live getter takes the last live read of the object, and a cached getter the last cached read. If there is no
 	// such read, either one takes the first read of the object.
-	var found *Heard
+	var found *RecordedRead
 	for i := range r.hops {
 		hop := &r.hops[i]
 		if hop.Ref == ref && (found == nil || hop.Live == r.live) {

@@ -5,24 +5,24 @@ type Rank int
 
 // The ranks, from least to most severe.
 const (
-	Clean        Rank = iota // admitted without a problem
-	OnlyRecorded             // admitted, and the problem is only audited
-	WarnedOf                 // admitted with a warning
-	Refused                  // denied
-	Untold                   // the verdict could not be determined
+	RankClean   Rank = iota // admitted without a problem
+	RankAudited             // admitted, and the problem is only audited
+	RankWarned              // admitted with a warning
+	RankDenied              // denied
+	RankUnknown             // the verdict could not be determined
 )
 
 // RankOf returns the rank of a verdict with the given kind and message.
 func RankOf(kind Kind, message string) Rank {
 	switch {
 	case kind == Unknown:
-		return Untold
+		return RankUnknown
 	case kind == Denied:
-		return Refused
+		return RankDenied
 	case kind == Warned:
-		return WarnedOf
+		return RankWarned
 	case message != "":
-		return OnlyRecorded
+		return RankAudited
 	}
-	return Clean
+	return RankClean
 }

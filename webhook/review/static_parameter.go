@@ -19,8 +19,8 @@ func StaticParameter(policies *policy.Snapshot, namespace, selectors string) str
 	return strings.TrimSuffix(entry, ";")
 }
 
-// ReservedTaintKeys returns the sorted taint keys of the exclusive classes that a namespace is not
-// granted to.
+// ReservedTaintKeys returns the sorted taint keys of the exclusive classes that are not granted to a
+// namespace.
 func ReservedTaintKeys(policies *policy.Snapshot, namespace string) []string {
 	var keys []string
 	nsPolicy := policies.NamespacePolicy(namespace)

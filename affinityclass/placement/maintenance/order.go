@@ -21,7 +21,7 @@ func (p *planner) sortByRequests(order []int) []int {
 		need[i] = p.dominantShare(evictedRequests)
 
 		// A placeholder Pod from an earlier run holds capacity until its node is drained, so that node goes first.
-		if _, hasPlaceholder := p.Standing[p.Placeholder.Key(node.Node.Name)]; hasPlaceholder {
+		if _, hasPlaceholder := p.ExistingPlaceholders[p.Placeholder.Key(node.Node.Name)]; hasPlaceholder {
 			const belowEveryShare = -1
 			need[i] = belowEveryShare
 		}

@@ -26,16 +26,16 @@ type Question struct {
 	// would otherwise not fit. Such Pods move twice. Without it, the first step cordons all the nodes.
 	Rolling bool
 	Hosts   []*v1.Node // all nodes of the cluster
-	// Standing maps the placeholders left by an earlier run to their nodes.
-	Standing map[types.NamespacedName]string
+	// ExistingPlaceholders maps the placeholders left by an earlier run to their nodes.
+	ExistingPlaceholders map[types.NamespacedName]string
 	// Placeholder.Maintenance also names the taints that the maintenance removes. All others stay, unless
 	// they are transient.
 	Placeholder surge.Placeholder
 	Mode        func(*v1.Node) surge.Mode      // returns the reservation mode for a node
 	ClassOf     func(*v1.Pod) *v1.NodeSelector // returns the node selector of a Pod's class; may be nil
 	Scheduler   *placement.Scheduler           // nil for the default configuration
-	// Told, if not nil, is called with the number of drains simulated so far.
-	Told func(drains int)
+	// OnProgress, if not nil, is called with the number of drains simulated so far.
+	OnProgress func(drains int)
 }
 
 // Plan is the sequence of maintenance steps and its cost.
@@ -85,8 +85,8 @@ type Placeholder struct {
 	// Yields is true if every evicted Pod can preempt the placeholder. Otherwise it must be deleted
 	// before the drain.
 	Yields bool
-	// Stands is the node of this placeholder if an earlier run created it, and otherwise empty.
-	Stands string
+	// ExistingNode is the node of this placeholder if an earlier run created it, and otherwise empty.
+	ExistingNode string
 }
 
 // Place is the predicted destination of an evicted Pod or Machine.

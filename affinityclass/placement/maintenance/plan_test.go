@@ -203,9 +203,9 @@ func TestMake_ExistingPlaceholdersFreeCapacity(t *testing.T) {
 	s.pod("web", "web", "a", "3")
 	s.pod("surge-a", "", "rest", "3", func(p *v1.Pod) { p.OwnerReferences, p.Namespace = nil, metav1.NamespaceDefault })
 	q := s.ask("a")
-	q.Standing = map[types.NamespacedName]string{{Namespace: "default", Name: "surge-a"}: "rest"}
+	q.ExistingPlaceholders = map[types.NamespacedName]string{{Namespace: "default", Name: "surge-a"}: "rest"}
 	p := plan(t, q)
-	if web := place(t, p, "web"); web.Node != "rest" || p.Steps[0].Placeholders[0].Stands != "rest" {
+	if web := place(t, p, "web"); web.Node != "rest" || p.Steps[0].Placeholders[0].ExistingNode != "rest" {
 		t.Errorf("web goes to %q, placeholders %+v", web.Node, p.Steps[0].Placeholders)
 	}
 }

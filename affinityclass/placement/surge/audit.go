@@ -41,11 +41,11 @@ type Report struct {
 	Candidate string // the node to be drained
 	Mode      Mode
 	Leaving   []types.NamespacedName // Pods that must be rescheduled, sorted
-	// Standing is the node of the placeholder that an earlier run created, if any. That is an
+	// PlaceholderNode is the node of the placeholder that an earlier run created, if any. That is an
 	// ownerless Pod with the placeholder's namespace and name. The audit neither evicts it nor
 	// counts it as a neighbour.
-	Standing string
-	Earlier  types.NamespacedName // name of that placeholder, if any
+	PlaceholderNode string
+	Earlier         types.NamespacedName // name of that placeholder, if any
 	// Bound maps each label that the placeholder requires on behalf of the evicted Pods to one Pod
 	// that needs it.
 	Bound map[string]types.NamespacedName
@@ -228,7 +228,7 @@ func (a *auditor) excludeExistingPlaceholder() {
 		return // no earlier run has left a placeholder
 	}
 
-	a.report.Standing = node
+	a.report.PlaceholderNode = node
 	a.report.Earlier = key
 	a.candidate.Pods = slices.DeleteFunc(a.candidate.Pods, func(pod *v1.Pod) bool { return keyOf(pod) == key })
 }

@@ -235,7 +235,7 @@ func TestAudit_IgnoresExistingPlaceholder(t *testing.T) {
 	tests := []struct {
 		name, reason string
 		pod          *v1.Pod
-		standing     string
+		existing     string
 		unplaced     bool
 	}{
 		{"a placeholder on another node", "its capacity is freed for the evicted Pods", there("n2"), "n2", false},
@@ -251,8 +251,8 @@ func TestAudit_IgnoresExistingPlaceholder(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			r := runAudit(t, question(append(objects, tt.pod)...))
-			if r.Standing != tt.standing || len(r.Leaving) != 1 || r.DrainSized.Drain[cpu] != 3000 {
-				t.Errorf("%s: standing %q, leaving %v, drain %v", tt.reason, r.Standing, r.Leaving, r.DrainSized.Drain)
+			if r.PlaceholderNode != tt.existing || len(r.Leaving) != 1 || r.DrainSized.Drain[cpu] != 3000 {
+				t.Errorf("%s: placeholder on %q, leaving %v, drain %v", tt.reason, r.PlaceholderNode, r.Leaving, r.DrainSized.Drain)
 			}
 			if !tt.unplaced && len(r.DrainSized.Absorb) != 1 {
 				t.Errorf("%s: absorbed by %v", tt.reason, r.DrainSized.Absorb)

@@ -77,7 +77,7 @@ func (s *Survey) AddMachine(machine *placement.Request) {
 	key := types.NamespacedName{Namespace: machine.Object.Namespace, Name: machine.Object.Name}
 	delete(s.machines, key)
 	if machine.NodeName == s.name && !machine.Stopped {
-		s.machines[key] = machine.Anew() // a copy without a node or UID
+		s.machines[key] = machine.Recreated() // a copy without a node or UID
 	}
 }
 

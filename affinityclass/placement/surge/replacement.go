@@ -31,8 +31,8 @@ func (r Replacements) Request(evicted *v1.Pod) (*placement.Request, error) {
 	}
 	known := r[keyOf(evicted)]
 	if known == nil {
-		// Anew copies the request, and clears its node and UID so that it is scheduled again.
-		return running.Anew(), nil
+		// Recreated copies the request, and clears its node and UID so that it is scheduled again.
+		return running.Recreated(), nil
 	}
 
 	// The eviction frees the quota that the running Pod uses. Replaces tells the quota check how

@@ -54,7 +54,7 @@ func describePlacement(t *testing.T, m *ObjectCache, options state.Options) (not
 		notified = append(notified, fmt.Sprint(r))
 	}
 	slices.Sort(notified)
-	return append(notified, fmt.Sprint(nodes, s.Placement().Pods(), s.Held(state.Pod)))
+	return append(notified, fmt.Sprint(nodes, s.Placement().Pods(), s.Count(state.Pod)))
 }
 
 func TestSnapshotLease_ReflectsCacheWhenTaken(t *testing.T) {

@@ -63,7 +63,7 @@ const (
 
 // NewPlaces returns a Places that uses reader, which must not be cached, for live lists.
 func NewPlaces(s *state.State, watch *Watch, reader client.Reader) *Places {
-	sharing := lineagecluster.Sharing{Pace: liveListInterval, PaceFactor: liveListBackoffFactor}
+	sharing := lineagecluster.Sharing{MinInterval: liveListInterval, PaceFactor: liveListBackoffFactor}
 	const versionReadInterval = 20 * time.Millisecond // the minimum between two reads of a kind's resourceVersion
 	return &Places{
 		state:      s,
@@ -74,7 +74,7 @@ func NewPlaces(s *state.State, watch *Watch, reader client.Reader) *Places {
 		nodes:      lineagecluster.NewGroup[struct{}, []*corev1.Node](sharing),
 		taggedPods: lineagecluster.NewGroup[string, []*corev1.Pod](sharing),
 		live:       lineagecluster.NewGroup[string, *placement.Snapshot](lineagecluster.Sharing{}), // the lists that it combines are rate limited
-		versions:   lineagecluster.NewGroup[schema.GroupKind, string](lineagecluster.Sharing{Pace: versionReadInterval}),
+		versions:   lineagecluster.NewGroup[schema.GroupKind, string](lineagecluster.Sharing{MinInterval: versionReadInterval}),
 	}
 }
 
@@ -153,7 +153,7 @@ func listLive[T client.Object](ctx context.Context, reader client.Reader, kind s
 	keep := func(object client.Object) error {
 		// Counts reports whether a State would keep the object, and Cut strips its unused fields in place.
 		if typed, ok := object.(T); ok && entry.Counts(options, object) {
-			entry.Cut(options, object)
+			entry.Strip(options, object)
 			found = append(found, typed)
 		}
 		return nil

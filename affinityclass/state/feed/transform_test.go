@@ -110,8 +110,8 @@ func TestCut_DoesNotChangePreviews(t *testing.T) {
 	cut.SetNode(node("n2"))
 	bare, trimmed := stocked(), complexPod()
 	previews := state.Options{Extent: state.Previews}
-	state.Lookup(state.Node).Cut(previews, bare)
-	state.Lookup(state.Pod).Cut(previews, trimmed)
+	state.Lookup(state.Node).Strip(previews, bare)
+	state.Lookup(state.Pod).Strip(previews, trimmed)
 	cut.SetNode(bare)
 	cut.SetPod(trimmed)
 	verdicts := map[placement.Verdict]bool{}
@@ -134,7 +134,7 @@ func TestCut_DoesNotChangePreviews(t *testing.T) {
 
 func TestCut_RemovesUnusedPodFields(t *testing.T) {
 	for _, name := range []state.Extent{state.Previews, state.TagsOnly} {
-		cut := func(pod *corev1.Pod) { state.Lookup(state.Pod).Cut(state.Options{Extent: name}, pod) }
+		cut := func(pod *corev1.Pod) { state.Lookup(state.Pod).Strip(state.Options{Extent: name}, pod) }
 		once := complexPod()
 		cut(once)
 		twice := once.DeepCopy()
@@ -151,7 +151,7 @@ func TestCut_RemovesUnusedPodFields(t *testing.T) {
 		}
 	}
 	tags := complexPod()
-	state.Lookup(state.Pod).Cut(state.Options{Extent: state.TagsOnly}, tags)
+	state.Lookup(state.Pod).Strip(state.Options{Extent: state.TagsOnly}, tags)
 	if tags.Labels["app"] != "" || len(tags.Labels) != 2 || len(tags.Spec.Containers) > 0 {
 		t.Errorf("cut to tags: labels %v, containers %v", tags.Labels, tags.Spec.Containers)
 	}

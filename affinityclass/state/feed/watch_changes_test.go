@@ -42,7 +42,7 @@ func TestChanges_ReportsEventsAndFailures(t *testing.T) {
 	if err := <-notified; err != nil {
 		t.Errorf("the initial call: %v", err)
 	}
-	harness.Holds(t, "the nodes are listed and watched", func() bool { return cluster.Asked("/api/v1/nodes") == 2 })
+	harness.Holds(t, "the nodes are listed and watched", func() bool { return cluster.RequestCount("/api/v1/nodes") == 2 })
 	cluster.Add(t, []byte(node))
 	if err := <-notified; err != nil {
 		t.Errorf("a change: %v", err)

@@ -133,7 +133,7 @@ func (s *watchStore) list(ctx context.Context, options metav1.ListOptions) (runt
 	s.justListed = true // lets the next watch start from this list; see canResume
 	return list, meta.EachListItem(list, func(object runtime.Object) error {
 		if typed, ok := object.(client.Object); ok {
-			s.kind.Cut(s.options, typed)
+			s.kind.Strip(s.options, typed)
 		}
 		return nil
 	})

@@ -126,7 +126,7 @@ func TestWatch_NotSyncedWhenReleaseListIsForbidden(t *testing.T) {
 		return nil
 	})
 	releases := startReleaseWatch(t, server)
-	harness.Holds(t, "a list was tried", func() bool { return server.Asked("/apis/helm.toolkit.fluxcd.io/v2/helmreleases") > 0 })
+	harness.Holds(t, "a list was tried", func() bool { return server.RequestCount("/apis/helm.toolkit.fluxcd.io/v2/helmreleases") > 0 })
 	time.Sleep(50 * time.Millisecond)
 	if releases.HasSynced() {
 		t.Error("synced without a list")

@@ -168,7 +168,7 @@ func (l *Loader) recordFindings(d *manifest.Document, findings []state.Finding) 
 // locateFindings adds the document's duplicate fields to findings, and attaches the document's
 // position to each. In strict mode it returns the first finding as an error.
 func locateFindings(d *manifest.Document, findings []state.Finding, strict bool) ([]LocatedFinding, error) {
-	for _, path := range d.Twice { // the paths of the keys that appear more than once
+	for _, path := range d.DuplicateFields { // the paths of the keys that appear more than once
 		findings = append(findings, state.Finding{Path: path, Problem: state.DuplicateField})
 	}
 
@@ -208,13 +208,13 @@ func Inspect(d *manifest.Document, strict bool) ([]LocatedFinding, error) {
 func (l *Loader) Lacking(kinds ...schema.GroupKind) {
 	isDeviceKind := func(kind schema.GroupKind) bool { return kind.Group == state.ResourceSlice.Group }
 	hasDevices := slices.ContainsFunc(state.Storage(l.into.Options()), func(kind schema.GroupKind) bool {
-		return isDeviceKind(kind) && l.into.Held(kind) > 0
+		return isDeviceKind(kind) && l.into.Count(kind) > 0
 	})
 
 	for _, kind := range kinds {
 		completeAsDevice := hasDevices && isDeviceKind(kind)
 		var reason error // nil marks the kind as read
-		if l.into.Held(kind) == 0 && !completeAsDevice {
+		if l.into.Count(kind) == 0 && !completeAsDevice {
 			reason = fmt.Errorf("%s: %w", state.Resource(kind), state.ErrNotInFiles)
 		}
 		l.into.SetUnread(kind, "", reason)

@@ -150,7 +150,7 @@ func (a *Audit) addPod(found *stageResults, it *admit.Item) *review.Verdict {
 	// An audit shows what governing the namespace would do, so it reports the first result, with two exceptions.
 	v := it.Review.Verdict
 	outside := it.Outside
-	isExcludedNamespace := a.evaluator.Never(it.Object.Namespace)
+	isExcludedNamespace := a.evaluator.IsExcluded(it.Object.Namespace)
 	replacementIsAdmitted := it.Outdated && it.Verdict == review.Allowed
 	switch {
 	case isExcludedNamespace: // no label can make it governed
@@ -201,7 +201,7 @@ func (a *Audit) addPod(found *stageResults, it *admit.Item) *review.Verdict {
 // hasDeniedPod is true if the report lists an existing Pod of the same workload as not admitted.
 func (a *Audit) shouldListTemplate(found *stageResults, it *admit.Item, hasDeniedPod bool) bool {
 	v := it.Review.Verdict
-	isExcludedNamespace := a.evaluator.Never(it.Object.Namespace)
+	isExcludedNamespace := a.evaluator.IsExcluded(it.Object.Namespace)
 	if v.Admits() || isExcludedNamespace {
 		return false
 	}

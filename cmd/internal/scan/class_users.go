@@ -96,7 +96,7 @@ func hasUnknownClass(it *admit.Item) bool {
 // CountClassUsers counts the unfinished Pods that have a class, and their workloads. With an error,
 // the counts are lower bounds. It does not find a workload without Pods, because by default the server
 // may not list workloads.
-func (r *Replica) CountClassUsers(ctx context.Context, class string) (workloads, pods int, err error) {
+func (r *ServerScanner) CountClassUsers(ctx context.Context, class string) (workloads, pods int, err error) {
 	if !r.Synced() {
 		return 0, 0, errUnsynced
 	}

@@ -4,7 +4,7 @@
 // An [Evaluator] runs the admission logic of package review on one object. A [Scanner] takes every
 // workload through admission and the scheduler's filters, and returns a [Scan] with a
 // [WorkloadRecord] for each. An [Audit] lists the problems of a Scan by release, and
-// [Scanner.Foretell] compares the scans before and after a change. A [Replica] runs both inside the
+// [Scanner.PredictChange] compares the scans before and after a change. A [ServerScanner] runs both inside the
 // server.
 //
 // The package has no admission or scheduling rules of its own and never writes to the cluster.

@@ -103,9 +103,9 @@ func (e *Evaluator) Mode(namespace string) (mode policy.Mode, governed bool) {
 	return e.core.ModeOf(namespace)
 }
 
-// Never reports whether a namespace is excluded from the webhook's scope, so that no label can make
+// IsExcluded reports whether a namespace is excluded from the webhook's scope, so that no label can make
 // it governed.
-func (e *Evaluator) Never(namespace string) bool { return e.core.IsExcluded(namespace) }
+func (e *Evaluator) IsExcluded(namespace string) bool { return e.core.IsExcluded(namespace) }
 
 // Verdict returns the verdict that admission would give in the namespace's mode. If a read fails,
 // the verdict is Unknown and its message is the API server's error, because the cause is usually the
@@ -133,8 +133,8 @@ func (e *Evaluator) Labels(ctx context.Context, request *review.Request) []revie
 // ErrNoPod is returned for an object that is not a Pod and has no Pod template.
 var ErrNoPod = errors.New("it is not a Pod and has no Pod template")
 
-// Asked is like Requests, but returns ErrNoPod if the object produces no Pods.
-func (e *Evaluator) Asked(document *manifest.Document) ([]*review.Request, error) {
+// RequiredRequests is like Requests, but returns ErrNoPod if the object produces no Pods.
+func (e *Evaluator) RequiredRequests(document *manifest.Document) ([]*review.Request, error) {
 	requests, err := e.Requests(document)
 	if err == nil && len(requests) == 0 {
 		err = ErrNoPod
@@ -155,14 +155,16 @@ func (e *Evaluator) WithoutTenants() *Evaluator {
 // Reviewer returns the underlying Reviewer.
 func (e *Evaluator) Reviewer() *review.Reviewer { return e.core.Reviewer }
 
-// Able returns a Reviewer that can evaluate objects in the namespace. If the namespace's Tenants
+// ReviewerFor returns a Reviewer that can evaluate objects in the namespace. If the namespace's Tenants
 // could not be read, the Reviewer ignores Tenants.
-func (e *Evaluator) Able(namespace string) *review.Reviewer { return e.core.ReviewerFor(namespace) }
+func (e *Evaluator) ReviewerFor(namespace string) *review.Reviewer {
+	return e.core.ReviewerFor(namespace)
+}
 
-// Told runs one review: it calls ask with the Reviewer that Able returns, and returns the verdict. If the
+// RunReview runs one review: it calls ask with the Reviewer that ReviewerFor returns, and returns the verdict. If the
 // namespace's Tenants could not be read, a verdict that admits the object becomes Unknown, because a Tenant might
-// deny it. Use Told for a validation, and Able for a mutation, which has no verdict.
-func (e *Evaluator) Told(namespace string, ask func(*review.Reviewer) review.Verdict) review.Verdict {
+// deny it. Use RunReview for a validation, and ReviewerFor for a mutation, which has no verdict.
+func (e *Evaluator) RunReview(namespace string, ask func(*review.Reviewer) review.Verdict) review.Verdict {
 	return e.core.RunReview(namespace, ask)
 }
 

@@ -20,8 +20,10 @@ func (o *Owners) Owner(ref lineage.Ref) (*lineage.Object, bool) {
 	return found, ok && ref.UID != "" && found.UID == ref.UID
 }
 
-// Once returns a review.Begin, which gives each admission review its reader of owners. These readers share a cache,
+// CachedOwners returns a review.Begin, which gives each admission review its reader of owners. These readers share a cache,
 // even for the reads that a review wants uncached. An audit describes one point in time, and everything in its
 // cache was read after it began, so a second read would only be slower. Admission differs: its cache can be older
 // than the request, so it reads again before it denies.
-func Once(reader *cluster.Reader, listed *Owners) review.Begin { return owners.Cached(reader, listed) }
+func CachedOwners(reader *cluster.Reader, listed *Owners) review.Begin {
+	return owners.Cached(reader, listed)
+}

@@ -22,7 +22,7 @@ import (
 // namespace that is known only by name.
 func LackTenants(s *state.State) (named func(namespace string)) {
 	kind := s.Options().Tenants.Kind()
-	if s.Held(kind.GroupKind()) > 0 {
+	if s.Count(kind.GroupKind()) > 0 {
 		return func(string) {}
 	}
 
@@ -46,7 +46,7 @@ func LackTenants(s *state.State) (named func(namespace string)) {
 // sign of that, because many other clusters have such names.
 func ShowsTenants(s *state.State) bool {
 	options := s.Options()
-	hasTenants := s.Held(state.Tenant) > 0
+	hasTenants := s.Count(state.Tenant) > 0
 	isConfiguredForCozystack := options.Tenants == state.FromReleases || isCozystackKey(options.Scope.PlatformKey)
 	if hasTenants || isConfiguredForCozystack {
 		return true

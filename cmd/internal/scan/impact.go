@@ -20,7 +20,7 @@ import (
 )
 
 // This file predicts the effect of a change. It runs a scan before and after the change, and package compare finds
-// the differences. Start reading at Foretell. impact_proposal.go defines the change, and impact_apply.go applies it.
+// the differences. Start reading at PredictChange. impact_proposal.go defines the change, and impact_apply.go applies it.
 
 // baseline is the cluster before a change, with which each version of the change is compared.
 type baseline struct {
@@ -39,12 +39,12 @@ type comparison struct {
 	openings    []Opening
 }
 
-// Foretell predicts the effect of a change: it applies the changes to the State, and reports the results that
+// PredictChange predicts the effect of a change: it applies the changes to the State, and reports the results that
 // differ afterwards. The State stays modified. It fails if ctx ends or a change is invalid.
 //
 // changes holds objects such as classes, Namespaces and Nodes. To include a HelmRelease or a workload, call Apply
 // first. To include another possible version of the change, call AddAlternative after Apply.
-func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes ...Change) (*ImpactReport, error) {
+func (sc *Scanner) PredictChange(ctx context.Context, evaluator *Evaluator, changes ...Change) (*ImpactReport, error) {
 	// 1. Scan the cluster as it is.
 	before, err := sc.scanBaseline(ctx, evaluator, changes)
 	if err != nil {

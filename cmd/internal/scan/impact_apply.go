@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// This file applies a proposal to the input of a scan, so that Foretell (impact.go) can scan the result.
+// This file applies a proposal to the input of a scan, so that PredictChange (impact.go) can scan the result.
 
 // changedCluster is the input of the scan after a change.
 type changedCluster struct {

@@ -118,9 +118,9 @@ func (s *Stand) describeVerdict() string {
 	switch rank := review.RankOf(s.Verdict, s.Message); {
 	case s.Verdict == review.Denied:
 		return "denied" + reason
-	case rank == review.WarnedOf:
+	case rank == review.RankWarned:
 		return "admitted with a warning" + reason
-	case rank == review.OnlyRecorded:
+	case rank == review.RankAudited:
 		return "admitted with a recorded violation" + reason
 	case s.Reason == review.Exempt:
 		return "exempt"

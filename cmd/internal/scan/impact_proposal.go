@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// This file collects the change whose effect Foretell (impact.go) predicts.
+// This file collects the change whose effect PredictChange (impact.go) predicts.
 
 // Change is a proposed write: the new version of an object, or its deletion if Gone is true.
 type Change struct {
@@ -20,7 +20,7 @@ type Change struct {
 }
 
 // proposal is one version of a change. The caller does not always know what applying a file would store. It then passes
-// the likely version to Foretell, and each other one to AddAlternative.
+// the likely version to PredictChange, and each other one to AddAlternative.
 type proposal struct {
 	changes []Change // objects that are stored as they are, such as classes, Namespaces and Nodes
 	writes  []write
@@ -56,7 +56,7 @@ func (sc *Scanner) Apply(stored, applied *manifest.Document) error {
 }
 
 // AddAlternative adds another possible version of the change. changes must name the same objects as the
-// changes that are passed to Foretell. applied must have one document for each earlier call of Apply, in the same order.
+// changes that are passed to PredictChange. applied must have one document for each earlier call of Apply, in the same order.
 //
 // A workload that does worse in that version is reported as unknown, with why as the reason.
 func (sc *Scanner) AddAlternative(why string, changes []Change, applied []*manifest.Document) error {
@@ -82,7 +82,7 @@ type customWorkload struct {
 }
 
 // AddCustomWorkload adds an object that creates Pods from a template that cannot be read. If it has no Pods, and
-// the change affects its policy or its nodes, Foretell reports it as unknown.
+// the change affects its policy or its nodes, PredictChange reports it as unknown.
 func (sc *Scanner) AddCustomWorkload(d *manifest.Document) {
 	sc.customWorkloads = append(sc.customWorkloads, customWorkload{inventory.ObjectOf(d), d.Object})
 }

@@ -17,9 +17,9 @@ type PreferredDefault struct {
 }
 
 // PreferredDefaultOf returns the default that some of the Pods or templates only prefer, or nil.
-func PreferredDefaultOf(standings []*Standing) *PreferredDefault {
+func PreferredDefaultOf(results []*ObjectResult) *PreferredDefault {
 	var total *PreferredDefault
-	for _, s := range standings {
+	for _, s := range results {
 		total = total.plus(s.preferred)
 	}
 	return total

@@ -28,9 +28,9 @@ type Problem struct {
 	Severity diagnose.Severity `json:"severity,omitempty"`
 	// Cause is set for Pods that find no node.
 	Cause *Cause `json:"cause,omitempty"`
-	// Standing is set in the Findings of a workload that come from a verdict. It is the Pod or template
+	// Evaluated is set in the Findings of a workload that come from a verdict. It is the Pod or template
 	// that has the verdict.
-	Standing *Standing `json:"-"`
+	Evaluated *ObjectResult `json:"-"`
 
 	conclusion Conclusion
 	release    string

@@ -14,7 +14,7 @@ import (
 )
 
 // This file defines the result of a scan. A Scan has a WorkloadRecord for each workload, and the record has a
-// Standing for each of the workload's Pods and Pod templates.
+// ObjectResult for each of the workload's Pods and Pod templates.
 //
 // A finding is anything that a scan reports, from a note to a denial. Every finding has the type Problem, whatever its
 // severity. The lists of findings differ in what they include:
@@ -32,9 +32,9 @@ import (
 // created again.
 type Scan struct {
 	Workloads []*WorkloadRecord
-	// Standings has an entry for each Pod template and then for each Pod. It leaves out a template
+	// Results has an entry for each Pod template and then for each Pod. It leaves out a template
 	// that adds nothing to that of its controller.
-	Standings []*Standing
+	Results []*ObjectResult
 	// Problems and Notes list the findings that verdicts do not show. Notes has those of SeverityNote, which
 	// the policy does not cause, and Problems has the rest. Both are sorted by reason and message, except that
 	// the findings about Kueue come last.
@@ -64,8 +64,8 @@ type WorkloadRecord struct {
 	// a finding in Problems only if the policy is a cause.
 	Outcome diagnose.Outcome
 	// Worst is the Pod or template with the worst prediction, preferably a template.
-	Worst     *Standing
-	Standings []*Standing // its templates, then its Pods
+	Worst   *ObjectResult
+	Results []*ObjectResult // its templates, then its Pods
 	// Problems has the findings in Scan.Problems and Scan.Notes that name the workload or one of its Pods. Unlike
 	// Scan.Problems, it therefore includes notes.
 	Problems []*Problem
@@ -97,7 +97,7 @@ func (r *WorkloadRecord) Advice() advise.Advice {
 	// An Unknown verdict adds no finding to either list, but is more urgent than a note.
 	hasOnlyNotes := worst == nil || worst.Severity == diagnose.Note
 	if hasOnlyNotes {
-		for _, st := range r.Standings {
+		for _, st := range r.Results {
 			// A verdict has a message only if something is wrong. A denial or a violation would have caused a finding,
 			// so the verdict is Unknown, or it is only postponed until the Pod's scheduling gates are removed.
 			isUnknown := st.Message != "" && st.Reason != review.Gated
@@ -126,8 +126,8 @@ type Observed struct {
 	Denial *corev1.Event
 }
 
-// Standing is the result for a Pod or Pod template under the current policy.
-type Standing struct {
+// ObjectResult is the result for a Pod or Pod template under the current policy.
+type ObjectResult struct {
 	Object inventory.Object
 	Path   string // path of the template; empty for a Pod
 	Node   string
@@ -155,21 +155,21 @@ type Standing struct {
 }
 
 // HasNode reports whether the scan has read the Node on which a Pod runs. A Pod can outlive its Node.
-func (s *Standing) HasNode() bool { return s.hasNode }
+func (s *ObjectResult) HasNode() bool { return s.hasNode }
 
 // Review returns the request that was evaluated, and the verdict that it gets if its namespace is
 // governed. Similar Pods share both, so the request may have the name of another Pod.
-func (s *Standing) Review() (*review.Request, *review.Verdict) {
+func (s *ObjectResult) Review() (*review.Request, *review.Verdict) {
 	return s.item.Review.Evaluated, s.item.Review.Verdict
 }
 
 // Advice explains the verdict on a Pod or template, or else why a Pod is outside its class. A Pod gets
 // the advice of its template if both have the same reason, so the Pods of a workload agree.
-func (s *Standing) Advice() advise.Advice { return s.Workload.advice.OnItem(s.item) }
+func (s *ObjectResult) Advice() advise.Advice { return s.Workload.advice.OnItem(s.item) }
 
 // RefusedOwner returns the kind of an owner that the server may not read, if that is the cause of the verdict.
 // It returns "" if there is another cause, such as the caller's own RBAC permissions.
-func (s *Standing) RefusedOwner() string { return s.item.ForbiddenOwner() }
+func (s *ObjectResult) RefusedOwner() string { return s.item.ForbiddenOwner() }
 
 // HasIgnoredClass reports whether a class is named for its workload on an owner that the server may not read, or above it.
-func (s *Standing) HasIgnoredClass() bool { return s.item.Workload.IgnoredClass != nil }
+func (s *ObjectResult) HasIgnoredClass() bool { return s.item.Workload.IgnoredClass != nil }

@@ -87,7 +87,7 @@ func (sc *Scanner) Scan(ctx context.Context, evaluator *Evaluator) (*Scan, error
 // If the Scanner has a workload with the same name, d is applied to it as an update, and the result includes its
 // Pods. Unless the Evaluator has Options.Running, the object is evaluated as if it were created now.
 func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *manifest.Document) (*Scan, error) {
-	requests, err := evaluator.Asked(d) // at least one request, or an error
+	requests, err := evaluator.RequiredRequests(d) // at least one request, or an error
 	if err != nil {
 		return nil, err
 	}
@@ -129,9 +129,9 @@ func (s *stageResults) unread() (all []inventory.Unread) {
 	return all
 }
 
-// Lineage follows the chain of owners of a scanned Pod or template. s is its entry in Scan.Standings. Lineage returns
+// Lineage follows the chain of owners of a scanned Pod or template. s is its entry in Scan.Results. Lineage returns
 // the object at which the walk starts, and the outcome of the walk.
-func (sc *Scanner) Lineage(ctx context.Context, evaluator *Evaluator, s *Standing) (*lineage.Object, lineage.Outcome) {
+func (sc *Scanner) Lineage(ctx context.Context, evaluator *Evaluator, s *ObjectResult) (*lineage.Object, lineage.Outcome) {
 	start := s.item.Request.Subject()
 
 	// Similar Pods share one request, so it may have the name and UID of another Pod.

@@ -13,11 +13,11 @@ import (
 // This file copies the results of the stages of a scan into the public types. It decides nothing.
 //
 //	admit.Workload  WorkloadRecord  one workload
-//	admit.Item      Standing        one of its Pods or Pod templates
+//	admit.Item      ObjectResult    one of its Pods or Pod templates
 //	advise.Entry    Problem         one fault, with its cause and fixes
 
 // newScan builds the public result of a scan. It creates the Problems first, then a record for each workload, and
-// then the Standings. setFindings comes last, because it reads all of those.
+// then the Results. setFindings comes last, because it reads all of those.
 func newScan(results *stageResults) *Scan {
 	s := &Scan{admitted: results.admitted, diagnosis: results.diagnosis, lookups: results.lookups}
 	for _, u := range results.unread() {
@@ -51,10 +51,10 @@ func newScan(results *stageResults) *Scan {
 		}
 
 		record := records[it.Workload]
-		st := newStanding(results, it, record)
+		st := newObjectResult(results, it, record)
 		record.Observed.Unschedulable = cmp.Or(record.Observed.Unschedulable, st.Unschedulable) // the first one stays
-		record.Standings = append(record.Standings, st)
-		s.Standings = append(s.Standings, st)
+		record.Results = append(record.Results, st)
+		s.Results = append(s.Results, st)
 	}
 
 	for _, record := range s.Workloads {
@@ -63,7 +63,7 @@ func newScan(results *stageResults) *Scan {
 	return s
 }
 
-// newRecord returns the record of a workload, without its Standings, Problems and Findings.
+// newRecord returns the record of a workload, without its Results, Problems and Findings.
 func newRecord(results *stageResults, w *admit.Workload) *WorkloadRecord {
 	summary := results.diagnosis.Summaries[w]
 
@@ -88,10 +88,10 @@ func newRecord(results *stageResults, w *admit.Workload) *WorkloadRecord {
 	}
 }
 
-// newStanding returns the result for one Pod or template.
-func newStanding(results *stageResults, it *admit.Item, record *WorkloadRecord) *Standing {
+// newObjectResult returns the result for one Pod or template.
+func newObjectResult(results *stageResults, it *admit.Item, record *WorkloadRecord) *ObjectResult {
 	v := it.Review.Verdict
-	st := &Standing{
+	st := &ObjectResult{
 		Object: it.Object,
 		Path:   it.Path(),
 		Node:   it.Node,
@@ -122,21 +122,21 @@ func newStanding(results *stageResults, it *admit.Item, record *WorkloadRecord) 
 	return st
 }
 
-// setFindings sets Worst and Findings. The Standings and Problems must be complete.
+// setFindings sets Worst and Findings. The Results and Problems must be complete.
 //
 // Findings has the record's Problems that are about the workload itself, and up to three more that its verdicts show.
 func (r *WorkloadRecord) setFindings(summary *diagnose.Summary) {
-	standingOf := func(it *admit.Item) *Standing {
-		return r.Standings[slices.IndexFunc(r.Standings, func(s *Standing) bool { return s.item == it })]
+	resultOf := func(it *admit.Item) *ObjectResult {
+		return r.Results[slices.IndexFunc(r.Results, func(s *ObjectResult) bool { return s.item == it })]
 	}
 	if summary.Worst != nil {
-		r.Worst = standingOf(summary.Worst)
+		r.Worst = resultOf(summary.Worst)
 	}
 
 	addVerdict := func(f *diagnose.Finding) {
 		if f != nil {
 			p := newProblem(&advise.Entry{Finding: f, Advice: r.advice.OnItem(f.Item)})
-			p.Standing = standingOf(f.Item)
+			p.Evaluated = resultOf(f.Item)
 			r.Findings = append(r.Findings, &p)
 		}
 	}

@@ -10,16 +10,16 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Scanner holds the Pods and workloads of a cluster or snapshot. Scan evaluates them, and Foretell
+// Scanner holds the Pods and workloads of a cluster or snapshot. Scan evaluates them, and PredictChange
 // compares the scans before and after a change. It is not safe for concurrent use.
 //
 // Most callers need only Load and then Scan. All fields are optional, and all other methods prepare the input:
 //
-//   - Load, Add, AddHeld and AddEvent add objects.
+//   - Load, Add, AddCached and AddEvent add objects.
 //   - Note, NoteTaken and Unread record what could not be read.
 //   - ListedIn limits the Pods and workloads, and Only the HelmReleases. The two differ because a release can deploy
 //     into another namespace than its own.
-//   - Apply, AddAlternative, AddCustomWorkload and Reject describe a change for Foretell.
+//   - Apply, AddAlternative, AddCustomWorkload and Reject describe a change for PredictChange.
 type Scanner struct {
 	// Adopting treats namespaces as governed, so that their annotations and releases count.
 	Adopting bool
@@ -50,7 +50,7 @@ type Scanner struct {
 	// Explains, if set, selects workloads for two further checks: whether their next rollout would finish, and whether a
 	// DaemonSet selects a node.
 	Explains func(workload *lineage.Object) bool
-	// OnScan has optional functions that get the scans of Foretell while the State still matches them: the scan before
+	// OnScan has optional functions that get the scans of PredictChange while the State still matches them: the scan before
 	// the change, the one after it, and that of each alternative.
 	OnScan struct{ Before, After, Alternative func(*Scan) }
 
@@ -65,7 +65,7 @@ type Scanner struct {
 	releaseNamespaces []string // set by Only
 	podNamespaces     []string // set by ListedIn; it limits the workloads too
 
-	// The input of Foretell; see impact_proposal.go.
+	// The input of PredictChange; see impact_proposal.go.
 	writes          []write
 	alternatives    []proposal
 	customWorkloads []customWorkload

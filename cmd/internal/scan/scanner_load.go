@@ -55,7 +55,7 @@ func (sc *Scanner) Load(ctx context.Context, objects Objects, cache *feed.Object
 func (sc *Scanner) loadKind(ctx context.Context, objects Objects, cache *feed.ObjectCache, kind schema.GroupKind, namespace string) error {
 	if cached, watched := cache.List(kind, namespace); watched {
 		for _, object := range cached {
-			if err := sc.AddHeld(object); err != nil {
+			if err := sc.AddCached(object); err != nil {
 				return err
 			}
 		}
@@ -87,8 +87,8 @@ func (sc *Scanner) Add(d *manifest.Document) error {
 
 func (sc *Scanner) addPod(pod Pod) error { return sc.inventory.AddPod(pod.forInventory()) }
 
-// AddHeld is like Add for a cached object. The ObjectCache must store workloads as Templates.
-func (sc *Scanner) AddHeld(held *feed.CachedObject) error {
+// AddCached is like Add for a cached object. The ObjectCache must store workloads as Templates.
+func (sc *Scanner) AddCached(held *feed.CachedObject) error {
 	if templates, ok := held.Reduced.(*Templates); ok {
 		return sc.inventory.AddController(templates.compact)
 	}

@@ -24,9 +24,9 @@ func (sc *Scanner) Unread(namespace string, kinds ...schema.GroupKind) {
 	}
 }
 
-// NoteTaken adds a note for each release in an ungoverned namespace that may take its class from spec.valuesFrom.
+// NoteValuesFrom adds a note for each release in an ungoverned namespace that may take its class from spec.valuesFrom.
 // Those references are resolved only once the namespace is governed, so the scan cannot know the class yet.
-func (sc *Scanner) NoteTaken(namespace string) {
+func (sc *Scanner) NoteValuesFrom(namespace string) {
 	settings, _ := sc.state.Policy().Namespace(namespace)
 	isGoverned := settings.Mode != ""
 	if isGoverned {

@@ -14,13 +14,13 @@ import (
 )
 
 // A watch can deliver an unrelated Pod between two similar ones. Only adjacent Pods are evaluated together.
-func TestAddHeld_OnlyAdjacentPodsShareARequest(t *testing.T) {
+func TestAddCached_OnlyAdjacentPodsShareARequest(t *testing.T) {
 	impact, kin := NewScanner(state.New(state.Options{}), KnownKinds()), new(feed.Kin)
 	held := func(name, generated string, kin *feed.Kin) *feed.CachedObject {
 		return &feed.CachedObject{Kind: state.Pod, Kin: kin, Object: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, GenerateName: generated}}}
 	}
 	for _, pod := range []*feed.CachedObject{held("web-a", "web-", kin), held("web-b", "web-", kin), held("web-c", "", new(feed.Kin)), held("web-d", "web-", kin)} {
-		if err := impact.AddHeld(pod); err != nil {
+		if err := impact.AddCached(pod); err != nil {
 			t.Fatal(err)
 		}
 	}

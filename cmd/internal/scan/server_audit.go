@@ -20,10 +20,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Replica runs audits and impact previews inside one replica of the server. It takes policy from the server's
+// ServerScanner runs audits and impact previews inside one replica of the server. It takes policy from the server's
 // State, which must keep complete namespaces and nodes, and lists Pods and workloads from the API
 // server. It is safe for concurrent use.
-type Replica struct {
+type ServerScanner struct {
 	State  *state.State
 	Synced func() bool // reports whether the State's watches have synced
 	Mapper meta.RESTMapper
@@ -45,7 +45,7 @@ const (
 )
 
 // newEvaluator returns an Evaluator for a fork of the State, which is a copy that watch events do not change.
-func (r *Replica) newEvaluator(known *state.State) *Evaluator {
+func (r *ServerScanner) newEvaluator(known *state.State) *Evaluator {
 	options := Options{
 		Options:           r.Options,
 		Now:               time.Now(),
@@ -55,7 +55,7 @@ func (r *Replica) newEvaluator(known *state.State) *Evaluator {
 	}
 	options.Deployers = state.Fixed{State: known}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: known}}
-	cachedOwners := Once(r.Lineage, &Owners{}) // none are listed in advance, so each is read on first use
+	cachedOwners := CachedOwners(r.Lineage, &Owners{}) // none are listed in advance, so each is read on first use
 	return NewEvaluator(known, cachedOwners, KnownKinds(), options)
 }
 
@@ -63,7 +63,7 @@ func (r *Replica) newEvaluator(known *state.State) *Evaluator {
 // cannot spoil the report of another. It calls take with each report and with the error, if any,
 // that made the report incomplete. An incomplete report also contains an error result. PolicyReports
 // itself returns an error if some namespaces may not have been audited.
-func (r *Replica) PolicyReports(ctx context.Context, take func(*policyreport.Report, error)) error {
+func (r *ServerScanner) PolicyReports(ctx context.Context, take func(*policyreport.Report, error)) error {
 	if !r.Synced() {
 		return errUnsynced
 	}
@@ -94,7 +94,7 @@ func (r *Replica) PolicyReports(ctx context.Context, take func(*policyreport.Rep
 }
 
 // auditNamespace audits one namespace. On error it also returns a report, which may be partial.
-func (r *Replica) auditNamespace(ctx context.Context, known *state.State, operatorResources []feed.Resource, namespace string) (*Report, error) {
+func (r *ServerScanner) auditNamespace(ctx context.Context, known *state.State, operatorResources []feed.Resource, namespace string) (*Report, error) {
 	ctx, stop := context.WithTimeout(ctx, namespaceTimeout)
 	defer stop()
 

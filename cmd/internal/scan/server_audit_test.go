@@ -48,7 +48,7 @@ func pod(namespace, node, metadata string) string {
 // newReplica returns a Replica backed by a stand-in API server. The stand-in lists objects verbatim
 // as the given resource in tenant-a, so they may be malformed. It also lists one tenant-b Pod that
 // runs outside its allowed nodes. Any request other than a list calls other and fails.
-func newReplica(t *testing.T, mode, resource, objects string, other func()) *scan.Replica {
+func newReplica(t *testing.T, mode, resource, objects string, other func()) *scan.ServerScanner {
 	t.Helper()
 	s := state.New(state.Options{Whole: []schema.GroupKind{state.Node, state.Namespace}})
 	if err := (files.Source{Stdin: strings.NewReader(fmt.Sprintf(twoTenants, mode))}).Each([]string{"-"}, files.NewLoader(s).Add); err != nil {
@@ -72,7 +72,7 @@ func newReplica(t *testing.T, mode, resource, objects string, other func()) *sca
 	operator := schema.GroupVersion{Group: "clickhouse.altinity.com", Version: "v1"}
 	mapper := meta.NewDefaultRESTMapper([]schema.GroupVersion{operator})
 	mapper.Add(operator.WithKind("ClickHouseInstallation"), meta.RESTScopeNamespace)
-	return &scan.Replica{State: s, Synced: func() bool { return true }, Mapper: mapper, Config: config, Lineage: reader}
+	return &scan.ServerScanner{State: s, Synced: func() bool { return true }, Mapper: mapper, Config: config, Lineage: reader}
 }
 
 func repeatJSON(count int, text string) string { return strings.Repeat(text+",", count-1) + text }
@@ -120,8 +120,8 @@ func TestPolicyReports_TenantInputAffectsOnlyItsOwnReport(t *testing.T) {
 
 const nodeJoinsClass = `{"metadata":{"name":"out","labels":{"pool":"c"}}}`
 
-func TestForetell_OversizedNamespaceDoesNotHideOthers(t *testing.T) {
-	lines, err := newReplica(t, "deny", "pods", repeatJSON(40, podWithTolerations(16_000)), func() {}).Foretell(t.Context(), state.Node, []byte(nodeJoinsClass), false)
+func TestPredictChange_OversizedNamespaceDoesNotHideOthers(t *testing.T) {
+	lines, err := newReplica(t, "deny", "pods", repeatJSON(40, podWithTolerations(16_000)), func() {}).PredictChange(t.Context(), state.Node, []byte(nodeJoinsClass), false)
 	for _, want := range []string{"1 could not be evaluated", "Pod p in namespace tenant-b would no longer be outside the class", "namespace tenant-a was only partly evaluated"} {
 		if !strings.Contains(strings.Join(lines, "\n"), want) {
 			t.Errorf("%q does not contain %q: %v", lines, want, err)
@@ -129,10 +129,10 @@ func TestForetell_OversizedNamespaceDoesNotHideOthers(t *testing.T) {
 	}
 }
 
-func TestForetell_ReturnsContextError(t *testing.T) {
+func TestPredictChange_ReturnsContextError(t *testing.T) {
 	ctx, end := context.WithCancel(t.Context())
 	defer end()
-	if lines, err := newReplica(t, "deny", "pods", pod("tenant-a", "in", owned), end).Foretell(ctx, state.Node, []byte(nodeJoinsClass), false); !errors.Is(err, context.Canceled) {
+	if lines, err := newReplica(t, "deny", "pods", pod("tenant-a", "in", owned), end).PredictChange(ctx, state.Node, []byte(nodeJoinsClass), false); !errors.Is(err, context.Canceled) {
 		t.Errorf("%q: %v", lines, err)
 	}
 }

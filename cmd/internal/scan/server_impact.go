@@ -19,13 +19,13 @@ import (
 
 var errBusy = errors.New("another impact preview is in progress; try again")
 
-// Foretell predicts which verdicts would change if the object, given in JSON, were stored, or
+// PredictChange predicts which verdicts would change if the object, given in JSON, were stored, or
 // deleted if gone is true. It evaluates releases and running Pods. Only one prediction runs at a
 // time; a concurrent call fails.
 //
 // The first line of the result is a summary. The following lines each describe one outcome for one
 // release, regressions first. They may name objects in any namespace.
-func (r *Replica) Foretell(ctx context.Context, kind schema.GroupKind, text []byte, gone bool) ([]string, error) {
+func (r *ServerScanner) PredictChange(ctx context.Context, kind schema.GroupKind, text []byte, gone bool) ([]string, error) {
 	kindInfo := state.Lookup(kind)
 	if kindInfo == nil {
 		return nil, fmt.Errorf("changing a %s does not affect the verdicts of other objects", kind)
@@ -52,7 +52,7 @@ func (r *Replica) Foretell(ctx context.Context, kind schema.GroupKind, text []by
 
 // predictImpact lists the Pods that the change may affect and evaluates them against a fork of the
 // State.
-func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactReport, error) {
+func (r *ServerScanner) predictImpact(ctx context.Context, change Change) (*ImpactReport, error) {
 	known := r.State.Fork()
 	evaluator := r.newEvaluator(known)
 	scanner := NewScanner(known, evaluator.Kinds)
@@ -62,7 +62,7 @@ func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactRepo
 	if change.Kind == state.Namespace {
 		changedNamespace = change.Object.GetName()
 		// Note the releases whose class cannot be known yet, because it may come from spec.valuesFrom.
-		scanner.NoteTaken(changedNamespace)
+		scanner.NoteValuesFrom(changedNamespace)
 	}
 
 	const maxNamespaceBytes = maxPodBytes / 2 // leave memory for the other namespaces
@@ -98,7 +98,7 @@ func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactRepo
 			return nil, err
 		}
 	}
-	return scanner.Foretell(ctx, evaluator, change)
+	return scanner.PredictChange(ctx, evaluator, change)
 }
 
 // affectedNamespaces returns the namespaces in which a verdict may change. "" means all of them.

@@ -31,7 +31,7 @@ const workloadPageSize = 10
 // its class, in any mode. It evaluates the built-in workloads that have the release's Flux labels,
 // and the release's operator resources that have Pods. It skips Jobs, which run once. On error it
 // also returns the messages found so far.
-func (r *Replica) ReleaseViolations(ctx context.Context, release *lineage.Object) (messages []string, _ error) {
+func (r *ServerScanner) ReleaseViolations(ctx context.Context, release *lineage.Object) (messages []string, _ error) {
 	if !r.Synced() {
 		return nil, errUnsynced
 	}
@@ -97,7 +97,7 @@ func (r *Replica) ReleaseViolations(ctx context.Context, release *lineage.Object
 
 // operatorResources returns the release's resources of known operators that own a Pod. It finds
 // them through their Pods, because the server may get such resources but not list them.
-func (r *Replica) operatorResources(ctx context.Context, known *workload.Table, namespace string, release *lineage.Object) (owners []lineage.Ref, _ error) {
+func (r *ServerScanner) operatorResources(ctx context.Context, known *workload.Table, namespace string, release *lineage.Object) (owners []lineage.Ref, _ error) {
 	seen := map[lineage.Ref]bool{}
 	pods := feed.Resource{GroupVersionKind: state.Pod.WithVersion("v1"), Resource: "pods"}
 	err := feed.Documents(ctx, r.Config, pods, namespace, func(pod *manifest.Document) error {

@@ -33,7 +33,7 @@ func (k *Kinds) Templates(d *manifest.Document) *Templates {
 	compact := inventory.Kinds(*k).Reduce(d)
 	// Clearing JSON would not be enough: a Document also refers to the text that it was parsed from.
 	return &Templates{compact: compact, Owner: manifest.Document{
-		File: d.File, Index: d.Index, Line: d.Line, End: d.End, Twice: d.Twice,
+		File: d.File, Index: d.Index, Line: d.Line, End: d.End, DuplicateFields: d.DuplicateFields,
 		APIVersion: d.APIVersion, Object: compact.Owner, GenerateName: d.GenerateName, Defaulted: d.Defaulted,
 	}}
 }

@@ -69,7 +69,7 @@ func podDenials() map[review.Reason]podDenial {
 		review.OwnerBroken:     {class: "dc1", diagram: chain, failing: "ReplicaSet", fails: lineage.ErrNotFound},
 		review.OwnerForbidden:  {class: "dc1", diagram: chain, failing: "ReplicaSet", fails: lineage.ErrForbidden},
 		review.OwnerUnreadable: {class: "dc1", diagram: chain, failing: "ReplicaSet", fails: chains.ErrTimeout},
-		review.ClassAwaited:    {source: policy.Taken, diagram: chain},
+		review.ClassAwaited:    {source: policy.FromValuesFrom, diagram: chain},
 		review.ClassForbidden:  {class: "dc1", diagram: chain, live: forbidden},
 		review.ClassUnreadable: {class: "dc1", diagram: chain, live: errors.New("timeout")},
 	}

@@ -45,8 +45,8 @@ func Works(class *affinityclass.Class, nsPolicy *policy.NamespacePolicy, policie
 	}
 
 	affinity := &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: class.Scheduling().NodeAffinity.Required}
-	selector := affinityclass.Ask(affinityclass.ConstraintsOf(&corev1.PodSpec{Affinity: &corev1.Affinity{NodeAffinity: affinity}}))
-	containsClass := func(reserver *affinityclass.Class) bool { return len(selector.Breaks(reserver)) == 0 }
+	selector := affinityclass.NewChecker(affinityclass.ConstraintsOf(&corev1.PodSpec{Affinity: &corev1.Affinity{NodeAffinity: affinity}}))
+	containsClass := func(reserver *affinityclass.Class) bool { return len(selector.Violations(reserver)) == 0 }
 	return !slices.ContainsFunc(reserved, containsClass)
 }
 

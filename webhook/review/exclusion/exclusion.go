@@ -21,9 +21,9 @@ const Advice = "select each reserved pool by one label in nodeSelector"
 
 // Reached returns the classes whose reserved nodes a Pod with these constraints and tolerations could be scheduled on.
 func Reached(reserved []*affinityclass.Class, pod affinityclass.Constraints, tolerations []corev1.Toleration) (reached []*affinityclass.Class) {
-	asked := affinityclass.Ask(pod)
+	asked := affinityclass.NewChecker(pod)
 	for _, class := range reserved {
-		if _, intrudes := asked.Intrudes(class, tolerations); intrudes {
+		if _, intrudes := asked.ReachesReserved(class, tolerations); intrudes {
 			reached = append(reached, class)
 		}
 	}

@@ -439,9 +439,9 @@ func (v *Verdict) Answer() Answer {
 // Admits reports whether the request is admitted.
 func (v *Verdict) Admits() bool { return v.Kind != Denied && v.Kind != Unknown }
 
-// Wrong reports whether the verdict has a problem to report: a denial, or a violation that was
+// HasViolation reports whether the verdict has a problem to report: a denial, or a violation that was
 // tolerated.
-func (v *Verdict) Wrong() bool { return v.Message != "" }
+func (v *Verdict) HasViolation() bool { return v.Message != "" }
 
 // EventMessage returns the message for an Event. If the request was admitted, the message starts by
 // saying so.

@@ -13,17 +13,17 @@ import (
 //
 // readNeighbours does all the work, once for each cycle. It skips the Pods whose tags the annotation does not
 // mention (Concern), files the others under their nodes (Meet), and evaluates the annotation for each node
-// (Look). The result for one node is a binaryaffinity.Sight, which At returns.
+// (Evaluate). The result for one node is a binaryaffinity.NodeResult, which At returns.
 
 // Neighbours holds the Pods that are relevant to a request's binary affinity, and the result for
 // each node. It is built once per cycle, at a cost proportional to the tagged Pods in the request's
 // namespace.
 type Neighbours struct {
-	ask    binaryaffinity.Ask                 // the request's annotation, and the identity of its Pod
-	On     map[int32][]*binaryaffinity.Placed // the neighbours on each node, by node slot
-	Sights map[int32]binaryaffinity.Sight     // the result for each node that has neighbours, by node slot
-	Alone  binaryaffinity.Sight               // result for a node without neighbours
-	read   int                                // number of scheduled Pods examined
+	ask     binaryaffinity.Request              // the request's annotation, and the identity of its Pod
+	On      map[int32][]*binaryaffinity.Placed  // the neighbours on each node, by node slot
+	Results map[int32]binaryaffinity.NodeResult // the result for each node that has neighbours, by node slot
+	Alone   binaryaffinity.NodeResult           // result for a node without neighbours
+	read    int                                 // number of scheduled Pods examined
 }
 
 // NeighboursRead returns the number of scheduled Pods examined for binary affinity.
@@ -44,9 +44,9 @@ func (c *Cycle) Neighbours() *Neighbours {
 
 func (c *Cycle) readNeighbours() *Neighbours {
 	found := &Neighbours{
-		ask:    binaryaffinity.Ask{Value: c.Pod.Binary, Asker: c.Pod.Asker()},
-		On:     map[int32][]*binaryaffinity.Placed{},
-		Sights: map[int32]binaryaffinity.Sight{},
+		ask:     binaryaffinity.Request{Value: c.Pod.Binary, Requester: c.Pod.Requester()},
+		On:      map[int32][]*binaryaffinity.Placed{},
+		Results: map[int32]binaryaffinity.NodeResult{},
 	}
 
 	// Collect the tagged Pods of the snapshot. A group holds the Pods with equal labels. Spend charges the work to
@@ -81,16 +81,16 @@ func (c *Cycle) readNeighbours() *Neighbours {
 	}
 
 	// Evaluate each node once. All nodes without neighbours share one result.
-	found.Alone = found.Look(nil)
+	found.Alone = found.Evaluate(nil)
 	for slot, pods := range found.On {
-		found.Sights[slot] = found.Look(pods)
+		found.Results[slot] = found.Evaluate(pods)
 	}
 	return found
 }
 
-// Look evaluates the request's binary affinity against the given Pods.
-func (of *Neighbours) Look(pods []*binaryaffinity.Placed) binaryaffinity.Sight {
-	return of.ask.Look(slices.Values(pods))
+// Evaluate evaluates the request's binary affinity against the given Pods.
+func (of *Neighbours) Evaluate(pods []*binaryaffinity.Placed) binaryaffinity.NodeResult {
+	return of.ask.Evaluate(slices.Values(pods))
 }
 
 // Concern reports whether the request's annotation mentions any of the sorted tags. It is only an
@@ -99,7 +99,7 @@ func (of *Neighbours) Concern(tags []string) bool {
 	// A Pod can have thousands of tags and an annotation has few, so look up the annotation's tags.
 	tagged := binaryaffinity.Placed{Tags: tags}
 	return len(tags) > 0 && slices.ContainsFunc(binaryaffinity.Words(), func(word binaryaffinity.Word) bool {
-		return slices.ContainsFunc(of.ask.Value.Tags(word), tagged.Bears)
+		return slices.ContainsFunc(of.ask.Value.Tags(word), tagged.HasTag)
 	})
 }
 
@@ -114,16 +114,16 @@ func (of *Neighbours) Meet(p *Placed) {
 	candidate := &binaryaffinity.Placed{
 		Namespace: p.Group.In.Name, Name: p.Name, UID: string(p.uid), Node: p.Node.Name, Tags: p.Group.Tags,
 	}
-	isNeighbour := of.ask.Asker.Neighbour(candidate) // in the same namespace, and not the Pod itself
+	isNeighbour := of.ask.Requester.Neighbour(candidate) // in the same namespace, and not the Pod itself
 	if isNeighbour {
 		of.On[p.Node.Slot] = append(of.On[p.Node.Slot], candidate)
 	}
 }
 
 // At returns the binary affinity result for a node.
-func (of *Neighbours) At(n *NodeInfo) binaryaffinity.Sight {
-	if sight, ok := of.Sights[n.Slot]; ok {
-		return sight
+func (of *Neighbours) At(n *NodeInfo) binaryaffinity.NodeResult {
+	if result, ok := of.Results[n.Slot]; ok {
+		return result
 	}
 	return of.Alone
 }
@@ -136,7 +136,7 @@ func (c *Cycle) FirstOfGroup() []string {
 	neighbours := c.Neighbours()
 	return neighbours.ask.FirstOfGroup(c.Pod.Tags, func(tag string) bool {
 		for slot, pods := range neighbours.On {
-			if c.Slots[slot].exists() && slices.ContainsFunc(pods, func(p *binaryaffinity.Placed) bool { return p.Bears(tag) }) {
+			if c.Slots[slot].exists() && slices.ContainsFunc(pods, func(p *binaryaffinity.Placed) bool { return p.HasTag(tag) }) {
 				return true
 			}
 		}

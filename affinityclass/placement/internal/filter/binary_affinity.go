@@ -18,8 +18,8 @@ import (
 // The evaluation is in the embedded cluster.Neighbours. A neighbour is a Pod that matters to the annotation.
 //
 //   - On lists the neighbours on each node, and Meet adds a Pod to that list if it is one.
-//   - Look evaluates the annotation against such a list.
-//   - Sights stores that result for each node, and At reads it.
+//   - Evaluate checks the annotation against such a list.
+//   - Results stores that result for each node, and At reads it.
 //   - Concern reports whether the annotation mentions any of the given tags.
 
 // nodeTags enforces the Pod's binary affinity requirements. The terms for require_with_tag use the
@@ -75,7 +75,7 @@ func (f *nodeTags) Filter(n *cluster.NodeInfo) *Reason {
 func (f *nodeTags) withBlockingPod(n *cluster.NodeInfo, tag string, reason Reason) *Reason {
 	var blocking *binaryaffinity.Placed
 	for _, p := range f.On[n.Slot] {
-		if p.Bears(tag) && (blocking == nil || p.Name < blocking.Name) {
+		if p.HasTag(tag) && (blocking == nil || p.Name < blocking.Name) {
 			blocking = p
 		}
 	}
@@ -83,7 +83,7 @@ func (f *nodeTags) withBlockingPod(n *cluster.NodeInfo, tag string, reason Reaso
 
 	// Moving that Pod is a fix only if the node passes without it.
 	others := slices.DeleteFunc(slices.Clone(f.On[n.Slot]), func(p *binaryaffinity.Placed) bool { return p == blocking })
-	reason.Alone = f.Look(others).Refusal == (binaryaffinity.Refusal{})
+	reason.Alone = f.Evaluate(others).Refusal == (binaryaffinity.Refusal{})
 	return &reason
 }
 
@@ -96,14 +96,14 @@ func (f *nodeTags) Concerns(p *cluster.Placed) bool {
 // AddPod adds p to the neighbours on its node, and evaluates that node again.
 func (f *nodeTags) AddPod(p *cluster.Placed) {
 	f.Meet(p)
-	f.Sights[p.Node.Slot] = f.Look(f.On[p.Node.Slot])
+	f.Results[p.Node.Slot] = f.Evaluate(f.On[p.Node.Slot])
 }
 
 func (f *nodeTags) RemovePod(p *cluster.Placed) {
 	f.On[p.Node.Slot] = slices.DeleteFunc(f.On[p.Node.Slot], func(other *binaryaffinity.Placed) bool {
 		return other.Name == p.Name && other.Namespace == p.Group.In.Name
 	})
-	f.Sights[p.Node.Slot] = f.Look(f.On[p.Node.Slot])
+	f.Results[p.Node.Slot] = f.Evaluate(f.On[p.Node.Slot])
 }
 
 func (f *nodeTags) Relax(others []*cluster.Placed) { f.relaxed = len(others) > 0 }

@@ -84,7 +84,7 @@ func (f *nodeAffinity) newReason(mismatch selectorMismatch) *Reason {
 		// Overwriting a label would take the node from the classes and the running Pods that select it.
 		mayAddLabel := !mismatch.hasOtherValue && !isKubeletLabel(mismatch.key) && !isProvisionerLabel(mismatch.key)
 		if mayAddLabel && !hasNodeAffinity {
-			reason.Mend = "label the node " + label
+			reason.Remedy = "label the node " + label
 		}
 	}
 	return reason

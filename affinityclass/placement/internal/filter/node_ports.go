@@ -28,7 +28,7 @@ func (f *nodePorts) Filter(n *cluster.NodeInfo) *Reason {
 			continue
 		}
 		if reason != nil { // an earlier port is taken too
-			reason.Mend = "" // Mend names a single change that passes the filter, and now there is none
+			reason.Remedy = "" // Remedy names a single change that passes the filter, and now there is none
 			return reason
 		}
 
@@ -38,7 +38,7 @@ func (f *nodePorts) Filter(n *cluster.NodeInfo) *Reason {
 			Blocking: slices.MinFunc(holders, cluster.ByName).Key(),
 		}
 		if len(holders) == 1 {
-			reason.Mend = "free host port " + port.String()
+			reason.Remedy = "free host port " + port.String()
 		}
 	}
 	return reason

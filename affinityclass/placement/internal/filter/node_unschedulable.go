@@ -24,7 +24,7 @@ func (f *nodeUnschedulable) Filter(n *cluster.NodeInfo) *Reason {
 		return nil
 	}
 	if f.reason == nil {
-		f.reason = &Reason{Rule: "node unschedulable", Mend: "uncordon the node"}
+		f.reason = &Reason{Rule: "node unschedulable", Remedy: "uncordon the node"}
 	}
 	return f.reason
 }

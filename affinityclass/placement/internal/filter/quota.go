@@ -25,10 +25,10 @@ func OverQuota(c *cluster.Cycle) *Reason {
 		for _, limit := range q.Hard {
 			if container := c.Pod.UnstatedFor(limit.Name); container != "" {
 				return &Reason{
-					Stage: StageQuota,
-					Term:  q.String(),
-					Rule:  "quota " + q.Name + ": container " + container + " must specify " + limit.Name,
-					Mend:  "set " + limit.Name + " on every container, or add a LimitRange with a default",
+					Stage:  StageQuota,
+					Term:   q.String(),
+					Rule:   "quota " + q.Name + ": container " + container + " must specify " + limit.Name,
+					Remedy: "set " + limit.Name + " on every container, or add a LimitRange with a default",
 				}
 			}
 
@@ -40,11 +40,11 @@ func OverQuota(c *cluster.Cycle) *Reason {
 			}
 			if amount.Need > 0 && amount.Need > amount.Have { // a limit applies only to resources that the Pod uses
 				return &Reason{
-					Stage: StageQuota,
-					Term:  q.String(),
-					Short: []Amount{amount},
-					Rule:  "quota " + q.Name + ": " + amount.String(),
-					Mend:  amount.Short() + " short in quota " + q.Name,
+					Stage:  StageQuota,
+					Term:   q.String(),
+					Short:  []Amount{amount},
+					Rule:   "quota " + q.Name + ": " + amount.String(),
+					Remedy: amount.Short() + " short in quota " + q.Name,
 				}
 			}
 		}

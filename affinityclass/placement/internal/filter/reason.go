@@ -54,10 +54,10 @@ type Reason struct {
 	// Rule describes the failure with the same text for all nodes that fail in the same way. It may
 	// be empty if Short is set. Detail adds what is specific to this node or domain.
 	Rule, Detail string
-	// Mend is the single change that would pass this stage. If Mend is empty and Alone is true, the
+	// Remedy is the single change that would pass this stage. If Remedy is empty and Alone is true, the
 	// only obstacle is the resource in Short or the Pod in Blocking.
-	Mend  string
-	Alone bool
+	Remedy string
+	Alone  bool
 }
 
 // Amount is the requested and available quantity of an insufficient resource, in millicores for cpu
@@ -100,8 +100,8 @@ func (r *Reason) String() string {
 // Fix returns the single change that would pass this stage, or "" if there is none.
 func (r *Reason) Fix() string {
 	switch {
-	case r.Mend != "":
-		return r.Mend
+	case r.Remedy != "":
+		return r.Remedy
 	case !r.Alone: // there are several obstacles
 		return ""
 	case len(r.Short) > 0:

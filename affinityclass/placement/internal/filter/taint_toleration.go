@@ -59,9 +59,9 @@ func (u untolerated) newReason() *Reason {
 	}
 
 	reason := &Reason{Term: text + ":" + string(u.effect), Rule: fmt.Sprintf("untolerated %s taint %s", u.effect, text)}
-	// Mend is the single change that would pass this filter, so there is none if further taints remain.
+	// Remedy is the single change that would pass this filter, so there is none if further taints remain.
 	if !u.more {
-		reason.Mend = "tolerate " + reason.Term
+		reason.Remedy = "tolerate " + reason.Term
 	}
 	return reason
 }

@@ -89,7 +89,7 @@ func (f *volumeBinding) classifyClaim(v *podinfo.Volume) *Reason {
 		if v.Ephemeral {
 			return &Reason{Rule: "claim " + name + " has not been created for the Pod yet"}
 		}
-		return &Reason{Rule: "claim " + name + " does not exist", Mend: "create claim " + name}
+		return &Reason{Rule: "claim " + name + " does not exist", Remedy: "create claim " + name}
 	}
 
 	// If claims were not loaded, one that seems new may already exist and be bound, because a StatefulSet reuses
@@ -165,7 +165,7 @@ func (f *volumeBinding) addUnboundClaim(claim *v1.PersistentVolumeClaim) *Reason
 		}
 		if className != "" {
 			reason := claimReason(claim, "needs StorageClass "+className+", which does not exist")
-			reason.Mend = "create StorageClass " + className
+			reason.Remedy = "create StorageClass " + className
 			return reason
 		}
 	}
@@ -197,7 +197,7 @@ func (f *volumeBinding) addDelayedClaim(claim *v1.PersistentVolumeClaim, class *
 	// A claim that already has a selected node no longer needs the scheduler.
 	if f.Pod.BypassesScheduler() && !metav1.HasAnnotation(claim.ObjectMeta, volume.AnnSelectedNode) {
 		reason := claimReason(claim, "waits for the scheduler, which does not see a Pod with spec.nodeName")
-		reason.Mend = "select the node with a nodeSelector instead of spec.nodeName"
+		reason.Remedy = "select the node with a nodeSelector instead of spec.nodeName"
 		return reason
 	}
 

@@ -80,7 +80,7 @@ func (f *volumeRestrictions) findConflict(n *cluster.NodeInfo, disks []*v1.Volum
 		for i := range p.Extra.Volumes {
 			mounted := &p.Extra.Volumes[i]
 			if mounted.Disk != nil {
-				if !f.Hears(p) {
+				if !f.MayRevealTermsOf(p) {
 					continue // the caller has excluded p's namespace, so that a preview reveals nothing about it
 				}
 				for _, disk := range disks {

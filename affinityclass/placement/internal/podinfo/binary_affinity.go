@@ -61,12 +61,12 @@ func (r *PodInfo) flagMixedAffinity() {
 	}
 }
 
-// Asker returns the request's identity for binary affinity. A generated name is left out so that it
+// Requester returns the request's identity for binary affinity. A generated name is left out so that it
 // cannot match an existing Pod.
-func (r *PodInfo) Asker() binaryaffinity.Asker {
-	asker := binaryaffinity.Asker{Namespace: r.Object.Namespace, Name: r.Object.Name, UID: string(r.UID)}
+func (r *PodInfo) Requester() binaryaffinity.Requester {
+	requester := binaryaffinity.Requester{Namespace: r.Object.Namespace, Name: r.Object.Name, UID: string(r.UID)}
 	if r.Generated {
-		asker.Name = ""
+		requester.Name = ""
 	}
-	return asker
+	return requester
 }

@@ -18,7 +18,7 @@ func nodeAffinityText(object *v1.Pod) string {
 	}
 	required := a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution
 	terms := termTexts(required)
-	for _, never := range nodeset.Nevers(object.Spec.NodeSelector, required) {
+	for _, never := range nodeset.UnsatisfiableTerms(object.Spec.NodeSelector, required) {
 		terms[never.Term] = strings.TrimSpace(terms[never.Term] + " (" + never.Why + ")")
 	}
 	return joinTerms(terms)

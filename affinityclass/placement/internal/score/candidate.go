@@ -118,8 +118,8 @@ func (t *scoreTable) scoreNodes(nodes []*cluster.NodeInfo) []int32 {
 // tierColumns returns the node's values for tierColumn and neighboursColumn.
 func (t *scoreTable) tierColumns(n *cluster.NodeInfo) (tier, neighbours int64) {
 	// A sight holds the neighbours that count for a node, and the score that they give it.
-	if sight := t.Neighbours().At(n); sight.InstanceCount > 0 {
-		return sight.Score, 1 + int64(n.Slot)
+	if result := t.Neighbours().At(n); result.InstanceCount > 0 {
+		return result.Score, 1 + int64(n.Slot)
 	}
 	return 0, 0
 }
@@ -135,10 +135,10 @@ func (t *scoreTable) nodeScores() []NodeScore {
 
 		scores[i].Tier = row[tierColumn]
 		if t.Pod.Binary.Prefers() {
-			// A row without neighbours has the slot -1. Sights is a map, and returns an empty sight for it.
+			// A row without neighbours has the slot -1. Results is a map, and returns an empty result for it.
 			slot := int32(row[neighboursColumn] - 1)
-			sight := t.Neighbours().Sights[slot]
-			scores[i].Affinity = &Affinity{InstanceCount: sight.InstanceCount, Considered: sight.Considered}
+			result := t.Neighbours().Results[slot]
+			scores[i].Affinity = &Affinity{InstanceCount: result.InstanceCount, Considered: result.Considered}
 		}
 	}
 

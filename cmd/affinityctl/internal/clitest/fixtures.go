@@ -179,7 +179,7 @@ func WriteRecording(t *testing.T) string {
 	hop := lineage.Ref{GroupKind: lineage.HelmRelease, Namespace: "shop", Name: "web", UID: "hr"}
 	pod := review.Pod{Metadata: review.Metadata{Name: "web-0", OwnerReferences: []metav1.OwnerReference{{APIVersion: "helm.toolkit.fluxcd.io/v2", Kind: "HelmRelease", Name: "web", UID: "hr"}}}}
 	pod.Spec.NodeSelector = class.Spec.NodeSelector
-	rec := &review.Recording{Namespace: "shop", Pod: pod, Mode: policy.Deny, Now: time.Unix(0, 0).UTC(), Hops: []review.Heard{{Ref: hop, Object: &lineage.Object{
+	rec := &review.Recording{Namespace: "shop", Pod: pod, Mode: policy.Deny, Now: time.Unix(0, 0).UTC(), Hops: []review.RecordedRead{{Ref: hop, Object: &lineage.Object{
 		GroupKind: lineage.HelmRelease, Namespace: "shop", Name: "web", UID: "hr", Labels: map[string]string{policy.ClassLabel: "dc1"}, Release: &lineage.Release{}}}}}
 
 	// Record the answer that the review really gets, so that a replay under the same policy finds no change.

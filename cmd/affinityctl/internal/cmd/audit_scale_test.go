@@ -75,7 +75,7 @@ func TestAudit_ListsInPages(t *testing.T) {
 		"/apis/apps/v1/replicasets": 1, "/apis/apps/v1/namespaces/ns-000/replicasets/set-00000": 0,
 		"/apis/helm.toolkit.fluxcd.io/v2/namespaces/ns-000/helmreleases/app-0000": 0,
 	} {
-		if got := cluster.Asked(path); got != want {
+		if got := cluster.RequestCount(path); got != want {
 			t.Errorf("%s was read %d times, want %d", path, got, want)
 		}
 	}
@@ -90,12 +90,12 @@ func TestAudit_GetsEachUnlistableOwnerOnce(t *testing.T) {
 		t.Errorf("stderr: %s", errs)
 	}
 	for _, path := range []string{"/apis/apps/v1/namespaces/ns-000/replicasets/set-00000", "/apis/apps/v1/namespaces/ns-000/deployments/set-00000"} {
-		if got := cluster.Asked(path); got != 1 {
+		if got := cluster.RequestCount(path); got != 1 {
 			t.Errorf("%s was read %d times", path, got)
 		}
 	}
 	// Concurrent workers can each read the release before the first result is cached.
-	if got := cluster.Asked("/apis/helm.toolkit.fluxcd.io/v2/namespaces/ns-000/helmreleases/app-0000"); got == 0 || got > 16 {
+	if got := cluster.RequestCount("/apis/helm.toolkit.fluxcd.io/v2/namespaces/ns-000/helmreleases/app-0000"); got == 0 || got > 16 {
 		t.Errorf("the release was read %d times", got)
 	}
 }

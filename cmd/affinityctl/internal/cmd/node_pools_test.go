@@ -47,7 +47,7 @@ func TestNodePools_KarpenterEventsAreListedOnlyIfNeeded(t *testing.T) {
 		}
 
 		_, out, errs := clitest.Invoke(t, "", "audit", "-A", "--kubeconfig", cluster.Kubeconfig(t, ""))
-		if got := cluster.Asked("/api/v1/events"); got != want {
+		if got := cluster.RequestCount("/api/v1/events"); got != want {
 			t.Errorf("%s: got %d lists of Events, want %d:\n%s%s", access, got, want, out, errs)
 		}
 	}

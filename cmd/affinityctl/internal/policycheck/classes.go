@@ -43,13 +43,13 @@ func ClassFinding(class string, severity diagnose.Severity, reason, problem stri
 
 // referencedClasses returns the classes that Pods depend on, and those that a namespace allows. Pods
 // depend on their own classes, on a default, and on the only class that their namespace allows.
-func referencedClasses(namespaces []namespace, standings []*scan.Standing) (used, allowed map[string]bool) {
+func referencedClasses(namespaces []namespace, results []*scan.ObjectResult) (used, allowed map[string]bool) {
 	used = map[string]bool{}
-	for _, standing := range standings {
-		if standing.Reason == "" { // its namespace is not governed
+	for _, result := range results {
+		if result.Reason == "" { // its namespace is not governed
 			continue
 		}
-		for class := range strings.SplitSeq(standing.Class, ",") {
+		for class := range strings.SplitSeq(result.Class, ",") {
 			used[class] = true
 		}
 	}

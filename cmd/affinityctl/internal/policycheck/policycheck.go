@@ -43,14 +43,14 @@ func Run(in *source.Inventory, scanned *scan.Scan, namespace string) Result {
 	namespaces := selectNamespaces(st, namespace)
 	if st.Unread(namespace, state.Namespace) == nil {
 		for _, n := range namespaces {
-			r.OfNamespaces = append(r.OfNamespaces, n.check(st, in.Evaluator.Never(n.name), scanned)...)
+			r.OfNamespaces = append(r.OfNamespaces, n.check(st, in.Evaluator.IsExcluded(n.name), scanned)...)
 		}
 	}
 	if st.Unread("", state.AffinityClass) != nil {
 		return r
 	}
 
-	used, allowed := referencedClasses(namespaces, scanned.Standings)
+	used, allowed := referencedClasses(namespaces, scanned.Results)
 	pools := nodepool.Read(st)
 	nodes := pools.WithoutStartupTaints(state.Objects[*corev1.Node](st, state.Node))
 	for _, class := range state.Objects[*v1alpha1.AffinityClass](st, state.AffinityClass) {

@@ -91,7 +91,7 @@ func (m *PodModel) isSnapshot() bool { return m.cluster == nil }
 // notInSnapshot returns an error if the snapshot has no object of a kind. Passing its nil result to SetUnread marks
 // the kind as read.
 func notInSnapshot(st *state.State, kind schema.GroupKind) error {
-	if st.Held(kind) > 0 {
+	if st.Count(kind) > 0 {
 		return nil
 	}
 	return fmt.Errorf("%s: %w", state.Resource(kind), state.ErrNotInFiles)
@@ -285,7 +285,7 @@ func (m *PodModel) webhookFor(pod *corev1.Pod, template *review.Template) func(*
 
 // noteMissingInput adds a note for each kind that the admission plugins needed for a Pod, but did not have.
 func (m *PodModel) noteMissingInput(pod *corev1.Pod, result *podmodel.Result) {
-	if m.isSnapshot() && m.state.Held(state.LimitRange) == 0 && slices.ContainsFunc(pod.Spec.Containers, lacksRequests) {
+	if m.isSnapshot() && m.state.Count(state.LimitRange) == 0 && slices.ContainsFunc(pod.Spec.Containers, lacksRequests) {
 		m.note("the snapshot has no LimitRanges: containers get no default requests")
 	}
 
@@ -349,7 +349,7 @@ func (m *PodModel) evaluate(request *review.Request) review.Verdict {
 	// may only reflect the missing classes, so it is Unknown.
 	noClasses := notInSnapshot(m.state, state.AffinityClass)
 	if m.isSnapshot() && noClasses != nil {
-		hasProblem := verdict.Wrong() // a denial, or a tolerated violation
+		hasProblem := verdict.HasViolation() // a denial, or a tolerated violation
 		if len(verdict.Facts.Classes) > 0 || hasProblem {
 			return unknownVerdict(noClasses)
 		}

@@ -111,7 +111,7 @@ func (c *Cluster) newEvaluator(ctx context.Context, st *state.State, owners *sca
 	options.Values = &ValuesFromResolver{Cluster: c}
 	options.Deployers = scan.ListDeployers(c.Cluster)
 
-	begin := scan.Once(reader, owners)
+	begin := scan.CachedOwners(reader, owners)
 	return scan.NewEvaluator(st, begin, scan.KnownKinds(), options), begin, nil
 }
 

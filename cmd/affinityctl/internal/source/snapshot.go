@@ -39,7 +39,7 @@ type Snapshot struct {
 
 // CheckNamespace fails if the files have Namespaces, but not this one. "" always passes.
 func (s *Snapshot) CheckNamespace(namespace string) error {
-	if namespace == "" || s.State.Held(state.Namespace) == 0 { // Held counts the objects of a kind
+	if namespace == "" || s.State.Count(state.Namespace) == 0 {
 		return nil
 	}
 	if _, found := state.Object[*corev1.Namespace](s.State, state.Namespace, types.NamespacedName{Name: namespace}); !found {

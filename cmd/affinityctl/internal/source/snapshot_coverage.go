@@ -95,14 +95,14 @@ func (c *Coverage) Notes(snapshot *state.State) []string {
 	}
 
 	var notes []string
-	if snapshot.Held(state.Pod) == 0 {
+	if snapshot.Count(state.Pod) == 0 {
 		notes = append(notes, "the snapshot has no Pods: every node is assumed to be empty")
 	}
 	notes = append(notes, c.NamespaceNotes(snapshot)...)
 	if missing := missingNames(snapshot, state.PriorityClass, c.priorityClasses); len(missing) > 0 {
 		notes = append(notes, fmt.Sprintf("the snapshot lacks %s: priority 0 is assumed", describeNames("PriorityClass", missing)))
 	}
-	if c.placesPods && snapshot.Held(state.ResourceQuota) == 0 {
+	if c.placesPods && snapshot.Count(state.ResourceQuota) == 0 {
 		notes = append(notes, "the snapshot has no ResourceQuotas: quotas are not checked")
 	}
 	return notes
@@ -111,7 +111,7 @@ func (c *Coverage) Notes(snapshot *state.State) []string {
 // AssumesEmptyNodes reports whether the snapshot has no Pods although they would affect the result.
 // They affect the placement of Machines only if machinesCountPods is set, as it is by --count-pods.
 func (c *Coverage) AssumesEmptyNodes(snapshot *state.State, machinesCountPods bool) bool {
-	return c != nil && snapshot.Held(state.Pod) == 0 && (c.placesPods || machinesCountPods)
+	return c != nil && snapshot.Count(state.Pod) == 0 && (c.placesPods || machinesCountPods)
 }
 
 // NamespaceNotes returns a note if the snapshot lacks Namespaces that a namespaceSelector may match.

@@ -77,5 +77,5 @@ func (s *Snapshot) mayUseClasses() bool {
 // mayUseFlux reports whether the cluster may have HelmReleases: the files have one, some object refers to one, or
 // the files have no Pods whose labels would show it.
 func (s *Snapshot) mayUseFlux() bool {
-	return s.State.Held(state.HelmRelease) > 0 || s.signs.releases || s.State.Held(state.Pod) == 0
+	return s.State.Count(state.HelmRelease) > 0 || s.signs.releases || s.State.Count(state.Pod) == 0
 }

@@ -21,7 +21,7 @@ func (in *Inventory) NodePoolCaveat() string {
 	switch {
 	case !in.isSnapshot() && unread != nil && !meta.IsNoMatchError(unread.Reason):
 		return effect + unread.Reason.Error()
-	case in.isSnapshot() && in.State().Held(state.NodePool) == 0 && slices.ContainsFunc(state.Objects[*corev1.Node](in.State(), state.Node), isInPool):
+	case in.isSnapshot() && in.State().Count(state.NodePool) == 0 && slices.ContainsFunc(state.Objects[*corev1.Node](in.State(), state.Node), isInPool):
 		return effect + "add nodepools.karpenter.sh to the snapshot"
 	}
 	return ""

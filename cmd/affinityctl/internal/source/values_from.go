@@ -47,7 +47,7 @@ func (r *ValuesFromResolver) Observe(kind schema.GroupKind, object client.Object
 func (r *ValuesFromResolver) Resolve(ctx context.Context, st *state.State, namespace string) error {
 	options := r.Cluster.ServerOptions()
 	options.Values = r
-	reviewer := review.New(nil, nil, options) // only Taken is called, which needs no owners and no policy
+	reviewer := review.New(nil, nil, options) // only ClassFromValues is called, which needs no owners and no policy
 
 	for _, release := range r.releases {
 		isSelected := namespace == "" || release.GetNamespace() == namespace
@@ -64,8 +64,8 @@ func (r *ValuesFromResolver) Resolve(ctx context.Context, st *state.State, names
 			continue // Flux would reject this release
 		}
 
-		// Taken returns the class that the sources in valuesFrom name. It reads them through r.Values.
-		class, err := reviewer.Taken(ctx, request)
+		// ClassFromValues returns the class that the sources in valuesFrom name. It reads them through r.Values.
+		class, err := reviewer.ClassFromValues(ctx, request)
 		if err != nil {
 			// The kind ConfigMap stands for every source in valuesFrom, including a Secret.
 			st.SetUnread(scan.ConfigMap, namespace, fmt.Errorf("HelmRelease %s: %w", client.ObjectKeyFromObject(release), err))

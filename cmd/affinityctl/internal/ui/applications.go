@@ -39,7 +39,7 @@ func workloadPath(o inventory.Object, release string) string {
 // recordPath returns the path of a scanned workload's page, or "" if it has neither Pods nor a template, and so no page.
 func recordPath(record *scan.WorkloadRecord) string {
 	switch {
-	case len(record.Standings) == 0:
+	case len(record.Results) == 0:
 		return ""
 	case record.Release == nil:
 		return workloadPath(record.Object, "")
@@ -83,10 +83,10 @@ func (r workloadRow) shownClasses() []string {
 
 // releaseSources describes each source of a release's class.
 var releaseSources = map[policy.Source]string{
-	policy.Explicit: "the release",
-	policy.Taken:    "the release's valuesFrom",
-	policy.Default:  "the default class",
-	policy.Parent:   "the parent release",
+	policy.Explicit:       "the release",
+	policy.FromValuesFrom: "the release's valuesFrom",
+	policy.Default:        "the default class",
+	policy.Parent:         "the parent release",
 }
 
 // ClassSource says where the classes come from.

@@ -163,7 +163,7 @@ func passesSilently(r *Review) bool {
 
 // messageNamesPod reports whether the text of a verdict contains the Pod's own name instead of its generateName.
 func messageNamesPod(r *Review) bool {
-	hasText := r.Verdict.Wrong() || len(r.Verdict.Warnings) > 0
+	hasText := r.Verdict.HasViolation() || len(r.Verdict.Warnings) > 0
 	return hasText && r.Evaluated.Pod.Metadata.GenerateName == ""
 }
 
@@ -204,10 +204,10 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 		e = e.WithCreator(e.Change.Creator)
 
 		// The creator of a template is normally the user who writes the workload, whose exemptions do not cover its
-		// Pods. Setting Maker, the kind of the Pods' controller, states that the creator is that controller's account,
-		// so its exemptions apply. Maker stays unset if the template has scheduling gates, as gated Pods are never exempt.
+		// Pods. Setting TemplateController, the kind of the Pods' controller, states that the creator is that controller's account,
+		// so its exemptions apply. TemplateController stays unset if the template has scheduling gates, as gated Pods are never exempt.
 		if request.Template != nil && len(request.Pod.Spec.SchedulingGates) == 0 {
-			request.Maker = podrequest.ControllerKind(request)
+			request.TemplateController = podrequest.ControllerKind(request)
 		}
 	}
 
@@ -218,7 +218,7 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 	// a Pod for each node is expensive, so do that only if there is a sign of a problem.
 	isDaemonSet := !s.IsPod() && podrequest.IsDaemonTemplate(request)
 	lacksPods := s.Missing() > 0
-	if isDaemonSet && (v.Wrong() || lacksPods) {
+	if isDaemonSet && (v.HasViolation() || lacksPods) {
 		v = verdictOfDaemonPods(ctx, e, s, v)
 	}
 

@@ -86,7 +86,7 @@ func verdictOfDaemonPods(ctx context.Context, e *evaluate.Evaluator, daemonSet *
 
 	awaitsGateRemoval := worst.Reason == review.Gated // the real verdict on the Pods comes later
 	// The API server sends only the template of a node agent to the webhook, and not its Pods.
-	onlyTemplateShowsProblem := worst.Reason == review.NodeAgent && ofTemplate.Wrong()
+	onlyTemplateShowsProblem := worst.Reason == review.NodeAgent && ofTemplate.HasViolation()
 	isEquallySevere := evaluate.RankOf(worst) == evaluate.RankOf(ofTemplate)
 	if awaitsGateRemoval || onlyTemplateShowsProblem || isEquallySevere {
 		return ofTemplate

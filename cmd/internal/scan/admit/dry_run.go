@@ -91,8 +91,8 @@ func (f *family) supersede(c *inventory.Cluster, it *Item) {
 	}
 
 	next := f.template.Review.Verdict
-	onlyPodViolates := it.Review.Verdict.Wrong() && !next.Wrong()
-	onlyReplacementViolates := next.Wrong() && !it.Review.Verdict.Wrong()
+	onlyPodViolates := it.Review.Verdict.HasViolation() && !next.HasViolation()
+	onlyReplacementViolates := next.HasViolation() && !it.Review.Verdict.HasViolation()
 	if onlyPodViolates || onlyReplacementViolates {
 		revised := *it.Review
 		revised.Verdict = next

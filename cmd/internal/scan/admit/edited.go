@@ -37,7 +37,7 @@ func Edited(ctx context.Context, e *evaluate.Evaluator, r *Admission, source *It
 	}
 
 	v := e.VerdictOnCreation(ctx, &request)
-	hasViolation := v.Wrong() // denied or only tolerated
+	hasViolation := v.HasViolation() // denied or only tolerated
 	if hasViolation && source.Governed {
 		return nil, nil
 	}

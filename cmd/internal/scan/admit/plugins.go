@@ -82,7 +82,7 @@ func (f *family) discountRestoredPods(c *inventory.Cluster) {
 			continue
 		}
 		isRestored := it.PodLabels()[affinityclass.RestoreLabel] != ""
-		isBrokenByRestore := isRestored && (it.Review.Verdict.Wrong() || matchesNoNode(c, it))
+		isBrokenByRestore := isRestored && (it.Review.Verdict.HasViolation() || matchesNoNode(c, it))
 		if !isBrokenByRestore {
 			return
 		}
@@ -193,11 +193,11 @@ func (f *family) assumeAdditions(ctx context.Context, e *evaluate.Evaluator, r *
 
 		pod := specWithoutInjection(it)
 		added := f.addedTo(r.Cluster, pod)
-		onlyPodPasses := !it.Review.Verdict.Wrong() && template.Review.Verdict.Wrong()
+		onlyPodPasses := !it.Review.Verdict.HasViolation() && template.Review.Verdict.HasViolation()
 		// The Pod of a DaemonSet is pinned to one node, so its constraints cannot stand for the template.
 		if onlyPodPasses && !f.isDaemonSet() {
 			revised := f.reviewAs(ctx, e, r, pod)
-			if !revised.Verdict.Wrong() {
+			if !revised.Verdict.HasViolation() {
 				// Keep the new verdict, but restore the spec that reviewAs has changed. NextPod starts from that spec,
 				// and copies the additions from a running Pod itself.
 				revised.Evaluated.Pod.Spec = f.asWritten.Evaluated.Pod.Spec
@@ -249,13 +249,13 @@ func (f *family) describe(r *Admission, added constraints.Additions, v *review.V
 		return &Plugins{}
 	}
 
-	violatesAsWritten := f.asWritten.Verdict.Wrong()
-	passesOnlyWithAdditions := violatesAsWritten && !f.template.Review.Verdict.Wrong()
+	violatesAsWritten := f.asWritten.Verdict.HasViolation()
+	passesOnlyWithAdditions := violatesAsWritten && !f.template.Review.Verdict.HasViolation()
 	return &Plugins{
 		Added:      added,
 		Annotation: annotationThatAdds(r.Cluster, f.template.Object.Namespace, added),
-		Needed:     !v.Wrong() && (passesOnlyWithAdditions || f.gainsNodes(r, added.Tolerations)),
-		Violates:   v.Wrong() && len(v.Violations) > 0 && !violatesAsWritten,
+		Needed:     !v.HasViolation() && (passesOnlyWithAdditions || f.gainsNodes(r, added.Tolerations)),
+		Violates:   v.HasViolation() && len(v.Violations) > 0 && !violatesAsWritten,
 	}
 }
 

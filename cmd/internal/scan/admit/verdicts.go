@@ -92,7 +92,7 @@ func effectOf(c *inventory.Cluster, namespace string, r *Review) *Effect {
 	v := r.Verdict
 	effect := Ungoverned(c, namespace)
 	isGoverned := effect == nil
-	hasProblem := v.Wrong()                                                 // a denial, or a violation that was tolerated
+	hasProblem := v.HasViolation()                                          // a denial, or a violation that was tolerated
 	reachesReservedNodes := v.Facts.ReservedNodesOnly && hasProblem         // reserved nodes are protected in every namespace
 	hasRestoreGate := v.Reason == review.RestoreWaits && r.Evaluated.Stored // the gate stays if its namespace is excluded
 	switch {

@@ -27,7 +27,7 @@ func newAdvice(problem string, fixes ...fix.Fix) Advice { return Advice{problem,
 
 // OfVerdict returns the cause and the fixes of a verdict, without their patches.
 func OfVerdict(v *review.Verdict) Advice {
-	hasProblem := v.Wrong() // a denial, or a tolerated violation
+	hasProblem := v.HasViolation() // a denial, or a tolerated violation
 	if !hasProblem {
 		return Advice{}
 	}

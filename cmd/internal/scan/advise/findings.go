@@ -92,7 +92,7 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 		problem := fmt.Sprintf("annotation %s has no effect, because namespace %s is excluded from the webhook", policy.ClassAnnotation, object.Namespace)
 		return newAdvice(problem, correct("remove the annotation"))
 	case diagnose.NamespaceUngoverned:
-		suggestInjection := it.Review.Verdict.Wrong() // the verdict has a denial or a tolerated violation
+		suggestInjection := it.Review.Verdict.HasViolation() // the verdict has a denial or a tolerated violation
 		return notGovernedAdvice(f.Source, object.Namespace, suggestInjection)
 
 	// The result depends on another admission plugin.

@@ -253,7 +253,7 @@ func describeWithoutClass(r restart.Prediction) Advice {
 func (a *adviser) describePendingAnyway(f *diagnose.Fact) Advice {
 	failure := f.Restart.Failure
 	v := f.Item.Review.Verdict
-	violatesClass := v.Wrong() && len(v.Violations) > 0
+	violatesClass := v.HasViolation() && len(v.Violations) > 0
 
 	// The scheduler's reason is that of one node. For a selector, that node may be outside the class, and lack its labels.
 	reason := bounded.Shorten(failure.Reason.Summary(), 256)

@@ -32,7 +32,7 @@ func reservedNodeFixes(c *inventory.Cluster, restarts restarts, f *diagnose.Fact
 	w := targetOf(c, f.Item)
 	fixes := f.Item.Review.Verdict.Fixes
 	t := w.Template()
-	templateHasProblem := t != nil && t.Review.Verdict.Wrong()
+	templateHasProblem := t != nil && t.Review.Verdict.HasViolation()
 	if templateHasProblem {
 		fixes = t.Review.Verdict.Fixes // a running Pod does not show which field pins it to its node
 	}

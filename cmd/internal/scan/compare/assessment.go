@@ -145,7 +145,7 @@ func (a *Assessment) Has(result diagnose.Result) bool {
 	case diagnose.ResultUnknown:
 		return a.Verdict == review.Unknown || a.Unknown != ""
 	case diagnose.ResultTolerated: // a violation that is admitted, with or without a warning
-		return a.rank() == review.OnlyRecorded || a.rank() == review.WarnedOf
+		return a.rank() == review.RankAudited || a.rank() == review.RankWarned
 	case diagnose.ResultCapacity:
 		return a.Capacity != ""
 	case diagnose.ResultForeign: // the Pod runs on a reserved node that it may not use
@@ -166,7 +166,7 @@ func (a *Assessment) equivalent(after *Assessment) bool {
 	}
 
 	was, is := a.details(), after.details()
-	sameReason := a.rank() == review.Clean || a.Reason == after.Reason
+	sameReason := a.rank() == review.RankClean || a.Reason == after.Reason
 	sameVerdict := a.rank() == after.rank() && sameReason && a.Injected == after.Injected && a.Prefers == after.Prefers
 	sameClass := !a.ChangesClass(after) && a.changedFields(after) == "" && a.Reserved == after.Reserved
 	sameRestart := was.doubted == is.doubted && was.nodeIsDeleted == is.nodeIsDeleted && was.goesWithNodes == is.goesWithNodes

@@ -105,7 +105,7 @@ func (c *Change) Causes(result diagnose.Result) bool {
 		}
 	case diagnose.ResultStale:
 		// If its replacement would violate the policy too, deleting the Pod does not help, and the verdict is the finding.
-		replacementComplies := c.After.rank() == review.Clean
+		replacementComplies := c.After.rank() == review.RankClean
 		gainsReservedNodes := c.After.details().reachesReserved && !c.Before.details().reachesReserved
 		isNew := !c.Before.Has(result) || gainsReservedNodes
 		return c.After.Has(result) && replacementComplies && isNew

@@ -51,7 +51,7 @@ func (r *Differences) findHarms() map[inventory.Object]*harm {
 		h := all[c.Owner()]
 		h.changes = append(h.changes, c)
 		h.results.Insert(results...)
-		if c.Before.rank() == review.Clean && c.After.rank() != review.Clean {
+		if c.Before.rank() == review.RankClean && c.After.rank() != review.RankClean {
 			h.violations.Insert(c.After.Reason)
 		}
 		if c.Before.Reason == review.Exempt && c.After.Reason != review.Exempt {

@@ -60,7 +60,7 @@ func decideGrowth(d *Diagnosis, failure *restart.Failure, limit nodelimit.Limit,
 
 	// 2. A NodePool is meant to serve the Pod. Otherwise a refusal by Karpenter says nothing, because Karpenter also
 	// refuses the Pods of other autoscalers, and those of a static pool.
-	hasPools := d.Cluster.State.Held(state.NodePool) > 0
+	hasPools := d.Cluster.State.Count(state.NodePool) > 0
 	runsKarpenter := hasPools || events.Karpenter != nil
 	isOwned := func(class *affinityclass.Class) bool { return runsKarpenter && isOwnedByKarpenter(d, class) }
 	otherClasses := slices.DeleteFunc(slices.Clone(limit.Classes), isOwned)

@@ -19,7 +19,7 @@ import (
 // checkStale reports a Pod that can be scheduled where its replacement cannot. If the replacement would violate the
 // policy too, the verdict is the finding.
 func checkStale(d *Diagnosis, it *admit.Item) {
-	if review.RankOf(it.Verdict, it.Message) != review.Clean {
+	if review.RankOf(it.Verdict, it.Message) != review.RankClean {
 		return
 	}
 	if f := d.ForbiddenReach(it); f.Kind != None {
@@ -69,7 +69,7 @@ func (d *Diagnosis) ForbiddenReach(it *admit.Item) Fact {
 // nodes that do not exist yet count too, because a reservation is usually widened before its pool grows.
 func reachableReservation(d *Diagnosis, pod *corev1.Pod) *affinityclass.Class {
 	policies := d.Cluster.Policy()
-	asked := affinityclass.Ask(affinityclass.ConstraintsOf(&pod.Spec))
+	asked := affinityclass.NewChecker(affinityclass.ConstraintsOf(&pod.Spec))
 	pinned := affinityclass.PinnedNodes(&pod.Spec)
 	for _, class := range policies.Exclusive() {
 		mayBeInClass := func(name string) bool { return d.Cluster.Node(name) == nil || class.Has(d.Cluster.Node(name)) }
@@ -77,7 +77,7 @@ func reachableReservation(d *Diagnosis, pod *corev1.Pod) *affinityclass.Class {
 		if isPinnedElsewhere || policies.NamespacePolicy(pod.Namespace).Grants(class.Name()) {
 			continue
 		}
-		if _, intrudes := asked.Intrudes(class, pod.Spec.Tolerations); intrudes {
+		if _, intrudes := asked.ReachesReserved(class, pod.Spec.Tolerations); intrudes {
 			return class
 		}
 	}

@@ -157,7 +157,7 @@ func (e *Evaluator) ReleaseVerdict(ctx context.Context, release *lineage.Object)
 		switch class.Source {
 		case policy.Default:
 			request.ClassOrigin = "the default when the release was created"
-		case policy.Taken:
+		case policy.FromValuesFrom:
 			request.ClassOrigin = "spec.valuesFrom"
 		default:
 			request.ClassOrigin = "annotation " + policy.ClassAnnotation

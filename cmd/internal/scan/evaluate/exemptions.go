@@ -88,11 +88,11 @@ func (e *Evaluator) checkInjectionExemptions(ctx context.Context, request *revie
 		return v
 	}
 
-	// The Reviewer applies exemptions to a template only if Maker, the kind of its Pods' controller, is set. That
+	// The Reviewer applies exemptions to a template only if TemplateController, the kind of its Pods' controller, is set. That
 	// tells it that the request's Creator creates the Pods, and not just the workload.
 	created := *request
 	if created.Template != nil {
-		created.Maker = podrequest.ControllerKind(request)
+		created.TemplateController = podrequest.ControllerKind(request)
 	}
 
 	var tried []string
@@ -158,9 +158,9 @@ func exemptsCreator(ctx context.Context, reviewer *review.Reviewer, request *rev
 	copied := *request
 	copied.Creator.Username = account
 
-	// AnyUser also stands for the controller that creates the Pods of a template. Maker tells the Reviewer so.
+	// AnyUser also stands for the controller that creates the Pods of a template. TemplateController tells the Reviewer so.
 	if account == assumed.AnyUser && copied.Template != nil {
-		copied.Maker = podrequest.ControllerKind(request)
+		copied.TemplateController = podrequest.ControllerKind(request)
 	}
 
 	verdict := reviewer.Pod(ctx, &copied)

@@ -284,7 +284,7 @@ func (e *Evaluator) applyClusterSettings(ctx context.Context, request *review.Re
 	// node agent does.
 	if !governed {
 		isOnlyAboutReservation := len(v.Facts.Classes) == 0 && v.Reason == review.ClassReserved
-		if reserved.Wrong() || isOnlyAboutReservation {
+		if reserved.HasViolation() || isOnlyAboutReservation {
 			return reserved
 		}
 		return v
@@ -305,7 +305,7 @@ func (e *Evaluator) applyClusterSettings(ctx context.Context, request *review.Re
 
 // lacksNamedClass reports whether a violation keeps a template from getting the class that it or its workload names.
 func (e *Evaluator) lacksNamedClass(request *review.Request, v *review.Verdict) bool {
-	isKnownViolation := v.Wrong() && v.Kind != review.Unknown
+	isKnownViolation := v.HasViolation() && v.Kind != review.Unknown
 	if request.Template == nil || !isKnownViolation {
 		return false
 	}

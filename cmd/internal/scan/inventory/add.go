@@ -183,7 +183,7 @@ func (in *Inventory) mustPlacePods() bool {
 		return true
 	}
 
-	stateHoldsPods := in.state.Options().Extent == state.Everything && in.state.Held(state.Pod) > 0
+	stateHoldsPods := in.state.Options().Extent == state.Everything && in.state.Count(state.Pod) > 0
 	in.placesPods = !stateHoldsPods
 	return in.placesPods
 }

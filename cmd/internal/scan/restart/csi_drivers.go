@@ -135,7 +135,7 @@ func (s Simulator) describeNewRisk(p *plan, r step, gaps []DriverGap, working []
 		}
 	}
 
-	couldUse := sets.New(s.eligibleNodes(before, p, r, old.Anew())...)
+	couldUse := sets.New(s.eligibleNodes(before, p, r, old.Recreated())...)
 	oldDrivers := volumes.NeededDrivers(cluster.State.Placement(), old)
 	for _, gap := range gaps {
 		if !couldUse.Has(gap.node) || !slices.Contains(oldDrivers, gap.driver) {

@@ -103,7 +103,7 @@ func (r *run) doubtAboutScaleUp(rollout *plan) string {
 	if err != nil {
 		return ""
 	}
-	old = old.Anew()
+	old = old.Recreated()
 	old.Generated = true
 
 	// Add a Pod of the old template for each missing replica. If no Pod may stop first, a new one must fit beside them.

@@ -2,8 +2,8 @@ package apiserver
 
 // This file lets tests ask how many requests the fake API server has received.
 
-// Asked returns the number of requests for a path.
-func (s *Server) Asked(path string) int {
+// RequestCount returns the number of requests for a path.
+func (s *Server) RequestCount(path string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.asked[path]

@@ -65,9 +65,9 @@ func TestNamespaceClasses_OnlyAuthorizedUsersMayChange(t *testing.T) {
 
 func TestNamespaceClasses_InvalidValuesAreRejected(t *testing.T) {
 	root := adminClient(t)
-	standing := annotatedNamespace("classes-standing", map[string]string{defaultClass: "DC 1", allowedClasses: "[dc2]"})
-	standing.Labels = map[string]string{inject: "yes"}
-	if err := root.Create(t.Context(), standing); err != nil {
+	existing := annotatedNamespace("classes-standing", map[string]string{defaultClass: "DC 1", allowedClasses: "[dc2]"})
+	existing.Labels = map[string]string{inject: "yes"}
+	if err := root.Create(t.Context(), existing); err != nil {
 		t.Fatal(err)
 	}
 	installPolicies(t)
@@ -105,8 +105,8 @@ func TestNamespaceClasses_InvalidValuesAreRejected(t *testing.T) {
 			t.Errorf("%.100v: got %v, want %q", tt.annotations, err, tt.wantErr)
 		}
 	}
-	standing.Labels["team"] = "a"
-	if err := root.Update(t.Context(), standing); err != nil {
+	existing.Labels["team"] = "a"
+	if err := root.Update(t.Context(), existing); err != nil {
 		t.Errorf("changing another label while the stored values are invalid: %v", err)
 	}
 }

@@ -46,7 +46,7 @@ func createInvalidModeNamespace(t *testing.T, name string) *corev1.Namespace {
 }
 
 func TestNamespaceMode_InvalidValueIsRejected(t *testing.T) {
-	root, standing := adminClient(t), createInvalidModeNamespace(t, "mode-standing")
+	root, existing := adminClient(t), createInvalidModeNamespace(t, "mode-standing")
 	installPolicies(t)
 	for _, tt := range []struct {
 		mode    string
@@ -57,12 +57,12 @@ func TestNamespaceMode_InvalidValueIsRejected(t *testing.T) {
 			t.Errorf("%q: got %v", tt.mode, err)
 		}
 	}
-	standing.Labels["team"] = "a"
-	if err := root.Update(t.Context(), standing); err != nil {
+	existing.Labels["team"] = "a"
+	if err := root.Update(t.Context(), existing); err != nil {
 		t.Errorf("changing another label while the mode is invalid: %v", err)
 	}
-	standing.Labels[enforce] = "deni"
-	if err := root.Update(t.Context(), standing); !apierrors.IsForbidden(err) {
+	existing.Labels[enforce] = "deni"
+	if err := root.Update(t.Context(), existing); !apierrors.IsForbidden(err) {
 		t.Errorf("changing one invalid mode to another: %v", err)
 	}
 }

@@ -28,7 +28,7 @@ func TestValuesFrom_ClassTracksConfigMap(t *testing.T) {
 	if err := world.Client.Create(t.Context(), object); err != nil {
 		t.Fatal(err)
 	}
-	if source := object.GetAnnotations()[policy.SourceAnnotation]; source != string(policy.Taken) || object.GetLabels()[policy.ClassLabel] != "" {
+	if source := object.GetAnnotations()[policy.SourceAnnotation]; source != string(policy.FromValuesFrom) || object.GetLabels()[policy.ClassLabel] != "" {
 		t.Errorf("before the ConfigMap it has class %q, by %q", object.GetLabels()[policy.ClassLabel], source)
 	}
 	common := &corev1.ConfigMap{Data: map[string]string{"values.yaml": "affinityClass: dc1"}}

@@ -68,19 +68,19 @@ func (req *Request) choice(parent *parentage, nsPolicy *policy.NamespacePolicy) 
 	ref := req.classRef()
 	namesClassItself := req.Object.classRef(&own).Class != ""
 	choice := policy.Choice{
-		Named:   ref.Class,
-		Taken:   !namesClassItself,   // Named, if set, comes from valuesFrom
-		Unread:  ref.Unread != "",    // an object in valuesFrom that may name a class does not exist yet
-		Remote:  req.Object.remote(), // it deploys to another cluster
-		Child:   parent.child,        // it has a parent release
-		Parent:  parent.class,
-		Default: nsPolicy.ReleaseDefault(),
+		Named:          ref.Class,
+		FromValuesFrom: !namesClassItself,   // Named, if set, comes from valuesFrom
+		Unread:         ref.Unread != "",    // an object in valuesFrom that may name a class does not exist yet
+		Remote:         req.Object.remote(), // it deploys to another cluster
+		Child:          parent.child,        // it has a parent release
+		Parent:         parent.class,
+		Default:        nsPolicy.ReleaseDefault(),
 	}
 
 	if req.Old != nil {
 		choice.Before = new(req.Old.storedClass())
 		choice.Settled = req.Old.object(req.Namespace).Release.Settled()
-		choice.Anew = req.asksDefault() // apply the current default, as on creation
+		choice.ReappliesDefault = req.asksDefault() // apply the current default, as on creation
 	}
 	return choice
 }

@@ -130,9 +130,9 @@ func (r *Reviewer) readValuesFrom(ctx context.Context, req *Request, parent *par
 	return nil
 }
 
-// Taken returns the class that a release names in valuesFrom. It is empty if none is named there, or
+// ClassFromValues returns the class that a release names in valuesFrom. It is empty if none is named there, or
 // if the release names a class itself.
-func (r *Reviewer) Taken(ctx context.Context, req *Request) (string, error) {
+func (r *Reviewer) ClassFromValues(ctx context.Context, req *Request) (string, error) {
 	const strict = true
 	noParent := &parentage{}
 	if d := r.readValuesFrom(ctx, req, noParent, strict); d != nil {

@@ -19,11 +19,11 @@ func (a *adviser) findAskedPool(violations []decide.Violation) int {
 		return 0
 	}
 
-	asked := affinityclass.Ask(a.Pod.Spec.Constraints)
+	asked := affinityclass.NewChecker(a.Pod.Spec.Constraints)
 	matcher := matcherFor(a.Description)
 	reserverOfClass := a.reserverOfAllNodes()
 	strongestFirst := []func(*affinityclass.Class) bool{
-		func(pool *affinityclass.Class) bool { return len(asked.Breaks(pool)) == 0 }, // it selects no other node
+		func(pool *affinityclass.Class) bool { return len(asked.Violations(pool)) == 0 }, // it selects no other node
 		func(pool *affinityclass.Class) bool { return pool == reserverOfClass },
 		func(pool *affinityclass.Class) bool {
 			return slices.ContainsFunc(a.nodes(), func(node *corev1.Node) bool { return pool.Has(node) && matcher.match(node) == noMismatch })
@@ -52,9 +52,9 @@ func (a *adviser) reservedClass(name string) *affinityclass.Class {
 
 // selectsOwnPool reports whether the Pod selects only nodes that are reserved for its own namespace.
 func (a *adviser) selectsOwnPool() bool {
-	asked := affinityclass.Ask(a.Pod.Spec.Constraints)
+	asked := affinityclass.NewChecker(a.Pod.Spec.Constraints)
 	return slices.ContainsFunc(a.Caches.Policy.Exclusive(), func(pool *affinityclass.Class) bool {
-		return a.reservedClass(pool.Name()) == nil && len(asked.Breaks(pool)) == 0
+		return a.reservedClass(pool.Name()) == nil && len(asked.Violations(pool)) == 0
 	})
 }
 
@@ -67,9 +67,9 @@ func (a *adviser) describeRuntimeClassRequest(name string) string {
 	}
 
 	subject := "its RuntimeClass " + runtimeClass.Name
-	selector := affinityclass.Ask(affinityclass.Constraints{NodeSelector: runtimeClass.Scheduling.NodeSelector})
+	selector := affinityclass.NewChecker(affinityclass.Constraints{NodeSelector: runtimeClass.Scheduling.NodeSelector})
 	switch {
-	case len(selector.Breaks(pool)) == 0:
+	case len(selector.Violations(pool)) == 0:
 		return subject + " selects the pool of"
 	case slices.ContainsFunc(runtimeClass.Scheduling.Tolerations, func(t corev1.Toleration) bool { return namesTaintOf(t, pool) }):
 		return subject + " tolerates the taint of"

@@ -37,7 +37,7 @@ func (a *adviser) usableClasses() []*affinityclass.Class {
 
 // workingClasses returns those of the classes in which a Pod would get a node, without wasting its devices.
 func (a *adviser) workingClasses(pod decoded.Pod, classes []*affinityclass.Class) []*affinityclass.Class {
-	asked := affinityclass.Ask(pod.Spec.Constraints)
+	asked := affinityclass.NewChecker(pod.Spec.Constraints)
 	withoutClass := matcherFor(a.WithPod(pod, nil))
 	selects := func(node *corev1.Node) bool { return withoutClass.match(node) != lacksLabels }
 
@@ -147,7 +147,7 @@ func (a *adviser) isDefault(class string) bool {
 // conflict with. It returns nil if the allow-list rules out those constraints too.
 func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
 	ofRelease := a.Classes.Origins[defaultClass] == gather.FromRelease
-	asked := affinityclass.Ask(a.written.Spec.Constraints)
+	asked := affinityclass.NewChecker(a.written.Spec.Constraints)
 	usable := a.usableClasses()
 
 	// A class is compatible if one of its nodes suits the Pod, and satisfied if the Pod's constraints allow no others.
@@ -161,7 +161,7 @@ func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
 			continue
 		}
 		compatible = append(compatible, class)
-		if len(asked.Breaks(class)) == 0 {
+		if len(asked.Violations(class)) == 0 {
 			satisfied = append(satisfied, class)
 		}
 	}

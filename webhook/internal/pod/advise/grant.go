@@ -58,8 +58,8 @@ func (a *adviser) leavePool(name string) []fix.Fix {
 
 	var requests []string
 	field := affinityclass.TolerationsField
-	asked := affinityclass.Ask(a.written.Spec.Constraints)
-	if class, err := a.Caches.Policy.Class(name); err == nil && len(asked.Breaks(class)) == 0 {
+	asked := affinityclass.NewChecker(a.written.Spec.Constraints)
+	if class, err := a.Caches.Policy.Class(name); err == nil && len(asked.Violations(class)) == 0 {
 		requests = append(requests, "selector")
 		field = affinityclass.NodeSelectorField
 	}

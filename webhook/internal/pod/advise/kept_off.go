@@ -127,9 +127,9 @@ func mayHaveExclusion(d *gather.Description) bool {
 		return false
 	}
 
-	bySelector := affinityclass.Ask(affinityclass.Constraints{NodeSelector: spec.NodeSelector})
+	bySelector := affinityclass.NewChecker(affinityclass.Constraints{NodeSelector: spec.NodeSelector})
 	return slices.ContainsFunc(d.Reserved, func(class *affinityclass.Class) bool {
-		_, reaches := bySelector.Intrudes(class, spec.Tolerations)
+		_, reaches := bySelector.ReachesReserved(class, spec.Tolerations)
 		return reaches
 	})
 }
@@ -149,11 +149,11 @@ func withoutExclusions(d *gather.Description) (*gather.Description, []*affinityc
 	decoded.Edit(&pod, classes.Apply)
 	pod.Spec.Tolerations = tolerations
 
-	before := affinityclass.Ask(pod.Spec.Constraints)
-	after := affinityclass.Ask(d.Pod.Spec.Constraints)
+	before := affinityclass.NewChecker(pod.Spec.Constraints)
+	after := affinityclass.NewChecker(d.Pod.Spec.Constraints)
 	var excluded []*affinityclass.Class
 	for _, class := range d.Reserved {
-		if _, reaches := before.Intrudes(class, tolerations); reaches && after.Avoids(class) {
+		if _, reaches := before.ReachesReserved(class, tolerations); reaches && after.Avoids(class) {
 			excluded = append(excluded, class)
 		}
 	}

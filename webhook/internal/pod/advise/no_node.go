@@ -206,12 +206,12 @@ func selectedPoolWarnings(d *gather.Description) []string {
 		pools = append([]*affinityclass.Class{class}, pools...)
 	}
 
-	pod := affinityclass.Ask(d.Pod.Spec.Constraints)
+	pod := affinityclass.NewChecker(d.Pod.Spec.Constraints)
 	for _, class := range pools {
 		if !d.MayUse(class) {
 			continue // the toleration would get its Pods denied
 		}
-		if blocking := untoleratedTaints(d, class); len(blocking) > 0 && len(pod.Breaks(class)) == 0 {
+		if blocking := untoleratedTaints(d, class); len(blocking) > 0 && len(pod.Violations(class)) == 0 {
 			return []string{message.Clip(fmt.Sprintf("%s: it selects nodes of class %q, but cannot run on those with the taint %s; add that toleration to %s",
 				title(d), class.Name(), strings.Join(blocking, " or "), d.Template.Field(affinityclass.TolerationsField)))}
 		}

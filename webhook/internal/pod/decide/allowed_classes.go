@@ -14,7 +14,7 @@ import (
 // injection record can name or waive a class, but the Pod is still checked against the allowed nodes.
 
 // checkAllowedClasses applies the rule of allowed classes. violated are the classes that the Pod fails to satisfy.
-func checkAllowedClasses(d *gather.Description, constraints *affinityclass.Asked, violated []*affinityclass.Class) []Violation {
+func checkAllowedClasses(d *gather.Description, constraints *affinityclass.Checker, violated []*affinityclass.Class) []Violation {
 	if !d.NamespacePolicy.Restricted {
 		return nil
 	}

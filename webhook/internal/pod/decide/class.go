@@ -17,9 +17,9 @@ type classResult struct {
 }
 
 // checkClasses applies the class rule. A Pod that belongs to several releases must satisfy all their classes.
-func checkClasses(d *gather.Description, constraints *affinityclass.Asked) (result classResult) {
+func checkClasses(d *gather.Description, constraints *affinityclass.Checker) (result classResult) {
 	for _, class := range d.Compiled {
-		proofs := constraints.Breaks(class) // one for each requirement of the class that the Pod does not guarantee
+		proofs := constraints.Violations(class) // one for each requirement of the class that the Pod does not guarantee
 		if len(proofs) == 0 {
 			continue
 		}
@@ -38,7 +38,7 @@ func checkClasses(d *gather.Description, constraints *affinityclass.Asked) (resu
 
 // satisfiesFormer reports whether the Pod satisfies a previous class while a class change is not finished.
 // A release's label changes before its chart is rendered again.
-func satisfiesFormer(d *gather.Description, constraints *affinityclass.Asked, class *affinityclass.Class) bool {
+func satisfiesFormer(d *gather.Description, constraints *affinityclass.Checker, class *affinityclass.Class) bool {
 	for _, name := range d.Classes.Former[class.Name()] {
 		if name == policy.NoneBefore {
 			return true // the Pod had no class before, so any constraints will do
@@ -46,7 +46,7 @@ func satisfiesFormer(d *gather.Description, constraints *affinityclass.Asked, cl
 
 		// A previous class that is missing or invalid cannot be satisfied.
 		former, err := d.Policy.Class(name)
-		if err == nil && len(constraints.Breaks(former)) == 0 {
+		if err == nil && len(constraints.Violations(former)) == 0 {
 			return true
 		}
 	}

@@ -153,7 +153,7 @@ func inRelease(class, previous string) lineage.Outcome {
 // inAwaitingRelease returns the walk to a release whose class is in a ConfigMap that does not exist yet.
 func inAwaitingRelease() lineage.Outcome {
 	walk := inRelease("", "").(lineage.Resolved)
-	walk.Release.Annotations[policy.SourceAnnotation] = string(policy.Taken)
+	walk.Release.Annotations[policy.SourceAnnotation] = string(policy.FromValuesFrom)
 	return walk
 }
 

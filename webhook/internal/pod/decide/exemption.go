@@ -25,8 +25,8 @@ func FindExemption(d *gather.Description) *affinityclass.Exemption {
 	creation := affinityclass.Creation{Namespace: d.Namespace, Controller: d.Controller(), Labels: d.ExemptionLabels()}
 	creators := []string{d.Creator.Username}
 	// For a template, d.Creator is the user who applies the workload. A caller that has already replaced
-	// that user with the creator of the Pods sets Maker, the kind of the Pods' controller.
-	needsPodCreator := d.Template != nil && d.Maker == nil
+	// that user with the creator of the Pods sets TemplateController, the kind of the Pods' controller.
+	needsPodCreator := d.Template != nil && d.TemplateController == nil
 	if needsPodCreator {
 		creation.Controller = new(podController(d.Template.Owner.GroupKind))
 

@@ -43,12 +43,12 @@ func checkGrant(d *gather.Description, violated []*affinityclass.Class) (violati
 
 // checkTolerations returns a violation for each reserved class whose taint one of the tolerations
 // tolerates, unless the Pod's constraints provably avoid its nodes.
-func checkTolerations(d *gather.Description, constraints *affinityclass.Asked, tolerations []corev1.Toleration) (violations []Violation) {
+func checkTolerations(d *gather.Description, constraints *affinityclass.Checker, tolerations []corev1.Toleration) (violations []Violation) {
 	for _, class := range d.Reserved {
 		if slices.Contains(d.Forbidden, class.Name()) {
 			continue // the Pod names the class, which is already a violation
 		}
-		if proof, intrudes := constraints.Intrudes(class, tolerations); intrudes {
+		if proof, intrudes := constraints.ReachesReserved(class, tolerations); intrudes {
 			violations = append(violations, Violation{Rule: ReservedTaint, Class: class.Name(), Proof: proof})
 		}
 	}
@@ -67,7 +67,7 @@ func isSkippedAgentTemplate(d *gather.Description) bool {
 
 // ReachedReservations returns the ReservedTaint violations that the Pod would have with these tolerations.
 func ReachedReservations(d *gather.Description, tolerations []corev1.Toleration) []Violation {
-	constraints := affinityclass.Ask(d.Pod.Spec.Constraints)
+	constraints := affinityclass.NewChecker(d.Pod.Spec.Constraints)
 	return checkTolerations(d, &constraints, tolerations)
 }
 

@@ -116,7 +116,7 @@ func TestDescription_ResolvesClasses(t *testing.T) {
 		return resolved{Classes: oneClass("dc1", gather.FromAnnotation, "annotation "+policy.ClassAnnotation+" of "+kind+" web"), Compiled: dc1}
 	}
 	awaiting, underived := underRelease("", "").(lineage.Resolved), underRelease("dc1", "").(lineage.Resolved)
-	awaiting.Release.Annotations[policy.SourceAnnotation] = string(policy.Taken)
+	awaiting.Release.Annotations[policy.SourceAnnotation] = string(policy.FromValuesFrom)
 	underived.Release.Annotations[policy.ClassAnnotation] = "dc2"
 
 	tests := []struct {
@@ -309,7 +309,7 @@ func TestDescription_ResolvesClasses(t *testing.T) {
 				tt.owners = lineage.Unmanaged{}
 			}
 
-			req := &gather.Request{Kind: tt.kind, Namespace: "shop", Pod: pod, Template: tt.template, Maker: tt.maker}
+			req := &gather.Request{Kind: tt.kind, Namespace: "shop", Pod: pod, Template: tt.template, TemplateController: tt.maker}
 			d := gather.Describe(req, &gather.Settings{}, tt.owners).WithPolicy(policies)
 			if diff := cmp.Diff(tt.want, resolvedIn(d), cmpopts.EquateEmpty()); diff != "" {
 				t.Errorf("unexpected description (-want +got):\n%s", diff)

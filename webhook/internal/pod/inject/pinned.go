@@ -48,7 +48,7 @@ func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*af
 	// 3. If the Pod could still leave the allowed nodes, add an allowed class that contains the node.
 	withOwn := d.Pod
 	decoded.Edit(&withOwn, own.Apply) // a nil injection changes nothing
-	checks := affinityclass.Ask(withOwn.Spec.Constraints)
+	checks := affinityclass.NewChecker(withOwn.Spec.Constraints)
 	if fit.AllowedClass != nil {
 		if _, leaves := checks.Leaves(&d.NamespacePolicy.AllowedNodes); leaves {
 			toInject = append(toInject, fit.AllowedClass)

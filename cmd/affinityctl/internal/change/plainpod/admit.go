@@ -35,9 +35,9 @@ func newAdmitter(in *source.Inventory, classes []*affinityclass.Class, nodes *pl
 	}
 	for _, class := range classes {
 		spec := &podOf(class).Spec
-		constraints := affinityclass.Ask(affinityclass.ConstraintsOf(spec))
+		constraints := affinityclass.NewChecker(affinityclass.ConstraintsOf(spec))
 		for _, reserved := range a.policies.Exclusive() {
-			if _, reaches := constraints.Intrudes(reserved, spec.Tolerations); reaches {
+			if _, reaches := constraints.ReachesReserved(reserved, spec.Tolerations); reaches {
 				a.reaches[class.Name()] = append(a.reaches[class.Name()], reserved.Name())
 			}
 		}
@@ -109,8 +109,8 @@ func (a *admitter) admitAndPlace(ctx context.Context, pod *corev1.Pod, mode poli
 	metadata.Name, metadata.Labels, metadata.Annotations = pod.Name, pod.Labels, pod.Annotations
 	spec.Constraints, spec.Tolerations = affinityclass.ConstraintsOf(&pod.Spec), pod.Spec.Tolerations
 
-	v := a.evaluator.Able(pod.Namespace).Pod(ctx, request)
-	if v.Wrong() {
+	v := a.evaluator.ReviewerFor(pod.Namespace).Pod(ctx, request)
+	if v.HasViolation() {
 		result := &Result{Stage: Violates, Class: v.Facts.Class(), Reason: string(v.Reason), Cause: describeViolation(&v)}
 		// Outside deny mode, the second review, which protects reserved nodes, may still deny the Pod.
 		if v.Kind == review.Denied || a.evaluator.Verdict(ctx, request).Kind == review.Denied {

@@ -81,7 +81,7 @@ func (p *placer) evaluate(class *affinityclass.Class, pod *corev1.Pod) *Result {
 	// 2. Ask whether an autoscaler adds nodes. Scan.ExpectsNode cannot decide that, because it ignores taints.
 	pools, refusal := p.pools.Match(pod)
 	r.HasNodePool = len(pools) > 0
-	scalesFromZero := class.ScalesFromZero() && (p.state.Held(state.NodePool) == 0 || !p.pools.Own(class))
+	scalesFromZero := class.ScalesFromZero() && (p.state.Count(state.NodePool) == 0 || !p.pools.Own(class))
 
 	// 3. Find what stops the Pod. Under scalesFromZero, a new node is like the present ones.
 	switch {

@@ -92,7 +92,7 @@ func classRemovals(record *scan.WorkloadRecord) (fixes []fix.Fix) {
 
 	// The workload can name a class in its own metadata, and in that of each Pod template.
 	inOwnMetadata := record.Owner != nil && record.Owner.Annotations[policy.ClassAnnotation] != ""
-	for _, st := range record.Standings {
+	for _, st := range record.Results {
 		// Look only at the workload itself, and not at the Pods or other objects that it owns.
 		if st.Object != record.Object {
 			continue
@@ -126,7 +126,7 @@ func classRemovals(record *scan.WorkloadRecord) (fixes []fix.Fix) {
 // lowerOwnerRemovals returns a fix for each owner below the top-level one that supplies the class of some Pods.
 func lowerOwnerRemovals(record *scan.WorkloadRecord, top fix.Object) (fixes []fix.Fix) {
 	listed := map[fix.Object]bool{top: true}
-	for _, st := range record.Standings {
+	for _, st := range record.Results {
 		_, verdict := st.Review()
 		owner := verdict.Facts.ClassOwner
 		if owner == nil {

@@ -44,9 +44,9 @@ func (o *Options) checkTolerations(report *scan.ImpactReport, before baseline) {
 		path   string
 	}
 	injected := map[subject][]corev1.Toleration{}
-	for _, standing := range before.scan.Standings {
-		_, verdict := standing.Review()
-		injected[subject{standing.Object, standing.Path}] = lastingTolerations(verdict.Facts.Injection)
+	for _, result := range before.scan.Results {
+		_, verdict := result.Review()
+		injected[subject{result.Object, result.Path}] = lastingTolerations(verdict.Facts.Injection)
 	}
 
 	kept := report.Changes[:0]

@@ -51,11 +51,11 @@ func (s *coverage) loadFiles(ctx context.Context, src *source.Source, o loadOpti
 		{src.Rules.Tenants.Kind().GroupKind(), state.Tenant, "the files have no Tenants: the Tenants of each class are unknown"},
 	}
 	for _, each := range needed {
-		// If the files have no object of a kind (Held is 0), the cluster may have none, or the kind may not have
+		// If the files have no object of a kind (Count is 0), the cluster may have none, or the kind may not have
 		// been exported. LoadInventory has already decided that from the other objects, and read.Unread has the
 		// result. For example, absent Tenants count as unread only if some Namespace belongs to a tenant.
 		// mayBeOmitted is the fallback for files that lack the Namespaces too: assume that the kind was left out.
-		mayBeOmitted := s.unread[state.Namespace] && read.Held(each.from) == 0
+		mayBeOmitted := s.unread[state.Namespace] && read.Count(each.from) == 0
 		if read.Unread("", each.from) != nil || mayBeOmitted {
 			s.markUnread(each.kind, each.note)
 		}
@@ -67,7 +67,7 @@ func (s *coverage) loadFiles(ctx context.Context, src *source.Source, o loadOpti
 // may not read the Pods, or the policy that gives them their classes.
 func (s *coverage) loadCluster(ctx context.Context, src *source.Source, o loadOptions) (*state.State, *source.Inventory, error) {
 	read, err := s.loadClusterState(ctx, src, o)
-	if err != nil || read.Held(state.AffinityClass) == 0 {
+	if err != nil || read.Count(state.AffinityClass) == 0 {
 		return read, nil, err
 	}
 	inventory, err := src.LoadInventory(ctx, source.InventoryOptions{SkipEvents: true})

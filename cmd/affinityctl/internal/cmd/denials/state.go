@@ -16,11 +16,11 @@ import (
 )
 
 // This file determines whether the problem behind an Event still exists. It scans the cluster again, which gives
-// a Standing for each Pod and Pod template, with the verdict that the object would get now. A denial is Current if
-// a Standing has the same reason. It is Resolved only if the scan could have shown that reason, and does not.
+// an ObjectResult for each Pod and Pod template, with the verdict that the object would get now. A denial is Current if
+// an ObjectResult has the same reason. It is Resolved only if the scan could have shown that reason, and does not.
 
 // hasViolation reports whether the verdict on a Pod or template objects to something, even if it admits the Pod.
-func hasViolation(s *scan.Standing) bool { return s.Message != "" }
+func hasViolation(s *scan.ObjectResult) bool { return s.Message != "" }
 
 // setStates evaluates the objects of the denials again. If that fails, their states stay unknown.
 func (r *Report) setStates(ctx context.Context, src *source.Source) error {
@@ -31,12 +31,12 @@ func (r *Report) setStates(ctx context.Context, src *source.Source) error {
 
 	found := shared.Scan
 	now := presentVerdicts{
-		byNamespace: map[string][]*scan.Standing{},
-		byRelease:   map[types.NamespacedName][]*scan.Standing{},
+		byNamespace: map[string][]*scan.ObjectResult{},
+		byRelease:   map[types.NamespacedName][]*scan.ObjectResult{},
 		unread:      found.Unread,
 		fromCluster: len(src.Files) == 0,
 	}
-	for _, s := range found.Standings {
+	for _, s := range found.Results {
 		now.byNamespace[s.Object.Namespace] = append(now.byNamespace[s.Object.Namespace], s)
 		if s.Release != nil {
 			key := types.NamespacedName{Namespace: s.Release.Namespace, Name: s.Release.Name}
@@ -56,8 +56,8 @@ func (r *Report) setStates(ctx context.Context, src *source.Source) error {
 
 // presentVerdicts holds the verdicts that Pods and templates would get now.
 type presentVerdicts struct {
-	byNamespace map[string][]*scan.Standing
-	byRelease   map[types.NamespacedName][]*scan.Standing
+	byNamespace map[string][]*scan.ObjectResult
+	byRelease   map[types.NamespacedName][]*scan.ObjectResult
 	unread      []error // what could not be read
 	fromCluster bool    // a snapshot may omit an object that exists
 }
@@ -165,16 +165,16 @@ func (p *presentVerdicts) listedAll(resource string) bool {
 // releaseState evaluates an Event that only a HelmRelease has. It may be about a hook or an update
 // of the release, which are not stored, so the absence of a problem proves nothing.
 func (p *presentVerdicts) releaseState(d *Denial) State {
-	standings := p.byRelease[types.NamespacedName{Namespace: d.Namespace, Name: d.Release}]
-	if at := slices.IndexFunc(standings, func(s *scan.Standing) bool { return repeats(d, s) }); at >= 0 {
-		d.Advice = standings[at].Advice()
+	results := p.byRelease[types.NamespacedName{Namespace: d.Namespace, Name: d.Release}]
+	if at := slices.IndexFunc(results, func(s *scan.ObjectResult) bool { return repeats(d, s) }); at >= 0 {
+		d.Advice = results[at].Advice()
 		return Current
 	}
 	return StateUnknown
 }
 
 // repeats reports whether the server would record the denial's reason again for s.
-func repeats(d *Denial, s *scan.Standing) bool {
+func repeats(d *Denial, s *scan.ObjectResult) bool {
 	// OwnerForbidden can also come from the RBAC permissions of the user who runs this command. That says
 	// nothing about the server, so it counts only if RefusedOwner names a kind that the server may not read.
 	onlyUserIsForbidden := s.Verdict == review.Unknown && s.Reason == review.OwnerForbidden && s.RefusedOwner() == ""
@@ -183,7 +183,7 @@ func repeats(d *Denial, s *scan.Standing) bool {
 
 // isStillKeptOff reports whether a warning about reserved nodes still applies to an admitted Pod or template. After a
 // grant, it applies until the Pending Pods are replaced.
-func isStillKeptOff(d *Denial, s *scan.Standing) bool {
+func isStillKeptOff(d *Denial, s *scan.ObjectResult) bool {
 	conclusion := s.Workload.Conclusion
 	_, v := s.Review()
 	hasNoNode := v.Facts.KeptOff != nil || (conclusion.Result == diagnose.ResultPending && conclusion.ByPolicy)

@@ -35,8 +35,8 @@ func (p *Predictor) findUsableNamespace(placeholder *corev1.Pod, choices *varian
 // it selects. No class that the Pod names or gets by default can keep it away from those nodes.
 func (p *Predictor) findConfiningClasses(pod *corev1.Pod) (classes []*affinityclass.Class) {
 	for _, class := range p.state.Policy().Exclusive() {
-		constraints := affinityclass.Ask(affinityclass.ConstraintsOf(&pod.Spec))
-		if _, intrudes := constraints.Intrudes(class, pod.Spec.Tolerations); intrudes && len(constraints.Breaks(class)) == 0 {
+		constraints := affinityclass.NewChecker(affinityclass.ConstraintsOf(&pod.Spec))
+		if _, intrudes := constraints.ReachesReserved(class, pod.Spec.Tolerations); intrudes && len(constraints.Violations(class)) == 0 {
 			classes = append(classes, class)
 		}
 	}

@@ -71,7 +71,7 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 		owners:       owners,
 		evicted:      evicted,
 		absent:       sets.New[string](),
-		scopeUnread:  src.Settings == nil || read.Held(state.Namespace) == 0,
+		scopeUnread:  src.Settings == nil || read.Count(state.Namespace) == 0,
 		errors:       sets.New[string](),
 
 		deniedPlaceholders: map[string]summary.Note{},
@@ -132,8 +132,8 @@ func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
 		}
 	}
 
-	// Anew copies the request without its UID and node, as for a new Pod. A template may set the node, though.
-	request = request.Anew()
+	// Recreated copies the request without its UID and node, as for a new Pod. A template may set the node, though.
+	request = request.Recreated()
 	request.NodeName = pod.Spec.NodeName
 
 	// admission.Unread lists what admission needed and could not read, and any entry makes the result uncertain.

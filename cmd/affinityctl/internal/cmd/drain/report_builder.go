@@ -210,9 +210,9 @@ func newNodeResult(sim *surge.Report) NewNode {
 
 // caveats returns the notes about the simulation that every format shows.
 func caveats(sim *surge.Report) (notes []string) {
-	// Standing is the node of a placeholder that an earlier run created, and Earlier is its name.
-	if sim.Standing != "" {
-		notes = append(notes, fmt.Sprintf("Pod %s is already on %s: it is assumed to be this placeholder from an earlier run, and is ignored", sim.Earlier, sim.Standing))
+	// PlaceholderNode is the node of a placeholder that an earlier run created, and Earlier is its name.
+	if sim.PlaceholderNode != "" {
+		notes = append(notes, fmt.Sprintf("Pod %s is already on %s: it is assumed to be this placeholder from an earlier run, and is ignored", sim.Earlier, sim.PlaceholderNode))
 	}
 	if unread := sim.Size().Unread; len(unread) > 0 {
 		notes = append(notes, PlaceholderUnreadNote(unread))

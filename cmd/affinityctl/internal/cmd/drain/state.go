@@ -75,7 +75,7 @@ func (s *drainState) coverageNotes() ([]string, error) {
 	if !s.isSnapshot() {
 		return nil, nil
 	}
-	if s.Held(state.Pod) == 0 {
+	if s.Count(state.Pod) == 0 {
 		return nil, ErrNoPods
 	}
 	return append(s.coverage.Notes(s.State), s.missingKindNotes()...), nil
@@ -91,7 +91,7 @@ func (s *drainState) unreadNotes() []string {
 }
 
 func (s *drainState) missingKindNotes() (notes []string) {
-	if s.Held(state.DisruptionBudget) == 0 {
+	if s.Count(state.DisruptionBudget) == 0 {
 		notes = append(notes, "the snapshot has no PodDisruptionBudgets: one could still block the drain")
 	}
 	return append(notes, MissingMachinesNotes(s.State, s.Survey)...)
@@ -100,7 +100,7 @@ func (s *drainState) missingKindNotes() (notes []string) {
 // MissingMachinesNotes returns a note if a snapshot has nodes for Machines but no Machines.
 func MissingMachinesNotes(snapshot *state.State, nodes *surge.Survey) []string {
 	// Hosts reports whether some node has a label of the Machines' API group.
-	if snapshot.Held(state.Machine) > 0 || !nodes.Hosts(state.Machine.Group) {
+	if snapshot.Count(state.Machine) > 0 || !nodes.Hosts(state.Machine.Group) {
 		return nil
 	}
 	return []string{"the snapshot has no Machines, although some nodes can run them: Machines that need to move are not shown"}

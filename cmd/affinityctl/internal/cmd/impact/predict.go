@@ -63,7 +63,7 @@ func (o *Options) evaluate(ctx context.Context, in *source.Inventory, c *change)
 		return nil, nil, err
 	}
 
-	report, err := in.Foretell(ctx, in.Evaluator, likely.policies...)
+	report, err := in.PredictChange(ctx, in.Evaluator, likely.policies...)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -117,9 +117,9 @@ func (s *inventory) fillQuestion(q *maintenance.Question, read *state.State, nam
 	}
 
 	// Add the nodes to maintain. An earlier run may have left a placeholder for one, which is recognized by its name.
-	// q.Standing maps each such placeholder to the node that it runs on.
+	// q.ExistingPlaceholders maps each such placeholder to the node that it runs on.
 	candidates := map[string]*surge.Candidate{}
-	q.Standing = map[types.NamespacedName]string{}
+	q.ExistingPlaceholders = map[types.NamespacedName]string{}
 	for _, name := range names {
 		node, _ := state.Object[*corev1.Node](read, state.Node, types.NamespacedName{Name: name})
 		candidates[name] = &surge.Candidate{Node: node}
@@ -127,7 +127,7 @@ func (s *inventory) fillQuestion(q *maintenance.Question, read *state.State, nam
 
 		placeholder := q.Placeholder.Key(name)
 		if placeholderNode, exists := s.unowned[placeholder]; exists {
-			q.Standing[placeholder] = placeholderNode
+			q.ExistingPlaceholders[placeholder] = placeholderNode
 		}
 	}
 

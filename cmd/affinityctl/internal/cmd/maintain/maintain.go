@@ -77,8 +77,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 			mode, _, _ := o.ChooseMode(read, node) // the other results only explain the choice
 			return mode
 		},
-		// Told is the planner's progress callback.
-		Told: func(drains int) { progress.Say("%d drains simulated", drains) },
+		// OnProgress is the planner's progress callback.
+		OnProgress: func(drains int) { progress.Say("%d drains simulated", drains) },
 	}
 	objects.fillQuestion(q, read, nodes.names)
 	predictor, err := drain.NewPredictor(ctx, src, read, owners, &objects.replicas, q.Nodes...)
@@ -209,7 +209,7 @@ func (o *Options) load(ctx context.Context, src *source.Source, progress *output
 	if err != nil {
 		return nil, nil, err
 	}
-	podsRead := read.Held(state.Pod)
+	podsRead := read.Count(state.Pod)
 	if fromSnapshot && podsRead == 0 {
 		return nil, nil, drain.ErrNoPods
 	}

@@ -183,7 +183,7 @@ func newReservation(p maintenance.Placeholder) Reservation {
 		Node:   p.For,
 		Hosts:  output.NonNil(p.Hosts),
 		Yields: p.Yields,
-		Stands: p.Stands,
+		Stands: p.ExistingNode,
 	}
 	if p.OverQuota != nil {
 		r.Refused = p.OverQuota.String()

@@ -58,8 +58,8 @@ func (s *previewState) scanStored(ctx context.Context, src *source.Source, repli
 	if len(existing) == 0 {
 		return nil
 	}
-	// Without Namespaces the scan would conclude nothing. Held counts the loaded objects of a kind.
-	if s.isSnapshot() && s.Held(state.Namespace) == 0 {
+	// Without Namespaces the scan would conclude nothing.
+	if s.isSnapshot() && s.Count(state.Namespace) == 0 {
 		s.unlisted = append(s.unlisted, "the snapshot has no Namespaces: the rollouts of existing workloads are not checked as in affinityctl impact")
 		return nil
 	}

@@ -132,7 +132,7 @@ func (e *existingObjects) requests(ctx context.Context, s *previewState) ([]*pla
 		if err != nil {
 			return nil, fmt.Errorf("%s/%s: %w", object.GetNamespace(), object.GetName(), err)
 		}
-		asStored := request.Anew() // a copy without its node and UID
+		asStored := request.Recreated() // a copy without its node and UID
 
 		// A running Pod would be recreated and pass admission again. Anything else is scheduled as it is stored.
 		pod, isPod := object.(*corev1.Pod)
@@ -166,7 +166,7 @@ func (s *previewState) recreate(ctx context.Context, pod *corev1.Pod, stored *pl
 		return stored
 	}
 	request.Replaces = stored
-	request = request.Anew()
+	request = request.Recreated()
 	request.NodeName = next.Spec.NodeName // the template may set it
 	return request
 }

@@ -38,7 +38,7 @@ func (s *previewState) addNodePools(ctx context.Context, src *source.Source, ite
 			workloads[item] = inventory.Object{}
 		}
 	}
-	if len(workloads) == 0 || s.Held(state.NodePool) == 0 {
+	if len(workloads) == 0 || s.Count(state.NodePool) == 0 {
 		return nil
 	}
 

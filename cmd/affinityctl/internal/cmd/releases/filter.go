@@ -14,7 +14,7 @@ import (
 
 // This file selects a part of a report: by the filter flags, or by the name of a release or workload.
 // The Parts of a release are its Pods and Pod templates. They are listed only on request, so the functions here
-// build them from the release's standings, which are the scan's results for those objects.
+// build them from the release's results, which are the scan's results for those objects.
 
 // Filter selects releases and workloads. An empty field matches all.
 type Filter struct {
@@ -48,7 +48,7 @@ func (r *Report) Filter(f Filter) (*Report, error) {
 		}
 
 		if f.Node != "" {
-			for _, s := range release.standings {
+			for _, s := range release.results {
 				if s.Node == f.Node {
 					release.Parts = append(release.Parts, newPart(s))
 				}
@@ -72,7 +72,7 @@ func (r *Release) usesClass(class string) bool {
 
 // detail returns a report for one release, listing each part with the lineage that trace returns. It
 // returns false if the release does not exist.
-func (r *Report) detail(namespace, name string, trace func(*scan.Standing) *lineagecmd.Report) (*Report, bool) {
+func (r *Report) detail(namespace, name string, trace func(*scan.ObjectResult) *lineagecmd.Report) (*Report, bool) {
 	at := slices.IndexFunc(r.Releases, func(one Release) bool { return one.Namespace == namespace && one.Name == name })
 	// A HelmRelease may deploy into this namespace from another one, so fall back to the name alone. An empty name
 	// stands for the objects of a namespace that belong to no release, and has no such fallback.
@@ -84,7 +84,7 @@ func (r *Report) detail(namespace, name string, trace func(*scan.Standing) *line
 	}
 
 	one := r.Releases[at]
-	one.Parts = tracedParts(one.standings, trace)
+	one.Parts = tracedParts(one.results, trace)
 	return &Report{
 		Namespace:  r.Namespace,
 		Releases:   []Release{one},
@@ -96,7 +96,7 @@ func (r *Report) detail(namespace, name string, trace func(*scan.Standing) *line
 
 // workloadDetail returns a report for the workloads that are, or control, the object ref: one for each
 // namespace that has such an object. Their releases list only the parts of those workloads.
-func (r *Report) workloadDetail(ref source.ObjectRef, trace func(*scan.Standing) *lineagecmd.Report) (*Report, error) {
+func (r *Report) workloadDetail(ref source.ObjectRef, trace func(*scan.ObjectResult) *lineagecmd.Report) (*Report, error) {
 	found := &Report{Namespace: r.Namespace, Notes: r.Notes, incomplete: r.incomplete, byWorkload: true}
 	groups := r.workloadsByGroup()
 	for _, release := range r.Releases {
@@ -105,7 +105,7 @@ func (r *Report) workloadDetail(ref source.ObjectRef, trace func(*scan.Standing)
 				continue
 			}
 			found.Workloads = append(found.Workloads, w)
-			release.Parts = append(release.Parts, tracedParts(w.standings, trace)...)
+			release.Parts = append(release.Parts, tracedParts(w.results, trace)...)
 		}
 		if len(release.Parts) > 0 {
 			found.Releases = append(found.Releases, release)
@@ -123,8 +123,8 @@ func (r *Report) workloadDetail(ref source.ObjectRef, trace func(*scan.Standing)
 	return nil, errors.New(strings.Join(append([]string{notFound}, r.Notes...), "; "))
 }
 
-func tracedParts(standings []*scan.Standing, trace func(*scan.Standing) *lineagecmd.Report) (parts []Part) {
-	for _, s := range standings {
+func tracedParts(results []*scan.ObjectResult, trace func(*scan.ObjectResult) *lineagecmd.Report) (parts []Part) {
+	for _, s := range results {
 		part := newPart(s)
 		part.Lineage = trace(s)
 		parts = append(parts, part)

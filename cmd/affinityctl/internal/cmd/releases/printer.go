@@ -114,7 +114,7 @@ func causeRow(heading string, advice advise.Advice) output.Row {
 // row returns the row of a workload. parts has a line for each Pod or template that is listed below it.
 func (w *Workload) row(parts []string, shared sharedCauses) output.Row {
 	var counts Release // counts the verdicts in the same way as for a release
-	for _, s := range w.standings {
+	for _, s := range w.results {
 		counts.add(s)
 	}
 
@@ -174,7 +174,7 @@ func (r *Release) row(workloads []Workload, shared sharedCauses) output.Row {
 			r.Namespace,
 			r.Name,
 			cmp.Or(r.Application, "-"),
-			classCell(r.Class, scan.PreferredDefaultOf(r.standings)),
+			classCell(r.Class, scan.PreferredDefaultOf(r.results)),
 			cmp.Or(conclusion.Verdict(r.Verdict), "-"),
 			strconv.Itoa(r.Pods),
 			output.JoinOrDash(states),
@@ -202,7 +202,7 @@ func (r *Release) countLines() (lines []string) {
 	if r.Outside > 0 {
 		lines = append(lines, "on a node outside the class: "+output.Plural(r.Outside, "Pod"))
 	}
-	if preferred := scan.PreferredDefaultOf(r.standings); preferred != nil && preferred.Outside+preferred.Unknown > 0 {
+	if preferred := scan.PreferredDefaultOf(r.results); preferred != nil && preferred.Outside+preferred.Unknown > 0 {
 		lines = append(lines, fmt.Sprintf("prefers the default class %s: %s", preferred.Class, preferred))
 	}
 	if r.Spared > 0 {

@@ -64,7 +64,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return all.Filter(o.Filter)
 	}
 
-	trace := func(s *scan.Standing) *lineagecmd.Report {
+	trace := func(s *scan.ObjectResult) *lineagecmd.Report {
 		return lineagecmd.NewReport(loaded.Lineage(ctx, loaded.Evaluator, s))
 	}
 	if namesWorkload(o.Name) {
@@ -86,7 +86,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 func scanOfNamespace(all *scan.Scan, namespace string) *scan.Scan {
 	return &scan.Scan{
 		Workloads: slices.DeleteFunc(slices.Clone(all.Workloads), func(w *scan.WorkloadRecord) bool { return w.Object.Namespace != namespace }),
-		Standings: slices.DeleteFunc(slices.Clone(all.Standings), func(s *scan.Standing) bool { return s.Object.Namespace != namespace }),
+		Results:   slices.DeleteFunc(slices.Clone(all.Results), func(s *scan.ObjectResult) bool { return s.Object.Namespace != namespace }),
 		Problems:  slices.DeleteFunc(slices.Clone(all.Problems), func(p scan.Problem) bool { return p.Objects[0].Namespace != namespace }),
 		Unread:    all.Unread,
 	}

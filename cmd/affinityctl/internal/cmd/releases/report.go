@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file groups the results of a scan by HelmRelease. The scan has a Standing for each Pod and Pod template,
+// This file groups the results of a scan by HelmRelease. The scan has an ObjectResult for each Pod and Pod template,
 // with the verdict that the object would get if it were created now.
 
 // Report lists HelmReleases and workloads with their class and the verdicts on their Pods and Pod templates.
@@ -54,7 +54,7 @@ type Release struct {
 	// Problems lists the faults that the verdicts do not show.
 	Problems []scan.Problem `json:"problems,omitempty"`
 
-	standings []*scan.Standing
+	results []*scan.ObjectResult
 }
 
 // OtherClass describes the Pods that get a class from somewhere other than their release.
@@ -103,12 +103,12 @@ func newReport(scanner *scan.Scanner, helmReleases []*lineage.Object, scanned *s
 	for _, release := range helmReleases {
 		ensureRelease(groupKey{release.Namespace, release.Name}).describe(scanner.State(), release)
 	}
-	for _, standing := range scanned.Standings {
-		key := groupKey{namespace: standing.Object.Namespace}
-		if standing.Release != nil {
-			key = groupKey{standing.Release.Namespace, standing.Release.Name}
+	for _, result := range scanned.Results {
+		key := groupKey{namespace: result.Object.Namespace}
+		if result.Release != nil {
+			key = groupKey{result.Release.Namespace, result.Release.Name}
 		}
-		ensureRelease(key).add(standing)
+		ensureRelease(key).add(result)
 	}
 	for _, problem := range scanned.Problems {
 		release := ensureRelease(groupOf(problem.Release(), problem.Objects[0].Namespace))
@@ -128,7 +128,7 @@ func newReport(scanner *scan.Scanner, helmReleases []*lineage.Object, scanned *s
 	})
 
 	for _, record := range scanned.Workloads {
-		if len(record.Standings) > 0 {
+		if len(record.Results) > 0 {
 			r.Workloads = append(r.Workloads, newWorkload(record, scanner.PodsUnread()))
 		}
 	}
@@ -214,17 +214,17 @@ func worse(a, b review.Kind) review.Kind {
 }
 
 // isSpared reports whether a Pod or template is admitted without a warning despite a violation.
-func isSpared(s *scan.Standing) bool {
+func isSpared(s *scan.ObjectResult) bool {
 	hasViolation := s.Message != "" || s.Reason == review.Exempt
 	return s.Verdict == review.Allowed && hasViolation
 }
 
-// isPodStanding reports whether s is the result for a Pod. Only a Pod template has a path.
-func isPodStanding(s *scan.Standing) bool { return s.Path == "" }
+// isPodResult reports whether s is the result for a Pod. Only a Pod template has a path.
+func isPodResult(s *scan.ObjectResult) bool { return s.Path == "" }
 
 // add counts a Pod or template in the release.
-func (r *Release) add(s *scan.Standing) {
-	isPod := isPodStanding(s)
+func (r *Release) add(s *scan.ObjectResult) {
+	isPod := isPodResult(s)
 	if isPod {
 		r.Pods++
 	}
@@ -256,21 +256,21 @@ func (r *Release) add(s *scan.Standing) {
 		r.Outside++
 	}
 	r.Verdict = worse(r.Verdict, s.Verdict)
-	r.standings = append(r.standings, s)
+	r.results = append(r.results, s)
 }
 
 // isIncomplete reports whether the Pods, another input or a verdict is missing. It does not count the other resources
 // that the user may not read, because the users of one namespace can never read them all. The notes name those.
 func isIncomplete(scanned *scan.Scan, podsUnread bool) bool {
 	isFailure := func(err error) bool { return !apierrors.IsForbidden(err) }
-	isUnknown := func(s *scan.Standing) bool {
+	isUnknown := func(s *scan.ObjectResult) bool {
 		_, verdict := s.Review()
 		return s.Verdict == review.Unknown && isFailure(verdict.Facts.Err)
 	}
-	return podsUnread || slices.ContainsFunc(scanned.Unread, isFailure) || slices.ContainsFunc(scanned.Standings, isUnknown)
+	return podsUnread || slices.ContainsFunc(scanned.Unread, isFailure) || slices.ContainsFunc(scanned.Results, isUnknown)
 }
 
-func newPart(s *scan.Standing) Part {
+func newPart(s *scan.ObjectResult) Part {
 	return Part{
 		Object:      s.Object,
 		Path:        s.Path,
@@ -285,7 +285,7 @@ func newPart(s *scan.Standing) Part {
 		Injected:    s.Injected,
 		Outdated:    s.Outdated,
 
-		PreferredDefault: scan.PreferredDefaultOf([]*scan.Standing{s}),
+		PreferredDefault: scan.PreferredDefaultOf([]*scan.ObjectResult{s}),
 		HasNode:          s.HasNode(),
 	}
 }

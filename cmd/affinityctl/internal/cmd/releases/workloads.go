@@ -17,7 +17,7 @@ import (
 )
 
 // This file summarizes each workload of a scan. The scan has a WorkloadRecord for each workload, and in it a
-// Standing for each Pod and Pod template, with the verdict that the object would get if it were created now.
+// ObjectResult for each Pod and Pod template, with the verdict that the object would get if it were created now.
 
 // Workload summarizes a top-level owner below its HelmRelease, if any, or a Pod that has no owner.
 type Workload struct {
@@ -52,8 +52,8 @@ type Workload struct {
 	// Points has the Conclusion and then the other Findings, if they need a line.
 	Points []scan.Conclusion `json:"-"`
 
-	record    *scan.WorkloadRecord
-	standings []*scan.Standing
+	record  *scan.WorkloadRecord
+	results []*scan.ObjectResult
 }
 
 // State is the present state of a workload's Pods: Blocked, Pending, Gated, MissingPods, Scheduled,
@@ -80,7 +80,7 @@ type Finding struct {
 
 // VerdictOf returns the worst verdict on the Pods and Pod templates of a workload.
 func VerdictOf(record *scan.WorkloadRecord) (verdict review.Kind) {
-	for _, s := range record.Standings {
+	for _, s := range record.Results {
 		verdict = worse(verdict, s.Verdict)
 	}
 	return verdict
@@ -98,7 +98,7 @@ func CountsAsPending(record *scan.WorkloadRecord) bool {
 
 // CountsAsOutside reports whether a summary counts a Pod as outside its class. It leaves out the Pods that are exempt,
 // and those of ungoverned namespaces, which have no reason.
-func CountsAsOutside(s *scan.Standing) bool {
+func CountsAsOutside(s *scan.ObjectResult) bool {
 	return s.Outside && s.Reason != "" && s.Reason != review.Exempt
 }
 
@@ -107,7 +107,7 @@ func (w *Workload) CountsAsPending() bool { return CountsAsPending(w.record) }
 
 // CountOutside returns the number of the workload's Pods that CountsAsOutside accepts.
 func (w *Workload) CountOutside() (count int) {
-	for _, s := range w.standings {
+	for _, s := range w.results {
 		if CountsAsOutside(s) {
 			count++
 		}
@@ -127,7 +127,7 @@ func newWorkload(record *scan.WorkloadRecord, podsUnread bool) Workload {
 		Conclusion:    record.Conclusion,
 		Outcome:       record.Outcome,
 		record:        record,
-		standings:     record.Standings,
+		results:       record.Results,
 	}
 	for _, f := range record.Findings {
 		w.Findings = append(w.Findings, Finding{f.Reason, f.Severity, f.Advice})
@@ -142,20 +142,20 @@ func newWorkload(record *scan.WorkloadRecord, podsUnread bool) Workload {
 		w.DeployedBy = lineage.DeployerOf(record.Owner.Labels, record.Owner.Annotations)
 	}
 
-	for _, s := range record.Standings {
+	for _, s := range record.Results {
 		w.ClassSource = cmp.Or(w.ClassSource, s.Source)
 		if isSpared(s) {
 			w.Spared = true
 		}
 		// Observed.Pending is not used, because it counts only the Pods for which the scheduler found no node.
-		if isPodStanding(s) && s.Node == "" {
+		if isPodResult(s) && s.Node == "" {
 			w.Pending++
 		}
 		if s.Outside {
 			w.Outside++
 		}
 	}
-	w.PreferredDefault = scan.PreferredDefaultOf(record.Standings)
+	w.PreferredDefault = scan.PreferredDefaultOf(record.Results)
 	w.State = stateOf(record, w.Pending, podsUnread)
 	return w
 }
@@ -192,7 +192,7 @@ func (w *Workload) Matches(f Filter) bool {
 
 // PodsOn returns the workload's Pods on a node.
 func (w *Workload) PodsOn(node string) (pods []Part) {
-	for _, s := range w.standings {
+	for _, s := range w.results {
 		if s.Node == node {
 			pods = append(pods, newPart(s))
 		}
@@ -202,7 +202,7 @@ func (w *Workload) PodsOn(node string) (pods []Part) {
 
 // HasPart reports whether match accepts the name of one of the workload's Pods or templates.
 func (w *Workload) HasPart(match func(name string) bool) bool {
-	return slices.ContainsFunc(w.standings, func(s *scan.Standing) bool { return match(s.Object.Name) })
+	return slices.ContainsFunc(w.results, func(s *scan.ObjectResult) bool { return match(s.Object.Name) })
 }
 
 // includes reports whether ref names the workload, or one of its Pods or templates.
@@ -210,7 +210,7 @@ func (w *Workload) includes(ref source.ObjectRef) bool {
 	matches := func(o inventory.Object) bool {
 		return ref.Matches(&lineage.Object{GroupKind: groupKindOf(o), Name: o.Name})
 	}
-	return matches(w.Object) || slices.ContainsFunc(w.standings, func(s *scan.Standing) bool { return matches(s.Object) })
+	return matches(w.Object) || slices.ContainsFunc(w.results, func(s *scan.ObjectResult) bool { return matches(s.Object) })
 }
 
 func groupKindOf(o inventory.Object) schema.GroupKind {

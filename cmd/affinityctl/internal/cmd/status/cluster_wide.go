@@ -56,7 +56,7 @@ func (r *Report) checkReservation(c *Check, st *state.State, evaluator *scan.Eva
 			continue
 		}
 
-		isExcluded := evaluator.Never(name) // no label can make it governed
+		isExcluded := evaluator.IsExcluded(name) // no label can make it governed
 		if !isExcluded {
 			open = append(open, name)
 		}

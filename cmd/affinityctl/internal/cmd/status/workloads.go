@@ -20,11 +20,11 @@ import (
 )
 
 // This file builds the check "workloads" from a scan, which predicts what would happen if each workload's Pods
-// were created again now. A scan has a Standing for each Pod and Pod template, with the webhook's verdict on it.
+// were created again now. A scan has an ObjectResult for each Pod and Pod template, with the webhook's verdict on it.
 // It also has a WorkloadRecord for each workload, with its findings and one conclusion.
 
-// isTemplateStanding reports whether s is the result for a Pod template, and not for a Pod.
-func isTemplateStanding(s *scan.Standing) bool { return s.Path != "" }
+// isTemplateResult reports whether s is the result for a Pod template, and not for a Pod.
+func isTemplateResult(s *scan.ObjectResult) bool { return s.Path != "" }
 
 // results has the Result for each severity of the scan.
 var results = map[diagnose.Severity]Result{diagnose.Note: Note, diagnose.Warning: Warning, diagnose.Problem: Problem}
@@ -65,8 +65,8 @@ func isRecentDenial(f Finding) bool { return f.Reason == string(diagnose.ReasonP
 
 // countVerdicts fills r.Pods and r.WorkloadsByVerdict.
 func (r *Report) countVerdicts(scanned *scan.Scan) {
-	for _, s := range scanned.Standings {
-		isPod := !isTemplateStanding(s) && s.Object.Kind == state.Pod.Kind
+	for _, s := range scanned.Results {
+		isPod := !isTemplateResult(s) && s.Object.Kind == state.Pod.Kind
 		if isPod {
 			r.Pods.Total++
 			r.Pods.Count(s.Verdict)
@@ -80,7 +80,7 @@ func (r *Report) countVerdicts(scanned *scan.Scan) {
 	r.WorkloadsByVerdict = map[review.Kind]int{}
 	for _, record := range scanned.Workloads {
 		switch {
-		case len(record.Standings) == 0: // "affinityctl workloads" does not list it
+		case len(record.Results) == 0: // "affinityctl workloads" does not list it
 		case releases.CountsAsPending(record):
 			r.WorkloadsPending++
 		default:
@@ -91,9 +91,9 @@ func (r *Report) countVerdicts(scanned *scan.Scan) {
 
 // newBlocked describes the workload that a verdict blocks. If the verdict is on a Pod,
 // the entry names the Pod's workload and takes the number of missing Pods from it.
-func newBlocked(s *scan.Standing) Blocked {
+func newBlocked(s *scan.ObjectResult) Blocked {
 	b := Blocked{Object: s.Object, Class: s.Class, Missing: s.Missing, Reason: s.Reason, Message: s.Message, Advice: s.Advice()}
-	if !isTemplateStanding(s) { // the template passes, but its Pods do not
+	if !isTemplateResult(s) { // the template passes, but its Pods do not
 		b.Object = s.Workload.Object
 		b.Missing = s.Workload.Observed.Missing
 		if s.Gated { // gated Pods exist, but do not run
@@ -110,12 +110,12 @@ func newBlocked(s *scan.Standing) Blocked {
 func (r *Report) addBlocked(c *Check, scanned *scan.Scan) {
 	for _, record := range scanned.Workloads {
 		for _, f := range record.Findings {
-			isAboutVerdict := f.Standing != nil
+			isAboutVerdict := f.Evaluated != nil
 			if !isAboutVerdict || f.Severity != diagnose.Problem {
 				continue
 			}
 
-			blocked := newBlocked(f.Standing)
+			blocked := newBlocked(f.Evaluated)
 			r.Blocked = append(r.Blocked, blocked)
 			c.add(workloadFinding(record, blocked.Object, blocked.Reason, f.Conclusion()))
 		}
@@ -138,7 +138,7 @@ func (r *Report) addBlocked(c *Check, scanned *scan.Scan) {
 func addOtherConclusions(c *Check, scanned *scan.Scan) {
 	for _, record := range scanned.Workloads {
 		for _, f := range record.Findings {
-			isAboutVerdict := f.Standing != nil
+			isAboutVerdict := f.Evaluated != nil
 			if isAboutVerdict && f.Severity != diagnose.Problem {
 				c.add(workloadFinding(record, record.Object, f.Reason, f.Conclusion()))
 			}
@@ -200,8 +200,8 @@ func (r *Report) addUnread(c *Check, scanned *scan.Scan) {
 		}
 	}
 
-	var unknown []*scan.Standing
-	for _, s := range scanned.Standings {
+	var unknown []*scan.ObjectResult
+	for _, s := range scanned.Results {
 		// RefusedOwner names a kind of owner that the server may not read. checkOwners reports those Pods.
 		if s.Verdict != review.Unknown || s.RefusedOwner() != "" {
 			continue
@@ -250,9 +250,9 @@ func (r *Report) namespaceFlag() string {
 const maxNamed = 3
 
 // describeObjects names the first few objects, workloads before their Pods.
-func describeObjects(standings []*scan.Standing) string {
-	standings = slices.Clone(standings)
+func describeObjects(results []*scan.ObjectResult) string {
+	results = slices.Clone(results)
 	// The Path of a Pod is empty, so the descending order puts the templates first.
-	slices.SortStableFunc(standings, func(a, b *scan.Standing) int { return cmp.Compare(b.Path, a.Path) })
-	return output.Some(output.MapSlice(standings, func(s *scan.Standing) string { return conclusion.Name(s.Object) }), maxNamed)
+	slices.SortStableFunc(results, func(a, b *scan.ObjectResult) int { return cmp.Compare(b.Path, a.Path) })
+	return output.Some(output.MapSlice(results, func(s *scan.ObjectResult) string { return conclusion.Name(s.Object) }), maxNamed)
 }

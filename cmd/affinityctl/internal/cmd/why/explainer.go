@@ -133,9 +133,9 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 		return e.explainMachine(report, ref, found.JSON)
 	}
 
-	// Asked returns ErrNoPod for an object without a Pod template, such as a release. Such an object is explained
+	// RequiredRequests returns ErrNoPod for an object without a Pod template, such as a release. Such an object is explained
 	// through its descendants.
-	_, err = e.inventory.Evaluator.Asked(found)
+	_, err = e.inventory.Evaluator.RequiredRequests(found)
 	if errors.Is(err, scan.ErrNoPod) {
 		err = e.explainDescendants(report, found.Object)
 	} else if err == nil {
@@ -173,7 +173,7 @@ func (e *explainer) addItems(report *Report, d *manifest.Document) (*scan.Scan, 
 // addItemsOf adds an item for each Pod template of an object in a scan, or for the object itself if it is a Pod. It
 // returns the object's workload, or nil if the scan has no result for the object.
 func (e *explainer) addItemsOf(report *Report, scanned *scan.Scan, d *manifest.Document) (record *scan.WorkloadRecord) {
-	for _, s := range scanned.Standings { // one for each scanned Pod or Pod template
+	for _, s := range scanned.Results { // one for each scanned Pod or Pod template
 		if s.Object == inventory.ObjectOf(d) {
 			report.Items = append(report.Items, e.itemOf(s))
 			record = s.Workload

@@ -108,12 +108,12 @@ func (e *explainer) scanApplied(report *Report, documents []manifest.Document) (
 }
 
 // loadSubjects returns the documents that are Pods or have Pod templates, and loads their namespaces. It adds a note
-// to the report for each other document. Evaluator.Asked tells them apart: it returns ErrNoPod for the others.
+// to the report for each other document. Evaluator.RequiredRequests tells them apart: it returns ErrNoPod for the others.
 func (e *explainer) loadSubjects(report *Report, documents []manifest.Document) (subjects []*manifest.Document, err error) {
 	for i := range documents {
 		d := &documents[i]
-		// The switch below handles the error from either Asked or loadNamespace.
-		_, err := e.inventory.Evaluator.Asked(d)
+		// The switch below handles the error from either RequiredRequests or loadNamespace.
+		_, err := e.inventory.Evaluator.RequiredRequests(d)
 		if err == nil {
 			subjects = append(subjects, d)
 			err = e.loadNamespace(report, d.Object.Namespace)
@@ -139,7 +139,7 @@ func (e *explainer) loadSubjects(report *Report, documents []manifest.Document) 
 
 // hasUnknownPods reports whether an object may create Pods, but has no Pod template that why can evaluate.
 func (e *explainer) hasUnknownPods(d *manifest.Document) bool {
-	_, err := e.inventory.Evaluator.Asked(d)
+	_, err := e.inventory.Evaluator.RequiredRequests(d)
 	return errors.Is(err, scan.ErrNoPod) && check.MakesPods(d)
 }
 

@@ -9,19 +9,19 @@ import (
 
 // ownerTree relates the Pods and Pod templates of a scan to their owners.
 type ownerTree struct {
-	standings []*scan.Standing
-	chains    map[*scan.Standing]*lineagecmd.Report
+	results []*scan.ObjectResult
+	chains  map[*scan.ObjectResult]*lineagecmd.Report
 	// below lists the Pods and templates that an object owns, directly or through other objects.
-	below map[lineagecmd.ObjectName][]*scan.Standing
+	below map[lineagecmd.ObjectName][]*scan.ObjectResult
 }
 
 func (e *explainer) ownerTreeOf(scanned *scan.Scan) *ownerTree {
 	tree := &ownerTree{
-		standings: scanned.Standings,
-		chains:    map[*scan.Standing]*lineagecmd.Report{},
-		below:     map[lineagecmd.ObjectName][]*scan.Standing{},
+		results: scanned.Results,
+		chains:  map[*scan.ObjectResult]*lineagecmd.Report{},
+		below:   map[lineagecmd.ObjectName][]*scan.ObjectResult{},
 	}
-	for _, s := range scanned.Standings {
+	for _, s := range scanned.Results {
 		request, _ := s.Review()
 		chain := e.trace(subjectOf(request))
 		tree.chains[s] = chain
@@ -43,8 +43,8 @@ func (e *explainer) ownerTreeOf(scanned *scan.Scan) *ownerTree {
 }
 
 // passingThrough returns the objects whose lineage passes through ancestor.
-func (t *ownerTree) passingThrough(ancestor *lineage.Object) (found []*scan.Standing) {
-	for _, s := range t.standings {
+func (t *ownerTree) passingThrough(ancestor *lineage.Object) (found []*scan.ObjectResult) {
+	for _, s := range t.results {
 		if lineagecmd.PassesThrough(t.chains[s], ancestor) {
 			found = append(found, s)
 		}
@@ -53,14 +53,14 @@ func (t *ownerTree) passingThrough(ancestor *lineage.Object) (found []*scan.Stan
 }
 
 // mayPassThrough returns the other objects whose owners could not be determined. A template stands for its Pods.
-func (t *ownerTree) mayPassThrough(ancestor *lineage.Object) (found []*scan.Standing) {
-	for _, s := range t.standings {
+func (t *ownerTree) mayPassThrough(ancestor *lineage.Object) (found []*scan.ObjectResult) {
+	for _, s := range t.results {
 		chain := t.chains[s]
 		if chain.Outcome != "Unknown" || lineagecmd.PassesThrough(chain, ancestor) {
 			continue
 		}
 
-		isPodOfTemplate := !isTemplate(s) && isTemplate(s.Workload.Standings[0]) // templates are listed first
+		isPodOfTemplate := !isTemplate(s) && isTemplate(s.Workload.Results[0]) // templates are listed first
 		if !isPodOfTemplate {
 			found = append(found, s)
 		}
@@ -69,7 +69,7 @@ func (t *ownerTree) mayPassThrough(ancestor *lineage.Object) (found []*scan.Stan
 }
 
 // belowTemplates returns the objects that are owned by one of the items, or by a workload that descends from ancestor.
-func (t *ownerTree) belowTemplates(items []Item, ancestor *lineage.Object) map[*scan.Standing]bool {
+func (t *ownerTree) belowTemplates(items []Item, ancestor *lineage.Object) map[*scan.ObjectResult]bool {
 	workloads := output.MapSlice(items, func(i Item) lineagecmd.ObjectName { return i.Object })
 	for s, chain := range t.chains {
 		if isTemplate(s) && lineagecmd.PassesThrough(chain, ancestor) {
@@ -77,7 +77,7 @@ func (t *ownerTree) belowTemplates(items []Item, ancestor *lineage.Object) map[*
 		}
 	}
 
-	owned := map[*scan.Standing]bool{}
+	owned := map[*scan.ObjectResult]bool{}
 	for _, workload := range workloads {
 		for _, s := range t.below[workload] {
 			owned[s] = true

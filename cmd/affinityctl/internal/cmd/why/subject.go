@@ -23,9 +23,9 @@ type subject struct {
 	lineage map[lineagecmd.ObjectName]bool
 }
 
-func objectsOf(standings []*scan.Standing) sets.Set[inventory.Object] {
+func objectsOf(results []*scan.ObjectResult) sets.Set[inventory.Object] {
 	objects := sets.New[inventory.Object]()
-	for _, s := range standings {
+	for _, s := range results {
 		objects.Insert(s.Object)
 	}
 	return objects

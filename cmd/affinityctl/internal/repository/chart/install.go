@@ -71,7 +71,7 @@ func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Docu
 			return p.withTemplateLine(err)
 		}
 		// Twice lists the duplicate keys. The object's own item is the first one that addObject appended.
-		if duplicates := documents[i].Twice; len(duplicates) > 0 {
+		if duplicates := documents[i].DuplicateFields; len(duplicates) > 0 {
 			p.items[at].Omit(check.Omit(check.InvalidInput, "%s is duplicated, so Flux's helm-controller rejects the chart (mapping key already defined)", duplicates[0]))
 		}
 	}

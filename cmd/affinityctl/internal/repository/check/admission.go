@@ -55,16 +55,16 @@ func (c *checker) evaluateResource(ctx context.Context, document *manifest.Docum
 		if err != nil {
 			return nil, err
 		}
-		// Told runs the review. If the namespace's Tenants could not be read, it turns a verdict that admits the
+		// RunReview runs the review. If the namespace's Tenants could not be read, it turns a verdict that admits the
 		// object into Unknown.
-		return new(c.Told(namespace, func(r *review.Reviewer) review.Verdict { return askForValues(c.evaluateRelease(ctx, r, req)) })), nil
+		return new(c.RunReview(namespace, func(r *review.Reviewer) review.Verdict { return askForValues(c.evaluateRelease(ctx, r, req)) })), nil
 
 	case IsApplication(kind):
 		req := &review.ApplicationRequest{Namespace: namespace, Object: &review.Application{}}
 		if err := json.Unmarshal(document.JSON, req.Object); err != nil {
 			return nil, document.WrapError(fmt.Errorf("%s: %w", document.Object, err))
 		}
-		return new(c.Told(namespace, func(r *review.Reviewer) review.Verdict { return r.Application(ctx, req) })), nil
+		return new(c.RunReview(namespace, func(r *review.Reviewer) review.Verdict { return r.Application(ctx, req) })), nil
 	}
 	return nil, nil
 }
@@ -152,8 +152,8 @@ func (c *checker) mutateRelease(ctx context.Context, document *manifest.Document
 		return false, err
 	}
 
-	// Able returns the Reviewer for the namespace. CompleteRelease returns the patch of the mutating webhook.
-	patch := c.Able(req.Namespace).CompleteRelease(ctx, req)
+	// ReviewerFor returns the Reviewer for the namespace. CompleteRelease returns the patch of the mutating webhook.
+	patch := c.ReviewerFor(req.Namespace).CompleteRelease(ctx, req)
 	if len(patch) == 0 {
 		patch = c.awaitValuesPatch(ctx, req)
 	}
@@ -190,13 +190,13 @@ func (c *checker) awaitValuesPatch(ctx context.Context, req *review.ReleaseReque
 	if derived.Class != "" || derived.Awaited() { // the release has its class, or is marked already
 		return nil
 	}
-	// Taken looks for a class in the sources of spec.valuesFrom. Only its error matters here.
-	if _, err := c.Able(req.Namespace).Taken(ctx, req); err == nil {
+	// ClassFromValues looks for a class in the sources of spec.valuesFrom. Only its error matters here.
+	if _, err := c.ReviewerFor(req.Namespace).ClassFromValues(ctx, req); err == nil {
 		return nil // every source could be read
 	}
 
-	// The annotation says where the class of a release comes from, and policy.Taken is the value "valuesFrom". On a
+	// The annotation says where the class of a release comes from, and policy.FromValuesFrom is the value "valuesFrom". On a
 	// release without a class, it means that the class is not known yet; see policy.Derived.Awaited.
-	annotations = labels.Merge(annotations, labels.Set{policy.SourceAnnotation: string(policy.Taken)})
+	annotations = labels.Merge(annotations, labels.Set{policy.SourceAnnotation: string(policy.FromValuesFrom)})
 	return []review.PatchOp{{Op: "add", Path: "/metadata/annotations", Value: annotations}}
 }

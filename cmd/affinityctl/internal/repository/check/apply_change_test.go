@@ -119,7 +119,7 @@ func (w *world) applyChange(t *testing.T) (string, func() map[string]string) {
 		t.Fatal(err)
 	}
 	return kind, func() map[string]string {
-		report, err := impact.Foretell(t.Context(), decision, changes...)
+		report, err := impact.PredictChange(t.Context(), decision, changes...)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -134,7 +134,7 @@ func (c *checker) addObject(ctx context.Context, report *Report, item *Item, ver
 // isExcluded reports whether the API server never calls the webhook for a namespace. The second test uses only the
 // name, so it also works for a namespace that is not in the input.
 func (c *checker) isExcluded(namespace string) bool {
-	return c.Never(namespace) || c.in.Rules.Scope.Excludes(namespace, nil)
+	return c.IsExcluded(namespace) || c.in.Rules.Scope.Excludes(namespace, nil)
 }
 
 // notGoverned returns the verdict that replaces v in an excluded namespace.
@@ -209,7 +209,7 @@ func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item
 
 		// A weak sign counts only if the blank Pod has a problem: a denial, an unknown verdict, or a violation that
 		// the mode tolerates (Wrong).
-		signCounts := sign.certain || blank.Wrong() || !blank.Admits()
+		signCounts := sign.certain || blank.HasViolation() || !blank.Admits()
 
 		// Injection gives the Pods their class whatever their template is.
 		injected := blank.Admits() && blank.Facts.Injection != nil

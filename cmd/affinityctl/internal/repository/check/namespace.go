@@ -202,7 +202,7 @@ func (c *checker) checkNamespaces(ctx context.Context, report *Report, documents
 		}
 
 		namespace := &review.Namespace{Metadata: review.Metadata{Name: object.Name, Labels: object.Labels, Annotations: object.Annotations}}
-		reviewer := c.Able(object.Name)
+		reviewer := c.ReviewerFor(object.Name)
 		for _, text := range reviewer.NamespaceWarnings(ctx, c.in.Rules.Scope, namespace) {
 			report.Warn(text)
 		}

@@ -130,10 +130,10 @@ func excludesOS(spec *corev1.PodSpec, name string) bool {
 	// The operating system is the cause if it makes every term impossible, and some term is possible without it.
 	// Nevers returns the terms that match no node when combined with a nodeSelector.
 	terms := len(required.NodeSelectorTerms)
-	possibleWithOS := len(nodeset.Nevers(selector, required)) != terms
+	possibleWithOS := len(nodeset.UnsatisfiableTerms(selector, required)) != terms
 	if possibleWithOS {
 		return false
 	}
-	possibleWithoutOS := len(nodeset.Nevers(spec.NodeSelector, required)) < terms
+	possibleWithoutOS := len(nodeset.UnsatisfiableTerms(spec.NodeSelector, required)) < terms
 	return possibleWithoutOS
 }

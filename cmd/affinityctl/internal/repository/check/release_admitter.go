@@ -60,7 +60,7 @@ func (a *ReleaseAdmitter) Admit(ctx context.Context, release *manifest.Document)
 	if err != nil {
 		return review.Verdict{}, err
 	}
-	reviewer := c.Able(req.Namespace) // it ignores the namespace's Tenants if they could not be read
+	reviewer := c.ReviewerFor(req.Namespace) // it ignores the namespace's Tenants if they could not be read
 	return c.evaluateRelease(ctx, reviewer, req), nil
 }
 

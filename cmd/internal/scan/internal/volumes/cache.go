@@ -167,7 +167,7 @@ func (c *Cache) BoundVolume(ctx context.Context, list Lister, namespace, claim s
 			if _, err := state.Decode(d.JSON, pv); err != nil {
 				return err
 			}
-			state.Lookup(state.PersistentVolume).Cut(state.Options{}, pv) // strip the unused fields
+			state.Lookup(state.PersistentVolume).Strip(state.Options{}, pv) // strip the unused fields
 			c.volumes[pv.Name] = pv
 			return nil
 		})
