@@ -49,7 +49,8 @@ func (w *schemaWriter) of(t reflect.Type) map[string]any {
 // renamed. These tables have the published names that differ from those in Go.
 var (
 	publishedPackages = map[string]string{
-		"scan": "audit",
+		"scan":      "audit",
+		"workloads": "releases",
 	}
 	publishedTypes = map[string]string{
 		"inventory.Object": "audit.Object",

@@ -28,11 +28,11 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/placements"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/preview"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/replay"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/why"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 )
 
 const schemas = "../../docs/schemas"
@@ -44,7 +44,7 @@ func reports() map[string]any {
 		"preview": preview.Report{}, "nodes": nodes.Report{}, "lineage": lineagecmd.Report{},
 		"why": why.Report{}, "audit": auditcmd.Report{}, "audit-placed": auditcmd.MisplacedReport{}, "adopt": adopt.Report{}, "impact": impact.Report{},
 		"classes": classes.Report{}, "drain": drain.Report{}, "maintain": maintain.Report{}, "binary": binary.FindReport{}, "placements": placements.Report{}, "depends": depends.Report{}, "replay": replay.Report{},
-		"releases": releases.Report{}, "tenants": tenants.Report{}, "denials": denials.Report{}, "status": status.Report{},
+		"releases": workloads.Report{}, "tenants": tenants.Report{}, "denials": denials.Report{}, "status": status.Report{},
 	}
 }
 

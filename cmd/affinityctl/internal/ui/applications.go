@@ -12,7 +12,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
@@ -27,7 +27,7 @@ import (
 // applicationPath returns the path of a release's page. An empty name selects the workloads of the
 // namespace that have no HelmRelease.
 func applicationPath(namespace, name string) string {
-	return path("applications", namespace, cmp.Or(name, releases.NoRelease))
+	return path("applications", namespace, cmp.Or(name, workloads.NoRelease))
 }
 
 // workloadPath returns the path of a workload's page. release is namespace/name, or "".
@@ -61,8 +61,8 @@ func splitClasses(list string) []string {
 
 // workloadRow is a row in a list of workloads. A HelmRelease without workloads has a row too.
 type workloadRow struct {
-	Workload *releases.Workload // nil for a release without workloads
-	Release  *releases.Release  // nil for a workload without a HelmRelease
+	Workload *workloads.Workload // nil for a release without workloads
+	Release  *workloads.Release  // nil for a workload without a HelmRelease
 }
 
 // Classes returns the classes of the workload, or else that of the release.
@@ -120,14 +120,14 @@ func (r workloadRow) hasName(match func(string) bool) bool {
 
 // workloadRows returns the workloads of an unfiltered report that match f, and then the matching
 // releases that have no workload.
-func workloadRows(report *releases.Report, f releases.Filter) (rows []workloadRow) {
-	byName := map[string]*releases.Release{}
+func workloadRows(report *workloads.Report, f workloads.Filter) (rows []workloadRow) {
+	byName := map[string]*workloads.Release{}
 	for i := range report.Releases {
 		r := &report.Releases[i]
 		byName[r.Namespace+"/"+r.Name] = r
 	}
 
-	hasWorkload := map[*releases.Release]bool{}
+	hasWorkload := map[*workloads.Release]bool{}
 	for i := range report.Workloads {
 		w := &report.Workloads[i]
 		release := byName[w.Release]
@@ -140,8 +140,8 @@ func workloadRows(report *releases.Report, f releases.Filter) (rows []workloadRo
 	// A release without workloads has no verdict and no node, so it can match only by its class.
 	for i := range report.Releases {
 		r := &report.Releases[i]
-		isUnfiltered := f == releases.Filter{}
-		selectsOnlyItsClass := f == releases.Filter{Class: r.Class}
+		isUnfiltered := f == workloads.Filter{}
+		selectsOnlyItsClass := f == workloads.Filter{Class: r.Class}
 		matches := isUnfiltered || selectsOnlyItsClass
 		if isHelmRelease(r) && !hasWorkload[r] && matches {
 			rows = append(rows, workloadRow{Release: r})
@@ -152,7 +152,7 @@ func workloadRows(report *releases.Report, f releases.Filter) (rows []workloadRo
 
 // isHelmRelease reports whether an entry of a report is a real HelmRelease. The report also has entries without a
 // name, which stand for the workloads that have no HelmRelease.
-func isHelmRelease(r *releases.Release) bool { return r.Name != "" }
+func isHelmRelease(r *workloads.Release) bool { return r.Name != "" }
 
 // applicationsView is the page that lists the workloads.
 type applicationsView struct {
@@ -166,18 +166,18 @@ type applicationsView struct {
 
 // releasesQuery lists the releases and workloads of a namespace, or with "" of all.
 func releasesQuery(namespace string) query {
-	return queryIn(namespace, newRequest("workloads", releases.Run, releases.Options{}))
+	return queryIn(namespace, newRequest("workloads", workloads.Run, workloads.Options{}))
 }
 
-func releaseFilter(req *viewRequest) releases.Filter {
-	return releases.Filter{Class: req.FormValue("class"), Verdict: req.FormValue("verdict"), Node: req.FormValue("node")}
+func releaseFilter(req *viewRequest) workloads.Filter {
+	return workloads.Filter{Class: req.FormValue("class"), Verdict: req.FormValue("verdict"), Node: req.FormValue("node")}
 }
 
 // podFilters has the values of the parameter "pods". With them, each count of the overview has a list of its own.
-var podFilters = map[string]func(*releases.Workload) bool{
-	"pending":     (*releases.Workload).CountsAsPending,
-	"not-pending": func(w *releases.Workload) bool { return !w.CountsAsPending() },
-	"outside":     func(w *releases.Workload) bool { return w.CountOutside() > 0 },
+var podFilters = map[string]func(*workloads.Workload) bool{
+	"pending":     (*workloads.Workload).CountsAsPending,
+	"not-pending": func(w *workloads.Workload) bool { return !w.CountsAsPending() },
+	"outside":     func(w *workloads.Workload) bool { return w.CountOutside() > 0 },
 }
 
 func queryApplications(req *viewRequest) (query, error) {
@@ -188,11 +188,11 @@ func queryApplications(req *viewRequest) (query, error) {
 	if pods := req.FormValue("pods"); pods != "" && podFilters[pods] == nil {
 		return query{}, invalidInput("pods %q is not one of %v", pods, sortedKeys(podFilters))
 	}
-	return withFilter(releasesQuery(req.namespace()), (*releases.Report).Filter, filter), nil
+	return withFilter(releasesQuery(req.namespace()), (*workloads.Report).Filter, filter), nil
 }
 
 func fillApplications(req *viewRequest, q query) (any, error) {
-	whole, err := read[releases.Report](req, releasesQuery(q.Namespace))
+	whole, err := read[workloads.Report](req, releasesQuery(q.Namespace))
 	if err != nil {
 		return nil, err
 	}
@@ -200,7 +200,7 @@ func fillApplications(req *viewRequest, q query) (any, error) {
 
 	// The filter offers every class that is in use, and the selected one.
 	classes := sets.New[string]()
-	for _, row := range workloadRows(&whole, releases.Filter{}) {
+	for _, row := range workloadRows(&whole, workloads.Filter{}) {
 		classes.Insert(row.shownClasses()...)
 	}
 	selected := req.FormValue("class")
@@ -238,7 +238,7 @@ type applicationView struct {
 	Rows        []workloadRow // its workloads
 	MoreRows    int
 	Findings    []findingGroup
-	Parts       []releases.Part // its Pods and Pod templates
+	Parts       []workloads.Part // its Pods and Pod templates
 	Notes       []string
 	Graph       graph
 	Denial      *denials.Denial // the most recent one
@@ -246,32 +246,32 @@ type applicationView struct {
 
 // findingGroup is a finding that stands for all those with its cause.
 type findingGroup struct {
-	releases.Finding
+	workloads.Finding
 	Objects string
 }
 
 // conclusionsWithoutFinding returns the causes that only the conclusions have. For example, Pods that are Pending for
 // another reason than the policy get no finding.
-func conclusionsWithoutFinding(workloads []releases.Workload) (found []releases.ObjectFinding) {
-	for i := range workloads {
-		w := &workloads[i]
+func conclusionsWithoutFinding(shown []workloads.Workload) (found []workloads.ObjectFinding) {
+	for i := range shown {
+		w := &shown[i]
 		c := w.Conclusion
-		hasFinding := slices.ContainsFunc(w.Findings, func(f releases.Finding) bool { return f.Reason == c.Reason })
+		hasFinding := slices.ContainsFunc(w.Findings, func(f workloads.Finding) bool { return f.Reason == c.Reason })
 		if c.Problem != "" && !hasFinding && !conclusion.IsUnverified(c) {
-			found = append(found, releases.ObjectFinding{Object: w.Object, Finding: releases.Finding{Reason: c.Reason, Severity: c.Severity, Advice: c.Advice}})
+			found = append(found, workloads.ObjectFinding{Object: w.Object, Finding: workloads.Finding{Reason: c.Reason, Severity: c.Severity, Advice: c.Advice}})
 		}
 	}
 	return found
 }
 
 // groupFindings returns one entry for each cause. A fix that several causes of one object share is shown once.
-func groupFindings(all []releases.ObjectFinding) (groups []findingGroup) {
-	pointOf := func(f releases.ObjectFinding) conclusion.Point {
+func groupFindings(all []workloads.ObjectFinding) (groups []findingGroup) {
+	pointOf := func(f workloads.ObjectFinding) conclusion.Point {
 		return conclusion.Point{Object: f.Object, Conclusion: scan.Conclusion{Reason: f.Reason, Severity: f.Severity, Advice: f.Advice}}
 	}
 
 	shown := shownFixes{}
-	for _, same := range output.GroupBy(all, func(f releases.ObjectFinding) conclusion.CauseKey { return pointOf(f).Key() }) {
+	for _, same := range output.GroupBy(all, func(f workloads.ObjectFinding) conclusion.CauseKey { return pointOf(f).Key() }) {
 		points := conclusion.Group(output.MapSlice(same, pointOf))
 		group := findingGroup{Finding: same[0].Finding, Objects: points.Names("")}
 		group.Advice, _ = points.Advice() // each workload has a page with its own fixes
@@ -284,18 +284,18 @@ func groupFindings(all []releases.ObjectFinding) (groups []findingGroup) {
 }
 
 func queryApplication(req *viewRequest) (query, error) {
-	return queryIn(req.PathValue("namespace"), newRequest("workloads", releases.Run, releases.Options{Name: "helmrelease/" + req.PathValue("name")})), nil
+	return queryIn(req.PathValue("namespace"), newRequest("workloads", workloads.Run, workloads.Options{Name: "helmrelease/" + req.PathValue("name")})), nil
 }
 
 func fillApplication(req *viewRequest, q query) (any, error) {
-	found, err := read[releases.Report](req, q)
+	found, err := read[workloads.Report](req, q)
 	if err != nil {
 		return nil, err
 	}
 
 	v := applicationView{Namespace: q.Namespace, Notes: slices.Clone(found.Notes)}
 	// The query names one release, so the report has at most one.
-	release := &releases.Release{}
+	release := &workloads.Release{}
 	if len(found.Releases) > 0 {
 		release = &found.Releases[0]
 	}
@@ -309,12 +309,12 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 		if !v.selectWorkload(found.Workloads, selected) {
 			return nil, &httpError{status: http.StatusNotFound, why: fmt.Sprintf("%s not found in namespace %s", selected, v.Namespace)}
 		}
-		found.Workloads = []releases.Workload{*v.Workload}
+		found.Workloads = []workloads.Workload{*v.Workload}
 	}
 	found.Workloads, v.MoreRows = firstRows(found.Workloads, pageSize)
 
 	v.Findings = groupFindings(append(conclusionsWithoutFinding(found.Workloads), release.Findings(found.Workloads)...))
-	v.Rows = workloadRows(&found, releases.Filter{})
+	v.Rows = workloadRows(&found, workloads.Filter{})
 	v.Graph = lineageGraph(v.Parts, req.nodePath)
 	v.addLatestDenial(req, release.Name)
 	v.Parts, v.pages = paginate(req, v.Parts)
@@ -344,17 +344,17 @@ func (v *applicationView) addLatestDenial(req *viewRequest, release string) {
 
 // selectWorkload limits the page to the workload that is, or controls, the object KIND/NAME. It
 // reports whether there is one.
-func (v *applicationView) selectWorkload(all []releases.Workload, selected string) bool {
+func (v *applicationView) selectWorkload(all []workloads.Workload, selected string) bool {
 	// If selected names a Pod or template, replace it with the name of its workload.
-	if at := slices.IndexFunc(v.Parts, func(p releases.Part) bool { return strings.EqualFold(kindAndName(p.Object), selected) }); at >= 0 {
+	if at := slices.IndexFunc(v.Parts, func(p workloads.Part) bool { return strings.EqualFold(kindAndName(p.Object), selected) }); at >= 0 {
 		selected = kindAndName(v.Parts[at].Workload)
 	}
 
-	at := slices.IndexFunc(all, func(w releases.Workload) bool { return strings.EqualFold(kindAndName(w.Object), selected) })
+	at := slices.IndexFunc(all, func(w workloads.Workload) bool { return strings.EqualFold(kindAndName(w.Object), selected) })
 	if at < 0 {
 		return false
 	}
 	v.Workload = &all[at]
-	v.Parts = slices.DeleteFunc(slices.Clone(v.Parts), func(p releases.Part) bool { return p.Workload != v.Workload.Object })
+	v.Parts = slices.DeleteFunc(slices.Clone(v.Parts), func(p workloads.Part) bool { return p.Workload != v.Workload.Object })
 	return true
 }

@@ -3,7 +3,7 @@ package ui
 import (
 	"cmp"
 
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
@@ -38,7 +38,7 @@ func verdictChip(verdict review.Kind) chip {
 }
 
 // releaseChips returns the chips for the problems of a release itself.
-func releaseChips(r *releases.Release) (chips []chip) {
+func releaseChips(r *workloads.Release) (chips []chip) {
 	awaitsClass := r.Underived != "" // Underived explains why it has not received the class that it names
 	if awaitsClass {
 		chips = append(chips, chip{"warned", "class not received"})
@@ -50,19 +50,19 @@ func releaseChips(r *releases.Release) (chips []chip) {
 }
 
 // stateChip returns the chip for the present state of a workload.
-func stateChip(w *releases.Workload) chip {
+func stateChip(w *workloads.Workload) chip {
 	switch w.State {
-	case releases.Blocked: // a denial keeps Pods from being created, or else from losing their scheduling gates
+	case workloads.Blocked: // a denial keeps Pods from being created, or else from losing their scheduling gates
 		return chip{"denied", output.Plural(cmp.Or(w.Missing, w.Pending), "Pod") + " blocked"}
-	case releases.Pending:
+	case workloads.Pending:
 		return chip{"warned", output.Plural(w.Pending, "Pod") + " Pending"}
-	case releases.Gated:
+	case workloads.Gated:
 		return chip{"", output.Plural(w.Pending, "Pod") + " gated"}
-	case releases.MissingPods:
+	case workloads.MissingPods:
 		return chip{"warned", output.Plural(w.Missing, "Pod") + " missing"}
-	case releases.Scheduled:
+	case workloads.Scheduled:
 		return chip{"kept", string(w.State)}
-	case releases.NoPods:
+	case workloads.NoPods:
 		return chip{"", "No Pods"}
 	}
 	return chip{"", string(w.State)}
@@ -84,7 +84,7 @@ func conclusionChip(c scan.Conclusion) chip {
 func isPendingNow(c scan.Conclusion) bool { return c.Result == diagnose.ResultPending && c.Observed }
 
 // workloadChips returns the chips for the conclusion about a workload, and for the verdict on its Pods.
-func workloadChips(w *releases.Workload) []chip {
+func workloadChips(w *workloads.Workload) []chip {
 	first := conclusionChip(w.Conclusion)
 	if w.Conclusion.Result == diagnose.ResultDenied && first.Kind == "denied" { // the verdict would repeat its text and colour
 		return []chip{first}
@@ -94,7 +94,7 @@ func workloadChips(w *releases.Workload) []chip {
 	return []chip{first, objectChip(w.Verdict, admittedWithViolation)}
 }
 
-func findingChip(f releases.Finding) chip {
+func findingChip(f workloads.Finding) chip {
 	return chip{severityKinds[f.Severity], string(f.Reason)}
 }
 
@@ -106,6 +106,6 @@ func standChip(s scan.Stand) chip {
 }
 
 // partChip returns the chip for the verdict on a Pod or Pod template.
-func partChip(p *releases.Part) chip {
+func partChip(p *workloads.Part) chip {
 	return standChip(scan.Stand{Verdict: p.Verdict, Reason: p.Reason, Message: p.Message})
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 )
 
 // This file builds the web UI pages about AffinityClasses.
@@ -191,7 +191,7 @@ func queryClass(req *viewRequest) (query, error) {
 func fillClass(req *viewRequest, q query) (any, error) {
 	// Read the workloads first, so that the class can be described from their scan. The page works without them. After an
 	// error, workloads is an empty report.
-	workloads, workloadsErr := read[releases.Report](req, releasesQuery(q.Namespace))
+	shown, workloadsErr := read[workloads.Report](req, releasesQuery(q.Namespace))
 	found, err := read[classes.Detail](req, q)
 	if err != nil {
 		return nil, err
@@ -204,7 +204,7 @@ func fillClass(req *viewRequest, q query) (any, error) {
 	if workloadsErr != nil {
 		v.Problems = append(v.Problems, "Could not read the workloads in this class: "+workloadsErr.Error())
 	}
-	v.Problems = append(v.Problems, workloads.Notes...)
-	v.Rows, v.pages = paginate(req, workloadRows(&workloads, releases.Filter{Class: found.Name}))
+	v.Problems = append(v.Problems, shown.Notes...)
+	v.Rows, v.pages = paginate(req, workloadRows(&shown, workloads.Filter{Class: found.Name}))
 	return v, nil
 }

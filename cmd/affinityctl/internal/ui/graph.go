@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 )
 
 // This file lays out the ownership graph on the page of a release, such as HelmRelease, Deployment, ReplicaSet, Pod and
@@ -54,7 +54,7 @@ func (t *tree) child(b box) *tree {
 }
 
 // lineageGraph lays out the graph from a release to its Pods and their nodes. nodePath returns the link of a Pod's node.
-func lineageGraph(parts []releases.Part, nodePath func(releases.Part) string) graph {
+func lineageGraph(parts []workloads.Part, nodePath func(workloads.Part) string) graph {
 	var g graph
 	root := &tree{}
 	owners := podOwners(parts)
@@ -77,7 +77,7 @@ func lineageGraph(parts []releases.Part, nodePath func(releases.Part) string) gr
 }
 
 // addPart adds a Pod or template below its chain of owners, and a Pod's node below the Pod.
-func (t *tree) addPart(part *releases.Part, nodeLink string) {
+func (t *tree) addPart(part *workloads.Part, nodeLink string) {
 	// Hops starts with the part's own object and ends with its topmost owner, so the backward loop leaves leaf at the
 	// box of the part. A part without a lineage gets no box: leaf stays at the root, which is not drawn.
 	leaf := t
@@ -103,9 +103,9 @@ func (t *tree) addPart(part *releases.Part, nodeLink string) {
 }
 
 // isTemplate reports whether a part is a Pod template. Only a template has a path within its object.
-func isTemplate(p *releases.Part) bool { return p.Path != "" }
+func isTemplate(p *workloads.Part) bool { return p.Path != "" }
 
-func branchesOf(p *releases.Part) []lineagecmd.Branch {
+func branchesOf(p *workloads.Part) []lineagecmd.Branch {
 	if p.Lineage == nil {
 		return nil
 	}
@@ -115,7 +115,7 @@ func branchesOf(p *releases.Part) []lineagecmd.Branch {
 type objectKey struct{ kind, name string }
 
 // podOwners returns the objects in the lineage of any Pod.
-func podOwners(parts []releases.Part) map[objectKey]bool {
+func podOwners(parts []workloads.Part) map[objectKey]bool {
 	owners := map[objectKey]bool{}
 	for i := range parts {
 		if isTemplate(&parts[i]) {

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 )
 
 // This file builds the web UI pages that list nodes and show one node.
@@ -176,8 +176,8 @@ func fillNode(req *viewRequest, q query) (any, error) {
 	}
 
 	// The page also works without the workloads. After an error, running is empty.
-	running, err := read[releases.Report](req, releasesQuery(metav1.NamespaceAll))
-	v.Rows = workloadRows(&running, releases.Filter{Node: name})
+	running, err := read[workloads.Report](req, releasesQuery(metav1.NamespaceAll))
+	v.Rows = workloadRows(&running, workloads.Filter{Node: name})
 	v.Notes = running.Notes
 	if err != nil {
 		v.Notes = []string{"Could not read the Pods on this node: " + err.Error()}

@@ -3,7 +3,7 @@ package ui
 import (
 	"slices"
 
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 )
 
 // This file decides which objects get a link. Each function returns "" if the link would lead to an error.
@@ -28,7 +28,7 @@ func (req *viewRequest) namespacePath(name string) string {
 }
 
 // nodePath returns the page of a Pod's node, which needs cluster-wide permissions.
-func (req *viewRequest) nodePath(pod releases.Part) string {
+func (req *viewRequest) nodePath(pod workloads.Part) string {
 	if req.access.Limited || !pod.HasNode {
 		return ""
 	}

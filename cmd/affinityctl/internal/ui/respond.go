@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
@@ -127,7 +127,7 @@ type menuItem struct {
 
 func (req *viewRequest) frame(form, body template.HTML) frame {
 	title := req.view.title
-	if name := cmp.Or(req.URL.Query().Get("workload"), req.PathValue("name")); name != "" && name != releases.NoRelease {
+	if name := cmp.Or(req.URL.Query().Get("workload"), req.PathValue("name")); name != "" && name != workloads.NoRelease {
 		title = name
 	}
 

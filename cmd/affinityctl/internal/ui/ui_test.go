@@ -22,9 +22,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/maintain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/preview"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
@@ -76,8 +76,8 @@ func decodeReport(options any, text string) output.Report {
 		into = &classes.Report{}
 	case classes.DescribeOptions:
 		into = &classes.Detail{}
-	case releases.Options:
-		into = &releases.Report{}
+	case workloads.Options:
+		into = &workloads.Report{}
 	case tenants.Options:
 		into = &tenants.Report{}
 	case denials.Options:

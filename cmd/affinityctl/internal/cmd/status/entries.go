@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
@@ -111,7 +111,7 @@ func isStopped(w *scan.WorkloadRecord) bool {
 		return false
 	}
 	isDenied := w.Conclusion.Result == diagnose.ResultDenied && conclusion.Fails(w.Conclusion)
-	return isDenied || releases.HasPendingPods(w)
+	return isDenied || workloads.HasPendingPods(w)
 }
 
 type entryKey struct {

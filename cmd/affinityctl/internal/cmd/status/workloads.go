@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -72,7 +72,7 @@ func (r *Report) countVerdicts(scanned *scan.Scan) {
 			r.Pods.Count(s.Verdict)
 		}
 
-		if releases.CountsAsOutside(s) {
+		if workloads.CountsAsOutside(s) {
 			r.Pods.Outside++
 		}
 	}
@@ -81,10 +81,10 @@ func (r *Report) countVerdicts(scanned *scan.Scan) {
 	for _, record := range scanned.Workloads {
 		switch {
 		case len(record.Results) == 0: // "affinityctl workloads" does not list it
-		case releases.CountsAsPending(record):
+		case workloads.CountsAsPending(record):
 			r.WorkloadsPending++
 		default:
-			r.WorkloadsByVerdict[releases.VerdictOf(record)]++
+			r.WorkloadsByVerdict[workloads.VerdictOf(record)]++
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
@@ -65,12 +65,12 @@ func TestReleases_PlainWorkloads(t *testing.T) {
 		"--verdict=Denied": {"denied Blocked 0 Helm release store"},
 		"--node=n1":        {"on-node Scheduled 1 "},
 	} {
-		var report releases.Report
+		var report workloads.Report
 		clitest.InvokeJSON(t, snapshot, &report, "releases", "--snapshot", "-", filter)
 		var got []string
 		for _, w := range report.Workloads {
 			got = append(got, fmt.Sprintf("%s %s %d %s", w.Object.Name, w.State, w.Pods, w.DeployedBy))
-			if w.State == releases.Blocked && (len(w.Findings) != 1 || w.Findings[0].Reason != "ContractBroken" || len(w.Findings[0].Fixes) == 0) {
+			if w.State == workloads.Blocked && (len(w.Findings) != 1 || w.Findings[0].Reason != "ContractBroken" || len(w.Findings[0].Fixes) == 0) {
 				t.Errorf("findings of %s: %+v", w.Object.Name, w.Findings)
 			}
 		}
@@ -91,7 +91,7 @@ func TestReleases_FromTargetNamespace(t *testing.T) {
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: web, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web, helm.toolkit.fluxcd.io/namespace: flux-system}}}
 `
-	var report releases.Report
+	var report workloads.Report
 	clitest.InvokeJSON(t, "", &report, "releases", "web", "-n", "shop", "--kubeconfig", clitest.Serve(t, clitest.WriteFile(t, objects)).Kubeconfig(t, ""))
 	if len(report.Workloads) != 1 || report.Workloads[0].Release != "flux-system/web" {
 		t.Errorf("got %+v", report)

@@ -1,6 +1,6 @@
-// Package releases implements "affinityctl workloads", which lists workloads and HelmReleases with their
-// class and verdicts. The package has the command's former name, which its JSON schema also uses.
-package releases
+// Package workloads implements "affinityctl workloads", which lists workloads and HelmReleases with their
+// class and verdicts.
+package workloads
 
 import (
 	"fmt"

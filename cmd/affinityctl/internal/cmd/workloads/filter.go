@@ -1,4 +1,4 @@
-package releases
+package workloads
 
 import (
 	"errors"
