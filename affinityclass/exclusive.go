@@ -19,7 +19,7 @@ const TolerationsField = "spec.tolerations"
 // exclusive. The caller must not modify them.
 func (c *Class) ExclusiveTaints() []v1alpha1.ExclusiveTaint { return c.exclusive }
 
-// Grants reports whether spec.exclusive.namespaces lists the namespace, by name or by prefix. An allow-list
+// Grants reports whether spec.exclusive.namespaces lists the namespace, by name or by prefix. A list of allowed classes
 // can also grant the class; policy.NamespacePolicy.Grants considers both.
 func (c *Class) Grants(namespace string) bool {
 	if _, found := slices.BinarySearch(c.granted, namespace); found {

@@ -78,7 +78,7 @@ func (n Namespace) Allowed() []string {
 	return names
 }
 
-// restrictsDescendants reports whether the namespace's allow-list applies to the tenants below it. A
+// restrictsDescendants reports whether the namespace's list of allowed classes applies to the tenants below it. A
 // snapshot may hold a namespace that is not governed yet, whose annotations have no effect.
 func (n Namespace) restrictsDescendants() bool { return n.Restricted && n.isGoverned() }
 
@@ -105,7 +105,7 @@ type policyFromNamespace struct {
 }
 
 // NamespacePolicy returns the classes that a namespace may use and its default class, according to its
-// Tenants, its own annotations, its ancestors' allow-lists, the exclusive classes that list it and the
+// Tenants, its own annotations, its ancestors' lists of allowed classes, the exclusive classes that list it and the
 // default class of the cluster. The result is shared and must not be modified.
 func (s *Snapshot) NamespacePolicy(namespace string) *NamespacePolicy {
 	entry, governed := s.governed.get(namespace)
@@ -117,12 +117,12 @@ func (s *Snapshot) NamespacePolicy(namespace string) *NamespacePolicy {
 		return cached.nsPolicy
 	}
 
-	// Start from a copy of what the Tenants allow, and narrow it to the namespace's own allow-list.
+	// Start from a copy of what the Tenants allow, and narrow it to the namespace's own list of allowed classes.
 	t := *s.withGrants(s.policyFromTenants(namespace), namespace)
 	if entry.Restricted {
 		t.Allowed = slices.Clone(t.Allowed) // restrictTo modifies it
 		t.RestrictedByNamespace = true
-		// An allow-list that a tenant wrote for itself (SelfRestricted) grants no exclusive class. A tenant cannot
+		// A list of allowed classes that a tenant wrote for itself (SelfRestricted) grants no exclusive class. A tenant cannot
 		// write this annotation, so the annotation does grant the exclusive classes that it lists.
 		t.SelfRestricted = false
 		t.restrictTo(entry.Allowed())
@@ -135,7 +135,7 @@ func (s *Snapshot) NamespacePolicy(namespace string) *NamespacePolicy {
 		t.Default = entry.DefaultClass
 		t.DefaultByNamespace = true
 	case !t.Allows(t.Default):
-		t.Default = "" // the namespace's allow-list excludes the Tenant's default
+		t.Default = "" // the namespace's list of allowed classes excludes the Tenant's default
 	}
 	if t.Default == "" && s.takesClusterDefault(&entry.Namespace) {
 		s.applyClusterDefault(&t)
@@ -145,7 +145,7 @@ func (s *Snapshot) NamespacePolicy(namespace string) *NamespacePolicy {
 	return &t
 }
 
-// changesNamespacePolicy reports whether the namespace has an allow-list or a default besides those of its Tenants.
+// changesNamespacePolicy reports whether the namespace has a list of allowed classes or a default besides those of its Tenants.
 func (s *Snapshot) changesNamespacePolicy(namespace *Namespace) bool {
 	return namespace.Restricted || namespace.DefaultClass != "" || s.takesClusterDefault(namespace)
 }

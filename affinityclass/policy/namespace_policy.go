@@ -14,7 +14,7 @@ import (
 // Tenants form a tree. The path of the namespace tenant-a-b is tenant-root, tenant-a, tenant-a-b. If Tenant a
 // allows the classes x and y, and Tenant b allows y and z, that namespace may use only y.
 //
-// An exclusive class reserves its nodes. An allow-list "grants" such a class if it also grants the namespace
+// An exclusive class reserves its nodes. A list of allowed classes "grants" such a class if it also grants the namespace
 // to those nodes. Not every list does; see SelfRestricted.
 //
 // Snapshot.NamespacePolicy calls policyFromTenants, which caches the result of computeNamespacePolicy.

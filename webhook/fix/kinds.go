@@ -20,7 +20,7 @@ const (
 const (
 	ChooseClass      Kind = "ChooseClass"      // choose among the classes that Text lists
 	RemoveConstraint Kind = "RemoveConstraint" // give up a node constraint of the workload; it may have a Patch
-	AllowClass       Kind = "AllowClass"       // add a class to an existing allow-list
+	AllowClass       Kind = "AllowClass"       // add a class to an existing list of allowed classes
 	GrantClass       Kind = "GrantClass"       // add a namespace to spec.exclusive.namespaces of a class
 	Correct          Kind = "Correct"          // correct a value or an object that the problem names
 	Retry            Kind = "Retry"            // send the request again later

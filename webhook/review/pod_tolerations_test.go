@@ -34,7 +34,7 @@ func TestTemplate_WarnsAboutMissingToleration(t *testing.T) {
 	}
 }
 
-// Starting an allow-list in a namespace would deny all of its Pods that have no class.
+// Starting a list of allowed classes in a namespace would deny all of its Pods that have no class.
 func TestExclusive_AdviceExtendsOnlyAnExistingList(t *testing.T) {
 	for _, listed := range []bool{false, true} {
 		c := newExclusiveCase(t)

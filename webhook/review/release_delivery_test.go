@@ -153,7 +153,7 @@ func TestDelivery_EarlierPatchesStayUntilReleaseFails(t *testing.T) {
 	}
 }
 
-// injectingWorld has a namespace "injected" with injection, a default class and an allow-list.
+// injectingWorld has a namespace "injected" with injection, a default class and a list of allowed classes.
 func injectingWorld() *world {
 	w := tenantWorld()
 	w.classes = w.classes.WithNamespace("injected", policy.Namespace{Mode: policy.Deny, Inject: true, DefaultClass: "dc2", Restricted: true, AllowedClasses: "dc1,dc2"})

@@ -71,8 +71,8 @@ type gridNamespace struct {
 	kind        string
 	noInjection bool
 	ownDefault  bool     // the Namespace names the default too
-	allows      []string // with the default, these make up the allow-list; nil if there is none
-	tenant      bool     // a Tenant has the default and the allow-list, and the Pods belong to a release without a class
+	allows      []string // with the default, these make up the list of allowed classes; nil if there is none
+	tenant      bool     // a Tenant has the default and the list of allowed classes, and the Pods belong to a release without a class
 }
 
 var gridNamespaces = []gridNamespace{

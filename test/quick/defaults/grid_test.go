@@ -106,7 +106,7 @@ type gridRow struct {
 	name, namespace string
 	mode            policy.Mode
 	reservedNodes   policy.Mode
-	allowed         []string // nil if there is no allow-list
+	allowed         []string // nil if there is no list of allowed classes
 	policies        *policy.Snapshot
 	nodes           []*corev1.Node
 }

@@ -38,7 +38,7 @@ func workloadOf(kind string, pod object) object {
 	return o
 }
 
-// injectionScenario combines namespaces with and without injection, a default class and an allow-list
+// injectionScenario combines namespaces with and without injection, a default class and a list of allowed classes
 // with Pods and workloads that name a class on the Pod, on the workload, through a release or not at
 // all.
 func injectionScenario() *scenario {

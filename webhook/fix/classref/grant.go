@@ -34,7 +34,7 @@ func Grant(namespace, class string) fix.Fix {
 	}
 }
 
-// Allow returns the fix that adds a class to the allow-lists of a restricted namespace. It does not reveal
+// Allow returns the fix that adds a class to the lists of allowed classes of a restricted namespace. It does not reveal
 // whether the class exists.
 func Allow(namespace, class string, nsPolicy *policy.NamespacePolicy) fix.Fix {
 	text := fmt.Sprintf("decide whether to add %s to %s", message.Quoted(class), AllowListOf(namespace, nsPolicy))

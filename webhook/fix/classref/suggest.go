@@ -36,7 +36,7 @@ func DefaultFirst(names []string, nsPolicy *policy.NamespacePolicy) []string {
 }
 
 // Nearest returns the usable class that a misspelled name stands for, or nil. The name of another class
-// is not misspelled, and neither is a name in the allow-list: its class is missing.
+// is not misspelled, and neither is a name in the list of allowed classes: its class is missing.
 func Nearest(name string, nsPolicy *policy.NamespacePolicy, policies *policy.Snapshot) *affinityclass.Class {
 	inAllowList := nsPolicy.Restricted && nsPolicy.Allows(name)
 	if name == "" || inAllowList || slices.Contains(policies.Names(), name) {

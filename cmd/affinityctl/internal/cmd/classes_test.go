@@ -123,7 +123,7 @@ const reserved = `
  status: {mode: deny, tenant: true, inject: true, restricted: true, allowedClasses: [gpu], defaultClass: gpu}}
 `
 
-// An exclusive class is allowed only where an allow-list names it. A tenant gets no RBAC errors.
+// An exclusive class is allowed only where a list of allowed classes names it. A tenant gets no RBAC errors.
 func TestClasses_ReservePreferSpreadAndEnforcement(t *testing.T) {
 	t.Parallel()
 	cluster := apiserver.New(t, reserved)

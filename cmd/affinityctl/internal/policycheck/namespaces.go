@@ -21,7 +21,7 @@ import (
 )
 
 // This file checks that the settings of namespaces have their intended effect. A namespace is governed if it
-// has a mode (audit, warn or deny), and restricted if it may use only some classes. That allow-list is
+// has a mode (audit, warn or deny), and restricted if it may use only some classes. That list of allowed classes is
 // enforced only if the namespace has the enforce label with the value deny.
 
 // reasonUnknownMode is the reason for a namespace whose enforce label has an invalid value.

@@ -84,7 +84,7 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 	}
 
 	// Only a governed namespace has a NamespaceAffinity, so the server governs this one. It is stricter if the State
-	// has no mode for the namespace, or if the server has an allow-list that the State lacks.
+	// has no mode for the namespace, or if the server has a list of allowed classes that the State lacks.
 	lacksServerAllowList := allowsAll && published.Status.Restricted
 	serverIsStricter := settingsUnknown && (ungoverned || lacksServerAllowList)
 
@@ -116,7 +116,7 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 }
 
 // unrestricted reports two ways in which the State may leave a namespace unrestricted. ungoverned means that it has
-// no mode, and allowsAll that it is a tenant's namespace without an allow-list. Each is false if the objects that
+// no mode, and allowsAll that it is a tenant's namespace without a list of allowed classes. Each is false if the objects that
 // decide it were not read. A server with other flags may disagree with both.
 func unrestricted(st *state.State, namespace string) (ungoverned, allowsAll bool) {
 	settings, _ := st.Policy().Namespace(namespace)

@@ -23,7 +23,7 @@ import (
 // That is needed only without the server's settings: for snapshots that lack them, and for servers that publish none.
 //
 // The server writes a NamespaceAffinity into each governed namespace, which reports whether the namespace is restricted:
-// an allow-list of classes. If the State, which was built with the command's flags, shows that namespace as not
+// a list of allowed classes. If the State, which was built with the command's flags, shows that namespace as not
 // governed or as unrestricted, the command would be more lenient than the server.
 
 // NamespaceRules is what the server's NamespaceAffinity reports about a governed namespace. It is

@@ -71,7 +71,7 @@ func (d *corrector) keepClass(old *affinityclass.Class) {
 		return
 	}
 
-	// An allow-list also grants reserved nodes, so it must not get a class that the namespace could not use before.
+	// A list of allowed classes also grants reserved nodes, so it must not get a class that the namespace could not use before.
 	couldUse := d.before.policies.NamespacePolicy(namespace).Allows(name) && !slices.Contains(d.before.rulesOf(namespace).reserved, name)
 	nsPolicy := d.after.policies.NamespacePolicy(namespace)
 	losesPermission := couldUse && !nsPolicy.Allows(name)

@@ -141,7 +141,7 @@ type workload struct {
 
 func (w *workload) key() string { return w.object.GetNamespace() + "/" + w.object.GetName() }
 
-// namespace returns a namespace that is not governed yet, but may have a default class and an allow-list.
+// namespace returns a namespace that is not governed yet, but may have a default class and a list of allowed classes.
 func (g generator) namespace(name string) *namespace {
 	n := &namespace{object: &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{}}}}
 	for _, suffix := range []string{"-x", "-y", "-z"} {

@@ -23,7 +23,7 @@ type Releases interface {
 	Releases(namespaces []string) []*lineage.Object
 }
 
-// narrowingWarnings names the child tenants and releases that use a class which the new allow-list
+// narrowingWarnings names the child tenants and releases that use a class which the new list of allowed classes
 // removes. The new list applies to new Pods at once.
 func (r *Reviewer) narrowingWarnings(req *Request, before *policy.Snapshot) []string {
 	own := req.governedNamespace() // the namespace that the changed Tenant governs

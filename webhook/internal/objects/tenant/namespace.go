@@ -48,7 +48,7 @@ func (r *Reviewer) NamespaceWarnings(ctx context.Context, scope policy.Scope, na
 		warnings = append(warnings, "its class settings have no effect "+why)
 	}
 	// Unlabelled means that only the chart value platformNamespaces.all governs the namespace. Restricted means that
-	// it has an allow-list.
+	// it has a list of allowed classes.
 	if settings.Unlabelled && settings.Restricted {
 		warnings = append(warnings, fmt.Sprintf("only the label %s=deny makes its allowed classes a security boundary; platformNamespaces.all does not", policy.EnforceLabel))
 	}

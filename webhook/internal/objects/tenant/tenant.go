@@ -114,7 +114,7 @@ func (req *Request) namedClasses() []string {
 	return names
 }
 
-// keepsClasses reports whether an update keeps the allow-list and the default class. A nil list sets no restriction,
+// keepsClasses reports whether an update keeps the list of allowed classes and the default class. A nil list sets no restriction,
 // so it differs from an empty one.
 func (req *Request) keepsClasses() bool {
 	if req.Old == nil {
@@ -247,7 +247,7 @@ func inAnnotationOf(ancestor string) string {
 }
 
 // defaultNotListed is the denial for a default class that is missing from the Tenant's own
-// allow-list.
+// list of allowed classes.
 func defaultNotListed(r *classref.Ref, list []string) *verdict.Denial {
 	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassNotAllowed, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: r.Field,
 		Problem: fmt.Sprintf("%s is not in the Tenant's own list, %s: %s", r, classref.AllowedField, cmp.Or(strings.Join(list, ", "), "which is empty")),

@@ -19,7 +19,7 @@ import (
 
 // usableClasses returns the classes whose nodes the Pod's namespace may use.
 func (a *adviser) usableClasses() []*affinityclass.Class {
-	// Without an allow-list, any class is a candidate. Only the cache has them all: if a.Policy was read live, it
+	// Without a list of allowed classes, any class is a candidate. Only the cache has them all: if a.Policy was read live, it
 	// has only the named and the allowed classes.
 	policies := a.Policy
 	if !a.NamespacePolicy.Restricted {
@@ -88,7 +88,7 @@ func (a *adviser) suitableClasses() []*affinityclass.Class {
 // firstClassFixes returns the fixes that put a Pod without a class into one of the suitable classes.
 //
 // A verdict sees only one Pod, which is too little to pick a class, so the fix normally leaves the choice to a person.
-// It names a class only if the allow-list has no other, and the nodes of that class are not reserved.
+// It names a class only if the list of allowed classes has no other, and the nodes of that class are not reserved.
 func (a *adviser) firstClassFixes(suitable []*affinityclass.Class) []fix.Fix {
 	hasNoChoice := len(a.usableClasses()) == 1
 	if hasNoChoice && len(suitable) == 1 && len(suitable[0].ExclusiveTaints()) == 0 {
@@ -144,7 +144,7 @@ func (a *adviser) isDefault(class string) bool {
 }
 
 // leaveDefault returns the fixes that keep the Pod's own constraints, and replace the default class that they
-// conflict with. It returns nil if the allow-list rules out those constraints too.
+// conflict with. It returns nil if the list of allowed classes rules out those constraints too.
 func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
 	ofRelease := a.Classes.Origins[defaultClass] == gather.FromRelease
 	asked := affinityclass.NewChecker(a.written.Spec.Constraints)
@@ -153,7 +153,7 @@ func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
 	// A class is compatible if one of its nodes suits the Pod, and satisfied if the Pod's constraints allow no others.
 	// A pinned Pod is offered no class. The fixes are, from best to worst:
 	//  1. Name a satisfied class, which takes no node away from any replica.
-	//  2. Opt out of the default, unless the namespace has an allow-list.
+	//  2. Opt out of the default, unless the namespace has a list of allowed classes.
 	//  3. Name a compatible class.
 	var satisfied, compatible []*affinityclass.Class
 	for _, class := range a.workingClasses(a.written, usable[:min(len(usable), maxComparedClasses)]) {

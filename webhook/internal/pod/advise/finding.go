@@ -118,7 +118,7 @@ func describeUnusableClass(d *gather.Description, reason verdict.Reason) *verdic
 		return denied
 	}
 
-	// If the name is a default or is in the allow-list, an admin chose it. The user is not asked to choose another.
+	// If the name is a default or is in the list of allowed classes, an admin chose it. The user is not asked to choose another.
 	isListed := d.NamespacePolicy.Restricted && d.NamespacePolicy.Allows(name)
 	if d.Classes.Origins[name] == gather.FromDefault || isListed {
 		return denied

@@ -21,14 +21,14 @@ import (
 //
 //   - classref.Grant lists the namespace in the class. This is the narrower grant, so it is preferred. It does not
 //     add an allowed class, so it helps only if the allowed nodes already include nodes of the class.
-//   - classref.Allow adds the class to the namespace's allow-list.
+//   - classref.Allow adds the class to the namespace's list of allowed classes.
 func (a *adviser) grant(class string) fix.Fix {
 	if a.NamespacePolicy.Allows(class) || a.allowsNodeOf(class) {
 		return classref.Grant(a.Namespace, class)
 	}
 
 	allow := classref.Allow(a.Namespace, class, a.NamespacePolicy)
-	if a.NamespacePolicy.SelfRestricted { // an allow-list that a tenant wrote for itself grants nothing, so both are needed
+	if a.NamespacePolicy.SelfRestricted { // a list of allowed classes that a tenant wrote for itself grants nothing, so both are needed
 		allow.Text += ", and " + a.Namespace + " to the class's " + classref.GrantField
 	}
 	return allow

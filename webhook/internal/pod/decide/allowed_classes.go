@@ -8,7 +8,7 @@ import (
 )
 
 // The rule of allowed classes: in a restricted namespace, every node that a Pod's constraints allow must be in some class
-// of the allow-list.
+// of the list of allowed classes.
 //
 // The allowed classes are in d.NamespacePolicy, which comes from Tenants and Namespaces alone. A Pod's annotations, owners and
 // injection record can name or waive a class, but the Pod is still checked against the allowed nodes.
@@ -25,7 +25,7 @@ func checkAllowedClasses(d *gather.Description, constraints *affinityclass.Check
 		return []Violation{{Rule: MirrorAnnotation}}
 	}
 
-	// Forbidden can also have a class that the allow-list permits, if it is exclusive and was not granted to the
+	// Forbidden can also have a class that the list of allowed classes permits, if it is exclusive and was not granted to the
 	// namespace. Such a class is not an UnlistedClass.
 	for _, name := range d.Forbidden {
 		if !d.NamespacePolicy.Allows(name) {

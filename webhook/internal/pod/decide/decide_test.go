@@ -41,7 +41,7 @@ var (
 type pod struct {
 	kind          gather.Kind
 	mode          policy.Mode
-	allowed       string // the namespace's allow-list
+	allowed       string // the namespace's list of allowed classes
 	class         string // the class annotation
 	annotations   map[string]string
 	owners        lineage.Outcome

@@ -13,7 +13,7 @@ type Rule string
 const (
 	OutsideClass     Rule = "outside class"     // class.go: it could run outside one of its classes
 	OutsideAllowed   Rule = "outside allowed"   // allowed_classes.go: it could run outside the allowed classes
-	UnlistedClass    Rule = "unlisted class"    // allowed_classes.go: it names a class that the allow-list lacks
+	UnlistedClass    Rule = "unlisted class"    // allowed_classes.go: it names a class that the list of allowed classes lacks
 	MirrorAnnotation Rule = "mirror annotation" // allowed_classes.go: it claims to be a mirror Pod
 	ReservedClass    Rule = "reserved class"    // reserved.go: it names an exclusive class that it is not granted
 	ReservedTaint    Rule = "reserved taint"    // reserved.go: its tolerations could take it to reserved nodes

@@ -28,7 +28,7 @@ type NodeFit struct {
 	Inside []*affinityclass.Class
 	// Outside lists the Pod's classes that do not contain the node.
 	Outside []*affinityclass.Class
-	// AllowedClass is a class of the allow-list that contains the node, or nil.
+	// AllowedClass is a class of the list of allowed classes that contains the node, or nil.
 	AllowedClass *affinityclass.Class
 	// Open is set if the Pod's namespace may use the node: it is an allowed node, and is not reserved for other
 	// namespaces. It says nothing about the Pod's own classes; Usable checks both.

@@ -27,7 +27,7 @@ func checkGrant(d *gather.Description, violated []*affinityclass.Class) (violati
 			continue // the rule of allowed classes reports it
 		}
 
-		// d.Forbidden lists the annotated and default classes that the namespace may not use. The allow-list
+		// d.Forbidden lists the annotated and default classes that the namespace may not use. The list of allowed classes
 		// permits this name, so the cause can only be a missing grant.
 		requestedWithoutGrant := slices.Contains(d.Forbidden, name)
 		// A forbidden class is never checked, so only a release's class can be both violated and not granted.

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file determines which classes a namespace can really use. Its allow-list alone does not show that.
+// This file determines which classes a namespace can really use. Its list of allowed classes alone does not show that.
 
 // ClassAccess applies the server's test to the classes of a State.
 type ClassAccess struct {
@@ -29,7 +29,7 @@ func NewClassAccess(st *state.State) ClassAccess {
 func (a ClassAccess) MayUse(namespace, name string) bool {
 	policies := a.state.Policy()
 
-	// An allow-list grants a reserved class only in a governed namespace.
+	// A list of allowed classes grants a reserved class only in a governed namespace.
 	settings, _ := policies.Namespace(namespace)
 	class, err := policies.Class(name)
 	needsGrant := err == nil && settings.Mode == "" && len(class.ExclusiveTaints()) > 0
@@ -39,10 +39,10 @@ func (a ClassAccess) MayUse(namespace, name string) bool {
 	return review.MayUseClass(policies, namespace, name, a.nodes)
 }
 
-// ClosedClasses lists the classes that a namespace cannot use, although no allow-list rules them out.
+// ClosedClasses lists the classes that a namespace cannot use, although no list of allowed classes rules them out.
 type ClosedClasses struct {
 	Reserved []string // their nodes are reserved for other namespaces
-	Broken   []string // they are on the allow-list, but are invalid or do not exist
+	Broken   []string // they are on the list of allowed classes, but are invalid or do not exist
 }
 
 // Has reports whether a class is in one of the lists.

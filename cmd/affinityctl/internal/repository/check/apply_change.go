@@ -82,7 +82,7 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 // IsNew reports whether a State lacks the object of a document.
 func IsNew(s *state.State, d *manifest.Document) bool { return existingObject(s, d) == nil }
 
-// ignoredDefaults warns about each changed Namespace whose allow-list lacks its default class. Such a default has no
+// ignoredDefaults warns about each changed Namespace whose list of allowed classes lacks its default class. Such a default has no
 // effect, so the verdicts say only that the Pods name no class. It skips a Namespace that Rejections reports.
 func ignoredDefaults(stored *state.State, applied *policy.Snapshot, changes []scan.Change) (warnings []string) {
 	for _, change := range changes {
@@ -92,7 +92,7 @@ func ignoredDefaults(stored *state.State, applied *policy.Snapshot, changes []sc
 		name := change.Object.GetName()
 		settings, _ := applied.Namespace(name)
 		nsPolicy := applied.NamespacePolicy(name)
-		// If a Tenant is missing, no class is allowed, and the allow-list is not to blame.
+		// If a Tenant is missing, no class is allowed, and the list of allowed classes is not to blame.
 		if settings.DefaultClass != "" && !nsPolicy.Missing && !nsPolicy.Allows(settings.DefaultClass) {
 			warnings = append(warnings, fmt.Sprintf("the default class %q of Namespace %s has no effect, because it is not among the allowed classes", settings.DefaultClass, name))
 		}

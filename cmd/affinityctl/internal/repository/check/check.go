@@ -95,7 +95,7 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 		}
 	}
 
-	// Only an allow-list grants an exclusive class, and --class ignores allow-lists. The report must therefore say
+	// Only a list of allowed classes grants an exclusive class, and --class ignores lists of allowed classes. The report must therefore say
 	// that access to the nodes of exclusive classes was not checked.
 	if in.Class != "" && slices.ContainsFunc(report.Results, func(r Result) bool { return r.isPod }) {
 		for _, class := range c.state.Policy().Exclusive() {
@@ -135,7 +135,7 @@ func (in *Input) newChecker(ctx context.Context, documents []manifest.Document) 
 		options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
 	}
 
-	// Add to the State the Namespaces and allow-lists that the check has to assume. Both calls return the names of
+	// Add to the State the Namespaces and lists of allowed classes that the check has to assume. Both calls return the names of
 	// the namespaces that they changed, which the report mentions.
 	granted, err := grantExclusiveClass(st, in.ChartClass, documents)
 	if err != nil {

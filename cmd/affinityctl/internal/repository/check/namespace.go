@@ -149,7 +149,7 @@ func assumeNamespaces(into *state.State, documents []manifest.Document) (map[str
 }
 
 // grantExclusiveClass makes it possible to check a chart in an exclusive class, whose nodes are reserved for the
-// namespaces that list it in their allow-list. It governs each namespace of the documents that is not governed yet,
+// namespaces that list it in their list of allowed classes. It governs each namespace of the documents that is not governed yet,
 // allows only that class there, and returns their names. For any other class it does nothing.
 func grantExclusiveClass(into *state.State, class string, documents []manifest.Document) (map[string]bool, error) {
 	granted := map[string]bool{}
