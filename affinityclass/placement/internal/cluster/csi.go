@@ -6,9 +6,7 @@ import (
 
 	"github.com/go-logr/logr"
 	v1 "k8s.io/api/core/v1"
-	resourcev1 "k8s.io/api/resource/v1"
 	storagev1 "k8s.io/api/storage/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/component-helpers/storage/volume"
 	translation "k8s.io/csi-translation-lib"
 	"k8s.io/csi-translation-lib/plugins"
@@ -137,28 +135,4 @@ func FindNodeDriver(node *storagev1.CSINode, driver string) *storagev1.CSINodeDr
 		}
 	}
 	return nil
-}
-
-// withNode returns a view in which n has copies of the CSINode and the node-local devices of the
-// node named like. Overlay.SetNode uses it to add a hypothetical node that resembles an existing one.
-func (v *StorageView) withNode(n *v1.Node, like string) *StorageView {
-	var objects []metav1.Object
-	if original := v.Node(like); original != nil {
-		csiNode := original.DeepCopy()
-		csiNode.Name = n.Name
-		objects = append(objects, csiNode)
-	}
-
-	for slice := range allObjects[*resourcev1.ResourceSlice](v) {
-		if slice.Spec.NodeName == nil || *slice.Spec.NodeName != like {
-			continue
-		}
-		// Prefix the names, so that the copy and its pool are distinct from the originals.
-		slice = slice.DeepCopy()
-		slice.Name = n.Name + "/" + slice.Name
-		slice.Spec.NodeName = &n.Name
-		slice.Spec.Pool.Name = n.Name + "/" + slice.Spec.Pool.Name
-		objects = append(objects, slice)
-	}
-	return v.with(objects...)
 }
