@@ -29,9 +29,7 @@ type Cycle struct {
 	Profile   *Profile // the profile named by the Pod's schedulerName, or the default
 	Elsewhere bool     // no profile matches, so another scheduler places the Pod
 	Idle      bool     // treat all resources as free, to distinguish a shortage from a conflict
-	// SkipsReason is true while the caller only asks whether a node passes. A filter may then return any Reason.
-	SkipsReason bool
-	NodeSteps   int // per-node step cost of the plugin whose PreFilter is running
+	NodeSteps int      // per-node step cost of the plugin whose PreFilter is running
 
 	// termsNamespace, if set, is the only namespace whose existing Pods apply their terms to the Pod.
 	termsNamespace string

@@ -20,6 +20,12 @@ type Plugin interface {
 	Filter(n *cluster.NodeInfo) *Reason
 }
 
+// quickPlugin is implemented by plugins that can test a node much faster than they can explain why it fails.
+type quickPlugin interface {
+	// passes reports whether Filter would return nil.
+	passes(n *cluster.NodeInfo) bool
+}
+
 // PreFilterExtensions is implemented by plugins whose result depends on other Pods.
 type PreFilterExtensions interface {
 	// Concerns reports whether p can affect the result on any node.
@@ -38,6 +44,14 @@ type PreFilterExtensions interface {
 type Row struct {
 	Name, SchedulerName string
 	Plugin
+}
+
+// Passes reports whether a node passes the plugin, without finding out why it fails.
+func (r Row) Passes(n *cluster.NodeInfo) bool {
+	if plugin, ok := r.Plugin.(quickPlugin); ok {
+		return plugin.passes(n)
+	}
+	return r.Filter(n) == nil
 }
 
 // Plugins returns new instances of the filters for the request, in evaluation order. Binary
@@ -210,7 +224,7 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, options Option
 
 		stage := Stage{Name: row.Name}
 		if applies && options.SkipReasons {
-			remaining = KeepPassing(c, []Row{row}, remaining)
+			remaining = KeepPassing([]Row{row}, remaining)
 		} else if applies {
 			remaining, stage.Dropped = partitionNodes(c, row, remaining)
 			c.Spend(len(stage.Dropped) * podinfo.DropSteps)
@@ -279,11 +293,9 @@ func partitionNodes(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept 
 
 // KeepPassing returns the nodes that pass the plugins, without finding out why the others fail. It allocates nothing if
 // all nodes pass.
-func KeepPassing(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo) []*cluster.NodeInfo {
-	c.SkipsReason = true
-	defer func() { c.SkipsReason = false }()
+func KeepPassing(rows []Row, nodes []*cluster.NodeInfo) []*cluster.NodeInfo {
 	fails := func(n *cluster.NodeInfo) bool {
-		return slices.ContainsFunc(rows, func(row Row) bool { return row.Filter(n) != nil })
+		return slices.ContainsFunc(rows, func(row Row) bool { return !row.Passes(n) })
 	}
 
 	first := slices.IndexFunc(nodes, fails)

@@ -41,16 +41,23 @@ func (f *nodeAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	return needsFilter
 }
 
+// failsAddedAffinity applies the node affinity that the scheduler's profile can add to every Pod, but not to one that
+// sets spec.nodeName.
+func (f *nodeAffinity) failsAddedAffinity(n *cluster.NodeInfo) bool {
+	added := f.Profile.AddedAffinity
+	return added != nil && !f.Pod.BypassesScheduler() && !added.Match(n.Node)
+}
+
+func (f *nodeAffinity) passes(n *cluster.NodeInfo) bool {
+	return !f.failsAddedAffinity(n) && f.Matches(n)
+}
+
 func (f *nodeAffinity) Filter(n *cluster.NodeInfo) *Reason {
-	// The scheduler's profile can add a node affinity to every Pod, but not to one that sets spec.nodeName.
-	if added := f.Profile.AddedAffinity; added != nil && !f.Pod.BypassesScheduler() && !added.Match(n.Node) {
+	if f.failsAddedAffinity(n) {
 		return f.added
 	}
 	if f.Matches(n) { // the Pod's own nodeSelector and required node affinity
 		return nil
-	}
-	if f.SkipsReason {
-		return unexplained
 	}
 
 	// The node fails. Find out which nodeSelector keys are at fault, for the reason.

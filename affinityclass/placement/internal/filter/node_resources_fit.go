@@ -39,12 +39,8 @@ func (f *nodeResourcesFit) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bo
 	return true // never skip Filter, because even a Pod without requests needs a Pod slot
 }
 
-func (f *nodeResourcesFit) Filter(n *cluster.NodeInfo) *Reason {
-	// short uses cacheKey as its backing array, so appending the first two shortages also fills in the key. That
-	// avoids an allocation for each node.
-	var cacheKey [2]Amount
-	short := cacheKey[:0]
-
+// appendShortages appends the resources of which the node has too little.
+func (f *nodeResourcesFit) appendShortages(short []Amount, n *cluster.NodeInfo) []Amount {
 	used := f.Others(n) // the load on the node, without the Pod itself
 	for i := range f.requests {
 		r := &f.requests[i]
@@ -61,11 +57,21 @@ func (f *nodeResourcesFit) Filter(n *cluster.NodeInfo) *Reason {
 	if freeSlots := n.MaxPods - used.Count; needsPodSlot && freeSlots < 1 {
 		short = append(short, Amount{Resource: string(v1.ResourcePods), Need: 1, Have: freeSlots})
 	}
+	return short
+}
+
+func (f *nodeResourcesFit) passes(n *cluster.NodeInfo) bool {
+	var buffer [2]Amount
+	return len(f.appendShortages(buffer[:0], n)) == 0
+}
+
+func (f *nodeResourcesFit) Filter(n *cluster.NodeInfo) *Reason {
+	// short uses cacheKey as its backing array, so appending the first two shortages also fills in the key. That
+	// avoids an allocation for each node.
+	var cacheKey [2]Amount
+	short := f.appendShortages(cacheKey[:0], n)
 	if len(short) == 0 {
 		return nil
-	}
-	if f.SkipsReason {
-		return unexplained
 	}
 
 	newReason := func() *Reason { return &Reason{Short: slices.Clone(short), Alone: len(short) == 1} }

@@ -71,6 +71,15 @@ func (f *podAntiAffinity) domainsForExistingTerm(t *podinfo.Term) *cluster.Domai
 	return conflicts
 }
 
+func (f *podAntiAffinity) passes(n *cluster.NodeInfo) bool {
+	for i := range f.terms {
+		if f.terms[i].conflicts.In(n) != nil {
+			return false
+		}
+	}
+	return true
+}
+
 // Filter reports the first of the request's own terms that the node violates. If there is none, it reports
 // a term of an existing Pod. Those terms are in no fixed order, so it picks by Pod name and then by term text.
 func (f *podAntiAffinity) Filter(n *cluster.NodeInfo) *Reason {
@@ -83,9 +92,6 @@ func (f *podAntiAffinity) Filter(n *cluster.NodeInfo) *Reason {
 			continue
 		}
 
-		if f.SkipsReason {
-			return unexplained
-		}
 		if !t.reason.Existing {
 			return f.blockedBy(n, p, t)
 		}

@@ -124,9 +124,6 @@ func (r reasonCache[K]) get(key K, newReason func() *Reason) *Reason {
 	return reason
 }
 
-// unexplained is the reason for any node while Cycle.SkipsReason is true. It must not be modified.
-var unexplained = &Reason{}
-
 // missingLabelReason returns the reason for a node that lacks a label that a term needs.
 func missingLabelReason(key string) *Reason {
 	return &Reason{Term: key, Lacks: key, Rule: "node has no label " + key}
