@@ -52,7 +52,8 @@ const (
 // but still allows nodes without the required value.
 const NotImplied = "not implied by affinity"
 
-func (c Constraints) required() *corev1.NodeSelector {
+// RequiredNodeAffinity returns the required node affinity, or nil.
+func (c Constraints) RequiredNodeAffinity() *corev1.NodeSelector {
 	if c.Affinity == nil || c.Affinity.NodeAffinity == nil {
 		return nil
 	}
@@ -66,8 +67,8 @@ func (c Constraints) UnsatisfiableTerms() []string {
 	fatal, harmless := c.preferredNevers()
 
 	texts := fatal
-	for _, never := range nodeset.UnsatisfiableTerms(c.NodeSelector, c.required()) {
-		if hasUnknownRequirement(c.required().NodeSelectorTerms[never.Term]) {
+	for _, never := range nodeset.UnsatisfiableTerms(c.NodeSelector, c.RequiredNodeAffinity()) {
+		if hasUnknownRequirement(c.RequiredNodeAffinity().NodeSelectorTerms[never.Term]) {
 			never = nodeset.UnsatisfiableTerm{Term: never.Term, Why: unknownTermText}
 		}
 		texts = append(texts, fmt.Sprintf("%s.nodeSelectorTerms[%d]: %s", NodeAffinityField, never.Term, never))
@@ -124,12 +125,12 @@ func isUnparsable(term corev1.PreferredSchedulingTerm) bool {
 
 // allowedNodes returns the set of nodes that the constraints may allow.
 func (c Constraints) allowedNodes() nodeset.Set {
-	return nodeset.Of(c.NodeSelector, withoutUnknown(c.required()))
+	return nodeset.Of(c.NodeSelector, withoutUnknown(c.RequiredNodeAffinity()))
 }
 
 // mentionsKey reports whether the required node affinity has a requirement on the label key.
 func (c Constraints) mentionsKey(key string) bool {
-	selector := c.required()
+	selector := c.RequiredNodeAffinity()
 	if selector == nil {
 		return false
 	}

@@ -25,7 +25,7 @@ func (c Constraints) InvalidLabel() *Violation {
 		}
 	}
 
-	required := c.required()
+	required := c.RequiredNodeAffinity()
 	if required == nil {
 		return nil
 	}

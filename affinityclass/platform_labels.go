@@ -81,12 +81,12 @@ func (a *Checker) ConflictsWith(c *Class) bool {
 	if a.Avoids(c) {
 		return true
 	}
-	if c.stableNodes == nil && !hasBetaLabel(a.pod.NodeSelector, a.pod.required()) {
+	if c.stableNodes == nil && !hasBetaLabel(a.pod.NodeSelector, a.pod.RequiredNodeAffinity()) {
 		return false
 	}
 
 	if a.conflicts == nil {
-		a.conflicts = nodeset.DisjointFrom(withStableLabels(a.pod.NodeSelector, withoutUnknown(a.pod.required())))
+		a.conflicts = nodeset.DisjointFrom(withStableLabels(a.pod.NodeSelector, withoutUnknown(a.pod.RequiredNodeAffinity())))
 	}
 	return a.conflicts(*cmp.Or(c.stableNodes, &c.nodes))
 }

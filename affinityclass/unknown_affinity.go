@@ -15,7 +15,7 @@ import (
 // HasUnknownAffinity reports whether the required node affinity has an operator or a node field that this version does
 // not know. The checks ignore such a requirement, so a violation that they report is not certain.
 func (c Constraints) HasUnknownAffinity() bool {
-	required := c.required()
+	required := c.RequiredNodeAffinity()
 	return required != nil && slices.ContainsFunc(required.NodeSelectorTerms, hasUnknownRequirement)
 }
 

@@ -74,7 +74,7 @@ func requestBeforeMutation(pod *corev1.Pod, template *Template) *Request {
 		Constraints: affinityclass.ConstraintsOf(&pod.Spec), NodeName: pod.Spec.NodeName, Tolerations: pod.Spec.Tolerations,
 		SchedulingGates: pod.Spec.SchedulingGates, TopologySpreadConstraints: pod.Spec.TopologySpreadConstraints,
 	}
-	decoded.SetTies(&req.Pod.Spec, &pod.Spec)
+	req.Pod.Spec.SetTies(&pod.Spec)
 	if name := pod.Spec.RuntimeClassName; name != nil {
 		req.Pod.Spec.RuntimeClassName = *name
 	}
@@ -110,8 +110,8 @@ func (r *Reviewer) withReservedNodes(ctx context.Context, req Request, v Verdict
 		return v
 	}
 
-	decoded.Edit(&req.Pod, v.Facts.Reverted.Revert)
-	decoded.Edit(&req.Pod, v.Facts.Injection.Apply)
+	req.Pod.Edit(v.Facts.Reverted.Revert)
+	req.Pod.Edit(v.Facts.Injection.Apply)
 	req.ReservedNodesOnly = true
 	req.Mode = policy.Warn // warn mode reads only caches
 	reserved := r.Pod(ctx, &req)

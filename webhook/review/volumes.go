@@ -164,7 +164,7 @@ func leadsTo(outcome lineage.Outcome, owner lineage.Ref) bool {
 func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error, hideNames bool) Verdict {
 	const effect = "a Pod that mounts it stays Pending"
 	v := Verdict{Kind: Warned, Reason: VolumeOutsideClass, Facts: facts}
-	title := verdict.Title(facts.Subject)
+	title := facts.Subject.Title()
 
 	if len(conflicts) > 0 {
 		v.Warnings = describeConflicts(conflicts, facts, hideNames)

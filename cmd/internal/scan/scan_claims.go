@@ -14,7 +14,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/volumes"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
-	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // UnmountedClaims returns the bound claims that belong to no Pod or workload of the scan. For each, it reports whether
@@ -112,7 +111,7 @@ func (s *Scan) applyDefault(pod *corev1.Pod) (limit nodelimit.Limit, admitted bo
 
 	request := &review.Request{Namespace: pod.Namespace, BeforeMutation: true}
 	request.Pod.Metadata.Name = pod.Name
-	decoded.SetTies(&request.Pod.Spec, &pod.Spec) // copy what may tie the Pod to some nodes, here its claim
+	request.Pod.Spec.SetTies(&pod.Spec) // copy what may tie the Pod to some nodes, here its claim
 	v := s.lookups.evaluator.core.WithScenario(s.lookups.scenario).Verdict(s.lookups.ctx, request)
 	limit = cluster.LimitOf(pod.Namespace, &v)
 

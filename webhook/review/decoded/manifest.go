@@ -22,8 +22,8 @@ type Manifest struct {
 }
 
 // LastApplied returns the template's spec in the manifest of the last client-side apply, or nil.
-func LastApplied(template *Template) *Manifest {
-	text, found := template.Owner.Annotations[corev1.LastAppliedConfigAnnotation]
+func (t *Template) LastApplied() *Manifest {
+	text, found := t.Owner.Annotations[corev1.LastAppliedConfigAnnotation]
 	if !found {
 		return nil
 	}
@@ -39,7 +39,7 @@ func LastApplied(template *Template) *Manifest {
 
 	// A manifest that was exported from a cluster has an injection, which is not its author's.
 	applied := &manifest.Spec.Template
-	Edit(applied, affinityclass.RecordedInjection(applied.Metadata.Annotations).Revert)
+	applied.Edit(affinityclass.RecordedInjection(applied.Metadata.Annotations).Revert)
 	return &Manifest{Spec: applied.Spec}
 }
 
@@ -105,7 +105,7 @@ func Applied(object []byte, manager string, submitted *Pod) *Manifest {
 		manifest.Tolerations = submitted.Spec.Tolerations
 	}
 	if owned.Affinity.NodeAffinity.Required != nil {
-		manifest.Affinity = &affinityclass.Affinity{NodeAffinity: &affinityclass.NodeAffinity{Required: Required(submitted)}}
+		manifest.Affinity = &affinityclass.Affinity{NodeAffinity: &affinityclass.NodeAffinity{Required: submitted.Spec.RequiredNodeAffinity()}}
 	}
 	return manifest
 }

@@ -1,8 +1,5 @@
 // Package decoded holds the parts of a Pod or Pod template that a review reads. A field of type bounded.Unread
 // is there only so that the decoder skips its value.
-//
-// Package review exports these types as aliases, so their fields and methods are public API. Helpers such as
-// Core and Edit are functions instead of methods, so that they stay internal.
 package decoded
 
 import (
@@ -93,7 +90,7 @@ type Creator struct {
 func Controls(owner metav1.OwnerReference) bool { return owner.Controller != nil && *owner.Controller }
 
 // Core returns the fields that injection reads as a core Pod, which shares memory with p.
-func Core(p *Pod) *corev1.Pod {
+func (p *Pod) Core() *corev1.Pod {
 	pod := &corev1.Pod{Spec: p.Spec.PodSpec()}
 	pod.Labels = p.Metadata.Labels
 	pod.OwnerReferences = p.Metadata.OwnerReferences
@@ -103,22 +100,14 @@ func Core(p *Pod) *corev1.Pod {
 }
 
 // Edit calls change on p in the form of a core Pod, and copies the fields that injection writes back to p.
-func Edit(p *Pod, change func(*corev1.Pod)) {
-	pod := Core(p)
+func (p *Pod) Edit(change func(*corev1.Pod)) {
+	pod := p.Core()
 	change(pod)
 
 	p.Metadata.Labels = pod.Labels
 	p.Spec.Constraints = affinityclass.ConstraintsOf(&pod.Spec)
 	p.Spec.Tolerations = pod.Spec.Tolerations
 	p.Spec.TopologySpreadConstraints = pod.Spec.TopologySpreadConstraints
-}
-
-// Required returns the Pod's required node affinity, or nil.
-func Required(p *Pod) *corev1.NodeSelector {
-	if p.Spec.Affinity == nil || p.Spec.Affinity.NodeAffinity == nil {
-		return nil
-	}
-	return p.Spec.Affinity.NodeAffinity.Required
 }
 
 // NodeAffinityIn returns a copy of the Pod's node affinity, which is empty if it has none.

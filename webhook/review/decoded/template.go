@@ -43,7 +43,7 @@ func (t *Template) Field(field string) string {
 
 // IsOperatorResource reports whether t stands for Pods that an operator builds, so that only a part of their spec is
 // known, or none. t may be nil.
-func IsOperatorResource(t *Template) bool { return t != nil && (t.SpecUnknown || t.Fields != nil) }
+func (t *Template) IsOperatorResource() bool { return t != nil && (t.SpecUnknown || t.Fields != nil) }
 
 // ErrNoTemplate is returned for a kind that has no Pod template.
 var ErrNoTemplate = errors.New("this endpoint validates only objects with a Pod template")

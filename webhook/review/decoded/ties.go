@@ -55,14 +55,14 @@ func (s *Spec) HasOtherScheduler() bool {
 
 // SetTies copies from a core PodSpec the fields that may tie a Pod to some nodes: Claims, ResourceClaims,
 // SchedulerName, SchedulingGroup and Host. Host is set for a Pod with hostNetwork or a hostPath volume.
-func SetTies(spec *Spec, from *corev1.PodSpec) {
-	spec.Claims = claimsOf(from.Volumes)
-	spec.SchedulerName = from.SchedulerName
-	spec.SchedulingGroup = from.SchedulingGroup
-	spec.Host = affinityclass.IsHostPod(from)
+func (s *Spec) SetTies(from *corev1.PodSpec) {
+	s.Claims = claimsOf(from.Volumes)
+	s.SchedulerName = from.SchedulerName
+	s.SchedulingGroup = from.SchedulingGroup
+	s.Host = affinityclass.IsHostPod(from)
 
-	spec.ResourceClaims = nil
+	s.ResourceClaims = nil
 	for _, claim := range from.ResourceClaims {
-		spec.ResourceClaims = append(spec.ResourceClaims, ResourceClaim{ptr.Deref(claim.ResourceClaimName, "")})
+		s.ResourceClaims = append(s.ResourceClaims, ResourceClaim{ptr.Deref(claim.ResourceClaimName, "")})
 	}
 }

@@ -121,7 +121,7 @@ func IsUnknownToleration(t corev1.Toleration) bool {
 }
 
 // HasPlaceholders reports whether Unmarshal found an unknown field in the Pod.
-func HasPlaceholders(p *Pod) bool {
+func (p *Pod) HasPlaceholders() bool {
 	inList := func(r corev1.NodeSelectorRequirement) bool {
 		return r.Operator == unknownItem || r.Operator == unknownFields
 	}
@@ -130,7 +130,7 @@ func HasPlaceholders(p *Pod) bool {
 	}
 	inPreference := func(term corev1.PreferredSchedulingTerm) bool { return inTerm(term.Preference) }
 
-	if required := Required(p); required != nil && slices.ContainsFunc(required.NodeSelectorTerms, inTerm) {
+	if required := p.Spec.RequiredNodeAffinity(); required != nil && slices.ContainsFunc(required.NodeSelectorTerms, inTerm) {
 		return true
 	}
 	if a := p.Spec.Affinity; a != nil && a.NodeAffinity != nil && slices.ContainsFunc(a.NodeAffinity.Preferred, inPreference) {

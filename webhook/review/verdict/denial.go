@@ -89,8 +89,8 @@ func (d *Denial) Apply(v Verdict, title string) Verdict {
 	return v
 }
 
-// Deny turns a verdict into a denial of its subject.
-func Deny(v Verdict, d *Denial) Verdict { return d.Apply(v, Title(v.Facts.Subject)) }
+// Deny returns the verdict as a denial of its subject.
+func (v Verdict) Deny(d *Denial) Verdict { return d.Apply(v, v.Facts.Subject.Title()) }
 
 // CausesOf converts validation errors to status causes.
 func CausesOf(errs field.ErrorList) (causes []metav1.StatusCause) {
@@ -143,7 +143,7 @@ func UnreadSubject(err error, otherwise string) string {
 // It uses code 422, as the API server does before it calls any webhook.
 func Malformed(subject Subject, reason Reason, broken field.ErrorList) Verdict {
 	v := Verdict{Facts: Facts{Subject: subject}}
-	return Deny(v, &Denial{Kind: Denied, Reason: reason, Code: http.StatusUnprocessableEntity,
+	return v.Deny(&Denial{Kind: Denied, Reason: reason, Code: http.StatusUnprocessableEntity,
 		Problem: broken.ToAggregate().Error(), Causes: CausesOf(broken)})
 }
 

@@ -1,8 +1,5 @@
 // Package verdict defines the result of a review, and builds denials and warnings.
 //
-// Package review exports the types of the result as aliases, so their fields and methods are public API.
-// Helpers for those types are therefore functions.
-//
 // # Status codes
 //
 // The status code of a denied Pod says what kind of problem it has:

@@ -41,5 +41,5 @@ type Mistake struct {
 // Warning returns the mistake as an admission warning. It leaves out the cost of the fix, because
 // the user is about to correct a manifest.
 func (m Mistake) Warning() string {
-	return message.Clip(message.Printable(Title(m.Object) + ": " + m.Problem + "; " + cmp.Or(m.Edit, m.Fix.Text)))
+	return message.Clip(message.Printable(m.Object.Title() + ": " + m.Problem + "; " + cmp.Or(m.Edit, m.Fix.Text)))
 }

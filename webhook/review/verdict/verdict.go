@@ -413,7 +413,7 @@ type Subject struct {
 }
 
 // Title formats a subject for a message.
-func Title(s Subject) string {
+func (s Subject) Title() string {
 	if s.Namespace == "" {
 		return s.Kind + " " + s.Name
 	}

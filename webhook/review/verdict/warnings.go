@@ -14,15 +14,15 @@ func NotEnforced(mode policy.Mode) string {
 	return fmt.Sprintf("admitted because the namespace is in %s mode, but deny mode would reject it", mode)
 }
 
-// AdmitWithWarning turns a denial into a warning. The reason and code stay those of the denial.
+// AdmitWithWarning returns a denial as a warning. The reason and code stay those of the denial.
 // The problem, the fix and the explanation become separate warnings if they do not fit into one.
-func AdmitWithWarning(v Verdict, explanation string) Verdict {
+func (v Verdict) AdmitWithWarning(explanation string) Verdict {
 	v.Kind = Warned
 	extended := v.Message + "; " + explanation
 	if len(extended) <= message.MaxWarningLength {
 		v.Warnings = []string{message.Printable(extended)}
 	} else {
-		v.Warnings = append(MessageWarnings(&v), explanation)
+		v.Warnings = append(v.MessageWarnings(), explanation)
 	}
 
 	v.Message = extended
@@ -33,12 +33,12 @@ func AdmitWithWarning(v Verdict, explanation string) Verdict {
 
 // MessageWarnings returns the message as one warning or, if it is too long, as the problem and the fix.
 // A command that does not fit is left out, because a truncated command could still run.
-func MessageWarnings(v *Verdict) []string {
+func (v *Verdict) MessageWarnings() []string {
 	if len(v.Message) <= message.MaxWarningLength || len(v.Fixes) == 0 {
 		return []string{message.Clip(message.Printable(v.Message))}
 	}
 
-	problem := message.Quoted(Title(v.Facts.Subject)) + ": " + v.Problem
+	problem := message.Quoted(v.Facts.Subject.Title()) + ": " + v.Problem
 	recommended, _ := fix.Recommend(v.Fixes)
 	warnings := []string{problem, recommended.String()}
 	if len(recommended.String()) > message.MaxWarningLength {
@@ -56,8 +56,8 @@ func MessageWarnings(v *Verdict) []string {
 	return warnings
 }
 
-// PrependWarning adds a warning in front, and drops the last one if there are too many.
-func PrependWarning(v Verdict, text string) Verdict {
+// PrependWarning returns the verdict with a warning in front. It drops the last warning if there are too many.
+func (v Verdict) PrependWarning(text string) Verdict {
 	rest := v.Warnings[:min(len(v.Warnings), message.MaxWarnings-1)]
 	dropped := len(v.Warnings) - len(rest)
 	v.Repeated = max(0, v.Repeated-dropped) // the repeated warnings are the last ones

@@ -25,7 +25,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/review"
-	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // Run evaluates the subjects in the Evaluator's Scenario. It fails only if ctx ends.
@@ -260,7 +259,7 @@ func withLikelyPin(c *inventory.Cluster, in *inventory.Inventory, pod *inventory
 	}
 
 	// Pinning would overwrite a required node affinity, and adds nothing to a request that names the node.
-	if pod.PlacementSpec().NodeName != "" || decoded.Required(&pod.Request.Pod) != nil {
+	if pod.PlacementSpec().NodeName != "" || pod.Request.Pod.Spec.RequiredNodeAffinity() != nil {
 		return pod
 	}
 

@@ -12,7 +12,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // A release is a Flux HelmRelease. Its class is delivered if the release passes it to the chart, which renders it into the
@@ -59,8 +58,8 @@ func examineDelivery(ctx context.Context, e *evaluate.Evaluator, t *inventory.Co
 	}
 
 	// The chart no longer gets the class, so find the nodes that the template selects without it.
-	decoded.Edit(&template, func(pod *corev1.Pod) {
-		*pod = *pod.DeepCopy() // it shares memory with the stored template
+	template.Edit(func(pod *corev1.Pod) {
+		*pod = *pod.DeepCopy()
 		constraints.RemoveClass(pod, delivered)
 	})
 

@@ -75,9 +75,10 @@ func (e *Evaluator) verdictOnWaitingPod(ctx context.Context, request *review.Req
 		return v
 	})
 	if err := v.Facts.Err; err != nil && !e.readFailsOnServer(err) {
-		return verdict.Deny(v, &verdict.Denial{Kind: v.Kind, Reason: v.Reason, Err: err,
+		return v.Deny(&verdict.Denial{Kind: v.Kind, Reason: v.Reason, Err: err,
 			Problem: "the restored Pod waits, and the cause could not be determined: " + err.Error(),
 			Fixes:   []fix.Fix{{Kind: fix.Inspect, Actor: fix.User, Text: "read the Pod's Events"}}})
+
 	}
 	return v
 }
@@ -321,14 +322,15 @@ func warnOfAgentClass(v review.Verdict) review.Verdict {
 		const text = "if it must serve those nodes, replace its class annotation with the selector and the tolerations of that class"
 		fixes = append([]fix.Fix{{Kind: fix.Exempt, Actor: fix.Admin, Text: text}}, fixes...)
 	}
-	return verdict.Deny(v, &verdict.Denial{Kind: review.Warned, Reason: v.Reason, Code: v.Code, Broken: v.Violations,
+	return v.Deny(&verdict.Denial{Kind: review.Warned, Reason: v.Reason, Code: v.Code, Broken: v.Violations,
 		Problem: "this node agent does not get the class that it names: " + v.Problem, Fixes: fixes})
+
 }
 
 // hasItsClasses reports whether a verdict has classes, and the Pod satisfies them after the verdict's injection.
 func (e *Evaluator) hasItsClasses(pod review.Pod, v *review.Verdict) bool {
-	decoded.Edit(&pod, v.Facts.Reverted.Revert)
-	decoded.Edit(&pod, v.Facts.Injection.Apply)
+	pod.Edit(v.Facts.Reverted.Revert)
+	pod.Edit(v.Facts.Injection.Apply)
 	for _, name := range v.Facts.Classes {
 		class, err := e.State.Policy().Class(name)
 		if err != nil || len(class.Check(pod.Spec.Constraints)) > 0 {
@@ -363,8 +365,8 @@ func (e *Evaluator) reservedNodesVerdict(ctx context.Context, request *review.Re
 	losesTolerations := v.Facts.Reverted != nil && len(v.Facts.Reverted.Tolerations) > 0
 	if governed && (v.Facts.Injection != nil || losesTolerations) {
 		// Either of the two Injections may be nil, and then changes nothing.
-		decoded.Edit(&sent.Pod, v.Facts.Reverted.Revert)
-		decoded.Edit(&sent.Pod, v.Facts.Injection.Apply)
+		sent.Pod.Edit(v.Facts.Reverted.Revert)
+		sent.Pod.Edit(v.Facts.Injection.Apply)
 		recordInjection(&sent.Pod, v.Facts.Injection)
 
 		// Call evaluate directly, to skip the retry in VerdictOnCreation, which would remove the injection again.

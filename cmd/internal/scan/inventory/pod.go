@@ -22,7 +22,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/controller"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
-	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // Pod holds the fields of an existing Pod that a scan needs. The embedded review.Pod has those that a review, which
@@ -237,7 +236,7 @@ func podFromObject(whole *corev1.Pod) Pod {
 
 	// Copy the fields that may tie the Pod to some nodes, such as its volume claims. A hard topology spread could leave
 	// such a Pod Pending, so injection may turn the class's DoNotSchedule into ScheduleAnyway.
-	decoded.SetTies(&pod.Spec, &whole.Spec)
+	pod.Spec.SetTies(&whole.Spec)
 	return pod
 }
 

@@ -12,7 +12,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/nextpod"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/review"
-	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // This file determines whether a running Pod comes from the current template of its workload. Package nextpod
@@ -67,9 +66,9 @@ func IsOlder(pod *review.Request, controllers []*Controller, t *Controller) bool
 	uninjected := cmp.Or(podrequest.WithoutPastInjection(pod), pod)
 	have := &uninjected.Pod
 	matchesSomeTemplate := slices.ContainsFunc(t.Requests, func(template *review.Request) bool {
-		required := decoded.Required(&template.Pod)
+		required := template.Pod.Spec.RequiredNodeAffinity()
 		hasSelector := labels.SelectorFromValidatedSet(template.Pod.Spec.NodeSelector).Matches(labels.Set(have.Spec.NodeSelector))
-		return hasSelector && (required == nil || reflect.DeepEqual(required, decoded.Required(have)))
+		return hasSelector && (required == nil || reflect.DeepEqual(required, have.Spec.RequiredNodeAffinity()))
 	})
 	return !matchesSomeTemplate
 }

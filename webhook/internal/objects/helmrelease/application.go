@@ -56,9 +56,9 @@ func (r *Reviewer) Application(ctx context.Context, req *ApplicationRequest) ver
 		return v
 	}
 
-	v = verdict.Deny(v, denial)
+	v = v.Deny(denial)
 	if denial.Kind == verdict.Unknown && req.AdmitUnknown {
-		return verdict.AdmitWithWarning(v, "the class is validated again on the application's HelmRelease")
+		return v.AdmitWithWarning("the class is validated again on the application's HelmRelease")
 	}
 	return v
 }

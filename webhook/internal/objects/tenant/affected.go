@@ -7,7 +7,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
-	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // This file warns about the child tenants and releases that lose a class through a change to a Tenant.
@@ -52,7 +51,7 @@ func (r *Reviewer) narrowingWarnings(req *Request, before *policy.Snapshot) []st
 	slices.Sort(tenants)
 	slices.Sort(releases)
 
-	title := verdict.Title(req.subject())
+	title := req.subject().Title()
 	var warnings []string
 	if len(tenants) > 0 {
 		warnings = append(warnings, message.Clip(title+": child tenants that name classes which it no longer allows, and lose them: "+
@@ -98,7 +97,7 @@ func (r *Reviewer) orphanedReleaseWarnings(req *Request, namespace string) []str
 		return nil
 	}
 	return []string{message.Clip(fmt.Sprintf("%s: it is in use: without it no AffinityClass is allowed in namespace %s; releases whose new Pods will be denied: %s",
-		verdict.Title(req.subject()), namespace, message.NamesOrCount(names, len(names), req.HideNames, "affinityctl workloads -n "+namespace)))}
+		req.subject().Title(), namespace, message.NamesOrCount(names, len(names), req.HideNames, "affinityctl workloads -n "+namespace)))}
 }
 
 func (r *Reviewer) releasesIn(namespace string) []*lineage.Object {

@@ -57,24 +57,24 @@ func (r *Reviewer) Tenant(ctx context.Context, req *Request) verdict.Verdict {
 
 	v := req.verdict(verdict.Allowed, verdict.TenantSound)
 	if d := req.checkName(); d != nil {
-		return verdict.Deny(v, d)
+		return v.Deny(d)
 	}
 
 	before, err := r.Policies.Current(ctx, req.Namespace)
 	if err != nil {
-		return verdict.Deny(v, verdict.PolicyUnread(err))
+		return v.Deny(verdict.PolicyUnread(err))
 	}
 	deniedByCache := req.checkClasses(before) != nil
 	if deniedByCache {
 		// The cache may be stale, so check again with a live read before denying.
 		live, err := r.Policies.Live(ctx, req.governedNamespace(), req.namedClasses())
 		if err != nil {
-			return verdict.Deny(v, verdict.PolicyUnread(err))
+			return v.Deny(verdict.PolicyUnread(err))
 		}
 		if d := req.checkClasses(live); d != nil {
-			v = verdict.Deny(v, classref.Suggest(ctx, r.Policies, req.Namespace, d))
+			v = v.Deny(classref.Suggest(ctx, r.Policies, req.Namespace, d))
 			if req.isRestoredEarly(live, d) {
-				return verdict.AdmitWithWarning(v, "admitted because it is being restored")
+				return v.AdmitWithWarning("admitted because it is being restored")
 			}
 			return v
 		}
@@ -208,7 +208,7 @@ func (r *Reviewer) tenantDeletion(ctx context.Context, req *Request) verdict.Ver
 	// Ask for one more name than the message shows, because the Tenant itself may be among them.
 	names, total, err := r.Subtenants.Subtenants(ctx, governs, message.MaxNamed+1)
 	if err != nil {
-		return verdict.Deny(v, verdict.PolicyUnread(err))
+		return v.Deny(verdict.PolicyUnread(err))
 	}
 	isRoot := governs == req.Namespace // only the root Tenant is stored in the namespace that it governs
 	if isRoot {
@@ -220,8 +220,9 @@ func (r *Reviewer) tenantDeletion(ctx context.Context, req *Request) verdict.Ver
 		v.Warnings = r.orphanedReleaseWarnings(req, governs)
 		return v
 	}
-	return verdict.Deny(v, &verdict.Denial{Kind: verdict.Denied, Reason: verdict.TenantInUse, Code: http.StatusForbidden, Cause: verdict.CauseReferrer,
+	return v.Deny(&verdict.Denial{Kind: verdict.Denied, Reason: verdict.TenantInUse, Code: http.StatusForbidden, Cause: verdict.CauseReferrer,
 		Problem: "it has child tenants: " + message.NamesOrCount(names, total, req.HideNames, listTenants), Fixes: verdict.ByUser("delete them first")})
+
 }
 
 // checkAllowedByParents returns a denial if a Tenant names a class that its parent tenants do not

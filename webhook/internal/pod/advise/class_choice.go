@@ -184,7 +184,7 @@ func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
 // hasNodeFor reports whether a node that is not reserved suits the Pod's constraints, tolerations and
 // devices. Free capacity is ignored, because it changes.
 func (a *adviser) hasNodeFor(pod *decoded.Pod) bool {
-	matcher := nodeMatcher{required: nodeaffinity.GetRequiredNodeAffinity(decoded.Core(pod)), devices: a.devices(), tolerations: pod.Spec.Tolerations}
+	matcher := nodeMatcher{required: nodeaffinity.GetRequiredNodeAffinity(pod.Core()), devices: a.devices(), tolerations: pod.Spec.Tolerations}
 	return slices.ContainsFunc(a.nodes(), func(node *corev1.Node) bool {
 		isReserved := slices.ContainsFunc(a.Reserved, func(reserved *affinityclass.Class) bool { return reserved.Has(node) })
 		return !isReserved && matcher.match(node) == noMismatch

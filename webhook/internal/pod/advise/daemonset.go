@@ -28,7 +28,7 @@ func describeLostNodes(d *gather.Description, plan *inject.Plan, result inject.T
 
 	// The author's template keeps the injected tolerations here, because the author has not removed them.
 	written := d.Pod
-	decoded.Edit(&written, d.Record.Revert)
+	written.Edit(d.Record.Revert)
 	if record := affinityclass.RecordedInjection(stored.Metadata.Annotations); record != nil {
 		written.Spec.Tolerations = slices.Concat(written.Spec.Tolerations, record.Tolerations)
 	}
@@ -52,7 +52,7 @@ func describeLostNodes(d *gather.Description, plan *inject.Plan, result inject.T
 
 // selectsNode returns a function that reports whether a DaemonSet with the template wants a Pod on a node.
 func selectsNode(template *decoded.Pod) func(*corev1.Node) bool {
-	matcher := nodeMatcher{required: nodeaffinity.GetRequiredNodeAffinity(decoded.Core(template)), tolerations: template.Spec.Tolerations}
+	matcher := nodeMatcher{required: nodeaffinity.GetRequiredNodeAffinity(template.Core()), tolerations: template.Spec.Tolerations}
 	return func(node *corev1.Node) bool { return matcher.match(node) == noMismatch }
 }
 

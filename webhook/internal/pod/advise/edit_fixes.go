@@ -58,7 +58,7 @@ func (a *adviser) editFix(e *podEdit, selector string) fix.Fix {
 	if len(fields) == 0 { // no concrete edit was found
 		return a.workload.Edit(fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "select only nodes that it may use"}, nil)
 	}
-	isOperatorResource := decoded.IsOperatorResource(a.Template)
+	isOperatorResource := a.Template.IsOperatorResource()
 	if isOperatorResource {
 		return a.editOperatorResource(e, fields, selector)
 	}
@@ -167,7 +167,7 @@ func (a *adviser) selectAllFixes(classes []*affinityclass.Class) []fix.Fix {
 
 	e := &podEdit{before: a.written, after: a.written}
 	e.added.NodeAffinity = &affinityclass.AffinityChange{After: &corev1.NodeSelector{NodeSelectorTerms: terms}}
-	decoded.Edit(&e.after, e.added.Apply)
+	e.after.Edit(e.added.Apply)
 
 	// The edit adds the node affinity of the classes, but not their tolerations. Offer no fix if the edited Pod would
 	// find no node, for example because the nodes of all the classes are tainted.

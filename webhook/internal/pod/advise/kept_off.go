@@ -45,9 +45,9 @@ func (w *writer) explainExclusion(v verdict.Verdict) verdict.Verdict {
 
 	v.Facts.KeptOff = &verdict.KeptOff{Class: w.keptOff.Name(), Message: explained.Message}
 	v.Facts.Top = topOwner(w.Owners.Chain)
-	v.Facts.NoNode = verdict.MessageWarnings(&explained)
+	v.Facts.NoNode = explained.MessageWarnings()
 	for _, warning := range slices.Backward(v.Facts.NoNode) {
-		v = verdict.PrependWarning(v, warning)
+		v = v.PrependWarning(warning)
 	}
 	return v
 }
@@ -77,7 +77,7 @@ func NeededReservation(d *gather.Description) *affinityclass.Class {
 	// Compiling all terms of a large exclusion is slow. The last term is the most general, and usually has a node.
 	asInjected := matcherFor(d.WithPod(withTerms(d.Pod), nil))
 	for _, term := range slices.Backward(requiredTerms(&d.Pod)) {
-		asInjected.required = requiredNodes(decoded.Core(new(withTerms(d.Pod, term))))
+		asInjected.required = requiredNodes(new(withTerms(d.Pod, term)).Core())
 		if containsNode(nodes, func(node *corev1.Node) bool { return suits(asInjected, node) }) {
 			return nil
 		}
@@ -144,9 +144,9 @@ func withoutExclusions(d *gather.Description) (*gather.Description, []*affinityc
 	// Remove the whole injection, and put back the required classes and the tolerations.
 	tolerations := d.Pod.Spec.Tolerations
 	pod := d.Pod
-	decoded.Edit(&pod, d.Record.Revert)
-	classes, _ := affinityclass.Inject(decoded.Core(&pod), d.Policy.ExistingClasses(d.Record.Classes)...) // nil on error
-	decoded.Edit(&pod, classes.Apply)
+	pod.Edit(d.Record.Revert)
+	classes, _ := affinityclass.Inject(pod.Core(), d.Policy.ExistingClasses(d.Record.Classes)...) // nil on error
+	pod.Edit(classes.Apply)
 	pod.Spec.Tolerations = tolerations
 
 	before := affinityclass.NewChecker(pod.Spec.Constraints)

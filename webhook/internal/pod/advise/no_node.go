@@ -151,7 +151,7 @@ func requiredNodes(pod *corev1.Pod) nodeaffinity.RequiredNodeAffinity {
 
 // matcherFor returns a matcher for the Pod. It assumes every toleration that the Pod may still get, to avoid a false warning.
 func matcherFor(d *gather.Description) *nodeMatcher {
-	pod := decoded.Core(&d.Pod)
+	pod := d.Pod.Core()
 	matcher := &nodeMatcher{required: requiredNodes(pod), tolerations: slices.Clip(pod.Spec.Tolerations)}
 	if d.Devices != nil {
 		matcher.devices = d.Devices()
@@ -165,7 +165,7 @@ func matcherFor(d *gather.Description) *nodeMatcher {
 	}
 
 	// The tolerations of an operator's resource are not read, and a queue may add tolerations later.
-	isOperatorResource := decoded.IsOperatorResource(d.Template)
+	isOperatorResource := d.Template.IsOperatorResource()
 	isQueued := len(d.Pod.Spec.SchedulingGates) > 0 || d.Subject().Labels[decoded.KueueQueueLabel] != ""
 	if isOperatorResource || isQueued {
 		matcher.tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
@@ -179,7 +179,7 @@ func matcherFor(d *gather.Description) *nodeMatcher {
 func missingTolerationWarnings(d *gather.Description) []string {
 	template := d.Template
 	hasTolerations := func(class *affinityclass.Class) bool { return len(class.Scheduling().Tolerations) > 0 }
-	isBuiltInTemplate := template != nil && !decoded.IsOperatorResource(template)
+	isBuiltInTemplate := template != nil && !template.IsOperatorResource()
 	if !isBuiltInTemplate || !slices.ContainsFunc(d.Compiled, hasTolerations) {
 		return nil
 	}
@@ -197,7 +197,7 @@ func missingTolerationWarnings(d *gather.Description) []string {
 func selectedPoolWarnings(d *gather.Description) []string {
 	isPerNode := d.IsDaemonSetTemplate() || d.IsPerNodeTemplate()
 	hasNoClass := d.Policy != nil && d.NamespacePolicy != nil && len(d.Classes.Names) == 0
-	if !isPerNode || decoded.IsOperatorResource(d.Template) || !hasNoClass {
+	if !isPerNode || d.Template.IsOperatorResource() || !hasNoClass {
 		return nil
 	}
 

@@ -15,7 +15,7 @@ import (
 // This file reads and changes the required node affinity of a Pod.
 
 func requiredTerms(p *decoded.Pod) []corev1.NodeSelectorTerm {
-	if required := decoded.Required(p); required != nil {
+	if required := p.Spec.RequiredNodeAffinity(); required != nil {
 		return required.NodeSelectorTerms
 	}
 	return nil
@@ -27,7 +27,7 @@ func setRequiredTerms(p *decoded.Pod, terms []corev1.NodeSelectorTerm) {
 	if len(terms) > 0 {
 		change.NodeAffinity.After = &corev1.NodeSelector{NodeSelectorTerms: terms}
 	}
-	decoded.Edit(p, change.Apply)
+	p.Edit(change.Apply)
 }
 
 // deleteRequirements removes and returns the node affinity requirements that match. Each is passed to matches as a

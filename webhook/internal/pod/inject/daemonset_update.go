@@ -72,7 +72,7 @@ func IsIntact(template *decoded.Pod, record *affinityclass.Injection) bool {
 
 	own := withoutInjection(*template, record)
 	hasSelector := len(template.Spec.NodeSelector) == len(own.Spec.NodeSelector)+len(record.NodeSelector)
-	hasTerms := record.NodeAffinity == nil || !decoded.SameTerms(decoded.Required(template), decoded.Required(&own))
+	hasTerms := record.NodeAffinity == nil || !decoded.SameTerms(template.Spec.RequiredNodeAffinity(), own.Spec.RequiredNodeAffinity())
 	hasTolerations := len(missingTolerations(template.Spec.Tolerations, record.Tolerations)) == 0
 	return hasSelector && hasTerms && hasTolerations
 }
@@ -80,7 +80,7 @@ func IsIntact(template *decoded.Pod, record *affinityclass.Injection) bool {
 // comparablePod returns the metadata and the scheduling fields of a template. Charts often render "affinity: {}", which
 // Revert does not restore, so a missing affinity becomes an empty one.
 func comparablePod(template decoded.Pod) *corev1.Pod {
-	pod := decoded.Core(&template)
+	pod := template.Core()
 	pod.Annotations = template.Metadata.Annotations // kubectl rollout restart changes only an annotation
 	pod.Spec.Affinity = cmp.Or(pod.Spec.Affinity, &corev1.Affinity{})
 	pod.Spec.Affinity.NodeAffinity = cmp.Or(pod.Spec.Affinity.NodeAffinity, &corev1.NodeAffinity{})

@@ -21,7 +21,7 @@ func withExclusions(d *gather.Description, added *affinityclass.Injection, injec
 	}
 
 	pod := d.Pod // a copy; d.Pod stays as its author wrote it
-	decoded.Edit(&pod, added.Apply)
+	pod.Edit(added.Apply)
 
 	tolerated := exclusion.Reached(d.Reserved, pod.Spec.Constraints, pod.Spec.Tolerations)
 	attempts := [][]*affinityclass.Class{tolerated}

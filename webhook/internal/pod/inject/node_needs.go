@@ -21,7 +21,7 @@ func fieldAboutNodes(d *gather.Description) string {
 	switch {
 	case hasNodeSelector(&d.Pod):
 		return affinityclass.NodeSelectorField
-	case decoded.Required(&d.Pod) != nil:
+	case d.Pod.Spec.RequiredNodeAffinity() != nil:
 		return "spec.affinity.nodeAffinity"
 	case decide.HasCustomToleration(spec.Tolerations):
 		return affinityclass.TolerationsField
@@ -51,7 +51,7 @@ func fieldAboutNodes(d *gather.Description) string {
 // resource does not show the volumes of its Pods, and most have some. A stored Pod may have lost its scheduling gates.
 func mayHideNeeds(d *gather.Description) bool {
 	onlyPreferredDefault := d.Kind == gather.StoredPod && d.Record != nil && len(d.Record.Classes) == 0 && len(d.Record.Preferred) > 0
-	return decoded.IsOperatorResource(d.Template) || onlyPreferredDefault
+	return d.Template.IsOperatorResource() || onlyPreferredDefault
 }
 
 // hasNodeSelector reports whether the Pod has a node selector. A selector for Linux does not count, because many charts

@@ -26,7 +26,7 @@ func schedulingPatch(from, to *decoded.Pod) []patch.Op {
 	ops = patchNodeAffinity(ops, before.Affinity, after.Affinity)
 	ops = patch.List(ops, "/spec/tolerations", before.Tolerations, after.Tolerations)
 	ops = patch.List(ops, "/spec/topologySpreadConstraints", before.TopologySpreadConstraints, after.TopologySpreadConstraints)
-	if decoded.HasPlaceholders(to) {
+	if to.HasPlaceholders() {
 		for i := range ops {
 			if ops[i].Value != nil {
 				ops[i].Value = decoded.WithUnknownFields(ops[i].Value)

@@ -6,7 +6,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
-	"github.com/cozystack/affinityclass/webhook/review/decoded"
 	"github.com/cozystack/affinityclass/webhook/review/exclusion"
 )
 
@@ -47,7 +46,7 @@ func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*af
 
 	// 3. If the Pod could still leave the allowed nodes, add an allowed class that contains the node.
 	withOwn := d.Pod
-	decoded.Edit(&withOwn, own.Apply) // a nil injection changes nothing
+	withOwn.Edit(own.Apply) // a nil injection changes nothing
 	checks := affinityclass.NewChecker(withOwn.Spec.Constraints)
 	if fit.AllowedClass != nil {
 		if _, leaves := checks.Leaves(&d.NamespacePolicy.AllowedNodes); leaves {

@@ -42,7 +42,7 @@ func ManifestOf(req, before *gather.Request, manager string, object []byte) *dec
 	isCreate := before == nil
 	writesLastApplied := isCreate || manager == clientSideApplyManager || changesAnnotation(req, before, corev1.LastAppliedConfigAnnotation)
 	if writesLastApplied {
-		if manifest := decoded.LastApplied(req.Template); manifest != nil {
+		if manifest := req.Template.LastApplied(); manifest != nil {
 			return manifest
 		}
 	}
