@@ -54,7 +54,7 @@ func findingsIn(found *stageResults, namespace string) []*advise.Entry {
 	deploysHere := map[string]bool{} // by release, wherever the release is stored
 	for _, it := range found.admitted.Items {
 		if it.Object.Namespace == namespace {
-			deploysHere[ReleaseOf(it.Review.Verdict)] = true
+			deploysHere[inventory.ReleaseName(it.Review.Verdict.Facts.Release)] = true
 		}
 	}
 

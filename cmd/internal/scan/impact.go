@@ -36,7 +36,7 @@ type comparison struct {
 	remarks
 	after       *stageResults // the scan after the change
 	differences *compare.Differences
-	openings    []Opening
+	openings    []compare.Opening
 }
 
 // PredictChange predicts the effect of a change: it applies the changes to the State, and reports the results that
@@ -252,4 +252,25 @@ func (sc *Scanner) scanSide(ctx context.Context, evaluator *Evaluator, in *inven
 		}
 	}
 	return side, first, ctx.Err()
+}
+
+// findOpenings returns the nodes that the changes open. The State must already have the changes.
+func (sc *Scanner) findOpenings(before *compare.Access, changes []Change) []compare.Opening {
+	var namespaces []string
+	for _, namespace := range state.Objects[*corev1.Namespace](sc.state, state.Namespace) {
+		namespaces = append(namespaces, namespace.Name)
+	}
+	for _, change := range changes {
+		if class, ok := change.Object.(*v1alpha1.AffinityClass); ok && class.Spec.Exclusive != nil {
+			namespaces = append(namespaces, class.Spec.Exclusive.Namespaces...)
+		}
+	}
+
+	// The allowed classes of a namespace are not known without its Tenants.
+	namespaces = slices.DeleteFunc(namespaces, func(name string) bool {
+		return !sc.isListed(name) || inventory.UnreadTenants(sc.state, name) != nil
+	})
+	slices.Sort(namespaces)
+
+	return compare.FindOpenings(before, compare.NewAccess(sc.state), slices.Compact(namespaces))
 }

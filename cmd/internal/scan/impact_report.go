@@ -1,25 +1,24 @@
 package scan
 
 import (
-	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"cmp"
+	"slices"
+
 	"github.com/cozystack/affinityclass/cmd/internal/scan/compare"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
-	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // ImpactReport describes the effect of a policy change. It is the JSON output of affinityctl impact.
 type ImpactReport struct {
-	Summary   ImpactSummary  `json:"summary"`
-	Namespace string         `json:"namespace,omitempty"` // the namespace that was read; empty for all
-	Changes   []ImpactChange `json:"changes"`             // sorted by release and object
-	Notes     []string       `json:"notes,omitempty"`     // what could not be read
+	Summary   ImpactSummary    `json:"summary"`
+	Namespace string           `json:"namespace,omitempty"` // the namespace that was read; empty for all
+	Changes   []compare.Change `json:"changes"`             // sorted by release and object
+	Notes     []string         `json:"notes,omitempty"`     // what could not be read
 	// Rejected explains why the API server would reject parts of the change.
 	Rejected []string `json:"rejected,omitempty"`
 	// Openings lists the nodes that namespaces may use only after the change. They do not count as worse.
-	Openings []Opening `json:"openings,omitempty"`
+	Openings []compare.Opening `json:"openings,omitempty"`
 	// Caveats lists what the prediction assumes.
 	Caveats []string `json:"caveats,omitempty"`
 	// Rollouts lists the workloads whose rollout the change starts. It is meant for affinityctl.
@@ -37,74 +36,9 @@ type ImpactSummary struct {
 	Unknown int `json:"unknown"` // could not be evaluated
 }
 
-// ImpactChange describes an object whose verdict changes or could not be determined.
-type ImpactChange struct {
-	Release string           `json:"release"` // namespace/name; empty for none
-	Object  inventory.Object `json:"object"`
-	Path    string           `json:"path,omitempty"` // path of the Pod template in the object
-	// Creator is set if the change applies only when this account creates the Pod.
-	Creator string `json:"creator,omitempty"`
-	// Unless lists the exempt accounts to which the change does not apply.
-	Unless []string `json:"unless,omitempty"`
-	Before Stand    `json:"before"`
-	After  Stand    `json:"after"`
-	// Effect describes what no verdict shows: a change to what the class adds to new Pods, or a wait
-	// for an autoscaler.
-	Effect string `json:"effect,omitempty"`
-	// Workload is the top-level owner of Object. It is zero for a release.
-	Workload inventory.Object `json:"workload,omitzero"`
-	// Advice is about the problem that the object has after the change.
-	advise.Advice
-	// Cause is set if the change keeps a new Pod Pending. LacksRoom is true if that Pod would fit on empty nodes.
-	Cause     *Cause `json:"cause,omitempty"`
-	LacksRoom bool   `json:"lacksRoom,omitempty"`
-	// Correction is the first of the Fixes as a value, if that corrects the change. It is meant for affinityctl.
-	Correction correction.Correction `json:"-"`
-	// LeavesPlatform is true if the result is unknown because the Pods can get nodes of another architecture or
-	// operating system. It is meant for affinityctl.
-	LeavesPlatform bool `json:"-"`
-
-	inDoubt bool // the result is unknown, whatever the two scans have found
-}
-
-// Stand is the result of evaluating one object against the policy.
-type Stand struct {
-	Verdict review.Kind   `json:"verdict"`
-	Reason  review.Reason `json:"reason,omitempty"` // empty if the namespace is not governed
-	Code    int32         `json:"code"`
-	Class   string        `json:"class"`
-	Outside bool          `json:"outside"` // the Pod runs on a node outside its class or, in a predicted change, can start on one
-	Message string        `json:"message,omitempty"`
-	// Injected is true if injection adds the class to a new Pod.
-	Injected bool `json:"injected,omitempty"`
-	// Prefers is the default class that a new Pod only prefers. It is set only for a predicted change.
-	Prefers string `json:"prefers,omitempty"`
-	// Pending explains why a new Pod would not be scheduled. It is set only for a predicted change.
-	Pending string `json:"pending,omitempty"`
-	// Preempts names the Pods that the scheduler would evict for a new Pod, and Unknown explains why it could
-	// not be determined whether a new Pod would be scheduled. Both are set only for a predicted change.
-	Preempts string `json:"preempts,omitempty"`
-	Unknown  string `json:"unknown,omitempty"`
-	// Capacity explains why a new Pod may lack room. It is set only for a predicted change.
-	Capacity string `json:"capacity,omitempty"`
-	// Reserved names the class on whose reserved node the Pod runs without being allowed to. It is
-	// set only for a predicted change.
-	Reserved string `json:"reserved,omitempty"`
-	// Evicted explains why a change of its node removes a running Pod. Mismatch explains that the node's labels no
-	// longer match the Pod's node constraints. Both are set only after a predicted change.
-	Evicted  string `json:"evicted,omitempty"`
-	Mismatch string `json:"mismatch,omitempty"`
-	// Stale explains that a Pod without a node can be scheduled on nodes that it may not use. It is set only for a
-	// predicted change.
-	Stale string `json:"stale,omitempty"`
-
-	Release *lineage.Object  `json:"-"` // the release that the object belongs to, or nil
-	details *compare.Details // set only for a predicted change
-}
-
-// Conclusions returns what the change makes worse for the object, the worst first. Only the first has the Advice.
-func (c *ImpactChange) Conclusions() (found []Conclusion) {
-	for _, r := range c.toCompareChange().Regressions() {
+// ConclusionsOf returns what a change makes worse for one object, the worst first. Only the first has the Advice.
+func ConclusionsOf(c *compare.Change) (found []Conclusion) {
+	for _, r := range c.Regressions() {
 		found = append(found, Conclusion{Result: r.Result, Reason: r.Reason, Severity: r.Severity, ByPolicy: true})
 	}
 	if found != nil {
@@ -116,23 +50,21 @@ func (c *ImpactChange) Conclusions() (found []Conclusion) {
 // WorstChange returns the change that decides about a workload, given those of its Pods and templates: the one with the
 // worst Conclusion. A template wins a tie with a Pod, because the template is what the user has to fix. It returns nil
 // if there are no changes.
-func WorstChange(changes []*ImpactChange) (worst *ImpactChange) {
+func WorstChange(changes []*compare.Change) (worst *compare.Change) {
 	var worstConclusion Conclusion
 	for _, c := range changes {
 		var conclusion Conclusion // it has no severity, so any regression is worse
-		if regressions := c.Conclusions(); regressions != nil {
+		if regressions := ConclusionsOf(c); regressions != nil {
 			conclusion = regressions[0]
 		}
 
 		order := conclusion.Compare(worstConclusion)
-		if worst == nil || order < 0 || order == 0 && c.isTemplate() && !worst.isTemplate() {
+		if worst == nil || order < 0 || order == 0 && c.IsTemplate() && !worst.IsTemplate() {
 			worst, worstConclusion = c, conclusion
 		}
 	}
 	return worst
 }
-
-func (c *ImpactChange) isTemplate() bool { return c.Path != "" }
 
 // Stranded returns the part of the report that is about Pods which would be denied or could no longer be scheduled,
 // or nil if there are none. If includeRisks is set, it also includes the Pods that would preempt others or whose
@@ -143,15 +75,14 @@ func (r *ImpactReport) Stranded(includeRisks bool) *ImpactReport {
 	part.Summary = ImpactSummary{Judged: r.Summary.Judged}
 
 	for _, c := range r.Changes {
-		compared := c.toCompareChange()
-		isStopped := compared.Causes(diagnose.ResultDenied) || compared.Causes(diagnose.ResultPending)
+		isStopped := c.Causes(diagnose.ResultDenied) || c.Causes(diagnose.ResultPending)
 
 		// A Pod that found no node before the change cannot do worse, even if its new result is unknown.
 		wasPending := c.Before.Pending != ""
-		isInDoubt := compared.After.Has(diagnose.ResultUnknown) && !wasPending
+		isInDoubt := c.After.Has(diagnose.ResultUnknown) && !wasPending
 
 		switch {
-		case isStopped || (includeRisks && compared.Causes(diagnose.ResultPreempts)):
+		case isStopped || (includeRisks && c.Causes(diagnose.ResultPreempts)):
 			part.Summary.Worse++
 		case includeRisks && isInDoubt:
 			part.Summary.Unknown++
@@ -167,5 +98,55 @@ func (r *ImpactReport) Stranded(includeRisks bool) *ImpactReport {
 	return &part
 }
 
-// Shown is the maximum number of names that a message lists before it is truncated.
-const Shown = advise.MaxNames
+// setChanges fills r.Changes and r.Summary, and updates the conclusions in r.After. It sorts result.Changes in place.
+func (r *ImpactReport) setChanges(result *compare.Differences) {
+	slices.SortStableFunc(result.Changes, func(a, b *compare.Change) int {
+		return cmp.Or(
+			cmp.Compare(a.Release, b.Release),
+			cmp.Compare(a.Object.Namespace, b.Object.Namespace),
+			cmp.Compare(a.Object.Kind, b.Object.Kind),
+			cmp.Compare(a.Object.Name, b.Object.Name),
+		)
+	})
+
+	r.Summary.Judged = result.Compared // all evaluated objects, including those whose result stays the same
+	r.Changes = make([]compare.Change, 0, len(result.Changes))
+	for _, c := range result.Changes {
+		*r.Summary.counterOf(c)++
+		r.Changes = append(r.Changes, *c)
+	}
+
+	// r.After is the whole scan after the edit. The admission server omits it, because its warnings list only r.Changes.
+	if r.After != nil {
+		r.overwriteWorsenedConclusions()
+	}
+}
+
+// counterOf returns the field that counts a change.
+func (s *ImpactSummary) counterOf(c *compare.Change) *int {
+	switch {
+	case c.IsUnknown():
+		return &s.Unknown
+	case c.IsWorse():
+		return &s.Worse
+	}
+	return &s.Other
+}
+
+// overwriteWorsenedConclusions replaces the Conclusion of each workload in r.After that the edit makes worse. For example,
+// if the edit leaves one Pod outside its class and gets the template denied, the Conclusion of the workload is Denied.
+func (r *ImpactReport) overwriteWorsenedConclusions() {
+	byWorkload := map[inventory.Object][]*compare.Change{}
+	for i := range r.Changes {
+		c := &r.Changes[i]
+		byWorkload[c.Workload] = append(byWorkload[c.Workload], c)
+	}
+
+	for _, record := range r.After.Workloads {
+		if changes := byWorkload[record.Object]; changes != nil {
+			if regressions := ConclusionsOf(WorstChange(changes)); regressions != nil {
+				record.Conclusion = regressions[0]
+			}
+		}
+	}
+}

@@ -7,13 +7,14 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/compare"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file defines the result of a scan. A Scan has a WorkloadRecord for each workload, and the record has a
+// This file defines the result of a scan. A Scan has a WorkloadRecord for each workload, and the record has an
 // ObjectResult for each of the workload's Pods and Pod templates.
 //
 // A finding is anything that a scan reports, from a note to a denial. Every finding has the type Problem, whatever its
@@ -128,10 +129,10 @@ type Observed struct {
 
 // ObjectResult is the result for a Pod or Pod template under the current policy.
 type ObjectResult struct {
-	Object inventory.Object
-	Path   string // path of the template; empty for a Pod
-	Node   string
-	Stand  // the verdict, with its reason and message
+	Object             inventory.Object
+	Path               string // path of the template; empty for a Pod
+	Node               string
+	compare.Assessment // the verdict, with its reason and message
 	// Source says where the classes come from that are not the release's own.
 	Source string
 	// Outdated is true for a Pod that violates its class, if its replacement would not.

@@ -6,17 +6,17 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/compare"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 )
 
-// This file copies the results of the stages of a scan into the public types. It decides nothing.
+// This file joins the results of the stages into one record for each workload, Pod and finding:
 //
 //	admit.Workload  WorkloadRecord  one workload
 //	admit.Item      ObjectResult    one of its Pods or Pod templates
 //	advise.Entry    Problem         one fault, with its cause and fixes
 
-// newScan builds the public result of a scan. It creates the Problems first, then a record for each workload, and
+// newScan builds the result of a scan. It creates the Problems first, then a record for each workload, and
 // then the Results. setFindings comes last, because it reads all of those.
 func newScan(results *stageResults) *Scan {
 	s := &Scan{admitted: results.admitted, diagnosis: results.diagnosis, lookups: results.lookups}
@@ -95,7 +95,7 @@ func newObjectResult(results *stageResults, it *admit.Item, record *WorkloadReco
 		Object: it.Object,
 		Path:   it.Path(),
 		Node:   it.Node,
-		Stand: Stand{
+		Assessment: compare.Assessment{
 			Verdict:  it.Verdict,
 			Reason:   it.Reason,
 			Code:     it.Code,
@@ -105,7 +105,7 @@ func newObjectResult(results *stageResults, it *admit.Item, record *WorkloadReco
 			Injected: it.Injected,
 			Release:  v.Facts.Release,
 		},
-		Source:   SourceOf(v),
+		Source:   admit.SourceOf(v),
 		Outdated: it.Outdated,
 		Stranded: results.diagnosis.IsStranded(it),
 		Missing:  it.Missing(),
@@ -163,7 +163,7 @@ func newProblem(f *advise.Entry) Problem {
 		Workload:   f.Workload,
 		Severity:   f.Severity,
 		release:    f.Group.Release,
-		Cause:      newCause(f.Cause),
+		Cause:      f.Cause,
 		private:    f.Private,
 		conclusion: newConclusion(f.Finding, f.Advice),
 	}
@@ -184,11 +184,4 @@ func newConclusion(f *diagnose.Finding, advice advise.Advice) Conclusion {
 		Err:      f.Err,
 		Advice:   advice,
 	}
-}
-
-func newCause(c *restart.Cause) *Cause {
-	if c == nil {
-		return nil
-	}
-	return &Cause{Kind: c.Kind, Term: c.Term, Detail: c.Detail, Classes: c.Classes, Fence: c.Fence, Rivals: c.Rivals}
 }

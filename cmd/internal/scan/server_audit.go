@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -112,7 +113,7 @@ func (r *ServerScanner) auditNamespace(ctx context.Context, known *state.State, 
 		return &Report{Namespace: namespace}, err
 	}
 	if report.Summary.Unread() {
-		err = errors.New(bounded.JoinTruncated(report.Notes, Shown, len(report.Notes)))
+		err = errors.New(bounded.JoinTruncated(report.Notes, advise.MaxNames, len(report.Notes)))
 	}
 	return report, err
 }

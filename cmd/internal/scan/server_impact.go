@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/compare"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
@@ -138,10 +139,10 @@ func (r *ImpactReport) lines() []string {
 	summary := fmt.Sprintf("of %d releases and running Pods, %d get worse, %d change in other ways, %d could not be evaluated; workloads without Pods and free capacity were not checked",
 		s.Judged, s.Worse, s.Other, s.Unknown+len(r.Notes))
 
-	var worse, others []*ImpactChange
+	var worse, others []*compare.Change
 	for i := range r.Changes {
 		c := &r.Changes[i]
-		if c.toCompareChange().IsWorse() {
+		if c.IsWorse() {
 			worse = append(worse, c)
 		} else {
 			others = append(others, c)
@@ -156,7 +157,7 @@ func (r *ImpactReport) lines() []string {
 }
 
 // summarizeChanges returns one sentence for the objects of each release or namespace that change in the same way.
-func summarizeChanges(changes []*ImpactChange) []string {
+func summarizeChanges(changes []*compare.Change) []string {
 	var predicates []string
 	names := map[string][]string{} // of the objects, by predicate
 	for _, c := range changes {

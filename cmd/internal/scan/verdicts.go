@@ -2,12 +2,8 @@ package scan
 
 import (
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
-
-// This file holds helpers that count verdicts and identify the objects that they apply to.
 
 // Verdicts counts verdicts by kind.
 type Verdicts struct {
@@ -33,13 +29,6 @@ func (s *Verdicts) Count(kind review.Kind) {
 		s.Unknown++
 	}
 }
-
-// ReleaseOf returns the verdict's release as namespace/name, or "" if it has none.
-func ReleaseOf(v *review.Verdict) string { return inventory.ReleaseName(v.Facts.Release) }
-
-// SourceOf describes where the verdict's classes come from, apart from those of its release. It returns ""
-// if there are no others.
-func SourceOf(v *review.Verdict) string { return admit.SourceOf(v) }
 
 // ViolationsOf returns a copy of the verdict's violations. If template is not nil, their field paths
 // are relative to the object that contains the template.

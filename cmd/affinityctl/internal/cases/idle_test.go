@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/compare"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
@@ -41,7 +42,7 @@ func TestImpact_BreakingChangeIsNotSafeWhileIdle(t *testing.T) {
 
 		var busy scan.ImpactReport
 		clitest.InvokeJSON(t, idle+plainDeployments(), &busy, args...)
-		at := slices.IndexFunc(busy.Changes, func(c scan.ImpactChange) bool {
+		at := slices.IndexFunc(busy.Changes, func(c compare.Change) bool {
 			// A Deployment that named a class without getting it did not work before either.
 			worked := c.Before.Message == "" && c.Before.Pending == ""
 			// The scan also fails if it only doubts that an autoscaler fills an empty domain, even after an uncordon.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/compare"
 )
 
 func shop(metadata string) string {
@@ -14,7 +15,7 @@ func shop(metadata string) string {
 }
 
 // outcome summarizes what a change does to an object.
-func outcome(c *scan.ImpactChange) string {
+func outcome(c *compare.Change) string {
 	text := fmt.Sprint(c.After.Verdict, " ", c.After.Reason, " ", c.After.Class)
 	for _, flag := range []struct {
 		name string

@@ -24,7 +24,7 @@ import (
 type Point struct {
 	Object inventory.Object
 	scan.Conclusion
-	Cause *scan.Cause // set for Pods that find no node
+	Cause *restart.Cause // set for Pods that find no node
 
 	// An Entry prints the other fields only if no other object has the same cause.
 	Title   string   // replaces the name of the Object
@@ -42,7 +42,7 @@ func PointOf(record *scan.WorkloadRecord, c scan.Conclusion) Point {
 		case f.Problem == c.Problem && f.Cause != nil:
 			point.Cause = f.Cause
 		case f.Reason == diagnose.ReasonVolumeOutsideClass && strings.HasSuffix(c.Problem, f.Problem): // a denial quotes that finding
-			point.Cause = &scan.Cause{Kind: restart.CauseVolume, Classes: record.Classes}
+			point.Cause = &restart.Cause{Kind: restart.CauseVolume, Classes: record.Classes}
 		}
 	}
 	return point

@@ -37,7 +37,7 @@ func reserved(namespace string) Point {
 
 func lackingRoom(name, class string) Point {
 	p := deniedPoint("shop", name, class+" has no room for "+name)
-	p.Cause = &scan.Cause{Kind: restart.CauseCapacity, Classes: []string{class}, Detail: name}
+	p.Cause = &restart.Cause{Kind: restart.CauseCapacity, Classes: []string{class}, Detail: name}
 	return p
 }
 

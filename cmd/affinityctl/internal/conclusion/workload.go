@@ -5,6 +5,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
@@ -63,7 +64,7 @@ func UnverifiedNote(records []*scan.WorkloadRecord) string {
 	}
 
 	names := output.MapSlice(unverified, func(r *scan.WorkloadRecord) string { return Name(r.Object) })
-	return output.Some(names, scan.Shown) + ": " + unverified[0].Conclusion.Problem
+	return output.Some(names, advise.MaxNames) + ": " + unverified[0].Conclusion.Problem
 }
 
 // MayLackRoom reports whether a conclusion is the warning about capacity.

@@ -102,7 +102,7 @@ func checkClass(st *state.State, class *v1alpha1.AffinityClass, used bool, start
 
 	if counts.Untainted > 0 {
 		problem := fmt.Sprintf("reserves its nodes, but any Pod can run on %s without its taints", output.Plural(int(counts.Untainted), "node"))
-		taint := scan.TaintFix(compiled, nodes)
+		taint := advise.TaintFix(compiled, nodes)
 		if firstStep := taints.AdviceBeforeTainting(compiled, st.Policy(), nodes); firstStep != "" {
 			taint.Text, taint.Command = firstStep, ""
 		}

@@ -53,7 +53,11 @@ var (
 		"workloads": "releases",
 	}
 	publishedTypes = map[string]string{
-		"inventory.Object": "audit.Object",
+		"compare.Assessment": "audit.Stand",
+		"compare.Change":     "audit.ImpactChange",
+		"compare.Opening":    "audit.Opening",
+		"inventory.Object":   "audit.Object",
+		"restart.Cause":      "audit.Cause",
 	}
 )
 

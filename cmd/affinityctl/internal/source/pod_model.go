@@ -234,7 +234,7 @@ func (m *PodModel) admit(pod *corev1.Pod, template *review.Template, admitted *o
 		admitted.reason, admitted.problem = verdict.Reason, problem
 		admitted.denial = &advise.Advice{
 			Problem: fmt.Sprintf("the affinity webhook denies it (%s): %s", verdict.Reason, verdict.Problem),
-			Fixes:   scan.AdviceOf(&verdict).Fixes,
+			Fixes:   advise.OfVerdict(&verdict).Fixes,
 		}
 	case verdict.Kind == review.Warned:
 		admitted.warned, admitted.reason, admitted.problem = true, verdict.Reason, problem

@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 )
 
 // This file compares the command's flags with the rules that the server enforces in each namespace.
@@ -98,7 +99,7 @@ type stricterServerError []string
 func (s stricterServerError) Error() string {
 	const text = "the NamespaceAffinity of namespace %s shows that the affinity webhook has stricter settings than this command; " +
 		`pass the server's values of flags such as --platform-all, --platform-label and --tenant-source (see "affinityctl help server-settings")`
-	return fmt.Sprintf(text, output.Some(s, scan.Shown))
+	return fmt.Sprintf(text, output.Some(s, advise.MaxNames))
 }
 
 // RulesMismatch returns an error if Compare found the server to be stricter in namespace, or in any

@@ -7,6 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/compare"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -99,7 +100,7 @@ func findingChip(f workloads.Finding) chip {
 }
 
 // standChip returns the chip for an object's verdict before or after a change.
-func standChip(s scan.Stand) chip {
+func standChip(s compare.Assessment) chip {
 	// An admitted object has a message only if it violates the policy. An exempt one violates it without a message.
 	violates := s.Message != "" || s.Reason == review.Exempt
 	return objectChip(s.Verdict, violates)
@@ -107,5 +108,5 @@ func standChip(s scan.Stand) chip {
 
 // partChip returns the chip for the verdict on a Pod or Pod template.
 func partChip(p *workloads.Part) chip {
-	return standChip(scan.Stand{Verdict: p.Verdict, Reason: p.Reason, Message: p.Message})
+	return standChip(compare.Assessment{Verdict: p.Verdict, Reason: p.Reason, Message: p.Message})
 }

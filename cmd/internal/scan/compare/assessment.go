@@ -15,29 +15,39 @@ import (
 // The effect of a change is predicted with two scans, one before and one after it. side.go reduces each scan to one
 // Assessment for each object, and change.go compares the two with the methods in this file.
 
-// Assessment is what one scan concludes about a Pod, template or release. It becomes an scan.Stand in a report.
+// Assessment is what one scan concludes about a Pod, template or release.
 type Assessment struct {
-	Verdict  review.Kind
-	Reason   review.Reason
-	Code     int32
-	Class    string
-	Message  string
-	Injected bool
-	Prefers  string // the default class that injection makes it prefer
-	Release  *lineage.Object
+	Verdict review.Kind   `json:"verdict"`
+	Reason  review.Reason `json:"reason,omitempty"` // empty if the namespace is not governed
+	Code    int32         `json:"code"`
+	Class   string        `json:"class"`
+	Outside bool          `json:"outside"` // the Pod runs on a node outside its class or, in a predicted change, can start on one
+	Message string        `json:"message,omitempty"`
+	// Injected is true if injection adds the class to a new Pod.
+	Injected bool `json:"injected,omitempty"`
+	// Prefers is the default class that a new Pod only prefers. It is set only for a predicted change.
+	Prefers string `json:"prefers,omitempty"`
+	// Pending explains why a new Pod would not be scheduled. It is set only for a predicted change.
+	Pending string `json:"pending,omitempty"`
+	// Preempts names the Pods that the scheduler would evict for a new Pod, and Unknown explains why it could
+	// not be determined whether a new Pod would be scheduled. Both are set only for a predicted change.
+	Preempts string `json:"preempts,omitempty"`
+	Unknown  string `json:"unknown,omitempty"`
+	// Capacity explains why a new Pod may lack room. It is set only for a predicted change.
+	Capacity string `json:"capacity,omitempty"`
+	// Reserved names the class on whose reserved node the Pod runs without being allowed to. It is
+	// set only for a predicted change.
+	Reserved string `json:"reserved,omitempty"`
+	// Evicted explains why a change of its node removes a running Pod. Mismatch explains that the node's labels no
+	// longer match the Pod's node constraints. Both are set only after a predicted change.
+	Evicted  string `json:"evicted,omitempty"`
+	Mismatch string `json:"mismatch,omitempty"`
+	// Stale explains that a Pod without a node can be scheduled on nodes that it may not use. It is set only for a
+	// predicted change.
+	Stale string `json:"stale,omitempty"`
 
-	// What would happen to the Pod that a restart creates. Each is a message, or empty.
-	Pending, Preempts, Unknown, Capacity string
-
-	// What holds for the running Pod.
-	Outside  bool   // its node is outside its class, or it has none yet and can get such a node
-	Reserved string // the class for which its node is reserved, if the Pod may not use that class
-	Evicted  string // why the change removes it from its node
-	Mismatch string // why its node no longer matches its constraints, or those of its DaemonSet
-
-	Stale string // which forbidden nodes the Pod can reach, if it has no node yet
-
-	Details *Details // may be nil; the Pods of a workload usually share one
+	Release *lineage.Object `json:"-"` // the release that the object belongs to, or nil
+	Details *Details        `json:"-"` // set only for a predicted change; the Pods of a workload usually share one
 }
 
 // Details holds the parts of an Assessment that only a comparison needs.

@@ -15,24 +15,34 @@ import (
 // In this file, "the change" is the user's edit of the cluster, and a Change is its effect on one object.
 
 // Change is a Pod, template or release whose result differs between the scans before and after the user's edit, or could
-// not be determined. scan.ImpactChange is its form in a report.
+// not be determined.
 type Change struct {
-	Release       string
-	Object        inventory.Object
-	Path          string   // of the template in the Object
-	Creator       string   // the exempt account to which the Change applies; empty for any other creator
-	Unless        []string // the exempt accounts to which it does not apply
-	Before, After Assessment
-	Effect        string // what else follows from the edit, as text
-	Workload      inventory.Object
-	Advice        advise.Advice
-	Cause         *restart.Cause        // set if the change keeps a new Pod Pending
-	LacksRoom     bool                  // that Pod would fit if the nodes were empty
-	Correction    correction.Correction // how to leave out the harmful part of the edit
-	// InDoubt makes the result unknown, whatever the two scans have found.
-	InDoubt bool
+	Release string           `json:"release"` // namespace/name; empty for none
+	Object  inventory.Object `json:"object"`
+	Path    string           `json:"path,omitempty"` // path of the Pod template in the object
+	// Creator is set if the change applies only when this account creates the Pod.
+	Creator string `json:"creator,omitempty"`
+	// Unless lists the exempt accounts to which the change does not apply.
+	Unless []string   `json:"unless,omitempty"`
+	Before Assessment `json:"before"`
+	After  Assessment `json:"after"`
+	// Effect describes what no verdict shows: a change to what the class adds to new Pods, or a wait
+	// for an autoscaler.
+	Effect string `json:"effect,omitempty"`
+	// Workload is the top-level owner of Object. It is zero for a release.
+	Workload inventory.Object `json:"workload,omitzero"`
+	// Advice is about the problem that the object has after the change.
+	advise.Advice
+	// Cause is set if the change keeps a new Pod Pending. LacksRoom is true if that Pod would fit on empty nodes.
+	Cause     *restart.Cause `json:"cause,omitempty"`
+	LacksRoom bool           `json:"lacksRoom,omitempty"`
+	// Correction is the first of the Fixes as a value, if that corrects the change. It is meant for affinityctl.
+	Correction correction.Correction `json:"-"`
+	// LeavesPlatform is true if the result is unknown because the Pods can get nodes of another architecture or
+	// operating system. It is meant for affinityctl.
+	LeavesPlatform bool `json:"-"`
 
-	LeavesPlatform bool // without its class, the workload may get nodes of another architecture or operating system
+	inDoubt bool // the result is unknown, whatever the two scans have found
 }
 
 // Regression is a result that holds because of the change.
@@ -149,7 +159,7 @@ func (c *Change) IsUnknown() bool {
 }
 
 func (c *Change) isUnevaluated() bool {
-	return c.InDoubt || c.Before.Verdict == review.Unknown || c.After.Verdict == review.Unknown
+	return c.inDoubt || c.Before.Verdict == review.Unknown || c.After.Verdict == review.Unknown
 }
 
 // addsDoubt reports whether the change may keep a new Pod from being scheduled. That is so if the simulation after the
@@ -169,7 +179,7 @@ func (c *Change) addsDoubt() bool {
 }
 
 func (c *Change) setDoubt(why string) {
-	c.InDoubt = true
+	c.inDoubt = true
 	c.After.Unknown = why
 	c.Advice = advise.Advice{Problem: why}
 	c.Correction = correction.Correction{}
@@ -179,6 +189,9 @@ func (c *Change) setDoubt(why string) {
 func (c *Change) mayDiffer() bool {
 	return !c.Before.equivalent(&c.After) || c.IsWorse() || c.IsUnknown()
 }
+
+// IsTemplate reports whether the object is a Pod template.
+func (c *Change) IsTemplate() bool { return c.Path != "" }
 
 // Owner returns the workload of the object, or the object itself if it is a release.
 func (c *Change) Owner() inventory.Object { return cmp.Or(c.Workload, c.Object) }

@@ -4,13 +4,40 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 )
 
-// Opening is a set of nodes that a change opens to some namespaces. scan.Opening is its form in a report.
+// Opening is a set of nodes that some namespaces may use after a change, and could not use before. Either an exclusive
+// class reserved the nodes for other namespaces, or the nodes were outside the allowed classes of these.
 type Opening struct {
-	Nodes      []string
-	ReservedBy string // the class that reserved the nodes before the change, if any
-	Namespaces []string
+	// Nodes is sorted. It is empty for a reserved class that has no known node.
+	Nodes []string `json:"nodes,omitempty"`
+	// ReservedBy is the class whose reservation kept the namespaces off the nodes. It is empty if their
+	// allowed classes did.
+	ReservedBy string `json:"reservedBy,omitempty"`
+	// Namespaces is sorted. It includes the prefixes and missing namespaces that a changed class lists.
+	Namespaces []string `json:"namespaces"`
+}
+
+// String describes the Opening in a sentence without a capital letter or a full stop.
+func (o Opening) String() string {
+	list := func(noun string, names []string) string {
+		if len(names) > 1 {
+			noun += "s"
+		}
+		return noun + " " + bounded.JoinTruncated(names, advise.MaxNames, len(names))
+	}
+
+	if o.ReservedBy == "" {
+		return "the change opens " + list("node", o.Nodes) + " to the restricted " + list("namespace", o.Namespaces)
+	}
+	nodes := "nodes"
+	if len(o.Nodes) > 0 {
+		nodes = list("node", o.Nodes)
+	}
+	return "the change opens the reserved " + nodes + " of class " + o.ReservedBy + " to " + list("namespace", o.Namespaces)
 }
 
 // FindOpenings returns the nodes from which the policy keeps the namespaces less strictly after a change. It

@@ -18,19 +18,26 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
 )
 
-// Cause explains why a Pod finds no node. scan.Cause is its form in a report.
+// Cause explains why a Pod finds no node.
 type Cause struct {
-	Kind        CauseKind
-	Term        string // the resource, taint, topology key or node constraint that the Kind is about
-	Detail      string // the scheduler's summary
-	Classes     []string
-	Fence       bool               // the Pod may use the nodes that are in any of the Classes, instead of in all
-	Rivals      []inventory.Object // the restarting workloads that compete for the same nodes
-	VolumeInUse bool               // another Pod holds one of its volumes, so more nodes would not help
+	Kind CauseKind `json:"kind"`
+	// Term is the taint as key=value:Effect, the Pod's own node constraints, the topology key, the
+	// resource or a missing CSI driver, depending on Kind.
+	Term string `json:"term,omitempty"`
+	// Detail is the explanation of the filter that rejected the most suitable node.
+	Detail string `json:"detail,omitempty"`
+	// Classes limit the Pod to the nodes that are in all of them or, with Fence, in any of them.
+	Classes []string `json:"classes,omitempty"`
+	Fence   bool     `json:"fence,omitempty"`
+	// Rivals are the workloads that compete for the same nodes. One of them may stay Pending instead.
+	Rivals []inventory.Object `json:"rivals,omitempty"`
+
+	// VolumeInUse is true if another Pod holds one of the Pod's volumes, so more nodes would not help.
+	VolumeInUse bool `json:"-"`
 	// LacksDriver is true for a CauseVolume if the Pod gets a node, but that lacks the CSI driver in Term.
-	LacksDriver bool
+	LacksDriver bool `json:"-"`
 	// Taints keep the Pod off all nodes that have enough of the resource in Term. Only CauseResource can have them.
-	Taints []string
+	Taints []string `json:"-"`
 }
 
 // CauseKind names the filter that rejects the nodes of a class.
@@ -60,6 +67,12 @@ func NewCause(kind CauseKind, l nodelimit.Limit) *Cause {
 		c.Classes = append(c.Classes, class.Name())
 	}
 	return c
+}
+
+// IsReportedLike reports whether two Causes agree in the fields that a report shows. other may be nil.
+func (c *Cause) IsReportedLike(other *Cause) bool {
+	return other != nil && c.Kind == other.Kind && c.Term == other.Term && c.Detail == other.Detail &&
+		c.Fence == other.Fence && slices.Equal(c.Classes, other.Classes) && slices.Equal(c.Rivals, other.Rivals)
 }
 
 // LacksSuitableNodes reports whether no node of the class matches the Pod's own constraints, volumes or requests,

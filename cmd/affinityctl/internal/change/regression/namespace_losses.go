@@ -14,7 +14,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/plainpod"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -234,7 +233,7 @@ func skippedDefault(policies *policy.Snapshot, namespace string) (name, class st
 func (n *namespaceComparison) describeWithdrawal(withdrawn, classes []string) string {
 	var parts []string
 	if len(withdrawn) > 0 {
-		parts = append(parts, "can no longer use class "+output.Some(withdrawn, scan.Shown))
+		parts = append(parts, "can no longer use class "+output.Some(withdrawn, advise.MaxNames))
 	}
 
 	// To choose another default is a move, and no loss.

@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/internal/nodepool"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/webhook/fix"
@@ -145,5 +145,5 @@ func nameNodes(names []string) string {
 	if len(names) == 1 {
 		return "node " + names[0]
 	}
-	return "nodes " + output.Some(names, scan.Shown)
+	return "nodes " + output.Some(names, advise.MaxNames)
 }

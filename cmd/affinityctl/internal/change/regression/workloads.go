@@ -7,6 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/compare"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
@@ -16,8 +17,8 @@ type Affected struct {
 	// Workload has what the change makes worse. If nothing gets worse, it has the result after the change, which is
 	// then at most a note.
 	conclusion.Workload
-	Changes []*scan.ImpactChange // of its Pods and templates
-	Worst   *scan.ImpactChange   // a template, if no Pod does worse
+	Changes []*compare.Change // of its Pods and templates
+	Worst   *compare.Change   // a template, if no Pod does worse
 }
 
 // ByWorkload groups the changes of a report by workload, the worst first.
@@ -43,7 +44,7 @@ func ByWorkload(report *scan.ImpactReport) []*Affected {
 
 	for _, a := range all {
 		a.Worst = scan.WorstChange(a.Changes)
-		if regressions := a.Worst.Conclusions(); regressions != nil {
+		if regressions := scan.ConclusionsOf(a.Worst); regressions != nil {
 			a.Conclusion = regressions[0]
 		}
 	}
@@ -68,7 +69,7 @@ func asNote(c scan.Conclusion) scan.Conclusion {
 // CapacityWarning returns the warning that the change may leave the workload without room, unless the workload fails
 // anyway. A violation outranks that warning, but blocks no Pod, so it must not hide it.
 func (a *Affected) CapacityWarning() (warning scan.Conclusion, exists bool) {
-	all := a.Worst.Conclusions()
+	all := scan.ConclusionsOf(a.Worst)
 	at := slices.IndexFunc(all, conclusion.MayLackRoom)
 	if at < 0 || conclusion.Fails(all...) {
 		return scan.Conclusion{}, false
@@ -79,7 +80,7 @@ func (a *Affected) CapacityWarning() (warning scan.Conclusion, exists bool) {
 // Regressions returns what the change makes worse for any Pod or template of the workload, the worst first.
 func (a *Affected) Regressions() (all []scan.Conclusion) {
 	for _, change := range a.Changes {
-		all = append(all, change.Conclusions()...)
+		all = append(all, scan.ConclusionsOf(change)...)
 	}
 	slices.SortStableFunc(all, scan.Conclusion.Compare)
 	return all

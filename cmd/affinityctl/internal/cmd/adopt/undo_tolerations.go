@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/compare"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
@@ -76,7 +77,7 @@ func (o *Options) checkTolerations(report *scan.ImpactReport, before baseline) {
 
 // findGrowingClass returns a class with scalesFromZero that an object can use before a change, or nil. An object
 // without a class can use those that its namespace allows.
-func findGrowingClass(policies *policy.Snapshot, c *scan.ImpactChange) *affinityclass.Class {
+func findGrowingClass(policies *policy.Snapshot, c *compare.Change) *affinityclass.Class {
 	names := []string{c.Before.Class}
 	if c.Before.Class == "" {
 		names = policies.NamespacePolicy(c.Object.Namespace).Allowed

@@ -233,7 +233,7 @@ func AffectedObjects(p *scan.Problem, subject inventory.Object) string {
 	if len(others) == 0 {
 		return ""
 	}
-	return output.ListLine("affects: ", output.MapSlice(others, func(o inventory.Object) string { return o.Kind + " " + o.Name }), scan.Shown)
+	return output.ListLine("affects: ", output.MapSlice(others, func(o inventory.Object) string { return o.Kind + " " + o.Name }), advise.MaxNames)
 }
 
 // podNames lists the Pods of a group. It adds the node of each Pod that is outside its class.
@@ -246,7 +246,7 @@ func podNames(group []scan.Finding) string {
 		}
 		all = append(all, name)
 	}
-	return output.ListLine("Pods: ", all, scan.Shown)
+	return output.ListLine("Pods: ", all, advise.MaxNames)
 }
 
 // writePolicyReports prints the findings as a List of PolicyReports.

@@ -9,14 +9,15 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/regression"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/compare"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file describes what a change does to one workload. "The change" is always the edit whose impact is predicted,
-// such as a new version of a class. An scan.ImpactChange is a comparison: the results for one Pod, template or
+// such as a new version of a class. A compare.Change is a comparison: the results for one Pod, template or
 // release before and after that edit.
 
 // entry prints what the change does to one workload or release. It uses these embedded fields:
@@ -62,7 +63,7 @@ func (e *entry) creators() string {
 	case c.Creator != "":
 		return " if " + c.Creator + " creates it"
 	case len(c.Unless) > 0:
-		return " unless " + output.Some(c.Unless, scan.Shown) + " creates it"
+		return " unless " + output.Some(c.Unless, advise.MaxNames) + " creates it"
 	}
 	return ""
 }
@@ -175,7 +176,7 @@ func (e *entry) warnings() []string {
 	if e.Result == diagnose.ResultEvicted || e.Result == diagnose.ResultMismatched || e.Result == diagnose.ResultTolerated {
 		lines = append(lines, cmp.Or(c.After.Unknown, c.After.Capacity)) // why it is not known whether the Pod's replacement would be scheduled
 	}
-	losesNode := slices.IndexFunc(e.Changes, func(each *scan.ImpactChange) bool { return each.After.Mismatch != "" })
+	losesNode := slices.IndexFunc(e.Changes, func(each *compare.Change) bool { return each.After.Mismatch != "" })
 	if e.Result == diagnose.ResultDenied && losesNode >= 0 { // a restart of a DaemonSet ends the denials, but not the loss
 		lines = append(lines, e.Changes[losesNode].After.Mismatch)
 	}
@@ -194,19 +195,19 @@ func (e *entry) warnings() []string {
 }
 
 // podLists returns one line for each thing that happens to running Pods, with the names of those Pods.
-func podLists(changes []*scan.ImpactChange) []string {
+func podLists(changes []*compare.Change) []string {
 	var lines []string
 	for _, same := range output.GroupBy(changes, labelOfPod) {
 		if label := labelOfPod(same[0]); label != "" {
-			pods := output.MapSlice(same, func(c *scan.ImpactChange) string { return c.Object.Name })
-			lines = append(lines, output.ListLine(label+": ", slices.Compact(pods), scan.Shown))
+			pods := output.MapSlice(same, func(c *compare.Change) string { return c.Object.Name })
+			lines = append(lines, output.ListLine(label+": ", slices.Compact(pods), advise.MaxNames))
 		}
 	}
 	return lines
 }
 
 // labelOfPod returns the label of the list in which an entry names a running Pod, or "".
-func labelOfPod(c *scan.ImpactChange) string {
+func labelOfPod(c *compare.Change) string {
 	isEvicted := c.After.Evicted != ""
 	mismatchesNode := c.After.Mismatch != ""
 	reservedFor := c.After.Reserved // the exclusive class on whose node the Pod may not run, or ""

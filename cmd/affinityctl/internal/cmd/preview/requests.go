@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
@@ -107,7 +107,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 	case anyPodSpec:
 		return s.dropSkippedDaemonPods(all), overrides.checkAllUsed()
 	case len(s.unevaluated) > 0:
-		return nil, fmt.Errorf("nothing to preview: the Pod specs of %s are unknown; preview a Pod or a built-in workload instead", output.Some(s.unevaluated, scan.Shown))
+		return nil, fmt.Errorf("nothing to preview: the Pod specs of %s are unknown; preview a Pod or a built-in workload instead", output.Some(s.unevaluated, advise.MaxNames))
 	}
 	return nil, errors.New("nothing to preview: the files contain no Pod, workload or Machine")
 }

@@ -107,7 +107,7 @@ func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 	result := Result{
 		Object:        inventory.Object{APIVersion: i.document.APIVersion, Kind: i.document.Object.Kind, Namespace: v.Facts.Subject.Namespace, Name: v.Facts.Subject.Name},
 		Class:         v.Facts.Class(),
-		Release:       scan.ReleaseOf(v),
+		Release:       inventory.ReleaseName(v.Facts.Release),
 		Verdict:       v.Kind,
 		Reason:        v.Reason,
 		Code:          v.Code,

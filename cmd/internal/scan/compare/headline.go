@@ -1,17 +1,18 @@
-package scan
+package compare
 
 import (
 	"cmp"
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // newlyPending explains why a new Pod would stay Pending. It returns "" unless the change is the cause.
-func (c *ImpactChange) newlyPending() string {
-	if !c.toCompareChange().Causes(diagnose.ResultPending) {
+func (c *Change) newlyPending() string {
+	if !c.Causes(diagnose.ResultPending) {
 		return ""
 	}
 	return c.After.Pending
@@ -19,7 +20,7 @@ func (c *ImpactChange) newlyPending() string {
 
 // Headline says what the change does to the object, such as "would stay Pending if recreated". It continues a sentence
 // whose subject is one or more objects, and leaves out what stays the same.
-func (c *ImpactChange) Headline() string {
+func (c *Change) Headline() string {
 	var parts []string
 	if c.Before.Verdict == review.Unknown || c.After.Verdict == review.Unknown {
 		parts = append(parts, "could not be evaluated")
@@ -36,7 +37,7 @@ func (c *ImpactChange) Headline() string {
 		text += ", provided that the creator is " + c.Creator
 	}
 	if len(c.Unless) > 0 {
-		text += ", unless the creator is " + bounded.JoinTruncated(c.Unless, Shown, len(c.Unless))
+		text += ", unless the creator is " + bounded.JoinTruncated(c.Unless, advise.MaxNames, len(c.Unless))
 	}
 	return text
 }
@@ -55,7 +56,7 @@ func (e *effects) addIfChanged(was, is bool, phrase string) {
 }
 
 // effectsOnRunningPod lists what changes for an existing Pod without a restart.
-func (c *ImpactChange) effectsOnRunningPod() (found effects) {
+func (c *Change) effectsOnRunningPod() (found effects) {
 	before, after := &c.Before, &c.After
 	if after.Evicted != "" {
 		found = append(found, "be evicted")
@@ -72,8 +73,8 @@ func (c *ImpactChange) effectsOnRunningPod() (found effects) {
 }
 
 // effectsOnNewPod lists what changes in the admission and the scheduling of a recreated Pod.
-func (c *ImpactChange) effectsOnNewPod() (found effects) {
-	before, after, compared := &c.Before, &c.After, c.toCompareChange()
+func (c *Change) effectsOnNewPod() (found effects) {
+	before, after := &c.Before, &c.After
 
 	isEvaluated := before.Verdict != review.Unknown && after.Verdict != review.Unknown
 	if was, is := before.describeVerdict(), after.describeVerdict(); isEvaluated && is != was {
@@ -85,7 +86,7 @@ func (c *ImpactChange) effectsOnNewPod() (found effects) {
 	}
 
 	// A denied Pod gets no class.
-	switch changesClass := compared.Before.ChangesClass(&compared.After); {
+	switch changesClass := before.ChangesClass(after); {
 	case after.Verdict == review.Denied || !isEvaluated:
 	case changesClass && before.Class == "":
 		found = append(found, "get class "+after.Class)
@@ -113,16 +114,16 @@ func (c *ImpactChange) effectsOnNewPod() (found effects) {
 }
 
 // describeVerdict returns the words that follow "be" for a violation or an exemption, and otherwise "".
-func (s *Stand) describeVerdict() string {
-	reason := " (" + string(s.Reason) + ")"
-	switch rank := review.RankOf(s.Verdict, s.Message); {
-	case s.Verdict == review.Denied:
+func (a *Assessment) describeVerdict() string {
+	reason := " (" + string(a.Reason) + ")"
+	switch rank := a.rank(); {
+	case a.Verdict == review.Denied:
 		return "denied" + reason
 	case rank == review.RankWarned:
 		return "admitted with a warning" + reason
 	case rank == review.RankAudited:
 		return "admitted with a recorded violation" + reason
-	case s.Reason == review.Exempt:
+	case a.Reason == review.Exempt:
 		return "exempt"
 	}
 	return ""
