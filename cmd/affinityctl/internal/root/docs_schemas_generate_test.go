@@ -58,6 +58,15 @@ var (
 		"compare.Opening":    "audit.Opening",
 		"inventory.Object":   "audit.Object",
 		"restart.Cause":      "audit.Cause",
+
+		"describe.Branch":        "lineage.Branch",
+		"describe.Class":         "classes.Class",
+		"describe.Hop":           "lineage.Hop",
+		"describe.Namespace":     "tenants.Namespace",
+		"describe.NamespaceView": "classes.NamespaceView",
+		"describe.ObjectName":    "lineage.ObjectName",
+		"describe.OwnerChain":    "lineage.Report",
+		"describe.Usage":         "classes.Usage",
 	}
 )
 

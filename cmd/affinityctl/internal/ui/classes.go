@@ -9,19 +9,19 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 )
 
 // This file builds the web UI pages about AffinityClasses.
 
 // class is an AffinityClass with the resources of the nodes that it can use.
 type class struct {
-	classes.Class
+	describe.Class
 	Bars []bar
 }
 
-func newClass(c classes.Class, all []nodes.Node) class {
+func newClass(c describe.Class, all []nodes.Node) class {
 	usable := func(n *nodes.Node) bool { return slices.Contains(n.Classes, c.Name) && !c.Unusable[n.Name] }
 	return class{Class: c, Bars: resourceBars(all, usable)}
 }
@@ -143,7 +143,7 @@ func (u unreadKinds) Lacks(kind string) bool { return slices.Contains(u, kind) }
 type classesView struct {
 	links
 	Classes   []*class
-	Namespace *tenants.Namespace // the selected one, or nil
+	Namespace *describe.Namespace // the selected one, or nil
 	Notes     []string
 	Map       zones
 }
@@ -161,7 +161,7 @@ func fillClasses(req *viewRequest, q query) (any, error) {
 
 	all, notes := readNodes(req)
 	v := &classesView{links: req.links(), Namespace: found.Namespace, Notes: slices.Concat(found.Notes, notes)}
-	for _, c := range searchRows(req, found.Classes, func(c *classes.Class) string { return c.Name }) {
+	for _, c := range searchRows(req, found.Classes, func(c *describe.Class) string { return c.Name }) {
 		v.Classes = append(v.Classes, new(newClass(c, all)))
 	}
 	v.Map = zoneMap(all, func(n *nodes.Node) bool { return len(n.Classes) > 0 })

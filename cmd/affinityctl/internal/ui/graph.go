@@ -3,8 +3,8 @@ package ui
 import (
 	"slices"
 
-	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 )
 
 // This file lays out the ownership graph on the page of a release, such as HelmRelease, Deployment, ReplicaSet, Pod and
@@ -105,7 +105,7 @@ func (t *tree) addPart(part *workloads.Part, nodeLink string) {
 // isTemplate reports whether a part is a Pod template. Only a template has a path within its object.
 func isTemplate(p *workloads.Part) bool { return p.Path != "" }
 
-func branchesOf(p *workloads.Part) []lineagecmd.Branch {
+func branchesOf(p *workloads.Part) []describe.Branch {
 	if p.Lineage == nil {
 		return nil
 	}

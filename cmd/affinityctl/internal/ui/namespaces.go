@@ -5,8 +5,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 )
@@ -22,7 +22,7 @@ type namespacesView struct {
 }
 
 type namespaceRow struct {
-	tenants.Namespace
+	describe.Namespace
 	Blocked  int // the number of its entries in status.Report.Blocked
 	Findings []namespaceFinding
 }

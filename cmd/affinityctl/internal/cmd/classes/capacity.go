@@ -3,28 +3,16 @@ package classes
 import (
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/taints"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
-
-// unusableNodes returns the nodes of a class that are cordoned, or have a taint that the class does not tolerate.
-func unusableNodes(class *affinityclass.Class, nodes []*corev1.Node) map[string]bool {
-	unusable := map[string]bool{}
-	for _, node := range nodes {
-		if class.Has(node) && (node.Spec.Unschedulable || len(taints.Blocking(class, node)) > 0) {
-			unusable[node.Name] = true
-		}
-	}
-	return unusable
-}
 
 // freeCapacity returns the unrequested CPU and memory of the nodes of a class, leaving out those that are
 // unusable or reserved for other namespaces. reserved is a set of node names. The result maps a resource name to
 // a formatted quantity. It is nil if nodes or Pods were not read.
-func freeCapacity(read *state.State, class *Class, reserved map[string]bool) map[string]string {
+func freeCapacity(read *state.State, class *describe.Class, reserved map[string]bool) map[string]string {
 	if read.Unread(corev1.NamespaceAll, state.Node, state.Pod) != nil {
 		return nil
 	}

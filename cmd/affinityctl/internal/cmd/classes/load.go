@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
@@ -155,7 +155,7 @@ func decidesAllowed(read *state.State, namespace string, kind schema.GroupKind) 
 	if kind == state.Namespace {
 		return true
 	}
-	n := tenants.DescribeNamespace(read, namespace)
+	n := describe.NewNamespace(read, namespace)
 	isTenantKind := kind == read.Options().Tenants.Kind().GroupKind()
-	return isTenantKind && n.TenantsUnread && n.Mode != tenants.NotGoverned
+	return isTenantKind && n.TenantsUnread && n.Mode != describe.NotGoverned
 }

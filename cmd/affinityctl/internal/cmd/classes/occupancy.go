@@ -9,6 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
@@ -28,7 +29,7 @@ type Occupant struct {
 func (o Occupant) RequestsText() string { return output.FormatQuantities(o.Requests, "none") }
 
 // occupancyOf returns nil unless the nodes and the Pods of all namespaces were read.
-func occupancyOf(read *state.State, class *Class) *Occupancy {
+func occupancyOf(read *state.State, class *describe.Class) *Occupancy {
 	if read.Unread(corev1.NamespaceAll, state.Node, state.Pod) != nil {
 		return nil
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
@@ -51,7 +51,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 
-	report := &Report{Object: lineagecmd.NameOf(in.object), Pods: len(objectPods), Dependents: []Dependent{}}
+	report := &Report{Object: describe.NameOf(in.object), Pods: len(objectPods), Dependents: []Dependent{}}
 	report.findDependents(in.state.Placement(), scheduled, objectPods, scheduler)
 	return report, nil
 }
@@ -61,7 +61,7 @@ type input struct {
 	object     *lineage.Object
 	state      *state.State
 	namespaces []string // those that can hold Pods of the object
-	trace      func(*lineage.Object) *lineagecmd.Report
+	trace      func(*lineage.Object) *describe.OwnerChain
 }
 
 func loadCluster(ctx context.Context, src *source.Source, ref source.ObjectRef) (*input, error) {
@@ -84,11 +84,11 @@ func loadCluster(ctx context.Context, src *source.Source, ref source.ObjectRef) 
 	if err != nil {
 		return nil, err
 	}
-	in.trace = func(from *lineage.Object) *lineagecmd.Report { return lineagecmd.Trace(ctx, reads, from) }
+	in.trace = func(from *lineage.Object) *describe.OwnerChain { return describe.TraceOwners(ctx, reads, from) }
 
 	// podsOf matches a Node or a Pod by name, and needs the namespaces only for other kinds.
 	if in.object.GroupKind != state.Node && in.object.GroupKind != state.Pod {
-		namespaces, listErrors := lineagecmd.TargetNamespaces(ctx, cluster, reads, in.object)
+		namespaces, listErrors := describe.TargetNamespaces(ctx, cluster, reads, in.object)
 		if len(listErrors) > 0 {
 			return nil, listErrors[0] // a namespace with Pods of the object may be missing
 		}
@@ -115,8 +115,8 @@ func loadSnapshot(ctx context.Context, src *source.Source, ref source.ObjectRef)
 	for _, release := range snapshot.State.Releases().All() {
 		in.namespaces = append(in.namespaces, release.Release.TargetNamespace)
 	}
-	in.trace = func(from *lineage.Object) *lineagecmd.Report {
-		return lineagecmd.NewReport(from, lineage.Trace(ctx, from, snapshot))
+	in.trace = func(from *lineage.Object) *describe.OwnerChain {
+		return describe.NewOwnerChain(from, lineage.Trace(ctx, from, snapshot))
 	}
 	in.state, err = snapshot.NewState(state.Options{Whole: []schema.GroupKind{state.Pod}})
 	return in, err
@@ -145,7 +145,7 @@ func (in *input) podsOf(all []*corev1.Pod) ([]*corev1.Pod, error) {
 			}
 		case isClusterScoped || slices.Contains(in.namespaces, pod.Namespace):
 			trace := in.trace(lineage.FromMeta(state.Pod, pod))
-			if lineagecmd.PassesThrough(trace, object) {
+			if describe.PassesThrough(trace, object) {
 				found = append(found, pod)
 			} else if trace.Outcome == "Unknown" {
 				return nil, exit.Unavailable(errors.New("could not determine the lineage of Pod " + client.ObjectKeyFromObject(pod).String() + ": " + trace.Why))

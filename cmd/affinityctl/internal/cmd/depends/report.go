@@ -2,16 +2,16 @@ package depends
 
 import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
-	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // Report lists the Pods that depend on the Pods of an object.
 type Report struct {
-	Object     lineagecmd.ObjectName `json:"object"`
-	Pods       int                   `json:"pods"` // number of scheduled Pods of the object
-	Dependents []Dependent           `json:"dependents"`
-	Notes      []string              `json:"notes,omitempty"` // the Pods that were not evaluated
+	Object     describe.ObjectName `json:"object"`
+	Pods       int                 `json:"pods"` // number of scheduled Pods of the object
+	Dependents []Dependent         `json:"dependents"`
+	Notes      []string            `json:"notes,omitempty"` // the Pods that were not evaluated
 }
 
 // failure says why the object's Pods cannot safely go, or returns "".

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
@@ -38,7 +39,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	return NewPodReport(found.Object, podOf(found), lineage.Trace(ctx, found.Object, owners)), nil
+	return &Report{describe.NewPodOwnerChain(found.Object, podOf(found), lineage.Trace(ctx, found.Object, owners))}, nil
 }
 
 // podOf returns a Pod, or the only template of a workload. The result is empty for any other object, and for one

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
@@ -49,9 +49,9 @@ func (s *previewState) findNamed(ctx context.Context, ref source.ObjectRef) ([]*
 
 		// d belongs to the named object if that object is among its owners, at any level.
 		outcome := lineage.Trace(ctx, d.Object, owners(d.Object.Namespace))
-		chain := lineagecmd.NewReport(d.Object, outcome)
+		chain := describe.NewOwnerChain(d.Object, outcome)
 		switch {
-		case lineagecmd.PassesThrough(chain, named.Object):
+		case describe.PassesThrough(chain, named.Object):
 			found = append(found, d)
 		case chain.Outcome == "Unknown":
 			s.unlisted = append(s.unlisted, fmt.Sprintf("%s may belong to it: %s", d.Object, chain.Why))
@@ -98,7 +98,7 @@ func (s *previewState) listRunning(ctx context.Context, ancestor *lineage.Object
 		return nil, nil, err
 	}
 
-	namespaces, unlisted := lineagecmd.TargetNamespaces(ctx, s.cluster, reader, ancestor)
+	namespaces, unlisted := describe.TargetNamespaces(ctx, s.cluster, reader, ancestor)
 	for _, namespace := range namespaces {
 		forbidden, err := s.cluster.VisitRunning(ctx, namespace, func(d *manifest.Document) error {
 			all = append(all, d)

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
@@ -111,7 +111,7 @@ func isStopped(w *scan.WorkloadRecord) bool {
 		return false
 	}
 	isDenied := w.Conclusion.Result == diagnose.ResultDenied && conclusion.Fails(w.Conclusion)
-	return isDenied || workloads.HasPendingPods(w)
+	return isDenied || describe.HasPendingPods(w)
 }
 
 type entryKey struct {

@@ -9,8 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
@@ -72,7 +72,7 @@ func (r *Report) countVerdicts(scanned *scan.Scan) {
 			r.Pods.Count(s.Verdict)
 		}
 
-		if workloads.CountsAsOutside(s) {
+		if describe.CountsAsOutside(s) {
 			r.Pods.Outside++
 		}
 	}
@@ -81,10 +81,10 @@ func (r *Report) countVerdicts(scanned *scan.Scan) {
 	for _, record := range scanned.Workloads {
 		switch {
 		case len(record.Results) == 0: // "affinityctl workloads" does not list it
-		case workloads.CountsAsPending(record):
+		case describe.CountsAsPending(record):
 			r.WorkloadsPending++
 		default:
-			r.WorkloadsByVerdict[workloads.VerdictOf(record)]++
+			r.WorkloadsByVerdict[describe.VerdictOf(record)]++
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
@@ -78,7 +79,7 @@ func (t *Tenant) row() output.Row {
 	}
 
 	// Build a Namespace only to reuse its formatting methods.
-	n := &Namespace{Mode: t.Mode, Inject: t.Inject, Restricted: t.Restricted, Allowed: t.Allowed}
+	n := &describe.Namespace{Mode: t.Mode, Inject: t.Inject, Restricted: t.Restricted, Allowed: t.Allowed}
 	return output.Row{
 		Names: output.Names("", "Namespace", t.Namespace),
 		Cells: []string{t.Namespace, n.Mode, n.AllowedText(), output.JoinOrDash(decidedBy), cmp.Or(defaultClass, "-"), n.InjectText(), t.Name},
@@ -86,7 +87,7 @@ func (t *Tenant) row() output.Row {
 }
 
 // namespaceRow returns the row of a namespace that has no Tenant of its own.
-func (r *Report) namespaceRow(n *Namespace) output.Row {
+func (r *Report) namespaceRow(n *describe.Namespace) output.Row {
 	// n.Tenant means that the namespace should have a Tenant object. If that object is missing, no class is allowed.
 	isTenantMissing := n.Tenant && len(n.Allowed) == 0
 

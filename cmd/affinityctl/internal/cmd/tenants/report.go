@@ -1,13 +1,17 @@
 package tenants
 
+import (
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
+)
+
 // Report lists the Tenants with their effective class settings.
 type Report struct {
 	Tenants []Tenant `json:"tenants"` // in tree order: each Tenant follows its parent
 	// Namespaces lists the namespaces without a Tenant of their own that have an allow-list, a default
 	// class or injection.
-	Namespaces []Namespace `json:"namespaces,omitempty"`
-	Warnings   []string    `json:"warnings,omitempty"` // settings that are not enforced
-	Notes      []string    `json:"notes,omitempty"`    // data that could not be read
+	Namespaces []describe.Namespace `json:"namespaces,omitempty"`
+	Warnings   []string             `json:"warnings,omitempty"` // settings that are not enforced
+	Notes      []string             `json:"notes,omitempty"`    // data that could not be read
 
 	onlyOwn bool // Tenants could not be listed, so the source of each setting is unknown
 }
@@ -32,6 +36,6 @@ type Tenant struct {
 	// DefaultByAnnotation is true if the Namespace's default-class annotation sets the default.
 	DefaultByAnnotation bool `json:"defaultByAnnotation,omitempty"`
 
-	// Closed is as in Namespace.
-	Closed ClosedClasses `json:"-"`
+	// Closed is as in describe.Namespace.
+	Closed describe.ClosedClasses `json:"-"`
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
-	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -115,8 +115,8 @@ func (e *explainer) noteUnreadReleaseClasses(report *Report, namespace string) {
 }
 
 // trace returns the chain of owners of an object, as "affinityctl lineage" reports it.
-func (e *explainer) trace(from *lineage.Object) *lineagecmd.Report {
-	return lineagecmd.NewReport(from, lineage.Trace(e.ctx, from, e.inventory.Reads(from.Namespace)))
+func (e *explainer) trace(from *lineage.Object) *describe.OwnerChain {
+	return describe.NewOwnerChain(from, lineage.Trace(e.ctx, from, e.inventory.Reads(from.Namespace)))
 }
 
 // explainObject adds the verdicts for an existing object, given as KIND/NAME.

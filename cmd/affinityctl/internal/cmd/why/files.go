@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
-	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -65,7 +65,7 @@ func (e *explainer) explainFiles(report *Report, documents []manifest.Document) 
 	}
 
 	e.inventory.Explains = func(workload *lineage.Object) bool {
-		return slices.ContainsFunc(subjects, func(d *manifest.Document) bool { return lineagecmd.NameOf(d.Object) == lineagecmd.NameOf(workload) })
+		return slices.ContainsFunc(subjects, func(d *manifest.Document) bool { return describe.NameOf(d.Object) == describe.NameOf(workload) })
 	}
 	applied, err := e.scanApplied(report, documents)
 	if err != nil {

@@ -1,7 +1,7 @@
 package why
 
 import (
-	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
@@ -10,23 +10,23 @@ import (
 // ownerTree relates the Pods and Pod templates of a scan to their owners.
 type ownerTree struct {
 	results []*scan.ObjectResult
-	chains  map[*scan.ObjectResult]*lineagecmd.Report
+	chains  map[*scan.ObjectResult]*describe.OwnerChain
 	// below lists the Pods and templates that an object owns, directly or through other objects.
-	below map[lineagecmd.ObjectName][]*scan.ObjectResult
+	below map[describe.ObjectName][]*scan.ObjectResult
 }
 
 func (e *explainer) ownerTreeOf(scanned *scan.Scan) *ownerTree {
 	tree := &ownerTree{
 		results: scanned.Results,
-		chains:  map[*scan.ObjectResult]*lineagecmd.Report{},
-		below:   map[lineagecmd.ObjectName][]*scan.ObjectResult{},
+		chains:  map[*scan.ObjectResult]*describe.OwnerChain{},
+		below:   map[describe.ObjectName][]*scan.ObjectResult{},
 	}
 	for _, s := range scanned.Results {
 		request, _ := s.Review()
 		chain := e.trace(subjectOf(request))
 		tree.chains[s] = chain
 
-		owners := map[lineagecmd.ObjectName]bool{} // several branches can have the same owner
+		owners := map[describe.ObjectName]bool{} // several branches can have the same owner
 		for _, branch := range chain.Branches {
 			for _, hop := range branch.Hops[1:] {
 				owners[hop.ObjectName] = true
@@ -45,7 +45,7 @@ func (e *explainer) ownerTreeOf(scanned *scan.Scan) *ownerTree {
 // passingThrough returns the objects whose lineage passes through ancestor.
 func (t *ownerTree) passingThrough(ancestor *lineage.Object) (found []*scan.ObjectResult) {
 	for _, s := range t.results {
-		if lineagecmd.PassesThrough(t.chains[s], ancestor) {
+		if describe.PassesThrough(t.chains[s], ancestor) {
 			found = append(found, s)
 		}
 	}
@@ -56,7 +56,7 @@ func (t *ownerTree) passingThrough(ancestor *lineage.Object) (found []*scan.Obje
 func (t *ownerTree) mayPassThrough(ancestor *lineage.Object) (found []*scan.ObjectResult) {
 	for _, s := range t.results {
 		chain := t.chains[s]
-		if chain.Outcome != "Unknown" || lineagecmd.PassesThrough(chain, ancestor) {
+		if chain.Outcome != "Unknown" || describe.PassesThrough(chain, ancestor) {
 			continue
 		}
 
@@ -70,9 +70,9 @@ func (t *ownerTree) mayPassThrough(ancestor *lineage.Object) (found []*scan.Obje
 
 // belowTemplates returns the objects that are owned by one of the items, or by a workload that descends from ancestor.
 func (t *ownerTree) belowTemplates(items []Item, ancestor *lineage.Object) map[*scan.ObjectResult]bool {
-	workloads := output.MapSlice(items, func(i Item) lineagecmd.ObjectName { return i.Object })
+	workloads := output.MapSlice(items, func(i Item) describe.ObjectName { return i.Object })
 	for s, chain := range t.chains {
-		if isTemplate(s) && lineagecmd.PassesThrough(chain, ancestor) {
+		if isTemplate(s) && describe.PassesThrough(chain, ancestor) {
 			workloads = append(workloads, chain.Object)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
@@ -20,7 +20,7 @@ type subject struct {
 	release string                     // namespace/name, if the user named a release
 
 	// lineage has the named object and its owners, if it has no Pods. The Event about a denied Pod is on the top owner.
-	lineage map[lineagecmd.ObjectName]bool
+	lineage map[describe.ObjectName]bool
 }
 
 func objectsOf(results []*scan.ObjectResult) sets.Set[inventory.Object] {
@@ -31,9 +31,9 @@ func objectsOf(results []*scan.ObjectResult) sets.Set[inventory.Object] {
 	return objects
 }
 
-func nameOf(o inventory.Object) lineagecmd.ObjectName {
+func nameOf(o inventory.Object) describe.ObjectName {
 	group := schema.FromAPIVersionAndKind(o.APIVersion, o.Kind).Group
-	return lineagecmd.ObjectName{Group: group, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
+	return describe.ObjectName{Group: group, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
 }
 
 // problemsIn returns the findings about the subject. Each lists only the objects that belong to the subject.

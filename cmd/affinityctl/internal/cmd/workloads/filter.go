@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -25,8 +25,8 @@ type Filter struct {
 
 // Validate checks the verdict.
 func (f Filter) Validate() error {
-	if f.Verdict != "" && !slices.Contains(verdictOrder, review.Kind(f.Verdict)) {
-		return fmt.Errorf("--verdict %q is not one of %v", f.Verdict, verdictOrder)
+	if f.Verdict != "" && !slices.Contains(describe.VerdictOrder, review.Kind(f.Verdict)) {
+		return fmt.Errorf("--verdict %q is not one of %v", f.Verdict, describe.VerdictOrder)
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (r *Release) usesClass(class string) bool {
 
 // detail returns a report for one release, listing each part with the lineage that trace returns. It
 // returns false if the release does not exist.
-func (r *Report) detail(namespace, name string, trace func(*scan.ObjectResult) *lineagecmd.Report) (*Report, bool) {
+func (r *Report) detail(namespace, name string, trace func(*scan.ObjectResult) *describe.OwnerChain) (*Report, bool) {
 	at := slices.IndexFunc(r.Releases, func(one Release) bool { return one.Namespace == namespace && one.Name == name })
 	// A HelmRelease may deploy into this namespace from another one, so fall back to the name alone. An empty name
 	// stands for the objects of a namespace that belong to no release, and has no such fallback.
@@ -96,7 +96,7 @@ func (r *Report) detail(namespace, name string, trace func(*scan.ObjectResult) *
 
 // workloadDetail returns a report for the workloads that are, or control, the object ref: one for each
 // namespace that has such an object. Their releases list only the parts of those workloads.
-func (r *Report) workloadDetail(ref source.ObjectRef, trace func(*scan.ObjectResult) *lineagecmd.Report) (*Report, error) {
+func (r *Report) workloadDetail(ref source.ObjectRef, trace func(*scan.ObjectResult) *describe.OwnerChain) (*Report, error) {
 	found := &Report{Namespace: r.Namespace, Notes: r.Notes, incomplete: r.incomplete, byWorkload: true}
 	groups := r.workloadsByGroup()
 	for _, release := range r.Releases {
@@ -123,7 +123,7 @@ func (r *Report) workloadDetail(ref source.ObjectRef, trace func(*scan.ObjectRes
 	return nil, errors.New(strings.Join(append([]string{notFound}, r.Notes...), "; "))
 }
 
-func tracedParts(results []*scan.ObjectResult, trace func(*scan.ObjectResult) *lineagecmd.Report) (parts []Part) {
+func tracedParts(results []*scan.ObjectResult, trace func(*scan.ObjectResult) *describe.OwnerChain) (parts []Part) {
 	for _, s := range results {
 		part := newPart(s)
 		part.Lineage = trace(s)

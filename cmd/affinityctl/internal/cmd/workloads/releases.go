@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
-	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
@@ -64,8 +64,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return all.Filter(o.Filter)
 	}
 
-	trace := func(s *scan.ObjectResult) *lineagecmd.Report {
-		return lineagecmd.NewReport(loaded.Lineage(ctx, loaded.Evaluator, s))
+	trace := func(s *scan.ObjectResult) *describe.OwnerChain {
+		return describe.NewOwnerChain(loaded.Lineage(ctx, loaded.Evaluator, s))
 	}
 	if namesWorkload(o.Name) {
 		return all.workloadDetail(workload, trace)

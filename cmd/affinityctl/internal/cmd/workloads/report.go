@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
@@ -66,15 +66,15 @@ type OtherClass struct {
 
 // Part is a Pod or a Pod template of a release.
 type Part struct {
-	Object  inventory.Object   `json:"object"`
-	Path    string             `json:"path,omitempty"` // path of the Pod template; empty for a Pod
-	Node    string             `json:"node,omitempty"`
-	Class   string             `json:"class"`
-	Verdict review.Kind        `json:"verdict"`
-	Reason  review.Reason      `json:"reason,omitempty"`
-	Outside bool               `json:"outside"`
-	Message string             `json:"message,omitempty"`
-	Lineage *lineagecmd.Report `json:"lineage,omitempty"` // set only if a release or workload is named
+	Object  inventory.Object     `json:"object"`
+	Path    string               `json:"path,omitempty"` // path of the Pod template; empty for a Pod
+	Node    string               `json:"node,omitempty"`
+	Class   string               `json:"class"`
+	Verdict review.Kind          `json:"verdict"`
+	Reason  review.Reason        `json:"reason,omitempty"`
+	Outside bool                 `json:"outside"`
+	Message string               `json:"message,omitempty"`
+	Lineage *describe.OwnerChain `json:"lineage,omitempty"` // set only if a release or workload is named
 
 	// Workload is the workload that it belongs to.
 	Workload inventory.Object `json:"workload,omitzero"`
@@ -205,14 +205,6 @@ func (r *Release) describe(s *state.State, release *lineage.Object) {
 	}
 }
 
-// verdictOrder lists the verdicts from best to worst.
-var verdictOrder = []review.Kind{review.NotGoverned, review.Allowed, review.Warned, review.Denied, review.Unknown}
-
-// worse returns the worse of two verdicts. One of them may be empty, which counts as the best.
-func worse(a, b review.Kind) review.Kind {
-	return verdictOrder[max(slices.Index(verdictOrder, a), slices.Index(verdictOrder, b))]
-}
-
 // isSpared reports whether a Pod or template is admitted without a warning despite a violation.
 func isSpared(s *scan.ObjectResult) bool {
 	hasViolation := s.Message != "" || s.Reason == review.Exempt
@@ -255,7 +247,7 @@ func (r *Release) add(s *scan.ObjectResult) {
 	if s.Outside {
 		r.Outside++
 	}
-	r.Verdict = worse(r.Verdict, s.Verdict)
+	r.Verdict = describe.WorseVerdict(r.Verdict, s.Verdict)
 	r.results = append(r.results, s)
 }
 

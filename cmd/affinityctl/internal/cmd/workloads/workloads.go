@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
@@ -78,37 +79,13 @@ type Finding struct {
 	advise.Advice
 }
 
-// VerdictOf returns the worst verdict on the Pods and Pod templates of a workload.
-func VerdictOf(record *scan.WorkloadRecord) (verdict review.Kind) {
-	for _, s := range record.Results {
-		verdict = worse(verdict, s.Verdict)
-	}
-	return verdict
-}
+// CountsAsPending applies describe.CountsAsPending to the workload.
+func (w *Workload) CountsAsPending() bool { return describe.CountsAsPending(w.record) }
 
-// HasPendingPods reports whether Pods of a workload find no node, or cannot start on theirs.
-func HasPendingPods(record *scan.WorkloadRecord) bool {
-	return record.Observed.Pending > 0 || record.Conclusion.Observed
-}
-
-// CountsAsPending reports whether a summary counts a workload as pending, and not under its verdict.
-func CountsAsPending(record *scan.WorkloadRecord) bool {
-	return VerdictOf(record) != review.Denied && HasPendingPods(record)
-}
-
-// CountsAsOutside reports whether a summary counts a Pod as outside its class. It leaves out the Pods that are exempt,
-// and those of ungoverned namespaces, which have no reason.
-func CountsAsOutside(s *scan.ObjectResult) bool {
-	return s.Outside && s.Reason != "" && s.Reason != review.Exempt
-}
-
-// CountsAsPending applies the function of that name to the workload.
-func (w *Workload) CountsAsPending() bool { return CountsAsPending(w.record) }
-
-// CountOutside returns the number of the workload's Pods that CountsAsOutside accepts.
+// CountOutside returns the number of the workload's Pods that describe.CountsAsOutside accepts.
 func (w *Workload) CountOutside() (count int) {
 	for _, s := range w.results {
-		if CountsAsOutside(s) {
+		if describe.CountsAsOutside(s) {
 			count++
 		}
 	}
@@ -123,7 +100,7 @@ func newWorkload(record *scan.WorkloadRecord, podsUnread bool) Workload {
 		Pods:          record.Observed.Pods,
 		Missing:       record.Observed.Missing,
 		Unschedulable: record.Observed.Unschedulable,
-		Verdict:       VerdictOf(record),
+		Verdict:       describe.VerdictOf(record),
 		Conclusion:    record.Conclusion,
 		Outcome:       record.Outcome,
 		record:        record,

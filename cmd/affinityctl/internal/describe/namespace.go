@@ -1,4 +1,4 @@
-package tenants
+package describe
 
 import (
 	"fmt"
@@ -14,8 +14,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 )
-
-// This file describes the policy of one namespace, for the commands tenants, classes and status.
 
 // The values of Namespace.Mode besides deny, warn and audit.
 const (
@@ -42,14 +40,14 @@ type Namespace struct {
 	// the reports of tenants and status have it, for the web UI.
 	Closed ClosedClasses `json:"-"`
 
-	// isSystem is true if the server excludes the namespace, or its name has the prefix that Kubernetes reserves.
+	// IsSystem is true if the server excludes the namespace, or its name has the prefix that Kubernetes reserves.
 	// Nobody is advised to adopt it.
-	isSystem bool
+	IsSystem bool `json:"-"`
 }
 
-// DescribeNamespace returns the policy of a namespace. The State must have been created with Options.Tentative, so
+// NewNamespace returns the policy of a namespace. The State must have been created with Options.Tentative, so
 // that it keeps tenant namespaces that are not governed, and with Namespace in Options.Whole.
-func DescribeNamespace(st *state.State, name string) Namespace {
+func NewNamespace(st *state.State, name string) Namespace {
 	settings, _ := st.Policy().Namespace(name) // the switch below handles a namespace that is not governed
 	nsPolicy := st.Policy().NamespacePolicy(name)
 	n := Namespace{
@@ -71,7 +69,7 @@ func DescribeNamespace(st *state.State, name string) Namespace {
 	}
 
 	n.TenantsUnread = policycheck.HasUnreadTenants(st, name)
-	n.isSystem = strings.HasPrefix(name, "kube-") || found && st.Options().Scope.Excludes(name, object.Labels)
+	n.IsSystem = strings.HasPrefix(name, "kube-") || found && st.Options().Scope.Excludes(name, object.Labels)
 
 	for _, exemption := range st.Policy().Exemptions() {
 		spec := exemption.Spec()
@@ -129,7 +127,7 @@ func (n *Namespace) NotEnforced() string {
 		effect = "is not governed, so its Pods can run outside their class"
 	}
 
-	if !n.isSystem {
+	if !n.IsSystem {
 		effect += "; an admin can run affinityctl adopt " + output.ShellWords(n.Name)
 	}
 	return "namespace " + n.Name + " " + effect

@@ -1,4 +1,4 @@
-package tenants
+package describe
 
 import (
 	"errors"
@@ -69,4 +69,14 @@ func (a ClassAccess) Closed(n *Namespace) (closed ClosedClasses) {
 		}
 	}
 	return closed
+}
+
+// ClassesClosedTo returns the names of the classes that a namespace is known to be unable to use.
+func ClassesClosedTo(read *state.State, namespace string) []string {
+	if described := NewNamespace(read, namespace); described.PolicyUnknown() {
+		return nil
+	}
+	access := NewClassAccess(read)
+	mayUse := func(class string) bool { return access.MayUse(namespace, class) }
+	return slices.DeleteFunc(slices.Clone(read.Policy().Names()), mayUse)
 }

@@ -1,4 +1,4 @@
-package lineage
+package describe
 
 import (
 	"cmp"
@@ -11,14 +11,14 @@ import (
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
-// Trace follows the owners of an object in a cluster.
-func Trace(ctx context.Context, reader *lineagecluster.Reader, from *lineage.Object) *Report {
-	return NewReport(from, lineage.Trace(ctx, from, reader.Begin(from.Namespace)))
+// TraceOwners follows the owners of an object in a cluster.
+func TraceOwners(ctx context.Context, reader *lineagecluster.Reader, from *lineage.Object) *OwnerChain {
+	return NewOwnerChain(from, lineage.Trace(ctx, from, reader.Begin(from.Namespace)))
 }
 
 // PassesThrough reports whether a lineage contains an object. An application counts as contained if
 // the lineage has a release with that application's labels.
-func PassesThrough(found *Report, object *lineage.Object) bool {
+func PassesThrough(found *OwnerChain, object *lineage.Object) bool {
 	name := NameOf(object)
 	return slices.ContainsFunc(found.Branches, func(branch Branch) bool {
 		isObject := func(hop Hop) bool { return hop.ObjectName == name || hop.Application == name }
@@ -30,7 +30,7 @@ func PassesThrough(found *Report, object *lineage.Object) bool {
 // the target namespaces of the object and of its descendant releases. If unlisted is not empty, some
 // releases could not be listed and the result may be incomplete.
 func TargetNamespaces(ctx context.Context, c *source.Cluster, reader *lineagecluster.Reader, object *lineage.Object) (namespaces []string, unlisted []error) {
-	trace := func(from *lineage.Object) *Report { return Trace(ctx, reader, from) }
+	trace := func(from *lineage.Object) *OwnerChain { return TraceOwners(ctx, reader, from) }
 
 	namespaces = []string{object.Namespace}
 	for i := 0; i < len(namespaces); i++ { // the list grows in the loop
@@ -40,15 +40,15 @@ func TargetNamespaces(ctx context.Context, c *source.Cluster, reader *lineageclu
 		if err := cmp.Or(listErr, unreadErr); err != nil {
 			unlisted = append(unlisted, err)
 		}
-		namespaces = AppendTargets(namespaces, st.Releases().All(), object, trace)
+		namespaces = AppendTargetNamespaces(namespaces, st.Releases().All(), object, trace)
 	}
 	return namespaces, unlisted
 }
 
-// AppendTargets appends the spec.targetNamespace of each release that may belong to object, unless it is already
+// AppendTargetNamespaces appends the spec.targetNamespace of each release that may belong to object, unless it is already
 // listed. If object is a HelmRelease, its own target is appended too. A release that deploys to another cluster
 // (Remote) is skipped.
-func AppendTargets(namespaces []string, releases []*lineage.Object, object *lineage.Object, trace func(*lineage.Object) *Report) []string {
+func AppendTargetNamespaces(namespaces []string, releases []*lineage.Object, object *lineage.Object, trace func(*lineage.Object) *OwnerChain) []string {
 	for _, release := range append(slices.Clip(releases), object) {
 		isHelmRelease := release.Release != nil // object may be of any kind
 		if !isHelmRelease || release.Release.Remote {
