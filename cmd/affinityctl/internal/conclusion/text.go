@@ -7,7 +7,9 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -184,3 +186,12 @@ func Verdict(kind review.Kind) string {
 
 // CountPhrase returns the words that follow a number of workloads with a conclusion, such as "would be denied".
 func CountPhrase(c scan.Conclusion) string { return rowOf(c).count }
+
+// AffectedObjects returns a line that lists the objects that a problem affects apart from its subject, or "".
+func AffectedObjects(p *scan.Problem, subject inventory.Object) string {
+	others := slices.DeleteFunc(slices.Clone(p.Objects), func(o inventory.Object) bool { return o == subject })
+	if len(others) == 0 {
+		return ""
+	}
+	return output.ListLine("affects: ", output.MapSlice(others, func(o inventory.Object) string { return o.Kind + " " + o.Name }), advise.MaxNames)
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
 // policyReportFormat prints the findings as PolicyReport objects.
@@ -19,7 +20,7 @@ const policyReportFormat output.Format = "policyreport"
 // command holds the parsed flags.
 type command struct {
 	cmdutil.Flags
-	Options
+	source.AuditOptions
 	failOn    cmdutil.FailOn
 	misplaced bool // --placed
 }
@@ -27,9 +28,9 @@ type command struct {
 // New returns the audit command.
 func New() *cobra.Command {
 	o := &command{
-		Flags:   cmdutil.NewListFlags(policyReportFormat),
-		Options: Options{Mode: policy.Deny},
-		failOn:  cmdutil.FailOn{"denied", "missing", "underived", "unknown", "pending", "stuck", "ineffective"},
+		Flags:        cmdutil.NewListFlags(policyReportFormat),
+		AuditOptions: source.AuditOptions{Mode: policy.Deny},
+		failOn:       cmdutil.FailOn{"denied", "missing", "underived", "unknown", "pending", "stuck", "ineffective"},
 	}
 	cmd := &cobra.Command{
 		Use:   "audit",
@@ -76,7 +77,7 @@ func (o *command) run(cmd *cobra.Command) error {
 	o.UnreadAsResults = o.Format.Format == policyReportFormat
 
 	if o.misplaced {
-		report, err := FindMisplaced(cmd.Context(), o.SourceFor(cmd), o.Options)
+		report, err := FindMisplaced(cmd.Context(), o.SourceFor(cmd), o.AuditOptions)
 		if err != nil {
 			return err
 		}
@@ -85,7 +86,7 @@ func (o *command) run(cmd *cobra.Command) error {
 		return o.Print(cmd, report, hasFindings && !slices.Contains(o.failOn, "none"))
 	}
 
-	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
+	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.AuditOptions)
 	if err != nil {
 		return err
 	}

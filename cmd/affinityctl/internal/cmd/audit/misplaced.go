@@ -33,9 +33,9 @@ type scheduledObject struct {
 }
 
 // FindMisplaced lists the Pods and Machines that could not be scheduled onto their current node today.
-func FindMisplaced(ctx context.Context, src *source.Source, o Options) (*MisplacedReport, error) {
+func FindMisplaced(ctx context.Context, src *source.Source, o source.AuditOptions) (*MisplacedReport, error) {
 	const keepPods = true // loadPlacement reads the Pods of a snapshot a second time
-	in, err := o.load(ctx, src, keepPods)
+	in, err := src.LoadForAudit(ctx, o, keepPods)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func FindMisplaced(ctx context.Context, src *source.Source, o Options) (*Misplac
 		return nil, exit.Unavailable(convertErr)
 	}
 
-	report, err := o.evaluate(ctx, in) // a Pod's class comes from its lineage, not from its labels
+	report, err := in.Audit(ctx, o) // a Pod's class comes from its lineage, not from its labels
 	if err != nil {
 		return nil, err
 	}

@@ -137,7 +137,7 @@ func (r Report) otherEntries(width int) string {
 	for _, p := range r.otherProblems() {
 		point := conclusion.Point{Object: cmp.Or(p.Workload, p.Objects[0]), Conclusion: p.Conclusion()} // a problem of a release has no Workload
 		point.Advice = advise.Advice{Problem: fmt.Sprintf("%s: %s: %s", conclusion.Name(point.Object), p.Reason, p.Problem), Fixes: p.Fixes}
-		if affected := AffectedObjects(&p, point.Object); affected != "" {
+		if affected := conclusion.AffectedObjects(&p, point.Object); affected != "" {
 			point.Details = []string{affected}
 		}
 		points = append(points, point)
@@ -225,15 +225,6 @@ func adviceOn(f *scan.Finding) advise.Advice {
 		return advise.Advice{Problem: "verdict unknown: " + f.Problem, Fixes: f.Fixes}
 	}
 	return f.Advice
-}
-
-// AffectedObjects returns a line that lists the objects that a problem affects apart from its subject, or "".
-func AffectedObjects(p *scan.Problem, subject inventory.Object) string {
-	others := slices.DeleteFunc(slices.Clone(p.Objects), func(o inventory.Object) bool { return o == subject })
-	if len(others) == 0 {
-		return ""
-	}
-	return output.ListLine("affects: ", output.MapSlice(others, func(o inventory.Object) string { return o.Kind + " " + o.Name }), advise.MaxNames)
 }
 
 // podNames lists the Pods of a group. It adds the node of each Pod that is outside its class.

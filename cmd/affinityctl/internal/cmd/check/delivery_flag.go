@@ -9,7 +9,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/deliver"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/chart"
 )
 
@@ -42,7 +41,7 @@ func proposeValuesDelivery(c *chart.Chart) (map[string]string, error) {
 	if proposal.Form != delivery.Values {
 		return nil, fmt.Errorf("--delivery values: the chart has no scheduling values to set; use --delivery %s", proposal.Form)
 	}
-	return deliver.Annotations(proposal)
+	return chart.DeliveryAnnotations(proposal)
 }
 
 // readDeliveryFile returns the annotations in a file written by the deliver command.
@@ -51,7 +50,7 @@ func readDeliveryFile(file string) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--delivery must be pod, scheduling, values, postRenderer, none or a readable file: %w", err)
 	}
-	var release deliver.ReleaseMetadata
+	var release chart.DeliveryFile
 	if err := yaml.Unmarshal(text, &release); err != nil {
 		return nil, fmt.Errorf("--delivery %s: %w", file, err)
 	}
