@@ -320,7 +320,7 @@ func TestExclusive_Update(t *testing.T) {
 
 // The stored Pod violates its class, and tolerates the reserved taint only where a case says so.
 func TestUpdate_EvaluatesOnlyWhatChanges(t *testing.T) {
-	type spec = review.Spec
+	type spec = review.Placement
 	gpu, spot := corev1.Toleration{Key: "gpu", Operator: "Exists"}, corev1.Toleration{Key: "spot", Operator: "Exists"}
 	tolerating := func(tolerations ...corev1.Toleration) spec { return spec{Tolerations: tolerations} }
 	gated := func(count int) spec { return spec{SchedulingGates: make([]corev1.PodSchedulingGate, count)} }
@@ -352,8 +352,8 @@ func TestUpdate_EvaluatesOnlyWhatChanges(t *testing.T) {
 			}
 
 			old := c.req.Pod
-			old.Spec, old.Metadata.Annotations = tt.before, tt.annotated
-			c.req.Pod.Spec, c.req.Pod.Metadata.Annotations = tt.after, tt.annotates
+			old.Spec.Placement, old.Metadata.Annotations = tt.before, tt.annotated
+			c.req.Pod.Spec.Placement, c.req.Pod.Metadata.Annotations = tt.after, tt.annotates
 			if got := reviewer.Update(t.Context(), c.req, &old); got.Reason != tt.want {
 				t.Errorf("got %s %s, want %s: %s", got.Kind, got.Reason, tt.want, got.Message)
 			}

@@ -123,7 +123,7 @@ func podOwnedBy(owners ...*lineage.Object) *review.Request {
 	pod := object(schema.GroupKind{Kind: "Pod"}, "", owners...)
 	return &review.Request{Namespace: "shop", Pod: review.Pod{
 		Metadata: review.Metadata{Name: "web-7c-x2x4z", GenerateName: "web-7c-", OwnerReferences: pod.Owners},
-		Spec:     review.Spec{Constraints: affinityclass.Constraints{NodeSelector: map[string]string{"zone": "dc1", "disk": "ssd"}}},
+		Spec:     review.Spec{Placement: review.Placement{Constraints: affinityclass.Constraints{NodeSelector: map[string]string{"zone": "dc1", "disk": "ssd"}}}},
 	}}
 }
 

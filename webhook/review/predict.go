@@ -7,7 +7,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
@@ -70,10 +69,7 @@ func requestBeforeMutation(pod *corev1.Pod, template *Template) *Request {
 		Labels: pod.Labels, Annotations: pod.Annotations, OwnerReferences: pod.OwnerReferences,
 	}
 
-	req.Pod.Spec = Spec{
-		Constraints: affinityclass.ConstraintsOf(&pod.Spec), NodeName: pod.Spec.NodeName, Tolerations: pod.Spec.Tolerations,
-		SchedulingGates: pod.Spec.SchedulingGates, TopologySpreadConstraints: pod.Spec.TopologySpreadConstraints,
-	}
+	req.Pod.Spec.Placement = decoded.PlacementOf(&pod.Spec)
 	req.Pod.Spec.SetTies(&pod.Spec)
 	if name := pod.Spec.RuntimeClassName; name != nil {
 		req.Pod.Spec.RuntimeClassName = *name

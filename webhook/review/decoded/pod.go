@@ -25,16 +25,12 @@ type Pod struct {
 
 // Spec holds the PodSpec fields that are evaluated.
 type Spec struct {
-	affinityclass.Constraints
-	NodeName        string                     `json:"nodeName"`
-	Tolerations     []corev1.Toleration        `json:"tolerations"`
-	SchedulingGates []corev1.PodSchedulingGate `json:"schedulingGates"`
+	Placement
 
-	TopologySpreadConstraints []corev1.TopologySpreadConstraint `json:"topologySpreadConstraints,omitempty"`
-	RuntimeClassName          string                            `json:"runtimeClassName,omitempty"`
-	SchedulerName             string                            `json:"schedulerName,omitempty"`
-	ResourceClaims            []ResourceClaim                   `json:"resourceClaims,omitempty"`
-	SchedulingGroup           *corev1.PodSchedulingGroup        `json:"schedulingGroup,omitempty"`
+	RuntimeClassName string                     `json:"runtimeClassName,omitempty"`
+	SchedulerName    string                     `json:"schedulerName,omitempty"`
+	ResourceClaims   []ResourceClaim            `json:"resourceClaims,omitempty"`
+	SchedulingGroup  *corev1.PodSchedulingGroup `json:"schedulingGroup,omitempty"`
 	// Host is set for a Pod with hostNetwork. Decoding does not look for a hostPath volume, so the caller
 	// sets it for such a Pod.
 	Host bool `json:"hostNetwork,omitzero"`
@@ -89,25 +85,40 @@ type Creator struct {
 // Controls reports whether a reference names the controller.
 func Controls(owner metav1.OwnerReference) bool { return owner.Controller != nil && *owner.Controller }
 
-// Core returns the fields that injection reads as a core Pod, which shares memory with p.
+// Core returns a core Pod with the labels, annotations, owners, Placement and RuntimeClass of p. The two share memory.
 func (p *Pod) Core() *corev1.Pod {
-	pod := &corev1.Pod{Spec: p.Spec.PodSpec()}
-	pod.Labels = p.Metadata.Labels
-	pod.OwnerReferences = p.Metadata.OwnerReferences
-	pod.Spec.Tolerations = p.Spec.Tolerations
-	pod.Spec.TopologySpreadConstraints = p.Spec.TopologySpreadConstraints
+	pod := &corev1.Pod{}
+	p.CopyTo(pod)
 	return pod
 }
 
-// Edit calls change on p in the form of a core Pod, and copies the fields that injection writes back to p.
+// CopyTo is like Core for a Pod that already has other fields, such as its resource requests.
+func (p *Pod) CopyTo(pod *corev1.Pod) {
+	pod.Labels = p.Metadata.Labels
+	pod.Annotations = p.Metadata.Annotations
+	pod.OwnerReferences = p.Metadata.OwnerReferences
+
+	p.Spec.CopyTo(&pod.Spec)
+	if name := p.Spec.RuntimeClassName; name != "" {
+		pod.Spec.RuntimeClassName = new(name)
+	}
+}
+
+// Edit calls change on p in the form of a core Pod, and copies its labels and Placement back to p.
 func (p *Pod) Edit(change func(*corev1.Pod)) {
 	pod := p.Core()
 	change(pod)
 
 	p.Metadata.Labels = pod.Labels
-	p.Spec.Constraints = affinityclass.ConstraintsOf(&pod.Spec)
-	p.Spec.Tolerations = pod.Spec.Tolerations
-	p.Spec.TopologySpreadConstraints = pod.Spec.TopologySpreadConstraints
+	p.Spec.Placement = PlacementOf(&pod.Spec)
+}
+
+// Additions returns what affinityclass.Inject would add to the Pod if it had no node name. The name in a stored Pod
+// usually comes from the scheduler, and Inject would give a Pod with a node name no topology spread.
+func (p *Pod) Additions(classes ...*affinityclass.Class) (*affinityclass.Injection, error) {
+	pod := p.Core()
+	pod.Spec.NodeName = ""
+	return affinityclass.Inject(pod, classes...)
 }
 
 // NodeAffinityIn returns a copy of the Pod's node affinity, which is empty if it has none.

@@ -5,9 +5,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // Edited evaluates a workload as if its author had edited it. source is the template or Pod that is edited, and
@@ -20,12 +20,8 @@ func Edited(ctx context.Context, e *evaluate.Evaluator, r *Admission, source *It
 	// 1. Evaluate the source with the new constraints.
 	request := *source.Review.Evaluated
 	request.Pod.Metadata.Annotations = pod.Annotations
-	spec := &request.Pod.Spec
-	spec.SchedulingGates = nil // a gated Pod gets its final verdict only once the gates are removed
-	spec.Constraints = affinityclass.ConstraintsOf(&pod.Spec)
-	spec.Tolerations = pod.Spec.Tolerations
-	spec.TopologySpreadConstraints = pod.Spec.TopologySpreadConstraints
-	spec.NodeName = pod.Spec.NodeName
+	request.Pod.Spec.Placement = decoded.PlacementOf(&pod.Spec)
+	request.Pod.Spec.SchedulingGates = nil // a gated Pod gets its final verdict only once the gates are removed
 
 	isDaemonSet := source.Workload.Kind == inventory.DaemonSet && request.Template != nil
 	if isDaemonSet {

@@ -10,12 +10,12 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	resourcehelpers "k8s.io/component-helpers/resource"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/cmd/internal/nextpod"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // This file serves a scan that predicts a change. The "stored" template of a workload is the one in the cluster,
@@ -59,7 +59,7 @@ func keepMutations(in *Inventory, applied *Controller) {
 	// next is built without its FullSpec, which addFullSpecFields edits separately.
 	template := &podrequest.Pod(old, stored.FullSpec).Spec
 	running := &nextpod.WithoutInjection(pods[at].ExistingPod()).Spec
-	next := podrequest.Pod(request, nil).Spec.DeepCopy()
+	next := request.Pod.Core().Spec.DeepCopy()
 
 	// Admission adds the toleration for a device only to a Pod that requests the device.
 	requestsOf := func(spec *corev1.PodSpec) corev1.ResourceList {
@@ -83,9 +83,7 @@ func keepMutations(in *Inventory, applied *Controller) {
 	hasRuntimeClass := spec.RuntimeClassName != ""
 	applied.Mutated = !hasRuntimeClass && !constraints.Equal(&corev1.Pod{Spec: *next}, podrequest.Pod(request, nil))
 
-	spec.Constraints = affinityclass.ConstraintsOf(next)
-	spec.Tolerations = next.Tolerations
-	spec.TopologySpreadConstraints = next.TopologySpreadConstraints
+	spec.Placement = decoded.PlacementOf(next)
 	applied.Requests = []*review.Request{request}
 
 	applied.FullSpec = applied.FullSpec.DeepCopy()

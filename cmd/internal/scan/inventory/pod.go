@@ -22,6 +22,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/controller"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // Pod holds the fields of an existing Pod that a scan needs. The embedded review.Pod has those that a review, which
@@ -219,10 +220,7 @@ func podFromObject(whole *corev1.Pod) Pod {
 	_, pod.Hook = whole.Annotations[lineage.AnnotationHelmHook]
 	_, pod.autoscaled = whole.Annotations[autoscalerAnnotation]
 
-	pod.Spec.Constraints = affinityclass.ConstraintsOf(&whole.Spec)
-	pod.Spec.Tolerations = whole.Spec.Tolerations
-	pod.Spec.SchedulingGates = whole.Spec.SchedulingGates
-	pod.Spec.TopologySpreadConstraints = whole.Spec.TopologySpreadConstraints
+	pod.Spec.Placement = decoded.PlacementOf(&whole.Spec)
 	if name := whole.Spec.RuntimeClassName; name != nil {
 		pod.Spec.RuntimeClassName = *name
 	}
@@ -230,8 +228,8 @@ func podFromObject(whole *corev1.Pod) Pod {
 	// The node is left out of the spec, so that Pods on different nodes can share a verdict. The review needs it only if
 	// the record of the injection names a node. A text search saves decoding that record for every Pod.
 	mayBePinned := strings.Contains(whole.Annotations[affinityclass.InjectedAnnotation], `"node":`)
-	if mayBePinned {
-		pod.Spec.NodeName = whole.Spec.NodeName // the review compares it with the record
+	if !mayBePinned {
+		pod.Spec.NodeName = ""
 	}
 
 	// Copy the fields that may tie the Pod to some nodes, such as its volume claims. A hard topology spread could leave

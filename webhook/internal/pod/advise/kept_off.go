@@ -145,7 +145,7 @@ func withoutExclusions(d *gather.Description) (*gather.Description, []*affinityc
 	tolerations := d.Pod.Spec.Tolerations
 	pod := d.Pod
 	pod.Edit(d.Record.Revert)
-	classes, _ := affinityclass.Inject(pod.Core(), d.Policy.ExistingClasses(d.Record.Classes)...) // nil on error
+	classes, _ := pod.Additions(d.Policy.ExistingClasses(d.Record.Classes)...) // nil on error
 	pod.Edit(classes.Apply)
 	pod.Spec.Tolerations = tolerations
 

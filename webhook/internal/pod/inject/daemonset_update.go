@@ -80,8 +80,7 @@ func IsIntact(template *decoded.Pod, record *affinityclass.Injection) bool {
 // comparablePod returns the metadata and the scheduling fields of a template. Charts often render "affinity: {}", which
 // Revert does not restore, so a missing affinity becomes an empty one.
 func comparablePod(template decoded.Pod) *corev1.Pod {
-	pod := template.Core()
-	pod.Annotations = template.Metadata.Annotations // kubectl rollout restart changes only an annotation
+	pod := template.Core() // includes the annotations, which are all that kubectl rollout restart changes
 	pod.Spec.Affinity = cmp.Or(pod.Spec.Affinity, &corev1.Affinity{})
 	pod.Spec.Affinity.NodeAffinity = cmp.Or(pod.Spec.Affinity.NodeAffinity, &corev1.NodeAffinity{})
 	return pod

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // Status is the state of a workload's controller. For an operator's resource, only Idle, Halted and Revision are
@@ -278,12 +279,7 @@ func (s *Status) ClaimPrefixes(name string) (prefixes []string) {
 // needs. The result shares memory with spec.
 func NeedsOf(spec *corev1.PodSpec) *corev1.PodSpec {
 	needs := podmodel.Reduce(spec)
-	needs.NodeName = ""
-	needs.NodeSelector = nil
-	needs.Affinity = nil
-	needs.Tolerations = nil
-	needs.TopologySpreadConstraints = nil
-	needs.SchedulingGates = nil
+	new(decoded.Placement).CopyTo(&needs)
 
 	// The scheduler ignores this field, but it shows whether a Pod finishes.
 	if spec.RestartPolicy != corev1.RestartPolicyAlways { // a manifest may omit the default

@@ -65,23 +65,15 @@ func ControllerKind(request *review.Request) *schema.GroupKind {
 // Pod returns the Pod of a request, with the fields that affect scheduling. It shares memory with
 // its arguments. needs supplies the fields that a request lacks, such as resource requests, and may be nil.
 func Pod(request *review.Request, needs *corev1.PodSpec) *corev1.Pod {
-	meta, spec := &request.Pod.Metadata, &request.Pod.Spec
-	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: request.Namespace, Labels: meta.Labels, Annotations: meta.Annotations, OwnerReferences: meta.OwnerReferences},
-	}
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: request.Namespace}}
 	if needs != nil {
 		pod.Spec = *needs
 	}
 
-	constraints := spec.PodSpec()
-	pod.Spec.NodeSelector = constraints.NodeSelector
-	pod.Spec.Affinity = constraints.Affinity
-	pod.Spec.NodeName = spec.NodeName
-	pod.Spec.Tolerations = spec.Tolerations
-	pod.Spec.TopologySpreadConstraints = spec.TopologySpreadConstraints
-	if spec.RuntimeClassName != "" {
-		pod.Spec.RuntimeClassName = &spec.RuntimeClassName
-	}
+	// The scan predicts where a Pod runs once the gates of its request are removed.
+	gates := pod.Spec.SchedulingGates
+	request.Pod.CopyTo(pod)
+	pod.Spec.SchedulingGates = gates
 	return pod
 }
 
@@ -96,7 +88,9 @@ func IsGated(request *review.Request) bool {
 }
 
 // WithoutPastInjection returns the request for an existing Pod with its original constraints, or nil
-// if the Pod was never injected. The mutating webhook records in an annotation which constraints it has injected.
+// if the Pod was never injected. The Pod keeps its topology spread, which cannot put it outside a class.
+//
+// The mutating webhook records in an annotation which constraints it has injected.
 // A tenant can forge that annotation, so the result only predicts the Pod's replacement. Whether the Pod itself
 // is outside its class or on a reserved node must not depend on it.
 func WithoutPastInjection(request *review.Request) *review.Request {
@@ -105,14 +99,9 @@ func WithoutPastInjection(request *review.Request) *review.Request {
 		return nil
 	}
 
+	past.TopologySpread, past.Workload = nil, ""
 	original := *request
-	spec := &original.Pod.Spec
-	pod := &corev1.Pod{Spec: spec.PodSpec()}
-	pod.Spec.Tolerations = spec.Tolerations
-	past.Revert(pod)
-
-	spec.Constraints = affinityclass.ConstraintsOf(&pod.Spec)
-	spec.Tolerations = pod.Spec.Tolerations
+	original.Pod.Edit(past.Revert)
 	return &original
 }
 
