@@ -5,11 +5,12 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// This file converts an AffinityClass to the scheduling values that a Helm chart receives.
+// This file converts an AffinityClass to the scheduling values that a Helm chart receives, and compares them.
 
 // Scheduling is the class as a chart receives it, under _scheduling in the release's values. Its
 // JSON always includes the keys that restrict a Pod. Other values are merged underneath it, so an
@@ -60,4 +61,29 @@ func (c *Class) combinedSelector() *corev1.NodeSelector {
 			corev1.NodeSelectorRequirement{Key: p.key, Operator: corev1.NodeSelectorOpIn, Values: []string{p.value}})
 	}
 	return intersectSelectors(&corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{pairs}}, c.selector)
+}
+
+// ClassField names a part of a class that affects where its Pods run.
+type ClassField string
+
+// The fields that CountChangedFields can ignore.
+const (
+	PreferredNodes ClassField = "preferred nodes"
+	ScalesFromZero ClassField = "scalesFromZero"
+)
+
+// CountChangedFields counts the fields that describe the nodes of a class and differ in an edited version of it. The
+// nodeSelector and the terms are one field. The grants of an exclusive class do not count.
+func (c *Class) CountChangedFields(edited *Class, ignored ...ClassField) int {
+	was, is := &c.scheduling, &edited.scheduling
+	equal := equality.Semantic.DeepEqual
+	unchanged := []bool{
+		equal(was.NodeAffinity.Required, is.NodeAffinity.Required),
+		equal(was.Tolerations, is.Tolerations),
+		equal(was.TopologySpread, is.TopologySpread),
+		slices.Equal(c.exclusive, edited.exclusive),
+		slices.Contains(ignored, PreferredNodes) || equal(was.NodeAffinity.Preferred, is.NodeAffinity.Preferred),
+		slices.Contains(ignored, ScalesFromZero) || c.scalesFromZero == edited.scalesFromZero,
+	}
+	return len(slices.DeleteFunc(unchanged, func(same bool) bool { return same }))
 }

@@ -104,24 +104,11 @@ func (d *corrector) keepClass(old *affinityclass.Class) {
 func (d *corrector) keepField(old, edited *affinityclass.Class, kind correction.Kind, value string) {
 	switch {
 	case d.keepClassAndNodes(old.Name()):
-	case countChangedFields(old, edited) > 1:
+	case old.CountChangedFields(edited, affinityclass.ScalesFromZero) > 1:
 		d.Add(correction.KeepClassSpec, old.Name())
 	default:
 		d.AddFor(kind, old.Name(), value)
 	}
-}
-
-// countChangedFields counts the fields that describe the nodes of a class. keepReservedNodes compares its grants.
-func countChangedFields(old, edited *affinityclass.Class) int {
-	was, is := old.Scheduling(), edited.Scheduling()
-	unchanged := []bool{
-		encodeSelector(old) == encodeSelector(edited),
-		encode(was.Tolerations) == encode(is.Tolerations),
-		encode(was.NodeAffinity.Preferred) == encode(is.NodeAffinity.Preferred),
-		encode(was.TopologySpread) == encode(is.TopologySpread),
-		slices.Equal(old.ExclusiveTaints(), edited.ExclusiveTaints()),
-	}
-	return len(slices.DeleteFunc(unchanged, func(same bool) bool { return same }))
 }
 
 // keepChoiceOfClass keeps the annotation or the default that gives the workload its class.

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
@@ -78,7 +79,7 @@ func (d *corrector) keepClassAndNodes(class string) bool {
 	kind := correction.SkipClass
 	if old, err := d.before.policies.Class(class); err == nil {
 		kind = correction.KeepClassSpec
-		if countChangedFields(old, edited) == 0 {
+		if old.CountChangedFields(edited, affinityclass.ScalesFromZero) == 0 {
 			return false
 		}
 	}

@@ -2,7 +2,6 @@ package regression
 
 import (
 	"maps"
-	"reflect"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -26,7 +25,8 @@ func (c comparison) correctClass(name string) (keep correction.Correction) {
 		return keep
 	}
 
-	changedFields, lost := countChangedFields(old, edited), lostTolerations(old, edited)
+	changedFields := old.CountChangedFields(edited, affinityclass.PreferredNodes) // a preference takes no node from a Pod
+	lost := lostTolerations(old, edited)
 	switch editsNodes := c.editsNodesOf(name); {
 	case editsNodes && changedFields > 0:
 		keep.Add(correction.KeepClassAndNodes, name)
@@ -42,19 +42,6 @@ func (c comparison) correctClass(name string) (keep correction.Correction) {
 		keep.Add(correction.KeepClassSpec, name)
 	}
 	return keep
-}
-
-// countChangedFields counts the edited fields that decide whether a Pod of a class gets a node.
-func countChangedFields(old, edited *affinityclass.Class) int {
-	was, is := old.Scheduling(), edited.Scheduling()
-	unchanged := []bool{
-		reflect.DeepEqual(was.NodeAffinity.Required, is.NodeAffinity.Required),
-		reflect.DeepEqual(was.Tolerations, is.Tolerations),
-		reflect.DeepEqual(was.TopologySpread, is.TopologySpread),
-		slices.Equal(old.ExclusiveTaints(), edited.ExclusiveTaints()),
-		old.ScalesFromZero() == edited.ScalesFromZero(),
-	}
-	return len(slices.DeleteFunc(unchanged, func(same bool) bool { return same }))
 }
 
 // editsNodesOf reports whether the change adds, deletes, labels or taints a node of a class.
