@@ -38,6 +38,18 @@ func namespacePrefixes(entries []string) (prefixes []string) {
 	return prefixes
 }
 
+// ReachedClasses returns those of the exclusive classes whose reserved nodes a Pod with these constraints and
+// tolerations could be scheduled on.
+func (c Constraints) ReachedClasses(exclusive []*Class, tolerations []corev1.Toleration) (reached []*Class) {
+	checker := NewChecker(c)
+	for _, class := range exclusive {
+		if _, reaches := checker.ReachesReserved(class, tolerations); reaches {
+			reached = append(reached, class)
+		}
+	}
+	return reached
+}
+
 // ReachesReserved returns a violation and true if the Pod can be scheduled on the reserved nodes of an exclusive
 // class: it tolerates one of the class's taints, and does not provably avoid the class's nodes. One
 // taint is enough, because a node may lack the others.

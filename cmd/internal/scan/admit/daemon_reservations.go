@@ -12,7 +12,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
-	"github.com/cozystack/affinityclass/webhook/review/exclusion"
 )
 
 // An exclusive class reserves its nodes for the namespaces that have a grant. A DaemonSet of any other namespace
@@ -35,7 +34,7 @@ func examineReservations(ctx context.Context, e *evaluate.Evaluator, t *inventor
 	policies := e.State.Policy()
 	nsPolicy := policies.NamespacePolicy(namespace)
 	reachedBy := func(pod *corev1.Pod) []*affinityclass.Class {
-		reached := exclusion.Reached(policies.Exclusive(), affinityclass.ConstraintsOf(&pod.Spec), pod.Spec.Tolerations)
+		reached := affinityclass.ConstraintsOf(&pod.Spec).ReachedClasses(policies.Exclusive(), pod.Spec.Tolerations)
 		return slices.DeleteFunc(reached, func(class *affinityclass.Class) bool { return nsPolicy.Grants(class.Name()) })
 	}
 	reached := reachedBy(stored)

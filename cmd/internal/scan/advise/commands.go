@@ -22,7 +22,6 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/review"
-	"github.com/cozystack/affinityclass/webhook/review/exclusion"
 )
 
 // This file builds the fixes whose commands are safe to print without simulating them first. Such a command only
@@ -147,7 +146,7 @@ func reachesReservedNodes(c *inventory.Cluster, it *admit.Item) bool {
 
 	policies := c.State.Policy()
 	templateConstraints := it.Workload.Template().Request.Pod.Spec.Constraints
-	reached := exclusion.Reached(policies.Exclusive(), templateConstraints, it.PlacementSpec().Tolerations)
+	reached := templateConstraints.ReachedClasses(policies.Exclusive(), it.PlacementSpec().Tolerations)
 	return slices.ContainsFunc(reached, func(class *affinityclass.Class) bool {
 		mayUseClass := policies.NamespacePolicy(it.Object.Namespace).Grants(class.Name())
 		return !mayUseClass

@@ -16,7 +16,6 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/fix/classref"
 	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
-	"github.com/cozystack/affinityclass/webhook/review/exclusion"
 )
 
 // withNextStep completes the advice for a Pod that is Pending now, if it has no fix. It offers a preview. A user who
@@ -127,7 +126,7 @@ func (a *adviser) nameReservedClass(it *admit.Item) []fix.Fix {
 	isNamed := func(class *affinityclass.Class) bool {
 		return !limit.ByNamespace && slices.Contains(limit.Classes, class)
 	}
-	reached := exclusion.Reached(granted, affinityclass.ConstraintsOf(&pod.Spec), pod.Spec.Tolerations)
+	reached := affinityclass.ConstraintsOf(&pod.Spec).ReachedClasses(granted, pod.Spec.Tolerations)
 	if len(granted) == 0 || len(reached) > 0 || slices.ContainsFunc(granted, isNamed) {
 		return nil
 	}

@@ -8,9 +8,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/sources"
-	"github.com/cozystack/affinityclass/webhook/review/exclusion"
 )
 
 // warnIfExclusionFails warns if, with this class, injection cannot keep some Pods off reserved nodes. It uses the
@@ -32,13 +32,13 @@ func (r *Reviewer) warnIfExclusionFails(ctx context.Context, object *AffinityCla
 	})
 	warn := func(pods string, limit error) []string {
 		return []string{message.Clip(fmt.Sprintf("AffinityClass %s: %s that tolerate reserved nodes can be denied, because %s; %s",
-			class.Name(), pods, limit, exclusion.Advice))}
+			class.Name(), pods, limit, policy.ExclusionAdvice))}
 	}
 
 	affected := []string{class.Name()}
 	if reserves {
 		toleratesAll := &corev1.Pod{Spec: corev1.PodSpec{Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}}}}
-		if limit := exclusion.CheckLimits(policies, reserved, toleratesAll); limit != nil {
+		if limit := policies.CheckExclusionLimits(reserved, toleratesAll); limit != nil {
 			return warn("unrelated Pods", limit)
 		}
 		affected = policies.Names()
@@ -54,7 +54,7 @@ func (r *Reviewer) warnIfExclusionFails(ctx context.Context, object *AffinityCla
 		injection, _ := affinityclass.Inject(pod, other) // nil if the class can have no node
 		injection.Apply(pod)
 		ofOthers := slices.DeleteFunc(slices.Clone(reserved), func(c *affinityclass.Class) bool { return c == other })
-		if limit := exclusion.CheckLimits(policies, ofOthers, pod); limit != nil {
+		if limit := policies.CheckExclusionLimits(ofOthers, pod); limit != nil {
 			return warn("Pods of class "+name, limit)
 		}
 	}

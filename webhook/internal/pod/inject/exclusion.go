@@ -8,7 +8,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 	"github.com/cozystack/affinityclass/webhook/review/decoded"
-	"github.com/cozystack/affinityclass/webhook/review/exclusion"
 )
 
 // withExclusions extends what the injected classes add, so that the Pod avoids the reserved nodes which it
@@ -23,7 +22,7 @@ func withExclusions(d *gather.Description, added *affinityclass.Injection, injec
 	pod := d.Pod // a copy; d.Pod stays as its author wrote it
 	pod.Edit(added.Apply)
 
-	tolerated := exclusion.Reached(d.Reserved, pod.Spec.Constraints, pod.Spec.Tolerations)
+	tolerated := pod.Spec.ReachedClasses(d.Reserved, pod.Spec.Tolerations)
 	attempts := [][]*affinityclass.Class{tolerated}
 	if d.Gated() {
 		attempts = [][]*affinityclass.Class{reachableLater(d.Reserved, &pod, tolerated), tolerated}
@@ -36,7 +35,7 @@ func withExclusions(d *gather.Description, added *affinityclass.Injection, injec
 		if len(classes) == 0 {
 			break
 		}
-		if extended, _ := exclusion.Inject(d.Policy, classes, inject); extended != nil {
+		if extended, _ := d.Policy.InjectExclusion(classes, inject); extended != nil {
 			return extended
 		}
 	}
@@ -49,7 +48,7 @@ func withExclusions(d *gather.Description, added *affinityclass.Injection, injec
 // This precaution must not strand the Pod. It therefore skips a class that names its nodes, because Karpenter ignores
 // a Pod whose affinity mentions a node's name.
 func reachableLater(reserved []*affinityclass.Class, pod *decoded.Pod, tolerated []*affinityclass.Class) []*affinityclass.Class {
-	reachable := exclusion.Reached(reserved, pod.Spec.Constraints, []corev1.Toleration{{Operator: corev1.TolerationOpExists}})
+	reachable := pod.Spec.ReachedClasses(reserved, []corev1.Toleration{{Operator: corev1.TolerationOpExists}})
 	return slices.DeleteFunc(reachable, func(class *affinityclass.Class) bool {
 		return (!class.Excludable() || namesNodes(class)) && !slices.Contains(tolerated, class)
 	})

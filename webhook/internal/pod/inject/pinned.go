@@ -6,7 +6,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
-	"github.com/cozystack/affinityclass/webhook/review/exclusion"
 )
 
 var errWrongNode = errors.New("the Pod may not use its node")
@@ -60,7 +59,7 @@ func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*af
 	}
 
 	// 4. Exclude the reserved nodes that its tolerations could still reach.
-	reached := exclusion.Reached(d.Reserved, withOwn.Spec.Constraints, withOwn.Spec.Tolerations)
+	reached := withOwn.Spec.ReachedClasses(d.Reserved, withOwn.Spec.Tolerations)
 	if len(reached) > 0 {
 		toInject = append(toInject, affinityclass.ExcludeForNode(node, reached...))
 	}
