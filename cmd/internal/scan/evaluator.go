@@ -15,9 +15,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/owners"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/volumes"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )

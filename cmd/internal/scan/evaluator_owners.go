@@ -1,7 +1,7 @@
 package scan
 
 import (
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/owners"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/webhook/review"

@@ -13,9 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/compare"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/assumed"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/owners"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -197,10 +196,10 @@ func (sc *Scanner) nodeChanges(changes []Change) (nodes []inventory.NodeChange) 
 	return nodes
 }
 
-// candidateCreators returns the creators that can lead to different verdicts: assumed.AnyUser, followed by
+// candidateCreators returns the creators that can lead to different verdicts: evaluate.AnyUser, followed by
 // every user that an exemption names before or after the changes.
 func (sc *Scanner) candidateCreators(changes []Change) []string {
-	found := []string{assumed.AnyUser}
+	found := []string{evaluate.AnyUser}
 	for _, exemption := range sc.state.Policy().Exemptions() {
 		found = append(found, exemption.Usernames()...)
 	}

@@ -19,7 +19,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/assumed"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/podrequest"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
@@ -195,7 +194,7 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 		// No exemption covers a Pod that is created with scheduling gates. An existing Pod may have lost its gates,
 		// so its template decides. To turn exemptions off, name a creator that has none: AnyUser is a made-up user.
 		// The Evaluator then does not infer a creator, which might be exempt.
-		e = e.WithCreator(assumed.AnyUser)
+		e = e.WithCreator(evaluate.AnyUser)
 	case e.PredictsChange() && e.IsCreatorOpen(request) && !e.Options.AssumeNoCreator:
 		// The scan predicts a change, and the creator cannot be inferred (it is open). Such a scan runs once for each
 		// possible creator, so use the creator of this run; see Scanner.scanSide in package scan. AssumeNoCreator

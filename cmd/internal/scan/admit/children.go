@@ -2,8 +2,8 @@ package admit
 
 import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/owners"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/namedclass"
 )

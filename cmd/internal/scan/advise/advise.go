@@ -8,8 +8,8 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/owners"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )

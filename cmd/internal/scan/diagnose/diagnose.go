@@ -16,8 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/cmd/internal/nodepool"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/owners"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 	"github.com/cozystack/affinityclass/lineage"
 )

@@ -12,9 +12,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/assumed"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/owners"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -48,7 +47,7 @@ type Evaluator struct {
 	Tenantless *Evaluator       // ignores Tenants; nil if this Evaluator already does
 	DryRuns    DryRuns          // nil unless the scan may send dry runs
 
-	exemptAllReviewer *review.Reviewer // behaves as if an exemption covered every Pod of assumed.AnyUser
+	exemptAllReviewer *review.Reviewer // behaves as if an exemption covered every Pod of AnyUser
 	begin             review.Begin     // returns the reader of owners for one review
 	beginAsCaller     review.Begin     // also reads the kinds that the server may not read
 }
@@ -89,21 +88,21 @@ func New(c *inventory.Cluster, begin review.Begin, options Options) *Evaluator {
 	assumesMode := c.Mode != ""
 	build := func(policies review.Policies, tenantless *Evaluator) *Evaluator {
 		if assumesMode {
-			policies = assumed.Labelled{Policies: policies, Excluded: c.IsExcluded}
+			policies = labelledPolicies{Policies: policies, Excluded: c.IsExcluded}
 		}
 		return &Evaluator{
 			Cluster:           c,
 			Options:           options,
 			Reviewer:          review.New(begin, policies, options.Options),
 			Tenantless:        tenantless,
-			exemptAllReviewer: review.New(begin, assumed.ExemptAll{Policies: policies}, options.Options),
+			exemptAllReviewer: review.New(begin, exemptAllPolicies{Policies: policies}, options.Options),
 			begin:             begin,
 			beginAsCaller:     beginAsCaller,
 		}
 	}
 
 	known := state.Fixed{State: c.State}
-	tenantless := build(assumed.Tenantless{Fixed: known}, nil)
+	tenantless := build(tenantlessPolicies{Fixed: known}, nil)
 	return build(known, tenantless)
 }
 

@@ -9,7 +9,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/assumed"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -30,7 +29,7 @@ func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request
 	// that contain no exemption count as having none.
 	readErr := e.State.Unread("", state.AffinityExemption) // the kind is cluster-scoped
 	mayExist := readErr != nil && !errors.Is(readErr, state.ErrNotInFiles)
-	if mayExist && exemptsCreator(ctx, e.exemptAllReviewer, request, assumed.AnyUser) {
+	if mayExist && exemptsCreator(ctx, e.exemptAllReviewer, request, AnyUser) {
 		v.Facts.Err = readErr
 		return withUnknownCreator(v, "cannot determine whether an AffinityExemption covers it: "+readErr.Error())
 	}
@@ -159,7 +158,7 @@ func exemptsCreator(ctx context.Context, reviewer *review.Reviewer, request *rev
 	copied.Creator.Username = account
 
 	// AnyUser also stands for the controller that creates the Pods of a template. TemplateController tells the Reviewer so.
-	if account == assumed.AnyUser && copied.Template != nil {
+	if account == AnyUser && copied.Template != nil {
 		copied.TemplateController = podrequest.ControllerKind(request)
 	}
 

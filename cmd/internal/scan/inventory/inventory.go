@@ -10,7 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/owners"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/lineage"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/owners"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 )
 
 // The kinds of the built-in workloads.

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/owners"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 )
 
 // Scenario holds everything that a scan assumes. The zero value is the whole cluster as it is now.

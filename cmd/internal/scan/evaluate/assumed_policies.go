@@ -1,9 +1,4 @@
-// Package assumed wraps a policy to add an assumption, such as that a Pod is exempt or that its namespace is governed.
-// A review with the wrapped policy shows whether the assumption changes the verdict.
-//
-// Each wrapper implements review.Policies. The server answers its method Current from a cache and Live from the API
-// server. A scan has one fixed policy, so here both return the same.
-package assumed
+package evaluate
 
 import (
 	"cmp"
@@ -16,16 +11,22 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file wraps a policy to add an assumption, such as that a Pod is exempt or that its namespace is governed. A review
+// with the wrapped policy shows whether the assumption changes the verdict.
+//
+// Each wrapper implements review.Policies. The server answers its method Current from a cache and Live from the API
+// server. A scan has one fixed policy, so here both return the same.
+
 // AnyUser stands for an arbitrary creator. It is not a ServiceAccount name, because the
 // ServiceAccounts of governed namespaces cannot be exempt.
 const AnyUser = "anybody"
 
-// ExemptAll adds an exemption that covers every Pod created by AnyUser. A review with these
+// exemptAllPolicies adds an exemption that covers every Pod created by AnyUser. A review with these
 // policies shows whether any exemption could admit a Pod.
-type ExemptAll struct{ review.Policies }
+type exemptAllPolicies struct{ review.Policies }
 
 // Current returns the wrapped policy with the exemption added.
-func (s ExemptAll) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
+func (s exemptAllPolicies) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
 	known, err := s.Policies.Current(ctx, namespace)
 	if err != nil {
 		return nil, err
@@ -37,17 +38,17 @@ func (s ExemptAll) Current(ctx context.Context, namespace string) (*policy.Snaps
 }
 
 // Live is the same as Current.
-func (s ExemptAll) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
+func (s exemptAllPolicies) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
 	return s.Current(ctx, namespace)
 }
 
-// Tenantless serves the policies of a State without its Tenants, which are the objects that set the allowed classes of
+// tenantlessPolicies serves the policies of a State without its Tenants, which are the objects that set the allowed classes of
 // a tree of namespaces. It is used when the caller may not read Tenants, as is usual with RBAC permissions in a
 // single namespace. A Tenant only adds restrictions, so whatever these policies deny is also denied with Tenants.
-type Tenantless struct{ state.Fixed }
+type tenantlessPolicies struct{ state.Fixed }
 
 // Current returns the State's policy without the Tenants that apply to the namespace.
-func (o Tenantless) Current(_ context.Context, namespace string) (*policy.Snapshot, error) {
+func (o tenantlessPolicies) Current(_ context.Context, namespace string) (*policy.Snapshot, error) {
 	if missing := o.Unread(namespace, state.AffinityClass, state.Namespace); missing != nil {
 		return nil, missing
 	}
@@ -67,19 +68,19 @@ func (o Tenantless) Current(_ context.Context, namespace string) (*policy.Snapsh
 }
 
 // Live is the same as Current.
-func (o Tenantless) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
+func (o tenantlessPolicies) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
 	return o.Current(ctx, namespace)
 }
 
-// Labelled serves the policy as it would be if a namespace had the enforce label. The namespace then gets
+// labelledPolicies serves the policy as it would be if a namespace had the enforce label. The namespace then gets
 // the default class of the cluster, and may use the reserved nodes that have been granted to it.
-type Labelled struct {
+type labelledPolicies struct {
 	review.Policies
 	Excluded func(namespace string) bool // reports whether the label would have no effect on the namespace
 }
 
 // Current returns the wrapped policy with the namespace governed, unless the label would change nothing.
-func (l Labelled) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
+func (l labelledPolicies) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
 	known, err := l.Policies.Current(ctx, namespace)
 	if err != nil {
 		return nil, err
@@ -102,6 +103,6 @@ func (l Labelled) Current(ctx context.Context, namespace string) (*policy.Snapsh
 }
 
 // Live is the same as Current.
-func (l Labelled) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
+func (l labelledPolicies) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
 	return l.Current(ctx, namespace)
 }
