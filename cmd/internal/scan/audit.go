@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/podrequest"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
@@ -34,7 +35,7 @@ type Audit struct {
 	// Inject, if set, assumes that injection is on or off in the audited namespaces. It changes their labels in the State.
 	Inject *bool
 
-	evaluator  *Evaluator
+	evaluator  *evaluate.Evaluator
 	state      *state.State
 	summary    Summary
 	groups     map[diagnose.Group]*Release // one for each combination of namespace, release and class
@@ -44,7 +45,7 @@ type Audit struct {
 }
 
 // New returns an Audit. The State must keep complete Node objects.
-func New(evaluator *Evaluator, s *state.State) *Audit {
+func New(evaluator *evaluate.Evaluator, s *state.State) *Audit {
 	return &Audit{evaluator: evaluator, state: s, groups: map[diagnose.Group]*Release{}, exempt: map[string]int{}}
 }
 
@@ -247,7 +248,7 @@ func (a *Audit) shouldListTemplate(found *stageResults, it *admit.Item, hasDenie
 func (a *Audit) addTemplate(found *stageResults, it *admit.Item) {
 	// A workload that lacks no Pod now counts as lacking one, which is its next Pod. A suspended or scaled-down
 	// workload counts only if the audit assumes a mode, as it does to predict what enforcing that mode would deny.
-	assumesMode := a.evaluator.options.Mode != ""
+	assumesMode := a.evaluator.Options.Mode != ""
 	if !it.IsIdle() || assumesMode {
 		a.summary.Missing += max(1, it.Missing())
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -27,14 +28,14 @@ type ClassUser struct {
 // ClassUsers returns the users of each class in the governed namespaces, and the number of workloads
 // whose classes could not be determined. It runs only the admit stage of a scan, and fails only if
 // ctx ends.
-func (sc *Scanner) ClassUsers(ctx context.Context, evaluator *Evaluator) (users map[string][]ClassUser, unknown int, err error) {
+func (sc *Scanner) ClassUsers(ctx context.Context, evaluator *evaluate.Evaluator) (users map[string][]ClassUser, unknown int, err error) {
 	users, _, unknown, err = sc.ClassUsage(ctx, evaluator)
 	return users, unknown, err
 }
 
 // ClassUsage is like ClassUsers, but also counts the Pods that only prefer each class.
-func (sc *Scanner) ClassUsage(ctx context.Context, evaluator *Evaluator) (users map[string][]ClassUser, preferred map[string]*PreferredDefault, unknown int, err error) {
-	admitted, err := admit.Run(ctx, evaluator.core.WithScenario(sc.scenario(evaluator)), sc.inventory)
+func (sc *Scanner) ClassUsage(ctx context.Context, evaluator *evaluate.Evaluator) (users map[string][]ClassUser, preferred map[string]*PreferredDefault, unknown int, err error) {
+	admitted, err := admit.Run(ctx, evaluator.WithScenario(sc.scenario(evaluator)), sc.inventory)
 	if err != nil {
 		return nil, nil, 0, err
 	}
@@ -115,11 +116,11 @@ func (r *ServerScanner) CountClassUsers(ctx context.Context, class string) (work
 	evaluator := r.newEvaluator(forked)
 	scanner := NewScanner(forked, evaluator.Kinds)
 	scanner.inventory.MaxBytes = maxPodBytes
-	err = Pods(ctx, r.Config, metav1.NamespaceAll, func(pod Pod) error {
-		if _, governed := evaluator.Mode(pod.Namespace); !governed {
+	err = evaluator.Objects().Pods(ctx, metav1.NamespaceAll, func(pod inventory.Pod) error {
+		if _, governed := evaluator.ModeOf(pod.Namespace); !governed {
 			return nil
 		}
-		return scanner.addPod(pod)
+		return scanner.inventory.AddPod(pod)
 	})
 	if err != nil {
 		return 0, 0, err

@@ -23,7 +23,7 @@ import (
 
 // baseline is the cluster before a change, with which each version of the change is compared.
 type baseline struct {
-	evaluator *Evaluator
+	evaluator *evaluate.Evaluator
 	inventory *inventory.Inventory
 	change    inventory.Change // the nodes and workloads that any version of the change touches
 	accounts  []string         // the users who may create the Pods; see candidateCreators
@@ -43,7 +43,7 @@ type comparison struct {
 //
 // changes holds objects such as classes, Namespaces and Nodes. To include a HelmRelease or a workload, call Apply
 // first. To include another possible version of the change, call AddAlternative after Apply.
-func (sc *Scanner) PredictChange(ctx context.Context, evaluator *Evaluator, changes ...Change) (*ImpactReport, error) {
+func (sc *Scanner) PredictChange(ctx context.Context, evaluator *evaluate.Evaluator, changes ...Change) (*ImpactReport, error) {
 	// 1. Scan the cluster as it is.
 	before, err := sc.scanBaseline(ctx, evaluator, changes)
 	if err != nil {
@@ -100,7 +100,7 @@ func (sc *Scanner) noteAll(notes []string) {
 }
 
 // scanBaseline scans the cluster before the changes.
-func (sc *Scanner) scanBaseline(ctx context.Context, evaluator *Evaluator, changes []Change) (*baseline, error) {
+func (sc *Scanner) scanBaseline(ctx context.Context, evaluator *evaluate.Evaluator, changes []Change) (*baseline, error) {
 	// All versions of the change share one baseline, so it must cover the nodes and creators of each.
 	possible := changes
 	for _, other := range sc.alternatives {
@@ -216,8 +216,7 @@ func (sc *Scanner) candidateCreators(changes []Change) []string {
 // that it names, so a verdict can depend on who creates the Pod. scanSide therefore scans all subjects with the
 // first account as the creator. For each further account, it scans only the subjects whose creator is not known.
 // It also returns the first of those scans.
-func (sc *Scanner) scanSide(ctx context.Context, evaluator *Evaluator, in *inventory.Inventory, change inventory.Change, accounts []string) (*compare.Side, *stageResults, error) {
-	e := evaluator.core
+func (sc *Scanner) scanSide(ctx context.Context, evaluator *evaluate.Evaluator, in *inventory.Inventory, change inventory.Change, accounts []string) (*compare.Side, *stageResults, error) {
 	scenario := sc.scenario(evaluator)
 	scenario.Namespaces = nil // scan all namespaces, because the change may move the Pods of any
 
@@ -236,18 +235,18 @@ func (sc *Scanner) scanSide(ctx context.Context, evaluator *Evaluator, in *inven
 		first = cmp.Or(first, found)
 
 		// For the next account, keep only the subjects whose creator cannot be inferred from their controller.
-		toScan = toScan.Filter(func(s *inventory.Subject) bool { return e.IsCreatorOpen(s.Request) })
+		toScan = toScan.Filter(func(s *inventory.Subject) bool { return evaluator.IsCreatorOpen(s.Request) })
 	}
 
 	// The scans cover Pods and templates. Add the releases, and the custom workloads that have no Pod to evaluate.
 	for _, release := range sc.Releases() {
-		side.AddRelease(e.Cluster, release, func() review.Verdict { return e.ReleaseVerdict(ctx, release) })
+		side.AddRelease(evaluator.Cluster, release, func() review.Verdict { return evaluator.ReleaseVerdict(ctx, release) })
 	}
 
 	for _, w := range sc.customWorkloads {
 		if sc.isListed(w.object.Namespace) && !side.HasPods(w.object) {
 			request := &review.Request{Namespace: w.object.Namespace, Template: &review.Template{Owner: w.owner}}
-			side.AddCustom(e.Cluster, w.object, func() review.Verdict { return e.Verdict(ctx, request) })
+			side.AddCustom(evaluator.Cluster, w.object, func() review.Verdict { return evaluator.Verdict(ctx, request) })
 		}
 	}
 	return side, first, ctx.Err()

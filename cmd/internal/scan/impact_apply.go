@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/lineage"
@@ -23,7 +24,7 @@ import (
 // changedCluster is the input of the scan after a change.
 type changedCluster struct {
 	remarks
-	evaluator *Evaluator
+	evaluator *evaluate.Evaluator
 	inventory *inventory.Inventory
 }
 
@@ -54,9 +55,7 @@ func (sc *Scanner) applyProposal(ctx context.Context, before *baseline, p propos
 
 	// 2. Store the releases. The new Evaluator reads the map, so each written object is visible to the review of the next.
 	written := writtenOwners{}
-	old := before.evaluator
-	changed := &changedCluster{evaluator: NewEvaluator(sc.state, owners.Intercept(old.begin, written.get), old.Kinds, old.options), inventory: before.inventory}
-	changed.evaluator.volumes = old.volumes
+	changed := &changedCluster{evaluator: before.evaluator.AfterChange(written.get), inventory: before.inventory}
 	for _, w := range p.writes {
 		object := w.sent.Object
 		if !w.isRelease() {
@@ -125,9 +124,9 @@ func (sc *Scanner) applyChange(ctx context.Context, change Change) error {
 
 // mutateWorkload returns a written workload after the mutating webhook, which
 // injects the class of some DaemonSets and Jobs. It returns both its JSON and its compact form.
-func (sc *Scanner) mutateWorkload(ctx context.Context, evaluator *Evaluator, w write) ([]byte, *inventory.Controller, error) {
+func (sc *Scanner) mutateWorkload(ctx context.Context, evaluator *evaluate.Evaluator, w write) ([]byte, *inventory.Controller, error) {
 	object := w.sent.Object
-	_, governed := evaluator.Mode(object.Namespace)
+	_, governed := evaluator.ModeOf(object.Namespace)
 	isBuiltIn := workload.Path(object.GroupKind) != ""
 	if !governed || !isBuiltIn {
 		return w.sent.JSON, w.asSent, nil // the webhook does not mutate it
@@ -137,8 +136,8 @@ func (sc *Scanner) mutateWorkload(ctx context.Context, evaluator *Evaluator, w w
 	if w.stored != nil {
 		old = w.stored.JSON
 	}
-	reviewer := evaluator.core.ReviewerFor(object.Namespace)
-	mutation, err := reviewer.MutateTemplate(ctx, object.Namespace, object.Group, w.sent.JSON, old, evaluator.options.Now)
+	reviewer := evaluator.ReviewerFor(object.Namespace)
+	mutation, err := reviewer.MutateTemplate(ctx, object.Namespace, object.Group, w.sent.JSON, old, evaluator.Options.Now)
 	if err != nil || len(mutation.Patch) == 0 {
 		return w.sent.JSON, w.asSent, err
 	}
@@ -169,7 +168,7 @@ func startsRollout(stored *manifest.Document, written []byte) bool {
 
 // findReplicaSet returns the ReplicaSet that has both running Pods and the written template of a Deployment, or nil. The
 // controller scales that one up instead of creating another. If it cannot be read, all Pods count as replaced.
-func findReplicaSet(ctx context.Context, objects Objects, in *inventory.Inventory, deployment inventory.Object, written []byte) *inventory.Controller {
+func findReplicaSet(ctx context.Context, objects inventory.Objects, in *inventory.Inventory, deployment inventory.Object, written []byte) *inventory.Controller {
 	applied, _, err := workload.Find(inventory.Deployment, written)
 	if err != nil {
 		return nil

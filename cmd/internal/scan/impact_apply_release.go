@@ -13,15 +13,16 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // applyRelease sends a release through admission, if its namespace is governed, and stores the result
 // in the State. It does not store a release that admission denies.
-func applyRelease(ctx context.Context, st *state.State, evaluator *Evaluator, w write) (r remarks, _ error) {
+func applyRelease(ctx context.Context, st *state.State, evaluator *evaluate.Evaluator, w write) (r remarks, _ error) {
 	text := w.sent.JSON
-	mode, governed := evaluator.Mode(w.sent.Object.Namespace)
+	mode, governed := evaluator.ModeOf(w.sent.Object.Namespace)
 	if governed {
 		mutated, v, err := w.admitRelease(ctx, evaluator, mode)
 		if err != nil {
@@ -106,14 +107,14 @@ func chartInput(release *unstructured.Unstructured) map[string]any {
 
 // admitRelease runs the mutating and then the validating review of a release. It returns the mutated release in JSON,
 // and the verdict.
-func (w *write) admitRelease(ctx context.Context, evaluator *Evaluator, mode policy.Mode) ([]byte, review.Verdict, error) {
+func (w *write) admitRelease(ctx context.Context, evaluator *evaluate.Evaluator, mode policy.Mode) ([]byte, review.Verdict, error) {
 	text := w.sent.JSON
 	request, err := w.releaseRequest(text, mode)
 	if err != nil {
 		return nil, review.Verdict{}, err
 	}
 
-	patch := evaluator.core.ReviewerFor(request.Namespace).CompleteRelease(ctx, request)
+	patch := evaluator.ReviewerFor(request.Namespace).CompleteRelease(ctx, request)
 	if len(patch) > 0 {
 		text, err = Patched(text, patch)
 		if err != nil {
@@ -126,7 +127,7 @@ func (w *write) admitRelease(ctx context.Context, evaluator *Evaluator, mode pol
 	if err != nil {
 		return nil, review.Verdict{}, err
 	}
-	v := evaluator.core.RunReview(request.Namespace, func(r *review.Reviewer) review.Verdict { return r.Release(ctx, request) })
+	v := evaluator.RunReview(request.Namespace, func(r *review.Reviewer) review.Verdict { return r.Release(ctx, request) })
 	return text, v, nil
 }
 

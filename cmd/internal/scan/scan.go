@@ -8,6 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 	"github.com/cozystack/affinityclass/lineage"
@@ -27,9 +28,9 @@ type stageResults struct {
 //
 // The scenario holds what the scan assumes, such as another mode for a namespace. The "next Pod" of a Pod or template
 // is the one that its controller would create now, as admission would leave it.
-func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.Inventory, scenario inventory.Scenario) (*stageResults, error) {
+func (sc *Scanner) run(ctx context.Context, evaluator *evaluate.Evaluator, in *inventory.Inventory, scenario inventory.Scenario) (*stageResults, error) {
 	// 1. Inventory: the caller has loaded the Pods, workloads and Events. The rest is read on first use.
-	scenarioEvaluator := evaluator.core.WithScenario(scenario)
+	scenarioEvaluator := evaluator.WithScenario(scenario)
 	reads := &lookups{ctx: ctx, scanner: sc, evaluator: evaluator, scenario: scenario}
 	if sc.DryRun != nil {
 		scenarioEvaluator.DryRuns = dryRuns{reads}
@@ -63,8 +64,8 @@ func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.
 }
 
 // scenario combines the settings of the Scanner and the Evaluator into the assumptions of a scan.
-func (sc *Scanner) scenario(evaluator *Evaluator) inventory.Scenario {
-	scenario := evaluator.core.Scenario
+func (sc *Scanner) scenario(evaluator *evaluate.Evaluator) inventory.Scenario {
+	scenario := evaluator.Scenario
 	scenario.Namespaces = sc.podNamespaces
 	scenario.Adoption = sc.Adopting
 	scenario.RequireClassNodes = sc.RequireClassNodes
@@ -74,7 +75,7 @@ func (sc *Scanner) scenario(evaluator *Evaluator) inventory.Scenario {
 
 // Scan predicts what would happen to every added Pod and template if its Pods were created now, in
 // the mode of its namespace. It fails only if ctx ends.
-func (sc *Scanner) Scan(ctx context.Context, evaluator *Evaluator) (*Scan, error) {
+func (sc *Scanner) Scan(ctx context.Context, evaluator *evaluate.Evaluator) (*Scan, error) {
 	results, err := sc.run(ctx, evaluator, sc.inventory, sc.scenario(evaluator))
 	if err != nil {
 		return nil, err
@@ -86,13 +87,13 @@ func (sc *Scanner) Scan(ctx context.Context, evaluator *Evaluator) (*Scan, error
 //
 // If the Scanner has a workload with the same name, d is applied to it as an update, and the result includes its
 // Pods. Unless the Evaluator has Options.Running, the object is evaluated as if it were created now.
-func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *manifest.Document) (*Scan, error) {
-	requests, err := evaluator.RequiredRequests(d) // at least one request, or an error
+func (sc *Scanner) ScanObject(ctx context.Context, evaluator *evaluate.Evaluator, d *manifest.Document) (*Scan, error) {
+	requests, err := evaluator.Kinds.RequiredRequests(d) // at least one request, or an error
 	if err != nil {
 		return nil, err
 	}
 	if d.Object.GroupKind == state.Pod {
-		requests[0].Stored = evaluator.options.Running // a UID in a file does not prove that the Pod exists
+		requests[0].Stored = evaluator.Options.Running // a UID in a file does not prove that the Pod exists
 	}
 
 	alone, err := sc.inventory.WithOnly(d, requests)
@@ -131,7 +132,7 @@ func (s *stageResults) unread() (all []inventory.Unread) {
 
 // Lineage follows the chain of owners of a scanned Pod or template. s is its entry in Scan.Results. Lineage returns
 // the object at which the walk starts, and the outcome of the walk.
-func (sc *Scanner) Lineage(ctx context.Context, evaluator *Evaluator, s *ObjectResult) (*lineage.Object, lineage.Outcome) {
+func (sc *Scanner) Lineage(ctx context.Context, evaluator *evaluate.Evaluator, s *ObjectResult) (*lineage.Object, lineage.Outcome) {
 	start := s.item.Request.Subject()
 
 	// Similar Pods share one request, so it may have the name and UID of another Pod.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 type budgetsByName = map[types.NamespacedName]*policyv1.PodDisruptionBudget
@@ -15,12 +16,12 @@ type budgetsByName = map[types.NamespacedName]*policyv1.PodDisruptionBudget
 // budgetCache lists the PodDisruptionBudgets of a namespace on first use.
 type budgetCache struct {
 	ctx     context.Context
-	objects Objects
+	objects inventory.Objects
 	listed  map[string]budgetsByName
 	failed  map[string]error
 }
 
-func newBudgetCache(ctx context.Context, objects Objects) *budgetCache {
+func newBudgetCache(ctx context.Context, objects inventory.Objects) *budgetCache {
 	return &budgetCache{ctx: ctx, objects: objects, listed: map[string]budgetsByName{}, failed: map[string]error{}}
 }
 

@@ -27,7 +27,7 @@ func (s *Scan) UnmountedClaims(namespace string) (canMount map[inventory.Object]
 		return nil, nil // the scan reports that
 	}
 
-	claims, readErr := reads.evaluator.volumes.BoundClaims(reads.ctx, volumeLister(reads.evaluator.Objects()), namespace)
+	claims, readErr := reads.evaluator.Volumes.BoundClaims(reads.ctx, namespace)
 	if errors.Is(readErr, state.ErrNotInFiles) {
 		return nil, nil
 	}
@@ -112,7 +112,7 @@ func (s *Scan) applyDefault(pod *corev1.Pod) (limit nodelimit.Limit, admitted bo
 	request := &review.Request{Namespace: pod.Namespace, BeforeMutation: true}
 	request.Pod.Metadata.Name = pod.Name
 	request.Pod.Spec.SetTies(&pod.Spec) // copy what may tie the Pod to some nodes, here its claim
-	v := s.lookups.evaluator.core.WithScenario(s.lookups.scenario).Verdict(s.lookups.ctx, request)
+	v := s.lookups.evaluator.WithScenario(s.lookups.scenario).Verdict(s.lookups.ctx, request)
 	limit = cluster.LimitOf(pod.Namespace, &v)
 
 	// Without injection, the author of the Pod has to copy the constraints of the class.

@@ -2,17 +2,14 @@ package scan
 
 import (
 	"context"
-	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/volumes"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 )
@@ -22,7 +19,7 @@ import (
 type lookups struct {
 	ctx       context.Context
 	scanner   *Scanner
-	evaluator *Evaluator
+	evaluator *evaluate.Evaluator
 	scenario  inventory.Scenario
 }
 
@@ -66,7 +63,7 @@ func (l *lookups) OtherNamespaces() *admit.Admission {
 
 	// An Evaluator that assumes a mode cannot evaluate an ungoverned namespace as it is.
 	assumesMode := l.scenario.Mode != ""
-	inOwnModes := l.evaluator.core.WithScenario(inventory.Scenario{})
+	inOwnModes := l.evaluator.WithScenario(inventory.Scenario{})
 	others := l.scanner.inventory.Filter(func(s *inventory.Subject) bool {
 		isScanned := l.scenario.Includes(s.Object.Namespace)
 		if isScanned {
@@ -84,7 +81,7 @@ func (l *lookups) OtherNamespaces() *admit.Admission {
 }
 
 func (l *lookups) BoundVolume(namespace, claim string) (*corev1.PersistentVolume, error) {
-	return l.evaluator.volumes.BoundVolume(l.ctx, volumeLister(l.evaluator.Objects()), namespace, claim)
+	return l.evaluator.Volumes.BoundVolume(l.ctx, namespace, claim)
 }
 
 // RetainedClaims returns the claims that an operator's resource owns, and those of a StatefulSet at any ordinal.
@@ -94,18 +91,7 @@ func (l *lookups) RetainedClaims(t *inventory.Controller) ([]string, error) {
 	if isBuiltIn && len(t.Status.ClaimTemplates) == 0 {
 		return nil, nil
 	}
-	return l.evaluator.volumes.Retained(l.ctx, volumeLister(l.evaluator.Objects()), t.Owner, t.Status.ClaimPrefixes(t.Owner.Name))
-}
-
-// volumeLister returns the source of claims and volumes. If files hold no claim at all, the claims count as unread.
-func volumeLister(objects Objects) volumes.Lister {
-	return func(ctx context.Context, kind schema.GroupKind, namespace string, visit func(*manifest.Document) error) error {
-		files, isFiles := objects.(FileObjects)
-		if isFiles && kind == state.PersistentVolumeClaim && len(files[kind]) == 0 {
-			return &state.Unread{Kind: kind, Reason: fmt.Errorf("%s: %w", state.Resource(kind), state.ErrNotInFiles)}
-		}
-		return objects.List(ctx, kind, namespace, visit)
-	}
+	return l.evaluator.Volumes.Retained(l.ctx, t.Owner, t.Status.ClaimPrefixes(t.Owner.Name))
 }
 
 func (l *lookups) NodePools(pod *corev1.Pod) []string {

@@ -14,6 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -100,7 +102,7 @@ func scanFindings(t *testing.T, objects []any) (found []string) {
 		fmt.Fprintf(&text, "---\n%v\n", object)
 	}
 	st := state.New(state.Options{Whole: []schema.GroupKind{state.Namespace, state.Node}})
-	loader, scanner, stored := files.NewLoader(st), scan.NewScanner(st, scan.KnownKinds()), scan.FileObjects{}
+	loader, scanner, stored := files.NewLoader(st), scan.NewScanner(st, inventory.KnownKinds()), inventory.FileObjects{}
 	documents, err := files.Source{Stdin: strings.NewReader(text.String())}.Read([]string{"-"})
 	for i := range documents {
 		stored.Add(&documents[i])
@@ -110,8 +112,8 @@ func scanFindings(t *testing.T, objects []any) (found []string) {
 		t.Fatal(err)
 	}
 	loader.Lacking(append(state.Storage(st.Options()), state.Admission()...)...)
-	options := scan.Options{Running: true, Objects: stored}
-	scanned, err := scanner.Scan(t.Context(), scan.NewEvaluator(st, review.Files(manifest.NewIndex(documents...)), scan.KnownKinds(), options))
+	options := evaluate.Options{Running: true, Objects: stored}
+	scanned, err := scanner.Scan(t.Context(), evaluate.New(st, review.Files(manifest.NewIndex(documents...)), inventory.KnownKinds(), options))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -16,7 +17,7 @@ import (
 // Most callers need only Load and then Scan. All fields are optional, and all other methods prepare the input:
 //
 //   - Load, Add, AddCached and AddEvent add objects.
-//   - Note, NoteTaken and Unread record what could not be read.
+//   - Note, NoteValuesFrom and Unread record what could not be read.
 //   - ListedIn limits the Pods and workloads, and Only the HelmReleases. The two differ because a release can deploy
 //     into another namespace than its own.
 //   - Apply, AddAlternative, AddCustomWorkload and Reject describe a change for PredictChange.
@@ -74,16 +75,16 @@ type Scanner struct {
 
 // NewScanner returns an empty Scanner. The State must keep complete objects for namespaces, nodes and
 // every kind that will be changed. The Scanner adds Pods and volumes to the State's placement snapshot.
-func NewScanner(s *state.State, kinds *Kinds) *Scanner {
-	return &Scanner{state: s, inventory: inventory.New(s, inventory.Kinds(*kinds))}
+func NewScanner(s *state.State, kinds inventory.Kinds) *Scanner {
+	return &Scanner{state: s, inventory: inventory.New(s, kinds)}
 }
 
 // State returns the State that the verdicts are based on.
 func (sc *Scanner) State() *state.State { return sc.state }
 
-// Owners returns the added workloads. Pass them to the function Once, so that an owner walk finds them in memory
+// Owners returns the added workloads. Pass them to owners.Cached, so that an owner walk finds them in memory
 // instead of reading them from the API server again.
-func (sc *Scanner) Owners() *Owners { return &Owners{known: sc.inventory.Owners} }
+func (sc *Scanner) Owners() owners.Listed { return sc.inventory.Owners }
 
 // loadPlacement calls LoadPlacement once, and returns its error.
 func (sc *Scanner) loadPlacement(ctx context.Context) error {

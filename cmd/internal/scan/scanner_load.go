@@ -24,7 +24,7 @@ import (
 //
 // A kind that the caller may not list is recorded as unread. That is an error only if the caller may list neither
 // Pods nor any built-in workload.
-func (sc *Scanner) Load(ctx context.Context, objects Objects, cache *feed.ObjectCache, namespace string) error {
+func (sc *Scanner) Load(ctx context.Context, objects inventory.Objects, cache *feed.ObjectCache, namespace string) error {
 	sc.ListedIn(namespace)
 
 	var forbidden []error // for Pods and the built-in workloads
@@ -52,7 +52,7 @@ func (sc *Scanner) Load(ctx context.Context, objects Objects, cache *feed.Object
 }
 
 // loadKind adds the objects of one kind. It takes them from the cache if that watches the kind.
-func (sc *Scanner) loadKind(ctx context.Context, objects Objects, cache *feed.ObjectCache, kind schema.GroupKind, namespace string) error {
+func (sc *Scanner) loadKind(ctx context.Context, objects inventory.Objects, cache *feed.ObjectCache, kind schema.GroupKind, namespace string) error {
 	if cached, watched := cache.List(kind, namespace); watched {
 		for _, object := range cached {
 			if err := sc.AddCached(object); err != nil {
@@ -63,7 +63,7 @@ func (sc *Scanner) loadKind(ctx context.Context, objects Objects, cache *feed.Ob
 	}
 
 	if kind == state.Pod {
-		return objects.Pods(ctx, namespace, sc.addPod)
+		return objects.Pods(ctx, namespace, sc.inventory.AddPod)
 	}
 	return objects.List(ctx, kind, namespace, sc.Add)
 }
@@ -74,23 +74,21 @@ func (sc *Scanner) Add(d *manifest.Document) error {
 	kind := d.Object.GroupKind
 	switch {
 	case kind == state.Pod:
-		pod, finished, err := ReadPod(d)
+		pod, finished, err := inventory.ReadPodDocument(d)
 		if err != nil || finished {
 			return err
 		}
-		return sc.addPod(pod)
+		return sc.inventory.AddPod(pod)
 	case sc.inventory.Kinds.Has(kind):
 		return sc.inventory.AddWorkload(d)
 	}
 	return nil
 }
 
-func (sc *Scanner) addPod(pod Pod) error { return sc.inventory.AddPod(pod.forInventory()) }
-
-// AddCached is like Add for a cached object. The ObjectCache must store workloads as Templates.
+// AddCached is like Add for a cached object. The ObjectCache must store workloads as inventory.CachedWorkload.
 func (sc *Scanner) AddCached(held *feed.CachedObject) error {
-	if templates, ok := held.Reduced.(*Templates); ok {
-		return sc.inventory.AddController(templates.compact)
+	if reduced, ok := held.Reduced.(*inventory.CachedWorkload); ok {
+		return sc.inventory.AddController(reduced.Controller)
 	}
 	if pod, ok := held.Object.(*corev1.Pod); ok {
 		return sc.inventory.AddCachedPod(pod, held.Kin)

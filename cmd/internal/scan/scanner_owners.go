@@ -7,13 +7,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // HasPodsOf reports whether an object owns an added Pod or workload, directly or through other owners. It compares
 // owner references, so the object itself need not be readable.
-func (sc *Scanner) HasPodsOf(ctx context.Context, evaluator *Evaluator, owner *lineage.Object) bool {
+func (sc *Scanner) HasPodsOf(ctx context.Context, evaluator *evaluate.Evaluator, owner *lineage.Object) bool {
 	isOwned := func(object *lineage.Object) bool {
 		return object != nil && slices.ContainsFunc(object.Owners, func(ref metav1.OwnerReference) bool {
 			return ref.Name == owner.Name && schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).GroupKind() == owner.GroupKind

@@ -11,11 +11,12 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/podrequest"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // A watch can deliver an unrelated Pod between two similar ones. Only adjacent Pods are evaluated together.
 func TestAddCached_OnlyAdjacentPodsShareARequest(t *testing.T) {
-	impact, kin := NewScanner(state.New(state.Options{}), KnownKinds()), new(feed.Kin)
+	impact, kin := NewScanner(state.New(state.Options{}), inventory.KnownKinds()), new(feed.Kin)
 	held := func(name, generated string, kin *feed.Kin) *feed.CachedObject {
 		return &feed.CachedObject{Kind: state.Pod, Kin: kin, Object: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, GenerateName: generated}}}
 	}
@@ -37,7 +38,7 @@ func TestAdd_CapsHugeQuantities(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	scanner := NewScanner(state.New(state.Options{}), KnownKinds())
+	scanner := NewScanner(state.New(state.Options{}), inventory.KnownKinds())
 	for i := range documents {
 		if err := scanner.Add(&documents[i]); err != nil {
 			t.Fatal(err)

@@ -17,6 +17,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -46,18 +49,18 @@ const (
 )
 
 // newEvaluator returns an Evaluator for a fork of the State, which is a copy that watch events do not change.
-func (r *ServerScanner) newEvaluator(known *state.State) *Evaluator {
-	options := Options{
-		Options:           r.Options,
-		Now:               time.Now(),
-		Running:           true,
-		Objects:           ClusterObjects{Config: r.Config, Mapper: r.Mapper},
-		serverCredentials: true,
+func (r *ServerScanner) newEvaluator(known *state.State) *evaluate.Evaluator {
+	options := evaluate.Options{
+		Options:  r.Options,
+		Now:      time.Now(),
+		Running:  true,
+		Objects:  inventory.ClusterObjects{Config: r.Config, Mapper: r.Mapper},
+		InServer: true,
 	}
 	options.Deployers = state.Fixed{State: known}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: known}}
-	cachedOwners := CachedOwners(r.Lineage, &Owners{}) // none are listed in advance, so each is read on first use
-	return NewEvaluator(known, cachedOwners, KnownKinds(), options)
+	cachedOwners := owners.Cached(r.Lineage, nil) // none are listed in advance, so each is read on first use
+	return evaluate.New(known, cachedOwners, inventory.KnownKinds(), options)
 }
 
 // PolicyReports audits each governed namespace separately and in its own mode, so that one namespace
@@ -104,7 +107,7 @@ func (r *ServerScanner) auditNamespace(ctx context.Context, known *state.State, 
 	scanner.inventory.MaxBytes = maxPodBytes
 	defer scanner.inventory.RemovePods()
 	var noCache *feed.ObjectCache // list every kind from the API server
-	if err := scanner.Load(ctx, ClusterObjects{Config: r.Config, Custom: operatorResources}, noCache, namespace); err != nil {
+	if err := scanner.Load(ctx, inventory.ClusterObjects{Config: r.Config, Custom: operatorResources}, noCache, namespace); err != nil {
 		scanner.noteUnreadObjects(state.Pod, namespace, err)
 	}
 

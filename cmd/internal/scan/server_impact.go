@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/compare"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
@@ -69,15 +70,15 @@ func (r *ServerScanner) predictImpact(ctx context.Context, change Change) (*Impa
 	const maxNamespaceBytes = maxPodBytes / 2 // leave memory for the other namespaces
 	bytesByNamespace := map[string]int{}
 	totalBytes := 0
-	add := func(pod Pod) error {
-		_, governed := evaluator.Mode(pod.Namespace)
-		isReviewed := governed || pod.Namespace == changedNamespace || evaluator.core.ReservesNodes(pod.Namespace)
+	add := func(pod inventory.Pod) error {
+		_, governed := evaluator.ModeOf(pod.Namespace)
+		isReviewed := governed || pod.Namespace == changedNamespace || evaluator.ReservesNodes(pod.Namespace)
 		if !isReviewed {
 			return nil
 		}
 
 		// A namespace that exceeds its limit is evaluated in part, and noted once.
-		size := inventory.EstimateSize(&pod.Pod, &pod.read.PodDetails)
+		size := inventory.EstimateSize(&pod.Pod, &pod.PodDetails)
 		wasWithinLimit := bytesByNamespace[pod.Namespace] <= maxNamespaceBytes
 		bytesByNamespace[pod.Namespace] += size
 		if bytesByNamespace[pod.Namespace] > maxNamespaceBytes {
@@ -91,11 +92,11 @@ func (r *ServerScanner) predictImpact(ctx context.Context, change Change) (*Impa
 		if totalBytes > maxPodBytes {
 			return inventory.ErrMemoryLimit
 		}
-		return scanner.addPod(pod)
+		return scanner.inventory.AddPod(pod)
 	}
 
 	for _, namespace := range change.affectedNamespaces(known.Policy()) {
-		if err := Pods(ctx, r.Config, namespace, add); err != nil {
+		if err := evaluator.Objects().Pods(ctx, namespace, add); err != nil {
 			return nil, err
 		}
 	}
@@ -107,7 +108,7 @@ func (c *Change) affectedNamespaces(known *policy.Snapshot) []string {
 	// A Namespace affects itself and its descendants. If an exemption names one of its ServiceAccounts, it can affect
 	// any namespace, because the ServiceAccounts of a governed namespace lose their exemptions.
 	name := c.Object.GetName()
-	if c.Kind == state.Namespace && len(ExemptionsOf(known, name)) == 0 {
+	if c.Kind == state.Namespace && len(evaluate.ExemptionsOf(known, name)) == 0 {
 		return append(known.Below(name), name)
 	}
 

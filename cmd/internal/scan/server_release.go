@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -47,7 +48,7 @@ func (r *ServerScanner) ReleaseViolations(ctx context.Context, release *lineage.
 	evaluator := r.newEvaluator(r.State.Fork())
 	namespace := cmp.Or(release.Release.TargetNamespace, release.Namespace)
 	var failures []error // errors.Join drops the nil ones
-	evaluate := func(resource string, object *unstructured.Unstructured) {
+	check := func(resource string, object *unstructured.Unstructured) {
 		found, err := templateViolations(ctx, evaluator, resource, object)
 		messages = append(messages, found...)
 		failures = append(failures, err)
@@ -69,7 +70,7 @@ func (r *ServerScanner) ReleaseViolations(ctx context.Context, release *lineage.
 		pages.PageBufferSize = 0 // do not queue pages in memory
 		err := pages.EachListItem(ctx, deployed, func(item runtime.Object) error {
 			if object, ok := item.(*unstructured.Unstructured); ok && metav1.GetControllerOf(object) == nil {
-				evaluate(kind.Plural, object)
+				check(kind.Plural, object)
 			}
 			return nil
 		})
@@ -77,7 +78,7 @@ func (r *ServerScanner) ReleaseViolations(ctx context.Context, release *lineage.
 	}
 
 	// 2. The resources of operators.
-	owners, err := r.operatorResources(ctx, evaluator.Custom, namespace, release)
+	owners, err := r.operatorResources(ctx, evaluator.Kinds.Custom, namespace, release)
 	failures = append(failures, err)
 	for _, owner := range owners {
 		mapping, err := r.Mapper.RESTMapping(owner.GroupKind)
@@ -90,7 +91,7 @@ func (r *ServerScanner) ReleaseViolations(ctx context.Context, release *lineage.
 			failures = append(failures, client.IgnoreNotFound(err))
 			continue
 		}
-		evaluate(mapping.Resource.Resource, object)
+		check(mapping.Resource.Resource, object)
 	}
 	return messages, errors.Join(failures...)
 }
@@ -124,7 +125,7 @@ func (r *ServerScanner) operatorResources(ctx context.Context, known *workload.T
 
 // templateViolations returns the messages of an object's Pod templates that violate their class. If some templates
 // cannot be evaluated, it still evaluates the others, and also returns the last error.
-func templateViolations(ctx context.Context, evaluator *Evaluator, resource string, object *unstructured.Unstructured) (messages []string, _ error) {
+func templateViolations(ctx context.Context, evaluator *evaluate.Evaluator, resource string, object *unstructured.Unstructured) (messages []string, _ error) {
 	text, err := object.MarshalJSON()
 	if err != nil {
 		return nil, err
@@ -133,7 +134,7 @@ func templateViolations(ctx context.Context, evaluator *Evaluator, resource stri
 	if err != nil {
 		return nil, err
 	}
-	requests, err := evaluator.Requests(document)
+	requests, err := evaluator.Kinds.Requests(document)
 	if err != nil {
 		return nil, err
 	}

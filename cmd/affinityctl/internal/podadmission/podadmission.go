@@ -17,15 +17,15 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // Checker evaluates the Pods of the workloads in one change.
 type Checker struct {
 	// Accounts has the stored ServiceAccounts. If it is a snapshot without any, they count as not read.
-	Accounts scan.Objects
+	Accounts inventory.Objects
 	// ListPods is called only for a stored template that violates Pod Security.
 	ListPods source.WorkloadLister
 	// Applied has the objects of the change, which may create ServiceAccounts.
@@ -78,7 +78,7 @@ func (c *Checker) hasAccount(ctx context.Context, namespace, name string) (bool,
 		}
 	}
 
-	if files, isSnapshot := c.Accounts.(scan.FileObjects); isSnapshot && len(files[source.ServiceAccount]) == 0 {
+	if files, isSnapshot := c.Accounts.(inventory.FileObjects); isSnapshot && len(files[source.ServiceAccount]) == 0 {
 		return false, errors.New("the snapshot has no ServiceAccounts; add serviceaccounts to it")
 	}
 	account, err := c.Accounts.Get(ctx, source.ServiceAccount, namespace, name)

@@ -64,7 +64,7 @@ func selectNamespaces(st *state.State, selected string) (found []namespace) {
 func HasUnreadTenants(st *state.State, name string) bool {
 	object, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
 	hasTenantName := tenantv1.Path(name) != nil // such as tenant-root or tenant-web
-	return (hasTenantName || found && scan.OfTenant(object)) && st.UnreadTenants(name) != nil
+	return (hasTenantName || found && inventory.OfTenant(object)) && st.UnreadTenants(name) != nil
 }
 
 // governFix returns the fix for a namespace that is not in deny mode. That is normally a plain adopt command.

@@ -43,7 +43,7 @@ type Predictor struct {
 	// NamespaceLabels returns the labels that a namespace has when the object is written.
 	NamespaceLabels func(ctx context.Context, name string) (map[string]string, error)
 
-	// Mapper and Refusal are nil without a cluster. Refusal is as in scan.Options. It sees a new permission before
+	// Mapper and Refusal are nil without a cluster. Refusal is as in evaluate.Options. It sees a new permission before
 	// the server publishes it.
 	Mapper  meta.RESTMapper
 	Refusal func(schema.GroupKind) error

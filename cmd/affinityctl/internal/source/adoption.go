@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 )
 
 // LoadForAdoption reads a cluster for "affinityctl adopt", which scans namespaces as if they were governed in the
@@ -24,7 +24,7 @@ func (s *Source) LoadForAdoption(ctx context.Context, mode policy.Mode, namespac
 		DryRun:         true,                                        // dry runs of Pods show what other admission plugins would add at a restart
 	}
 	// The workloads exist, so the creator of each Pod can be inferred from its controller.
-	in, err := s.OpenInventory(ctx, options, scan.Options{Running: true})
+	in, err := s.OpenInventory(ctx, options, evaluate.Options{Running: true})
 	if err != nil || in.allPods {
 		return in, err
 	}

@@ -13,12 +13,14 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // This file reads all namespaces for a report about some of them, because their workloads may need the same nodes.
 
 // openWithNeighbours is like openCluster, and also reads all namespaces. If that fails, it sets UnreadNeighbours.
-func (in *Inventory) openWithNeighbours(ctx context.Context, options scan.Options) error {
+func (in *Inventory) openWithNeighbours(ctx context.Context, options evaluate.Options) error {
 	if err := in.openCluster(ctx, options); err != nil {
 		return err
 	}
@@ -91,7 +93,7 @@ func (in *Inventory) loadAllNamespaces(ctx context.Context) error {
 // trackedLists keeps the error of the first list that fails. It is needed because a Scanner returns no error for
 // a forbidden list, and only adds a note.
 type trackedLists struct {
-	scan.Objects
+	inventory.Objects
 	firstError error
 }
 

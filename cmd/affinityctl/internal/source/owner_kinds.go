@@ -16,6 +16,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
 )
 
@@ -98,7 +99,7 @@ func (c *Cluster) checkOwnerKind(kind schema.GroupKind, rules func() ([]rbacv1.P
 	if !isKnownToBeForbidden {
 		return rulesErr
 	}
-	return scan.ForbiddenKindError{Kind: kind, Resource: served.Resource.GroupResource()}
+	return owners.ForbiddenKindError{Kind: kind, Resource: served.Resource.GroupResource()}
 }
 
 // OwnerKinds returns the served kinds that the server may read as owners, according to its published settings.

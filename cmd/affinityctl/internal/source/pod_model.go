@@ -22,6 +22,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/nextpod"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage/namedclass"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -44,7 +46,7 @@ type PodModel struct {
 	source       *Source
 	state        *state.State
 	cluster      *Cluster // nil for a snapshot, or if the connection failed
-	evaluator    *scan.Evaluator
+	evaluator    *evaluate.Evaluator
 	policyErrors map[string]error // by namespace; an entry is nil if its policy was loaded without error
 	applied      []appliedObject
 	notes        []string
@@ -398,7 +400,7 @@ func (m *PodModel) boundVolumes(_ context.Context, namespace string, claims []st
 
 // setUpEvaluator creates the evaluator. From a cluster, it first reads the classes and exemptions.
 func (m *PodModel) setUpEvaluator() error {
-	options := scan.Options{Options: m.source.Settings.ReviewOptions(), Now: time.Now(), Running: true}
+	options := evaluate.Options{Options: m.source.Settings.ReviewOptions(), Now: time.Now(), Running: true}
 	options.State = review.NotAsked{} // placement evaluates binary affinity itself
 	options.Admission = m.state
 	options.Nodes = m.state.Placement().NodeObjects
@@ -406,7 +408,7 @@ func (m *PodModel) setUpEvaluator() error {
 
 	if m.isSnapshot() {
 		options.Deployers = state.Fixed{State: m.state}
-		m.evaluator = scan.NewEvaluator(m.state, review.Files(m.Owners), scan.KnownKinds(), options)
+		m.evaluator = evaluate.New(m.state, review.Files(m.Owners), inventory.KnownKinds(), options)
 		return nil
 	}
 
@@ -416,6 +418,6 @@ func (m *PodModel) setUpEvaluator() error {
 	}
 	IgnoreUnserved(m.state, state.AffinityClass, state.AffinityExemption)
 
-	m.evaluator, _, err = m.cluster.newEvaluator(m.ctx, m.state, &scan.Owners{}, options)
+	m.evaluator, _, err = m.cluster.newEvaluator(m.ctx, m.state, nil, options)
 	return err
 }

@@ -9,7 +9,9 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -97,9 +99,9 @@ func (l *policyLoader) loadStrictly(ctx context.Context, namespace string, neede
 	return RequireKinds(l.state, namespace, needed...)
 }
 
-// newEvaluator returns an evaluator that reads from the cluster what st and owners lack. It also returns the
+// newEvaluator returns an evaluator that reads from the cluster what st and listed lack. It also returns the
 // evaluator's reader of owners, which caches each read.
-func (c *Cluster) newEvaluator(ctx context.Context, st *state.State, owners *scan.Owners, options scan.Options) (*scan.Evaluator, review.Begin, error) {
+func (c *Cluster) newEvaluator(ctx context.Context, st *state.State, listed owners.Listed, options evaluate.Options) (*evaluate.Evaluator, review.Begin, error) {
 	reader, err := c.NewLineageReader(st.Releases())
 	if err != nil {
 		return nil, nil, err
@@ -109,15 +111,15 @@ func (c *Cluster) newEvaluator(ctx context.Context, st *state.State, owners *sca
 	options.Objects = c.Objects()
 	options.Refusal = c.OwnerKindChecker(ctx)
 	options.Values = &ValuesFromResolver{Cluster: c}
-	options.Deployers = scan.ListDeployers(c.Cluster)
+	options.Deployers = evaluate.ListDeployers(c.Cluster)
 
-	begin := scan.CachedOwners(reader, owners)
-	return scan.NewEvaluator(st, begin, scan.KnownKinds(), options), begin, nil
+	begin := owners.Cached(reader, listed)
+	return evaluate.New(st, begin, inventory.KnownKinds(), options), begin, nil
 }
 
 // Objects returns a reader for the cluster's complete objects.
-func (c *Cluster) Objects() scan.Objects {
-	return scan.ClusterObjects{Config: c.Config, Mapper: c.Kinds}
+func (c *Cluster) Objects() inventory.Objects {
+	return inventory.ClusterObjects{Config: c.Config, Mapper: c.Kinds}
 }
 
 // ServerOptions returns the published settings that affect verdicts but are not part of a State. They

@@ -16,6 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -26,7 +28,7 @@ type Snapshot struct {
 	// Objects holds the documents of the files. The snapshot of an Inventory leaves out most Pods, workloads, volumes
 	// and attachments, to save memory. If the files were already cached, as in the web UI, Objects holds only claims,
 	// PodDisruptionBudgets and workloads, and Cached holds everything.
-	Objects scan.FileObjects
+	Objects inventory.FileObjects
 	Cached  []*feed.CachedObject
 	// Kinds lists the kinds that verdicts depend on. The State marks those that the files lack as
 	// unread.
@@ -67,12 +69,12 @@ func (s *Snapshot) UnresolvedClasses(namespace string) error {
 }
 
 // NewEvaluator returns an evaluator that reads owners, nodes and volumes from the snapshot.
-func (s *Snapshot) NewEvaluator(options scan.Options) *scan.Evaluator {
+func (s *Snapshot) NewEvaluator(options evaluate.Options) *evaluate.Evaluator {
 	options.Now = time.Now()
 	options.Objects = s.Objects
 	options.State = state.Neighbours{Fixed: state.Fixed{State: s.State}}
 	options.Deployers = state.Fixed{State: s.State}
-	return scan.NewEvaluator(s.State, review.Files(s), scan.KnownKinds(), options)
+	return evaluate.New(s.State, review.Files(s), inventory.KnownKinds(), options)
 }
 
 // Get implements lineage.Getter. It reads HelmReleases from the State, so that they include a proposed change

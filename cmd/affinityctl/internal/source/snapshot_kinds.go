@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -35,8 +35,8 @@ func refersToRelease(object *lineage.Object) bool {
 // neededKinds returns the kinds that the verdicts on this snapshot depend on. Call it after the files are read.
 func (s *Snapshot) neededKinds(o InventoryOptions) []schema.GroupKind {
 	for _, cached := range s.Cached {
-		if templates, ok := cached.Reduced.(*scan.Templates); ok {
-			s.signs.add(templates.Owner.Object)
+		if reduced, ok := cached.Reduced.(*inventory.CachedWorkload); ok {
+			s.signs.add(reduced.Document.Object)
 		}
 		if cached.Object != nil {
 			s.signs.add(lineage.FromMeta(cached.Kind, cached.Object))
@@ -55,7 +55,7 @@ func (s *Snapshot) neededKinds(o InventoryOptions) []schema.GroupKind {
 	}
 	kinds = append(kinds, state.Node, state.Pod)
 
-	if scan.ShowsTenants(s.State) && slices.ContainsFunc(state.Objects[*corev1.Namespace](s.State, state.Namespace), scan.OfTenant) {
+	if inventory.ShowsTenants(s.State) && slices.ContainsFunc(state.Objects[*corev1.Namespace](s.State, state.Namespace), inventory.OfTenant) {
 		kinds = append(kinds, s.State.Options().Tenants.Kind().GroupKind())
 	}
 

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // WorkloadLister lists complete Pods and built-in workloads.
@@ -19,8 +19,8 @@ type WorkloadLister func(ctx context.Context, kind schema.GroupKind, namespace s
 // scheduling, and few commands need more. The lister therefore reads the files again when it is first called.
 func (s *Source) ListWorkloadsInFiles() WorkloadLister {
 	quiet := s.WithoutWarnings()
-	read := sync.OnceValues(func() (scan.FileObjects, error) {
-		objects := scan.FileObjects{}
+	read := sync.OnceValues(func() (inventory.FileObjects, error) {
+		objects := inventory.FileObjects{}
 		return objects, quiet.EachDocument(func(d *manifest.Document) error {
 			if kind := d.Object.GroupKind; kind == state.Pod || workload.Path(kind) != "" {
 				objects.Add(d)

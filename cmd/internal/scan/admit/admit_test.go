@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
@@ -79,8 +78,7 @@ func run(t *testing.T, namespaceLabels string, objects []string, applied ...stri
 		in = in.WithApplied(*in.Kinds.Reduce(&edited[0]), true, func(*inventory.Subject) bool { return true })
 	}
 
-	c := inventory.NewCluster(st, inventory.Scenario{}, time.Time{})
-	e := evaluate.New(c, review.Files(manifest.NewIndex(documents...)), evaluate.Options{Running: true, Options: review.Options{BoundVolumes: boundVolumes}})
+	e := evaluate.New(st, review.Files(manifest.NewIndex(documents...)), in.Kinds, evaluate.Options{Running: true, Options: review.Options{BoundVolumes: boundVolumes}})
 	result, err := admit.Run(t.Context(), e, in)
 	if err != nil {
 		t.Fatal(err)

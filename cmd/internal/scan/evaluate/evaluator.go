@@ -1,17 +1,19 @@
 // Package evaluate runs the admission logic of package review on one object, outside an admission request.
-// The admit stage and scan.Evaluator use it.
+// The admit stage of a scan and the commands use it.
 package evaluate
 
 import (
 	"context"
 	"fmt"
 	"maps"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/volumes"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/lineage"
@@ -36,17 +38,21 @@ const CreatorUnknown review.Reason = "CreatorUnknown"
 //reference:table affinityctl
 const InvalidLabel review.Reason = "InvalidLabel"
 
-// Evaluator evaluates objects against a Cluster. It is safe for concurrent use.
+// Evaluator runs the admission logic of package review on objects from files or from a cluster. It is safe for
+// concurrent use.
 //
 // A Tenant is an object that sets the allowed classes of a tree of namespaces. Many users may not read Tenants, so an
 // Evaluator has a second one, Tenantless, that makes every other check.
 type Evaluator struct {
 	*inventory.Cluster
+	Kinds      inventory.Kinds
 	Options    Options
+	Volumes    *volumes.Cache   // the claims and volumes of Options.Objects
 	Reviewer   *review.Reviewer // the admission logic that the server runs
 	Tenantless *Evaluator       // ignores Tenants; nil if this Evaluator already does
 	DryRuns    DryRuns          // nil unless the scan may send dry runs
 
+	policies          review.Policies
 	exemptAllReviewer *review.Reviewer // behaves as if an exemption covered every Pod of AnyUser
 	begin             review.Begin     // returns the reader of owners for one review
 	beginAsCaller     review.Begin     // also reads the kinds that the server may not read
@@ -60,50 +66,93 @@ type DryRuns interface {
 	Create(context.Context, *corev1.Pod) (*corev1.Pod, error)
 }
 
-// Options has the fields of scan.Options that a Cluster lacks. See scan.Options for their full documentation.
+// Options configures an Evaluator.
 type Options struct {
 	review.Options
-	Creator         string                       // the account that creates the Pods; empty if it is not known
-	Running         bool                         // the objects exist, so their controllers create the Pods
-	AssumeNoCreator bool                         // an unknown creator is never assumed to be exempt
-	Refusal         func(schema.GroupKind) error // returns an error if the server may not read owners of a kind
+	Mode    policy.Mode // overrides the mode of every namespace, unless empty
+	Creator string      // username that creates the Pods; empty if unknown
+	Now     time.Time   // the time against which exemptions expire
+	// Running is true if the objects come from a running cluster. The creator of a Pod is then
+	// inferred from its controller where possible.
+	Running bool
+	// AssumeNoCreator keeps Running from assuming that the user of an exemption created the Pods that
+	// it selects. Their verdict is Unknown instead.
+	AssumeNoCreator bool
+	// Objects reads what the State does not keep: claims, volumes, workloads and the conditions of
+	// releases. If it is nil, they count as unread.
+	Objects inventory.Objects
+	// Refusal returns why the server may not read owners of a kind, or nil if it may. Such owners
+	// count as unreadable even if the caller can read them. A nil Refusal refuses nothing.
+	// The error is an owners.ForbiddenKindError if the cause is the RBAC permissions of the server.
+	Refusal func(schema.GroupKind) error
+	// InServer is true if the Evaluator runs inside the server, and so reads owners with the server's own RBAC permissions.
+	InServer bool
 }
 
-// New returns an Evaluator that reads owners through begin.
-func New(c *inventory.Cluster, begin review.Begin, options Options) *Evaluator {
-	beginAsCaller := begin
-	begin = owners.WithServerPermissions(begin, options.Refusal)
+// New returns an Evaluator that reads policy from s and owners through begin. It uses the binary affinity rules that s
+// was created with. The State must not change during an evaluation.
+func New(s *state.State, begin review.Begin, kinds inventory.Kinds, options Options) *Evaluator {
+	cache := newVolumeCache(s, options.Objects)
+	if options.BoundVolumes == nil && options.Objects != nil {
+		options.BoundVolumes = cache.BoundVolumes
+	}
 	options.BoundVolumes = reportingReads(options.BoundVolumes)
-	options.Binary = c.State.Options().Binary
-	options.ReservedNodes = c.State.Options().Scope.ReservedNodes
-	if options.Nodes == nil {
-		options.Nodes = c.Nodes
-	}
+	options.Binary = s.Options().Binary
+	options.ReservedNodes = s.Options().Scope.ReservedNodes
 	if options.Admission == nil {
-		options.Admission = c.State
+		options.Admission = s
+	}
+	return build(s, begin, kinds, options, cache)
+}
+
+// AfterChange returns an Evaluator for the State as it is now, whose reads of owners pass through get. It shares the
+// Volumes of e, because both scans of a change must see the same claims.
+func (e *Evaluator) AfterChange(get owners.Interceptor) *Evaluator {
+	return build(e.State, owners.Intercept(e.beginAsCaller, get), e.Kinds, e.Options, e.Volumes)
+}
+
+// build returns an Evaluator with its Tenantless one, on which it falls back in a namespace whose Tenants could not be
+// read; see verdictWithoutTenants.
+func build(s *state.State, begin review.Begin, kinds inventory.Kinds, options Options, cache *volumes.Cache) *Evaluator {
+	cluster := inventory.NewCluster(s, inventory.Scenario{Mode: options.Mode, InServer: options.InServer}, options.Now)
+	withPolicies := func(policies review.Policies) *Evaluator {
+		if assumesMode := options.Mode != ""; assumesMode {
+			policies = labelledPolicies{Policies: policies, Excluded: cluster.IsExcluded}
+		}
+		e := &Evaluator{
+			Cluster:       cluster,
+			Kinds:         kinds,
+			Options:       options,
+			Volumes:       cache,
+			policies:      policies,
+			begin:         owners.WithServerPermissions(begin, options.Refusal),
+			beginAsCaller: begin,
+		}
+		e.Reviewer, e.exemptAllReviewer = e.newReviewers()
+		return e
 	}
 
-	// Build two Evaluators. The one that New returns falls back on the other in a namespace whose Tenants could not
-	// be read; see verdictWithoutTenants.
-	assumesMode := c.Mode != ""
-	build := func(policies review.Policies, tenantless *Evaluator) *Evaluator {
-		if assumesMode {
-			policies = labelledPolicies{Policies: policies, Excluded: c.IsExcluded}
-		}
-		return &Evaluator{
-			Cluster:           c,
-			Options:           options,
-			Reviewer:          review.New(begin, policies, options.Options),
-			Tenantless:        tenantless,
-			exemptAllReviewer: review.New(begin, exemptAllPolicies{Policies: policies}, options.Options),
-			begin:             begin,
-			beginAsCaller:     beginAsCaller,
-		}
-	}
+	known := state.Fixed{State: s}
+	e := withPolicies(known)
+	e.Tenantless = withPolicies(tenantlessPolicies{Fixed: known})
+	return e
+}
 
-	known := state.Fixed{State: c.State}
-	tenantless := build(tenantlessPolicies{Fixed: known}, nil)
-	return build(known, tenantless)
+// newReviewers returns the values of the fields Reviewer and exemptAllReviewer.
+func (e *Evaluator) newReviewers() (reviewer, exemptAll *review.Reviewer) {
+	options := e.Options.Options
+	if options.Nodes == nil {
+		options.Nodes = e.Nodes
+	}
+	return review.New(e.begin, e.policies, options), review.New(e.begin, exemptAllPolicies{Policies: e.policies}, options)
+}
+
+// Objects returns the source of complete objects.
+func (e *Evaluator) Objects() inventory.Objects {
+	if e.Options.Objects == nil {
+		return inventory.FileObjects{}
+	}
+	return e.Options.Objects
 }
 
 // WithScenario returns a copy of the Evaluator for a scan. The Scenario must have the Evaluator's mode, unless
@@ -178,7 +227,8 @@ func (e *Evaluator) ReviewerFor(namespace string) *review.Reviewer {
 }
 
 // RunReview calls run with a suitable Reviewer and returns its verdict. If the namespace's Tenants could
-// not be read, a verdict that admits the object becomes Unknown.
+// not be read, a verdict that admits the object becomes Unknown, because a Tenant might deny it. Use RunReview for a
+// validation, and ReviewerFor for a mutation, which has no verdict.
 func (e *Evaluator) RunReview(namespace string, run func(*review.Reviewer) review.Verdict) review.Verdict {
 	evaluate := func(tenantless *Evaluator) review.Verdict { return run(tenantless.Reviewer) }
 	if v, ok := e.verdictWithoutTenants(namespace, evaluate); ok {

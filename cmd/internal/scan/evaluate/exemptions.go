@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/fix"
@@ -226,4 +227,17 @@ func (e *Evaluator) applyRunningExemption(request *review.Request, v review.Verd
 	v.Fixes = nil
 	v.Facts.Exempt = exemption.Name() + ": " + exemption.Reason()
 	return v, true
+}
+
+// ExemptionsOf returns the names of the exemptions that list a ServiceAccount of the namespace. Once
+// the namespace is governed, its ServiceAccounts are no longer exempt anywhere.
+func ExemptionsOf(known *policy.Snapshot, namespace string) (names []string) {
+	prefix := "system:serviceaccount:" + namespace + ":"
+	isInNamespace := func(account string) bool { return strings.HasPrefix(account, prefix) }
+	for _, exemption := range known.Exemptions() {
+		if slices.ContainsFunc(exemption.Usernames(), isInNamespace) {
+			names = append(names, exemption.Name())
+		}
+	}
+	return names
 }

@@ -34,8 +34,15 @@ import (
 // The Reviewer usually reads with the credentials of the user of affinityctl, and those differ from the server's.
 // requestSeenByServer handles a read that only the server is denied, and localVerdict one that fails only here.
 
-// Verdict returns the verdict on a Pod or template. See scan.Evaluator.Verdict. It modifies the request, as
-// evaluate describes, so the caller must copy a request that is shared.
+// Verdict returns the verdict that admission would give in the namespace's mode. If a read fails,
+// the verdict is Unknown and its message is the API server's error, because the cause is usually the
+// caller's own RBAC permissions.
+//
+// The Pod is evaluated as it would be after injection. An existing Pod is evaluated like its
+// replacement, which does not inherit what was injected earlier. The exception is an existing Pod with
+// scheduling gates: it is evaluated as it is, as the server will when the last gate is removed.
+//
+// Verdict sets fields of the request, as evaluate describes, so the caller must copy a request that is shared.
 func (e *Evaluator) Verdict(ctx context.Context, request *review.Request) review.Verdict {
 	v := e.verdictInMode(ctx, request)
 	if v.Reason == review.RestoreWaits { // that holds under any settings

@@ -11,7 +11,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
-	"github.com/cozystack/affinityclass/lineage"
 )
 
 // Inventory is the input of a scan. The later stages do not change it.
@@ -19,8 +18,8 @@ type Inventory struct {
 	Kinds     Kinds
 	Subjects  []*Subject // the Pods and Pod templates to evaluate
 	Workloads map[owners.Key]*Controller
-	Owners    map[owners.Key]*lineage.Object // the workloads as they are stored, for owner walks
-	Storage   []*Controller                  // workloads of which only the volumes are checked
+	Owners    owners.Listed // the workloads as they are stored, for owner walks
+	Storage   []*Controller // workloads of which only the volumes are checked
 	// Denials has the server's latest Event for each object, and Failures the controller's latest FailedCreate.
 	Denials, Failures Events
 
@@ -59,7 +58,7 @@ func New(s *state.State, kinds Kinds) *Inventory {
 	return &Inventory{
 		Kinds:     kinds,
 		Workloads: map[owners.Key]*Controller{},
-		Owners:    map[owners.Key]*lineage.Object{},
+		Owners:    owners.Listed{},
 		Denials:   Events{},
 		Failures:  Events{},
 		state:     s,

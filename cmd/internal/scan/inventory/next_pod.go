@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/cmd/internal/nextpod"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
@@ -43,6 +44,24 @@ func AsCreated(existing *corev1.Pod) *corev1.Pod {
 	pod.Spec.EphemeralContainers = nil
 	pod.Status = corev1.PodStatus{}
 	return pod
+}
+
+// Replacement returns the Pod that a built-in controller would create in place of a running one, and whether that is
+// certain. If controller is nil, the result is a copy of the Pod without its node and its injected classes.
+//
+// The result has what other webhooks have added to the running Pod. It lacks what our webhook has injected.
+func (k Kinds) Replacement(running *corev1.Pod, controller *manifest.Document, admission podmodel.Source) (pod *corev1.Pod, certain bool) {
+	if controller == nil {
+		return Replace(running, nil, nextpod.Unknown, admission)
+	}
+
+	t := k.Reduce(controller)
+	requests, err := k.Requests(controller) // t lacks them if another workload controls it
+	if err != nil || t.Err != nil {
+		return AsCreated(running), false
+	}
+	t.Requests = requests
+	return Replace(running, t, t.OriginOf(running.Labels), admission)
 }
 
 // Replace returns the Pod that a controller would create if a running Pod were deleted, and whether that is certain.

@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/controller"
 	"github.com/cozystack/affinityclass/lineage"
@@ -141,6 +142,13 @@ func (i *podItem[Spec]) object(spec *corev1.PodSpec) *corev1.Pod {
 		pod.Status.Conditions = append(pod.Status.Conditions, corev1.PodCondition{Type: c.Type, Status: c.Status, Reason: c.Reason, Message: c.Message})
 	}
 	return pod
+}
+
+// ReadPodDocument is like ReadPod for a document, whose namespace may be a default that its JSON lacks.
+func ReadPodDocument(d *manifest.Document) (pod Pod, finished bool, err error) {
+	pod, finished, err = ReadPod(d.JSON)
+	pod.Namespace = d.Object.Namespace
+	return pod, finished, err
 }
 
 // ReadPod decodes a Pod from JSON and reports whether it has finished. A Pod can be too large to decode, so

@@ -2,6 +2,7 @@ package inventory
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -71,8 +72,12 @@ func (t *Controller) IsBeyond(pod string, replicas int) bool {
 	return err == nil && ordinal >= t.Status.FirstOrdinal+replicas
 }
 
-// Kinds extracts Pod templates from built-in workloads and from the custom resources of a table.
+// Kinds extracts Pod templates from built-in workloads and from the custom resources of a table. It is safe for
+// concurrent use.
 type Kinds struct{ Custom *workload.Table }
+
+// KnownKinds returns Kinds with the built-in table of operators.
+func KnownKinds() Kinds { return Kinds{Custom: workload.Operators()} }
 
 // Has reports whether objects of a kind have Pod templates that can be read.
 func (k Kinds) Has(kind schema.GroupKind) bool {
@@ -129,6 +134,22 @@ func (k Kinds) Reduce(d *manifest.Document) *Controller {
 	return t
 }
 
+// CachedWorkload is the form in which a feed.ObjectCache keeps a workload, so that it can serve many scans.
+type CachedWorkload struct {
+	Document   manifest.Document // without its JSON, unless the owner of the cache adds that
+	Controller *Controller
+}
+
+// ReduceForCache is like Reduce, and also keeps where the document came from.
+func (k Kinds) ReduceForCache(d *manifest.Document) *CachedWorkload {
+	t := k.Reduce(d)
+	// Clearing JSON would not be enough: a Document also refers to the text that it was parsed from.
+	return &CachedWorkload{Controller: t, Document: manifest.Document{
+		File: d.File, Index: d.Index, Line: d.Line, End: d.End, DuplicateFields: d.DuplicateFields,
+		APIVersion: d.APIVersion, Object: t.Owner, GenerateName: d.GenerateName, Defaulted: d.Defaulted,
+	}}
+}
+
 // Requests returns the admission requests for an object: one for a Pod or a built-in workload, one
 // per role for a custom resource, and none for an object that produces no Pods.
 func (k Kinds) Requests(document *manifest.Document) ([]*review.Request, error) {
@@ -167,6 +188,18 @@ func (k Kinds) Requests(document *manifest.Document) ([]*review.Request, error) 
 		requests = append(requests, request)
 	}
 	return requests, nil
+}
+
+// ErrNoPod is returned for an object that is not a Pod and has no Pod template.
+var ErrNoPod = errors.New("it is not a Pod and has no Pod template")
+
+// RequiredRequests is like Requests, but returns ErrNoPod if the object produces no Pods.
+func (k Kinds) RequiredRequests(document *manifest.Document) ([]*review.Request, error) {
+	requests, err := k.Requests(document)
+	if err == nil && len(requests) == 0 {
+		err = ErrNoPod
+	}
+	return requests, err
 }
 
 // ProducesPods reports whether a kind is known to create Pods, directly or through other workloads. Unlike Has, it

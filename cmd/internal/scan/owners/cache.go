@@ -11,13 +11,15 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Listed holds owners that were listed in advance.
-type Listed interface {
-	Owner(lineage.Ref) (*lineage.Object, bool)
-}
+// Listed holds workloads that were listed in advance. Nearly every Pod is owned by one, and one list request costs about
+// as much as one get.
+type Listed map[Key]*lineage.Object
 
 // Cached returns a review.Begin, which is the function that gives each admission review its reader of owners. These
 // readers share one cache. They return a listed or cached owner even if a review asks for a live (uncached) read.
+//
+// A scan describes one point in time, and everything in its cache was read after it began, so a second read would only be
+// slower. Admission differs: its cache can be older than the request, so it reads again before it denies.
 func Cached(reader *cluster.Reader, listed Listed) review.Begin {
 	cache, err := lru.New[lineage.Ref, readResult](maxCachedReads)
 	if err != nil {
@@ -41,8 +43,9 @@ func (c cachedReads) Live() lineage.Getter { return c }
 // Get returns a listed or cached owner, or reads it. It caches only what the underlying reader does
 // not: objects referenced without a UID, such as releases, and errors that will not go away.
 func (c cachedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	if found, ok := c.listed.Owner(ref); ok {
-		return found, nil
+	listed, isListed := c.listed[Key{ref.GroupKind, ref.Namespace, ref.Name}]
+	if isListed && ref.UID != "" && listed.UID == ref.UID {
+		return listed, nil
 	}
 	if found, ok := c.cache.Get(ref); ok {
 		return found.object, found.err

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -49,7 +48,7 @@ func admitObjects(t *testing.T, objects ...string) *admit.Admission {
 		}
 	}
 	loader.Lacking(append(state.Admission(), state.Node)...)
-	e := evaluate.New(inventory.NewCluster(st, inventory.Scenario{}, time.Time{}), review.Files(manifest.NewIndex(documents...)), evaluate.Options{Running: true})
+	e := evaluate.New(st, review.Files(manifest.NewIndex(documents...)), in.Kinds, evaluate.Options{Running: true})
 	admitted, admitErr := admit.Run(t.Context(), e, in)
 	if err := errors.Join(err, admitErr); err != nil {
 		t.Fatal(err)

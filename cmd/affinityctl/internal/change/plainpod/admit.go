@@ -9,13 +9,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // admitter sends plain Pods through the server's review.
 type admitter struct {
-	evaluator *scan.Evaluator
+	evaluator *evaluate.Evaluator
 	policies  *policy.Snapshot
 	classes   []*affinityclass.Class
 	nodes     *placer

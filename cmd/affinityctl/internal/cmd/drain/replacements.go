@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // Predictor predicts the Pods that are created because of a drain: the replacements of the evicted
@@ -33,7 +33,7 @@ type Predictor struct {
 	Unreplaced []Unreplaced
 
 	state   *state.State
-	kinds   *scan.Kinds
+	kinds   inventory.Kinds
 	model   *source.PodModel
 	owners  *disruption.Owners
 	evicted []*corev1.Pod
@@ -66,7 +66,7 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 	p := &Predictor{
 		Replacements: surge.Replacements{},
 		state:        read,
-		kinds:        scan.KnownKinds(),
+		kinds:        inventory.KnownKinds(),
 		model:        src.NewPodModel(ctx, read, snapshot),
 		owners:       owners,
 		evicted:      evicted,

@@ -12,7 +12,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/podadmission"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
@@ -28,7 +27,7 @@ func (c *change) noteDeletedPods(ctx context.Context, in *source.Inventory) {
 	for _, namespace := range namespaceNames(c.policies) {
 		pods := 0
 		err := c.listWorkloads(ctx, state.Pod, namespace, func(d *manifest.Document) error {
-			if _, isFinished, _ := scan.ReadPod(d); !isFinished { // the scan reports an invalid Pod
+			if _, isFinished, _ := inventory.ReadPodDocument(d); !isFinished { // the scan reports an invalid Pod
 				pods++
 			}
 			return nil

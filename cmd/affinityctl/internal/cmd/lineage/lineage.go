@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -45,7 +45,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 // podOf returns a Pod, or the only template of a workload. The result is empty for any other object, and for one
 // that cannot be decoded, whose owners can still be shown.
 func podOf(document *manifest.Document) *review.Pod {
-	requests, err := scan.KnownKinds().Requests(document)
+	requests, err := inventory.KnownKinds().Requests(document)
 	if err != nil || len(requests) != 1 {
 		return &review.Pod{}
 	}

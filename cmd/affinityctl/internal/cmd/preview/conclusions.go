@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
@@ -80,7 +81,7 @@ func scanChange(ctx context.Context, src *source.Source, documents []manifest.Do
 	quiet := src.WithoutWarnings() // the first load has printed the warnings
 	options := impact.InventoryFor(documents)
 	options.Scheduler = scheduler
-	in, err := quiet.OpenInventory(ctx, options, scan.Options{Running: true})
+	in, err := quiet.OpenInventory(ctx, options, evaluate.Options{Running: true})
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -160,7 +160,7 @@ func (s *previewState) recreate(ctx context.Context, pod *corev1.Pod, stored *pl
 		controller = cmp.Or(found...)
 	}
 
-	next, _ := scan.KnownKinds().Replacement(pod, controller, s.State)
+	next, _ := inventory.KnownKinds().Replacement(pod, controller, s.State)
 	request, err := s.model.Request(next)
 	if err != nil {
 		return stored

@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
@@ -56,7 +57,7 @@ func (s *previewState) addNodePools(ctx context.Context, src *source.Source, ite
 
 // scanPresent scans the namespaces as they are now, with their Events.
 func (s *previewState) scanPresent(ctx context.Context, src *source.Source, namespaces []string) (*scan.Scan, error) {
-	in, err := src.WithoutWarnings().OpenInventory(ctx, source.InventoryOptions{}, scan.Options{Running: true})
+	in, err := src.WithoutWarnings().OpenInventory(ctx, source.InventoryOptions{}, evaluate.Options{Running: true})
 	if err != nil {
 		return nil, err
 	}

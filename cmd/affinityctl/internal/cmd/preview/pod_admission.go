@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/podadmission"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -30,7 +30,7 @@ func (s *previewState) newAdmissionChecker(src *source.Source) *podadmission.Che
 		return checker
 	}
 
-	accounts := scan.FileObjects{}
+	accounts := inventory.FileObjects{}
 	accounts[source.ServiceAccount] = s.model.Owners.Find(func(o *lineage.Object) bool { return o.GroupKind == source.ServiceAccount })
 	checker.Accounts, checker.ListPods = accounts, src.ListWorkloadsInFiles()
 	return checker

@@ -16,8 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -34,7 +34,7 @@ func (c *Check) addClassFinding(severity diagnose.Severity, class, reason, probl
 // checkReservation reports the namespaces from which a Pod can reach the nodes of an exclusive class just by
 // tolerating its taints. It skips the namespaces that no label can govern, the server's own, and those in which
 // Kubernetes runs no Pods.
-func (r *Report) checkReservation(c *Check, st *state.State, evaluator *scan.Evaluator, class *affinityclass.Class) {
+func (r *Report) checkReservation(c *Check, st *state.State, evaluator *evaluate.Evaluator, class *affinityclass.Class) {
 	// With reservedNodes.mode deny, the server protects those nodes from namespaces in any mode.
 	if st.Options().Scope.ReservedNodes == policy.Deny {
 		return

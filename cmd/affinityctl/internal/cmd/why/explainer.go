@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -53,7 +54,7 @@ func (o *Options) newExplainer(ctx context.Context, src *source.Source, document
 	// Exemptions depend on who creates a Pod. The option Running infers the creator from the Pod's controller.
 	// That is wrong for a Pod from a file, which anyone may create.
 	hasPod := slices.ContainsFunc(documents, func(d manifest.Document) bool { return d.Object.GroupKind == state.Pod })
-	in, err := src.OpenInventory(ctx, options, scan.Options{Creator: o.Creator, Running: !hasPod, AssumeNoCreator: true})
+	in, err := src.OpenInventory(ctx, options, evaluate.Options{Creator: o.Creator, Running: !hasPod, AssumeNoCreator: true})
 
 	return &explainer{
 		ctx:             ctx,
@@ -135,8 +136,8 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 
 	// RequiredRequests returns ErrNoPod for an object without a Pod template, such as a release. Such an object is explained
 	// through its descendants.
-	_, err = e.inventory.Evaluator.RequiredRequests(found)
-	if errors.Is(err, scan.ErrNoPod) {
+	_, err = e.inventory.Evaluator.Kinds.RequiredRequests(found)
+	if errors.Is(err, inventory.ErrNoPod) {
 		err = e.explainDescendants(report, found.Object)
 	} else if err == nil {
 		err = e.explainNamed(report, found)
@@ -210,7 +211,7 @@ func wrapObjectError(err error, ref string) error {
 	if exit.HasCode(err) {
 		return err
 	}
-	if errors.Is(err, scan.ErrNoPod) {
+	if errors.Is(err, inventory.ErrNoPod) {
 		err = fmt.Errorf("%w; run affinityctl lineage %s, or run affinityctl why KIND/NAME on its Pods or workloads", err, output.ShellWords(ref))
 	}
 	return fmt.Errorf("%s: %w", ref, err)

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -108,12 +109,12 @@ func (e *explainer) scanApplied(report *Report, documents []manifest.Document) (
 }
 
 // loadSubjects returns the documents that are Pods or have Pod templates, and loads their namespaces. It adds a note
-// to the report for each other document. Evaluator.RequiredRequests tells them apart: it returns ErrNoPod for the others.
+// to the report for each other document. Kinds.RequiredRequests tells them apart: it returns ErrNoPod for the others.
 func (e *explainer) loadSubjects(report *Report, documents []manifest.Document) (subjects []*manifest.Document, err error) {
 	for i := range documents {
 		d := &documents[i]
 		// The switch below handles the error from either RequiredRequests or loadNamespace.
-		_, err := e.inventory.Evaluator.RequiredRequests(d)
+		_, err := e.inventory.Evaluator.Kinds.RequiredRequests(d)
 		if err == nil {
 			subjects = append(subjects, d)
 			err = e.loadNamespace(report, d.Object.Namespace)
@@ -122,8 +123,8 @@ func (e *explainer) loadSubjects(report *Report, documents []manifest.Document) 
 		switch {
 		case e.hasUnknownPods(d):
 			report.noteUnevaluated(fmt.Sprintf("%s, which may create Pods; use affinityctl check -f FILE", d.Object))
-		case errors.Is(err, scan.ErrNoPod):
-			report.Notes = append(report.Notes, fmt.Sprintf("%s is not listed: %s", d.Object, scan.ErrNoPod))
+		case errors.Is(err, inventory.ErrNoPod):
+			report.Notes = append(report.Notes, fmt.Sprintf("%s is not listed: %s", d.Object, inventory.ErrNoPod))
 		case exit.HasCode(err): // it already has an exit status
 			return nil, err
 		case err != nil:
@@ -139,8 +140,8 @@ func (e *explainer) loadSubjects(report *Report, documents []manifest.Document) 
 
 // hasUnknownPods reports whether an object may create Pods, but has no Pod template that why can evaluate.
 func (e *explainer) hasUnknownPods(d *manifest.Document) bool {
-	_, err := e.inventory.Evaluator.RequiredRequests(d)
-	return errors.Is(err, scan.ErrNoPod) && check.MakesPods(d)
+	_, err := e.inventory.Evaluator.Kinds.RequiredRequests(d)
+	return errors.Is(err, inventory.ErrNoPod) && check.MakesPods(d)
 }
 
 // explainApplied adds the items and problems of one object. applied is the scan after the change.

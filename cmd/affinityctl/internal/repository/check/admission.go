@@ -41,14 +41,14 @@ func (c *checker) evaluateResource(ctx context.Context, document *manifest.Docum
 		if err != nil {
 			return nil, err
 		}
-		return new(c.Reviewer().Class(ctx, &review.ClassRequest{Object: class})), nil
+		return new(c.Reviewer.Class(ctx, &review.ClassRequest{Object: class})), nil
 
 	case kind == state.Tenant:
 		tenant, err := decodeTyped[*tenantv1.Tenant](document)
 		if err != nil {
 			return nil, err
 		}
-		return new(c.Reviewer().Tenant(ctx, &review.TenantRequest{Namespace: namespace, Object: tenant})), nil
+		return new(c.Reviewer.Tenant(ctx, &review.TenantRequest{Namespace: namespace, Object: tenant})), nil
 
 	case kind == lineage.HelmRelease:
 		req, err := c.releaseRequest(document)
@@ -81,7 +81,7 @@ func IsApplication(kind schema.GroupKind) bool {
 // releaseRequest returns the admission request for a HelmRelease, in the mode of its namespace.
 func (c *checker) releaseRequest(document *manifest.Document) (*review.ReleaseRequest, error) {
 	req := &review.ReleaseRequest{Namespace: document.Object.Namespace, Object: &review.HelmRelease{}}
-	req.Mode, _ = c.Mode(req.Namespace) // deny mode if the namespace is not governed
+	req.Mode, _ = c.ModeOf(req.Namespace) // deny mode if the namespace is not governed
 	if err := json.Unmarshal(document.JSON, req.Object); err != nil {
 		return nil, document.WrapError(fmt.Errorf("%s: %w", document.Object, err))
 	}

@@ -20,6 +20,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/apply"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -90,16 +92,16 @@ func (w *world) documents(t *testing.T, only ...string) []manifest.Document {
 func (w *world) applyChange(t *testing.T) (string, func() map[string]string) {
 	t.Helper()
 	read, all := w.read(t)
-	kinds := scan.KnownKinds()
+	kinds := inventory.KnownKinds()
 	impact := scan.NewScanner(read, kinds)
 	for i := range all {
 		if err := impact.Add(&all[i]); err != nil {
 			t.Fatal(err)
 		}
 	}
-	options := scan.Options{Now: time.Now()}
+	options := evaluate.Options{Now: time.Now()}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
-	decision := scan.NewEvaluator(read, review.Files(manifest.NewIndex(all...)), kinds, options)
+	decision := evaluate.New(read, review.Files(manifest.NewIndex(all...)), kinds, options)
 
 	names := slices.DeleteFunc(keys(w.objects), func(name string) bool { return isEvaluated(strings.Fields(name)[0]) })
 	w.change = pick(w.rng, names...)

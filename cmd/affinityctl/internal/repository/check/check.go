@@ -19,7 +19,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -115,7 +116,7 @@ func (in *Input) newChecker(ctx context.Context, documents []manifest.Document) 
 	values := valuesSources{}
 	values.add(documents)
 
-	options := scan.Options{Creator: in.Creator, Now: in.Now}
+	options := evaluate.Options{Creator: in.Creator, Now: in.Now}
 	options.Class = in.Class
 	options.Inject = in.Inject
 	options.Deliveries = in.Deliveries
@@ -148,7 +149,7 @@ func (in *Input) newChecker(ctx context.Context, documents []manifest.Document) 
 
 	// If the input has no Tenant at all, mark Tenants as unread for each tenant namespace in the State. The returned
 	// function does the same for a namespace that is known only by name.
-	noteNamespace := scan.LackTenants(st)
+	noteNamespace := inventory.LackTenants(st)
 
 	c := &checker{
 		in:            in,
@@ -160,20 +161,20 @@ func (in *Input) newChecker(ctx context.Context, documents []manifest.Document) 
 		noteNamespace: noteNamespace,
 	}
 	c.readableOwners = in.ownerPredictorFor(documents)
-	c.Evaluator = scan.NewEvaluator(st, review.Files(c.owners), &in.Kinds.Kinds, options)
+	c.Evaluator = evaluate.New(st, review.Files(c.owners), in.Kinds.Kinds, options)
 	// A second evaluator applies ChartClass directly. It finds no owners, so no release can change the class.
 	if in.ChartClass != "" {
 		chartOptions := options
 		chartOptions.Class = in.ChartClass
 		noOwners := review.Files(manifest.NewIndex())
-		c.chartClass = scan.NewEvaluator(st, noOwners, &in.Kinds.Kinds, chartOptions).WithoutTenants()
+		c.chartClass = evaluate.New(st, noOwners, in.Kinds.Kinds, chartOptions).Tenantless
 	}
 	if !in.Inject && !in.hasClassFlag() && in.Rules.Scope.AllMode == "" {
 		options.Inject = true
-		c.injecting = scan.NewEvaluator(st, review.Files(c.owners), &in.Kinds.Kinds, options)
+		c.injecting = evaluate.New(st, review.Files(c.owners), in.Kinds.Kinds, options)
 	}
 	if in.Class != "" { // --class overrides Tenant restrictions
-		c.Evaluator = c.WithoutTenants()
+		c.Evaluator = c.Tenantless
 	}
 
 	return c, loader, c.mutateReleases(ctx, documents)

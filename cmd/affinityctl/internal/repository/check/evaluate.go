@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -30,9 +30,9 @@ import (
 // checker evaluates items. It is safe for concurrent use, because all documents are loaded before
 // the first evaluation.
 type checker struct {
-	*scan.Evaluator
-	chartClass    *scan.Evaluator // applies Input.ChartClass; nil if that is empty
-	injecting     *scan.Evaluator // assumes injection; nil if the flags or the server's settings decide that
+	*evaluate.Evaluator
+	chartClass    *evaluate.Evaluator // applies Input.ChartClass; nil if that is empty
+	injecting     *evaluate.Evaluator // assumes injection; nil if the flags or the server's settings decide that
 	in            *Input
 	state         *state.State
 	noteNamespace func(namespace string) // marks the namespace's Tenants as unread if the input lacks them; call before evaluating

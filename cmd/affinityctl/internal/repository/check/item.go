@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -47,7 +47,7 @@ type Item struct {
 
 // Kinds converts documents to Items, using a table of workload kinds. It is safe for concurrent use.
 type Kinds struct {
-	scan.Kinds
+	inventory.Kinds
 	// KeepValues keeps all ConfigMaps, which may hold the values of a HelmRelease or the variables of a
 	// Flux Kustomization.
 	KeepValues bool
@@ -61,7 +61,7 @@ type Kinds struct {
 // NewKinds returns Kinds for the built-in workloads and the custom resources in the table. If strict
 // is set, a misspelled or duplicate field is an error.
 func NewKinds(custom *workload.Table, strict bool) *Kinds {
-	return &Kinds{Kinds: scan.Kinds{Custom: custom}, strict: strict}
+	return &Kinds{Kinds: inventory.Kinds{Custom: custom}, strict: strict}
 }
 
 // Item reduces a document to an Item. An error gives the position of the invalid object.
@@ -270,7 +270,7 @@ func MakesPods(document *manifest.Document) bool {
 		return true
 	}
 
-	kinds := Kinds{Kinds: scan.Kinds{Custom: workload.Operators()}}
+	kinds := Kinds{Kinds: inventory.Kinds{Custom: workload.Operators()}}
 	item, err := kinds.Item(document)
 	if err != nil {
 		return true // an invalid object could be anything

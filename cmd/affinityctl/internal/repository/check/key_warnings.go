@@ -5,7 +5,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -19,8 +19,8 @@ func KeyWarnings(object *lineage.Object) []string {
 }
 
 // DocumentKeyWarnings returns the warnings about the keys of a document and of its Pod templates.
-func DocumentKeyWarnings(ctx context.Context, evaluator *scan.Evaluator, d *manifest.Document) (warnings []string) {
-	requests, _ := evaluator.Requests(d) // the caller reports an invalid template when it evaluates the document
+func DocumentKeyWarnings(ctx context.Context, evaluator *evaluate.Evaluator, d *manifest.Document) (warnings []string) {
+	requests, _ := evaluator.Kinds.Requests(d) // the caller reports an invalid template when it evaluates the document
 	if len(requests) == 0 {
 		return KeyWarnings(d.Object)
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -130,7 +130,7 @@ func assumeNamespaces(into *state.State, documents []manifest.Document) (map[str
 		return assumed, nil
 	}
 
-	showsTenants := scan.ShowsTenants(into)
+	showsTenants := inventory.ShowsTenants(into)
 	for i := range documents {
 		name := documents[i].Object.Namespace
 		_, known := state.Object[*corev1.Namespace](into, state.Namespace, types.NamespacedName{Name: name})
@@ -157,7 +157,7 @@ func grantExclusiveClass(into *state.State, class string, documents []manifest.D
 		return granted, nil
 	}
 
-	showsTenants := scan.ShowsTenants(into)
+	showsTenants := inventory.ShowsTenants(into)
 	for i := range documents {
 		name := documents[i].Object.Namespace
 		_, governed := into.Policy().Namespace(name)

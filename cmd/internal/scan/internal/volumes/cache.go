@@ -29,6 +29,7 @@ type Lister func(ctx context.Context, kind schema.GroupKind, namespace string, v
 // Cache holds the claims and volumes that a scan has listed. It lists the claims of a namespace
 // when the first of them is needed, and all volumes when the first bound one is needed.
 type Cache struct {
+	List Lister
 	// Decoded, if set, returns a volume that the caller holds already, or nil. Only the others are listed.
 	Decoded func(name string) *corev1.PersistentVolume
 
@@ -55,16 +56,16 @@ type claimOwner struct {
 const maxClaimOwners = 4
 
 // claimsIn returns the claims of a namespace. The result is not modified later.
-func (c *Cache) claimsIn(ctx context.Context, list Lister, namespace string) *listedClaims {
+func (c *Cache) claimsIn(ctx context.Context, namespace string) *listedClaims {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	c.loadClaims(ctx, list, namespace)
+	c.loadClaims(ctx, namespace)
 	return c.claims[namespace]
 }
 
 // loadClaims lists the claims of a namespace, or of all, unless they are cached. The caller must hold c.mu.
-func (c *Cache) loadClaims(ctx context.Context, list Lister, namespace string) {
+func (c *Cache) loadClaims(ctx context.Context, namespace string) {
 	if c.claims == nil {
 		c.claims = map[string]*listedClaims{}
 	}
@@ -73,7 +74,7 @@ func (c *Cache) loadClaims(ctx context.Context, list Lister, namespace string) {
 	}
 
 	found := map[string]*listedClaims{namespace: newListedClaims()}
-	err := list(ctx, state.PersistentVolumeClaim, namespace, func(d *manifest.Document) error {
+	err := c.List(ctx, state.PersistentVolumeClaim, namespace, func(d *manifest.Document) error {
 		claimNamespace := cmp.Or(namespace, d.Object.Namespace)
 		if found[claimNamespace] == nil {
 			found[claimNamespace] = newListedClaims()
@@ -128,11 +129,11 @@ func (l *listedClaims) add(d *manifest.Document) error {
 
 // BoundClaims returns the bound claims of a namespace, or of all, that a new Pod could mount. It leaves out those that
 // are being deleted, or that a Pod owns.
-func (c *Cache) BoundClaims(ctx context.Context, list Lister, namespace string) (claims []types.NamespacedName, _ error) {
+func (c *Cache) BoundClaims(ctx context.Context, namespace string) (claims []types.NamespacedName, _ error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	c.loadClaims(ctx, list, namespace)
+	c.loadClaims(ctx, namespace)
 	for _, claimNamespace := range slices.Sorted(maps.Keys(c.claims)) {
 		if namespace != "" && claimNamespace != namespace {
 			continue
@@ -145,8 +146,8 @@ func (c *Cache) BoundClaims(ctx context.Context, list Lister, namespace string) 
 }
 
 // BoundVolume returns the volume that a claim is bound to, or nil if there is none.
-func (c *Cache) BoundVolume(ctx context.Context, list Lister, namespace, claim string) (*corev1.PersistentVolume, error) {
-	listed := c.claimsIn(ctx, list, namespace)
+func (c *Cache) BoundVolume(ctx context.Context, namespace, claim string) (*corev1.PersistentVolume, error) {
+	listed := c.claimsIn(ctx, namespace)
 	name := listed.volumeNames[claim]
 	if name == "" {
 		return nil, listed.err
@@ -162,7 +163,7 @@ func (c *Cache) BoundVolume(ctx context.Context, list Lister, namespace, claim s
 	defer c.mu.Unlock()
 	if c.volumes == nil {
 		c.volumes = map[string]*corev1.PersistentVolume{}
-		c.volumesErr = list(ctx, state.PersistentVolume, "", func(d *manifest.Document) error {
+		c.volumesErr = c.List(ctx, state.PersistentVolume, "", func(d *manifest.Document) error {
 			pv := &corev1.PersistentVolume{}
 			if _, err := state.Decode(d.JSON, pv); err != nil {
 				return err
@@ -179,27 +180,25 @@ func (c *Cache) BoundVolume(ctx context.Context, list Lister, namespace, claim s
 	return c.volumes[name], c.volumesErr
 }
 
-// BoundVolumesFrom returns review.Options.BoundVolumes for a scan. If the input files contain no claims
-// or no volumes (state.ErrNotInFiles), the claims count as not bound.
-func (c *Cache) BoundVolumesFrom(list Lister) func(context.Context, string, []string) ([]*corev1.PersistentVolume, error) {
-	return func(ctx context.Context, namespace string, claims []string) (volumes []*corev1.PersistentVolume, _ error) {
-		for _, claim := range claims {
-			volume, err := c.BoundVolume(ctx, list, namespace, claim)
-			if err != nil && !errors.Is(err, state.ErrNotInFiles) {
-				return nil, err
-			}
-			if volume != nil {
-				volumes = append(volumes, volume)
-			}
+// BoundVolumes implements review.Options.BoundVolumes. If the input files contain no claims or no volumes
+// (state.ErrNotInFiles), the claims count as not bound.
+func (c *Cache) BoundVolumes(ctx context.Context, namespace string, claims []string) (volumes []*corev1.PersistentVolume, _ error) {
+	for _, claim := range claims {
+		volume, err := c.BoundVolume(ctx, namespace, claim)
+		if err != nil && !errors.Is(err, state.ErrNotInFiles) {
+			return nil, err
 		}
-		return volumes, nil
+		if volume != nil {
+			volumes = append(volumes, volume)
+		}
 	}
+	return volumes, nil
 }
 
 // Retained returns the bound claims that an object owns, and those whose name is one of the prefixes followed
 // by a number.
-func (c *Cache) Retained(ctx context.Context, list Lister, owner *lineage.Object, prefixes []string) (claims []string, _ error) {
-	listed := c.claimsIn(ctx, list, owner.Namespace)
+func (c *Cache) Retained(ctx context.Context, owner *lineage.Object, prefixes []string) (claims []string, _ error) {
+	listed := c.claimsIn(ctx, owner.Namespace)
 	for _, prefix := range prefixes {
 		claims = append(claims, listed.byPrefix[prefix]...)
 	}

@@ -1,4 +1,4 @@
-package scan
+package inventory
 
 import (
 	"context"
@@ -91,7 +91,15 @@ func (c ClusterObjects) Get(ctx context.Context, kind schema.GroupKind, namespac
 
 // Pods implements Objects.
 func (c ClusterObjects) Pods(ctx context.Context, namespace string, visit func(Pod) error) error {
-	return Pods(ctx, c.Config, namespace, visit)
+	pods := feed.Resource{GroupVersionKind: state.Pod.WithVersion("v1"), Resource: "pods"}
+	_, err := feed.Items(ctx, c.Config, pods, namespace, func(text []byte) error {
+		pod, _, err := ReadPod(text) // feed.Items has skipped the finished Pods
+		if err != nil {
+			return err
+		}
+		return visit(pod)
+	})
+	return err
 }
 
 // FileObjects holds the Objects of a snapshot, by kind.
@@ -128,7 +136,7 @@ func (f FileObjects) Get(_ context.Context, kind schema.GroupKind, namespace, na
 // Pods implements Objects.
 func (f FileObjects) Pods(ctx context.Context, namespace string, visit func(Pod) error) error {
 	return f.List(ctx, state.Pod, namespace, func(d *manifest.Document) error {
-		pod, finished, err := ReadPod(d)
+		pod, finished, err := ReadPodDocument(d)
 		if err != nil || finished {
 			return err
 		}
