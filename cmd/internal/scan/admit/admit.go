@@ -120,9 +120,10 @@ func reviewAll(ctx context.Context, e *evaluate.Evaluator, r *Admission) {
 			if shared == nil || messageNamesPod(shared) || isOtherReplica && !holdsForReplicas {
 				subject := withLikelyPin(e.Cluster, r.Inventory, it.Subject)
 				subject = withChild(subject, children)
-				watched, readVolumes := evaluate.WatchVolumeReads(ctx)
-				shared, evaluated = reviewSubject(watched, e, r.Inventory, subject), it.Request
-				holdsForReplicas = !readVolumes.Load() && !exemptsSingleReplicas && passesSilently(shared)
+				var readVolumes bool
+				shared, readVolumes = reviewWithVolumes(ctx, e, r.Inventory, subject)
+				evaluated = it.Request
+				holdsForReplicas = !readVolumes && !exemptsSingleReplicas && passesSilently(shared)
 				effect = effectOf(e.Cluster, it.Object.Namespace, shared)
 				isOutside = OutsideChecker(e.Cluster, it.Object.Namespace, shared.Verdict)
 			}
@@ -137,6 +138,15 @@ func reviewAll(ctx context.Context, e *evaluate.Evaluator, r *Admission) {
 			it.Outside = it.IsScheduled() && !it.IsReplacedByChange() && isOutside(it.Node)
 		}
 	})
+}
+
+// reviewWithVolumes is like reviewSubject, and also reports whether the evaluation has read the volumes of the Pod.
+func reviewWithVolumes(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inventory, s *inventory.Subject) (found *Review, readVolumes bool) {
+	if len(s.Request.Pod.Spec.Claims) == 0 { // most Pods have no claims, and so need no copy of the Evaluator
+		return reviewSubject(ctx, e, in, s), false
+	}
+	readVolumes = e.ReadsVolumes(func(watched *evaluate.Evaluator) { found = reviewSubject(ctx, watched, in, s) })
+	return found, readVolumes
 }
 
 // selectsReplicas reports whether an exemption may cover only some Pods of a StatefulSet.

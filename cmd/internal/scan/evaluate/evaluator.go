@@ -96,7 +96,6 @@ func New(s *state.State, begin review.Begin, kinds inventory.Kinds, options Opti
 	if options.BoundVolumes == nil && options.Objects != nil {
 		options.BoundVolumes = cache.BoundVolumes
 	}
-	options.BoundVolumes = reportingReads(options.BoundVolumes)
 	options.Binary = s.Options().Binary
 	options.ReservedNodes = s.Options().Scope.ReservedNodes
 	if options.Admission == nil {

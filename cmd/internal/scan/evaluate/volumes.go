@@ -3,6 +3,7 @@ package evaluate
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -32,4 +33,33 @@ func newVolumeCache(s *state.State, objects inventory.Objects) *volumes.Cache {
 		cache.Decoded = func(name string) *corev1.PersistentVolume { return s.Placement().Volume(name) }
 	}
 	return cache
+}
+
+// ReadsVolumes calls run with a copy of the Evaluator, and reports whether any review of that copy has read the volumes
+// of a Pod. The verdict may then not hold for a Pod that has other claims. One verdict can take several reviews, and
+// those that it discards count too.
+func (e *Evaluator) ReadsVolumes(run func(*Evaluator)) bool {
+	read := e.Options.BoundVolumes
+	if read == nil {
+		run(e)
+		return false
+	}
+
+	var wasRead atomic.Bool
+	watch := func(original *Evaluator) *Evaluator {
+		watched := *original
+		watched.Options.BoundVolumes = func(ctx context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error) {
+			wasRead.Store(true)
+			return read(ctx, namespace, claims)
+		}
+		watched.Reviewer, watched.exemptAllReviewer = watched.newReviewers()
+		return &watched
+	}
+
+	watched := watch(e)
+	if e.Tenantless != nil {
+		watched.Tenantless = watch(e.Tenantless)
+	}
+	run(watched)
+	return wasRead.Load()
 }
