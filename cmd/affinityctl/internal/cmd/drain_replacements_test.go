@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/maintain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
@@ -92,57 +93,57 @@ func TestReplacement_SameInDrainAndMaintain(t *testing.T) {
 		verdict, node, blocker string
 		reserved               string // the placeholder's cpu request
 	}{
-		{"ReplicaSet's Pod was shrunk", resized("ReplicaSet"), drain.VerdictNowhere, "", "", "3"},
-		{"StatefulSet's Pod was shrunk", resized("StatefulSet"), drain.VerdictNowhere, "", "", "3"},
-		{"Job's Pod was shrunk", resized("Job"), drain.VerdictNowhere, "", "", "3"},
-		{"ReplicationController's Pod was shrunk", resized("ReplicationController"), drain.VerdictNowhere, "", "", "3"},
-		{"Pod was enlarged", shop + running("ReplicaSet", "generation: 2", cpu("3")) + controller("ReplicaSet", cpu("2"), "", ""), drain.VerdictPlaced, "n2", "", "2"},
-		{"a webhook enlarged the Pod", shop + running("ReplicaSet", "generation: 1", cpu("3")) + controller("ReplicaSet", cpu("2"), "", ""), drain.VerdictNowhere, "", "", "3"},
+		{"ReplicaSet's Pod was shrunk", resized("ReplicaSet"), disruption.VerdictNowhere, "", "", "3"},
+		{"StatefulSet's Pod was shrunk", resized("StatefulSet"), disruption.VerdictNowhere, "", "", "3"},
+		{"Job's Pod was shrunk", resized("Job"), disruption.VerdictNowhere, "", "", "3"},
+		{"ReplicationController's Pod was shrunk", resized("ReplicationController"), disruption.VerdictNowhere, "", "", "3"},
+		{"Pod was enlarged", shop + running("ReplicaSet", "generation: 2", cpu("3")) + controller("ReplicaSet", cpu("2"), "", ""), disruption.VerdictPlaced, "n2", "", "2"},
+		{"a webhook enlarged the Pod", shop + running("ReplicaSet", "generation: 1", cpu("3")) + controller("ReplicaSet", cpu("2"), "", ""), disruption.VerdictNowhere, "", "", "3"},
 		{"a webhook added a sidecar", shop + running("ReplicaSet", "", `initContainers: [{name: proxy, restartPolicy: Always, resources: {requests: {cpu: "1"}}}], `+cpu("2")) +
-			controller("ReplicaSet", cpu("2"), "", ""), drain.VerdictNowhere, "", "", "3"},
-		{"a webhook added a selector", shop + running("ReplicaSet", "", "nodeSelector: {zone: b}, "+cpu("1")) + controller("ReplicaSet", cpu("1"), "", ""), drain.VerdictPlaced, "n3", "", "1"},
+			controller("ReplicaSet", cpu("2"), "", ""), disruption.VerdictNowhere, "", "", "3"},
+		{"a webhook added a selector", shop + running("ReplicaSet", "", "nodeSelector: {zone: b}, "+cpu("1")) + controller("ReplicaSet", cpu("1"), "", ""), disruption.VerdictPlaced, "n3", "", "1"},
 		{"only the Deployment is in the snapshot", shop + strings.Replace(running("ReplicaSet", "labels: {pod-template-hash: h}", cpu("1")), "name: app,", "name: app-h,", 1) +
-			strings.Replace(controller("ReplicaSet", cpu("3"), "", ""), "ReplicaSet", "Deployment", 1), drain.VerdictNowhere, "", "", "3"},
-		{"modified Pod without a template", shop + running("Database", "generation: 2", cpu("2")), drain.VerdictMayBePlaced, "n2", "", "2"},
-		{"new StatefulSet revision", shop + running("StatefulSet", old, "nodeSelector: {rack: one}, "+cpu("1")) + controller("StatefulSet", cpu("2"), "", rolling), drain.VerdictPlaced, "n2", "", "2"},
+			strings.Replace(controller("ReplicaSet", cpu("3"), "", ""), "ReplicaSet", "Deployment", 1), disruption.VerdictNowhere, "", "", "3"},
+		{"modified Pod without a template", shop + running("Database", "generation: 2", cpu("2")), disruption.VerdictMayBePlaced, "n2", "", "2"},
+		{"new StatefulSet revision", shop + running("StatefulSet", old, "nodeSelector: {rack: one}, "+cpu("1")) + controller("StatefulSet", cpu("2"), "", rolling), disruption.VerdictPlaced, "n2", "", "2"},
 		{"Pod below the partition", shop + running("StatefulSet", old, cpu("2")) + controller("StatefulSet", cpu("3"), "updateStrategy: {rollingUpdate: {partition: 1}}", rolling),
-			drain.VerdictPlaced, "n2", "", "2"},
+			disruption.VerdictPlaced, "n2", "", "2"},
 		{"claim template with an unread claim", shop + running("StatefulSet", "", cpu("2")) + controller("StatefulSet", cpu("2"), "volumeClaimTemplates: [{metadata: {name: data}}]", ""),
-			drain.VerdictMayBePlaced, "n2", "", "2"},
+			disruption.VerdictMayBePlaced, "n2", "", "2"},
 		{"LimitRange was raised", shop + running("ReplicaSet", "", cpu("1")) + controller("ReplicaSet", "containers: [{name: main}]", "", "") +
-			`{apiVersion: v1, kind: LimitRange, metadata: {name: l, namespace: shop}, spec: {limits: [{type: Container, default: {cpu: "3"}}]}}`, drain.VerdictNowhere, "", "", "3"},
-		{"LimitRange is not in the snapshot", shop + running("ReplicaSet", "", cpu("3")) + controller("ReplicaSet", "containers: [{name: main}]", "", ""), drain.VerdictNowhere, "", "", "3"},
+			`{apiVersion: v1, kind: LimitRange, metadata: {name: l, namespace: shop}, spec: {limits: [{type: Container, default: {cpu: "3"}}]}}`, disruption.VerdictNowhere, "", "", "3"},
+		{"LimitRange is not in the snapshot", shop + running("ReplicaSet", "", cpu("3")) + controller("ReplicaSet", "containers: [{name: main}]", "", ""), disruption.VerdictNowhere, "", "", "3"},
 		{"LimitRange rejects the template", shop + running("ReplicaSet", "", cpu("2")) + controller("ReplicaSet", cpu("2"), "", "") +
-			`{apiVersion: v1, kind: LimitRange, metadata: {name: l, namespace: shop}, spec: {limits: [{type: Container, max: {cpu: "1"}}]}}`, drain.VerdictNowhere, "", drain.ReasonDenied, "2"},
+			`{apiVersion: v1, kind: LimitRange, metadata: {name: l, namespace: shop}, spec: {limits: [{type: Container, max: {cpu: "1"}}]}}`, disruption.VerdictNowhere, "", disruption.ReasonDenied, "2"},
 		{"RuntimeClass got an overhead", shop + running("ReplicaSet", "", "runtimeClassName: kata, "+cpu("2")) + controller("ReplicaSet", "runtimeClassName: kata, "+cpu("2"), "", "") +
-			`{apiVersion: node.k8s.io/v1, kind: RuntimeClass, metadata: {name: kata}, handler: kata, overhead: {podFixed: {cpu: "1"}}}`, drain.VerdictNowhere, "", "", "3"},
+			`{apiVersion: node.k8s.io/v1, kind: RuntimeClass, metadata: {name: kata}, handler: kata, overhead: {podFixed: {cpu: "1"}}}`, disruption.VerdictNowhere, "", "", "3"},
 		{"quota has room only for the shrunk Pod", shop + running("ReplicaSet", "", cpu("500m")) + controller("ReplicaSet", cpu("2"), "", "") +
-			`{apiVersion: v1, kind: ResourceQuota, metadata: {name: q, namespace: shop}, status: {hard: {cpu: "1"}, used: {cpu: 500m}}}`, drain.VerdictNowhere, "", "", "2"},
-		{"template names the node", shop + running("ReplicaSet", "", cpu("1")) + controller("ReplicaSet", "nodeName: n1, "+cpu("1"), "", ""), drain.VerdictNowhere, "", drain.ReasonReturns, "1"},
-		{"template tolerates the cordon", shop + running("ReplicaSet", "", cpu("2")) + controller("ReplicaSet", everything+cpu("2"), "", ""), drain.VerdictMayBePlaced, "n2", drain.ReasonReturns, "2"},
-		{"toleration was added to the Pod", shop + running("ReplicaSet", "generation: 2", everything+cpu("2")) + controller("ReplicaSet", cpu("2"), "", ""), drain.VerdictPlaced, "n2", "", "2"},
-		{"injected class changed", movedToB + running("ReplicaSet", injected, inA+cpu("1")) + controller("ReplicaSet", cpu("1"), "", ""), drain.VerdictPlaced, "n3", "", "1"},
-		{"new class has no room", movedToB + running("ReplicaSet", injected, inA+cpu("2")) + controller("ReplicaSet", cpu("2"), "", ""), drain.VerdictNowhere, "", "", "2"},
-		{"template contradicts the class", movedToB + running("ReplicaSet", "", inA+cpu("1")) + controller("ReplicaSet", inA+cpu("1"), "", ""), drain.VerdictNowhere, "", drain.ReasonDenied, "1"},
+			`{apiVersion: v1, kind: ResourceQuota, metadata: {name: q, namespace: shop}, status: {hard: {cpu: "1"}, used: {cpu: 500m}}}`, disruption.VerdictNowhere, "", "", "2"},
+		{"template names the node", shop + running("ReplicaSet", "", cpu("1")) + controller("ReplicaSet", "nodeName: n1, "+cpu("1"), "", ""), disruption.VerdictNowhere, "", disruption.ReasonReturns, "1"},
+		{"template tolerates the cordon", shop + running("ReplicaSet", "", cpu("2")) + controller("ReplicaSet", everything+cpu("2"), "", ""), disruption.VerdictMayBePlaced, "n2", disruption.ReasonReturns, "2"},
+		{"toleration was added to the Pod", shop + running("ReplicaSet", "generation: 2", everything+cpu("2")) + controller("ReplicaSet", cpu("2"), "", ""), disruption.VerdictPlaced, "n2", "", "2"},
+		{"injected class changed", movedToB + running("ReplicaSet", injected, inA+cpu("1")) + controller("ReplicaSet", cpu("1"), "", ""), disruption.VerdictPlaced, "n3", "", "1"},
+		{"new class has no room", movedToB + running("ReplicaSet", injected, inA+cpu("2")) + controller("ReplicaSet", cpu("2"), "", ""), disruption.VerdictNowhere, "", "", "2"},
+		{"template contradicts the class", movedToB + running("ReplicaSet", "", inA+cpu("1")) + controller("ReplicaSet", inA+cpu("1"), "", ""), disruption.VerdictNowhere, "", disruption.ReasonDenied, "1"},
 		{"injection was turned off", namespace("shop", denying, "affinity.cozystack.io/default-class: dc1") + running("ReplicaSet", injected, inA+cpu("1")) + controller("ReplicaSet", cpu("1"), "", ""),
-			drain.VerdictNowhere, "", drain.ReasonDenied, "1"},
+			disruption.VerdictNowhere, "", disruption.ReasonDenied, "1"},
 		{"class prefers a zone", namespace("shop", injecting, "affinity.cozystack.io/default-class: any") + running("ReplicaSet", "", cpu("500m")) + controller("ReplicaSet", cpu("500m"), "", "") +
 			`{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: any}, spec: {nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: Exists}]}],
-			 preferredNodeSelectorTerms: [{weight: 100, preference: {matchExpressions: [{key: zone, operator: In, values: [b]}]}}]}}`, drain.VerdictPlaced, "n3", "", "500m"},
-		{"governed namespace with an unread owner", movedToB + running("ReplicaSet", "", cpu("2")), drain.VerdictMayBePlaced, "n2", "", "2"},
+			 preferredNodeSelectorTerms: [{weight: 100, preference: {matchExpressions: [{key: zone, operator: In, values: [b]}]}}]}}`, disruption.VerdictPlaced, "n3", "", "500m"},
+		{"governed namespace with an unread owner", movedToB + running("ReplicaSet", "", cpu("2")), disruption.VerdictMayBePlaced, "n2", "", "2"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			snapshot, want := threeNodes+strings.ReplaceAll(tt.objects, "\t", " "), 1
-			if tt.verdict == drain.VerdictPlaced {
+			if tt.verdict == disruption.VerdictPlaced {
 				want = 0
 			}
 			one, code := invokeJSON[drain.Report](t, snapshot, "drain", "n1", "--snapshot", "-")
 			if got := one.Elsewhere[0]; code != want || got.Verdict != tt.verdict || got.Node != tt.node || one.Placeholder.Requests["cpu"] != tt.reserved {
 				t.Errorf("drain: exit code %d, got %+v, %+v, %+v", code, got, one.Placeholder, one.Unmodelled)
 			}
-			if tt.blocker == "" && tt.verdict == drain.VerdictNowhere {
-				tt.blocker = drain.ReasonNoPlace
+			if tt.blocker == "" && tt.verdict == disruption.VerdictNowhere {
+				tt.blocker = disruption.ReasonNoPlace
 			}
 			if len(one.Blockers) != min(len(tt.blocker), 1) || tt.blocker != "" && one.Blockers[0].Reason != tt.blocker {
 				t.Errorf("drain: got blockers %+v, want %q", one.Blockers, tt.blocker)
@@ -162,12 +163,12 @@ func TestReplacement_OwnerFromCluster(t *testing.T) {
 	t.Parallel()
 	cluster := apiserver.New(t, threeNodes+namespace("shop", "", "")+running("ReplicaSet", "", cpu("2"))+controller("ReplicaSet", cpu("3"), "", ""))
 	args := []string{"drain", "n1", "--kubeconfig", cluster.Kubeconfig(t, "")}
-	if report, code := invokeJSON[drain.Report](t, "", args...); code != 1 || report.Elsewhere[0].Verdict != drain.VerdictNowhere {
+	if report, code := invokeJSON[drain.Report](t, "", args...); code != 1 || report.Elsewhere[0].Verdict != disruption.VerdictNowhere {
 		t.Errorf("exit code %d, got %+v", code, report.Elsewhere)
 	}
 	cluster.Forbid("replicasets")
 	report, code := invokeJSON[drain.Report](t, "", args...)
-	if code != 1 || report.Elsewhere[0].Verdict != drain.VerdictMayBePlaced || !slices.Contains(report.Unmodelled[0].Unread, "the template of ReplicaSet shop/app") {
+	if code != 1 || report.Elsewhere[0].Verdict != disruption.VerdictMayBePlaced || !slices.Contains(report.Unmodelled[0].Unread, "the template of ReplicaSet shop/app") {
 		t.Errorf("with ReplicaSets forbidden: exit code %d, got %+v, %+v", code, report.Elsewhere, report.Unmodelled)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/maintain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
@@ -53,51 +54,51 @@ func TestUnreplaced_SameInDrainAndMaintain(t *testing.T) {
 	}
 	oldRevision := ofRevision("old", leaving("ReplicaSet", "replicas: 0"))
 	for _, tt := range []struct{ name, objects, want string }{
-		{"Job with retries", job("", "backoffLimit: 2", "failed: 1"), drain.VerdictPlaced},
+		{"Job with retries", job("", "backoffLimit: 2", "failed: 1"), disruption.VerdictPlaced},
 		{"Job without retries", job("", "backoffLimit: 0", ""), fails},
 		{"Job has used its retries", job("", "", "failed: 5, uncountedTerminatedPods: {failed: [x]}"), fails},
 		{"two evictions exceed one retry", job("", "backoffLimit: 1", "") + sibling("Job", "n1", ""), fails},
-		{"Job's other Pod stays", job("", "backoffLimit: 1", "") + sibling("Job", "n3", ""), drain.VerdictPlaced},
-		{"Job ignores evictions", job("", "backoffLimit: 0, "+rules("{action: Ignore, "+disrupted+"}"), ""), drain.VerdictPlaced},
+		{"Job's other Pod stays", job("", "backoffLimit: 1", "") + sibling("Job", "n3", ""), disruption.VerdictPlaced},
+		{"Job ignores evictions", job("", "backoffLimit: 0, "+rules("{action: Ignore, "+disrupted+"}"), ""), disruption.VerdictPlaced},
 		{"Job fails on eviction", job("", rules("{action: FailJob, "+disrupted+"}"), ""), fails},
 		{"an earlier rule matches the exit code", job("", rules("{action: FailJob, onExitCodes: {operator: NotIn, values: [1]}}, {action: Ignore, "+disrupted+"}"), ""), fails},
-		{"rule for another exit code", job("", rules("{action: FailJob, onExitCodes: {operator: In, values: [42]}}"), ""), drain.VerdictPlaced},
-		{"rule for one signal", job("", "backoffLimit: 0, "+rules("{action: Ignore, onExitCodes: {operator: In, values: [137]}}"), ""), drain.VerdictMayBePlaced},
-		{"index has a retry", job("", "backoffLimitPerIndex: 1", "failed: 9"), drain.VerdictPlaced},
+		{"rule for another exit code", job("", rules("{action: FailJob, onExitCodes: {operator: In, values: [42]}}"), ""), disruption.VerdictPlaced},
+		{"rule for one signal", job("", "backoffLimit: 0, "+rules("{action: Ignore, onExitCodes: {operator: In, values: [137]}}"), ""), disruption.VerdictMayBePlaced},
+		{"index has a retry", job("", "backoffLimitPerIndex: 1", "failed: 9"), disruption.VerdictPlaced},
 		{"index has used its retry", job(`annotations: {batch.kubernetes.io/job-index-failure-count: "1"}`, "backoffLimitPerIndex: 1", ""), fails},
 		{"index fails on eviction", job("", "backoffLimitPerIndex: 3, "+rules("{action: FailIndex, "+disrupted+"}"), ""), fails},
 		{"Job is suspended", job("", "backoffLimit: 0, suspend: true", ""), ends},
-		{"Job was not read", running("Job", "", cpu("1")), drain.VerdictMayBePlaced},
+		{"Job was not read", running("Job", "", cpu("1")), disruption.VerdictMayBePlaced},
 		{"Job has counted its terminating Pod", job(terminating, "backoffLimit: 1", "failed: 1"), ends},
-		{"Job waits for its terminating Pod", job(terminating, "podReplacementPolicy: Failed", ""), drain.VerdictPlaced},
+		{"Job waits for its terminating Pod", job(terminating, "podReplacementPolicy: Failed", ""), disruption.VerdictPlaced},
 
 		{"Argo step", operated("argoproj.io/v1alpha1", "Workflow", "", ""), fails},
-		{"Argo step with a retry strategy", operated("argoproj.io/v1alpha1", "Workflow", `annotations: {workflows.argoproj.io/node-name: "app.build(0)"}`, ""), drain.VerdictMayBePlaced},
+		{"Argo step with a retry strategy", operated("argoproj.io/v1alpha1", "Workflow", `annotations: {workflows.argoproj.io/node-name: "app.build(0)"}`, ""), disruption.VerdictMayBePlaced},
 		{"Tekton task", operated("tekton.dev/v1", "TaskRun", "", ""), fails},
-		{"another operator's task", operated("example.com/v1", "Backup", "", "restartPolicy: Never, "), drain.VerdictMayBePlaced},
-		{"virtual machine", operated("kubevirt.io/v1", "VirtualMachineInstance", "", "restartPolicy: Never, "), drain.VerdictPlaced},
+		{"another operator's task", operated("example.com/v1", "Backup", "", "restartPolicy: Never, "), disruption.VerdictMayBePlaced},
+		{"virtual machine", operated("kubevirt.io/v1", "VirtualMachineInstance", "", "restartPolicy: Never, "), disruption.VerdictPlaced},
 
 		{"operator's per-node Pod", operated("example.com/v1", "Agent", "", pinnedToN1), ends},
 		{"per-node Pod with only a nodeName", operated("longhorn.io/v1beta2", "InstanceManager", "", ""), ends},
-		{"replica that names its node", running("ReplicaSet", "", pinnedToN1+cpu("1")) + controller("ReplicaSet", pinnedToN1+cpu("1"), "", ""), drain.VerdictNowhere},
+		{"replica that names its node", running("ReplicaSet", "", pinnedToN1+cpu("1")) + controller("ReplicaSet", pinnedToN1+cpu("1"), "", ""), disruption.VerdictNowhere},
 
 		{"terminating and replaced", leaving("ReplicaSet", "") + sibling("ReplicaSet", "n3", ""), ends},
-		{"terminating and not replaced yet", leaving("ReplicaSet", "replicas: 2") + sibling("ReplicaSet", "n3", ""), drain.VerdictPlaced},
+		{"terminating and not replaced yet", leaving("ReplicaSet", "replicas: 2") + sibling("ReplicaSet", "n3", ""), disruption.VerdictPlaced},
 		{"terminating and scaled away", leaving("ReplicationController", "replicas: 0"), ends},
 		{"replaced by a new revision", oldRevision + deployment(1) + ofRevision("new", sibling("ReplicaSet", "n3", "")), ends},
-		{"new revision waits for it", oldRevision + deployment(1), drain.VerdictPlaced},
+		{"new revision waits for it", oldRevision + deployment(1), disruption.VerdictPlaced},
 		{"replaced, without its controller", ofRevision("old", running("ReplicaSet", terminating, cpu("1"))) + ofRevision("new", sibling("ReplicaSet", "n3", "")), ends},
-		{"terminating in a StatefulSet", leaving("StatefulSet", "") + sibling("StatefulSet", "n3", ""), drain.VerdictPlaced},
+		{"terminating in a StatefulSet", leaving("StatefulSet", "") + sibling("StatefulSet", "n3", ""), disruption.VerdictPlaced},
 		{"StatefulSet is scaled down", leaving("StatefulSet", "replicas: 0"), ends},
 		{"terminating without a controller", "{apiVersion: v1, kind: Pod, metadata: {name: app-0, namespace: shop, " + terminating + "}, spec: {nodeName: n1}}", ends},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			snapshot, wantCode := threeNodes+namespace("shop", "", "")+tt.objects, 1
-			if tt.want == ends || tt.want == drain.VerdictPlaced {
+			if tt.want == ends || tt.want == disruption.VerdictPlaced {
 				wantCode = 0
 			}
-			describe := func(unreplaced []drain.Unreplaced, verdict func() string) string {
+			describe := func(unreplaced []disruption.Unreplaced, verdict func() string) string {
 				if len(unreplaced) == 0 {
 					return verdict()
 				}

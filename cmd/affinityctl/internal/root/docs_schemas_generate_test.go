@@ -53,6 +53,11 @@ var (
 		"workloads": "releases",
 	}
 	publishedTypes = map[string]string{
+		"disruption.Blocker":     "drain.Blocker",
+		"disruption.Budget":      "drain.Budget",
+		"disruption.Placeholder": "drain.Placeholder",
+		"disruption.Unreplaced":  "drain.Unreplaced",
+
 		"compare.Assessment": "audit.Stand",
 		"compare.Change":     "audit.ImpactChange",
 		"compare.Opening":    "audit.Opening",

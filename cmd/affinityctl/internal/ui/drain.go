@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/maintain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
@@ -22,9 +23,9 @@ import (
 // placeChip returns the chip for the verdict on an evicted Pod.
 func placeChip(verdict string) chip {
 	switch verdict {
-	case drain.VerdictPlaced:
+	case disruption.VerdictPlaced:
 		return chip{"kept", "fits"}
-	case drain.VerdictMayBePlaced:
+	case disruption.VerdictMayBePlaced:
 		return chip{"warned", "may fit"}
 	}
 	return chip{"denied", "fits on no node"}

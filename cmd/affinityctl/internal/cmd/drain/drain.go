@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
@@ -22,7 +23,7 @@ import (
 
 // Options select the node and describe the placeholder.
 type Options struct {
-	PlaceholderOptions
+	disruption.PlaceholderOptions
 	Node            string // NAME or node/NAME
 	Limit           string // RESOURCE=QUANTITY,...; by default the limit of the node's NodePool
 	InUse           string // how much of Limit is in use, in the same form
@@ -71,7 +72,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	mode, classes, modeNotes := o.ChooseMode(loaded.State, candidate.Node)
 	var limitNotes []string
 	if limit == nil {
-		limit, limitNotes, err = PoolLimit(loaded.State, candidate.Node)
+		limit, limitNotes, err = disruption.PoolLimit(loaded.State, candidate.Node)
 		if err != nil {
 			return nil, err
 		}
@@ -81,7 +82,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 
 	// 4. Predict the replacements of the evicted Pods, and simulate the drain with them.
-	predictor, err := NewPredictor(ctx, src, loaded.State, owners, &loaded.replicas, candidate)
+	predictor, err := disruption.NewPredictor(ctx, src, loaded.State, owners, &loaded.replicas, candidate)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +94,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		Placeholder:  placeholder,
 		Budget:       limit,
 		Scheduler:    scheduler,
-		ClassOf:      ClassSelectors(loaded.State),
+		ClassOf:      disruption.ClassSelectors(loaded.State),
 		Replacements: predictor.Replacements,
 	})
 	if err != nil {
@@ -128,7 +129,7 @@ func loadState(ctx context.Context, src *source.Source, node string) (*drainStat
 		loaded.coverage = source.NewCoverage()
 	}
 
-	read, err := Load(ctx, src, state.Options{
+	read, err := disruption.Load(ctx, src, state.Options{
 		Whole:   append(source.CoverageKinds(), state.AffinityClass, state.Node, state.NodePool),
 		Observe: state.Observer{Object: loaded.observe},
 	})

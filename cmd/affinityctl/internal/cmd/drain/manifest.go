@@ -4,10 +4,9 @@ import (
 	"fmt"
 	"io"
 
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
@@ -20,7 +19,7 @@ func (r *Report) HasManifest() bool { return r.Placeholder != nil && r.Placehold
 
 // WriteManifest writes the placeholder as YAML. Call it only if HasManifest returns true.
 func (r *Report) WriteManifest(w io.Writer) error {
-	content, err := ManifestContent(r.Placeholder.pod)
+	content, err := disruption.PlaceholderManifest(r.placeholderPod)
 	if err != nil {
 		return err
 	}
@@ -41,11 +40,4 @@ func (r *Report) manifestComments() string {
 	p.Causes(r.Summary.Causes)
 	p.Notes(r.Summary.Notes)
 	return output.Comments(p.String())
-}
-
-// ManifestContent converts a placeholder Pod to the fields that kubectl should apply.
-func ManifestContent(pod *corev1.Pod) (map[string]any, error) {
-	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(pod)
-	delete(content, "status") // only the cluster writes status
-	return content, err
 }

@@ -1,12 +1,12 @@
 package drain
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
@@ -54,15 +54,12 @@ func (r *Report) printDestinations(p *summary.Printer, kind string, evicted []El
 	p.Line(0, summary.List(subject+" would go to ", slices.Compact(nodes), "."))
 }
 
-// PlaceholderDefinition precedes the details of a placeholder, because the term is ours.
-const PlaceholderDefinition = "A placeholder is an optional idle Pod that reserves capacity."
-
 // printPlaceholder says where the placeholder fits, and compares its two sizes.
 func (r *Report) printPlaceholder(p *summary.Printer) {
-	subject := PlaceholderDefinition + " A " + string(r.mode) + " one"
+	subject := disruption.PlaceholderDefinition + " A " + string(r.mode) + " one"
 	switch {
-	case r.Placeholder.Denied != "" || r.Placeholder.overQuota:
-		p.Line(0, PlaceholderDefinition)
+	case r.Placeholder.Denied != "" || r.overQuota:
+		p.Line(0, disruption.PlaceholderDefinition)
 	case len(r.Absorb) == 0:
 		p.Line(0, subject+" needs a new node.")
 	default:
@@ -117,21 +114,4 @@ func comparisonRow(mode surge.Mode, size *Size) output.Row {
 
 	unplaced := strconv.Itoa(len(size.Unplaced))
 	return output.Row{Cells: []string{"  " + string(mode), requests, nodes, excluded, unplaced, output.FormatQuantities(size.Extra, "-"), headroom}}
-}
-
-// CountMovers returns a phrase such as "2 Pods and 1 Machine need to move".
-func CountMovers(pods, machines int) string {
-	var subjects []string
-	if pods > 0 {
-		subjects = append(subjects, output.Plural(pods, "Pod"))
-	}
-	if machines > 0 {
-		subjects = append(subjects, output.Plural(machines, "Machine"))
-	}
-
-	verb := "need"
-	if pods+machines == 1 {
-		verb = "needs"
-	}
-	return cmp.Or(strings.Join(subjects, " and "), "0 Pods") + " " + verb + " to move"
 }

@@ -4,6 +4,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
@@ -14,49 +15,39 @@ import (
 
 // Report is the result of a simulated drain. Quantities are in canonical form.
 type Report struct {
-	Candidate     string            `json:"candidate"`     // the node to drain
-	WholeNode     bool              `json:"wholeNode"`     // true if the placeholder has the size of the whole node
-	Reschedulable []string          `json:"reschedulable"` // Pods that must move, as namespace/name
-	Unreplaced    []Unreplaced      `json:"unreplaced"`    // evicted Pods that need no place
-	Placeholder   *Placeholder      `json:"placeholder"`   // null when nothing is reserved
-	Clamped       map[string]string `json:"clamped"`       // requests that exceed the node's capacity and are not reserved
-	Refused       []Refused         `json:"refused"`       // resources that cannot be reserved
-	Blockers      []Blocker         `json:"blockers"`      // Pods that would be denied, return to the node, fail their Job, fit nowhere or may not be evicted
+	Candidate     string                  `json:"candidate"`     // the node to drain
+	WholeNode     bool                    `json:"wholeNode"`     // true if the placeholder has the size of the whole node
+	Reschedulable []string                `json:"reschedulable"` // Pods that must move, as namespace/name
+	Unreplaced    []disruption.Unreplaced `json:"unreplaced"`    // evicted Pods that need no place
+	Placeholder   *disruption.Placeholder `json:"placeholder"`   // null when nothing is reserved
+	Clamped       map[string]string       `json:"clamped"`       // requests that exceed the node's capacity and are not reserved
+	Refused       []Refused               `json:"refused"`       // resources that cannot be reserved
+	Blockers      []disruption.Blocker    `json:"blockers"`      // Pods that would be denied, return to the node, fail their Job, fit nowhere or may not be evicted
 	// nodes that fit the placeholder, with a verdict for each Pod
 	Absorb []Host `json:"absorb"`
 	// nodes that do not fit the placeholder
-	Excluded   []Excluded   `json:"excluded"`
-	Elsewhere  []Elsewhere  `json:"elsewhere"`  // placement of each Pod on the existing nodes
-	Machines   []Elsewhere  `json:"machines"`   // placement of each Machine; the placeholder reserves nothing for Machines
-	Stranded   []Pod        `json:"stranded"`   // Pods and Machines that fit on neither an existing nor a new node
-	NewNode    NewNode      `json:"newNode"`    // placement on a new node like the drained one
-	Residuals  []Residual   `json:"residuals"`  // occupied nodes that still fit the placeholder
-	Narrowing  []Narrowing  `json:"narrowing"`  // the cost of each required label
-	Compare    Compare      `json:"compare"`    // both sizes of the placeholder side by side
-	Budgets    []Budget     `json:"budgets"`    // PodDisruptionBudgets that block or slow the drain
-	Unmodelled []Unmodelled `json:"unmodelled"` // what was not evaluated
-	Unmanaged  []string     `json:"unmanaged"`  // Pods that no controller will recreate
-	Notes      []string     `json:"notes"`      // missing input and assumptions
+	Excluded   []Excluded          `json:"excluded"`
+	Elsewhere  []Elsewhere         `json:"elsewhere"`  // placement of each Pod on the existing nodes
+	Machines   []Elsewhere         `json:"machines"`   // placement of each Machine; the placeholder reserves nothing for Machines
+	Stranded   []Pod               `json:"stranded"`   // Pods and Machines that fit on neither an existing nor a new node
+	NewNode    NewNode             `json:"newNode"`    // placement on a new node like the drained one
+	Residuals  []Residual          `json:"residuals"`  // occupied nodes that still fit the placeholder
+	Narrowing  []Narrowing         `json:"narrowing"`  // the cost of each required label
+	Compare    Compare             `json:"compare"`    // both sizes of the placeholder side by side
+	Budgets    []disruption.Budget `json:"budgets"`    // PodDisruptionBudgets that block or slow the drain
+	Unmodelled []Unmodelled        `json:"unmodelled"` // what was not evaluated
+	Unmanaged  []string            `json:"unmanaged"`  // Pods that no controller will recreate
+	Notes      []string            `json:"notes"`      // missing input and assumptions
 
 	Summary summary.Summary `json:"-"`
 	// Certain is true if nothing blocks the drain, every Pod fits, and everything that could block the drain was read.
 	Certain bool `json:"-"`
 
-	cautions    []summary.Note // why the placeholder may not reserve room for the evicted Pods
-	mode        surge.Mode
-	modeClasses []string // the AffinityClasses that selected the mode, if any
-}
-
-// Placeholder describes the Pod that reserves capacity for the evicted Pods.
-type Placeholder struct {
-	Name     string            `json:"name"`
-	Requests map[string]string `json:"requests"`
-	// Tolerates lists the drained node's taints that the placeholder tolerates.
-	Tolerates []string `json:"tolerates"`
-	Denied    string   `json:"denied,omitempty"` // why admission would reject the placeholder
-
-	pod       *corev1.Pod
-	overQuota bool // a ResourceQuota would reject the placeholder
+	placeholderPod *corev1.Pod    // set with Placeholder
+	overQuota      bool           // a ResourceQuota would reject the placeholder
+	cautions       []summary.Note // why the placeholder may not reserve room for the evicted Pods
+	mode           surge.Mode
+	modeClasses    []string // the AffinityClasses that selected the mode, if any
 }
 
 // Refused is a requested resource that the placeholder cannot reserve.
@@ -174,16 +165,6 @@ type Headroom struct {
 	Short   map[string]string `json:"short,omitempty"`
 }
 
-// Budget is a PodDisruptionBudget that blocks or slows the drain.
-type Budget struct {
-	Budget  string   `json:"budget"`
-	Stops   bool     `json:"stops"`  // true if the drain is blocked
-	Rounds  int      `json:"rounds"` // rounds of evictions needed, if the drain is only slowed
-	Allowed int32    `json:"allowed"`
-	Why     string   `json:"why"`
-	Pods    []string `json:"pods"`
-}
-
 // Unmodelled lists the constraints of a Pod that were not checked.
 type Unmodelled struct {
 	Pod    string   `json:"pod"`
@@ -191,14 +172,10 @@ type Unmodelled struct {
 	Unread []string `json:"unread,omitempty"` // kinds that are needed but were not read
 }
 
-// Values of Pod.Verdict and Elsewhere.Verdict.
+// Values of Pod.Verdict.
 const (
-	VerdictAccepted    = "Accepted"
-	VerdictRefused     = "Refused"
-	VerdictPlaced      = "Placed"
-	VerdictMayBePlaced = "MayBePlaced"
-	VerdictContended   = "Contended"
-	VerdictNowhere     = "Nowhere"
+	VerdictAccepted = "Accepted"
+	VerdictRefused  = "Refused"
 )
 
 // OnlyMachines reports whether only Machines must move. A placeholder reserves nothing for them.

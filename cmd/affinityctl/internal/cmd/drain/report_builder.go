@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	v1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
@@ -24,7 +24,7 @@ import (
 
 // newReport converts the result of a simulation to a Report. modeClasses lists the AffinityClasses that selected
 // whole-node mode, and is empty if a flag did. notes describes the missing input.
-func newReport(sim *surge.Report, unreplaced []Unreplaced, modeClasses, notes []string) *Report {
+func newReport(sim *surge.Report, unreplaced []disruption.Unreplaced, modeClasses, notes []string) *Report {
 	size := sim.Size()
 	r := &Report{
 		Candidate:     sim.Candidate,
@@ -33,7 +33,7 @@ func newReport(sim *surge.Report, unreplaced []Unreplaced, modeClasses, notes []
 		Clamped:       output.Quantities(size.Clamped),
 		Refused:       output.MapSlice(size.Refused, newRefused),
 		Blockers:      findBlockers(sim, unreplaced),
-		Unreplaced:    append([]Unreplaced{}, unreplaced...),
+		Unreplaced:    append([]disruption.Unreplaced{}, unreplaced...),
 		Absorb:        newHosts(sim),
 		Excluded:      output.MapSlice(size.Excluded, func(e surge.Exclusion) Excluded { return Excluded{e.Node, e.Reason.String()} }),
 		Elsewhere:     output.MapSlice(sim.Elsewhere, newElsewhere),
@@ -48,7 +48,7 @@ func newReport(sim *surge.Report, unreplaced []Unreplaced, modeClasses, notes []
 			}
 		}),
 		Compare:    Compare{newSize(sim.DrainSized), newSize(sim.WholeNode)},
-		Budgets:    output.MapSlice(sim.Holds, NewBudget),
+		Budgets:    output.MapSlice(sim.Holds, disruption.NewBudget),
 		Unmodelled: unmodelled(sim),
 		Unmanaged:  keyStrings(sim.Unmanaged),
 		Notes:      output.NonNil(slices.Concat(notes, caveats(sim), details(sim))),
@@ -58,10 +58,11 @@ func newReport(sim *surge.Report, unreplaced []Unreplaced, modeClasses, notes []
 	}
 
 	if sim.Placeholder != nil {
-		r.Placeholder = &Placeholder{
-			Name: sim.Placeholder.Name, Requests: output.Quantities(size.Requests), Tolerates: ToleratedTaints(sim.Placeholder),
-			Denied: size.Denied, pod: sim.Placeholder, overQuota: size.OverQuota != nil,
+		r.Placeholder = &disruption.Placeholder{
+			Name: sim.Placeholder.Name, Requests: output.Quantities(size.Requests), Tolerates: disruption.ToleratedTaints(sim.Placeholder),
+			Denied: size.Denied,
 		}
+		r.placeholderPod, r.overQuota = sim.Placeholder, size.OverQuota != nil
 	}
 	r.addCapacityBlockers()
 	return r
@@ -74,18 +75,6 @@ func keyStrings(keys []types.NamespacedName) []string {
 func newRefused(r surge.Refusal) Refused {
 	limit := placement.Quantity(r.Resource, r.Limit)
 	return Refused{string(r.Resource), limit.String(), r.String()}
-}
-
-// NewBudget describes a PodDisruptionBudget that delays or blocks evictions.
-func NewBudget(h surge.Hold) Budget {
-	return Budget{Budget: h.Budget.String(), Stops: h.Stops(), Rounds: h.Rounds(), Allowed: h.Allowed, Why: h.Why, Pods: keyStrings(h.Pods)}
-}
-
-// ToleratedTaints returns the taints that a placeholder tolerates, in kubectl's notation.
-func ToleratedTaints(placeholder *v1.Pod) []string {
-	return output.MapSlice(placeholder.Spec.Tolerations, func(t v1.Toleration) string {
-		return (&v1.Taint{Key: t.Key, Value: t.Value, Effect: t.Effect}).ToString()
-	})
 }
 
 // newHosts returns the nodes that fit the placeholder of the selected size.
@@ -132,13 +121,13 @@ func newElsewhere(p surge.Place) Elsewhere {
 	isPlaced := p.Node != ""
 	switch {
 	case p.Nowhere():
-		e.Verdict = VerdictNowhere
+		e.Verdict = disruption.VerdictNowhere
 	case !isPlaced: // it might fit if the other Pods were placed differently
-		e.Verdict = VerdictContended
+		e.Verdict = disruption.VerdictContended
 	case p.Preview.Verdict == placement.MayFit || len(e.Preempts) > 0 || p.Returns: // Returns: it can end up on the drained node again
-		e.Verdict = VerdictMayBePlaced
+		e.Verdict = disruption.VerdictMayBePlaced
 	default:
-		e.Verdict = VerdictPlaced
+		e.Verdict = disruption.VerdictPlaced
 	}
 	if isPlaced {
 		return e
@@ -215,7 +204,7 @@ func caveats(sim *surge.Report) (notes []string) {
 		notes = append(notes, fmt.Sprintf("Pod %s is already on %s: it is assumed to be this placeholder from an earlier run, and is ignored", sim.Earlier, sim.PlaceholderNode))
 	}
 	if unread := sim.Size().Unread; len(unread) > 0 {
-		notes = append(notes, PlaceholderUnreadNote(unread))
+		notes = append(notes, disruption.PlaceholderUnreadNote(unread))
 	}
 	for _, resource := range sim.Size().Unlimited() {
 		notes = append(notes, fmt.Sprintf("no %s is reserved: the node does not report it, or has none left after its DaemonSets and static Pods", resource))

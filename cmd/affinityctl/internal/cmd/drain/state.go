@@ -1,9 +1,6 @@
 package drain
 
 import (
-	"context"
-	"errors"
-
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -15,17 +12,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
-
-// Load reads the kinds that a simulated drain needs. Those that cannot be read are recorded in the
-// State. NewPredictor adds the owners and the policy.
-func Load(ctx context.Context, src *source.Source, options state.Options) (*state.State, error) {
-	kinds := append(state.Placing(), state.DisruptionBudget, state.AffinityClass, state.NodePool)
-	fromSnapshot := len(src.Files) > 0
-	if fromSnapshot {
-		kinds = append(kinds, state.HelmRelease) // from a cluster, releases are read when they are needed
-	}
-	return src.LoadPartial(ctx, options, kinds...)
-}
 
 // drainState holds the cluster objects that a drain simulation needs.
 type drainState struct {
@@ -65,10 +51,6 @@ func (s *drainState) observe(kind schema.GroupKind, object client.Object) {
 	}
 }
 
-// ErrNoPods is returned for a snapshot without any Pods, which would make every node look safe to
-// drain.
-var ErrNoPods = errors.New("the snapshot has no Pods, so a drain cannot be simulated")
-
 // coverageNotes returns notes about objects that are missing from a snapshot. It returns nil for a
 // live cluster.
 func (s *drainState) coverageNotes() ([]string, error) {
@@ -76,7 +58,7 @@ func (s *drainState) coverageNotes() ([]string, error) {
 		return nil, nil
 	}
 	if s.Count(state.Pod) == 0 {
-		return nil, ErrNoPods
+		return nil, disruption.ErrNoPods
 	}
 	return append(s.coverage.Notes(s.State), s.missingKindNotes()...), nil
 }
@@ -94,14 +76,5 @@ func (s *drainState) missingKindNotes() (notes []string) {
 	if s.Count(state.DisruptionBudget) == 0 {
 		notes = append(notes, "the snapshot has no PodDisruptionBudgets: one could still block the drain")
 	}
-	return append(notes, MissingMachinesNotes(s.State, s.Survey)...)
-}
-
-// MissingMachinesNotes returns a note if a snapshot has nodes for Machines but no Machines.
-func MissingMachinesNotes(snapshot *state.State, nodes *surge.Survey) []string {
-	// Hosts reports whether some node has a label of the Machines' API group.
-	if snapshot.Count(state.Machine) > 0 || !nodes.Hosts(state.Machine.Group) {
-		return nil
-	}
-	return []string{"the snapshot has no Machines, although some nodes can run them: Machines that need to move are not shown"}
+	return append(notes, disruption.MissingMachinesNotes(s.State, s.Survey)...)
 }

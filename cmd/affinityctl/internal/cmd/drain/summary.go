@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
@@ -23,10 +24,10 @@ const maxNamedHosts = 2
 
 // conclude sets Certain, and the headline and causes of the Summary. drained is the cluster after the evictions. unread
 // describes the missing input that could block the drain.
-func (r *Report) conclude(sim *surge.Report, drained *placement.Overlay, predictor *Predictor, unread []string) {
+func (r *Report) conclude(sim *surge.Report, drained *placement.Overlay, predictor *disruption.Predictor, unread []string) {
 	var causes []summary.Cause
 	for _, pod := range r.Unmanaged {
-		causes = append(causes, UnmanagedCause(pod))
+		causes = append(causes, disruption.UnmanagedCause(pod))
 	}
 	for _, place := range slices.Concat(sim.Elsewhere, sim.Machines) {
 		causes = append(causes, placeCauses(sim, predictor, &place)...)
@@ -35,8 +36,8 @@ func (r *Report) conclude(sim *surge.Report, drained *placement.Overlay, predict
 	for i := range sim.Elsewhere {
 		previews[sim.Elsewhere[i].Pod.String()] = sim.Elsewhere[i].Preview
 	}
-	causes = append(causes, PreemptionCauses(previews)...)
-	causes = slices.Concat(causes, output.MapSlice(r.Unreplaced, Unreplaced.Cause), output.MapSlice(r.Budgets, Budget.Cause), UnreadCauses(unread))
+	causes = append(causes, disruption.PreemptionCauses(previews)...)
+	causes = slices.Concat(causes, output.MapSlice(r.Unreplaced, disruption.Unreplaced.Cause), output.MapSlice(r.Budgets, disruption.Budget.Cause), disruption.UnreadCauses(unread))
 
 	// If a placeholder cannot secure room for the Pods, one simulated order is not enough. They must fit in every order.
 	r.cautions = slices.Concat(unreservedNotes(sim), unusableNodeNotes(sim))
@@ -45,7 +46,7 @@ func (r *Report) conclude(sim *surge.Report, drained *placement.Overlay, predict
 	}
 
 	r.Certain = !slices.ContainsFunc(causes, stopsDrain)
-	r.Summary.Causes = GroupCauses(causes)
+	r.Summary.Causes = disruption.GroupCauses(causes)
 	r.Summary.Headline = r.headline()
 }
 
@@ -58,21 +59,21 @@ func (r *Report) headline() string {
 
 	switch {
 	case !r.Certain && causes[0].Severity == summary.Blocking:
-		return Headline(subject+" is blocked: ", causes)
+		return disruption.Headline(subject+" is blocked: ", causes)
 	case !r.Certain:
-		return Headline(subject+" is uncertain: ", causes)
+		return disruption.Headline(subject+" is uncertain: ", causes)
 	case len(r.Elsewhere)+len(r.Machines) == 0:
 		return subject + " can go ahead: no Pod needs to move."
 	}
-	return subject + " can go ahead: " + CountMovers(len(r.Elsewhere), len(r.Machines)) + ", and there is room."
+	return subject + " can go ahead: " + disruption.CountMovers(len(r.Elsewhere), len(r.Machines)) + ", and there is room."
 }
 
 // placeCauses returns what keeps an evicted Pod or Machine from another node, or may keep it.
-func placeCauses(sim *surge.Report, predictor *Predictor, place *surge.Place) (causes []summary.Cause) {
+func placeCauses(sim *surge.Report, predictor *disruption.Predictor, place *surge.Place) (causes []summary.Cause) {
 	name := place.Pod.String()
-	if blocker := ReplacementBlocker(name, place.Request, place.Returns); blocker != nil {
+	if blocker := disruption.ReplacementBlocker(name, place.Request, place.Returns); blocker != nil {
 		causes = append(causes, predictor.BlockerCause(blocker, place.Request))
-		if blocker.Reason == ReasonDenied || place.Request.NodeName != "" {
+		if blocker.Reason == disruption.ReasonDenied || place.Request.NodeName != "" {
 			return causes // that explains why no node fits
 		}
 	}
@@ -83,7 +84,7 @@ func placeCauses(sim *surge.Report, predictor *Predictor, place *surge.Place) (c
 	}
 
 	if place.Preview.Doubtful() && !place.Nowhere() {
-		cause := podCause(summary.Uncertain, ReasonMayNotFit, name, strings.Join(place.Preview.Unknown(), "; "))
+		cause := disruption.PodCause(summary.Uncertain, disruption.ReasonMayNotFit, name, strings.Join(place.Preview.Unknown(), "; "))
 		cause.Kind = place.Preview.Object.Kind
 		causes = append(causes, cause)
 	}
@@ -97,7 +98,7 @@ func contentionCauses(sim *surge.Report, drained *placement.Overlay) (causes []s
 	for i := range places {
 		place, others := &places[i], slices.Delete(slices.Clone(requests), i, i+1)
 		if !drained.Assured(place.Request, others) {
-			cause := podCause(summary.Uncertain, ReasonMayNotFit, place.Pod.String(), "whether it fits depends on where the other evicted Pods go")
+			cause := disruption.PodCause(summary.Uncertain, disruption.ReasonMayNotFit, place.Pod.String(), "whether it fits depends on where the other evicted Pods go")
 			cause.Kind = place.Preview.Object.Kind
 			causes = append(causes, cause)
 		}
@@ -126,9 +127,9 @@ func isMachine(place *surge.Place) bool { return place.Request.Pod == nil }
 
 // unplacedCause describes a Pod or Machine that found no node, and reports whether a new one would help.
 func unplacedCause(sim *surge.Report, place *surge.Place, refusingHosts []string) summary.Cause {
-	cause := NoPlaceCause(place.Pod.String(), place.Preview, place.Possible)
+	cause := disruption.NoPlaceCause(place.Pod.String(), place.Preview, place.Possible)
 	if fitsWithTheOthers := len(sim.Size().Absorb) > 0 && len(refusingHosts) == 0; fitsWithTheOthers && !place.Nowhere() && !isMachine(place) {
-		cause.Severity, cause.Reason = summary.Uncertain, ReasonMayNotFit
+		cause.Severity, cause.Reason = summary.Uncertain, disruption.ReasonMayNotFit
 		cause.Details = []string{"It fits wherever the placeholder fits, but only if the scheduler packs the Pods well."}
 		return cause
 	}
@@ -253,7 +254,7 @@ func unreservedNotes(sim *surge.Report) []summary.Note {
 }
 
 // placeholderNotes returns what the user should know before creating the placeholder.
-func (r *Report) placeholderNotes(sim *surge.Report, predictor *Predictor) (notes []summary.Note) {
+func (r *Report) placeholderNotes(sim *surge.Report, predictor *disruption.Predictor) (notes []summary.Note) {
 	if len(r.Machines) > 0 {
 		notes = summary.Notes([]string{"move the Machines yourself: kubectl drain does not move them, and a placeholder reserves nothing for them"})
 	}

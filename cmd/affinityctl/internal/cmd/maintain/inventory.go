@@ -16,7 +16,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -196,7 +195,7 @@ func (s *inventory) unreadNotes(read *state.State) (unread, notes []string) {
 	for _, node := range state.Objects[*corev1.Node](read, state.Node) {
 		nodes.AddNode(node)
 	}
-	unread = slices.Concat(unread, drain.MissingMachinesNotes(read, nodes), s.coverage.NamespaceNotes(read))
+	unread = slices.Concat(unread, disruption.MissingMachinesNotes(read, nodes), s.coverage.NamespaceNotes(read))
 	notes = slices.DeleteFunc(s.coverage.Notes(read), func(note string) bool { return slices.Contains(unread, note) })
 	return unread, notes
 }

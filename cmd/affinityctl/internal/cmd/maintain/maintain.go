@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
@@ -25,7 +25,7 @@ import (
 
 // Options select the nodes in exactly one way: by name, by class or by selector.
 type Options struct {
-	drain.PlaceholderOptions
+	disruption.PlaceholderOptions
 	Nodes           []string // NAME or node/NAME
 	Class           string
 	Selector        string
@@ -72,7 +72,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		Rolling:     o.Rolling,
 		Scheduler:   scheduler,
 		Placeholder: placeholder,
-		ClassOf:     drain.ClassSelectors(read),
+		ClassOf:     disruption.ClassSelectors(read),
 		Mode: func(node *corev1.Node) surge.Mode {
 			mode, _, _ := o.ChooseMode(read, node) // the other results only explain the choice
 			return mode
@@ -81,7 +81,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		OnProgress: func(drains int) { progress.Say("%d drains simulated", drains) },
 	}
 	objects.fillQuestion(q, read, nodes.names)
-	predictor, err := drain.NewPredictor(ctx, src, read, owners, &objects.replicas, q.Nodes...)
+	predictor, err := disruption.NewPredictor(ctx, src, read, owners, &objects.replicas, q.Nodes...)
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +141,7 @@ func poolLimitNotes(read *state.State, plan *maintenance.Plan) (notes []string, 
 			}
 
 			node, _ := state.Object[*corev1.Node](read, state.Node, types.NamespacedName{Name: p.For})
-			limit, whyNoLimit, err := drain.PoolLimit(read, node)
+			limit, whyNoLimit, err := disruption.PoolLimit(read, node)
 			if err != nil {
 				return nil, err
 			}
@@ -202,7 +202,7 @@ func (o *Options) load(ctx context.Context, src *source.Source, progress *output
 		objects = newInventory(isSelected, reportProgress, nil) // a Coverage only tracks what a snapshot lacks
 	}
 
-	read, err := drain.Load(ctx, src, state.Options{
+	read, err := disruption.Load(ctx, src, state.Options{
 		Whole:   []schema.GroupKind{state.Node, state.DisruptionBudget, state.AffinityClass, state.PriorityClass, state.Namespace, state.NodePool},
 		Observe: state.Observer{Object: objects.observe},
 	})
@@ -211,7 +211,7 @@ func (o *Options) load(ctx context.Context, src *source.Source, progress *output
 	}
 	podsRead := read.Count(state.Pod)
 	if fromSnapshot && podsRead == 0 {
-		return nil, nil, drain.ErrNoPods
+		return nil, nil, disruption.ErrNoPods
 	}
 	return objects, read, source.RequireKinds(read, "", state.Node, state.Pod)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
@@ -23,7 +23,7 @@ func (r *Report) Text(width int) string {
 	}
 	if slices.ContainsFunc(r.Steps, func(s Step) bool { return len(s.Placeholders) > 0 }) {
 		p.Line(0, "")
-		p.Line(0, drain.PlaceholderDefinition)
+		p.Line(0, disruption.PlaceholderDefinition)
 	}
 
 	for i := range r.Steps {
@@ -61,7 +61,7 @@ func (s *Step) print(p *summary.Printer, number int) {
 	}
 
 	if len(s.Unreplaced) > 0 {
-		p.Line(3, summary.List("evicted and not replaced: ", output.MapSlice(s.Unreplaced, func(p drain.Unreplaced) string { return p.Pod }), ""))
+		p.Line(3, summary.List("evicted and not replaced: ", output.MapSlice(s.Unreplaced, func(p disruption.Unreplaced) string { return p.Pod }), ""))
 	}
 	if pods := s.emptyDirPods(); len(pods) > 0 {
 		p.Line(3, summary.List("emptyDir data is deleted: ", pods, ""))
@@ -89,7 +89,7 @@ func (s *Step) emptyDirPods() (names []string) {
 }
 
 func (s *Step) summary() string {
-	return drain.CountMovers(len(s.Pods), len(s.Machines))
+	return disruption.CountMovers(len(s.Pods), len(s.Machines))
 }
 
 // describe adds where the placeholder fits to a text that names it.
@@ -117,9 +117,9 @@ func (p *Move) destination() string {
 	switch {
 	case p.Unmanaged:
 		return "is not recreated"
-	case p.Verdict == drain.VerdictPlaced:
+	case p.Verdict == disruption.VerdictPlaced:
 		return "goes to " + p.Node + others
-	case p.Verdict == drain.VerdictMayBePlaced:
+	case p.Verdict == disruption.VerdictMayBePlaced:
 		return "may go to " + p.Node + others
 	}
 	return "fits on no node"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
@@ -39,19 +39,19 @@ type Report struct {
 
 // Step is a group of nodes that are maintained at the same time.
 type Step struct {
-	Nodes        []string           `json:"nodes"`
-	Cordon       []string           `json:"cordon"`       // nodes to cordon at the start of the step
-	Placeholders []Reservation      `json:"placeholders"` // Pods that reserve capacity
-	Pods         []Move             `json:"pods"`         // Pods that must move
-	Machines     []Move             `json:"machines"`     // Machines that must move; kubectl drain does not move them
-	Unreplaced   []drain.Unreplaced `json:"unreplaced"`   // evicted Pods that need no place
-	Budgets      []drain.Budget     `json:"budgets"`      // PodDisruptionBudgets that block or slow the drains
-	Rounds       int                `json:"rounds"`       // rounds of evictions; each waits until the previous round's Pods are Ready
+	Nodes        []string                `json:"nodes"`
+	Cordon       []string                `json:"cordon"`       // nodes to cordon at the start of the step
+	Placeholders []Reservation           `json:"placeholders"` // Pods that reserve capacity
+	Pods         []Move                  `json:"pods"`         // Pods that must move
+	Machines     []Move                  `json:"machines"`     // Machines that must move; kubectl drain does not move them
+	Unreplaced   []disruption.Unreplaced `json:"unreplaced"`   // evicted Pods that need no place
+	Budgets      []disruption.Budget     `json:"budgets"`      // PodDisruptionBudgets that block or slow the drains
+	Rounds       int                     `json:"rounds"`       // rounds of evictions; each waits until the previous round's Pods are Ready
 }
 
 // Reservation is a placeholder Pod and the nodes that fit it.
 type Reservation struct {
-	drain.Placeholder
+	disruption.Placeholder
 	Node  string   `json:"node"`  // the node to be drained
 	Hosts []string `json:"hosts"` // nodes that fit the placeholder; empty if it needs a new node
 	// Yields is true if the evicted Pods can preempt the placeholder. Otherwise it is deleted before
@@ -95,7 +95,7 @@ type Cost struct {
 // newReport converts a plan to a Report. done has the nodes that --resume skips. unread and notes both become
 // Report.Notes. A note in unread, for example that PodDisruptionBudgets could not be read, also makes the plan
 // uncertain.
-func newReport(plan *maintenance.Plan, predictor *drain.Predictor, parallel int, done, unread, notes []string) *Report {
+func newReport(plan *maintenance.Plan, predictor *disruption.Predictor, parallel int, done, unread, notes []string) *Report {
 	r := &Report{
 		Stops:    findStops(plan, predictor),
 		Done:     output.NonNil(done),
@@ -118,10 +118,10 @@ func newReport(plan *maintenance.Plan, predictor *drain.Predictor, parallel int,
 	}
 
 	// A rolling plan may evict a Pod twice, and its Job counts both evictions as failures.
-	var evictions []drain.Move
+	var evictions []disruption.Move
 	for i := range r.Steps {
 		for _, move := range r.Steps[i].Pods {
-			evictions = append(evictions, drain.Move{Pod: move.Name, From: move.From})
+			evictions = append(evictions, disruption.Move{Pod: move.Name, From: move.From})
 		}
 	}
 	for _, pod := range predictor.FailsByRepeating(evictions) {
@@ -136,15 +136,15 @@ func newReport(plan *maintenance.Plan, predictor *drain.Predictor, parallel int,
 }
 
 // notReplacedStop returns the Stop for a Pod whose eviction makes its Job or workflow fail.
-func notReplacedStop(pod drain.Unreplaced) Stop {
-	return Stop{Kind: "Pod", Name: pod.Pod, Node: pod.Node, Reason: drain.ReasonNotReplaced, Message: pod.Why, cause: pod.Cause()}
+func notReplacedStop(pod disruption.Unreplaced) Stop {
+	return Stop{Kind: "Pod", Name: pod.Pod, Node: pod.Node, Reason: disruption.ReasonNotReplaced, Message: pod.Why, cause: pod.Cause()}
 }
 
 // uncertainMoves returns a reason for each move that is not certain to succeed.
 func uncertainMoves(steps []Step) (reasons []string) {
 	for i := range steps {
 		for _, move := range slices.Concat(steps[i].Pods, steps[i].Machines) {
-			if move.Verdict != drain.VerdictPlaced {
+			if move.Verdict != disruption.VerdictPlaced {
 				reasons = append(reasons, move.Name+": "+move.doubt)
 			}
 		}
@@ -158,8 +158,8 @@ func newCost(c maintenance.Cost) Cost {
 
 func newStep(s maintenance.Step) Step {
 	step := Step{
-		Nodes: s.Nodes, Cordon: output.NonNil(s.Cordon), Rounds: s.Rounds(), Pods: []Move{}, Machines: []Move{}, Unreplaced: []drain.Unreplaced{},
-		Budgets:      output.MapSlice(s.Holds, drain.NewBudget),
+		Nodes: s.Nodes, Cordon: output.NonNil(s.Cordon), Rounds: s.Rounds(), Pods: []Move{}, Machines: []Move{}, Unreplaced: []disruption.Unreplaced{},
+		Budgets:      output.MapSlice(s.Holds, disruption.NewBudget),
 		Placeholders: output.MapSlice(s.Placeholders, newReservation),
 	}
 	for _, place := range s.Places {
@@ -174,10 +174,10 @@ func newStep(s maintenance.Step) Step {
 
 func newReservation(p maintenance.Placeholder) Reservation {
 	r := Reservation{
-		Placeholder: drain.Placeholder{
+		Placeholder: disruption.Placeholder{
 			Name:      p.Pod.Name,
 			Requests:  output.Quantities(placement.Requests(p.Pod)),
-			Tolerates: drain.ToleratedTaints(p.Pod),
+			Tolerates: disruption.ToleratedTaints(p.Pod),
 			Denied:    p.Denied,
 		},
 		Node:   p.For,
@@ -235,13 +235,13 @@ func isPlaced(p *maintenance.Place) bool { return p.Node != "" }
 func verdictOf(p *maintenance.Place) string {
 	switch {
 	case p.Sure: // some node fits wherever the other Pods go
-		return drain.VerdictPlaced
+		return disruption.VerdictPlaced
 	case isPlaced(p):
-		return drain.VerdictMayBePlaced
+		return disruption.VerdictMayBePlaced
 	case len(p.Hosts) > 0: // it would fit, but other Pods took the capacity
-		return drain.VerdictContended
+		return disruption.VerdictContended
 	}
-	return drain.VerdictNowhere
+	return disruption.VerdictNowhere
 }
 
 // preemptionNotes returns a note if the evicted Pods cannot preempt some placeholder.
@@ -259,7 +259,7 @@ func admissionNotes(plan *maintenance.Plan) []string {
 	for i := range plan.Steps {
 		for _, p := range plan.Steps[i].Placeholders {
 			if len(p.Unread) > 0 {
-				return []string{drain.PlaceholderUnreadNote(p.Unread)}
+				return []string{disruption.PlaceholderUnreadNote(p.Unread)}
 			}
 		}
 	}
@@ -279,25 +279,25 @@ type Stop struct {
 }
 
 // findStops lists the objects that block a plan.
-func findStops(plan *maintenance.Plan, predictor *drain.Predictor) []Stop {
+func findStops(plan *maintenance.Plan, predictor *disruption.Predictor) []Stop {
 	found := []Stop{}
 	for i := range plan.Steps {
 		for _, place := range plan.Steps[i].Places {
 			found = append(found, placeStops(&place, predictor)...)
 		}
 		for _, hold := range plan.Steps[i].Holds {
-			budget := drain.NewBudget(hold)
+			budget := disruption.NewBudget(hold)
 			if !budget.Stops { // it only slows the drain
 				continue
 			}
-			found = append(found, Stop{Kind: "PodDisruptionBudget", Name: budget.Budget, Reason: drain.ReasonBudget, Message: budget.Describe(), cause: budget.Cause()})
+			found = append(found, Stop{Kind: "PodDisruptionBudget", Name: budget.Budget, Reason: disruption.ReasonBudget, Message: budget.Describe(), cause: budget.Cause()})
 		}
 	}
 	return found
 }
 
 // placeStops returns the reasons why one evicted Pod or Machine blocks the plan.
-func placeStops(p *maintenance.Place, predictor *drain.Predictor) []Stop {
+func placeStops(p *maintenance.Place, predictor *disruption.Predictor) []Stop {
 	kind := "Pod"
 	if p.Machine {
 		kind = "Machine"
@@ -309,19 +309,19 @@ func placeStops(p *maintenance.Place, predictor *drain.Predictor) []Stop {
 	}
 
 	// A denial or a spec.nodeName on a drained node already explains why no node fits.
-	blocker := drain.ReplacementBlocker(p.Object.String(), p.Request, p.Returns)
-	explained := blocker != nil && (blocker.Reason == drain.ReasonDenied || p.Request.NodeName != "")
+	blocker := disruption.ReplacementBlocker(p.Object.String(), p.Request, p.Returns)
+	explained := blocker != nil && (blocker.Reason == disruption.ReasonDenied || p.Request.NodeName != "")
 	if !isPlaced(p) && !explained {
 		why := cmp.Or(p.Preview.Aggregate(), "every node is selected for maintenance")
 		alternatives := "wherever the other Pods go"
 		if len(p.Hosts) > 0 {
 			alternatives = "unless the other Pods are placed differently (" + output.JoinShort(p.Hosts) + ")"
 		}
-		add("fits on no node, "+alternatives+": "+why, drain.NoPlaceCause(p.Object.String(), p.Preview, p.Hosts))
+		add("fits on no node, "+alternatives+": "+why, disruption.NoPlaceCause(p.Object.String(), p.Preview, p.Hosts))
 	}
 
 	if p.Unmanaged {
-		add("it has no controller to recreate it, so kubectl drain refuses to evict it", drain.UnmanagedCause(p.Object.String()))
+		add("it has no controller to recreate it, so kubectl drain refuses to evict it", disruption.UnmanagedCause(p.Object.String()))
 	}
 	if blocker != nil {
 		add(blocker.Message, predictor.BlockerCause(blocker, p.Request))

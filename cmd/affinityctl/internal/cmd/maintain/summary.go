@@ -10,7 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
@@ -21,7 +21,7 @@ import (
 type summarizer struct {
 	report    *Report
 	question  *maintenance.Question
-	predictor *drain.Predictor
+	predictor *disruption.Predictor
 	isRolling bool    // the user has set --rolling
 	rolling   *Report // the same plan with --rolling; nil unless that places more Pods
 }
@@ -36,7 +36,7 @@ func (s *summarizer) summarize(unread []string) summary.Summary {
 	if len(r.Stops) == 0 { // the doubts of a blocked plan may change with its fix
 		causes = append(s.preemptionCauses(), doubtCauses(r.Steps)...)
 	}
-	causes = drain.GroupCauses(append(causes, drain.UnreadCauses(unread)...))
+	causes = disruption.GroupCauses(append(causes, disruption.UnreadCauses(unread)...))
 
 	subject := "The maintenance of " + output.Plural(len(s.question.Nodes), "node")
 	var headline string
@@ -44,11 +44,11 @@ func (s *summarizer) summarize(unread []string) summary.Summary {
 	case r.Works:
 		headline = fmt.Sprintf("%s can go ahead, %d at a time.", subject, r.Parallel)
 	case len(r.Stops) == 0:
-		headline = drain.Headline(subject+" is uncertain: ", causes)
+		headline = disruption.Headline(subject+" is uncertain: ", causes)
 	case s.rolling != nil && len(s.rolling.Stops) == 0:
-		headline = drain.Headline(subject+" is blocked only because it cordons them all at once: ", causes)
+		headline = disruption.Headline(subject+" is blocked only because it cordons them all at once: ", causes)
 	default:
-		headline = drain.Headline(subject+" is blocked: ", causes)
+		headline = disruption.Headline(subject+" is blocked: ", causes)
 	}
 	return summary.Summary{Headline: headline, Causes: causes}
 }
@@ -64,7 +64,7 @@ func (s *summarizer) preemptionCauses() []summary.Cause {
 		}
 	}
 
-	causes := drain.PreemptionCauses(previews)
+	causes := disruption.PreemptionCauses(previews)
 	if s.rolling != nil && len(s.rolling.Stops) == 0 && s.rolling.plan.Cost.Preempts == 0 {
 		for i := range causes {
 			causes[i].Option = rollingOption
@@ -79,8 +79,8 @@ var rollingOption = summary.Note{Text: "let the waiting nodes take Pods", Flag: 
 func doubtCauses(steps []Step) (causes []summary.Cause) {
 	add := func(kind string, moves []Move) {
 		for _, move := range moves {
-			if move.Verdict != drain.VerdictPlaced && len(move.Preempts) == 0 {
-				causes = append(causes, summary.Cause{Severity: summary.Uncertain, Reason: drain.ReasonMayNotFit, Kind: kind, Names: []string{move.Name}, Problem: move.doubt})
+			if move.Verdict != disruption.VerdictPlaced && len(move.Preempts) == 0 {
+				causes = append(causes, summary.Cause{Severity: summary.Uncertain, Reason: disruption.ReasonMayNotFit, Kind: kind, Names: []string{move.Name}, Problem: move.doubt})
 			}
 		}
 	}
@@ -95,7 +95,7 @@ func doubtCauses(steps []Step) (causes []summary.Cause) {
 // scheduler model does not report on the nodes that the plan cordons.
 func (s *summarizer) explain(stop Stop) summary.Cause {
 	cause := stop.cause
-	if stop.Reason != drain.ReasonNoPlace {
+	if stop.Reason != disruption.ReasonNoPlace {
 		return cause
 	}
 
@@ -137,8 +137,8 @@ func (s *summarizer) rollingHelps(stop Stop) bool {
 
 	return !slices.ContainsFunc(s.rolling.Stops, func(other Stop) bool {
 		isKnown := slices.ContainsFunc(s.report.Stops, func(known Stop) bool { return known.Name == other.Name && known.Reason == other.Reason })
-		staysUnplaced := other.Reason == drain.ReasonNoPlace && other.Name == stop.Name
-		return staysUnplaced || other.Reason == drain.ReasonNotReplaced && !isKnown
+		staysUnplaced := other.Reason == disruption.ReasonNoPlace && other.Name == stop.Name
+		return staysUnplaced || other.Reason == disruption.ReasonNotReplaced && !isKnown
 	})
 }
 

@@ -1,5 +1,3 @@
-// Package disruption finds the controllers of the Pods that a drain evicts, and which terminating Pods are still
-// to be replaced. surge.Losses has the rules for what the loss of a Pod costs.
 package disruption
 
 import (

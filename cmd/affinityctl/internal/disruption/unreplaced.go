@@ -1,4 +1,4 @@
-package drain
+package disruption
 
 import (
 	"cmp"
@@ -8,7 +8,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 )
 
 // Unreplaced is a Pod that a drain evicts and that needs no place on another node.
@@ -44,9 +43,9 @@ type Move struct {
 func (p *Predictor) FailsByRepeating(moves []Move) []Unreplaced {
 	// Start with the first eviction of each Job's Pods, which NewPredictor has already evaluated.
 	jobPods := map[string]*corev1.Pod{} // by namespace/name
-	evictionsOfJob := map[disruption.Key][]*corev1.Pod{}
+	evictionsOfJob := map[Key][]*corev1.Pod{}
 	for _, pod := range p.evicted {
-		if job, _ := disruption.ControllerKey(pod); job.IsJob() {
+		if job, _ := ControllerKey(pod); job.IsJob() {
 			jobPods[client.ObjectKeyFromObject(pod).String()] = pod
 			evictionsOfJob[job] = append(evictionsOfJob[job], pod)
 		}
@@ -55,7 +54,7 @@ func (p *Predictor) FailsByRepeating(moves []Move) []Unreplaced {
 	// Add the repeated evictions one by one, and report the first that fails each Job.
 	var failing []Unreplaced
 	moved := map[string]bool{}
-	reported := map[disruption.Key]bool{}
+	reported := map[Key]bool{}
 	for _, move := range moves {
 		isRepeat := moved[move.Pod]
 		moved[move.Pod] = true
@@ -64,7 +63,7 @@ func (p *Predictor) FailsByRepeating(moves []Move) []Unreplaced {
 			continue
 		}
 
-		job, _ := disruption.ControllerKey(pod)
+		job, _ := ControllerKey(pod)
 		evictionsOfJob[job] = append(evictionsOfJob[job], pod)
 		// JobOutcomes returns one result for each eviction, so the last is for the one that was just added.
 		losses := p.owners.JobOutcomes(job, evictionsOfJob[job])

@@ -1,4 +1,4 @@
-package drain
+package disruption
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
@@ -19,14 +18,14 @@ import (
 // the kind is faster.
 const maxOwnerGets = 200
 
-func documentKey(d *manifest.Document) disruption.Key {
-	return disruption.Key{GroupKind: d.Object.GroupKind, NamespacedName: types.NamespacedName{Namespace: d.Object.Namespace, Name: d.Object.Name}}
+func documentKey(d *manifest.Document) Key {
+	return Key{GroupKind: d.Object.GroupKind, NamespacedName: types.NamespacedName{Namespace: d.Object.Namespace, Name: d.Object.Name}}
 }
 
 // readOwners reads the controllers of the Pods from the snapshot or the cluster. A controller that
 // cannot be read is not an error here; Owners.ControllerOf reports it.
-func readOwners(ctx context.Context, src *source.Source, snapshot *source.SnapshotOwners, pods []*corev1.Pod) (*disruption.Owners, error) {
-	o := &disruption.Owners{Objects: map[disruption.Key]*manifest.Document{}, Failed: map[disruption.Key]error{}}
+func readOwners(ctx context.Context, src *source.Source, snapshot *source.SnapshotOwners, pods []*corev1.Pod) (*Owners, error) {
+	o := &Owners{Objects: map[Key]*manifest.Document{}, Failed: map[Key]error{}}
 	fromSnapshot := len(src.Files) > 0
 	if !fromSnapshot {
 		return o, readClusterOwners(ctx, src, o, pods)
@@ -40,26 +39,26 @@ func readOwners(ctx context.Context, src *source.Source, snapshot *source.Snapsh
 }
 
 // readClusterOwners reads the controllers of the Pods into o.
-func readClusterOwners(ctx context.Context, src *source.Source, o *disruption.Owners, pods []*corev1.Pod) error {
+func readClusterOwners(ctx context.Context, src *source.Source, o *Owners, pods []*corev1.Pod) error {
 	cluster, err := src.Connect()
 	if err != nil {
 		return err
 	}
 
-	wanted := map[schema.GroupKind]map[disruption.Key]bool{}
-	want := func(key disruption.Key) {
+	wanted := map[schema.GroupKind]map[Key]bool{}
+	want := func(key Key) {
 		if wanted[key.GroupKind] == nil {
-			wanted[key.GroupKind] = map[disruption.Key]bool{}
+			wanted[key.GroupKind] = map[Key]bool{}
 		}
 		wanted[key.GroupKind][key] = true
 	}
 	for _, pod := range pods {
-		key, hasTemplate := disruption.ControllerKey(pod)
+		key, hasTemplate := ControllerKey(pod)
 		if hasTemplate {
 			want(key)
 		}
 		// The Deployment's replica count decides whether a terminating Pod is still to be replaced.
-		deployment, mayHaveDeployment := disruption.DeploymentOf(key)
+		deployment, mayHaveDeployment := DeploymentOf(key)
 		if mayHaveDeployment && pod.DeletionTimestamp != nil {
 			want(deployment)
 		}

@@ -1,4 +1,4 @@
-package drain
+package disruption
 
 import (
 	"cmp"
@@ -13,7 +13,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 )
@@ -85,10 +84,10 @@ func (s *autoscalerSet) doubtAbout(evicted, replacement *corev1.Pod) string {
 	}
 
 	// An autoscaler targets the Pod's controller, or the Deployment above it. A key is zero if there is no such owner.
-	direct, _ := disruption.ControllerKey(evicted)
-	deployment, _ := disruption.DeploymentOf(direct)
+	direct, _ := ControllerKey(evicted)
+	deployment, _ := DeploymentOf(direct)
 	for _, a := range s.byNamespace[evicted.Namespace] {
-		isTarget := func(key disruption.Key) bool {
+		isTarget := func(key Key) bool {
 			return key.Kind == a.Spec.TargetRef.Kind && key.Name == a.Spec.TargetRef.Name
 		}
 		if (isTarget(direct) || isTarget(deployment)) && a.raises(replacement) {

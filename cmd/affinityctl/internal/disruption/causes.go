@@ -1,15 +1,16 @@
-package drain
+package disruption
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/cozystack/affinityclass/affinityclass/placement"
-	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
@@ -104,19 +105,20 @@ func headlineClauses(c *summary.Cause, names []string, areKnown bool) []string {
 	return []string{count + " " + says.many}
 }
 
-func podCause(severity summary.Severity, reason, pod, problem string) summary.Cause {
+// PodCause returns a cause that concerns one Pod.
+func PodCause(severity summary.Severity, reason, pod, problem string) summary.Cause {
 	return summary.Cause{Severity: severity, Reason: reason, Kind: "Pod", Names: []string{pod}, Problem: problem}
 }
 
 // UnmanagedCause describes a Pod without a controller.
 func UnmanagedCause(pod string) summary.Cause {
-	return podCause(summary.Blocking, ReasonUnmanaged, pod, "kubectl drain evicts such a Pod only if forced, and nothing recreates it")
+	return PodCause(summary.Blocking, ReasonUnmanaged, pod, "kubectl drain evicts such a Pod only if forced, and nothing recreates it")
 }
 
 // BlockerCause describes a result of ReplacementBlocker. A denial loses the name of its Pod, so that the Pods of a
 // workload share the cause.
 func (p *Predictor) BlockerCause(b *Blocker, replacement *placement.Request) summary.Cause {
-	cause := podCause(summary.Blocking, b.Reason, b.Pod, b.Message)
+	cause := PodCause(summary.Blocking, b.Reason, b.Pod, b.Message)
 	cause.Kind = replacement.Object.Kind
 	if b.Reason == ReasonDenied {
 		rejection := p.model.Rejection(replacement)
@@ -130,7 +132,7 @@ func (p *Predictor) BlockerCause(b *Blocker, replacement *placement.Request) sum
 // NoPlaceCause describes a Pod or Machine for which the simulation found no node. possible lists the nodes that could
 // fit it if the other Pods were placed differently.
 func NoPlaceCause(name string, preview *placement.Preview, possible []string) summary.Cause {
-	cause := podCause(summary.Blocking, ReasonNoPlace, name, "no other node fits")
+	cause := PodCause(summary.Blocking, ReasonNoPlace, name, "no other node fits")
 	cause.Kind = preview.Object.Kind
 	cause.Obstacles = summary.Obstacles(preview)
 	if len(possible) > 0 {
@@ -146,8 +148,8 @@ func PreemptionCauses(previews map[string]*placement.Preview) (causes []summary.
 	victims := sets.New[string]()
 	for _, pod := range slices.Sorted(maps.Keys(previews)) {
 		if preempted := previews[pod].Victims; len(preempted) > 0 {
-			victims.Insert(keyStrings(preempted)...)
-			causes = append(causes, podCause(summary.Uncertain, ReasonPreempts, pod, "no node has free room, so the scheduler would preempt Pods of a lower priority"))
+			victims.Insert(output.MapSlice(preempted, types.NamespacedName.String)...)
+			causes = append(causes, PodCause(summary.Uncertain, ReasonPreempts, pod, "no node has free room, so the scheduler would preempt Pods of a lower priority"))
 		}
 	}
 
@@ -170,32 +172,24 @@ func UnreadCauses(notes []string) []summary.Cause {
 // Cause describes the loss of the Pod.
 func (u Unreplaced) Cause() summary.Cause {
 	if u.Fails {
-		return podCause(summary.Blocking, ReasonNotReplaced, u.Pod, u.Why)
+		return PodCause(summary.Blocking, ReasonNotReplaced, u.Pod, u.Why)
 	}
-	return podCause(summary.Harmless, ReasonNotReplaced, u.Pod, "no other node is needed, because "+u.Why)
+	return PodCause(summary.Harmless, ReasonNotReplaced, u.Pod, "no other node is needed, because "+u.Why)
 }
 
-// Cause describes how the budget blocks or slows evictions.
-func (b Budget) Cause() summary.Cause {
-	cause := summary.Cause{Severity: summary.Blocking, Reason: ReasonBudget, Kind: "PodDisruptionBudget", Names: []string{b.Budget}, Problem: b.effect()}
-	if !b.Stops {
-		cause.Severity = summary.Harmless
-	} else if b.Why == surge.TooFew {
-		cause.Details = []string{"Add a ready replica, or relax the budget."}
+// CountMovers returns a phrase such as "2 Pods and 1 Machine need to move".
+func CountMovers(pods, machines int) string {
+	var subjects []string
+	if pods > 0 {
+		subjects = append(subjects, output.Plural(pods, "Pod"))
 	}
-	return cause
-}
-
-// Describe explains how the budget blocks or slows the eviction of its Pods. The text follows the budget's name.
-func (b Budget) Describe() string { return b.effect() + ": " + output.JoinShort(b.Pods) }
-
-func (b Budget) effect() string {
-	if !b.Stops {
-		return fmt.Sprintf("allows %d of %d evictions at once, so it takes %d rounds", b.Allowed, len(b.Pods), b.Rounds)
+	if machines > 0 {
+		subjects = append(subjects, output.Plural(machines, "Machine"))
 	}
-	return cmp.Or(map[string]string{
-		surge.TooFew: "currently allows no evictions",
-		surge.Stale:  "allows no evictions until its status catches up with its spec",
-		surge.Shared: "selects the same Pods as another budget, so their eviction always fails",
-	}[b.Why], b.Why)
+
+	verb := "need"
+	if pods+machines == 1 {
+		verb = "needs"
+	}
+	return cmp.Or(strings.Join(subjects, " and "), "0 Pods") + " " + verb + " to move"
 }

@@ -1,4 +1,4 @@
-package drain
+package disruption
 
 import (
 	"context"
@@ -14,7 +14,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
@@ -35,7 +34,7 @@ type Predictor struct {
 	state   *state.State
 	kinds   inventory.Kinds
 	model   *source.PodModel
-	owners  *disruption.Owners
+	owners  *Owners
 	evicted []*corev1.Pod
 	// These lists are built on first use, and serve all placeholders.
 	nodes      func() []*corev1.Node
@@ -53,7 +52,7 @@ type Predictor struct {
 
 // NewPredictor predicts the replacements of the Pods on the given nodes, and sets the nodes'
 // Replacements. snapshot is the result of src.CollectOwners, and replicas has observed all Pods.
-func NewPredictor(ctx context.Context, src *source.Source, read *state.State, snapshot *source.SnapshotOwners, replicas *disruption.Replicas, nodes ...*surge.Candidate) (*Predictor, error) {
+func NewPredictor(ctx context.Context, src *source.Source, read *state.State, snapshot *source.SnapshotOwners, replicas *Replicas, nodes ...*surge.Candidate) (*Predictor, error) {
 	var evicted []*corev1.Pod
 	for _, node := range nodes {
 		evicted = append(evicted, node.Reschedulable()...)
@@ -161,10 +160,10 @@ func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
 // newPod returns the Pod that the controller of an evicted Pod sends to the API server. If that is not certain,
 // unread names what is missing. Missing and unreadable controllers are recorded in p, for Notes.
 func (p *Predictor) newPod(evicted *corev1.Pod) (pod *corev1.Pod, unread string) {
-	key, _ := disruption.ControllerKey(evicted)
+	key, _ := ControllerKey(evicted)
 	controller, err := p.owners.ControllerOf(evicted)
 	pod, certain := p.kinds.Replacement(evicted, controller, p.state)
-	if errors.Is(err, disruption.ErrOwnerAbsent) {
+	if errors.Is(err, ErrOwnerAbsent) {
 		p.absent.Insert(key.String())
 	} else if err != nil {
 		p.errors.Insert(err.Error())
