@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/podrequest"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -143,7 +144,7 @@ func (sc *Scanner) mutateWorkload(ctx context.Context, evaluator *evaluate.Evalu
 	}
 
 	mutated := *w.sent
-	mutated.JSON, err = Patched(mutated.JSON, mutation.Patch)
+	mutated.JSON, err = podrequest.Patched(mutated.JSON, mutation.Patch)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/podrequest"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -116,7 +117,7 @@ func (w *write) admitRelease(ctx context.Context, evaluator *evaluate.Evaluator,
 
 	patch := evaluator.ReviewerFor(request.Namespace).CompleteRelease(ctx, request)
 	if len(patch) > 0 {
-		text, err = Patched(text, patch)
+		text, err = podrequest.Patched(text, patch)
 		if err != nil {
 			return nil, review.Verdict{}, err
 		}

@@ -20,10 +20,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/nextpod"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/podrequest"
 	"github.com/cozystack/affinityclass/lineage/namedclass"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -339,7 +339,7 @@ func (m *PodModel) evaluate(request *review.Request) review.Verdict {
 	if err == nil && isBarePod {
 		// Add the affinity terms that the server derives from the binary affinity annotation. This changes the
 		// request.
-		request.Pod, err = scan.Completed(request.Pod)
+		request.Pod, err = podrequest.Completed(request.Pod)
 	}
 	if err != nil {
 		return unknownVerdict(err)

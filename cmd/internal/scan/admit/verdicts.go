@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/podrequest"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/podrequest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 

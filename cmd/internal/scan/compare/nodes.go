@@ -9,8 +9,8 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/podrequest"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/podrequest"
 )
 
 // This file predicts what a change of Nodes does to the Pods that run on them.

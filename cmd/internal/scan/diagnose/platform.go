@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/cmd/internal/nextpod"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/podrequest"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/podrequest"
 )
 
 // KeepsPlatform reports whether another class would keep a workload on the architecture and the operating system that it

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/cmd/internal/nextpod"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/podrequest"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/podrequest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/podrequest"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/podrequest"
 )
 
 // victims builds the replacements of the Pods that a restart preempts.

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/podrequest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -122,5 +122,5 @@ func (s storedValue) Converted(object []byte) ([]byte, error) {
 	if isInTemplate {
 		at = jsontext.Pointer("/"+strings.ReplaceAll(s.Pod, ".", "/")) + at
 	}
-	return scan.Patched(object, []review.PatchOp{{Op: "replace", Path: string(at), Value: s.Parsed.Value.String()}})
+	return podrequest.Patched(object, []review.PatchOp{{Op: "replace", Path: string(at), Value: s.Parsed.Value.String()}})
 }

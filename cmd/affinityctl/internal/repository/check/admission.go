@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/podrequest"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -161,7 +161,7 @@ func (c *checker) mutateRelease(ctx context.Context, document *manifest.Document
 		return false, nil
 	}
 
-	document.JSON, err = scan.Patched(document.JSON, patch)
+	document.JSON, err = podrequest.Patched(document.JSON, patch)
 	if err != nil {
 		return false, document.WrapError(fmt.Errorf("complete %s: %w", document.Object, err))
 	}

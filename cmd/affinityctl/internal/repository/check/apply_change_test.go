@@ -22,6 +22,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/podrequest"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -221,7 +222,7 @@ func decide(t *testing.T, reviewer *review.Reviewer, d *manifest.Document, reque
 		err = json.Unmarshal(d.JSON, asked.Object)
 		if ops := reviewer.CompleteRelease(t.Context(), asked); err == nil && len(ops) > 0 {
 			var text []byte
-			if text, err = scan.Patched(d.JSON, ops); err == nil {
+			if text, err = podrequest.Patched(d.JSON, ops); err == nil {
 				asked.Object = &review.HelmRelease{}
 				err = json.Unmarshal(text, asked.Object)
 			}
@@ -234,12 +235,12 @@ func decide(t *testing.T, reviewer *review.Reviewer, d *manifest.Document, reque
 		var template *review.Request
 		if template, err = review.NewTemplate(request.Namespace, "apps", d.JSON); err == nil {
 			template.Pod.Metadata.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: d.Object.Name, Controller: new(true)}}
-			request.Pod, err = scan.Completed(template.Pod)
+			request.Pod, err = podrequest.Completed(template.Pod)
 		}
 	default:
 		if err = json.Unmarshal(d.JSON, &request.Pod); err == nil {
 			request.Pod.Spec.NodeName = ""
-			request.Pod, err = scan.Completed(request.Pod)
+			request.Pod, err = podrequest.Completed(request.Pod)
 		}
 	}
 	if err != nil {

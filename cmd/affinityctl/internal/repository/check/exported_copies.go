@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/podrequest"
 	"github.com/cozystack/affinityclass/config/crd"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -84,7 +84,7 @@ func (i *Item) keepMetadataOf(stored *lineage.Object) {
 	merged.Labels = labels.Merge(stored.Labels, written.Labels)
 	merged.Annotations = labels.Merge(OwnMetadata(stored.Annotations), written.Annotations)
 
-	text, err := scan.Patched(i.document.JSON, []review.PatchOp{
+	text, err := podrequest.Patched(i.document.JSON, []review.PatchOp{
 		{Op: "add", Path: "/metadata/labels", Value: merged.Labels},
 		{Op: "add", Path: "/metadata/annotations", Value: merged.Annotations},
 	})

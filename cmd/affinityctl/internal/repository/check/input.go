@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/podrequest"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -76,7 +76,7 @@ func (in *Input) TakeReleases(take func(*Item) bool) ([]Item, error) {
 func setClassAnnotation(document *manifest.Document, class string) error {
 	annotations := labels.Merge(document.Object.Annotations, labels.Set{policy.ClassAnnotation: class})
 
-	patched, err := scan.Patched(document.JSON, []review.PatchOp{{Op: "add", Path: "/metadata/annotations", Value: annotations}})
+	patched, err := podrequest.Patched(document.JSON, []review.PatchOp{{Op: "add", Path: "/metadata/annotations", Value: annotations}})
 	if err != nil {
 		return document.WrapError(err)
 	}
