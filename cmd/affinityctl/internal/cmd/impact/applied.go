@@ -10,14 +10,14 @@ import (
 )
 
 // checkApplication returns an error if a document cannot be part of the change. The document is an application in
-// the wide sense: a HelmRelease, a Cozystack application or a workload. namespace is the value of -n.
-func (o *Options) checkApplication(d *manifest.Document, namespace string) error {
-	object := d.Object
+// the wide sense: a HelmRelease, a Cozystack application or a workload.
+func (c *Change) checkApplication(d *manifest.Document) error {
+	object, namespace := d.Object, c.options.Namespace
 	fileHasNoNamespace := d.Defaulted
 
 	var err error
 	switch {
-	case o.Delete:
+	case c.options.Delete:
 		err = fmt.Errorf("deleting %s affects only its own Pods; only the deletion of classes, exemptions, Tenants, Namespaces and Nodes is simulated", object)
 	case fileHasNoNamespace && namespace == "": // kubectl would use the namespace of its current context
 		err = fmt.Errorf("%s %s has no namespace; set metadata.namespace, or select a namespace", object.Kind, object.Name)

@@ -23,7 +23,7 @@ import (
 
 // noteDeletedPods makes the report incomplete if a deleted Namespace has Pods. The scan evaluates only the loss of the
 // Namespace's policy.
-func (c *change) noteDeletedPods(ctx context.Context, in *source.Inventory) {
+func (c *Change) noteDeletedPods(ctx context.Context, in *source.Inventory) {
 	for _, namespace := range namespaceNames(c.policies) {
 		pods := 0
 		err := c.listWorkloads(ctx, state.Pod, namespace, func(d *manifest.Document) error {
@@ -43,7 +43,7 @@ func (c *change) noteDeletedPods(ctx context.Context, in *source.Inventory) {
 
 // checkDeletion returns the workloads whose Pods the API server would reject once an object is deleted. If Pods may
 // fail later, in the kubelet, it adds a note instead. isUsed is true in both cases.
-func (c *change) checkDeletion(ctx context.Context, in *source.Inventory, object *lineage.Object) (found []rejection, isUsed bool) {
+func (c *Change) checkDeletion(ctx context.Context, in *source.Inventory, object *lineage.Object) (found []rejection, isUsed bool) {
 	isAccount := object.GroupKind == source.ServiceAccount
 	if !isAccount && !isConfiguration(object.GroupKind) || isAccount && object.Name == podadmission.DefaultAccount {
 		return nil, false

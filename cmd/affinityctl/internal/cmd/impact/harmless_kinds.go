@@ -50,7 +50,7 @@ var (
 )
 
 // mayRejectPods reports whether a validating webhook, policy or binding may reject Pods, or the workloads that create them.
-func (c *change) mayRejectPods(ctx context.Context, in *source.Inventory, d *manifest.Document) bool {
+func (c *Change) mayRejectPods(ctx context.Context, in *source.Inventory, d *manifest.Document) bool {
 	var object struct {
 		Webhooks []struct {
 			Rules []admissionv1.RuleWithOperations

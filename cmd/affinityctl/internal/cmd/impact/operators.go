@@ -21,7 +21,7 @@ import (
 // field does to the number and the size of its Pods.
 
 // addOwners moves the custom resources that own Pods or workloads from c.others to c.applications.
-func (c *change) addOwners(ctx context.Context, in *source.Inventory) {
+func (c *Change) addOwners(ctx context.Context, in *source.Inventory) {
 	c.others = slices.DeleteFunc(c.others, func(d manifest.Document) bool {
 		if !check.IsUnknownKind(d.Object.GroupKind) || !in.HasPodsOf(ctx, in.Evaluator, d.Object) {
 			return false

@@ -4,18 +4,15 @@ import (
 	"context"
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// This file lets "why -f" and "preview -f" use the scan of a change, so that they agree with "impact".
-
-// InventoryFor returns the options of an Inventory to which Predict can apply the documents.
+// InventoryFor returns the options of an Inventory to which the documents can be applied.
 func InventoryFor(documents []manifest.Document) source.InventoryOptions {
 	names := namesOf(documents)
 	return source.InventoryOptions{
@@ -34,39 +31,65 @@ func IsApplied(d manifest.Document) bool {
 	return d.Object.GroupKind != state.Pod && d.Object.Name != ""
 }
 
-// Predict applies the documents to an Inventory that has the namespaces of their workloads. The field After of
-// the report has the conclusions about those workloads.
+// Predict applies the documents as "affinityctl impact" does without flags. The Inventory must have the namespaces of
+// their workloads. The field After of the report has the conclusions about those workloads.
 func Predict(ctx context.Context, in *source.Inventory, documents []manifest.Document) (*scan.ImpactReport, error) {
 	documents = slices.DeleteFunc(slices.Clone(documents), func(d manifest.Document) bool { return !IsApplied(d) })
 	for i := range documents {
-		// splitChange rejects a document whose namespace was only defaulted. Here the caller has chosen that
+		// New rejects a document whose namespace was only defaulted. Here the caller has chosen that
 		// namespace as kubectl would, so it counts as written.
 		documents[i].Defaulted = false
 	}
 
-	// Act as "impact" without flags.
-	o := &Options{}
-	c, err := o.splitChange(documents, in.State().Options().Tenants, metav1.NamespaceNone)
+	c, err := NewChange(documents, ChangeOptions{Tenants: in.State().Options().Tenants})
+	if err != nil {
+		return nil, err
+	}
+	result, err := c.Evaluate(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	return result.Report, nil
+}
+
+// Evaluation is the result of a Change.
+type Evaluation struct {
+	Report *scan.ImpactReport
+	// Policies has the most likely version of the changed policy objects, and the other new objects that the scan models.
+	Policies []scan.Change
+	// Caveats name the objects that were skipped, because they do not change placement.
+	Caveats []string
+	// WhyUnclear explains a result that depends on whether an omitted field is removed.
+	WhyUnclear string
+
+	change *Change
+	likely *merged
+}
+
+// Evaluate compares the scans before and after the change. It modifies the Inventory, so call it only once.
+func (c *Change) Evaluate(ctx context.Context, in *source.Inventory) (*Evaluation, error) {
+	likely, err := c.addChange(ctx, in)
 	if err != nil {
 		return nil, err
 	}
 
-	_, report, err := o.evaluate(ctx, in, c)
-	return report, err
-}
-
-// evaluate compares the scans before and after a change. Applying a file can have several results, depending on
-// the tool that applies it. Besides the report, evaluate returns the objects of the most likely result.
-func (o *Options) evaluate(ctx context.Context, in *source.Inventory, c *change) (*merged, *scan.ImpactReport, error) {
-	likely, err := o.addChange(ctx, in, c)
-	if err != nil {
-		return nil, nil, err
-	}
-
 	report, err := in.PredictChange(ctx, in.Evaluator, likely.policies...)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	addRejections(report, likely.rejections)
-	return likely, report, nil
+
+	return &Evaluation{
+		Report:     report,
+		Policies:   likely.policies,
+		Caveats:    likely.caveats,
+		WhyUnclear: describeUnclear(likely.unclear, in.Snapshot != nil),
+		change:     c,
+		likely:     likely,
+	}, nil
+}
+
+// Warnings returns the probable mistakes in the documents, such as a misspelled name. It may read more objects.
+func (e *Evaluation) Warnings(ctx context.Context, evaluator *evaluate.Evaluator) []string {
+	return slices.Concat(e.likely.warnings, e.change.keyWarnings(ctx, evaluator, e.likely))
 }

@@ -17,7 +17,7 @@ import (
 
 // rejectUnreadableKinds records the rejection of each custom resource that names a class which the server could not
 // read. It returns the warnings for those that the mode admits. policies are the merged policies of the change.
-func rejectUnreadableKinds(ctx context.Context, in *source.Inventory, c *change, policies []scan.Change) (warnings []string) {
+func rejectUnreadableKinds(ctx context.Context, in *source.Inventory, c *Change, policies []scan.Change) (warnings []string) {
 	predictor := &readableowner.Predictor{
 		Settings: in.Settings(),
 		Scope:    in.State().Options().Scope,

@@ -95,11 +95,11 @@ func scanChange(ctx context.Context, src *source.Source, documents []manifest.Do
 		}
 	}
 
-	change, err := impact.Predict(ctx, in, documents)
+	predicted, err := impact.Predict(ctx, in, documents)
 	if err != nil {
 		return nil, err
 	}
-	return change.After, nil
+	return predicted.After, nil
 }
 
 // addConclusions adds the scan's conclusions to the report. If the worst verdict among the items of a

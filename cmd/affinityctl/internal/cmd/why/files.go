@@ -93,7 +93,7 @@ func (e *explainer) scanApplied(report *Report, documents []manifest.Document) (
 
 	// Send no dry runs for the workloads that already exist. Only the objects of the files get one.
 	e.inventory.NeedsDryRun = func(*lineage.Object) bool { return false }
-	change, err := impact.Predict(e.ctx, e.inventory, documents)
+	predicted, err := impact.Predict(e.ctx, e.inventory, documents)
 	if exit.CodeOf(err) == exit.CodeUnavailable {
 		report.noteUnevaluated("the change to the stored objects: " + err.Error())
 		return &scan.Scan{}, nil
@@ -102,10 +102,10 @@ func (e *explainer) scanApplied(report *Report, documents []manifest.Document) (
 		return nil, err
 	}
 
-	for _, why := range change.Rejected {
+	for _, why := range predicted.Rejected {
 		report.noteUnevaluated("the API server would reject a part of the files: " + why)
 	}
-	return change.After, nil
+	return predicted.After, nil
 }
 
 // loadSubjects returns the documents that are Pods or have Pod templates, and loads their namespaces. It adds a note
