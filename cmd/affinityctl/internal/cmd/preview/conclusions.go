@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
@@ -35,7 +35,7 @@ func withReplicas(d manifest.Document, replicas *int) manifest.Document {
 
 // isStored reports whether a document is a built-in workload that is known to exist.
 func (s *previewState) isStored(ctx context.Context, d *manifest.Document) bool {
-	if !isBuiltInWorkload(d.Object.GroupKind) || !impact.IsApplied(*d) {
+	if !isBuiltInWorkload(d.Object.GroupKind) || !change.IsApplied(*d) {
 		return false
 	}
 
@@ -79,7 +79,7 @@ func (s *previewState) scanStored(ctx context.Context, src *source.Source, repli
 // scanChange scans the namespaces as they would be after applying the documents.
 func scanChange(ctx context.Context, src *source.Source, documents []manifest.Document, namespaces []string, scheduler *placement.Scheduler) (*scan.Scan, error) {
 	quiet := src.WithoutWarnings() // the first load has printed the warnings
-	options := impact.InventoryFor(documents)
+	options := change.InventoryFor(documents)
 	options.Scheduler = scheduler
 	in, err := quiet.OpenInventory(ctx, options, evaluate.Options{Running: true})
 	if err != nil {
@@ -95,7 +95,7 @@ func scanChange(ctx context.Context, src *source.Source, documents []manifest.Do
 		}
 	}
 
-	predicted, err := impact.Predict(ctx, in, documents)
+	predicted, err := change.Predict(ctx, in, documents)
 	if err != nil {
 		return nil, err
 	}

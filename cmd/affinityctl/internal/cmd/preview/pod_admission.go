@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/podadmission"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
@@ -19,8 +19,8 @@ import (
 // This file applies Pod Security and the lookup of ServiceAccounts to the previewed Pods.
 
 // newAdmissionChecker returns the checker for s.documents.
-func (s *previewState) newAdmissionChecker(src *source.Source) *podadmission.Checker {
-	checker := &podadmission.Checker{}
+func (s *previewState) newAdmissionChecker(src *source.Source) *change.AdmissionChecker {
+	checker := &change.AdmissionChecker{}
 	for _, d := range s.documents {
 		checker.Applied = append(checker.Applied, *d)
 	}
@@ -37,7 +37,7 @@ func (s *previewState) newAdmissionChecker(src *source.Source) *podadmission.Che
 }
 
 // checkAdmission records in the requests of a document that the API server would reject them, or that this is not known.
-func (s *previewState) checkAdmission(ctx context.Context, checker *podadmission.Checker, d *manifest.Document, requests []*placement.Request) {
+func (s *previewState) checkAdmission(ctx context.Context, checker *change.AdmissionChecker, d *manifest.Document, requests []*placement.Request) {
 	var labels map[string]string
 	if namespace, exists := state.Object[*corev1.Namespace](s.State, state.Namespace, client.ObjectKey{Name: d.Object.Namespace}); exists {
 		labels = namespace.Labels

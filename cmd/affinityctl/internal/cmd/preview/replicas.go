@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/nextpod"
 )
@@ -39,9 +39,9 @@ func maxPods(evaluations, nodes int, object []byte) int {
 }
 
 // readAutoscalers returns the autoscalers among the documents.
-func readAutoscalers(documents []*manifest.Document) (all []*impact.Autoscaler, err error) {
+func readAutoscalers(documents []*manifest.Document) (all []*change.Autoscaler, err error) {
 	for _, d := range documents {
-		autoscaler, err := impact.ReadAutoscaler(d)
+		autoscaler, err := change.ReadAutoscaler(d)
 		if err != nil {
 			return nil, err
 		}
@@ -54,7 +54,7 @@ func readAutoscalers(documents []*manifest.Document) (all []*impact.Autoscaler, 
 
 // scaledReplicas returns the minimum of the autoscaler that scales a workload up, or else stored, which is the result of
 // storedReplicas.
-func scaledReplicas(d *manifest.Document, stored *int, autoscalers []*impact.Autoscaler) *int {
+func scaledReplicas(d *manifest.Document, stored *int, autoscalers []*change.Autoscaler) *int {
 	replicas := *cmp.Or(stored, replicasOf(d), new(1))
 	for _, a := range autoscalers {
 		if scaled := a.Scale(d.Object, replicas); scaled > replicas && hasReplicas(d.Object.GroupKind) {

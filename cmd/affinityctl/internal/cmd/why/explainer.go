@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -45,7 +45,7 @@ func (o *Options) newExplainer(ctx context.Context, src *source.Source, document
 		ref, _ := source.ParseObjectRef(o.Object) // explainObject reports the error
 		options = source.InventoryOptions{Keep: ref.Matches, Neighbours: true}
 	} else {
-		options = impact.InventoryFor(documents)
+		options = change.InventoryFor(documents)
 	}
 	options.Mode = o.Mode
 	options.Kueue = true  // name the Kueue flavor that keeps a workload from running inside its class

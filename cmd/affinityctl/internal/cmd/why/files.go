@@ -10,7 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
@@ -87,13 +87,13 @@ func (e *explainer) scanApplied(report *Report, documents []manifest.Document) (
 	// Leave out the objects whose Pods are unknown. The report lists them as not evaluated, so a mistake in one must
 	// not stop the others.
 	documents = slices.DeleteFunc(slices.Clone(documents), func(d manifest.Document) bool { return e.hasUnknownPods(&d) })
-	if !slices.ContainsFunc(documents, impact.IsApplied) {
+	if !slices.ContainsFunc(documents, change.IsApplied) {
 		return &scan.Scan{}, nil
 	}
 
 	// Send no dry runs for the workloads that already exist. Only the objects of the files get one.
 	e.inventory.NeedsDryRun = func(*lineage.Object) bool { return false }
-	predicted, err := impact.Predict(e.ctx, e.inventory, documents)
+	predicted, err := change.Predict(e.ctx, e.inventory, documents)
 	if exit.CodeOf(err) == exit.CodeUnavailable {
 		report.noteUnevaluated("the change to the stored objects: " + err.Error())
 		return &scan.Scan{}, nil
@@ -147,7 +147,7 @@ func (e *explainer) hasUnknownPods(d *manifest.Document) bool {
 // explainApplied adds the items and problems of one object. applied is the scan after the change.
 func (e *explainer) explainApplied(report *Report, applied *scan.Scan, d *manifest.Document) error {
 	// IsApplied is false for a Pod and for an object with a generated name, which that scan does not include.
-	if impact.IsApplied(*d) {
+	if change.IsApplied(*d) {
 		if record := e.addItemsOf(report, applied, d); record != nil {
 			for _, p := range record.Problems {
 				report.Problems = append(report.Problems, *p)

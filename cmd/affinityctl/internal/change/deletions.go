@@ -1,4 +1,4 @@
-package impact
+package change
 
 import (
 	"context"
@@ -10,7 +10,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/podadmission"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
@@ -45,13 +44,13 @@ func (c *Change) noteDeletedPods(ctx context.Context, in *source.Inventory) {
 // fail later, in the kubelet, it adds a note instead. isUsed is true in both cases.
 func (c *Change) checkDeletion(ctx context.Context, in *source.Inventory, object *lineage.Object) (found []rejection, isUsed bool) {
 	isAccount := object.GroupKind == source.ServiceAccount
-	if !isAccount && !isConfiguration(object.GroupKind) || isAccount && object.Name == podadmission.DefaultAccount {
+	if !isAccount && !isConfiguration(object.GroupKind) || isAccount && object.Name == defaultAccount {
 		return nil, false
 	}
 
 	var users []*manifest.Document
 	err := c.visitPodSources(ctx, object.Namespace, func(d *manifest.Document) {
-		if template := podadmission.TemplateOf(d); template != nil && needs(template, object) {
+		if template := templateOf(d); template != nil && needs(template, object) {
 			users = append(users, d)
 		}
 	})
@@ -82,7 +81,7 @@ func needs(template *corev1.PodTemplateSpec, object *lineage.Object) (isNeeded b
 	const configMap, secret = "ConfigMap", "Secret"
 
 	spec := &template.Spec
-	add(source.ServiceAccount.Kind, podadmission.AccountOf(template), nil)
+	add(source.ServiceAccount.Kind, accountOf(template), nil)
 	for _, ref := range spec.ImagePullSecrets {
 		add(secret, ref.Name, nil)
 	}

@@ -1,4 +1,4 @@
-package impact
+package change
 
 import (
 	"cmp"
@@ -14,7 +14,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/podadmission"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
@@ -34,7 +33,7 @@ type rejection struct {
 // findRejections evaluates the workloads of a change, and those in the namespaces whose level it changes. stored has
 // the current version of each of m.applications. Call it before the State gets the change.
 func findRejections(ctx context.Context, in *source.Inventory, c *Change, m *merged, stored []*manifest.Document) (found []rejection) {
-	checker := &podadmission.Checker{ListPods: c.listWorkloads, Accounts: in.Evaluator.Objects(), Applied: c.others}
+	checker := &AdmissionChecker{ListPods: c.listWorkloads, Accounts: in.Evaluator.Objects(), Applied: c.others}
 	found = checkLevelChanges(ctx, in, c, m, checker)
 
 	for i, applied := range m.applications {
@@ -45,9 +44,9 @@ func findRejections(ctx context.Context, in *source.Inventory, c *Change, m *mer
 		namespace := applied.Object.Namespace
 		labels, err := namespaceLabelsAfter(ctx, in, m.policies, namespace)
 		oldLabels, _ := namespaceLabelsAfter(ctx, in, nil, namespace)
-		previous, level := podadmission.LevelOf(oldLabels), podadmission.LevelOf(labels)
+		previous, level := securityLevelOf(oldLabels), securityLevelOf(labels)
 
-		var result podadmission.Result
+		var result AdmissionResult
 		if stored[i] == nil || getsNewPods(stored[i], applied) {
 			result = checker.Check(ctx, stored[i], applied, labels)
 			noteNewGates(in, stored[i], applied)
@@ -55,7 +54,7 @@ func findRejections(ctx context.Context, in *source.Inventory, c *Change, m *mer
 				in.Note(fmt.Sprintf("the Pod Security level of namespace %s was not read: %v", namespace, err))
 			}
 		} else {
-			result.Rejection = checker.CheckLevelChange(ctx, stored[i], previous, level)
+			result.Rejection = checker.checkLevelChange(ctx, stored[i], previous, level)
 		}
 
 		if result.Rejection.Problem != "" {
@@ -71,7 +70,7 @@ func findRejections(ctx context.Context, in *source.Inventory, c *Change, m *mer
 // which only the workload's earlier Pods can confirm. stored may be nil.
 func noteNewGates(in *source.Inventory, stored, applied *manifest.Document) {
 	gatesOf := func(d *manifest.Document) []corev1.PodSchedulingGate {
-		return cmp.Or(podadmission.TemplateOf(d), &corev1.PodTemplateSpec{}).Spec.SchedulingGates
+		return cmp.Or(templateOf(d), &corev1.PodTemplateSpec{}).Spec.SchedulingGates
 	}
 	for _, gate := range gatesOf(applied) {
 		if !slices.Contains(gatesOf(stored), gate) {
@@ -101,7 +100,7 @@ func hasNewTemplate(stored, applied *manifest.Document) bool {
 
 // checkLevelChanges evaluates the stored workloads and Pods of each namespace that gets a stricter level of Pod Security.
 // The Pods show what operators and mutating webhooks add.
-func checkLevelChanges(ctx context.Context, in *source.Inventory, c *Change, m *merged, checker *podadmission.Checker) (found []rejection) {
+func checkLevelChanges(ctx context.Context, in *source.Inventory, c *Change, m *merged, checker *AdmissionChecker) (found []rejection) {
 	for _, change := range m.policies {
 		if change.Kind != state.Namespace || change.Gone {
 			continue
@@ -109,13 +108,13 @@ func checkLevelChanges(ctx context.Context, in *source.Inventory, c *Change, m *
 		namespace := change.Object.GetName()
 		oldLabels, _ := namespaceLabelsAfter(ctx, in, nil, namespace) // if it cannot be read, every violation counts as new
 
-		if invalid := podadmission.InvalidLabels(change.Object.GetLabels()); invalid != "" && invalid != podadmission.InvalidLabels(oldLabels) {
+		if invalid := invalidSecurityLabels(change.Object.GetLabels()); invalid != "" && invalid != invalidSecurityLabels(oldLabels) {
 			in.Reject("Namespace " + namespace + ": " + invalid)
 			continue
 		}
-		previous, level := podadmission.LevelOf(oldLabels), podadmission.LevelOf(change.Object.GetLabels())
+		previous, level := securityLevelOf(oldLabels), securityLevelOf(change.Object.GetLabels())
 		isReported := in.Selected() == metav1.NamespaceAll || in.Selected() == namespace
-		if !isReported || !podadmission.MayRejectMore(previous, level) {
+		if !isReported || !mayRejectMore(previous, level) {
 			continue
 		}
 
@@ -123,7 +122,7 @@ func checkLevelChanges(ctx context.Context, in *source.Inventory, c *Change, m *
 			if c.applies(d.Object) { // findRejections evaluates it
 				return
 			}
-			if advice := checker.CheckLevelChange(ctx, d, previous, level); advice.Problem != "" {
+			if advice := checker.checkLevelChange(ctx, d, previous, level); advice.Problem != "" {
 				found = append(found, rejection{inventory.ObjectOf(d), advice})
 			}
 		})

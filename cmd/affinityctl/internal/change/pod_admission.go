@@ -1,10 +1,4 @@
-// Package podadmission predicts whether the admission plugins PodSecurity and ServiceAccount reject the Pods of a
-// workload. The API server accepts such a workload, and rejects its Pods only after the controller may have deleted the
-// old ones.
-//
-// Package podmodel has the other default plugins. These two need the whole Pod template, of which a scan keeps only the
-// fields that affect scheduling.
-package podadmission
+package change
 
 import (
 	"cmp"
@@ -22,8 +16,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
-// Checker evaluates the Pods of the workloads in one change.
-type Checker struct {
+// AdmissionChecker predicts whether the admission plugins PodSecurity and ServiceAccount reject the Pods of the
+// workloads in one change. The API server accepts such a workload, and rejects its Pods only after the controller may
+// have deleted the old ones.
+//
+// Package podmodel has the other default plugins. These two need the whole Pod template, of which a scan keeps only the
+// fields that affect scheduling.
+type AdmissionChecker struct {
 	// Accounts has the stored ServiceAccounts. If it is a snapshot without any, they count as not read.
 	Accounts inventory.Objects
 	// ListPods is called only for a stored template that violates Pod Security.
@@ -32,8 +31,8 @@ type Checker struct {
 	Applied []manifest.Document
 }
 
-// Result says why the API server would create no Pod. It is zero if the Pods are known to be admitted.
-type Result struct {
+// AdmissionResult says why the API server would create no Pod. It is zero if the Pods are known to be admitted.
+type AdmissionResult struct {
 	Rejection advise.Advice
 	// UnreadAccount is a newly named ServiceAccount that may not exist, and Err says why it was not read.
 	UnreadAccount string
@@ -42,36 +41,36 @@ type Result struct {
 
 // Check evaluates a Pod or a built-in workload in a namespace that has the given labels. stored is the current version
 // of the workload, or nil.
-func (c *Checker) Check(ctx context.Context, stored, applied *manifest.Document, namespaceLabels map[string]string) Result {
-	template := TemplateOf(applied)
+func (c *AdmissionChecker) Check(ctx context.Context, stored, applied *manifest.Document, namespaceLabels map[string]string) AdmissionResult {
+	template := templateOf(applied)
 	if template == nil {
-		return Result{}
+		return AdmissionResult{}
 	}
 
-	if rejection := c.checkSecurity(ctx, stored, template, LevelOf(namespaceLabels)); rejection.Problem != "" {
-		return Result{Rejection: rejection}
+	if rejection := c.checkSecurity(ctx, stored, template, securityLevelOf(namespaceLabels)); rejection.Problem != "" {
+		return AdmissionResult{Rejection: rejection}
 	}
 
-	account := AccountOf(template)
-	if account == DefaultAccount {
-		return Result{}
+	account := accountOf(template)
+	if account == defaultAccount {
+		return AdmissionResult{}
 	}
 
 	exists, err := c.hasAccount(ctx, applied.Object.Namespace, account)
-	switch old := TemplateOf(stored); {
-	case err != nil && (old == nil || AccountOf(old) != account):
-		return Result{UnreadAccount: account, Err: err}
+	switch old := templateOf(stored); {
+	case err != nil && (old == nil || accountOf(old) != account):
+		return AdmissionResult{UnreadAccount: account, Err: err}
 	case err == nil && !exists:
-		return Result{Rejection: advise.Advice{
+		return AdmissionResult{Rejection: advise.Advice{
 			Problem: "the API server rejects a Pod whose ServiceAccount " + account + " does not exist",
 			Fixes:   []fix.Fix{{Kind: fix.Correct, Actor: fix.User, Text: "correct serviceAccountName, or create ServiceAccount " + account}},
 		}}
 	}
-	return Result{}
+	return AdmissionResult{}
 }
 
 // hasAccount reports whether a ServiceAccount exists after the change.
-func (c *Checker) hasAccount(ctx context.Context, namespace, name string) (bool, error) {
+func (c *AdmissionChecker) hasAccount(ctx context.Context, namespace, name string) (bool, error) {
 	for i := range c.Applied {
 		if o := c.Applied[i].Object; o.GroupKind == source.ServiceAccount && o.Namespace == namespace && o.Name == name {
 			return true, nil
@@ -85,17 +84,17 @@ func (c *Checker) hasAccount(ctx context.Context, namespace, name string) (bool,
 	return account != nil, err
 }
 
-// DefaultAccount is the ServiceAccount that a controller keeps in every namespace.
-const DefaultAccount = "default"
+// defaultAccount is the ServiceAccount that a controller keeps in every namespace.
+const defaultAccount = "default"
 
-// AccountOf returns the name of the ServiceAccount of a template.
-func AccountOf(template *corev1.PodTemplateSpec) string {
-	return cmp.Or(template.Spec.ServiceAccountName, template.Spec.DeprecatedServiceAccount, DefaultAccount)
+// accountOf returns the name of the ServiceAccount of a template.
+func accountOf(template *corev1.PodTemplateSpec) string {
+	return cmp.Or(template.Spec.ServiceAccountName, template.Spec.DeprecatedServiceAccount, defaultAccount)
 }
 
-// TemplateOf returns the Pod template of a built-in workload, or the metadata and spec of a Pod. It returns nil for nil,
+// templateOf returns the Pod template of a built-in workload, or the metadata and spec of a Pod. It returns nil for nil,
 // for another kind, and for an invalid object, which the scan and the preview report.
-func TemplateOf(d *manifest.Document) *corev1.PodTemplateSpec {
+func templateOf(d *manifest.Document) *corev1.PodTemplateSpec {
 	if d == nil {
 		return nil
 	}

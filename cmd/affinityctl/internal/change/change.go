@@ -1,4 +1,4 @@
-package impact
+package change
 
 import (
 	"fmt"
@@ -18,8 +18,8 @@ import (
 
 // This file sorts the documents of a change by how they are evaluated.
 
-// ChangeOptions say how the documents of a change are used.
-type ChangeOptions struct {
+// Options say how the documents of a change are used.
+type Options struct {
 	Delete bool // the objects are deleted instead of applied
 	Patch  bool // the objects are patches, as for apply.Merger.Patch
 	// Namespace is the value of -n. If it is set, every workload and release of the change must be in it.
@@ -29,7 +29,7 @@ type ChangeOptions struct {
 
 // Change holds the documents of a change.
 type Change struct {
-	options ChangeOptions
+	options Options
 
 	policies     []manifest.Document // classes, exemptions, Namespaces, Nodes, and Tenants or their releases
 	applications []manifest.Document // HelmReleases, Cozystack applications, workloads and the resources of operators
@@ -41,8 +41,8 @@ type Change struct {
 
 var policyKinds = []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Namespace, state.Node}
 
-// NewChange sorts and checks the documents.
-func NewChange(documents []manifest.Document, o ChangeOptions) (*Change, error) {
+// New sorts and checks the documents.
+func New(documents []manifest.Document, o Options) (*Change, error) {
 	c := &Change{options: o}
 	// Loading an object into this throwaway State validates the object.
 	validator := files.NewLoader(state.New(state.Options{}))
@@ -112,4 +112,14 @@ func namesOf(documents []manifest.Document) sets.Set[string] {
 func isApplicationKind(kind schema.GroupKind) bool {
 	isBuiltInWorkload := workload.Path(kind) != ""
 	return kind == state.HelmRelease || check.IsApplication(kind) || isBuiltInWorkload || workload.Operators().Has(kind)
+}
+
+// namespaceNames returns the names of the Namespaces among the documents.
+func namespaceNames(documents []manifest.Document) (names []string) {
+	for i := range documents {
+		if object := documents[i].Object; object.GroupKind == state.Namespace {
+			names = append(names, object.Name)
+		}
+	}
+	return names
 }

@@ -1,4 +1,4 @@
-package impact
+package change
 
 import (
 	"context"
@@ -52,7 +52,8 @@ func noteOperatorFields(in *source.Inventory, stored, applied *manifest.Document
 		}
 	}
 	if paths != nil {
-		in.Note(fmt.Sprintf("the change to %s of %s can affect its Pods, but is not evaluated", output.Some(paths, maxNamed), applied.Object))
+		const maxPaths = 3
+		in.Note(fmt.Sprintf("the change to %s of %s can affect its Pods, but is not evaluated", output.Some(paths, maxPaths), applied.Object))
 	}
 }
 

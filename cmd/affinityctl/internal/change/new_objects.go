@@ -1,4 +1,4 @@
-package impact
+package change
 
 import (
 	corev1 "k8s.io/api/core/v1"

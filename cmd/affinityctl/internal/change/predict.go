@@ -1,4 +1,4 @@
-package impact
+package change
 
 import (
 	"context"
@@ -41,7 +41,7 @@ func Predict(ctx context.Context, in *source.Inventory, documents []manifest.Doc
 		documents[i].Defaulted = false
 	}
 
-	c, err := NewChange(documents, ChangeOptions{Tenants: in.State().Options().Tenants})
+	c, err := New(documents, Options{Tenants: in.State().Options().Tenants})
 	if err != nil {
 		return nil, err
 	}

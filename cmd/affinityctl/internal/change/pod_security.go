@@ -1,4 +1,4 @@
-package podadmission
+package change
 
 import (
 	"context"
@@ -22,42 +22,42 @@ import (
 // This file evaluates Pod Security with the API server's own library. No API shows the defaults and exemptions in the
 // API server's configuration, so only the labels of the Namespace count.
 
-var evaluator, _ = policy.NewEvaluator(policy.DefaultChecks(), nil) // the default checks are valid
+var securityEvaluator, _ = policy.NewEvaluator(policy.DefaultChecks(), nil) // the default checks are valid
 
-// Level is a level of Pod Security in one version.
-type Level = api.LevelVersion
+// securityLevel is a level of Pod Security in one version.
+type securityLevel = api.LevelVersion
 
-// LevelOf returns the level that the labels of a Namespace enforce.
-func LevelOf(namespaceLabels map[string]string) Level {
-	parsed, _ := parseLabels(namespaceLabels) // as in the API server, an invalid level counts as restricted
+// securityLevelOf returns the level that the labels of a Namespace enforce.
+func securityLevelOf(namespaceLabels map[string]string) securityLevel {
+	parsed, _ := parseSecurityLabels(namespaceLabels) // as in the API server, an invalid level counts as restricted
 	return parsed.Enforce
 }
 
-// InvalidLabels returns the errors in the Pod Security labels of a Namespace, or "".
-func InvalidLabels(namespaceLabels map[string]string) string {
-	if _, errs := parseLabels(namespaceLabels); len(errs) > 0 {
+// invalidSecurityLabels returns the errors in the Pod Security labels of a Namespace, or "".
+func invalidSecurityLabels(namespaceLabels map[string]string) string {
+	if _, errs := parseSecurityLabels(namespaceLabels); len(errs) > 0 {
 		return errs.ToAggregate().Error()
 	}
 	return ""
 }
 
-func parseLabels(namespaceLabels map[string]string) (api.Policy, field.ErrorList) {
-	privileged := Level{Level: api.LevelPrivileged, Version: api.LatestVersion()}
+func parseSecurityLabels(namespaceLabels map[string]string) (api.Policy, field.ErrorList) {
+	privileged := securityLevel{Level: api.LevelPrivileged, Version: api.LatestVersion()}
 	return api.PolicyToEvaluate(namespaceLabels, api.Policy{Enforce: privileged, Audit: privileged, Warn: privileged})
 }
 
-// MayRejectMore reports whether a level may reject a Pod that the previous level admits.
-func MayRejectMore(previous, level Level) bool {
+// mayRejectMore reports whether a level may reject a Pod that the previous level admits.
+func mayRejectMore(previous, level securityLevel) bool {
 	if level.Level == api.LevelPrivileged {
 		return false
 	}
 	return level.Version != previous.Version || api.CompareLevels(level.Level, previous.Level) > 0
 }
 
-// CheckLevelChange explains why a new level rejects an existing Pod or workload. It returns the zero Advice if the new
+// checkLevelChange explains why a new level rejects an existing Pod or workload. It returns the zero Advice if the new
 // level forbids nothing more in it than the previous one.
-func (c *Checker) CheckLevelChange(ctx context.Context, stored *manifest.Document, previous, level Level) advise.Advice {
-	template := TemplateOf(stored)
+func (c *AdmissionChecker) checkLevelChange(ctx context.Context, stored *manifest.Document, previous, level securityLevel) advise.Advice {
+	template := templateOf(stored)
 	if template == nil || without(violationsOf(template, level), violationsOf(template, previous)) == nil {
 		return advise.Advice{}
 	}
@@ -65,11 +65,11 @@ func (c *Checker) CheckLevelChange(ctx context.Context, stored *manifest.Documen
 }
 
 // checkSecurity explains why a level rejects the Pods of a template, or returns the zero Advice. stored may be nil.
-func (c *Checker) checkSecurity(ctx context.Context, stored *manifest.Document, template *corev1.PodTemplateSpec, level Level) advise.Advice {
+func (c *AdmissionChecker) checkSecurity(ctx context.Context, stored *manifest.Document, template *corev1.PodTemplateSpec, level securityLevel) advise.Advice {
 	violations := violationsOf(template, level)
 
 	// A mutating webhook may complete the securityContext, as on OpenShift. It is assumed to do so again.
-	if old := TemplateOf(stored); violations != nil && old != nil {
+	if old := templateOf(stored); violations != nil && old != nil {
 		if ofStored := violationsOf(old, level); ofStored != nil && c.hasOnlyCompliantPods(ctx, stored, level) {
 			violations = without(violations, ofStored)
 		}
@@ -86,7 +86,7 @@ func (c *Checker) checkSecurity(ctx context.Context, stored *manifest.Document, 
 }
 
 // hasOnlyCompliantPods reports whether a workload has Pods of its current template, and all its Pods meet a level.
-func (c *Checker) hasOnlyCompliantPods(ctx context.Context, stored *manifest.Document, level Level) bool {
+func (c *AdmissionChecker) hasOnlyCompliantPods(ctx context.Context, stored *manifest.Document, level securityLevel) bool {
 	var object struct {
 		Spec   struct{ Selector *metav1.LabelSelector }
 		Status struct{ UpdatedReplicas, UpdatedNumberScheduled int }
@@ -103,7 +103,7 @@ func (c *Checker) hasOnlyCompliantPods(ctx context.Context, stored *manifest.Doc
 	err = c.ListPods(ctx, state.Pod, stored.Object.Namespace, func(d *manifest.Document) error {
 		if selector.Matches(labels.Set(d.Object.Labels)) {
 			pods++
-			if pod := TemplateOf(d); pod != nil && violationsOf(pod, level) == nil {
+			if pod := templateOf(d); pod != nil && violationsOf(pod, level) == nil {
 				compliant++
 			}
 		}
@@ -113,8 +113,8 @@ func (c *Checker) hasOnlyCompliantPods(ctx context.Context, stored *manifest.Doc
 }
 
 // violationsOf returns the checks of a level that a template fails, or nil.
-func violationsOf(template *corev1.PodTemplateSpec, level Level) (failed []policy.CheckResult) {
-	for _, result := range evaluator.EvaluatePod(level, &template.ObjectMeta, &template.Spec) {
+func violationsOf(template *corev1.PodTemplateSpec, level securityLevel) (failed []policy.CheckResult) {
+	for _, result := range securityEvaluator.EvaluatePod(level, &template.ObjectMeta, &template.Spec) {
 		if !result.Allowed {
 			failed = append(failed, result)
 		}
