@@ -16,7 +16,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/apply"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
@@ -123,7 +122,7 @@ func (c *Change) mayAffectPlacement(ctx context.Context, in *source.Inventory, d
 	switch kind := object.GroupKind; {
 	case isHarmlessKind(kind):
 		return false
-	case kind == readableowner.DefinitionKind: // its deletion deletes all its resources, and so their Pods
+	case kind == check.DefinitionKind: // its deletion deletes all its resources, and so their Pods
 		return c.options.Delete
 	case kind == state.ResourceQuota:
 		return !c.options.Delete

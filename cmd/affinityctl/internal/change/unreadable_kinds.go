@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
@@ -18,10 +18,10 @@ import (
 // rejectUnreadableKinds records the rejection of each custom resource that names a class which the server could not
 // read. It returns the warnings for those that the mode admits. policies are the merged policies of the change.
 func rejectUnreadableKinds(ctx context.Context, in *source.Inventory, c *Change, policies []scan.Change) (warnings []string) {
-	predictor := &readableowner.Predictor{
+	predictor := &check.KindPredictor{
 		Settings: in.Settings(),
 		Scope:    in.State().Options().Scope,
-		Input:    &readableowner.Input{},
+		Input:    &check.KindDefinitions{},
 		Stored: func(ctx context.Context, object *lineage.Object) (*lineage.Object, error) {
 			stored, exists, err := findStored(ctx, in, object)
 			switch {
@@ -39,7 +39,7 @@ func rejectUnreadableKinds(ctx context.Context, in *source.Inventory, c *Change,
 	if in.Cluster != nil {
 		predictor.Mapper, predictor.Refusal = in.Cluster.Mapper, in.Cluster.OwnerKindChecker(ctx)
 	} else {
-		for _, d := range in.Snapshot.Objects[readableowner.DefinitionKind] {
+		for _, d := range in.Snapshot.Objects[check.DefinitionKind] {
 			predictor.Input.Add(d)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
@@ -18,7 +17,7 @@ import (
 
 // newOwnerPredictor returns the value for check.Input.ReadableOwners. The server's settings come from the cluster
 // with --live, and otherwise from their ConfigMap among the files of --classes. It returns nil without them.
-func (in *inputs) newOwnerPredictor(ctx context.Context, src *source.Source, live bool) (*readableowner.Predictor, error) {
+func (in *inputs) newOwnerPredictor(ctx context.Context, src *source.Source, live bool) (*check.KindPredictor, error) {
 	exported, err := findSettings(in.Given)
 	published := cmp.Or(src.Settings, exported)
 	if published == nil {
@@ -27,7 +26,7 @@ func (in *inputs) newOwnerPredictor(ctx context.Context, src *source.Source, liv
 
 	rules := src.Rules
 	published.Apply(&rules, func(flag string) bool { return src.Overrides[flag] })
-	predictor := &readableowner.Predictor{Settings: published, Scope: rules.Scope, Input: &in.Kinds.Owners}
+	predictor := &check.KindPredictor{Settings: published, Scope: rules.Scope, Input: &in.Kinds.Owners}
 
 	// Without a cluster, an object counts as stored if --classes has a copy of it.
 	if !live {

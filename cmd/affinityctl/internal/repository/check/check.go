@@ -18,7 +18,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -40,7 +39,7 @@ type Input struct {
 	// Deliveries is the server's configuration of how classes reach charts.
 	Deliveries delivery.Config
 	// ReadableOwners is nil if the server's settings are not known. Run sets its NamespaceLabels.
-	ReadableOwners *readableowner.Predictor
+	ReadableOwners *KindPredictor
 
 	// ChartClass replaces Class when charts are rendered. The releases then carry the class of --class, so ChartClass
 	// governs only the Pods that their release does not reach, such as those in another namespace.

@@ -8,7 +8,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
@@ -42,7 +41,7 @@ type checker struct {
 	owners        *ownerIndex
 	installed     map[types.NamespacedName]bool // the releases whose objects are in the input
 
-	readableOwners *readableowner.Predictor // nil if the server's settings are not known
+	readableOwners *KindPredictor // nil if the server's settings are not known
 }
 
 // evaluate returns the results of an item, with its warnings and notes. It evaluates the object itself first, and

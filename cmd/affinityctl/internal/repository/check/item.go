@@ -13,7 +13,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -54,7 +53,7 @@ type Kinds struct {
 	// APIs holds the CustomResourceDefinitions of all Items.
 	APIs CustomAPIs
 	// Owners holds what all Items say about the kinds that the server may read.
-	Owners readableowner.Input
+	Owners KindDefinitions
 	strict bool
 }
 

@@ -7,14 +7,13 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
 // This file reports the custom resources that name a class although the server may not read their kind.
 
 // ownerPredictorFor completes in.ReadableOwners with the Namespaces among the documents. It returns nil if that is nil.
-func (in *Input) ownerPredictorFor(documents []manifest.Document) *readableowner.Predictor {
+func (in *Input) ownerPredictorFor(documents []manifest.Document) *KindPredictor {
 	if in.ReadableOwners == nil {
 		return nil
 	}

@@ -1,9 +1,4 @@
-// Package readableowner predicts the admission policy in the chart's readable-owner.yaml, which rejects a new class on
-// a custom resource that the server may not read.
-//
-// The chart publishes the resources that the policy skips, and the server those that it may read. The package predicts
-// nothing if either is unknown, so it raises no alarm for an installation that lacks the policy.
-package readableowner
+package check
 
 import (
 	"context"
@@ -33,11 +28,15 @@ const KindUnreadable review.Reason = "KindUnreadable"
 // restoreLabel is on every object that Velero has restored.
 const restoreLabel = "velero.io/restore-name"
 
-// Predictor predicts the policy for the objects of one input.
-type Predictor struct {
+// KindPredictor predicts the admission policy in the chart's readable-owner.yaml, which rejects a new class on a custom
+// resource that the server may not read.
+//
+// The chart publishes the resources that the policy skips, and the server those that it may read. A KindPredictor
+// predicts nothing if either is unknown, so it raises no alarm for an installation that lacks the policy.
+type KindPredictor struct {
 	Settings *settings.Settings // may be nil
 	Scope    policy.Scope
-	Input    *Input
+	Input    *KindDefinitions
 	// Stored returns the stored version of an object, or nil if the object is new.
 	Stored func(context.Context, *lineage.Object) (*lineage.Object, error)
 	// NamespaceLabels returns the labels that a namespace has when the object is written.
@@ -51,7 +50,7 @@ type Predictor struct {
 
 // Predict returns the policy's verdict on applying an object, which is Denied or Warned. It returns nil if the policy
 // has no objection.
-func (p *Predictor) Predict(ctx context.Context, written *lineage.Object) (*review.Verdict, error) {
+func (p *KindPredictor) Predict(ctx context.Context, written *lineage.Object) (*review.Verdict, error) {
 	class := written.Annotations[policy.ClassAnnotation]
 	if p.Settings == nil || p.Settings.UncheckedKinds == nil || class == "" || len(written.Owners) > 0 {
 		return nil, nil
@@ -68,7 +67,7 @@ func (p *Predictor) Predict(ctx context.Context, written *lineage.Object) (*revi
 	} else {
 		labels, err := p.NamespaceLabels(ctx, object.Namespace)
 		if err != nil {
-			return nil, undetermined(&object, err)
+			return nil, undeterminedKindError(&object, err)
 		}
 		mode, _ = p.Scope.ModeOf(object.Namespace, labels)
 	}
@@ -80,7 +79,7 @@ func (p *Predictor) Predict(ctx context.Context, written *lineage.Object) (*revi
 	if object.Name != "" { // an object with a generated name is always new
 		var err error
 		if stored, err = p.Stored(ctx, &object); err != nil {
-			return nil, undetermined(&object, err)
+			return nil, undeterminedKindError(&object, err)
 		}
 	}
 	isRestored := stored == nil && object.Labels[restoreLabel] != ""
@@ -88,32 +87,32 @@ func (p *Predictor) Predict(ctx context.Context, written *lineage.Object) (*revi
 	if isRestored || isOwnedOrUnchanged {
 		return nil, nil
 	}
-	return newVerdict(&object, served, mode), nil
+	return unreadableKindVerdict(&object, served, mode), nil
 }
 
-// resource describes how the API server serves a kind.
-type resource struct {
+// servedResource describes how the API server serves a kind.
+type servedResource struct {
 	schema.GroupResource
 	clusterScoped bool
 	guessed       bool // neither the input nor a cluster defines the kind
 }
 
-func (p *Predictor) resolve(kind schema.GroupKind) resource {
+func (p *KindPredictor) resolve(kind schema.GroupKind) servedResource {
 	if defined, ok := p.Input.resourceOf(kind); ok {
 		return defined
 	}
 	if p.Mapper != nil {
 		if mapping, err := p.Mapper.RESTMapping(kind); err == nil {
-			return resource{GroupResource: mapping.Resource.GroupResource(), clusterScoped: mapping.Scope.Name() == meta.RESTScopeNameRoot}
+			return servedResource{GroupResource: mapping.Resource.GroupResource(), clusterScoped: mapping.Scope.Name() == meta.RESTScopeNameRoot}
 		}
 	}
 
 	plural, _ := meta.UnsafeGuessKindToResource(kind.WithVersion(""))
-	return resource{GroupResource: plural.GroupResource(), guessed: true}
+	return servedResource{GroupResource: plural.GroupResource(), guessed: true}
 }
 
 // isUnreadable reports whether the policy checks a kind, and the server is known to have no permission for it.
-func (p *Predictor) isUnreadable(kind schema.GroupKind, served resource) bool {
+func (p *KindPredictor) isUnreadable(kind schema.GroupKind, served servedResource) bool {
 	lists := []settings.Resources{p.Settings.UncheckedKinds, p.Settings.ReadableKinds, p.Input.granted()}
 	for _, list := range lists {
 		// A guessed plural may be wrong, so the kind may be any resource of its group.
@@ -130,7 +129,7 @@ func (p *Predictor) isUnreadable(kind schema.GroupKind, served resource) bool {
 	return p.Settings.ReadableKindsComplete
 }
 
-func newVerdict(object *lineage.Object, served resource, mode policy.Mode) *review.Verdict {
+func unreadableKindVerdict(object *lineage.Object, served servedResource, mode policy.Mode) *review.Verdict {
 	permission := fix.AddOwnerKinds(served.GroupResource)
 	if served.guessed {
 		permission.Text += " (kubectl api-resources shows the exact plural)"
@@ -152,6 +151,6 @@ func newVerdict(object *lineage.Object, served resource, mode policy.Mode) *revi
 	return v
 }
 
-func undetermined(object *lineage.Object, err error) error {
+func undeterminedKindError(object *lineage.Object, err error) error {
 	return fmt.Errorf("the affinity webhook may not read the kind of %s, and whether its class is rejected could not be determined: %w", object, err)
 }

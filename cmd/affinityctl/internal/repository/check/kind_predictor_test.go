@@ -1,4 +1,4 @@
-package readableowner_test
+package check_test
 
 import (
 	"context"
@@ -8,14 +8,14 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/readableowner"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
 // TestUnreadableKinds in test/integration/admission/clusterwide compares the rule with the real policy. These cases
 // cover other installations, and what only the CLI has to find out.
-func TestPredict(t *testing.T) {
+func TestKindPredictor_Predict(t *testing.T) {
 	const (
 		index      = "{apiVersion: example.org/v1, kind: Index, metadata: {name: a, namespace: shop, annotations: {affinity.cozystack.io/class: fast}}}"
 		definition = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: indices.example.org}," +
@@ -24,7 +24,7 @@ func TestPredict(t *testing.T) {
 			" rules: [{apiGroups: [example.org], resources: [indices], verbs: [get]}]}"
 		denied = "Denied {group: example.org, resources: [indices]} to the chart value extraOwnerKinds;"
 	)
-	type predictor = readableowner.Predictor
+	type predictor = check.KindPredictor
 	readsGroup := func(p *predictor) { p.Settings.ReadableKinds = settings.Resources{"example.org": {"shards"}} }
 	for name, tt := range map[string]struct {
 		input []string
@@ -58,7 +58,7 @@ func TestPredict(t *testing.T) {
 			p := &predictor{
 				Settings:        &settings.Settings{ReadableKindsComplete: true, UncheckedKinds: settings.Resources{"apps": {"*"}}},
 				Scope:           policy.Scope{AllMode: policy.Standard},
-				Input:           &readableowner.Input{},
+				Input:           &check.KindDefinitions{},
 				Stored:          func(context.Context, *lineage.Object) (*lineage.Object, error) { return nil, nil },
 				NamespaceLabels: func(context.Context, string) (map[string]string, error) { return nil, nil },
 			}

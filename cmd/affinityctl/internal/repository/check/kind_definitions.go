@@ -1,4 +1,4 @@
-package readableowner
+package check
 
 import (
 	"encoding/json"
@@ -13,23 +13,23 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
 )
 
-// The kinds that an Input records.
+// The kinds that KindDefinitions records.
 var (
 	DefinitionKind  = schema.GroupKind{Group: "apiextensions.k8s.io", Kind: "CustomResourceDefinition"}
 	clusterRoleKind = schema.GroupKind{Group: rbacv1.GroupName, Kind: "ClusterRole"}
 )
 
-// Input records the kinds that some manifests define, and those that their ClusterRoles let the server read. An
+// KindDefinitions records the kinds that some manifests define, and those that their ClusterRoles let the server read. An
 // operator's chart can bring both together with its resources. The zero value is empty. It is safe for concurrent use.
-type Input struct {
+type KindDefinitions struct {
 	mu       sync.Mutex
-	defined  map[schema.GroupKind]resource
+	defined  map[schema.GroupKind]servedResource
 	readable settings.Resources
 }
 
 // Add records a CustomResourceDefinition, or a ClusterRole with settings.OwnerKindsLabel. It ignores any other object,
 // and an invalid one.
-func (in *Input) Add(d *manifest.Document) {
+func (in *KindDefinitions) Add(d *manifest.Document) {
 	switch object := d.Object; {
 	case object.GroupKind == DefinitionKind:
 		in.addDefinition(d.JSON)
@@ -38,7 +38,7 @@ func (in *Input) Add(d *manifest.Document) {
 	}
 }
 
-func (in *Input) addDefinition(text []byte) {
+func (in *KindDefinitions) addDefinition(text []byte) {
 	var definition struct {
 		Spec struct {
 			Group, Scope string
@@ -52,16 +52,16 @@ func (in *Input) addDefinition(text []byte) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if in.defined == nil {
-		in.defined = map[schema.GroupKind]resource{}
+		in.defined = map[schema.GroupKind]servedResource{}
 	}
 	spec := definition.Spec
-	in.defined[schema.GroupKind{Group: spec.Group, Kind: spec.Names.Kind}] = resource{
+	in.defined[schema.GroupKind{Group: spec.Group, Kind: spec.Names.Kind}] = servedResource{
 		GroupResource: schema.GroupResource{Group: spec.Group, Resource: spec.Names.Plural},
 		clusterScoped: spec.Scope == "Cluster",
 	}
 }
 
-func (in *Input) addRole(text []byte) {
+func (in *KindDefinitions) addRole(text []byte) {
 	var role rbacv1.ClusterRole
 	if json.Unmarshal(text, &role) != nil {
 		return
@@ -83,14 +83,14 @@ func (in *Input) addRole(text []byte) {
 	}
 }
 
-func (in *Input) resourceOf(kind schema.GroupKind) (resource, bool) {
+func (in *KindDefinitions) resourceOf(kind schema.GroupKind) (servedResource, bool) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	defined, ok := in.defined[kind]
 	return defined, ok
 }
 
-func (in *Input) granted() settings.Resources {
+func (in *KindDefinitions) granted() settings.Resources {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return maps.Clone(in.readable)
