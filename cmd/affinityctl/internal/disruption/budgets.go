@@ -8,7 +8,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // Budget is a PodDisruptionBudget that blocks or slows the drain.
@@ -27,10 +26,10 @@ func NewBudget(h surge.Hold) Budget {
 }
 
 // Cause describes how the budget blocks or slows evictions.
-func (b Budget) Cause() summary.Cause {
-	cause := summary.Cause{Severity: summary.Blocking, Reason: ReasonBudget, Kind: "PodDisruptionBudget", Names: []string{b.Budget}, Problem: b.effect()}
+func (b Budget) Cause() output.Cause {
+	cause := output.Cause{Severity: output.Blocking, Reason: ReasonBudget, Kind: "PodDisruptionBudget", Names: []string{b.Budget}, Problem: b.effect()}
 	if !b.Stops {
-		cause.Severity = summary.Harmless
+		cause.Severity = output.Harmless
 	} else if b.Why == surge.TooFew {
 		cause.Details = []string{"Add a ready replica, or relax the budget."}
 	}

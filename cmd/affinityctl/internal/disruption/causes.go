@@ -6,13 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/util/sets"
-
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file describes the causes that a drain and a maintenance plan have in common, and sums them up for a headline.
@@ -47,14 +45,14 @@ var phrases = []phrase{
 }
 
 // rank returns the position of a cause's reason in phrases.
-func rank(c summary.Cause) int {
+func rank(c output.Cause) int {
 	return slices.IndexFunc(phrases, func(p phrase) bool { return p.reason == c.Reason })
 }
 
 // GroupCauses merges equal causes, and puts them in the order of a report.
-func GroupCauses(causes []summary.Cause) []summary.Cause {
-	groups := summary.Group(causes)
-	slices.SortStableFunc(groups, func(a, b summary.Cause) int {
+func GroupCauses(causes []output.Cause) []output.Cause {
+	groups := output.MergeCauses(causes)
+	slices.SortStableFunc(groups, func(a, b output.Cause) int {
 		return cmp.Or(cmp.Compare(a.Severity, b.Severity), rank(a)-rank(b), len(b.Names)-len(a.Names))
 	})
 	return groups
@@ -62,12 +60,12 @@ func GroupCauses(causes []summary.Cause) []summary.Cause {
 
 // Headline completes the start of a sentence with the worst of the causes, as far as they fit on the line.
 // causes is a result of GroupCauses, and is not empty.
-func Headline(start string, causes []summary.Cause) string {
-	worst := slices.DeleteFunc(slices.Clone(causes), func(c summary.Cause) bool { return c.Severity != causes[0].Severity })
+func Headline(start string, causes []output.Cause) string {
+	worst := slices.DeleteFunc(slices.Clone(causes), func(c output.Cause) bool { return c.Severity != causes[0].Severity })
 
 	var text string
 	var lastNames []string
-	for _, same := range output.GroupBy(worst, func(c summary.Cause) string { return c.Reason + " " + c.Kind }) {
+	for _, same := range output.GroupBy(worst, func(c output.Cause) string { return c.Reason + " " + c.Kind }) {
 		var names []string
 		for _, c := range same {
 			names = append(names, c.Names...)
@@ -89,7 +87,7 @@ func Headline(start string, causes []summary.Cause) string {
 
 // headlineClauses returns the clause of a headline for the objects that share the reason of a cause, and then its
 // shorter forms. areKnown is true if the previous clause is about the same objects.
-func headlineClauses(c *summary.Cause, names []string, areKnown bool) []string {
+func headlineClauses(c *output.Cause, names []string, areKnown bool) []string {
 	says := phrases[rank(*c)]
 	count := output.Plural(len(names), c.Kind)
 	switch {
@@ -106,19 +104,19 @@ func headlineClauses(c *summary.Cause, names []string, areKnown bool) []string {
 }
 
 // PodCause returns a cause that concerns one Pod.
-func PodCause(severity summary.Severity, reason, pod, problem string) summary.Cause {
-	return summary.Cause{Severity: severity, Reason: reason, Kind: "Pod", Names: []string{pod}, Problem: problem}
+func PodCause(severity output.Severity, reason, pod, problem string) output.Cause {
+	return output.Cause{Severity: severity, Reason: reason, Kind: "Pod", Names: []string{pod}, Problem: problem}
 }
 
 // UnmanagedCause describes a Pod without a controller.
-func UnmanagedCause(pod string) summary.Cause {
-	return PodCause(summary.Blocking, ReasonUnmanaged, pod, "kubectl drain evicts such a Pod only if forced, and nothing recreates it")
+func UnmanagedCause(pod string) output.Cause {
+	return PodCause(output.Blocking, ReasonUnmanaged, pod, "kubectl drain evicts such a Pod only if forced, and nothing recreates it")
 }
 
 // BlockerCause describes a result of ReplacementBlocker. A denial loses the name of its Pod, so that the Pods of a
 // workload share the cause.
-func (p *Predictor) BlockerCause(b *Blocker, replacement *placement.Request) summary.Cause {
-	cause := PodCause(summary.Blocking, b.Reason, b.Pod, b.Message)
+func (p *Predictor) BlockerCause(b *Blocker, replacement *placement.Request) output.Cause {
+	cause := PodCause(output.Blocking, b.Reason, b.Pod, b.Message)
 	cause.Kind = replacement.Object.Kind
 	if b.Reason == ReasonDenied {
 		rejection := p.model.Rejection(replacement)
@@ -131,10 +129,10 @@ func (p *Predictor) BlockerCause(b *Blocker, replacement *placement.Request) sum
 
 // NoPlaceCause describes a Pod or Machine for which the simulation found no node. possible lists the nodes that could
 // fit it if the other Pods were placed differently.
-func NoPlaceCause(name string, preview *placement.Preview, possible []string) summary.Cause {
-	cause := PodCause(summary.Blocking, ReasonNoPlace, name, "no other node fits")
+func NoPlaceCause(name string, preview *placement.Preview, possible []string) output.Cause {
+	cause := PodCause(output.Blocking, ReasonNoPlace, name, "no other node fits")
 	cause.Kind = preview.Object.Kind
-	cause.Obstacles = summary.Obstacles(preview)
+	cause.Obstacles = output.Obstacles(preview)
 	if len(possible) > 0 {
 		cause.Problem = "no node fits after the other Pods move"
 	}
@@ -144,18 +142,18 @@ func NoPlaceCause(name string, preview *placement.Preview, possible []string) su
 // PreemptionCauses describes the Pods that fit only by preempting others. That makes a drain uncertain, because the
 // victims stop without regard to their PodDisruptionBudgets, and may find no other node. The causes name all victims,
 // so that GroupCauses merges them.
-func PreemptionCauses(previews map[string]*placement.Preview) (causes []summary.Cause) {
+func PreemptionCauses(previews map[string]*placement.Preview) (causes []output.Cause) {
 	victims := sets.New[string]()
 	for _, pod := range slices.Sorted(maps.Keys(previews)) {
 		if preempted := previews[pod].Victims; len(preempted) > 0 {
 			victims.Insert(output.MapSlice(preempted, types.NamespacedName.String)...)
-			causes = append(causes, PodCause(summary.Uncertain, ReasonPreempts, pod, "no node has free room, so the scheduler would preempt Pods of a lower priority"))
+			causes = append(causes, PodCause(output.Uncertain, ReasonPreempts, pod, "no node has free room, so the scheduler would preempt Pods of a lower priority"))
 		}
 	}
 
 	for i := range causes {
 		causes[i].Details = []string{
-			summary.List("These Pods would stop, and may find no other node: ", sets.List(victims), "."),
+			output.ListBetween("These Pods would stop, and may find no other node: ", sets.List(victims), "."),
 			"Add a node first, unless they only hold spare capacity.",
 		}
 	}
@@ -163,18 +161,18 @@ func PreemptionCauses(previews map[string]*placement.Preview) (causes []summary.
 }
 
 // UnreadCauses converts notes about missing input that could block a drain.
-func UnreadCauses(notes []string) []summary.Cause {
-	return output.MapSlice(notes, func(note string) summary.Cause {
-		return summary.Cause{Severity: summary.Uncertain, Reason: ReasonUnread, Problem: "Missing input: " + note}
+func UnreadCauses(notes []string) []output.Cause {
+	return output.MapSlice(notes, func(note string) output.Cause {
+		return output.Cause{Severity: output.Uncertain, Reason: ReasonUnread, Problem: "Missing input: " + note}
 	})
 }
 
 // Cause describes the loss of the Pod.
-func (u Unreplaced) Cause() summary.Cause {
+func (u Unreplaced) Cause() output.Cause {
 	if u.Fails {
-		return PodCause(summary.Blocking, ReasonNotReplaced, u.Pod, u.Why)
+		return PodCause(output.Blocking, ReasonNotReplaced, u.Pod, u.Why)
 	}
-	return PodCause(summary.Harmless, ReasonNotReplaced, u.Pod, "no other node is needed, because "+u.Why)
+	return PodCause(output.Harmless, ReasonNotReplaced, u.Pod, "no other node is needed, because "+u.Why)
 }
 
 // CountMovers returns a phrase such as "2 Pods and 1 Machine need to move".

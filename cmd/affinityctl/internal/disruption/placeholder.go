@@ -16,8 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // PlaceholderOptions describe the placeholder Pod that reserves capacity for a drain.
@@ -73,7 +73,7 @@ func (r *PlaceholderOptions) CheckCluster(read *state.State) error {
 // ChooseMode returns the placeholder size for a node: the sum of the evicted Pods' requests (DrainSized), or
 // the node's whole capacity (WholeNode). --whole-node takes precedence over the node's AffinityClasses.
 // ChooseMode also returns the classes that selected whole-node mode, or a note if the classes disagree.
-func (r *PlaceholderOptions) ChooseMode(read *state.State, node *corev1.Node) (mode surge.Mode, classes []string, notes []summary.Note) {
+func (r *PlaceholderOptions) ChooseMode(read *state.State, node *corev1.Node) (mode surge.Mode, classes []string, notes []output.Note) {
 	var whole bool
 	if r.WholeNode != nil {
 		whole = *r.WholeNode
@@ -106,7 +106,7 @@ func (r *PlaceholderOptions) checkPriorityClass(read *state.State) error {
 
 // classesRequireWholeNode reports whether the node is in a class, and every class that contains it sets
 // wholeNodeReservation. It also returns the sorted classes that set it, and a note if others do not.
-func classesRequireWholeNode(read *state.State, node *corev1.Node) (whole bool, wholeNodeClasses []string, notes []summary.Note) {
+func classesRequireWholeNode(read *state.State, node *corev1.Node) (whole bool, wholeNodeClasses []string, notes []output.Note) {
 	var others []string
 	for _, class := range state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass) {
 		if compiled, err := read.Policy().Class(class.Name); err != nil || !compiled.Has(node) {
@@ -121,7 +121,7 @@ func classesRequireWholeNode(read *state.State, node *corev1.Node) (whole bool, 
 
 	if len(wholeNodeClasses) > 0 && len(others) > 0 {
 		text := fmt.Sprintf("AffinityClass %s sets wholeNodeReservation but %s does not; reserve a whole node", strings.Join(wholeNodeClasses, ", "), strings.Join(others, ", "))
-		notes = []summary.Note{{Text: text, Flag: "--whole-node"}}
+		notes = []output.Note{{Text: text, Flag: "--whole-node"}}
 	}
 	return len(wholeNodeClasses) > 0 && len(others) == 0, wholeNodeClasses, notes
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // reasonPlaceholderDenied marks the denial of a placeholder. It is no Blocker, because a drain needs no placeholder.
@@ -48,14 +48,14 @@ func (p *Predictor) AdmitPlaceholder(placeholder *corev1.Pod) (*placement.Reques
 		best.request.Admission.Rejected = denial
 
 		text := "no placeholder for these Pods can be created in namespace " + placeholder.Namespace + "; choose another"
-		p.deniedPlaceholders[denial] = summary.Note{Text: text, Flag: "-n", Value: other}
+		p.deniedPlaceholders[denial] = output.Note{Text: text, Flag: "-n", Value: other}
 	}
 	*placeholder = *best.pod
 	return best.request, nil
 }
 
 // DeniedPlaceholderNote returns the short form of a denial from AdmitPlaceholder.
-func (p *Predictor) DeniedPlaceholderNote(denial string) summary.Note {
+func (p *Predictor) DeniedPlaceholderNote(denial string) output.Note {
 	return p.deniedPlaceholders[denial]
 }
 

@@ -16,7 +16,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
@@ -44,10 +43,10 @@ type Predictor struct {
 	errors sets.Set[string] // why some replacements could not be predicted
 	// These hold the notes on what admission did. A note is uncertain if some input of its replacement was not read.
 	uncertainNotes, certainNotes []string
-	remarks                      []string                // for the Summary, besides those on admission
-	admitted                     []*placement.Request    // the replacements that have passed through admission
-	deniedPlaceholders           map[string]summary.Note // by the denial
-	scopeUnread                  bool                    // the Namespaces or the settings of the server were not read
+	remarks                      []string               // for the Summary, besides those on admission
+	admitted                     []*placement.Request   // the replacements that have passed through admission
+	deniedPlaceholders           map[string]output.Note // by the denial
+	scopeUnread                  bool                   // the Namespaces or the settings of the server were not read
 }
 
 // NewPredictor predicts the replacements of the Pods on the given nodes, and sets the nodes'
@@ -73,7 +72,7 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 		scopeUnread:  src.Settings == nil || read.Count(state.Namespace) == 0,
 		errors:       sets.New[string](),
 
-		deniedPlaceholders: map[string]summary.Note{},
+		deniedPlaceholders: map[string]output.Note{},
 
 		nodes:      sync.OnceValue(func() []*corev1.Node { return state.Objects[*corev1.Node](read, state.Node) }),
 		namespaces: sync.OnceValue(func() []*otherNamespace { return listNamespaces(read, evicted) }),

@@ -11,7 +11,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file builds the web UI page that simulates a node drain. For one node, the page shows the report of
@@ -38,14 +37,14 @@ type drainView struct {
 	Before, After  []bar            // the requested resources of the other nodes
 	Plan           *maintain.Report // the result for several nodes, or nil
 	Subject        string           // the nodes of the Plan, which its headline only counts
-	Summary        summary.Summary  // of the drain or the plan
+	Summary        output.Summary   // of the drain or the plan
 }
 
 // action is a link that applies the option that a note recommends.
 type action struct{ Text, Link string }
 
 // Action returns the link for a note's option, or nil if the form does not have that option.
-func (v *drainView) Action(note summary.Note) *action {
+func (v *drainView) Action(note output.Note) *action {
 	switch {
 	case note.Flag == "--rolling":
 		return &action{"Plan a rolling maintenance", v.With("rolling", "yes")}
@@ -64,8 +63,8 @@ func (v *drainView) Action(note summary.Note) *action {
 }
 
 // Options returns the notes that recommend an option of the form.
-func (v *drainView) Options() []summary.Note {
-	return slices.DeleteFunc(slices.Clone(v.Summary.Notes), func(note summary.Note) bool { return v.Action(note) == nil })
+func (v *drainView) Options() []output.Note {
+	return slices.DeleteFunc(slices.Clone(v.Summary.Notes), func(note output.Note) bool { return v.Action(note) == nil })
 }
 
 // Remarks returns the notes that recommend no option.
@@ -80,7 +79,7 @@ func (v *drainView) Remarks() (texts []string) {
 
 // shownCause is a cause of the Summary, with its chip and the names of its objects.
 type shownCause struct {
-	summary.Cause
+	output.Cause
 	State   chip
 	Objects string
 }
@@ -88,9 +87,9 @@ type shownCause struct {
 // Causes returns what blocks the drain or the plan, or makes it uncertain.
 func (v *drainView) Causes() []shownCause {
 	const maxNames = 3 // the page lists every Pod further down
-	kinds := map[summary.Severity]string{summary.Blocking: "denied", summary.Uncertain: "warned", summary.Harmless: "kept"}
+	kinds := map[output.Severity]string{output.Blocking: "denied", output.Uncertain: "warned", output.Harmless: "kept"}
 	causes, _ := firstRows(v.Summary.Causes, pageSize)
-	return output.MapSlice(causes, func(c summary.Cause) shownCause {
+	return output.MapSlice(causes, func(c output.Cause) shownCause {
 		return shownCause{c, chip{kinds[c.Severity], c.Reason}, c.Kind + " " + output.Some(c.Names, maxNames)}
 	})
 }

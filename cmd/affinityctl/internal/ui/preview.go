@@ -11,7 +11,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/preview"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file builds the web UI page that shows the nodes on which a Pod can be scheduled. The page has a card for each
@@ -78,7 +77,7 @@ type previewView struct {
 // previewCard is the result for a Pod, and for the others that have the same result.
 type previewCard struct {
 	*preview.Item
-	Cause  summary.Cause
+	Cause  output.Cause
 	Others int
 	Nodes  []string // that the scheduler would choose
 }
@@ -93,7 +92,7 @@ func (v *previewView) Cards() []previewCard {
 
 // RemarkTexts returns the remarks, without the flags that they recommend.
 func (v *previewView) RemarkTexts() []string {
-	return output.MapSlice(v.Remarks, func(note summary.Note) string { return note.Text })
+	return output.MapSlice(v.Remarks, func(note output.Note) string { return note.Text })
 }
 
 // isRejected reports whether the API server or the webhook would refuse to create the Pod.

@@ -27,7 +27,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
@@ -100,8 +99,8 @@ func decodeReport(options any, text string) output.Report {
 }
 
 // decodeSummary returns the key "summary", which is not part of a report's JSON.
-func decodeSummary(text string) summary.Summary {
-	var hidden struct{ Summary summary.Summary }
+func decodeSummary(text string) output.Summary {
+	var hidden struct{ Summary output.Summary }
 	if err := json.Unmarshal([]byte(text), &hidden); err != nil {
 		panic(err)
 	}

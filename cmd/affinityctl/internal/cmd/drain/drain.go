@@ -15,7 +15,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file runs "affinityctl drain", which simulates a node drain and sizes a placeholder Pod that
@@ -102,13 +101,13 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 
 	// 5. Build the report.
-	notes := slices.Concat(coverageNotes, output.MapSlice(modeNotes, summary.Note.String), limitNotes, predictor.Notes())
+	notes := slices.Concat(coverageNotes, output.MapSlice(modeNotes, output.Note.String), limitNotes, predictor.Notes())
 	report := newReport(simulation, predictor.Unreplaced, classes, notes)
 	report.conclude(simulation, newDrainedOverlay(loaded.Placement(), simulation, candidate, scheduler), predictor, unread)
 
 	inputNotes := slices.DeleteFunc(slices.Concat(coverageNotes, limitNotes), func(note string) bool { return slices.Contains(unread, note) })
 	report.Summary.Notes = slices.Concat(report.cautions, report.placeholderNotes(simulation, predictor), modeNotes,
-		summary.Notes(caveats(simulation), inputNotes, predictor.Remarks()))
+		output.NewNotes(caveats(simulation), inputNotes, predictor.Remarks()))
 	return report, nil
 }
 

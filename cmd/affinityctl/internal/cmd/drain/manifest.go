@@ -8,7 +8,6 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file prints the manifest of the placeholder Pod, which reserves capacity for the Pods that a
@@ -35,7 +34,7 @@ func (r *Report) WriteManifest(w io.Writer) error {
 
 // manifestComments returns the Summary as YAML comments, for users who see only the manifest.
 func (r *Report) manifestComments() string {
-	var p summary.Printer
+	var p output.SummaryPrinter
 	p.Line(0, r.Summary.Headline)
 	p.Causes(r.Summary.Causes)
 	p.Notes(r.Summary.Notes)

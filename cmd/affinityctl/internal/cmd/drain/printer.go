@@ -8,12 +8,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // Text formats the answer and its causes, and then the placeholder, wrapped to width.
 func (r *Report) Text(width int) string {
-	p := &summary.Printer{Width: width}
+	p := &output.SummaryPrinter{Width: width}
 	p.Line(0, r.Summary.Headline)
 	if len(r.Summary.Causes)+len(r.Elsewhere)+len(r.Machines) > 0 {
 		p.Line(0, "")
@@ -31,10 +30,10 @@ func (r *Report) Text(width int) string {
 }
 
 // printDestinations says where the Pods or Machines go that no cause names.
-func (r *Report) printDestinations(p *summary.Printer, kind string, evicted []Elsewhere) {
+func (r *Report) printDestinations(p *output.SummaryPrinter, kind string, evicted []Elsewhere) {
 	var names, nodes []string
 	for _, e := range evicted {
-		namesIt := func(c summary.Cause) bool { return c.Kind == kind && slices.Contains(c.Names, e.Pod) }
+		namesIt := func(c output.Cause) bool { return c.Kind == kind && slices.Contains(c.Names, e.Pod) }
 		if !slices.ContainsFunc(r.Summary.Causes, namesIt) {
 			names = append(names, e.Pod)
 			nodes = append(nodes, e.Node)
@@ -51,11 +50,11 @@ func (r *Report) printDestinations(p *summary.Printer, kind string, evicted []El
 		subject = "The other " + output.Plural(len(names), kind)
 	}
 	slices.Sort(nodes)
-	p.Line(0, summary.List(subject+" would go to ", slices.Compact(nodes), "."))
+	p.Line(0, output.ListBetween(subject+" would go to ", slices.Compact(nodes), "."))
 }
 
 // printPlaceholder says where the placeholder fits, and compares its two sizes.
-func (r *Report) printPlaceholder(p *summary.Printer) {
+func (r *Report) printPlaceholder(p *output.SummaryPrinter) {
 	subject := disruption.PlaceholderDefinition + " A " + string(r.mode) + " one"
 	switch {
 	case r.Placeholder.Denied != "" || r.overQuota:
@@ -63,7 +62,7 @@ func (r *Report) printPlaceholder(p *summary.Printer) {
 	case len(r.Absorb) == 0:
 		p.Line(0, subject+" needs a new node.")
 	default:
-		p.Line(0, summary.List(subject+" fits on ", output.MapSlice(r.Absorb, func(h Host) string { return h.Node }), "."))
+		p.Line(0, output.ListBetween(subject+" fits on ", output.MapSlice(r.Absorb, func(h Host) string { return h.Node }), "."))
 	}
 
 	header := []string{"  SIZE", "REQUESTS", "NODES", "EXCLUDED", "UNPLACED", "EXTRA", "HEADROOM"}
@@ -74,7 +73,7 @@ func (r *Report) printPlaceholder(p *summary.Printer) {
 		p.Line(0, "HEADROOM is based on current usage, which may change before the placeholder is created.")
 	}
 	if len(r.modeClasses) > 0 {
-		p.Line(0, summary.List("Every class of the node asks for a whole-node placeholder: ", r.modeClasses, "."))
+		p.Line(0, output.ListBetween("Every class of the node asks for a whole-node placeholder: ", r.modeClasses, "."))
 	}
 	if len(r.Clamped) > 0 {
 		p.Line(0, "The Pods request more than such a node has, so this is not reserved: "+output.FormatQuantities(r.Clamped, "")+".")

@@ -5,7 +5,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // This file defines the report of "affinityctl drain". The placeholder is an idle Pod that is created before a
@@ -39,13 +39,13 @@ type Report struct {
 	Unmanaged  []string            `json:"unmanaged"`  // Pods that no controller will recreate
 	Notes      []string            `json:"notes"`      // missing input and assumptions
 
-	Summary summary.Summary `json:"-"`
+	Summary output.Summary `json:"-"`
 	// Certain is true if nothing blocks the drain, every Pod fits, and everything that could block the drain was read.
 	Certain bool `json:"-"`
 
-	placeholderPod *corev1.Pod    // set with Placeholder
-	overQuota      bool           // a ResourceQuota would reject the placeholder
-	cautions       []summary.Note // why the placeholder may not reserve room for the evicted Pods
+	placeholderPod *corev1.Pod   // set with Placeholder
+	overQuota      bool          // a ResourceQuota would reject the placeholder
+	cautions       []output.Note // why the placeholder may not reserve room for the evicted Pods
 	mode           surge.Mode
 	modeClasses    []string // the AffinityClasses that selected the mode, if any
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file decides whether a node can be drained. That depends on where the evicted Pods fit, which gives the causes.
@@ -25,7 +24,7 @@ const maxNamedHosts = 2
 // conclude sets Certain, and the headline and causes of the Summary. drained is the cluster after the evictions. unread
 // describes the missing input that could block the drain.
 func (r *Report) conclude(sim *surge.Report, drained *placement.Overlay, predictor *disruption.Predictor, unread []string) {
-	var causes []summary.Cause
+	var causes []output.Cause
 	for _, pod := range r.Unmanaged {
 		causes = append(causes, disruption.UnmanagedCause(pod))
 	}
@@ -51,14 +50,14 @@ func (r *Report) conclude(sim *surge.Report, drained *placement.Overlay, predict
 }
 
 // stopsDrain reports whether a cause blocks a drain or makes it uncertain.
-func stopsDrain(c summary.Cause) bool { return c.Severity != summary.Harmless }
+func stopsDrain(c output.Cause) bool { return c.Severity != output.Harmless }
 
 func (r *Report) headline() string {
 	subject := "The drain of " + r.Candidate
 	causes := r.Summary.Causes
 
 	switch {
-	case !r.Certain && causes[0].Severity == summary.Blocking:
+	case !r.Certain && causes[0].Severity == output.Blocking:
 		return disruption.Headline(subject+" is blocked: ", causes)
 	case !r.Certain:
 		return disruption.Headline(subject+" is uncertain: ", causes)
@@ -69,7 +68,7 @@ func (r *Report) headline() string {
 }
 
 // placeCauses returns what keeps an evicted Pod or Machine from another node, or may keep it.
-func placeCauses(sim *surge.Report, predictor *disruption.Predictor, place *surge.Place) (causes []summary.Cause) {
+func placeCauses(sim *surge.Report, predictor *disruption.Predictor, place *surge.Place) (causes []output.Cause) {
 	name := place.Pod.String()
 	if blocker := disruption.ReplacementBlocker(name, place.Request, place.Returns); blocker != nil {
 		causes = append(causes, predictor.BlockerCause(blocker, place.Request))
@@ -84,7 +83,7 @@ func placeCauses(sim *surge.Report, predictor *disruption.Predictor, place *surg
 	}
 
 	if place.Preview.Doubtful() && !place.Nowhere() {
-		cause := disruption.PodCause(summary.Uncertain, disruption.ReasonMayNotFit, name, strings.Join(place.Preview.Unknown(), "; "))
+		cause := disruption.PodCause(output.Uncertain, disruption.ReasonMayNotFit, name, strings.Join(place.Preview.Unknown(), "; "))
 		cause.Kind = place.Preview.Object.Kind
 		causes = append(causes, cause)
 	}
@@ -92,13 +91,13 @@ func placeCauses(sim *surge.Report, predictor *disruption.Predictor, place *surg
 }
 
 // contentionCauses describes the Pods and Machines whose room the other evicted ones may take.
-func contentionCauses(sim *surge.Report, drained *placement.Overlay) (causes []summary.Cause) {
+func contentionCauses(sim *surge.Report, drained *placement.Overlay) (causes []output.Cause) {
 	places := slices.Concat(sim.Elsewhere, sim.Machines)
 	requests := output.MapSlice(places, func(place surge.Place) *placement.Request { return place.Request })
 	for i := range places {
 		place, others := &places[i], slices.Delete(slices.Clone(requests), i, i+1)
 		if !drained.Assured(place.Request, others) {
-			cause := disruption.PodCause(summary.Uncertain, disruption.ReasonMayNotFit, place.Pod.String(), "whether it fits depends on where the other evicted Pods go")
+			cause := disruption.PodCause(output.Uncertain, disruption.ReasonMayNotFit, place.Pod.String(), "whether it fits depends on where the other evicted Pods go")
 			cause.Kind = place.Preview.Object.Kind
 			causes = append(causes, cause)
 		}
@@ -126,10 +125,10 @@ func findRefusingHosts(sim *surge.Report, place *surge.Place) (hosts []string, r
 func isMachine(place *surge.Place) bool { return place.Request.Pod == nil }
 
 // unplacedCause describes a Pod or Machine that found no node, and reports whether a new one would help.
-func unplacedCause(sim *surge.Report, place *surge.Place, refusingHosts []string) summary.Cause {
+func unplacedCause(sim *surge.Report, place *surge.Place, refusingHosts []string) output.Cause {
 	cause := disruption.NoPlaceCause(place.Pod.String(), place.Preview, place.Possible)
 	if fitsWithTheOthers := len(sim.Size().Absorb) > 0 && len(refusingHosts) == 0; fitsWithTheOthers && !place.Nowhere() && !isMachine(place) {
-		cause.Severity, cause.Reason = summary.Uncertain, disruption.ReasonMayNotFit
+		cause.Severity, cause.Reason = output.Uncertain, disruption.ReasonMayNotFit
 		cause.Details = []string{"It fits wherever the placeholder fits, but only if the scheduler packs the Pods well."}
 		return cause
 	}
@@ -156,7 +155,7 @@ func unplacedCause(sim *surge.Report, place *surge.Place, refusingHosts []string
 		}
 	case otherType >= 0:
 		cause.Details = []string{fmt.Sprintf("A new node of type %s would help.", sim.Types[otherType].Type)}
-	case slices.ContainsFunc(cause.Obstacles, func(o summary.Obstacle) bool { return o.Stage == reason.Stage }):
+	case slices.ContainsFunc(cause.Obstacles, func(o output.Obstacle) bool { return o.Stage == reason.Stage }):
 		cause.Details = []string{"A new node would not help either."}
 	default:
 		cause.Details = []string{"A new node would not help either: " + reason.Summary()}
@@ -166,16 +165,16 @@ func unplacedCause(sim *surge.Report, place *surge.Place, refusingHosts []string
 		cause.Details = append(cause.Details, "Nodes that fit only the placeholder: "+output.Some(refusingHosts, maxNamedHosts))
 	}
 	if reason != nil && reason.Stage == placement.StageTaints && len(sim.Marks) > 0 {
-		cause.Option = summary.Note{Text: "if a new node lacks that taint, name it", Flag: "--maintenance-taint", Value: sim.Marks[0]}
+		cause.Option = output.Note{Text: "if a new node lacks that taint, name it", Flag: "--maintenance-taint", Value: sim.Marks[0]}
 	}
 	return cause
 }
 
 // unusableNodeNotes describes the Pods that fit on some node, but not on all that fit the placeholder.
-func unusableNodeNotes(sim *surge.Report) (notes []summary.Note) {
+func unusableNodeNotes(sim *surge.Report) (notes []output.Note) {
 	type conflict struct{ pod, node, reason, remedy string }
 	var conflicts []conflict
-	var option summary.Note
+	var option output.Note
 	for i := range sim.Elsewhere {
 		place := &sim.Elsewhere[i]
 		hosts, refusals := findRefusingHosts(sim, place)
@@ -193,9 +192,9 @@ func unusableNodeNotes(sim *surge.Report) (notes []summary.Note) {
 	for _, same := range output.GroupBy(conflicts, func(c conflict) string { return c.reason + c.remedy }) {
 		pods := sets.List(sets.New(output.MapSlice(same, func(c conflict) string { return c.pod })...))
 		nodes := sets.List(sets.New(output.MapSlice(same, func(c conflict) string { return c.node })...))
-		notes = append(notes, summary.Note{
-			Text:   summary.List("if you create a placeholder, it may reserve a node that ", pods, " cannot use"),
-			Detail: summary.List(same[0].reason+" rules out ", nodes, "; "+same[0].remedy),
+		notes = append(notes, output.Note{
+			Text:   output.ListBetween("if you create a placeholder, it may reserve a node that ", pods, " cannot use"),
+			Detail: output.ListBetween(same[0].reason+" rules out ", nodes, "; "+same[0].remedy),
 		})
 	}
 	if option.Text != "" {
@@ -222,23 +221,23 @@ func describeReason(reason *placement.Reason) string {
 }
 
 // wholeNodeOption recommends a whole-node placeholder, if every node that fits one would also fit the Pod.
-func wholeNodeOption(sim *surge.Report, pod string) summary.Note {
+func wholeNodeOption(sim *surge.Report, pod string) output.Note {
 	whole := sim.WholeNode
 	isPossible := sim.Mode != surge.WholeNode && whole.Reserves() && whole.OverQuota == nil && whole.Headroom != surge.InsufficientHeadroom
 	newNodeFits := len(whole.Absorb) > 0 || len(sim.New.Refused) == 0
 	if !isPossible || !newNodeFits || slices.Contains(keyStrings(whole.Unplaced), pod) {
-		return summary.Note{}
+		return output.Note{}
 	}
 
 	if len(whole.Absorb) == 0 {
-		return summary.Note{Text: "if an autoscaler adds nodes, reserve a whole one", Flag: "--whole-node"}
+		return output.Note{Text: "if an autoscaler adds nodes, reserve a whole one", Flag: "--whole-node"}
 	}
-	return summary.Note{Text: "reserve a whole node", Flag: "--whole-node"}
+	return output.Note{Text: "reserve a whole node", Flag: "--whole-node"}
 }
 
 // unreservedNotes says why no capacity can be reserved. A denial is not among the reasons, because the user can choose
 // another namespace.
-func unreservedNotes(sim *surge.Report) []summary.Note {
+func unreservedNotes(sim *surge.Report) []output.Note {
 	var texts []string
 	size := sim.Size()
 	for _, refused := range size.Refused {
@@ -250,13 +249,13 @@ func unreservedNotes(sim *surge.Report) []summary.Note {
 	if size.Headroom == surge.InsufficientHeadroom && len(size.Absorb) == 0 {
 		texts = append(texts, exceededLimitNote(size))
 	}
-	return summary.Notes(texts)
+	return output.NewNotes(texts)
 }
 
 // placeholderNotes returns what the user should know before creating the placeholder.
-func (r *Report) placeholderNotes(sim *surge.Report, predictor *disruption.Predictor) (notes []summary.Note) {
+func (r *Report) placeholderNotes(sim *surge.Report, predictor *disruption.Predictor) (notes []output.Note) {
 	if len(r.Machines) > 0 {
-		notes = summary.Notes([]string{"move the Machines yourself: kubectl drain does not move them, and a placeholder reserves nothing for them"})
+		notes = output.NewNotes([]string{"move the Machines yourself: kubectl drain does not move them, and a placeholder reserves nothing for them"})
 	}
 	if r.Placeholder == nil {
 		return notes
@@ -274,17 +273,17 @@ func (r *Report) placeholderNotes(sim *surge.Report, predictor *disruption.Predi
 		switch {
 		case len(n.Excluded) == 0:
 		case n.BoundBy != "" && len(r.Absorb) == 0 && slices.ContainsFunc(sim.Elsewhere, isUseful):
-			notes = append(notes, summary.Note{Text: summary.List("the label"+excludes, n.Excluded, "; "+n.BoundBy+" needs it, but other Pods do not; ignore it"), Flag: "--no-require-same"})
+			notes = append(notes, output.Note{Text: output.ListBetween("the label"+excludes, n.Excluded, "; "+n.BoundBy+" needs it, but other Pods do not; ignore it"), Flag: "--no-require-same"})
 		case n.BoundBy != "":
 		case n.Required:
-			notes = append(notes, summary.Note{Text: summary.List("requiring"+excludes, n.Excluded, "; a new node needs that label too")})
+			notes = append(notes, output.Note{Text: output.ListBetween("requiring"+excludes, n.Excluded, "; a new node needs that label too")})
 		case r.WholeNode:
-			text := summary.List("if new nodes always have "+n.Label+"="+n.Value+", exclude ", n.Excluded, "")
-			notes = append(notes, summary.Note{Text: text, Flag: "--require-same", Value: n.Label})
+			text := output.ListBetween("if new nodes always have "+n.Label+"="+n.Value+", exclude ", n.Excluded, "")
+			notes = append(notes, output.Note{Text: text, Flag: "--require-same", Value: n.Label})
 		}
 	}
 	if len(sim.Equals()) > 0 {
-		notes = append(notes, summary.Note{Text: "delete the placeholder before the drain, or give it a low priority", Flag: "--priority-class"})
+		notes = append(notes, output.Note{Text: "delete the placeholder before the drain, or give it a low priority", Flag: "--priority-class"})
 	}
 	return notes
 }

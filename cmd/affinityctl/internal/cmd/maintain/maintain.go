@@ -17,7 +17,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file runs "affinityctl maintain", which plans the maintenance of several nodes. Before each drain, the
@@ -126,7 +125,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		classNotes = nil // the waiting nodes of the class take its Pods
 	}
 	report.Summary.Notes = append(s.placeholderNotes(),
-		summary.Notes(classNotes, removedTaintNotes(removedTaints), limitNotes, admissionNotes(plan), inputNotes, predictor.Remarks())...)
+		output.NewNotes(classNotes, removedTaintNotes(removedTaints), limitNotes, admissionNotes(plan), inputNotes, predictor.Remarks())...)
 	return report, nil
 }
 

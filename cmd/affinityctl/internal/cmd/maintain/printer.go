@@ -7,15 +7,14 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // Text formats the answer, its causes and the steps of the plan, wrapped to width.
 func (r *Report) Text(width int) string {
-	p := &summary.Printer{Width: width}
+	p := &output.SummaryPrinter{Width: width}
 	p.Line(0, r.Summary.Headline)
 	if len(r.Done) > 0 {
-		p.Line(0, summary.List("Already done: ", r.Done, "."))
+		p.Line(0, output.ListBetween("Already done: ", r.Done, "."))
 	}
 	if len(r.Summary.Causes) > 0 {
 		p.Line(0, "")
@@ -38,10 +37,10 @@ func (r *Report) Text(width int) string {
 }
 
 // print writes the actions of one step, and the destination of each Pod and Machine that has one.
-func (s *Step) print(p *summary.Printer, number int) {
-	p.Line(0, summary.List(fmt.Sprintf("%d. ", number), s.Nodes, ": "+s.summary()))
+func (s *Step) print(p *output.SummaryPrinter, number int) {
+	p.Line(0, output.ListBetween(fmt.Sprintf("%d. ", number), s.Nodes, ": "+s.summary()))
 	if len(s.Cordon) > 0 {
-		p.Line(3, summary.List("cordon ", s.Cordon, " until maintenance is done"))
+		p.Line(3, output.ListBetween("cordon ", s.Cordon, " until maintenance is done"))
 	}
 	for _, placeholder := range s.Placeholders {
 		if placeholder.Denied == "" {
@@ -61,10 +60,10 @@ func (s *Step) print(p *summary.Printer, number int) {
 	}
 
 	if len(s.Unreplaced) > 0 {
-		p.Line(3, summary.List("evicted and not replaced: ", output.MapSlice(s.Unreplaced, func(p disruption.Unreplaced) string { return p.Pod }), ""))
+		p.Line(3, output.ListBetween("evicted and not replaced: ", output.MapSlice(s.Unreplaced, func(p disruption.Unreplaced) string { return p.Pod }), ""))
 	}
 	if pods := s.emptyDirPods(); len(pods) > 0 {
-		p.Line(3, summary.List("emptyDir data is deleted: ", pods, ""))
+		p.Line(3, output.ListBetween("emptyDir data is deleted: ", pods, ""))
 	}
 	for _, budget := range s.Budgets {
 		if !budget.Stops {

@@ -11,7 +11,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file converts the result of package maintenance to the report of "affinityctl maintain". A placeholder
@@ -31,7 +30,7 @@ type Report struct {
 	Given     Cost     `json:"given"`               // cost in the order given, cordoning each node just before its drain
 	Notes     []string `json:"notes"`               // missing input and assumptions
 
-	Summary summary.Summary `json:"-"`
+	Summary output.Summary `json:"-"`
 
 	plan          *maintenance.Plan
 	removedTaints []string // keys of the taints that the user's maintenance must remove
@@ -274,7 +273,7 @@ type Stop struct {
 	Reason  string `json:"reason"`         // NoPlace, Unmanaged, Returns, Denied, NotReplaced or Budget
 	Message string `json:"message"`
 
-	cause summary.Cause
+	cause output.Cause
 	place *maintenance.Place // of a Pod or Machine that must move
 }
 
@@ -304,7 +303,7 @@ func placeStops(p *maintenance.Place, predictor *disruption.Predictor) []Stop {
 	}
 
 	var found []Stop
-	add := func(message string, cause summary.Cause) {
+	add := func(message string, cause output.Cause) {
 		found = append(found, Stop{Kind: kind, Name: p.Object.String(), Node: p.From, Reason: cause.Reason, Message: message, cause: cause, place: p})
 	}
 

@@ -12,7 +12,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 )
 
 // This file reports whether a plan can go ahead, and groups what blocks it by cause.
@@ -27,9 +26,9 @@ type summarizer struct {
 }
 
 // summarize returns the headline and the causes. unread describes the missing input that could block the plan.
-func (s *summarizer) summarize(unread []string) summary.Summary {
+func (s *summarizer) summarize(unread []string) output.Summary {
 	r := s.report
-	var causes []summary.Cause
+	var causes []output.Cause
 	for _, stop := range r.Stops {
 		causes = append(causes, s.explain(stop))
 	}
@@ -50,11 +49,11 @@ func (s *summarizer) summarize(unread []string) summary.Summary {
 	default:
 		headline = disruption.Headline(subject+" is blocked: ", causes)
 	}
-	return summary.Summary{Headline: headline, Causes: causes}
+	return output.Summary{Headline: headline, Causes: causes}
 }
 
 // preemptionCauses describes the Pods that fit only by preempting others.
-func (s *summarizer) preemptionCauses() []summary.Cause {
+func (s *summarizer) preemptionCauses() []output.Cause {
 	previews := map[string]*placement.Preview{}
 	for i := range s.report.plan.Steps {
 		for _, place := range s.report.plan.Steps[i].Places {
@@ -73,14 +72,14 @@ func (s *summarizer) preemptionCauses() []summary.Cause {
 	return causes
 }
 
-var rollingOption = summary.Note{Text: "let the waiting nodes take Pods", Flag: "--rolling"}
+var rollingOption = output.Note{Text: "let the waiting nodes take Pods", Flag: "--rolling"}
 
 // doubtCauses returns a cause for each other move that is not certain to succeed.
-func doubtCauses(steps []Step) (causes []summary.Cause) {
+func doubtCauses(steps []Step) (causes []output.Cause) {
 	add := func(kind string, moves []Move) {
 		for _, move := range moves {
 			if move.Verdict != disruption.VerdictPlaced && len(move.Preempts) == 0 {
-				causes = append(causes, summary.Cause{Severity: summary.Uncertain, Reason: disruption.ReasonMayNotFit, Kind: kind, Names: []string{move.Name}, Problem: move.doubt})
+				causes = append(causes, output.Cause{Severity: output.Uncertain, Reason: disruption.ReasonMayNotFit, Kind: kind, Names: []string{move.Name}, Problem: move.doubt})
 			}
 		}
 	}
@@ -93,21 +92,21 @@ func doubtCauses(steps []Step) (causes []summary.Cause) {
 
 // explain returns the cause of a stop. For a Pod that fits nowhere it adds the plan's own part in that, because the
 // scheduler model does not report on the nodes that the plan cordons.
-func (s *summarizer) explain(stop Stop) summary.Cause {
+func (s *summarizer) explain(stop Stop) output.Cause {
 	cause := stop.cause
 	if stop.Reason != disruption.ReasonNoPlace {
 		return cause
 	}
 
 	// The nodes that the plan cordons pass the node selector, so they precede the obstacles of the nodes that do not.
-	afterSelected := slices.IndexFunc(cause.Obstacles, func(o summary.Obstacle) bool {
+	afterSelected := slices.IndexFunc(cause.Obstacles, func(o output.Obstacle) bool {
 		return o.Stage == placement.StageNodeSelector || o.Stage == placement.StageUnschedulable
 	})
 	if afterSelected < 0 {
 		afterSelected = len(cause.Obstacles)
 	}
 	insert := func(at int, text string) {
-		cause.Obstacles = slices.Insert(slices.Clone(cause.Obstacles), at, summary.Obstacle{Stage: "the plan", Rule: text, Text: text})
+		cause.Obstacles = slices.Insert(slices.Clone(cause.Obstacles), at, output.Obstacle{Stage: "the plan", Rule: text, Text: text})
 	}
 
 	const cordoned = "other nodes that suit it are cordoned for this maintenance"
@@ -116,8 +115,8 @@ func (s *summarizer) explain(stop Stop) summary.Cause {
 	switch {
 	case taint != nil:
 		insert(0, "the taint "+taint.ToString()+" is not tolerated, and stays after the maintenance")
-		cause.Obstacles = append(cause.Obstacles[:1], slices.DeleteFunc(cause.Obstacles[1:], func(o summary.Obstacle) bool { return o.Stage == placement.StageTaints })...)
-		cause.Option = summary.Note{Text: "tolerate the taint; only if your maintenance removes it, name it", Flag: "--maintenance-taint", Value: taint.Key}
+		cause.Obstacles = append(cause.Obstacles[:1], slices.DeleteFunc(cause.Obstacles[1:], func(o output.Obstacle) bool { return o.Stage == placement.StageTaints })...)
+		cause.Option = output.Note{Text: "tolerate the taint; only if your maintenance removes it, name it", Flag: "--maintenance-taint", Value: taint.Key}
 	case s.rollingHelps(stop):
 		insert(0, cordoned)
 		cause.Option = rollingOption
@@ -157,7 +156,7 @@ func (s *summarizer) explainWaitingNodes(nodes []*corev1.Node, place *maintenanc
 	drained.Scheduler = s.question.Scheduler
 	options := placement.Options{Nodes: output.MapSlice(nodes, (*corev1.Node).GetName)}
 	preview := drained.Rank([]*placement.Request{place.Request}, options)[0]
-	if obstacles := summary.Obstacles(preview); preview.Assumed() == "" && len(obstacles) > 0 {
+	if obstacles := output.Obstacles(preview); preview.Assumed() == "" && len(obstacles) > 0 {
 		return "the other nodes of this maintenance cannot take it either: " + obstacles[0].Text
 	}
 	return "the other nodes of this maintenance cannot take all evicted Pods either"
@@ -188,15 +187,15 @@ func (s *summarizer) closedNodes(place *maintenance.Place) (closed []*corev1.Nod
 }
 
 // placeholderNotes returns what the user should know about the placeholders of the plan.
-func (s *summarizer) placeholderNotes() (notes []summary.Note) {
+func (s *summarizer) placeholderNotes() (notes []output.Note) {
 	for i := range s.report.Steps {
 		for _, p := range s.report.Steps[i].Placeholders {
-			var note summary.Note
+			var note output.Note
 			switch {
 			case p.Denied != "":
 				note = s.predictor.DeniedPlaceholderNote(p.Denied)
 			case !p.Yields:
-				note = summary.Note{Text: "each placeholder is deleted just before its drain; to keep it until the Pods arrive, give it a low priority", Flag: "--priority-class"}
+				note = output.Note{Text: "each placeholder is deleted just before its drain; to keep it until the Pods arrive, give it a low priority", Flag: "--priority-class"}
 			}
 			if note.Text != "" && !slices.Contains(notes, note) {
 				notes = append(notes, note)

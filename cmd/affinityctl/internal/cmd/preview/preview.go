@@ -16,7 +16,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 	"github.com/cozystack/affinityclass/cmd/internal/nodepool"
 )
 
@@ -103,8 +102,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		report.Notes = []string{"no Pod or Machine is waiting for a node"}
 	}
 	inputNotes := loaded.notes()
-	report.Notes = slices.Concat(report.Notes, existing.notes(), admissionNotes(requests), output.MapSlice(inputNotes, summary.Note.String))
-	report.Remarks = append(inputNotes, summary.Notes(existing.notes(), loaded.admissionRemarks(requests))...)
+	report.Notes = slices.Concat(report.Notes, existing.notes(), admissionNotes(requests), output.MapSlice(inputNotes, output.Note.String))
+	report.Remarks = append(inputNotes, output.NewNotes(existing.notes(), loaded.admissionRemarks(requests))...)
 	report.Incomplete = o.isIncomplete(loaded, len(ranked))
 	return report, nil
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 )
@@ -19,7 +18,7 @@ import (
 // Text formats the answer, and then the Pods by their result. A single Pod, and every Pod with --explain, also gets
 // its candidate nodes and their scores.
 func (r *Report) Text(width int) string {
-	p := &summary.Printer{Width: width}
+	p := &output.SummaryPrinter{Width: width}
 	p.Line(0, r.Headline())
 
 	// The notes say what an incomplete preview has left out.
@@ -33,7 +32,7 @@ func (r *Report) Text(width int) string {
 
 	r.printConclusions(p)
 
-	var causes []summary.Cause
+	var causes []output.Cause
 	var fitting [][]*Item
 	for _, group := range r.Groups() {
 		if group = r.withoutExplained(group); len(group) == 0 {
@@ -65,13 +64,13 @@ func (r *Report) Text(width int) string {
 }
 
 // printConclusions explains the conclusions about existing workloads. The headline already names a single one.
-func (r *Report) printConclusions(p *summary.Printer) {
+func (r *Report) printConclusions(p *output.SummaryPrinter) {
 	if len(r.Records) == 1 {
 		c := r.Records[0].Conclusion
 		if c.Problem != "" {
 			p.Line(0, c.Problem)
 		}
-		p.Explain(&summary.Cause{Fixes: c.Fixes})
+		p.Explain(&output.Cause{Fixes: c.Fixes})
 		return
 	}
 
@@ -91,12 +90,12 @@ func (r *Report) withoutExplained(group []*Item) []*Item {
 			result := record.Conclusion.Result
 			return record.Object == i.workload && (result == diagnose.ResultDenied || result == diagnose.ResultPending)
 		}
-		return i.severity() == summary.Blocking && len(i.Matrix) == 0 && slices.ContainsFunc(r.Records, explains)
+		return i.severity() == output.Blocking && len(i.Matrix) == 0 && slices.ContainsFunc(r.Records, explains)
 	})
 }
 
 // printFitting says where the Pods of one workload would run.
-func printFitting(p *summary.Printer, group []*Item) {
+func printFitting(p *output.SummaryPrinter, group []*Item) {
 	first := group[0]
 	cause := Cause(group)
 	const maxNames = 2
@@ -107,17 +106,17 @@ func printFitting(p *summary.Printer, group []*Item) {
 
 	switch nodes := Destinations(group); {
 	case first.Running:
-		p.Line(0, summary.List(subject+" would keep running on ", nodes, "."))
+		p.Line(0, output.ListBetween(subject+" would keep running on ", nodes, "."))
 	case len(nodes) == 0: // another scheduler chooses the node
 		p.Line(0, subject+" would fit.")
 	default:
-		p.Line(0, summary.List(subject+" would go to ", nodes, "."))
+		p.Line(0, output.ListBetween(subject+" would go to ", nodes, "."))
 	}
 	p.Explain(&cause)
 }
 
 // limitObstacles applies --reasons.
-func (i *Item) limitObstacles(cause summary.Cause) summary.Cause {
+func (i *Item) limitObstacles(cause output.Cause) output.Cause {
 	if more := len(cause.Obstacles) - i.maxReasons; i.maxReasons > 0 && more > 0 {
 		cause.Obstacles = cause.Obstacles[:i.maxReasons]
 		cause.Details = slices.Insert(slices.Clone(cause.Details), 0, fmt.Sprintf("and %d more; use --reasons all", more))
@@ -126,10 +125,10 @@ func (i *Item) limitObstacles(cause summary.Cause) summary.Cause {
 }
 
 // print writes the verdict on one Pod, why nodes reject it, and its candidates.
-func (i *Item) print(p *summary.Printer) {
+func (i *Item) print(p *output.SummaryPrinter) {
 	cause := i.cause()
 	if len(i.Candidates) > 0 {
-		cause.Obstacles = output.MapSlice(i.Reasons, func(reason string) summary.Obstacle { return summary.Obstacle{Text: reason} })
+		cause.Obstacles = output.MapSlice(i.Reasons, func(reason string) output.Obstacle { return output.Obstacle{Text: reason} })
 	}
 	if i.UnmodelledPoints > 0 && len(i.Candidates) > 1 {
 		cause.Details = append(cause.Details, fmt.Sprintf("scoring plugins that are not modelled can change a score by up to %d points", i.UnmodelledPoints))

@@ -8,7 +8,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
@@ -29,7 +28,7 @@ type Report struct {
 	// Incomplete is true if something that could change the verdict was not evaluated.
 	Incomplete bool `json:"-"`
 	// Remarks has the Notes that a user can act on.
-	Remarks []summary.Note `json:"-"`
+	Remarks []output.Note `json:"-"`
 
 	pending bool // the items are those that wait for a node
 }
@@ -70,12 +69,12 @@ type Item struct {
 	// IsWorkload is true if the item stands for all Pods of a workload, and only repeats its conclusion.
 	IsWorkload bool `json:"-"`
 
-	workload   inventory.Object   // the object in the manifests that the Pod comes from
-	needsNode  *corev1.Pod        // the Pod, if it fits nowhere and a new node could help
-	total      int                // number of nodes considered
-	unknown    []string           // lines of text output that say what was not evaluated or not read
-	obstacles  []summary.Obstacle // set if there is no candidate
-	maxReasons int                // number of reasons in text output; 0 for all
+	workload   inventory.Object  // the object in the manifests that the Pod comes from
+	needsNode  *corev1.Pod       // the Pod, if it fits nowhere and a new node could help
+	total      int               // number of nodes considered
+	unknown    []string          // lines of text output that say what was not evaluated or not read
+	obstacles  []output.Obstacle // set if there is no candidate
+	maxReasons int               // number of reasons in text output; 0 for all
 }
 
 // Candidate is a node that passes all filters. Candidates are listed best first.
@@ -171,7 +170,7 @@ func (in *interner) item(p *placement.Preview) Item {
 		unknown:           p.Unknown(),
 	}
 	if len(p.Candidates) == 0 {
-		i.obstacles = summary.Obstacles(p)
+		i.obstacles = output.Obstacles(p)
 	}
 	if p.Shortfall != nil {
 		i.Shortfall = p.Shortfall.Short()

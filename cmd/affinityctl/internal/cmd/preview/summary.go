@@ -9,7 +9,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/summary"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 )
 
@@ -35,7 +34,7 @@ func (r *Report) Headline() string {
 		return name + " fits: its " + phrase + "."
 	case r.Worst() == placement.Fits:
 		return name + " fits; " + phrase + "."
-	case !slices.ContainsFunc(r.Items, func(i Item) bool { return i.IsWorkload || i.severity() != summary.Blocking }):
+	case !slices.ContainsFunc(r.Items, func(i Item) bool { return i.IsWorkload || i.severity() != output.Blocking }):
 		return name + " cannot run: " + phrase + "."
 	case r.Items[0].IsWorkload:
 		return name + " cannot run all its Pods: " + phrase + "."
@@ -66,7 +65,7 @@ func (r *Report) answer() string {
 
 // countResults says how many of the Pods fit. It speaks of their workload if they all have the same.
 func (r *Report) countResults() string {
-	count := map[summary.Severity]int{}
+	count := map[output.Severity]int{}
 	rejected := 0
 	for i := range r.Items {
 		count[r.Items[i].severity()]++
@@ -74,7 +73,7 @@ func (r *Report) countResults() string {
 			rejected++
 		}
 	}
-	total, unfit, doubtful := len(r.Items), count[summary.Blocking], count[summary.Uncertain]
+	total, unfit, doubtful := len(r.Items), count[output.Blocking], count[output.Uncertain]
 
 	// A preview does not simulate preemption, so it cannot say that such a Pod stays Pending.
 	unless := ""
@@ -158,8 +157,8 @@ func (r *Report) Groups() [][]*Item {
 }
 
 // Cause returns what the items of one of the Groups have in common.
-func Cause(group []*Item) summary.Cause {
-	cause := summary.Group(output.MapSlice(group, (*Item).cause))[0]
+func Cause(group []*Item) output.Cause {
+	cause := output.MergeCauses(output.MapSlice(group, (*Item).cause))[0]
 	shortfall := group[0].Shortfall
 	if shortfall != "" && !slices.ContainsFunc(group, func(i *Item) bool { return i.Shortfall != shortfall }) {
 		cause.Problem += ", " + shortfall + " short"
@@ -172,19 +171,19 @@ func (i *Item) mayPreempt() bool {
 	return slices.Contains(i.Unmodelled, "preemption")
 }
 
-func (i *Item) severity() summary.Severity {
+func (i *Item) severity() output.Severity {
 	switch i.Verdict {
 	case placement.Fits:
-		return summary.Harmless
+		return output.Harmless
 	case placement.MayFit:
-		return summary.Uncertain
+		return output.Uncertain
 	}
-	return summary.Blocking
+	return output.Blocking
 }
 
 // cause describes the result, without what differs between the Pods of a workload.
-func (i *Item) cause() summary.Cause {
-	c := summary.Cause{Severity: i.severity(), Kind: i.Object.Kind, Names: []string{i.name()}, Problem: verdictText(i.Verdict)}
+func (i *Item) cause() output.Cause {
+	c := output.Cause{Severity: i.severity(), Kind: i.Object.Kind, Names: []string{i.name()}, Problem: verdictText(i.Verdict)}
 	if i.Rejected != "" {
 		c.Problem += ", it would not be created"
 		c.Details = []string{cmp.Or(i.Problem, i.Rejected)}
@@ -207,7 +206,7 @@ func (i *Item) cause() summary.Cause {
 		c.Details = append(c.Details, fmt.Sprintf("the rollout stalls with %s still running; a higher maxUnavailable would delete old Pods first", output.Plural(i.OldPods, "old Pod")))
 	}
 	if len(i.NodePools) > 0 {
-		c.Details = append(c.Details, summary.List("only existing nodes were checked; Karpenter may add one from NodePool ", i.NodePools, ""))
+		c.Details = append(c.Details, output.ListBetween("only existing nodes were checked; Karpenter may add one from NodePool ", i.NodePools, ""))
 	}
 	if len(i.FirstOfGroup) > 0 {
 		c.Details = append(c.Details, "it requires its own tag "+strings.Join(i.FirstOfGroup, ", ")+", which no scheduled Pod in its namespace has yet",

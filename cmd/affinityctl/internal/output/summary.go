@@ -1,17 +1,16 @@
-// Package summary holds the answer of a simulation, which is a drain, a maintenance plan or a preview. The text
-// report and the web UI show the same Summary. Its texts name no flag, so that the web UI can offer a link instead.
-package summary
+package output
 
 import (
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
-// Summary is the answer, its causes with the most important one first, and the notes that a user can act on.
+// Summary is the answer of a drain, a maintenance plan or a preview: its causes with the most important one first, and
+// the notes that a user can act on. The text report and the web UI show the same Summary. Its texts name no flag, so
+// that the web UI can offer a link instead.
 type Summary struct {
 	Headline string
 	Causes   []Cause
@@ -59,8 +58,8 @@ func (n Note) String() string {
 	return strings.TrimSpace(n.Text + " with " + n.Flag + " " + n.Value)
 }
 
-// Notes converts texts that recommend no option, and drops the repeated ones.
-func Notes(lists ...[]string) (notes []Note) {
+// NewNotes converts texts that recommend no option, and drops the repeated ones.
+func NewNotes(lists ...[]string) (notes []Note) {
 	seen := map[string]bool{}
 	for _, text := range slices.Concat(lists...) {
 		if !seen[text] {
@@ -71,7 +70,7 @@ func Notes(lists ...[]string) (notes []Note) {
 	return notes
 }
 
-// Key is equal for causes that Group merges. Only the first obstacle counts, and the fixes do not, because
+// Key is equal for causes that MergeCauses merges. Only the first obstacle counts, and the fixes do not, because
 // they name each workload.
 func (c *Cause) Key() string {
 	obstacle := ""
@@ -81,12 +80,12 @@ func (c *Cause) Key() string {
 	return fmt.Sprintf("%d %q %q", c.Severity, []string{c.Reason, c.Kind, c.Problem, obstacle, c.Option.String()}, c.Details)
 }
 
-// Group merges the causes that have the same Key.
-func Group(causes []Cause) []Cause {
-	return output.MapSlice(output.GroupBy(causes, func(c Cause) string { return c.Key() }), merge)
+// MergeCauses merges the causes that have the same Key.
+func MergeCauses(causes []Cause) []Cause {
+	return MapSlice(GroupBy(causes, func(c Cause) string { return c.Key() }), mergeSameCause)
 }
 
-func merge(same []Cause) Cause {
+func mergeSameCause(same []Cause) Cause {
 	merged := same[0]
 	merged.Names = nil
 	seen := map[string]bool{} // a rolling plan can evict a Pod twice
@@ -99,11 +98,11 @@ func merge(same []Cause) Cause {
 			}
 		}
 		merged.Obstacles = commonObstacles(merged.Obstacles, c.Obstacles)
-		sameFixes = sameFixes && output.Fix(c.Fixes, "", 0) == output.Fix(merged.Fixes, "", 0)
+		sameFixes = sameFixes && Fix(c.Fixes, "", 0) == Fix(merged.Fixes, "", 0)
 	}
 
 	if !sameFixes {
-		merged.Details = append(slices.Clone(merged.Details), "The fix is for "+merged.Kind+" "+output.Some(same[0].Names, 1)+".")
+		merged.Details = append(slices.Clone(merged.Details), "The fix is for "+merged.Kind+" "+Some(same[0].Names, 1)+".")
 	}
 	return merged
 }

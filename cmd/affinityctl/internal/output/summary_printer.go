@@ -1,11 +1,9 @@
-package summary
+package output
 
 import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 const (
@@ -14,18 +12,18 @@ const (
 	maxRepeatedText = 40
 )
 
-// List joins as many names as fit on an indented line between before and after, and counts the rest.
-func List(before string, names []string, after string) string {
+// ListBetween joins as many names as fit on an indented line between before and after, and counts the rest.
+func ListBetween(before string, names []string, after string) string {
 	const indentation = 6 // enough for "note: "
-	shown := output.MaxListed
-	for shown > 1 && indentation+len(before+output.Some(names, shown)+after) > output.MaxLine {
+	shown := MaxListed
+	for shown > 1 && indentation+len(before+Some(names, shown)+after) > MaxLine {
 		shown--
 	}
-	return before + output.Some(names, shown) + after
+	return before + Some(names, shown) + after
 }
 
-// Printer builds a text report.
-type Printer struct {
+// SummaryPrinter builds a text report.
+type SummaryPrinter struct {
 	strings.Builder
 	Width int // of the terminal; 0 for none
 
@@ -33,28 +31,28 @@ type Printer struct {
 }
 
 // Line escapes and prints a line.
-func (p *Printer) Line(indent int, text string) {
-	p.WriteString(output.WrapClauses(strings.Repeat(" ", indent)+text, p.Width, indent+2))
+func (p *SummaryPrinter) Line(indent int, text string) {
+	p.WriteString(WrapClauses(strings.Repeat(" ", indent)+text, p.Width, indent+2))
 }
 
 // Causes prints an entry for each cause, up to a limit.
-func (p *Printer) Causes(causes []Cause) {
+func (p *SummaryPrinter) Causes(causes []Cause) {
 	for i := range causes[:min(maxCauses, len(causes))] {
 		c := &causes[i]
 		if c.Kind == "" {
 			p.Line(0, c.Problem)
 		} else {
-			p.Line(0, List(c.Kind+" ", c.Names, ": "+c.Problem))
+			p.Line(0, ListBetween(c.Kind+" ", c.Names, ": "+c.Problem))
 		}
 		p.Explain(c)
 	}
 	if more := len(causes) - maxCauses; more > 0 {
-		p.Line(0, fmt.Sprintf("and %s; -o json lists all", output.Plural(more, "more cause")))
+		p.Line(0, fmt.Sprintf("and %s; -o json lists all", Plural(more, "more cause")))
 	}
 }
 
 // Explain prints the indented lines of a cause.
-func (p *Printer) Explain(c *Cause) {
+func (p *SummaryPrinter) Explain(c *Cause) {
 	for _, o := range c.Obstacles {
 		if o.Stage != "" && len(o.Text) > maxRepeatedText && slices.Contains(p.printedObstacles, o.Text) {
 			o.Text = strings.ReplaceAll(o.Stage, "_", " ") + ", as above"
@@ -66,14 +64,14 @@ func (p *Printer) Explain(c *Cause) {
 		p.Line(2, detail)
 	}
 
-	p.WriteString(output.Fix(c.Fixes, "  ", p.Width))
+	p.WriteString(Fix(c.Fixes, "  ", p.Width))
 	if c.Option.Text != "" {
 		p.Line(2, "fix: "+c.Option.String())
 	}
 }
 
 // Notes prints notes.
-func (p *Printer) Notes(notes []Note) {
+func (p *SummaryPrinter) Notes(notes []Note) {
 	for _, note := range notes {
 		if note.Detail == "" {
 			p.Line(0, "note: "+note.String())
