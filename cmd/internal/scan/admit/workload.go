@@ -7,7 +7,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/controller"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -64,7 +63,7 @@ func (w *Workload) Template() *Item {
 }
 
 // Status returns the replicas, the update strategy and the progress of a workload that has a Template.
-func (w *Workload) Status() *controller.Status { return &w.Template().TemplateOf.Status }
+func (w *Workload) Status() *inventory.ControllerStatus { return &w.Template().TemplateOf.Status }
 
 // RollsOut reports whether kubectl rollout restart replaces all its Pods.
 func (w *Workload) RollsOut() bool { return w.Template() != nil && w.Status().RollsOut }

@@ -9,7 +9,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/controller"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
@@ -36,7 +35,7 @@ func volumeAccessOf(scan Scan, obstacle *diagnose.Fact) volumeAccess {
 
 	pod := failure.Pod
 	selects := constraints.NewMatcher(pod)
-	for _, claim := range controller.ClaimsOf(&pod.Spec) {
+	for _, claim := range inventory.ClaimsOf(&pod.Spec) {
 		bound, _ := scan.Lookups.BoundVolume(pod.Namespace, claim) // the earlier stages report the error
 		canMount := func(node *corev1.Node) bool {
 			return selects(node) && volume.CheckNodeAffinity(bound, node.Labels) == nil && constraints.ToleratesLastingTaints(pod, node)

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/controller"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -33,7 +32,7 @@ func TestRun_Conclusion(t *testing.T) {
 			in.Items[0].Effect = &admit.Effect{Governed: true, Verdict: kind, Reason: reason, Message: "the cause"}
 		}
 	}
-	asJob := func(status controller.Status) func(*Evidence) {
+	asJob := func(status inventory.ControllerStatus) func(*Evidence) {
 		return func(in *Evidence) {
 			if !status.ManagedElsewhere { // stage admit gives that no verdict
 				withVerdict(review.Denied, review.ContractBroken)(in)
@@ -74,8 +73,8 @@ func TestRun_Conclusion(t *testing.T) {
 		{"unknown verdict", runs, withVerdict(review.Unknown, review.BinaryLost), answer{ResultUnknown, review.BinaryLost, Warning, OutcomeUnknown, true}},
 		{"unknown verdict, and in doubt", restart.Prediction{Doubt: "unread"}, withVerdict(review.Unknown, review.BinaryLost), answer{ResultUnknown, review.BinaryLost, Warning, OutcomeUnknown, true}},
 		{"a mere doubt hides no warning", restart.Prediction{}, withVerdict(review.Warned, review.ContractBroken), answer{ResultTolerated, review.ContractBroken, Warning, OutcomeUnknown, true}},
-		{"finished Job", restart.Prediction{}, asJob(controller.Status{Idle: true, Finished: true}), answer{ResultAttention, "WouldBeDenied", Warning, OutcomeRuns, true}},
-		{"Job of another controller", restart.Prediction{}, asJob(controller.Status{Idle: true, Finished: true, ManagedElsewhere: true}), answer{ResultUnknown, ReasonSchedulingUnknown, Note, OutcomeUnknown, false}},
+		{"finished Job", restart.Prediction{}, asJob(inventory.ControllerStatus{Idle: true, Finished: true}), answer{ResultAttention, "WouldBeDenied", Warning, OutcomeRuns, true}},
+		{"Job of another controller", restart.Prediction{}, asJob(inventory.ControllerStatus{Idle: true, Finished: true, ManagedElsewhere: true}), answer{ResultUnknown, ReasonSchedulingUnknown, Note, OutcomeUnknown, false}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			in := newInput(t, tt.restart, "n1")

@@ -6,8 +6,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/controller"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/volumes"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 )
 
@@ -76,7 +76,7 @@ func (d *Diagnosis) DriverBehindZone(f *Fact, label string) string {
 // claimsOf returns the claims of the Pod that a fact is about.
 func claimsOf(f *Fact) (claims []string) {
 	if failure := f.Restart.Failure; failure != nil {
-		claims = controller.ClaimsOf(&failure.Pod.Spec)
+		claims = inventory.ClaimsOf(&failure.Pod.Spec)
 	}
 	if f.Volume != nil {
 		claims = append(claims, f.Volume.Claim)

@@ -8,8 +8,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/controller"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/volumes"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 )
 
@@ -87,7 +87,7 @@ const maxTerms = 64
 // termsOfVolumes selects the nodes that reach all volumes of a Pod. It returns nil if no volume is tied to certain
 // nodes, or if the location of some volume is not known.
 func termsOfVolumes(d *Diagnosis, pod *corev1.Pod) (terms []corev1.NodeSelectorTerm) {
-	for _, claim := range controller.ClaimsOf(&pod.Spec) {
+	for _, claim := range inventory.ClaimsOf(&pod.Spec) {
 		bound, _ := d.Lookups.BoundVolume(pod.Namespace, claim) // checkVolumes reports the error
 		if bound == nil {
 			return nil

@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/controller"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/nodelimit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 )
 
@@ -99,7 +99,7 @@ func reachesVolumes(d *Diagnosis, pod *corev1.Pod, node *corev1.Node) bool {
 
 // unreachableClaim returns a claim of a Pod whose bound volume a node cannot reach, or "".
 func unreachableClaim(d *Diagnosis, pod *corev1.Pod, node *corev1.Node) string {
-	for _, claim := range controller.ClaimsOf(&pod.Spec) {
+	for _, claim := range inventory.ClaimsOf(&pod.Spec) {
 		bound, _ := d.Lookups.BoundVolume(pod.Namespace, claim) // checkVolumes reports the error
 		if bound != nil && volume.CheckNodeAffinity(bound, node.Labels) != nil {
 			return claim

@@ -10,9 +10,9 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/controller"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/nodelimit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/volumes"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 )
 
@@ -48,7 +48,7 @@ func checkVolumes(d *Diagnosis, it *admit.Item, limit nodelimit.Limit, claims []
 	failure := d.Restarts.Of(it).Failure // set if the simulated restart fails
 	awaitsNewNode := failure != nil && d.growth[it].Expected
 	if len(claims) > 0 && awaitsNewNode && termsOfVolumes(d, failure.Pod) != nil {
-		reachable = controller.ClaimsOf(&failure.Pod.Spec)
+		reachable = inventory.ClaimsOf(&failure.Pod.Spec)
 	}
 
 	var unread error // the last read that failed; the other claims are still checked
@@ -92,7 +92,7 @@ func checkUnboundClaims(d *Diagnosis, it *admit.Item) {
 
 // hasPinnedVolume reports whether a Pod has a bound volume that only some nodes can reach.
 func hasPinnedVolume(d *Diagnosis, pod *corev1.Pod) bool {
-	return slices.ContainsFunc(controller.ClaimsOf(&pod.Spec), func(claim string) bool {
+	return slices.ContainsFunc(inventory.ClaimsOf(&pod.Spec), func(claim string) bool {
 		bound, _ := d.Lookups.BoundVolume(pod.Namespace, claim) // checkVolumes reports the error
 		return bound != nil && volumes.IsPinned(bound)
 	})

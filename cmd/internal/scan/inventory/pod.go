@@ -20,7 +20,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/controller"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 	"github.com/cozystack/affinityclass/webhook/review/decoded"
@@ -223,8 +222,8 @@ func podFromObject(whole *corev1.Pod) Pod {
 	}
 	pod.readIdentity(whole)
 
-	pod.FullSpec = controller.NeedsOf(&whole.Spec)
-	pod.Claims = controller.ClaimsOf(&whole.Spec)
+	pod.FullSpec = needsOf(&whole.Spec)
+	pod.Claims = ClaimsOf(&whole.Spec)
 	_, pod.Hook = whole.Annotations[lineage.AnnotationHelmHook]
 	_, pod.autoscaled = whole.Annotations[autoscalerAnnotation]
 

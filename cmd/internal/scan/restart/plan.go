@@ -8,7 +8,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/controller"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
@@ -64,7 +63,7 @@ type plan struct {
 	workload *admit.Workload
 	trigger  Trigger
 	steps    []step
-	strategy controller.Strategy
+	strategy inventory.Strategy
 	// optional is true if the restart may never happen: the Pods run, no controller is about to replace them, and
 	// the scan does not tell the user to restart them.
 	optional bool
@@ -96,7 +95,7 @@ func (p *plan) isProbe() bool { return p.trigger == Idle || p.trigger == Neighbo
 // replaceAtOnce changes the strategy so that all old Pods may be unavailable at the same time. Each new Pod
 // replaces its own old one (Paired).
 func (p *plan) replaceAtOnce() {
-	p.strategy = controller.Strategy{MaxUnavailable: len(p.steps), Paired: true, Ordered: p.strategy.Ordered}
+	p.strategy = inventory.Strategy{MaxUnavailable: len(p.steps), Paired: true, Ordered: p.strategy.Ordered}
 }
 
 // items returns the template and the Pods that a plan is about.
@@ -150,7 +149,7 @@ func sampleOf(w *admit.Workload) *admit.Item {
 // A Pod stays if its replacement would not reach the scheduler, for example because admission denies it. The plan
 // has no steps if it would create no Pod.
 func (p planner) planReplacement(w *admit.Workload, trigger Trigger, selects func(*admit.Item) bool, revision string) *plan {
-	result := &plan{workload: w, trigger: trigger, strategy: controller.OneAtATime}
+	result := &plan{workload: w, trigger: trigger, strategy: inventory.OneAtATime}
 
 	// 1. Add a step for each existing Pod that is deleted or replaced.
 	for _, it := range w.Pods() {
@@ -320,5 +319,5 @@ func planIdle(template *admit.Item) *plan {
 	if t := template.TemplateOf; t != nil {
 		one.Name = fmt.Sprint(one.Name, "-", t.Status.FirstOrdinal)
 	}
-	return &plan{workload: template.Workload, trigger: Idle, steps: []step{{newPod: one}}, strategy: controller.OneAtATime}
+	return &plan{workload: template.Workload, trigger: Idle, steps: []step{{newPod: one}}, strategy: inventory.OneAtATime}
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/controller"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
@@ -227,7 +226,7 @@ func (s Simulator) newRequest(r step, with admit.Variant) (*placement.Request, e
 		}
 	}
 
-	s.Lookups.LoadVolumes(pod.Namespace, controller.ClaimsOf(&pod.Spec))
+	s.Lookups.LoadVolumes(pod.Namespace, inventory.ClaimsOf(&pod.Spec))
 	return request, nil
 }
 

@@ -1,5 +1,4 @@
-// Package controller derives from the fields of a workload which Pods its controller wants, and how it replaces them.
-package controller
+package inventory
 
 import (
 	"cmp"
@@ -18,9 +17,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
-// Status is the state of a workload's controller. For an operator's resource, only Idle, Halted and Revision are
-// read, and Strategy is OneAtATime.
-type Status struct {
+// ControllerStatus is the state of a workload's controller. For an operator's resource, only Idle, Halted and Revision
+// are read, and Strategy is OneAtATime.
+type ControllerStatus struct {
 	Wanted   int  // the number of Pods to run; 0 for a DaemonSet, whose nodes decide
 	Missing  int  // Pods that it wants and does not have
 	Idle     bool // it wants no Pods now: it is suspended, finished or scaled to zero
@@ -43,12 +42,12 @@ type Status struct {
 	// KeepsPendingPods is true for a StatefulSet that does not replace a Pending Pod when its template changes.
 	KeepsPendingPods bool
 
-	// Needs has the fields of its template that affect scheduling, apart from the placement constraints; see NeedsOf.
+	// Needs has the fields of its template that affect scheduling, apart from the placement constraints; see needsOf.
 	// It is nil if no more Pods are created from the template.
 	Needs          *corev1.PodSpec
 	Digest         uint64 // a hash of the JSON of the template's PodSpec
 	ClaimTemplates []corev1.PersistentVolumeClaim
-	// Claims are the names of the PersistentVolumeClaims of all replicas, as far as MaxClaims allows.
+	// Claims are the names of the PersistentVolumeClaims of all replicas, as far as maxClaims allows.
 	Claims []string
 }
 
@@ -63,19 +62,19 @@ type Strategy struct {
 // OneAtATime is the strategy of a person who deletes each Pod when the previous one runs again.
 var OneAtATime = Strategy{MaxUnavailable: 1, Paired: true}
 
-// MaxClaims limits the claims that are derived for one StatefulSet, because a tenant chooses its replica
+// maxClaims limits the claims that are derived for one StatefulSet, because a tenant chooses its replica
 // count.
-const MaxClaims = 256
+const maxClaims = 256
 
 // maxRevision limits the length of a revision, because a tenant can write the annotations that hold it. The longest
 // real revision is that of a StatefulSet, which is a label value and so has at most 63 bytes.
 const maxRevision = 63
 
-// Read returns the Status of a workload, given its metadata (owner) and its JSON (text). controlled is true if
-// another workload controls it.
-func Read(owner *lineage.Object, text []byte, controlled bool) (Status, error) {
+// readControllerStatus returns the ControllerStatus of a workload, given its metadata (owner) and its JSON (text).
+// controlled is true if another workload controls it.
+func readControllerStatus(owner *lineage.Object, text []byte, controlled bool) (ControllerStatus, error) {
 	builtIn := workload.Path(owner.GroupKind) != ""
-	s := Status{Strategy: OneAtATime}
+	s := ControllerStatus{Strategy: OneAtATime}
 	fields, err := controllerfields.Read(text)
 	if err != nil {
 		if builtIn {
@@ -113,7 +112,7 @@ func Read(owner *lineage.Object, text []byte, controlled bool) (Status, error) {
 }
 
 // readProgress records whether the controller still wants Pods, and why it has failed to create one.
-func (s *Status) readProgress(fields *controllerfields.Fields) {
+func (s *ControllerStatus) readProgress(fields *controllerfields.Fields) {
 	s.ManagedElsewhere = fields.IsManagedElsewhere()
 	s.Finished = s.ManagedElsewhere || fields.Condition("Complete", "True") != nil || fields.Condition("Failed", "True") != nil
 	s.Idle = s.Idle || s.Finished || fields.Replicas() == 0
@@ -125,7 +124,7 @@ func (s *Status) readProgress(fields *controllerfields.Fields) {
 }
 
 // countPods sets Wanted and Missing for a workload that is not idle.
-func (s *Status) countPods(kind string, fields *controllerfields.Fields, controlled bool) {
+func (s *ControllerStatus) countPods(kind string, fields *controllerfields.Fields, controlled bool) {
 	spec, status := &fields.Spec, &fields.Status
 	replicas := fields.Replicas()
 	switch kind {
@@ -136,7 +135,7 @@ func (s *Status) countPods(kind string, fields *controllerfields.Fields, control
 		s.Wanted = replicas
 		// Only Pods of the current template count, so a rollout that cannot create its new Pods shows as Missing. At its
 		// maxSurge limit, a rollout wants no more Pods until the new ones are ready.
-		maxSurge := scale(spec.Strategy.RollingUpdate.MaxSurge, "25%", replicas, roundUp)
+		maxSurge := scaleLimit(spec.Strategy.RollingUpdate.MaxSurge, "25%", replicas, roundUp)
 		isBelowSurgeLimit := status.Replicas < replicas+maxSurge
 		if isBelowSurgeLimit || s.CreateFailure != "" {
 			s.Missing = replicas - min(status.Replicas, status.UpdatedReplicas)
@@ -166,7 +165,7 @@ func (s *Status) countPods(kind string, fields *controllerfields.Fields, control
 }
 
 // readStrategy records how a rollout replaces the Pods. Call it after countPods.
-func (s *Status) readStrategy(owner *lineage.Object, fields *controllerfields.Fields) {
+func (s *ControllerStatus) readStrategy(owner *lineage.Object, fields *controllerfields.Fields) {
 	spec := &fields.Spec
 	hasRollouts := owner.Group == "apps" && owner.Kind != "ReplicaSet"
 	s.RollsOut = hasRollouts && !s.Halted && spec.UpdateStrategy.Type != "OnDelete"
@@ -178,7 +177,7 @@ func (s *Status) readStrategy(owner *lineage.Object, fields *controllerfields.Fi
 		s.Partition = fields.Partition()
 		s.Partitioned = update.Partition > 0
 		s.Strategy.Ordered = spec.PodManagementPolicy != "Parallel"
-		s.Strategy.MaxUnavailable = max(1, scale(update.MaxUnavailable, "0%", s.Wanted, roundDown))
+		s.Strategy.MaxUnavailable = max(1, scaleLimit(update.MaxUnavailable, "0%", s.Wanted, roundDown))
 		s.KeepsPendingPods = s.Strategy.Ordered || !s.RollsOut
 		if s.RollsOut && spec.UpdateStrategy.Type == "Recreate" { // it deletes all Pods before it creates one
 			s.Strategy.MaxUnavailable = max(1, s.Wanted)
@@ -191,11 +190,11 @@ func (s *Status) readStrategy(owner *lineage.Object, fields *controllerfields.Fi
 	case owner.Kind == "DaemonSet":
 		update := &spec.UpdateStrategy.RollingUpdate
 		nodes := max(1, fields.Status.DesiredNumberScheduled)
-		s.Strategy.MaxSurge = scale(update.MaxSurge, "0%", nodes, roundUp)
+		s.Strategy.MaxSurge = scaleLimit(update.MaxSurge, "0%", nodes, roundUp)
 		if s.Strategy.MaxSurge > 0 {
 			s.Strategy.MaxUnavailable = 0 // a DaemonSet cannot have both
 		} else {
-			s.Strategy.MaxUnavailable = max(1, scale(update.MaxUnavailable, "0%", nodes, roundUp))
+			s.Strategy.MaxUnavailable = max(1, scaleLimit(update.MaxUnavailable, "0%", nodes, roundUp))
 		}
 
 	case spec.Strategy.Type == "Recreate":
@@ -206,8 +205,8 @@ func (s *Status) readStrategy(owner *lineage.Object, fields *controllerfields.Fi
 		// This imitates ResolveFenceposts in Kubernetes v1.37 (pkg/controller/deployment/util).
 		update := &spec.Strategy.RollingUpdate
 		s.Strategy = Strategy{
-			MaxSurge:       scale(update.MaxSurge, "25%", s.Wanted, roundUp),
-			MaxUnavailable: scale(update.MaxUnavailable, "25%", s.Wanted, roundDown),
+			MaxSurge:       scaleLimit(update.MaxSurge, "25%", s.Wanted, roundUp),
+			MaxUnavailable: scaleLimit(update.MaxUnavailable, "25%", s.Wanted, roundDown),
 		}
 		if s.Strategy.MaxSurge == 0 {
 			s.Strategy.MaxUnavailable = max(1, s.Strategy.MaxUnavailable)
@@ -221,15 +220,15 @@ const (
 	roundDown = false
 )
 
-// scale returns value as a count. The value is a number or a percentage of total, and fallback replaces it if it is
+// scaleLimit returns value as a count. The value is a number or a percentage of total, and fallback replaces it if it is
 // nil. An invalid value, which the API server rejects, is 0.
-func scale(value *intstr.IntOrString, fallback string, total int, roundsUp bool) int {
+func scaleLimit(value *intstr.IntOrString, fallback string, total int, roundsUp bool) int {
 	scaled, _ := intstr.GetScaledValueFromIntOrPercent(cmp.Or(value, new(intstr.FromString(fallback))), total, roundsUp)
 	return max(0, scaled)
 }
 
 // readTemplates records what the Pod template and the claim templates need from a node.
-func (s *Status) readTemplates(owner *lineage.Object, fields *controllerfields.Fields) error {
+func (s *ControllerStatus) readTemplates(owner *lineage.Object, fields *controllerfields.Fields) error {
 	text := fields.Spec.Template.Spec
 	if owner.Kind == "CronJob" {
 		text = fields.Spec.JobTemplate.Spec.Template.Spec
@@ -247,17 +246,17 @@ func (s *Status) readTemplates(owner *lineage.Object, fields *controllerfields.F
 	s.Digest = digest.Sum64()
 
 	state.ClampQuantities(&pod)
-	s.Needs = NeedsOf(&pod.Spec)
+	s.Needs = needsOf(&pod.Spec)
 	s.Claims = ClaimsOf(&pod.Spec)
 
-	s.ClaimTemplates = s.ClaimTemplates[:min(len(s.ClaimTemplates), MaxClaims)]
+	s.ClaimTemplates = s.ClaimTemplates[:min(len(s.ClaimTemplates), maxClaims)]
 	for i := range s.ClaimTemplates {
 		state.ClampQuantities(&s.ClaimTemplates[i])
 	}
 
 	replicas := max(1, s.Wanted) // the claims outlive a scale to zero
 	for _, prefix := range s.ClaimPrefixes(owner.Name) {
-		for n := 0; n < replicas && len(s.Claims) < MaxClaims; n++ {
+		for n := 0; n < replicas && len(s.Claims) < maxClaims; n++ {
 			s.Claims = append(s.Claims, fmt.Sprint(prefix, s.FirstOrdinal+n))
 		}
 	}
@@ -266,7 +265,7 @@ func (s *Status) readTemplates(owner *lineage.Object, fields *controllerfields.F
 
 // ClaimPrefixes returns the names of the claims of the StatefulSet with the given name, without their
 // ordinals.
-func (s *Status) ClaimPrefixes(name string) (prefixes []string) {
+func (s *ControllerStatus) ClaimPrefixes(name string) (prefixes []string) {
 	for i := range s.ClaimTemplates {
 		// A tenant chooses the template's name, so cut it to the 253 characters that a valid name can have.
 		prefixes = append(prefixes, fmt.Sprintf("%.253s-%s-", s.ClaimTemplates[i].Name, name))
@@ -274,10 +273,10 @@ func (s *Status) ClaimPrefixes(name string) (prefixes []string) {
 	return prefixes
 }
 
-// NeedsOf returns the fields of a PodSpec that affect scheduling, such as resource requests and volumes. It leaves
+// needsOf returns the fields of a PodSpec that affect scheduling, such as resource requests and volumes. It leaves
 // out the placement constraints, because a review.Request already holds those. The Pods of one template have equal
 // needs. The result shares memory with spec.
-func NeedsOf(spec *corev1.PodSpec) *corev1.PodSpec {
+func needsOf(spec *corev1.PodSpec) *corev1.PodSpec {
 	needs := podmodel.Reduce(spec)
 	new(decoded.Placement).CopyTo(&needs)
 
