@@ -197,3 +197,17 @@ func (f *Finding) Sentence() string {
 	}
 	return cmp.Or(f.Problem, "its node is outside its class")
 }
+
+// ViolationsOf returns a copy of the verdict's violations. If template is not nil, their field paths
+// are relative to the object that contains the template.
+func ViolationsOf(template *review.Template, v *review.Verdict) []affinityclass.Violation {
+	found := append([]affinityclass.Violation{}, v.Violations...)
+	if template == nil {
+		return found
+	}
+
+	for i := range found {
+		found[i].Field = template.Field(found[i].Field)
+	}
+	return found
+}

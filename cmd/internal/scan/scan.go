@@ -11,7 +11,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
-	"github.com/cozystack/affinityclass/lineage"
 )
 
 // stageResults holds the result of each stage of one scan.
@@ -128,18 +127,4 @@ func (s *stageResults) unread() (all []inventory.Unread) {
 		all = append(all, inventory.Unread{Err: advise.GapError(gap)})
 	}
 	return all
-}
-
-// Lineage follows the chain of owners of a scanned Pod or template. s is its entry in Scan.Results. Lineage returns
-// the object at which the walk starts, and the outcome of the walk.
-func (sc *Scanner) Lineage(ctx context.Context, evaluator *evaluate.Evaluator, s *ObjectResult) (*lineage.Object, lineage.Outcome) {
-	start := s.item.Request.Subject()
-
-	// Similar Pods share one request, so it may have the name and UID of another Pod.
-	isPodRequest := s.item.Request.Template == nil
-	if isPodRequest {
-		start.Name = s.Object.Name
-		start.UID = s.item.UID
-	}
-	return start, evaluator.Lineage(ctx, start)
 }

@@ -36,3 +36,17 @@ func (sc *Scanner) HasPodsOf(ctx context.Context, evaluator *evaluate.Evaluator,
 	}
 	return false
 }
+
+// Lineage follows the chain of owners of a scanned Pod or template. s is its entry in Scan.Results. Lineage returns
+// the object at which the walk starts, and the outcome of the walk.
+func (sc *Scanner) Lineage(ctx context.Context, evaluator *evaluate.Evaluator, s *ObjectResult) (*lineage.Object, lineage.Outcome) {
+	start := s.item.Request.Subject()
+
+	// Similar Pods share one request, so it may have the name and UID of another Pod.
+	isPodRequest := s.item.Request.Template == nil
+	if isPodRequest {
+		start.Name = s.Object.Name
+		start.UID = s.item.UID
+	}
+	return start, evaluator.Lineage(ctx, start)
+}

@@ -4,13 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file groups the Items of a scan, which are its Pods and templates, by workload. Run (admit.go) calls
@@ -89,129 +85,5 @@ func (w *Workload) add(it *Item) {
 		w.Gated++
 	} else if it.IsUnschedulable() {
 		w.Pending++
-	}
-}
-
-// topOf returns the last owner below the first HelmRelease, given the outcome of a walk up the owners of start. For the
-// chain Pod, ReplicaSet, Deployment, HelmRelease, that is the Deployment. If the walk could not read that owner's
-// controller, topOf returns the controller's identity and no object.
-func topOf(start *lineage.Object, outcome lineage.Outcome) (inventory.Object, *lineage.Object) {
-	var top inventory.Object // stays zero if start has no owner below its release
-	owner := start
-	for _, hop := range lineage.Chain(outcome) {
-		// A walk can jump to a release through a label, past owners that lead to no release. Bypassed is then the
-		// topmost of those owners, so it is the result.
-		next := cmp.Or(hop.Bypassed, hop.Object)
-		if next == nil || next.GroupKind == lineage.HelmRelease {
-			break
-		}
-
-		if next != start {
-			top = inventory.Object{APIVersion: apiVersionOf(next, owner.Owners), Kind: next.Kind, Namespace: start.Namespace, Name: next.Name}
-		}
-		owner = next
-		if hop.Bypassed != nil {
-			break
-		}
-	}
-
-	if _, failed := outcome.(lineage.Unknown); failed {
-		ref := owners.Controller(owner.Owners)
-		if ref != nil && ref.Kind != lineage.HelmRelease.Kind {
-			return inventory.Object{APIVersion: ref.APIVersion, Kind: ref.Kind, Namespace: start.Namespace, Name: ref.Name}, nil
-		}
-	}
-	return top, owner
-}
-
-// apiVersionOf returns the API version by which refs refer to an owner. It assumes v1 if they do not.
-func apiVersionOf(owner *lineage.Object, refs []metav1.OwnerReference) string {
-	for _, ref := range refs {
-		if ref.UID == owner.UID {
-			return ref.APIVersion
-		}
-	}
-	return schema.GroupVersion{Group: owner.Group, Version: "v1"}.String()
-}
-
-// topTemplate returns the first template that no other workload controls, or nil.
-func (w *Workload) topTemplate() *Item {
-	for _, it := range w.Templates() {
-		if !it.TemplateOf.Controlled {
-			return it
-		}
-	}
-	return nil
-}
-
-// findCurrentPod returns the first Pod that was built from the stored template of a built-in workload, or nil.
-func findCurrentPod(in *inventory.Inventory, w *Workload) *Item {
-	template := w.Template()
-	if template == nil {
-		return nil
-	}
-	for _, it := range w.Pods() {
-		if it.AsStored().HasFullSpec() && in.HasStoredTemplate(it.Subject, template.TemplateOf) {
-			return it
-		}
-	}
-	return nil
-}
-
-// linkReplacements sets the Replacement of each Item of a workload. A Pod stands for its own replacement unless
-// it is stale, which means that its revision is older or that a dry run supersedes it. The current template
-// replaces the stale Pods, and linkReplacements returns them.
-func linkReplacements(in *inventory.Inventory, w *Workload) (stale []*Item) {
-	for _, it := range w.Items {
-		if it.HasFullSpec() {
-			it.Replacement = it
-		}
-	}
-
-	template := w.topTemplate()
-	if template == nil {
-		return nil
-	}
-	t := template.TemplateOf
-
-	for _, it := range w.Pods() {
-		if it.IsReplacedByChange() || it.IsUndecodable() {
-			continue
-		}
-
-		controllers := in.ControllersOf(it.Subject)
-		followsTemplate := !t.KeepsRevision(it.Object.Name) && slices.Contains(controllers, t)
-		isOlder := followsTemplate && inventory.IsOlder(it.Request, controllers, t)
-		if !isOlder && !it.superseded {
-			continue
-		}
-
-		stale = append(stale, it)
-		if t.FullSpec != nil { // no Pod can be built from the incomplete template of an operator's resource
-			it.Replacement = template
-			it.older = isOlder
-		}
-	}
-	return stale
-}
-
-// admitOutdatedPods turns the denial of a stale Pod into an admission, if the template that replaces it is
-// admitted. The Pod is then only outdated. An unscheduled Pod stays denied, because it can still be scheduled
-// outside its class.
-func admitOutdatedPods(w *Workload, stale []*Item) {
-	if len(stale) == 0 {
-		return
-	}
-
-	t := w.topTemplate().TemplateOf // linkReplacements finds stale Pods only if there is such a template
-	isDeniedTemplate := func(it *Item) bool { return it.TemplateOf == t && !it.Review.Verdict.Admits() }
-	if slices.ContainsFunc(w.Items, isDeniedTemplate) {
-		return
-	}
-
-	for _, it := range stale {
-		if it.IsScheduled() && ViolatesClass(it.Verdict, it.Reason) {
-			it.Effect = &Effect{Governed: true, Verdict: review.Allowed, Reason: review.ContractKept, Outdated: true, Injected: it.Injected, Gated: it.Gated}
-		}
 	}
 }

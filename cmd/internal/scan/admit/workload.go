@@ -62,6 +62,16 @@ func (w *Workload) Template() *Item {
 	return nil
 }
 
+// topTemplate returns the first template that no other workload controls, or nil.
+func (w *Workload) topTemplate() *Item {
+	for _, it := range w.Templates() {
+		if !it.TemplateOf.Controlled {
+			return it
+		}
+	}
+	return nil
+}
+
 // Status returns the replicas, the update strategy and the progress of a workload that has a Template.
 func (w *Workload) Status() *inventory.ControllerStatus { return &w.Template().TemplateOf.Status }
 

@@ -3,12 +3,8 @@ package compare
 import (
 	"slices"
 
-	"k8s.io/apimachinery/pkg/util/sets"
-
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/nodelimit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 )
@@ -72,25 +68,4 @@ func (c *Change) setPending(pending obstacle) {
 	c.After.Details = &details
 	c.After.Pending = advise.Sentence(pending.Advice)
 	c.After.Capacity = ""
-}
-
-// classNodes has the nodes of a class.
-type classNodes struct {
-	class   *affinityclass.Class
-	isEmpty bool
-	names   sets.Set[string]
-}
-
-// classNodesOf returns the classNodes of a limit, or nil unless that is exactly one class.
-func (s *Side) classNodesOf(c *inventory.Cluster, l nodelimit.Limit) *classNodes {
-	if l.ByNamespace || len(l.Classes) != 1 {
-		return nil
-	}
-	class := l.Classes[0]
-	if cached := s.classNodes[class]; cached != nil {
-		return cached
-	}
-
-	s.classNodes[class] = &classNodes{class: class, isEmpty: c.LacksNodes(l), names: sets.New(s.Access.nodesOf(class.Name())...)}
-	return s.classNodes[class]
 }

@@ -1,7 +1,6 @@
 package scan
 
 import (
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -28,18 +27,4 @@ func (s *Verdicts) Count(kind review.Kind) {
 	case review.Unknown:
 		s.Unknown++
 	}
-}
-
-// ViolationsOf returns a copy of the verdict's violations. If template is not nil, their field paths
-// are relative to the object that contains the template.
-func ViolationsOf(template *review.Template, v *review.Verdict) []affinityclass.Violation {
-	found := append([]affinityclass.Violation{}, v.Violations...)
-	if template == nil {
-		return found
-	}
-
-	for i := range found {
-		found[i].Field = template.Field(found[i].Field)
-	}
-	return found
 }
