@@ -38,11 +38,11 @@ func Run(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inventory) (*
 	reviewWithPlugins(ctx, e, r)
 
 	// 2. Group them by workload, and determine what would replace each Pod.
-	byKey := groupByWorkload(r)
-	for _, w := range r.Workloads {
+	workloads, byKey := groupByWorkload(in, r.Items)
+	r.Workloads = workloads
+	for _, w := range workloads {
 		w.CurrentPod = findCurrentPod(in, w)
-		stale := linkReplacements(in, w)
-		admitOutdatedPods(w, stale)
+		setReplacements(in, w)
 		planDaemonPods(ctx, e, r, w)
 		predictDaemonNodes(ctx, e, in, w)
 		w.PluginAnnotations = findAnnotations(r, w)
@@ -68,9 +68,9 @@ func Run(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inventory) (*
 	return r, ctx.Err()
 }
 
-// selectItems starts an Item for each subject in the scanned namespaces, ordered by kind. It
-// skips a Pod that is about to end, because its replacement is evaluated separately. It also skips the Pod of a DaemonSet
-// on a deleted node, which gets no replacement.
+// selectItems starts an Item for each subject in the scanned namespaces: first the templates in the order of
+// Kinds.WorkloadKinds, and then the Pods. It skips a Pod that is about to end, because its replacement is evaluated
+// separately. It also skips the Pod of a DaemonSet on a deleted node, which gets no replacement.
 func selectItems(c *inventory.Cluster, in *inventory.Inventory) (items []*Item) {
 	byKind := map[schema.GroupKind][]*Item{}
 	for _, s := range in.Subjects {

@@ -80,7 +80,7 @@ func (f *family) markSuperseded(c *inventory.Cluster) {
 // the class, but not both, the Pod also gets the verdict of its replacement, unless it belongs to a DaemonSet.
 func (f *family) supersede(c *inventory.Cluster, it *Item) {
 	// A Pod can be in the families of both its ReplicaSet and its Deployment. Only the topmost template counts,
-	// because linkReplacements replaces a superseded Pod with that template.
+	// because setReplacements replaces a superseded Pod with that template.
 	if f.template.TemplateOf.Controlled {
 		return
 	}

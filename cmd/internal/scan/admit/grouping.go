@@ -4,53 +4,62 @@ import (
 	"cmp"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// This file groups the Items of a scan, which are its Pods and templates, by workload. Run (admit.go) calls
-// groupByWorkload once, and then linkReplacements and admitOutdatedPods for each workload.
+// groupByWorkload returns the workloads to which the Items belong, both in the order of their first Items and by key. It
+// sets the Workload and Redundant of each Item.
+func groupByWorkload(in *inventory.Inventory, items []*Item) (workloads []*Workload, byKey map[owners.Key]*Workload) {
+	redundant := findRedundantTemplates(items)
 
-// groupByWorkload creates the Workloads, and returns them by key.
-func groupByWorkload(r *Admission) map[owners.Key]*Workload {
-	byKey := map[owners.Key]*Workload{}
-	hasDeniedTemplate := map[owners.Key]bool{}
-	for _, it := range r.Items {
-		key, object, owner := identifyWorkload(r.Inventory, it)
+	byKey = map[owners.Key]*Workload{}
+	for _, it := range items {
+		key, object, owner := identifyWorkload(in, it)
 		w := byKey[key]
 		if w == nil {
-			// Idle starts as true, and w.add clears it at the first Item that is not idle.
-			w = &Workload{Object: object, Kind: inventory.KeyOf(object).GroupKind, Owner: owner, Idle: true}
+			w = &Workload{Object: object, Kind: inventory.KeyOf(object).GroupKind, Owner: owner}
 			byKey[key] = w
-			r.Workloads = append(r.Workloads, w)
+			workloads = append(workloads, w)
 		}
 
-		v := it.Review.Verdict
 		it.Workload = w
-		w.Release = cmp.Or(w.Release, v.Facts.Release)
-		w.Missing = max(w.Missing, it.Missing())
+		it.Redundant = !it.IsPod() && redundant.Has(it)
+		w.add(it)
+	}
 
-		// A controlled template, such as that of a ReplicaSet, is listed only if it is denied and the denial is new.
-		// A denial is not new if the top-level owner is denied too. The denial of a Job always counts as new, because
-		// a fix to its CronJob does not change the Job.
-		//
-		// hasDeniedTemplate has only the templates that the loop has reached. r.Items lists ReplicaSets and Jobs after
-		// all other templates (see Kinds.WorkloadKinds), so a Deployment is recorded before its ReplicaSets.
-		if t := it.TemplateOf; t != nil {
-			if !v.Admits() {
-				hasDeniedTemplate[t.Key()] = true
-			}
-			topOwnerIsDenied := hasDeniedTemplate[TopKey(v)]
-			repeatsDenial := t.Owner.GroupKind != inventory.Job && topOwnerIsDenied
-			it.Redundant = t.Controlled && (v.Admits() || repeatsDenial)
-			w.Controllers = append(w.Controllers, t)
+	for _, w := range workloads {
+		w.Idle = !slices.ContainsFunc(w.Items, func(it *Item) bool { return !it.IsIdle() })
+	}
+	return workloads, byKey
+}
+
+// findRedundantTemplates returns the templates that add nothing to that of their top-level owner. A controlled template,
+// such as that of a ReplicaSet, is redundant if it is admitted, or if it repeats an earlier denial of that owner. The
+// denial of a Job is never redundant, because a fix to its CronJob does not change the Job.
+//
+// "Earlier" refers to the order of items, in which a Deployment precedes its ReplicaSets; see selectItems.
+func findRedundantTemplates(items []*Item) sets.Set[*Item] {
+	redundant := sets.New[*Item]()
+	denied := sets.New[owners.Key]()
+	for _, it := range items {
+		if it.IsPod() {
+			continue
 		}
-		if !it.Redundant {
-			w.add(it)
+
+		t, v := it.TemplateOf, it.Review.Verdict
+		if !v.Admits() {
+			denied.Insert(t.Key())
+		}
+		repeatsDenial := t.Owner.GroupKind != inventory.Job && denied.Has(TopKey(v))
+		if t.Controlled && (v.Admits() || repeatsDenial) {
+			redundant.Insert(it)
 		}
 	}
-	return byKey
+	return redundant
 }
 
 // identifyWorkload returns the workload to which an Item belongs: its top-level owner, or else the Item itself.
@@ -71,10 +80,18 @@ func identifyWorkload(in *inventory.Inventory, it *Item) (owners.Key, inventory.
 	return key, object, it.Review.topOwner
 }
 
-// add lists an Item in the workload, and updates the workload's classes and counts.
+// add records an Item in the workload. A Redundant template is not listed, but the Pods that it lacks still count.
 func (w *Workload) add(it *Item) {
+	w.Release = cmp.Or(w.Release, it.Facts().Release)
+	w.Missing = max(w.Missing, it.Missing())
+	if !it.IsPod() {
+		w.Controllers = append(w.Controllers, it.TemplateOf)
+	}
+	if it.Redundant {
+		return
+	}
+
 	w.Items = append(w.Items, it)
-	w.Idle = w.Idle && it.IsIdle()
 	for _, class := range it.Facts().Classes {
 		if !slices.Contains(w.Classes, class) {
 			w.Classes = append(w.Classes, class)

@@ -21,10 +21,13 @@ func findCurrentPod(in *inventory.Inventory, w *Workload) *Item {
 	return nil
 }
 
-// linkReplacements sets the Replacement of each Item of a workload. A Pod stands for its own replacement unless
-// it is stale, which means that its revision is older or that a dry run supersedes it. The current template
-// replaces the stale Pods, and linkReplacements returns them.
-func linkReplacements(in *inventory.Inventory, w *Workload) (stale []*Item) {
+// setReplacements sets the Replacement of each Item of a workload, which is what its next Pod is built from. A Pod stands
+// for its own replacement, unless the current template replaces it. That is so if its revision is older, or if a dry run
+// supersedes it.
+//
+// If that template is admitted, a replaced Pod that violates its class is only outdated, and no longer counts as denied.
+// An unscheduled Pod stays denied, because it can still be scheduled outside its class.
+func setReplacements(in *inventory.Inventory, w *Workload) {
 	for _, it := range w.Items {
 		if it.HasFullSpec() {
 			it.Replacement = it
@@ -33,48 +36,30 @@ func linkReplacements(in *inventory.Inventory, w *Workload) (stale []*Item) {
 
 	template := w.topTemplate()
 	if template == nil {
-		return nil
+		return
 	}
 	t := template.TemplateOf
+	isComplete := t.FullSpec != nil // no Pod can be built from the incomplete template of an operator's resource
+	isAdmitted := !slices.ContainsFunc(w.Templates(), func(it *Item) bool { return it.TemplateOf == t && !it.Review.Verdict.Admits() })
 
-	for _, it := range w.Pods() {
-		if it.IsReplacedByChange() || it.IsUndecodable() {
+	for _, pod := range w.Pods() {
+		if pod.IsReplacedByChange() || pod.IsUndecodable() {
 			continue
 		}
 
-		controllers := in.ControllersOf(it.Subject)
-		followsTemplate := !t.KeepsRevision(it.Object.Name) && slices.Contains(controllers, t)
-		isOlder := followsTemplate && inventory.IsOlder(it.Request, controllers, t)
-		if !isOlder && !it.superseded {
+		controllers := in.ControllersOf(pod.Subject)
+		followsTemplate := !t.KeepsRevision(pod.Object.Name) && slices.Contains(controllers, t)
+		isOlder := followsTemplate && inventory.IsOlder(pod.Request, controllers, t)
+		if !isOlder && !pod.superseded {
 			continue
 		}
 
-		stale = append(stale, it)
-		if t.FullSpec != nil { // no Pod can be built from the incomplete template of an operator's resource
-			it.Replacement = template
-			it.older = isOlder
+		if isComplete {
+			pod.Replacement = template
+			pod.older = isOlder
 		}
-	}
-	return stale
-}
-
-// admitOutdatedPods turns the denial of a stale Pod into an admission, if the template that replaces it is
-// admitted. The Pod is then only outdated. An unscheduled Pod stays denied, because it can still be scheduled
-// outside its class.
-func admitOutdatedPods(w *Workload, stale []*Item) {
-	if len(stale) == 0 {
-		return
-	}
-
-	t := w.topTemplate().TemplateOf // linkReplacements finds stale Pods only if there is such a template
-	isDeniedTemplate := func(it *Item) bool { return it.TemplateOf == t && !it.Review.Verdict.Admits() }
-	if slices.ContainsFunc(w.Items, isDeniedTemplate) {
-		return
-	}
-
-	for _, it := range stale {
-		if it.IsScheduled() && ViolatesClass(it.Verdict, it.Reason) {
-			it.Effect = &Effect{Governed: true, Verdict: review.Allowed, Reason: review.ContractKept, Outdated: true, Injected: it.Injected, Gated: it.Gated}
+		if isAdmitted && pod.IsScheduled() && ViolatesClass(pod.Verdict, pod.Reason) {
+			pod.Effect = &Effect{Governed: true, Verdict: review.Allowed, Reason: review.ContractKept, Outdated: true, Injected: pod.Injected, Gated: pod.Gated}
 		}
 	}
 }
