@@ -75,9 +75,9 @@ type Details struct {
 
 	// Where its new Pod may run (reach.go), and whether there is room for it today (room.go).
 	reach       diagnose.Reach // of its workload
-	classNodes  *classNodes    // nil unless it has exactly one class
-	pending     *obstacle      // nil unless the Assessment has Pending
-	roomWarning *roomWarning   // nil unless the Assessment has Capacity
+	classNodes  classNodes
+	pending     *obstacle    // nil unless the Assessment has Pending
+	roomWarning *roomWarning // nil unless the Assessment has Capacity
 
 	fields  classFields // the selectors, tolerations, preferred nodes and topology spread of its classes
 	doubted doubtedPod  // set only together with the field unknown
@@ -133,6 +133,27 @@ func (a *Assessment) setUnknown(advice advise.Advice, doubted doubtedPod) {
 	details.doubted = doubted
 	a.Details = &details
 	a.Unknown = advice.Problem
+}
+
+// setObstacle replaces the obstacle and the warning of a new Pod with an obstacle that only a comparison of both sides
+// shows. It copies the Details, as setUnknown does.
+func (a *Assessment) setObstacle(pending obstacle) {
+	details := a.details()
+	details.pending = &pending
+	details.roomWarning = nil
+	a.Details = &details
+	a.describeObstacles(&details)
+}
+
+// describeObstacles derives Pending and Capacity, which are the text of a report, from the typed facts in details.
+func (a *Assessment) describeObstacles(details *Details) {
+	a.Pending, a.Capacity = "", ""
+	if details.pending != nil {
+		a.Pending = advise.Sentence(details.pending.Advice)
+	}
+	if details.roomWarning != nil {
+		a.Capacity = details.roomWarning.Problem
+	}
 }
 
 func (a *Assessment) rank() review.Rank { return review.RankOf(a.Verdict, a.Message) }

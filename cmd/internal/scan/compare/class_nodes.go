@@ -8,23 +8,41 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
-// classNodes has the nodes of a class.
+// classState says whether an object has exactly one class, and whether that class has nodes.
+type classState int
+
+const (
+	noSingleClass classState = iota // it has none or several, or only the allowed classes of its namespace limit it
+	classIsEmpty
+	classHasNodes // or the nodes were not read
+)
+
+// classNodes describes the nodes of an object's class. With noSingleClass, the other fields are unset.
 type classNodes struct {
-	class   *affinityclass.Class
-	isEmpty bool
-	names   sets.Set[string]
+	state classState
+	class *affinityclass.Class
+	names *sets.Set[string] // a pointer, so that Details can be compared with ==
 }
 
-// classNodesOf returns the classNodes of a limit, or nil unless that is exactly one class.
-func (s *Side) classNodesOf(c *inventory.Cluster, l nodelimit.Limit) *classNodes {
+// includes reports whether both sides have a single class, and c has every node of other.
+func (c classNodes) includes(other classNodes) bool {
+	return c.state != noSingleClass && other.state != noSingleClass && c.names.IsSuperset(*other.names)
+}
+
+// classNodesOf returns the classNodes of an object with the given limit.
+func (s *Side) classNodesOf(c *inventory.Cluster, l nodelimit.Limit) classNodes {
 	if l.ByNamespace || len(l.Classes) != 1 {
-		return nil
+		return classNodes{state: noSingleClass}
 	}
 	class := l.Classes[0]
-	if cached := s.classNodes[class]; cached != nil {
+	if cached, isCached := s.classNodes[class]; isCached {
 		return cached
 	}
 
-	s.classNodes[class] = &classNodes{class: class, isEmpty: c.LacksNodes(l), names: sets.New(s.Access.nodesOf(class.Name())...)}
-	return s.classNodes[class]
+	nodes := classNodes{state: classHasNodes, class: class, names: new(sets.New(s.Access.nodesOf(class.Name())...))}
+	if c.LacksNodes(l) {
+		nodes.state = classIsEmpty
+	}
+	s.classNodes[class] = nodes
+	return nodes
 }

@@ -16,56 +16,62 @@ import (
 // compareReach makes the change fail if it takes away the nodes that a workload needs, even if the workload had no
 // room on them.
 func (c *Change) compareReach(nodes []inventory.NodeChange) {
-	was, is := c.Before.details(), c.After.details()
-	keepsClass := c.Before.Class == c.After.Class
-
-	// A Pending workload may only be waiting for the node of its volume to return.
-	if was.pending != nil && is.pending != nil && is.pending.volumes > was.pending.volumes { // higher is worse
+	if c.losesAccessToVolume() {
 		c.blameForPending()
 	}
+	if !c.losesNodes() || c.stallsEitherWay() {
+		return
+	}
+
+	c.blameForPending()
+	if pending, found := c.findEditThatTakesNodes(nodes); found {
+		c.After.setObstacle(pending)
+	}
+}
+
+// losesAccessToVolume reports whether a workload is Pending on both sides, and is further from its volume after the
+// change. Before the change, it may only have been waiting for the node of that volume to return.
+func (c *Change) losesAccessToVolume() bool {
+	was, is := c.Before.details(), c.After.details()
+	staysPending := was.pending != nil && is.pending != nil
+	return staysPending && is.pending.volumes > was.pending.volumes // higher is worse
+}
+
+// losesNodes reports whether the workload has a worse Reach after the change, or its class loses its last node.
+func (c *Change) losesNodes() bool {
+	was, is := c.Before.details(), c.After.details()
+	hasWorseReach := is.reach > was.reach
 
 	// A workload that already waits for a new kind of node keeps its Reach when the class loses its last node.
-	classHadNodes := was.classNodes != nil && !was.classNodes.isEmpty
-	classIsEmpty := is.classNodes != nil && is.classNodes.isEmpty
-	emptiesClass := keepsClass && classHadNodes && classIsEmpty
-	losesLastNode := emptiesClass && was.reach == diagnose.DeclaredNodes
-	hasWorseReach := is.reach > was.reach
-	if (hasWorseReach || losesLastNode) && !c.stallsEitherWay() {
-		c.blameForPending()
-		if is.reach == diagnose.DeclaredNodes && is.roomWarning != nil && keepsClass {
-			c.failIfEditTakesNodes(nodes)
-		}
-	}
+	emptiesClass := c.Before.Class == c.After.Class && was.classNodes.state == classHasNodes && is.classNodes.state == classIsEmpty
+	return hasWorseReach || emptiesClass && was.reach == diagnose.DeclaredNodes
 }
 
-// failIfEditTakesNodes turns the warning that rests on scalesFromZero into a failure if an edit of a node or
-// a selector has taken away the nodes, because scalesFromZero would excuse a typo too. Deleting a node is no such edit,
-// because scalesFromZero promises that an autoscaler replaces the node.
-func (c *Change) failIfEditTakesNodes(nodes []inventory.NodeChange) {
+// findEditThatTakesNodes returns the obstacle of a workload that now relies on scalesFromZero, if an edit of a node or of
+// its class's selector has taken away its nodes. Such a workload would otherwise only get a warning, so scalesFromZero
+// would excuse a typo too. Deleting a node is no such edit, because scalesFromZero promises that an autoscaler replaces it.
+func (c *Change) findEditThatTakesNodes(nodes []inventory.NodeChange) (pending obstacle, found bool) {
 	was, is := c.Before.details(), c.After.details()
-	editsNode := slices.ContainsFunc(nodes, func(node inventory.NodeChange) bool { return node.Before != nil && node.After != nil })
-	editsSelector := was.fields.selector != is.fields.selector
-	keepsNodes := was.classNodes != nil && is.classNodes != nil && is.classNodes.names.IsSuperset(was.classNodes.names)
-
-	classHasNodes := is.classNodes != nil && !is.classNodes.isEmpty
-	leavesClassEmpty := (editsNode || editsSelector) && !classHasNodes
-	narrowsSelector := editsSelector && !keepsNodes
-
-	switch cause := is.roomWarning.newKind; { // cause is set if the Pod needs a node unlike those that its class has
-	case cause == nil && leavesClassEmpty:
-		c.setPending(obstacle{Advice: advise.OfEmptiedClass(), cause: &restart.Cause{Kind: restart.CauseNoNode}})
-	case cause != nil && (editsNode || narrowsSelector):
-		c.setPending(obstacle{Advice: advise.OfNarrowedClass(cause), cause: cause})
+	reliesOnScalesFromZero := is.reach == diagnose.DeclaredNodes && is.roomWarning != nil
+	if !reliesOnScalesFromZero || c.Before.Class != c.After.Class {
+		return obstacle{}, false
 	}
-}
 
-// setPending replaces the obstacle after the change. It copies the Details, which several Assessments share.
-func (c *Change) setPending(pending obstacle) {
-	details := c.After.details()
-	details.pending = &pending
-	details.roomWarning = nil
+	editsNode := slices.ContainsFunc(nodes, inventory.NodeChange.IsEdit)
+	editsSelector := was.fields.selector != is.fields.selector
 
-	c.After.Details = &details
-	c.After.Pending = advise.Sentence(pending.Advice)
-	c.After.Capacity = ""
+	// The class may still have nodes, but the Pod needs one that is unlike those.
+	cause := is.roomWarning.newKind
+	if needsNewKind := cause != nil; needsNewKind {
+		narrowsSelector := editsSelector && !is.classNodes.includes(was.classNodes)
+		if editsNode || narrowsSelector {
+			return obstacle{Advice: advise.OfNarrowedClass(cause), cause: cause}, true
+		}
+		return obstacle{}, false
+	}
+
+	if (editsNode || editsSelector) && is.classNodes.state != classHasNodes {
+		return obstacle{Advice: advise.OfEmptiedClass(), cause: &restart.Cause{Kind: restart.CauseNoNode}}, true
+	}
+	return obstacle{}, false
 }

@@ -70,7 +70,7 @@ func (c *Change) causesRoomWarning() bool {
 	}
 
 	// Both sides have a warning. Without a node or a NodePool, nothing shows that a new selector is right.
-	hasNodes := is.classNodes != nil && !is.classNodes.isEmpty
+	hasNodes := is.classNodes.state == classHasNodes
 	hasUncheckedSelector := is.reach == diagnose.DeclaredNodes && !hasNodes && was.fields.selector != is.fields.selector
 	hasUncheckedEdit := hasUncheckedSelector || c.describeUncheckedEdit() != ""
 

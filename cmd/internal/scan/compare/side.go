@@ -49,7 +49,7 @@ type Side struct {
 	unread     map[*inventory.Subject]error              // why a subject's volumes could not be checked against its class
 	drivers    map[*inventory.Subject]restart.DriverRisk // only the risks that are not zero
 	fields     map[*affinityclass.Class]classFields      // a cache
-	classNodes map[*affinityclass.Class]*classNodes      // a cache
+	classNodes map[*affinityclass.Class]classNodes       // a cache
 	hasPods    map[owners.Key]bool                       // by workload
 	custom     map[inventory.Object]customPolicy         // of the custom workloads without Pods
 
@@ -67,7 +67,7 @@ func NewSide(access *Access) *Side {
 		unread:     map[*inventory.Subject]error{},
 		drivers:    map[*inventory.Subject]restart.DriverRisk{},
 		fields:     map[*affinityclass.Class]classFields{},
-		classNodes: map[*affinityclass.Class]*classNodes{},
+		classNodes: map[*affinityclass.Class]classNodes{},
 		hasPods:    map[owners.Key]bool{},
 		custom:     map[inventory.Object]customPolicy{},
 	}
@@ -251,19 +251,15 @@ func isInjectedThroughTemplate(c *inventory.Cluster, it *admit.Item) bool {
 // addRestart adds what would happen to the new Pod of a Pod or template. It edits both assessment and details, and
 // expects details.pending, details.roomWarning and details.fields to be set already.
 func addRestart(scan Scan, it *admit.Item, assessment *Assessment, details *Details) {
+	assessment.describeObstacles(details)
+
 	result := scan.RestartOf(it)
-	if details.roomWarning != nil {
-		assessment.Capacity = details.roomWarning.Problem
-	}
 	if result.Victims != nil && scan.KindOfPreemption(it) == diagnose.Preempts {
 		details.preempts = new(advise.OfPreemption(it, result))
 		assessment.Preempts = details.preempts.Problem
 	}
 
-	switch {
-	case details.pending != nil:
-		assessment.Pending = advise.Sentence(details.pending.Advice)
-	case result.Doubt != "":
+	if staysPending := details.pending != nil; !staysPending && result.Doubt != "" {
 		details.unknown = new(advise.OfDoubt(result.Doubt))
 		details.doubted = doubtedPodOf(scan, it, assessment.Class, details.fields)
 		assessment.Unknown = details.unknown.Problem

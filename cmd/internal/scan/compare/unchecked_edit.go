@@ -21,9 +21,9 @@ import (
 // NodePool that could confirm the new values. Otherwise it returns "".
 func (c *Change) describeUncheckedEdit() string {
 	was, is := c.Before.details(), c.After.details()
-	keepsSingleClass := c.Before.Class == c.After.Class && was.classNodes != nil && is.classNodes != nil
+	keepsSingleClass := c.Before.Class == c.After.Class && was.classNodes.state != noSingleClass
 	restsOnScalesFromZero := is.reach == diagnose.DeclaredNodes
-	if !keepsSingleClass || !restsOnScalesFromZero || !is.classNodes.isEmpty {
+	if !keepsSingleClass || !restsOnScalesFromZero || is.classNodes.state != classIsEmpty {
 		return ""
 	}
 

@@ -52,6 +52,9 @@ type Change struct {
 // NodeChange is a Node before and after a change. Before is nil for a new Node, and After for a deleted one.
 type NodeChange struct{ Before, After *corev1.Node }
 
+// IsEdit reports whether the Node exists both before and after the change.
+func (n NodeChange) IsEdit() bool { return n.Before != nil && n.After != nil }
+
 // Manifest describes the one object of a scan.
 type Manifest struct {
 	Document *manifest.Document
