@@ -18,15 +18,9 @@ type ClassUser struct {
 	Pods   int              `json:"pods"` // its unfinished Pods that have the class
 }
 
-// ClassUsers returns the users of each class in the governed namespaces, and the number of workloads
-// whose classes could not be determined. It runs only the admit stage of a scan, and fails only if
+// ClassUsage returns the users of each class in the governed namespaces, the Pods that only prefer each class, and the
+// number of workloads whose classes could not be determined. It runs only the admit stage of a scan, and fails only if
 // ctx ends.
-func (sc *Scanner) ClassUsers(ctx context.Context, evaluator *evaluate.Evaluator) (users map[string][]ClassUser, unknown int, err error) {
-	users, _, unknown, err = sc.ClassUsage(ctx, evaluator)
-	return users, unknown, err
-}
-
-// ClassUsage is like ClassUsers, but also counts the Pods that only prefer each class.
 func (sc *Scanner) ClassUsage(ctx context.Context, evaluator *evaluate.Evaluator) (users map[string][]ClassUser, preferred map[string]*PreferredDefault, unknown int, err error) {
 	admitted, err := admit.Run(ctx, evaluator.WithScenario(sc.scenario(evaluator)), sc.inventory)
 	if err != nil {

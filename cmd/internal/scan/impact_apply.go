@@ -2,14 +2,12 @@ package scan
 
 import (
 	"context"
-	"fmt"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 )
 
 // This file applies a proposal to the input of a scan, so that PredictChange (impact.go) can scan the result.
@@ -41,63 +39,30 @@ func (r *remarks) add(other remarks) {
 func (sc *Scanner) applyProposal(ctx context.Context, before *baseline, p proposal) (*changedCluster, error) {
 	// 1. Store the classes, Namespaces and Nodes, which the reviews below depend on.
 	for _, change := range p.changes {
-		if err := sc.applyChange(ctx, change); err != nil {
+		if err := sc.storeChange(ctx, change); err != nil {
 			return nil, err
 		}
 	}
 
-	// 2. Store the releases. The new Evaluator reads the map, so each written object is visible to the review of the next.
-	written := writtenOwners{}
-	changed := &changedCluster{evaluator: before.evaluator.AfterChange(written.get), inventory: before.inventory}
-	for _, w := range p.writes {
-		object := w.sent.Object
-		if !w.isRelease() {
-			written[owners.KeyOf(object)] = w.asSent.Owner
-			continue
-		}
-
-		onRelease, err := applyRelease(ctx, sc.state, changed.evaluator, w)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", object, err)
-		}
-		changed.add(onRelease)
-		if release, isStored := sc.state.Releases().Release(object.Namespace, object.Name); isStored { // admission may deny a new one
-			written[owners.KeyOf(object)] = release
-		}
+	// 2. Store the releases, and get an Evaluator whose owner walks find the written objects.
+	evaluator, onReleases, err := writeOwners(ctx, before.evaluator, p.writes)
+	if err != nil {
+		return nil, err
 	}
 
 	// 3. Let the written templates replace the current ones and their Pods.
-	for _, w := range p.writes {
-		if w.isRelease() || !sc.inventory.Kinds.Has(w.sent.Object.GroupKind) { // an unlisted kind counts only as an owner
-			continue
-		}
-		text, mutated, err := sc.mutateWorkload(ctx, changed.evaluator, w)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", w.sent.Object, err)
-		}
-
-		belongsToWorkload := func(pod *inventory.Subject) bool {
-			return passesThrough(changed.evaluator.Lineage(ctx, pod.Request.Subject()), mutated.Owner)
-		}
-		hasNewTemplate := startsRollout(w.stored, text)
-		if hasNewTemplate && mutated.Status.RollsOut {
-			changed.rollouts = append(changed.rollouts, mutated.Object)
-		}
-		applied := *mutated
-		if hasNewTemplate && mutated.Owner.GroupKind == inventory.Deployment {
-			applied.RevertsTo = findReplicaSet(ctx, changed.evaluator.Objects(), before.inventory, mutated.Object, text)
-		}
-		changed.inventory = changed.inventory.WithApplied(applied, hasNewTemplate, belongsToWorkload)
-		if changed.inventory.Workloads[mutated.Key()].Mutated {
-			const format = "the Pods of %s have constraints that its template lacks; another admission plugin is assumed to add them again"
-			changed.caveats = append(changed.caveats, fmt.Sprintf(format, mutated.Owner))
-		}
+	replaced, onWorkloads, err := replaceWorkloads(ctx, evaluator, before.inventory, p.writes)
+	if err != nil {
+		return nil, err
 	}
+
+	changed := &changedCluster{remarks: onReleases, evaluator: evaluator, inventory: replaced}
+	changed.add(onWorkloads)
 	return changed, nil
 }
 
-// applyChange stores one change in the State.
-func (sc *Scanner) applyChange(ctx context.Context, change Change) error {
+// storeChange stores one change in the State.
+func (sc *Scanner) storeChange(ctx context.Context, change Change) error {
 	switch {
 	case change.Gone: // the change deletes the object
 		sc.state.Gone(change.Kind, client.ObjectKeyFromObject(change.Object))

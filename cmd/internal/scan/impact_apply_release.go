@@ -19,9 +19,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// applyRelease sends a release through admission, if its namespace is governed, and stores the result
+// storeRelease sends a release through admission, if its namespace is governed, and stores the result
 // in the State. It does not store a release that admission denies.
-func applyRelease(ctx context.Context, st *state.State, evaluator *evaluate.Evaluator, w write) (r remarks, _ error) {
+func storeRelease(ctx context.Context, evaluator *evaluate.Evaluator, w write) (r remarks, _ error) {
 	text := w.sent.JSON
 	mode, governed := evaluator.ModeOf(w.sent.Object.Namespace)
 	if governed {
@@ -58,7 +58,7 @@ func applyRelease(ctx context.Context, st *state.State, evaluator *evaluate.Eval
 		release.SetGeneration(stored.GetGeneration() + 1)
 		r.add(describeUpgrade(w.sent.Object, stored, release))
 	}
-	return r, st.Set(state.HelmRelease, release)
+	return r, evaluator.State.Set(state.HelmRelease, release)
 }
 
 // describeUpgrade says what is not known about a release whose spec changes. The scan predicts a change of its class from

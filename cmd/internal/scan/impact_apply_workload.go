@@ -2,6 +2,7 @@ package scan
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -16,9 +17,44 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// replaceWorkloads returns the Inventory in which the written workloads replace the stored ones. The Pods of a workload
+// whose template changes are replaced too.
+func replaceWorkloads(ctx context.Context, evaluator *evaluate.Evaluator, stored *inventory.Inventory, writes []write) (*inventory.Inventory, remarks, error) {
+	in := stored
+	var all remarks
+	for _, w := range writes {
+		if w.isRelease() || !in.Kinds.Has(w.sent.Object.GroupKind) { // an unlisted kind counts only as an owner
+			continue
+		}
+		text, mutated, err := mutateWorkload(ctx, evaluator, in.Kinds, w)
+		if err != nil {
+			return nil, remarks{}, fmt.Errorf("%s: %w", w.sent.Object, err)
+		}
+
+		next := *mutated
+		hasNewTemplate := startsRollout(w.stored, text)
+		if hasNewTemplate && next.Status.RollsOut {
+			all.rollouts = append(all.rollouts, next.Object)
+		}
+		if hasNewTemplate && next.Owner.GroupKind == inventory.Deployment {
+			next.RevertsTo = findReplicaSet(ctx, evaluator.Objects(), stored, next.Object, text)
+		}
+
+		belongsToWorkload := func(pod *inventory.Subject) bool {
+			return passesThrough(evaluator.Lineage(ctx, pod.Request.Subject()), next.Owner)
+		}
+		in = in.WithApplied(next, hasNewTemplate, belongsToWorkload)
+		if in.Workloads[next.Key()].Mutated {
+			const format = "the Pods of %s have constraints that its template lacks; another admission plugin is assumed to add them again"
+			all.caveats = append(all.caveats, fmt.Sprintf(format, next.Owner))
+		}
+	}
+	return in, all, nil
+}
+
 // mutateWorkload returns a written workload after the mutating webhook, which
 // injects the class of some DaemonSets and Jobs. It returns both its JSON and its compact form.
-func (sc *Scanner) mutateWorkload(ctx context.Context, evaluator *evaluate.Evaluator, w write) ([]byte, *inventory.Controller, error) {
+func mutateWorkload(ctx context.Context, evaluator *evaluate.Evaluator, kinds inventory.Kinds, w write) ([]byte, *inventory.Controller, error) {
 	object := w.sent.Object
 	_, governed := evaluator.ModeOf(object.Namespace)
 	isBuiltIn := workload.Path(object.GroupKind) != ""
@@ -41,7 +77,7 @@ func (sc *Scanner) mutateWorkload(ctx context.Context, evaluator *evaluate.Evalu
 	if err != nil {
 		return nil, nil, err
 	}
-	t := sc.inventory.Kinds.Reduce(&mutated)
+	t := kinds.Reduce(&mutated)
 	return mutated.JSON, t, t.Err
 }
 
@@ -63,7 +99,7 @@ func startsRollout(stored *manifest.Document, written []byte) bool {
 // findReplicaSet returns the ReplicaSet that has both running Pods and the written template of a Deployment, or nil. The
 // controller scales that one up instead of creating another. If it cannot be read, all Pods count as replaced.
 func findReplicaSet(ctx context.Context, objects inventory.Objects, in *inventory.Inventory, deployment inventory.Object, written []byte) *inventory.Controller {
-	applied, _, err := workload.Find(inventory.Deployment, written)
+	wanted, _, err := workload.Find(inventory.Deployment, written)
 	if err != nil {
 		return nil
 	}
@@ -80,7 +116,7 @@ func findReplicaSet(ctx context.Context, objects inventory.Objects, in *inventor
 		if err != nil || stored == nil {
 			continue
 		}
-		if template, _, err := workload.Find(inventory.ReplicaSet, stored.JSON); err == nil && podmodel.SameTemplate(applied.JSON, template.JSON) {
+		if template, _, err := workload.Find(inventory.ReplicaSet, stored.JSON); err == nil && podmodel.SameTemplate(wanted.JSON, template.JSON) {
 			return replicaSet
 		}
 	}

@@ -46,9 +46,9 @@ func newWrite(kinds inventory.Kinds, stored, sent *manifest.Document) (write, er
 func (w *write) isRelease() bool { return w.sent.Object.GroupKind == state.HelmRelease }
 
 // Apply adds a HelmRelease, a workload or another owner of Pods to the proposed change. stored is the
-// current object, or nil if there is none. applied is the whole object as it would be sent to admission.
-func (sc *Scanner) Apply(stored, applied *manifest.Document) error {
-	w, err := newWrite(sc.inventory.Kinds, stored, applied)
+// current object, or nil if there is none. sent is the whole object as it would be sent to admission.
+func (sc *Scanner) Apply(stored, sent *manifest.Document) error {
+	w, err := newWrite(sc.inventory.Kinds, stored, sent)
 	if err == nil {
 		sc.writes = append(sc.writes, w)
 	}
@@ -56,12 +56,12 @@ func (sc *Scanner) Apply(stored, applied *manifest.Document) error {
 }
 
 // AddAlternative adds another possible version of the change. changes must name the same objects as the
-// changes that are passed to PredictChange. applied must have one document for each earlier call of Apply, in the same order.
+// changes that are passed to PredictChange. written must have one document for each earlier call of Apply, in the same order.
 //
 // A workload that does worse in that version is reported as unknown, with why as the reason.
-func (sc *Scanner) AddAlternative(why string, changes []Change, applied []*manifest.Document) error {
+func (sc *Scanner) AddAlternative(why string, changes []Change, written []*manifest.Document) error {
 	alternative := proposal{why: why, changes: changes}
-	for i, sent := range applied {
+	for i, sent := range written {
 		w, err := newWrite(sc.inventory.Kinds, sc.writes[i].stored, sent)
 		if err != nil {
 			return err

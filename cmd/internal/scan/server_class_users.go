@@ -45,7 +45,7 @@ func (r *ServerScanner) CountClassUsers(ctx context.Context, class string) (work
 		return 0, 0, err
 	}
 
-	users, unknown, err := scanner.ClassUsers(ctx, evaluator)
+	users, _, unknown, err := scanner.ClassUsage(ctx, evaluator)
 	if err != nil {
 		return 0, 0, err
 	}
