@@ -18,11 +18,10 @@ import (
 )
 
 // This file builds the Report that "affinityctl audit" prints, and from which the server writes its PolicyReports.
-// Each of these methods calls the next:
+// It takes two steps:
 //
-//  1. Run and RunOn load the Pods and workloads into a Scanner.
-//  2. Report runs the scan. Its result has an Item with a verdict for each Pod and for each Pod template.
-//  3. collectReport counts those Items, and lists the ones that have a problem under their release.
+//  1. Report runs the scan. Its result has an Item with a verdict for each Pod and for each Pod template.
+//  2. collectReport counts those Items, and lists the ones that have a problem under their release.
 //
 // A Pod with a problem is listed as a Finding, and a template with a problem as a Workload. audit_report.go
 // defines those types.
@@ -44,8 +43,8 @@ type Audit struct {
 	exempt     map[string]int // number of admitted Pods per exemption
 }
 
-// New returns an Audit. The State must keep complete Node objects.
-func New(evaluator *evaluate.Evaluator, s *state.State) *Audit {
+// NewAudit returns an Audit. The State must keep complete Node objects.
+func NewAudit(evaluator *evaluate.Evaluator, s *state.State) *Audit {
 	return &Audit{evaluator: evaluator, state: s, groups: map[diagnose.Group]*Release{}, exempt: map[string]int{}}
 }
 
@@ -84,9 +83,11 @@ func (a *Audit) configureAndScan(ctx context.Context, scanner *Scanner, namespac
 
 	scenario := scanner.scenario(a.evaluator)
 	if a.Inject != nil {
-		if err := scenario.AssumeInjection(a.state, *a.Inject); err != nil {
+		changed, err := inventory.AssumeInjection(a.state, scenario.Namespaces, *a.Inject)
+		if err != nil {
 			return nil, err
 		}
+		scenario.Injection = changed
 	}
 	return scanner.run(ctx, a.evaluator, scanner.inventory, scenario)
 }

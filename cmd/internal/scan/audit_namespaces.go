@@ -21,7 +21,7 @@ func (a *Audit) ReportEach(ctx context.Context, scanner *Scanner, namespaces []s
 	reports := make([]*Report, len(namespaces))
 	for i, namespace := range namespaces {
 		// An Audit accumulates the counts of its report, so each namespace needs a new one.
-		perNamespace := New(a.evaluator, a.state)
+		perNamespace := NewAudit(a.evaluator, a.state)
 		perNamespace.notes = slices.Clone(a.notes)
 		perNamespace.otherNotes = slices.Clone(a.otherNotes)
 		perNamespace.summary.unread = slices.Clone(a.summary.unread)

@@ -64,7 +64,7 @@ func (r *ServerScanner) auditNamespace(ctx context.Context, known *state.State, 
 		scanner.noteUnreadObjects(state.Pod, namespace, err)
 	}
 
-	report, err := New(evaluator, known).Report(ctx, scanner, namespace)
+	report, err := NewAudit(evaluator, known).Report(ctx, scanner, namespace)
 	if err != nil {
 		return &Report{Namespace: namespace}, err
 	}

@@ -86,7 +86,7 @@ func (in *Inventory) Audit(ctx context.Context, o AuditOptions) (*scan.Report, e
 // NewAudit returns an Audit that has notes about the Nodes and Pods that were not read. Note only adds text
 // to the report. NoteUnread also records that the namespace was not evaluated in full.
 func (in *Inventory) NewAudit(o AuditOptions, namespace string) *scan.Audit {
-	a := scan.New(in.Evaluator, in.State())
+	a := scan.NewAudit(in.Evaluator, in.State())
 	a.RequireClassNodes = o.RequireClassNodes
 	a.Inject = o.Inject
 

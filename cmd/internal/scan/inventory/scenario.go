@@ -85,11 +85,11 @@ func (s *Scenario) IsUnsaved(workload Object) bool {
 	return s.PredictsChange() && slices.Contains(s.Change.Workloads, KeyOf(workload))
 }
 
-// AssumeInjection gives the State's copies of the Scenario's namespaces the inject label, and records for which of
-// them that is a change. It edits st, and replaces s.Injection.
-func (s *Scenario) AssumeInjection(st *state.State, on bool) error {
-	s.Injection = map[string]bool{}
-	for _, name := range s.Namespaces {
+// AssumeInjection gives the State's copies of the namespaces the inject label. It returns the Injection of a Scenario,
+// which has those for which that is a change.
+func AssumeInjection(st *state.State, namespaces []string, on bool) (changed map[string]bool, _ error) {
+	changed = map[string]bool{}
+	for _, name := range namespaces {
 		object, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
 		if !found {
 			continue
@@ -97,14 +97,14 @@ func (s *Scenario) AssumeInjection(st *state.State, on bool) error {
 
 		current, _ := st.Policy().Namespace(name) // zero, and so without injection, if the namespace is not governed
 		if current.Inject != on {
-			s.Injection[name] = on
+			changed[name] = on
 		}
 
 		object = object.DeepCopy()
 		metav1.SetMetaDataLabel(&object.ObjectMeta, policy.InjectLabel, strconv.FormatBool(on))
 		if err := st.Set(state.Namespace, object); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return changed, nil
 }
