@@ -1,20 +1,19 @@
 // Package scan predicts what would happen to existing Pods and workloads if their Pods were created
 // again now.
 //
-// An [Evaluator] runs the admission logic of package review on one object. A [Scanner] takes every
-// workload through admission and the scheduler's filters, and returns a [Scan] with a
-// [WorkloadRecord] for each. An [Audit] lists the problems of a Scan by release, and
-// [Scanner.PredictChange] compares the scans before and after a change. A [ServerScanner] runs both inside the
-// server.
+// A [Scanner] takes every workload through admission and the scheduler's filters, and returns a [Scan]
+// with a [WorkloadRecord] for each. An [Audit] lists the problems of a Scan by release, and
+// [Scanner.PredictChange] compares the scans before and after a change. A [ServerScanner] runs both
+// inside the server. To run admission on one object without a scan, use package evaluate.
 //
 // The package has no admission or scheduling rules of its own and never writes to the cluster.
 // affinityctl and the server both use it, so they produce the same PolicyReports.
 //
 // # The stages of a scan
 //
-// Start reading at Scanner.run in scan.go. The stages are the packages under internal/stages, and
-// the other internal packages are their helpers. Each stage imports only those before it, and does
-// not change their results. These are the outputs:
+// Start reading at Scanner.run in scan.go. Each stage is a package in this directory, and the other
+// packages here are their helpers. A stage imports only those before it, and does not change their
+// results. This package joins those results, which keep the stages' own types. These are the outputs:
 //
 //   - inventory.Inventory: Pods, templates and Events, and what could not be read. The type Scenario holds
 //     the assumptions of the scan: for example, that a namespace has another mode, has injection or
@@ -36,7 +35,17 @@
 //     It compares the results of the first five stages before and after the change.
 //
 // The last four stages have no client, context or clock. Input that few scans need, such as
-// volumes, is read on first use through scan_lookups.go.
+// volumes, is read on first use through stage_lookups.go.
+//
+// # The files of this package
+//
+//	scanner*.go   the input: loading objects, limiting the scan, and notes on what was not read
+//	scan.go       runs the stages
+//	stage_*.go    reads and trials for the stages that have no client
+//	record*.go    the result: one record for each workload
+//	audit*.go     the report by release, and its PolicyReports
+//	impact*.go    applies a change, and compares the scans before and after it
+//	server*.go    the audits and predictions that run inside the server
 //
 // # The two questions
 //

@@ -19,7 +19,8 @@ import (
 )
 
 // This file predicts the effect of a change. It runs a scan before and after the change, and package compare finds
-// the differences. Start reading at PredictChange. impact_proposal.go defines the change, and impact_apply.go applies it.
+// the differences. Start reading at PredictChange. impact_proposal.go defines the change, and impact_apply.go
+// applies it.
 
 // baseline is the cluster before a change, with which each version of the change is compared.
 type baseline struct {
