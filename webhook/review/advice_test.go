@@ -107,7 +107,7 @@ func TestClass_WarnsIfNoNodeMatches(t *testing.T) {
 	reviewer := review.New(w.begin, w, review.Options{Nodes: func() []*corev1.Node { return []*corev1.Node{node("a", "dc1")} }})
 	for zone, warned := range map[string]bool{"dc1": false, "dc9": true} {
 		v := reviewer.Class(t.Context(), &review.ClassRequest{Object: simple(zone)})
-		if !v.Admits() || (len(v.Warnings) == 1 && strings.Contains(v.Warnings[0], "matches none of the 1 nodes, so its Pods will stay Pending; set scalesFromZero")) != warned {
+		if !v.Admits() || (len(v.Warnings) == 1 && strings.Contains(v.Warnings[0], "has no nodes, so its Pods stay Pending; set scalesFromZero")) != warned {
 			t.Errorf("%s: %s %q", zone, v.Kind, v.Warnings)
 		}
 	}

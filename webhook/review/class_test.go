@@ -100,7 +100,7 @@ func TestClass_WarnsAboutMissingNamespace(t *testing.T) {
 	}{
 		"all exist":      {listed: []string{"ml"}},
 		"a prefix":       {listed: []string{"preview-*"}},
-		"two are absent": {listed: []string{"lab", "ml", "shpo"}, want: "create or remove: lab, shpo"},
+		"two are absent": {listed: []string{"lab", "ml", "shpo"}, want: "its nodes: lab, shpo; create each namespace, or remove it from spec.exclusive.namespaces"},
 		"unreadable":     {listed: []string{"ml"}, readErr: errors.New("timeout"), want: "exist; run: affinityctl status"},
 		"none is listed": {readErr: errors.New("timeout")},
 	} {
@@ -141,8 +141,8 @@ func TestClass_WarnsWhereADefaultDoesNotApply(t *testing.T) {
 		"marked false":               {review.ClassRequest{Object: marked("general", "false", 2021)}, uninjected, ""},
 		"marked with another value":  {review.ClassRequest{Object: marked("general", "yes", 2021)}, uninjected, `unless its value is "true"`},
 		"reserved nodes":             {review.ClassRequest{Object: reserved}, uninjected, "only in the namespaces that may use them"},
-		"no injection":               {review.ClassRequest{Object: general}, uninjected, "where it is off: shop"},
-		"a newer default":            {review.ClassRequest{Object: general}, uninjected.With(newer), "newer, applies; remove the annotation from general"},
+		"no injection":               {review.ClassRequest{Object: general}, uninjected, "where injection is off: shop"},
+		"a newer default":            {review.ClassRequest{Object: general}, uninjected.With(newer), "newer, applies; remove the annotation " + policy.IsDefaultClassAnnotation + " from general"},
 		"deleted, with an older one": {review.ClassRequest{Old: general}, policy.New(general, older), "will get class older"},
 	} {
 		v := review.New(nil, &world{classes: tt.stored}, review.Options{Referrers: noReferrers{}}).Class(t.Context(), &tt.request)

@@ -118,3 +118,8 @@ func Terminating(r *Ref) *verdict.Denial {
 	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassNotFound, Code: http.StatusForbidden, Cause: verdict.CauseNotFound, Field: r.Field,
 		Problem: r.String() + " is being deleted", Fixes: verdict.ByUser(nameAnother)}
 }
+
+// AllowInAncestor says where to allow a class if the annotation of an ancestor's namespace restricts a tenant.
+func AllowInAncestor(ancestor string) string {
+	return "allow it in the Tenants and in annotation " + policy.AllowedClassesAnnotation + " of namespace " + ancestor
+}

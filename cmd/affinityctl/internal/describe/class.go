@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
 )
@@ -123,7 +123,7 @@ func newClass(s *state.State, class *v1alpha1.AffinityClass, nodes []*corev1.Nod
 	// Several classes can be marked as the default, but only the first, which is the newest, has an effect.
 	c.Default = slices.Index(s.Policy().DefaultClasses(), class.Name) == 0
 
-	c.NodeCounts = policycheck.CountNodes(s, class, compiled, nodes)
+	c.NodeCounts = source.CountNodes(s, class, compiled, nodes)
 	if s.Unread("", state.Node) == nil {
 		for _, node := range nodes {
 			if compiled.Has(node) {

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
 // The values of Namespace.Mode besides deny, warn and audit.
@@ -68,7 +68,7 @@ func NewNamespace(st *state.State, name string) Namespace {
 		n.Mode = NotGoverned
 	}
 
-	n.TenantsUnread = policycheck.HasUnreadTenants(st, name)
+	n.TenantsUnread = source.HasUnreadTenants(st, name)
 	n.IsSystem = strings.HasPrefix(name, "kube-") || found && st.Options().Scope.Excludes(name, object.Labels)
 
 	for _, exemption := range st.Policy().Exemptions() {

@@ -236,15 +236,10 @@ func checkAllowedByParents(r *classref.Ref, nsPolicy *policy.NamespacePolicy) *v
 	advice := "allow it in the parent Tenant"
 	if ancestor := nsPolicy.RestrictedByAncestor; ancestor != "" {
 		who += " and the annotation of namespace " + ancestor
-		advice = "allow it" + inAnnotationOf(ancestor)
+		advice = classref.AllowInAncestor(ancestor)
 	}
 	allow := fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: advice}
 	return classref.NotAllowed(r, nsPolicy, who+" allow", append(verdict.ByUser("remove it"), allow))
-}
-
-// inAnnotationOf names the places that must allow a class if an ancestor's annotation restricts a tenant.
-func inAnnotationOf(ancestor string) string {
-	return " in the Tenants and in annotation " + policy.AllowedClassesAnnotation + " of namespace " + ancestor
 }
 
 // defaultNotListed is the denial for a default class that is missing from the Tenant's own

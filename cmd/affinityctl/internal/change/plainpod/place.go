@@ -11,9 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/internal/nodepool"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/webhook/checks"
 )
 
 const (
@@ -91,21 +91,21 @@ func (p *placer) evaluate(class *affinityclass.Class, pod *corev1.Pod) *Result {
 	case len(ready) > 0:
 		r.checkDomains(pod, func(key string) int { return len(Domains(ready, key)) })
 	case len(r.Nodes) > 0:
-		r.stop(NoReadyNode, policycheck.ReasonNoReadyNodes, "every node that suits them is cordoned or not ready")
+		r.stop(NoReadyNode, checks.ReasonNoReadyNodes, "every node that suits them is cordoned or not ready")
 	case refusal != nil && (refusal.Limit != "" || refusal.NotReady) && !scalesFromZero:
-		r.stop(NoReadyNode, policycheck.ReasonNoReadyNodes, "NodePool "+refusal.Pool+" is at its limit or not ready")
+		r.stop(NoReadyNode, checks.ReasonNoReadyNodes, "NodePool "+refusal.Pool+" is at its limit or not ready")
 	case len(members) > 0:
 		r.stopAtClosestNode(preview)
 	case scalesFromZero:
 		if taints.FindMissingToleration(class, nil) != nil {
-			r.stop(KeptOff, policycheck.ReasonNodesNotTolerated, "they do not tolerate the taints in spec.exclusive of class "+r.Class)
+			r.stop(KeptOff, checks.ReasonNodesNotTolerated, "they do not tolerate the taints in spec.exclusive of class "+r.Class)
 		}
 	case refusal != nil && refusal.Taint != "":
-		r.stop(KeptOff, policycheck.ReasonNodesNotTolerated, "they do not tolerate the taint "+refusal.Taint+" of NodePool "+refusal.Pool)
+		r.stop(KeptOff, checks.ReasonNodesNotTolerated, "they do not tolerate the taint "+refusal.Taint+" of NodePool "+refusal.Pool)
 	case class == noClass:
-		r.stop(NoNode, policycheck.ReasonNoNodes, "the cluster has no nodes")
+		r.stop(NoNode, checks.ReasonNoNodes, "the cluster has no nodes")
 	default:
-		r.stop(NoNode, policycheck.ReasonNoNodes, "no node matches "+class.String())
+		r.stop(NoNode, checks.ReasonNoNodes, "no node matches "+class.String())
 		if advice, _ := p.scan.ExpectsNode(class); len(advice.Fixes) > 0 {
 			r.Repair = advice.Fixes[0].Text
 		}
@@ -137,7 +137,7 @@ func (r *Result) stopAtClosestNode(preview *placement.Preview) {
 
 	switch {
 	case stage.Name == placement.StageTaints:
-		r.stop(KeptOff, policycheck.ReasonNodesNotTolerated, "they do not tolerate the taint "+why.Term+" of node "+node)
+		r.stop(KeptOff, checks.ReasonNodesNotTolerated, "they do not tolerate the taint "+why.Term+" of node "+node)
 	case stage.Name == placement.StageNodeSelector: // the node is in the class, so only an exclusion can reject it
 		r.stop(KeptOff, reasonNoUsableNodes, "node "+node+" is reserved for other namespaces")
 	case why.Lacks != "":

@@ -16,7 +16,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
@@ -111,7 +110,7 @@ func Try(ctx context.Context, in *source.Inventory, scanned *scan.Scan) Results 
 	for _, namespace := range state.Objects[*corev1.Namespace](st, state.Namespace) {
 		name := namespace.Name
 		isSelected := in.Selected() == "" || in.Selected() == name
-		if isSelected && !policycheck.HasUnreadTenants(st, name) {
+		if isSelected && !source.HasUnreadTenants(st, name) {
 			all.Namespaces[name] = &Namespace{ByClass{all.names, server.tryClasses(ctx, name)}, server.tryUnnamed(ctx, name)}
 		}
 	}

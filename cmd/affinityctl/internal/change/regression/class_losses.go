@@ -12,9 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/plainpod"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/webhook/checks"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -66,19 +65,23 @@ func (c comparison) findEarlierEvictions() (found []Finding) {
 	}
 
 	for _, name := range c.after.policies.Names() {
-		at := slices.IndexFunc(c.after.pools[name].expiries, func(is policycheck.Expiry) bool {
-			wasAsShort := func(was policycheck.Expiry) bool { return was.Taint == is.Taint && was.Seconds <= is.Seconds }
+		at := slices.IndexFunc(c.after.pools[name].expiries, func(is checks.Expiry) bool {
+			wasAsShort := func(was checks.Expiry) bool { return was.Taint == is.Taint && was.Seconds <= is.Seconds }
 			return isNewDefault[name] || !slices.ContainsFunc(c.before.pools[name].expiries, wasAsShort)
 		})
 		if at >= 0 && c.after.isReported(name) {
-			found = append(found, Finding{Finding: c.after.pools[name].expiries[at].Finding(name), phrase: "would have its Pods evicted"})
+			f := fromCheck(c.after.pools[name].expiries[at].Finding(name))
+			f.phrase = "would have its Pods evicted"
+			found = append(found, f)
 		}
 	}
 	return found
 }
 
 func newClassLoss(class, reason, phrase, problem string) Finding {
-	return Finding{Finding: policycheck.ClassFinding(class, diagnose.Warning, reason, problem), phrase: phrase}
+	f := fromCheck(checks.NewClassFinding(class, checks.Warning, reason, problem))
+	f.phrase = phrase
+	return f
 }
 
 // compareClass returns the worst loss of a class that is valid before the change.
@@ -102,7 +105,7 @@ func (c comparison) compareClass(name string) (f Finding, isLoss bool) {
 		}
 
 		f.Correction = c.correctClass(name)
-		if is.Reason == policycheck.ReasonNodesNotTolerated && f.Correction.Has(correction.SkipTaint) {
+		if is.Reason == checks.ReasonNodesNotTolerated && f.Correction.Has(correction.SkipTaint) {
 			f.Fixes = []fix.Fix{{Kind: fix.TolerateInClass, Actor: fix.Admin, Text: "have class " + name + " tolerate each new taint in the same change"}}
 		}
 		if was.CanRun() {
@@ -155,7 +158,7 @@ func (c comparison) findUnconfirmedEdit(name string) (reason, edit string) {
 	case isEmpty && narrowsSelector(old, edited):
 		return reasonUnconfirmed, "selects " + edited.String() + " instead of " + old.String()
 	case len(lost) > 0:
-		return policycheck.ReasonNodesNotTolerated, "no longer tolerates " + strings.Join(lost, ", ")
+		return checks.ReasonNodesNotTolerated, "no longer tolerates " + strings.Join(lost, ", ")
 	case slices.ContainsFunc(was.Nodes, remains): // an autoscaler deletes nodes, but does not relabel them
 		return reasonUnconfirmed, "loses its nodes through a change of their labels"
 	}

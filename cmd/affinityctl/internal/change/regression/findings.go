@@ -8,13 +8,13 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/webhook/checks"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -26,7 +26,14 @@ import (
 // warning, because it is deliberate or the next step of a procedure often resolves it. A warning about an edit that no
 // node can confirm still makes the result unknown.
 type Finding struct {
-	policycheck.Finding
+	Object inventory.Object `json:"object"`
+	Reason string           `json:"reason"`
+	// Severity is, after a change, "problem" for a broken reservation or for new Pods that the policy sends where
+	// they can no longer run, and "warning" for any other finding.
+	Severity diagnose.Severity `json:"severity"`
+	advise.Advice
+
+	Class      string                `json:"-"` // the class that it is about, if any
 	Correction correction.Correction `json:"-"`
 
 	phrase string // for the headline; may be empty
@@ -35,6 +42,14 @@ type Finding struct {
 	failOn  string // the value of --fail-on that selects it, unless it is a warning
 	cause   string // the same for the namespaces that have the same loss
 	isDoubt bool   // no node shows whether the edit does harm
+}
+
+// fromCheck converts a finding of package checks.
+func fromCheck(f checks.Finding) Finding {
+	return Finding{
+		Object: source.ObjectOfFinding(f), Reason: f.Reason, Severity: diagnose.Severity(f.Severity), Class: f.Class,
+		Advice: advise.Advice{Problem: f.Message(), Fixes: f.Fixes},
+	}
 }
 
 // GroupKey is the same for the findings that can share an entry in a report.

@@ -10,13 +10,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/plainpod"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/checks"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -42,10 +42,12 @@ func checkHealth(ctx context.Context, in *source.Inventory, scanned *scan.Scan) 
 	}
 
 	// These checks find what is no loss for a plain Pod, such as an empty class that comes into use.
-	checked := policycheck.Run(in, scanned, in.Selected())
-	for _, f := range slices.Concat(checked.OfNamespaces, checked.OfClasses) {
-		if f.Severity == diagnose.Problem && f.Reason != policycheck.ReasonNodesUntainted { // reservations are compared node by node
-			h.problems = append(h.problems, newWarning(f.Object, review.Reason(f.Reason), f.Class, f.Advice))
+	checked := in.CheckPolicy(scanned, source.CheckOptions{Caller: checks.Impact, Namespace: in.Selected()})
+	for _, found := range slices.Concat(checked.OfNamespaces, checked.OfClasses) {
+		f := fromCheck(found)
+		f.Severity = diagnose.Warning
+		if found.Severity == checks.Problem {
+			h.problems = append(h.problems, f)
 		}
 	}
 	for _, w := range scanned.Workloads {
@@ -68,7 +70,7 @@ func checkHealth(ctx context.Context, in *source.Inventory, scanned *scan.Scan) 
 }
 
 func newWarning(object inventory.Object, reason review.Reason, class string, advice advise.Advice) Finding {
-	return Finding{Finding: policycheck.Finding{Object: object, Reason: string(reason), Class: class, Severity: diagnose.Warning, Advice: advice}}
+	return Finding{Object: object, Reason: string(reason), Class: class, Severity: diagnose.Warning, Advice: advice}
 }
 
 func newSuspendedFinding(release *lineage.Object, class string) Finding {

@@ -13,9 +13,9 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/plainpod"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/webhook/checks"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -203,7 +203,7 @@ func (n *namespaceComparison) findSkippedDefault() (f Finding, isSkipped bool) {
 	}
 
 	f = n.newLoss(cmp.Or(n.was.Unnamed.Class, class))
-	f.Reason, f.phrase = policycheck.ReasonDefaultNotAllowed, "would not get the default class"
+	f.Reason, f.phrase = checks.ReasonDefaultNotAllowed, "would not get the default class"
 	f.cause = "Tenant " + tenant + " has the default class " + class + ", which it may not use"
 	f.Problem = "new Pods of namespace " + n.name + " would not get their default: " + f.cause
 	if is := n.is.Unnamed; n.was.Unnamed.CanRun() && !is.CanRun() {

@@ -5,10 +5,10 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/webhook/checks"
 )
 
 // This file gives each cause one entry. A workload, a plain Pod and a check of status can all show the same cause.
@@ -70,7 +70,7 @@ func (f *Finding) concerns(w *Affected) bool {
 		return f.Class == after || f.Class == before && f.Reason == reasonWithdrawn
 	}
 
-	hasClass := f.Class == after || f.Class == before || after == "" && f.Reason == policycheck.ReasonDefaultNotAllowed
+	hasClass := f.Class == after || f.Class == before || after == "" && f.Reason == checks.ReasonDefaultNotAllowed
 	return f.Object.Kind == state.Namespace.Kind && f.Object.Name == w.Object.Namespace && hasClass
 }
 
@@ -80,7 +80,7 @@ func (f *Finding) repeats(w *Affected, failOn []string) bool {
 	if f.Reason == string(diagnose.ReasonPendingInClass) {
 		return f.Object == w.Object && w.ByPolicy && (w.Result == diagnose.ResultPending || w.Result == diagnose.ResultDenied)
 	}
-	hasOwnCause := slices.Contains([]string{policycheck.ReasonNodesUntainted, policycheck.ReasonTolerationExpires, reasonNewPlatform}, f.Reason)
+	hasOwnCause := slices.Contains([]string{checks.ReasonNodesUntainted, checks.ReasonTolerationExpires, reasonNewPlatform}, f.Reason)
 	if hasOwnCause || !f.concerns(w) {
 		return false
 	}

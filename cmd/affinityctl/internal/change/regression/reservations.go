@@ -14,11 +14,12 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/nodepool"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/webhook/checks"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -31,7 +32,7 @@ type pool struct {
 	taints   []v1alpha1.ExclusiveTaint // empty unless the class reserves its nodes
 	grants   []string                  // spec.exclusive.namespaces
 	missing  map[string]int            // how many of the taints each node of the class lacks
-	expiries []policycheck.Expiry
+	expiries []checks.Expiry
 }
 
 func (p pool) reserves(node string) bool {
@@ -46,13 +47,15 @@ func (p pool) describeTaints() string {
 	return strings.Join(output.MapSlice(p.taints, v1alpha1.ExclusiveTaint.String), " and ")
 }
 
-func (p pool) finding(severity diagnose.Severity, reason, problem string, kind fix.Kind, advice string) Finding {
-	return Finding{Finding: policycheck.ClassFinding(p.class.Name(), severity, reason, problem, fix.Fix{Kind: kind, Actor: fix.Admin, Text: advice})}
+func (p pool) finding(severity checks.Severity, reason, problem string, kind fix.Kind, advice string) Finding {
+	return fromCheck(checks.NewClassFinding(p.class.Name(), severity, reason, problem, fix.Fix{Kind: kind, Actor: fix.Admin, Text: advice}))
 }
 
 func readPools(st *state.State) map[string]pool {
 	nodes := state.Objects[*corev1.Node](st, state.Node)
 	nodePools := nodepool.Read(st)
+	started, poolTaints := nodePools.WithoutStartupTaints(nodes), source.NodePoolTaints(st, nodePools)
+
 	all := map[string]pool{}
 	for _, object := range state.Objects[*v1alpha1.AffinityClass](st, state.AffinityClass) {
 		class, err := st.Policy().Class(object.Name)
@@ -60,7 +63,7 @@ func readPools(st *state.State) map[string]pool {
 			continue
 		}
 
-		p := pool{class: class, taints: class.ExclusiveTaints(), missing: map[string]int{}, expiries: policycheck.FindExpiries(st, nodePools, class)}
+		p := pool{class: class, taints: class.ExclusiveTaints(), missing: map[string]int{}, expiries: checks.FindExpiries(class, started, poolTaints)}
 		if object.Spec.Exclusive != nil {
 			p.grants = object.Spec.Exclusive.Namespaces
 		}
@@ -94,12 +97,12 @@ func compareReservation(was, is pool) (found []Finding) {
 		}
 	}
 
-	const reason, unprotected = policycheck.ReasonNodesUntainted, ", but none of its taints keeps other Pods away"
+	const reason, unprotected = checks.ReasonNodesUntainted, ", but none of its taints keeps other Pods away"
 	addTaint := func(nodes []string) string {
 		return fmt.Sprintf("first give %s the taint %s; check that step with affinityctl impact -f FILE", nameNodes(nodes), is.describeTaints())
 	}
 	if opened != nil {
-		f := is.finding(diagnose.Problem, reason, "still reserves "+nameNodes(opened)+unprotected,
+		f := is.finding(checks.Problem, reason, "still reserves "+nameNodes(opened)+unprotected,
 			fix.Correct, "also take "+nameNodes(opened)+" out of the class, or remove spec.exclusive from the class")
 		if slices.Equal(was.taints, is.taints) {
 			f.Correction.AddFor(correction.KeepTaint, was.describeTaints(), opened...)
@@ -111,12 +114,12 @@ func compareReservation(was, is pool) (found []Finding) {
 		found = append(found, f)
 	}
 	if joined != nil {
-		f := is.finding(diagnose.Problem, reason, "would reserve "+nameNodes(joined)+unprotected, fix.TaintNodes, addTaint(joined))
+		f := is.finding(checks.Problem, reason, "would reserve "+nameNodes(joined)+unprotected, fix.TaintNodes, addTaint(joined))
 		f.Correction.AddFor(correction.SkipReservation, f.Class, joined...)
 		found = append(found, f)
 	}
 	if weakened != nil {
-		found = append(found, is.finding(diagnose.Warning, reason, "reserves its nodes, but a taint of the reservation is missing on "+nameNodes(weakened),
+		found = append(found, is.finding(checks.Warning, reason, "reserves its nodes, but a taint of the reservation is missing on "+nameNodes(weakened),
 			fix.TaintNodes, "if the class should reserve them, "+addTaint(weakened)))
 	}
 	return found
@@ -131,7 +134,7 @@ func compareEmptyReservation(was, is pool) []Finding {
 	}
 
 	problem := fmt.Sprintf("would rely on the taint %s instead of %s, and has no node to confirm that", is.describeTaints(), was.describeTaints())
-	f := is.finding(diagnose.Warning, policycheck.ReasonNodesUntainted, problem, fix.TaintNodes, "give new nodes of the pool that taint, and have the class tolerate it")
+	f := is.finding(checks.Warning, checks.ReasonNodesUntainted, problem, fix.TaintNodes, "give new nodes of the pool that taint, and have the class tolerate it")
 	f.isDoubt = true
 	losesToleration := taints.FindMissingToleration(is.class, nil) != nil && taints.FindMissingToleration(was.class, nil) == nil
 	if losesToleration && !old.HasAny(is.taints...) {

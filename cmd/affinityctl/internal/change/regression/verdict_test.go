@@ -5,15 +5,14 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/plainpod"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/webhook/checks"
 )
 
 // loss returns the finding about a namespace whose plain Pods get only as far as the stage.
 func loss(namespace string, result plainpod.Result) Finding {
-	f := Finding{Finding: policycheck.Finding{Object: inventory.Object{Kind: "Namespace", Name: namespace}}}
+	f := Finding{Object: inventory.Object{Kind: "Namespace", Name: namespace}}
 	f.describeStop("its Pods", &result)
 	f.fail(&result)
 	return f
@@ -23,8 +22,8 @@ func TestDecide(t *testing.T) {
 	denied := loss("shop", plainpod.Result{Stage: plainpod.Denied})
 	violates := loss("shop", plainpod.Result{Stage: plainpod.Violates})
 	otherDenied := loss("lab", plainpod.Result{Stage: plainpod.Denied})
-	warning := Finding{Finding: policycheck.ClassFinding("spot", diagnose.Warning, policycheck.ReasonNoNodes, "has no nodes")}
-	unprotected := Finding{Finding: policycheck.ClassFinding("gpu", diagnose.Problem, policycheck.ReasonNodesUntainted, "has no taint")}
+	warning := fromCheck(checks.NewClassFinding("spot", checks.Warning, checks.ReasonNoNodes, "has no nodes"))
+	unprotected := fromCheck(checks.NewClassFinding("gpu", checks.Problem, checks.ReasonNodesUntainted, "has no taint"))
 	const (
 		stopped    = "1 Namespace could not start new Pods"
 		newProblem = "1 AffinityClass would have a new problem"
@@ -57,7 +56,7 @@ func TestDecide(t *testing.T) {
 
 func TestValuesToAccept(t *testing.T) {
 	pending, denied := loss("shop", plainpod.Result{Stage: plainpod.KeptOff}), loss("lab", plainpod.Result{Stage: plainpod.Denied})
-	unprotected := Finding{Finding: policycheck.ClassFinding("gpu", diagnose.Problem, policycheck.ReasonNodesUntainted, "has no taint")}
+	unprotected := fromCheck(checks.NewClassFinding("gpu", checks.Problem, checks.ReasonNodesUntainted, "has no taint"))
 
 	for name, tt := range map[string]struct {
 		report       scan.ImpactReport

@@ -7,12 +7,12 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
+	"github.com/cozystack/affinityclass/webhook/checks"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -144,9 +144,9 @@ func mergeEntries(same []Entry) Entry {
 
 // classFaults has, for each finding about a class, the cause that it becomes for the Pods of that class.
 var classFaults = map[string]restart.CauseKind{
-	policycheck.ReasonNoNodes:           restart.CauseNoNode,
-	policycheck.ReasonNoReadyNodes:      restart.CauseCordon,
-	policycheck.ReasonNodesNotTolerated: restart.CauseTaint,
+	checks.ReasonNoNodes:           restart.CauseNoNode,
+	checks.ReasonNoReadyNodes:      restart.CauseCordon,
+	checks.ReasonNodesNotTolerated: restart.CauseTaint,
 }
 
 // isCoveredBy reports whether e is about a fault of a class, and an entry about workloads explains and fixes that fault.

@@ -1,4 +1,4 @@
-package policycheck_test
+package source_test
 
 import (
 	"fmt"
@@ -10,13 +10,13 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/policycheck"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/checks"
 )
 
-// check runs the checks on a snapshot with the nodes n1 and n2, the classes dc1 and dc2 and the namespace shop. It
+// checkPolicy runs the checks on a snapshot with the nodes n1 and n2, the classes dc1 and dc2 and the namespace shop. It
 // describes each finding by its object, severity and reason, and the kinds of its fixes.
-func check(t *testing.T, labels, annotations string, objects ...string) (found []string) {
+func checkPolicy(t *testing.T, labels, annotations string, objects ...string) (found []string) {
 	t.Helper()
 	snapshot := clitest.TwoZones(labels, annotations, objects...)
 	const ready = "status: {conditions: [{type: Ready, status: 'True'}]}"
@@ -29,9 +29,9 @@ func check(t *testing.T, labels, annotations string, objects ...string) (found [
 		t.Fatal(err)
 	}
 
-	result := policycheck.Run(inventory, scan, "")
+	result := inventory.CheckPolicy(scan, source.CheckOptions{Caller: checks.Status})
 	for _, f := range append(result.OfNamespaces, result.OfClasses...) {
-		text := fmt.Sprintf("%s: %s %s", f.Object.Name, f.Severity, f.Reason)
+		text := fmt.Sprintf("%s: %s %s", f.Subject.Name, f.Severity, f.Reason)
 		for _, fix := range f.Fixes {
 			text += ", " + string(fix.Kind)
 		}
@@ -40,7 +40,7 @@ func check(t *testing.T, labels, annotations string, objects ...string) (found [
 	return found
 }
 
-func TestRun(t *testing.T) {
+func TestCheckPolicy(t *testing.T) {
 	const (
 		defaults = "affinity.cozystack.io/default-class: "
 		allows   = "affinity.cozystack.io/allowed-classes: "
@@ -71,7 +71,7 @@ func TestRun(t *testing.T) {
 			[]string{"gpu: warning NodesNotTolerated, Correct"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(tt.want, check(t, tt.labels, tt.annotations, tt.objects...)); diff != "" {
+			if diff := cmp.Diff(tt.want, checkPolicy(t, tt.labels, tt.annotations, tt.objects...)); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})

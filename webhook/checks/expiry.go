@@ -1,26 +1,27 @@
-package policycheck
+package checks
 
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/taints"
-	"github.com/cozystack/affinityclass/cmd/internal/nodepool"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 )
 
 // This file finds the classes that tolerate a lasting NoExecute taint of their nodes only for a limited time. The
 // scheduler ignores that limit, so each Pod starts, is evicted, and is replaced by one that is evicted too.
 
-// ReasonTolerationExpires is the reason for a class whose Pods are evicted from its own nodes after some time.
-const ReasonTolerationExpires = "TolerationExpires"
+func checkTolerationsLast(in *Input, c *Class) []Finding {
+	expiries := FindExpiries(c.Compiled, in.StartedNodes, in.NodePools)
+	if len(expiries) == 0 {
+		return nil
+	}
+	return []Finding{expiries[0].Finding(c.Object.Name)}
+}
 
 // Expiry is a taint that evicts the Pods of a class once their toleration has expired.
 type Expiry struct {
@@ -32,12 +33,13 @@ type Expiry struct {
 // Finding returns the warning about the class that has the Expiry.
 func (e Expiry) Finding(class string) Finding {
 	problem := fmt.Sprintf("tolerates the taint %s of %s for only %d seconds, so each of its Pods there is evicted after that time", e.Taint, e.source, e.Seconds)
-	return ClassFinding(class, diagnose.Warning, ReasonTolerationExpires, problem,
+	return NewClassFinding(class, Warning, ReasonTolerationExpires, problem,
 		correct("if the taint is permanent, remove tolerationSeconds from that toleration of the class, and restart the Pods that have the limit"))
 }
 
-// FindExpiries returns one Expiry for each such taint of a class, the shortest first.
-func FindExpiries(st *state.State, pools *nodepool.Pools, class *affinityclass.Class) (found []Expiry) {
+// FindExpiries returns one Expiry for each such taint of a class, the shortest first. The nodes must be without their
+// startup taints.
+func FindExpiries(class *affinityclass.Class, nodes []*corev1.Node, pools NodePools) (found []Expiry) {
 	pod := &corev1.Pod{}
 	injection, _ := affinityclass.Inject(pod, class) // an empty Pod has nothing that could conflict
 	injection.Apply(pod)
@@ -55,18 +57,16 @@ func FindExpiries(st *state.State, pools *nodepool.Pools, class *affinityclass.C
 	}
 
 	isLasting := func(t corev1.Taint) bool { return !taints.IsTransient(t.Key) }
-	for _, node := range pools.WithoutStartupTaints(state.Objects[*corev1.Node](st, state.Node)) {
+	for _, node := range nodes {
 		if class.Has(node) && !slices.ContainsFunc(taints.Blocking(class, node), isLasting) {
 			add("node "+node.Name, node.Spec.Taints...)
 		}
 	}
 
 	// A pool may be scaled to zero. Its NodePool or its reservation then shows the taints of its next node.
-	suitable, _ := pools.Match(pod)
-	for _, object := range state.Objects[*unstructured.Unstructured](st, state.NodePool) {
-		if slices.Contains(suitable, object.GetName()) {
-			add("NodePool "+object.GetName(), taintsOfNodePool(object)...)
-		}
+	suitable := pools(pod)
+	for _, name := range slices.Sorted(maps.Keys(suitable)) {
+		add("NodePool "+name, suitable[name]...)
 	}
 	for _, taint := range class.ExclusiveTaints() {
 		next := corev1.Taint{Key: taint.Key, Value: taint.Value, Effect: taint.Effect}
@@ -92,12 +92,4 @@ func secondsUntilEviction(pod *corev1.Pod, taint *corev1.Taint) *int64 {
 		}
 	}
 	return nil
-}
-
-func taintsOfNodePool(object *unstructured.Unstructured) []corev1.Taint {
-	// The template has its taints in the same field as a Node. A NodePool that suits a Pod is well-formed.
-	var spec corev1.NodeSpec
-	fields, _, _ := unstructured.NestedMap(object.Object, "spec", "template", "spec")
-	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &spec)
-	return spec.Taints
 }
