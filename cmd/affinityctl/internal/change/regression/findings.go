@@ -36,7 +36,8 @@ type Finding struct {
 	Class      string                `json:"-"` // the class that it is about, if any
 	Correction correction.Correction `json:"-"`
 
-	phrase string // for the headline; may be empty
+	phrase   string // for the headline; may be empty
+	isAdvice bool   // no value of --fail-on selects it
 
 	// The other fields are set only for a loss; see losses.go.
 	failOn  string // the value of --fail-on that selects it, unless it is a warning
@@ -92,7 +93,10 @@ func (c comparison) findings() []Finding {
 
 	// 4. Warnings that have no correction: new classes that do not work, nodes of another platform, tolerations that
 	// expire, and unmounted claims that new Pods can no longer reach.
-	return slices.Concat(found, c.findUnusableNewClasses(found), c.findOpenedPlatform(found), c.findEarlierEvictions(), findStrandedClaims(c.before.canMount, c.after.canMount))
+	found = slices.Concat(found, c.findUnusableNewClasses(found), c.findOpenedPlatform(found), c.findEarlierEvictions(), findStrandedClaims(c.before.canMount, c.after.canMount))
+
+	// 5. New warnings of status, unless one of the above has the same cause.
+	return append(found, c.findNewWarnings(found)...)
 }
 
 // subtractFindings returns the findings that are not among the known ones, whatever their advice.
@@ -101,12 +105,13 @@ func subtractFindings(all, known []Finding) []Finding {
 		object   inventory.Object
 		reason   string
 		severity diagnose.Severity
+		isAdvice bool
 	}
 	isKnown := map[key]bool{}
 	for _, f := range known {
-		isKnown[key{f.Object, f.Reason, f.Severity}] = true
+		isKnown[key{f.Object, f.Reason, f.Severity, f.isAdvice}] = true
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(f Finding) bool { return isKnown[key{f.Object, f.Reason, f.Severity}] })
+	return slices.DeleteFunc(slices.Clone(all), func(f Finding) bool { return isKnown[key{f.Object, f.Reason, f.Severity, f.isAdvice}] })
 }
 
 // Watcher checks the classes and namespaces on each side of a change.

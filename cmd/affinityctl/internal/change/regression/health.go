@@ -25,6 +25,7 @@ import (
 type health struct {
 	plain    plainpod.Results
 	problems []Finding // those that status would report
+	warnings []Finding // the milder findings of package checks
 	policies *policy.Snapshot
 	pools    map[string]pool // by class
 	nodes    map[string]*corev1.Node
@@ -48,6 +49,8 @@ func checkHealth(ctx context.Context, in *source.Inventory, scanned *scan.Scan) 
 		f.Severity = diagnose.Warning
 		if found.Severity == checks.Problem {
 			h.problems = append(h.problems, f)
+		} else if found.Severity == checks.Warning {
+			h.warnings = append(h.warnings, f)
 		}
 	}
 	for _, w := range scanned.Workloads {

@@ -47,7 +47,7 @@ func List(report *scan.ImpactReport, findings []Finding) (items []Item) {
 		items = append(items, Item{failOn: []string{"denied"}, phrase: "the API server would reject it", intent: isMistake})
 	}
 
-	var warnings []Item
+	var warnings, advice []Item
 	for _, f := range findings {
 		switch {
 		case f.failOn != "":
@@ -56,6 +56,8 @@ func List(report *scan.ImpactReport, findings []Finding) (items []Item) {
 			items = append(items, Item{[]string{"ineffective"}, f.Object, "reservation", "would leave nodes unprotected", isMistake})
 		case f.isDoubt: // the user may know the nodes that the pool will get
 			items = append(items, Item{[]string{"unknown"}, f.Object, f.Object.Kind, "could not be checked against a node", mayBeIntended})
+		case f.isAdvice:
+			advice = append(advice, Item{nil, f.Object, f.Object.Kind, "would have a new problem", mayBeIntended})
 		default:
 			warnings = append(warnings, Item{[]string{"stuck"}, f.Object, f.Object.Kind, cmp.Or(f.phrase, "would have a new problem"), mayBeIntended})
 		}
@@ -81,7 +83,7 @@ func List(report *scan.ImpactReport, findings []Finding) (items []Item) {
 	if len(report.Notes) > 0 {
 		items = append(items, Item{failOn: []string{"unknown"}, phrase: "some input was not evaluated", intent: isNotKnown})
 	}
-	return append(items, warnings...)
+	return slices.Concat(items, warnings, advice)
 }
 
 // Outcome reports whether a change passes. Its value is the first words of the headline.
