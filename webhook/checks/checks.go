@@ -64,7 +64,8 @@ var all = []check{
 	// These two are about chart values, which a write or a change of a class cannot correct.
 	{clusterWide: checkReservationEnforced, runBy: Status},
 	{clusterWide: checkTaintsListed, runBy: Status},
-	{clusterWide: checkGranteesExist, runBy: everyone, evenIfInvalid: true},
+	// A change may grant a class before it creates the namespace, and impact already names each new grant.
+	{clusterWide: checkGranteesExist, runBy: Server | Status, evenIfInvalid: true},
 	// These two correct what the author of the annotation expects. status shows the default that is in effect.
 	{clusterWide: checkDefaultValue, runBy: Server | Impact},
 	{clusterWide: checkDefaultUnreserved, runBy: Server},

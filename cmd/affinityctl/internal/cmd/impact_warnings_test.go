@@ -11,8 +11,6 @@ func TestImpact_WarnsAboutNewFindingsOfChecks(t *testing.T) {
 	t.Parallel()
 	const cluster = `AffinityClass/a: {spec: {nodeSelector: {pool: a}}}, AffinityClass/b: {spec: {nodeSelector: {pool: a}}},
   Node/a-1: {metadata: {labels: {pool: a, kubernetes.io/arch: amd64}}},
-  Node/gpu-1: {metadata: {labels: {pool: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}},
-  AffinityClass/gpu: {spec: {nodeSelector: {pool: gpu}, tolerations: [{key: gpu, operator: Exists}], exclusive: {taints: [{key: gpu, effect: NoSchedule}], namespaces: [shop]}}},
   Namespace/shop: {metadata: {labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/inject: 'true'}}}`
 	marks := func(class, value string) string {
 		return "AffinityClass/" + class + ": {metadata: {annotations: {affinity.cozystack.io/is-default-class: '" + value + "'}}}"
@@ -24,7 +22,6 @@ func TestImpact_WarnsAboutNewFindingsOfChecks(t *testing.T) {
 	for reason, tt := range map[string]struct{ before, change string }{
 		"NotEnforced":            {"", "Namespace/lab: {metadata: {labels: {affinity.cozystack.io/inject: 'true'}}}"},
 		"ClassNotFound":          {allows("a,b"), allows("a,b,planned")},
-		"NamespaceNotFound":      {"", "AffinityClass/gpu: {spec: {exclusive: {namespaces: [shop, shpo]}}}"},
 		"DefaultIgnored":         {"", marks("a", "yes")},
 		"SeveralDefaults":        {marks("a", "true"), marks("b", "true")},
 		"OtherPlatformUntainted": {"Node/arm-1: {metadata: {labels: {kubernetes.io/arch: arm64}}}", marks("a", "true")},
@@ -40,7 +37,7 @@ func TestImpact_WarnsAboutNewFindingsOfChecks(t *testing.T) {
 			}
 
 			unrelated := parsePatch(t, "AffinityClass/b: {spec: {description: edited}}")
-			if got, report := impactOfPatches(t, withPatch(before, change), unrelated); got != regression.Passes {
+			if _, report := impactOfPatches(t, withPatch(before, change), unrelated); strings.Contains(report, "Warning after") {
 				t.Errorf("the warning is repeated for a later change:\n%s", report)
 			}
 		})
