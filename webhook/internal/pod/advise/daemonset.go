@@ -88,7 +88,7 @@ func (a *adviser) restartLosesAllNodes() bool {
 	}
 
 	hasNode := func(pod decoded.Pod) bool { return slices.ContainsFunc(a.nodes(), selectsNode(&pod)) }
-	return hasNode(a.Pod) && !hasNode(inject.Restarted(template))
+	return hasNode(a.Pod) && !hasNode(inject.TemplateAfterRestart(template))
 }
 
 // restartSuffices reports whether the violation of a DaemonSet or its Pod ends when the template is injected again.
@@ -99,7 +99,7 @@ func (a *adviser) restartSuffices(reason verdict.Reason) bool {
 	}
 
 	before := decide.Pod(template)
-	after := decide.Pod(template.WithPod(inject.Restarted(template), nil))
+	after := decide.Pod(template.WithPod(inject.TemplateAfterRestart(template), nil))
 	if len(before.Finding.Violations) == 0 || untaintedReservation(a.Description) != nil {
 		return false // the cause is the Pod's node, and not its template
 	}

@@ -26,8 +26,8 @@ func newRecord(d *gather.Description, added *affinityclass.Injection) *affinityc
 	// set that field, and not the scheduler. Without a record, a scan would expect the Pod to have the default.
 	skipsDefault := d.Template == nil && d.Pod.Spec.NodeName != "" && d.NamespacePolicy.Default != ""
 	needsRecord := added != nil || len(d.Classes.Names) > 0 || isOwnedPod || skipsDefault
-	// A DaemonSet that needs no limits keeps the template that its author wrote.
-	if !needsRecord || (added == nil && getsOnlyLimits(d)) {
+	// Without a class annotation, a DaemonSet that gets nothing keeps the template that its author wrote.
+	if !needsRecord || (added == nil && isUnannotatedDaemonSet(d)) {
 		return nil
 	}
 
