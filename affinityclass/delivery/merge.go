@@ -32,19 +32,19 @@ const (
 	preferredKey = "preferredDuringSchedulingIgnoredDuringExecution"
 )
 
-// merger returns the merger for the value at p.Path.
-func (p *placement) merger() merger {
-	var nodeAffinity []string // the path from p.Path to a node affinity; empty if p.Path is one
-	if p.Part == Affinity {
+// merger returns the merger for the value at e.Path.
+func (e *valueEdit) merger() merger {
+	var nodeAffinity []string // the path from e.Path to a node affinity; empty if e.Path is one
+	if e.Part == Affinity {
 		nodeAffinity = []string{"nodeAffinity"}
 	}
 
 	switch {
-	case p.Part == NodeSelector:
+	case e.Part == NodeSelector:
 		return merger{merge: mergeNodeSelector, unmerge: unmergeNodeSelector}
-	case p.Part == Tolerations:
+	case e.Part == Tolerations:
 		return listMerger(nil, func(class *affinityclass.Scheduling) []v1alpha1.Toleration { return class.Tolerations })
-	case p.Preferred:
+	case e.Preferred:
 		return listMerger(append(nodeAffinity, preferredKey), func(class *affinityclass.Scheduling) []corev1.PreferredSchedulingTerm {
 			return class.NodeAffinity.Preferred
 		})

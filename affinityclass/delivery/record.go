@@ -18,11 +18,11 @@ import (
 type record struct {
 	Class  jsontext.Value `json:"class,omitzero"` // an affinityclass.Scheduling
 	Chart  string         `json:"chart,omitzero"` // see Release.Chart
-	Places []placement    `json:"places,omitempty"`
+	Places []valueEdit    `json:"places,omitempty"`
 }
 
-// placement records one value into which the class was merged.
-type placement struct {
+// valueEdit records one value into which the class was merged.
+type valueEdit struct {
 	Path []string `json:"path"`
 	Part Part     `json:"part"`
 	// Preferred is true for the preferred terms of an affinity, and false for its required terms.
@@ -52,15 +52,15 @@ func (r *record) isValid() bool {
 	// An affinity can have two entries with one path, so required and preferred ones are checked separately.
 	required := map[string]Part{} // also holds the node selectors and tolerations
 	preferred := map[string]Part{}
-	for _, p := range r.Places {
-		path := joinPath(p.Path)
-		if !slices.Equal(splitPath(path), p.Path) {
+	for _, e := range r.Places {
+		path := joinPath(e.Path)
+		if !slices.Equal(splitPath(path), e.Path) {
 			return false // the path does not round-trip, so validation would check a different one
 		}
-		if p.Preferred {
-			preferred[path] = p.Part
+		if e.Preferred {
+			preferred[path] = e.Part
 		} else {
-			required[path] = p.Part
+			required[path] = e.Part
 		}
 	}
 
@@ -82,10 +82,10 @@ func (r Release) undo() Release {
 	}
 
 	values := &tree{text: r.Values}
-	// Undo in reverse order. The placement that created a shared parent object then comes last, and finds it
+	// Undo in reverse order. The valueEdit that created a shared parent object then comes last, and finds it
 	// empty, so it can remove it.
-	for _, p := range slices.Backward(recorded.Places) {
-		p.undo(values, class)
+	for _, e := range slices.Backward(recorded.Places) {
+		e.undo(values, class)
 	}
 	r.Values = values.value()
 	return r
@@ -105,26 +105,26 @@ func exceedsClassLimits(class *affinityclass.Scheduling) bool {
 	})
 }
 
-// undo restores the user's value at p.Path. It does nothing if the value no longer exists, or is too
+// undo restores the user's value at e.Path. It does nothing if the value no longer exists, or is too
 // large to have been delivered.
-func (p *placement) undo(values *tree, class *affinityclass.Scheduling) {
-	m := p.merger()
-	steps := slices.Concat(p.Path, m.below) // in an affinity, the merged list of terms lies below p.Path
+func (e *valueEdit) undo(values *tree, class *affinityclass.Scheduling) {
+	m := e.merger()
+	steps := slices.Concat(e.Path, m.below) // in an affinity, the merged list of terms lies below e.Path
 	current, ok := values.get(steps)
 	if !ok || current == nil || len(current) > maxRecordBytes {
 		return
 	}
 
 	// If the value is still what was delivered, restore the original. Otherwise keep the user's later edits.
-	restored := p.Was
-	delivered, err := m.merge(p.Was, class)
+	restored := e.Was
+	delivered, err := m.merge(e.Was, class)
 	if err != nil || !equalJSON(current, delivered) {
-		restored = m.unmerge(current, p.Was, class)
+		restored = m.unmerge(current, e.Was, class)
 	}
 
 	wasAbsent := len(restored) == 0 // the user had no value here, and has added nothing since
 	if wasAbsent {
-		values.remove(steps, p.Made, p.Null)
+		values.remove(steps, e.Made, e.Null)
 		return
 	}
 	values.set(steps, restored)

@@ -12,7 +12,7 @@ import (
 )
 
 // This file writes an AffinityClass into configured paths of a chart's own Helm values.
-// A placement is one such path with the Part of the class that goes there. It also saves the value that the
+// A valueEdit is one such path with the Part of the class that goes there. It also saves the value that the
 // path had before, and is stored in the record so that the delivery can be undone.
 
 // withValues implements the Values form: it merges the class into the value at each path, and returns the release
@@ -25,34 +25,34 @@ func (r Release) withValues(places map[string]Part, class *affinityclass.Schedul
 	var notes []string
 
 	hasPreferences := len(class.NodeAffinity.Preferred) > 0
-	all := sortedPlacements(places, hasPreferences)
-	for _, p := range all {
-		if p.isRedundant(all, class) {
+	all := sortedEdits(places, hasPreferences)
+	for _, e := range all {
+		if e.isRedundant(all, class) {
 			continue
 		}
 
-		// deliver edits values, and saves the original value in p.Was. r itself changes only after the loop.
-		changed, err := p.deliver(values, class)
-		recordBytes += len(p.Was)
+		// deliver edits values, and saves the original value in e.Was. r itself changes only after the loop.
+		changed, err := e.deliver(values, class)
+		recordBytes += len(e.Was)
 		if recordBytes > maxRecordBytes || errors.Is(err, errTooLong) {
 			return r, []string{recordTooLongWarning}
 		}
 
-		path := joinPath(p.Path)
+		path := joinPath(e.Path)
 		if err != nil {
 			notes = append(notes, fmt.Sprintf("spec.values.%s: class not delivered: %v", path, err))
 			continue
 		}
 		if changed {
-			delivered.Places = append(delivered.Places, p)
+			delivered.Places = append(delivered.Places, e)
 		}
 
 		// Helm merges maps, such as a node selector, but replaces lists. So a new list in spec.values hides a list
 		// that spec.valuesFrom may set at the same path.
 		hasValuesFrom := r.Elsewhere
-		mayHideList := changed && hasValuesFrom && isNull(p.Was)
-		if p.Part == NodeSelector {
-			for _, conflict := range selectorConflicts(p.Was, class) {
+		mayHideList := changed && hasValuesFrom && isNull(e.Was)
+		if e.Part == NodeSelector {
+			for _, conflict := range selectorConflicts(e.Was, class) {
 				notes = append(notes, fmt.Sprintf("spec.values.%s: %s", path, conflict))
 			}
 		} else if mayHideList {
@@ -76,11 +76,11 @@ var (
 	errTooLong         = errors.New("the value is too large to record")
 )
 
-// deliver merges the class into the value at p.Path. It saves in p what an undo needs: the original value (Was),
+// deliver merges the class into the value at e.Path. It saves in e what an undo needs: the original value (Was),
 // and which parent objects it had to create (Made and Null).
-func (p *placement) deliver(values *tree, class *affinityclass.Scheduling) (changed bool, err error) {
-	m := p.merger()
-	steps := slices.Concat(p.Path, m.below) // in an affinity, the merged list lies below the configured path
+func (e *valueEdit) deliver(values *tree, class *affinityclass.Scheduling) (changed bool, err error) {
+	m := e.merger()
+	steps := slices.Concat(e.Path, m.below) // in an affinity, the merged list lies below the configured path
 	original, ok := values.get(steps)
 	switch {
 	case !ok:
@@ -97,37 +97,37 @@ func (p *placement) deliver(values *tree, class *affinityclass.Scheduling) (chan
 		return false, errTooLong
 	}
 
-	p.Was = original
+	e.Was = original
 	if equalJSON(merged, original) {
 		return false, nil
 	}
-	p.Made, p.Null = values.set(steps, merged)
+	e.Made, e.Null = values.set(steps, merged)
 	return true, nil
 }
 
-// isRedundant reports whether p is a required affinity that a sibling node selector makes
+// isRedundant reports whether e is a required affinity that a sibling node selector makes
 // unnecessary. It is then skipped, because many charts drop their default affinity when given one.
-func (p *placement) isRedundant(all []placement, class *affinityclass.Scheduling) bool {
-	if !p.Part.isAffinity() || p.Preferred || !isNodeSelectorOnly(class) {
+func (e *valueEdit) isRedundant(all []valueEdit, class *affinityclass.Scheduling) bool {
+	if !e.Part.isAffinity() || e.Preferred || !isNodeSelectorOnly(class) {
 		return false
 	}
-	return slices.ContainsFunc(all, func(other placement) bool {
-		return other.Part == NodeSelector && slices.Equal(other.parentPath(), p.parentPath())
+	return slices.ContainsFunc(all, func(other valueEdit) bool {
+		return other.Part == NodeSelector && slices.Equal(other.parentPath(), e.parentPath())
 	})
 }
 
-func (p *placement) parentPath() []string { return p.Path[:len(p.Path)-1] }
+func (e *valueEdit) parentPath() []string { return e.Path[:len(e.Path)-1] }
 
 func (p Part) isAffinity() bool { return p == Affinity || p == NodeAffinity }
 
-// sortedPlacements returns a placement for each path. If the class has preferences, an affinity
+// sortedEdits returns a valueEdit for each path. If the class has preferences, an affinity
 // gets a second one for those.
-func sortedPlacements(places map[string]Part, preferences bool) []placement {
-	all := make([]placement, 0, len(places))
+func sortedEdits(places map[string]Part, preferences bool) []valueEdit {
+	all := make([]valueEdit, 0, len(places))
 	for _, path := range slices.Sorted(maps.Keys(places)) {
-		all = append(all, placement{Path: splitPath(path), Part: places[path]})
+		all = append(all, valueEdit{Path: splitPath(path), Part: places[path]})
 		if preferences && places[path].isAffinity() {
-			all = append(all, placement{Path: splitPath(path), Part: places[path], Preferred: true})
+			all = append(all, valueEdit{Path: splitPath(path), Part: places[path], Preferred: true})
 		}
 	}
 	return all
