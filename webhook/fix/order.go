@@ -58,35 +58,59 @@ func Order(fixes []Fix) []Fix {
 	return ordered
 }
 
-// Recommend splits a result of Order into the fix to print and the others. It returns a zero Fix for an empty list.
+// Recommendation is a list of fixes, split into those to print and the rest.
+type Recommendation struct {
+	// Ways has the best fix, and then the second way if a person must choose between two. It is empty if there is no fix.
+	Ways []Fix
+	// Others has the remaining fixes, in their order.
+	Others []Fix
+}
+
+// Recommend chooses the fixes to print from a result of Order.
 //
 // If a Pod asks for nodes that it may not use, or for nodes outside its class, we cannot know whether its author or the
-// admin is wrong. The recommended fix then names both ways on one line, with the grant, the exemption or the other class
-// second. It has no command, because a person must choose. The same holds if the Pod may not need the platform that it selects.
-func Recommend(ordered []Fix) (recommended Fix, others []Fix) {
+// admin is wrong. There are then two ways, with the grant, the exemption or the other class second. Neither has a
+// command, because a person must choose. The same holds if the Pod may not need the platform that it selects.
+func Recommend(ordered []Fix) Recommendation {
 	if len(ordered) == 0 {
-		return Fix{}, nil
+		return Recommendation{}
 	}
 
-	recommended, others = ordered[0], ordered[1:]
-	second := slices.IndexFunc(others, permitsPod)
-	if second < 0 && recommended.Kind == RemoveConstraint {
-		second = slices.IndexFunc(others, func(f Fix) bool { return rank(f) == leavesClass })
+	best, others := ordered[0], ordered[1:]
+	at := slices.IndexFunc(others, permitsPod)
+	if at < 0 && best.Kind == RemoveConstraint {
+		at = slices.IndexFunc(others, func(f Fix) bool { return rank(f) == leavesClass })
 	}
-	if second < 0 {
-		second = slices.IndexFunc(others, func(f Fix) bool { return f.DropsPlatform })
+	if at < 0 {
+		at = slices.IndexFunc(others, func(f Fix) bool { return f.DropsPlatform })
 	}
-	if second < 0 || recommended.Kind == CorrectChange { // a correction restores what works today, so it stands alone
-		return recommended, others
+	if at < 0 || best.Kind == CorrectChange { // a correction restores what works today, so it stands alone
+		return Recommendation{Ways: []Fix{best}, Others: others}
 	}
 
-	if other := others[second]; other.Actor == Admin && recommended.Actor != Admin {
-		recommended.Text += "; or, " + other.Instruction()
+	second := others[at]
+	best.Command = ""
+	second.Command, second.Patch = "", ""
+	return Recommendation{Ways: []Fix{best, second}, Others: slices.Concat(others[:at], others[at+1:])}
+}
+
+// Joined returns the best fix, with any second way appended to its text, for a message of one line. It returns a zero
+// Fix if there is none.
+func (r Recommendation) Joined() Fix {
+	switch len(r.Ways) {
+	case 0:
+		return Fix{}
+	case 1:
+		return r.Ways[0]
+	}
+
+	joined, second := r.Ways[0], r.Ways[1]
+	if second.Actor == Admin && joined.Actor != Admin {
+		joined.Text += "; or, " + second.Instruction()
 	} else {
-		recommended.Text += "; or " + other.Text
+		joined.Text += "; or " + second.Text
 	}
-	recommended.Command = ""
-	return recommended, slices.Concat(others[:second], others[second+1:])
+	return joined
 }
 
 // Widens reports whether a fix is a grant, an allowed class, an exemption or exclusion, or the opt-out of a whole

@@ -53,7 +53,8 @@ func TestRecommend(t *testing.T) {
 		"an opt-out":         {[]Fix{otherClass, optOut}, "choose a class", []Fix{optOut}},
 		"a correction":       {[]Fix{correction, grant}, "as an admin, keep the class", []Fix{grant}},
 	} {
-		got, others := Recommend(tt.fixes)
+		recommendation := Recommend(tt.fixes)
+		got, others := recommendation.Joined(), recommendation.Others
 		if got.String() != tt.want || !cmp.Equal(others, tt.others) {
 			t.Errorf("%s: got %q and %v, want %q and %v", name, got, others, tt.want, tt.others)
 		}

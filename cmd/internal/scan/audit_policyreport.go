@@ -182,7 +182,7 @@ func (r *Report) redact() {
 			p := &release.Problems[i]
 			if p.private { // the message names objects of another namespace
 				p.Message = "run affinityctl audit for details"
-			} else if recommended, _ := fix.Recommend(p.Fixes); recommended.Actor == fix.Admin { // the command may name nodes
+			} else if recommended := fix.Recommend(p.Fixes).Joined(); recommended.Actor == fix.Admin { // the command may name nodes
 				p.Message = p.Problem + "; " + recommended.Instruction()
 			}
 		}

@@ -192,7 +192,7 @@ func (f *Finding) Sentence() string {
 	case f.Message != "":
 		return f.Message
 	case len(f.Fixes) > 0:
-		recommended, _ := fix.Recommend(f.Fixes)
+		recommended := fix.Recommend(f.Fixes).Joined()
 		return f.Problem + "; " + recommended.Instruction()
 	}
 	return cmp.Or(f.Problem, "its node is outside its class")

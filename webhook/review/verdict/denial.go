@@ -79,11 +79,11 @@ func (d *Denial) Apply(v Verdict, title string) Verdict {
 
 	// The message has only the recommended fix. The others become causes.
 	v.Message = title + ": " + d.Problem
-	recommended, others := fix.Recommend(v.Fixes)
+	recommendation := fix.Recommend(v.Fixes)
 	if len(v.Fixes) > 0 {
-		v.Message += "; " + recommended.String()
+		v.Message += "; " + recommendation.Joined().String()
 	}
-	for _, f := range others {
+	for _, f := range recommendation.Others {
 		v.Causes = append(v.Causes, metav1.StatusCause{Type: causeFix, Message: f.String()})
 	}
 	return v

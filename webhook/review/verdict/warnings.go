@@ -39,7 +39,7 @@ func (v *Verdict) MessageWarnings() []string {
 	}
 
 	problem := message.Quoted(v.Facts.Subject.Title()) + ": " + v.Problem
-	recommended, _ := fix.Recommend(v.Fixes)
+	recommended := fix.Recommend(v.Fixes).Joined()
 	warnings := []string{problem, recommended.String()}
 	if len(recommended.String()) > message.MaxWarningLength {
 		// Print the fix in words. If it names two ways, the second gets a warning of its own.

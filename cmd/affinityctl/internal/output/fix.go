@@ -1,8 +1,6 @@
 package output
 
 import (
-	"slices"
-
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -30,30 +28,17 @@ func Fix(fixes []review.Fix, indent string, width int) (text string) {
 	return text
 }
 
-// Ways returns the fixes that a report shows: the best one, and those among which only the reader can choose. After the
-// correction of a change, these are the best fix that widens access and the best that does not. Otherwise it is the
-// second way of fix.Recommend, such as a grant.
+// Ways returns the fixes that a report shows: the best one, and those among which only the reader can choose.
 func Ways(fixes []review.Fix) []review.Fix {
-	if len(fixes) == 0 {
-		return nil
-	}
+	recommendation := fix.Recommend(fixes)
+	ways := recommendation.Ways
 
-	recommended, others := fix.Recommend(fixes)
-	if recommended.Kind == fix.CorrectChange {
-		ways := []review.Fix{recommended}
-		for _, same := range GroupBy(others, fix.Widens) {
+	// The reader may have meant the change that the best fix corrects. So also show the best other fix that widens
+	// access, and the best that does not.
+	if len(ways) > 0 && ways[0].Kind == fix.CorrectChange {
+		for _, same := range GroupBy(recommendation.Others, fix.Widens) {
 			ways = append(ways, same[0])
 		}
-		return ways
 	}
-
-	// Recommend has taken the second way out of the others, and has added it to the text of the first.
-	recommended.Text = fixes[0].Text
-	at := slices.IndexFunc(fixes[1:], func(f review.Fix) bool { return !slices.Contains(others, f) })
-	if at < 0 {
-		return []review.Fix{recommended}
-	}
-	second := fixes[1+at]
-	second.Command, second.Patch = "", ""
-	return []review.Fix{recommended, second}
+	return ways
 }

@@ -39,7 +39,7 @@ func Sentence(a Advice) string {
 	if len(a.Fixes) == 0 {
 		return a.Problem
 	}
-	recommended, _ := fix.Recommend(a.Fixes)
+	recommended := fix.Recommend(a.Fixes).Joined()
 	return a.Problem + "; " + recommended.String()
 }
 

@@ -70,7 +70,7 @@ func (a *adviser) offer(it *admit.Item, proposed []fix.Fix) []fix.Fix {
 	}
 
 	// If a person must choose between two ways, the report has no command in any format.
-	recommended, _ := fix.Recommend(offered)
+	recommended := fix.Recommend(offered).Joined()
 	offered[0].Command = recommended.Command
 	if gotCommand := recommended.Command != "" && proposed[0].Command == ""; gotCommand {
 		a.recordEdit(w, &offered[0])

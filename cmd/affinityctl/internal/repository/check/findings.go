@@ -29,7 +29,7 @@ func findingOf(r *Result) (finding, bool) {
 		found.field = r.Violations[0].Field
 	}
 	if len(r.Fixes) > 0 {
-		recommended, _ := fix.Recommend(r.Fixes)
+		recommended := fix.Recommend(r.Fixes).Joined()
 		found.text += "\nfix: " + recommended.String()
 	}
 	return found, true

@@ -146,7 +146,7 @@ func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 // PreferFix puts a fix that the caller found before the others, and rewrites Message to end with it.
 func (r *Result) PreferFix(text string) {
 	r.Fixes = append([]review.Fix{{Kind: fix.Correct, Actor: fix.User, Text: text}}, r.Fixes...)
-	recommended, _ := fix.Recommend(r.Fixes)
+	recommended := fix.Recommend(r.Fixes).Joined()
 	r.Message = objectTitle(r) + ": " + r.Problem + "; " + recommended.String()
 }
 
