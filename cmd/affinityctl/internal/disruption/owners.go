@@ -62,15 +62,10 @@ type Owner struct {
 	Metadata metav1.ObjectMeta
 }
 
-// ControllerOf returns the controller of a Pod, or ErrOwnerAbsent. It returns nil for a kind without a template. If a
-// snapshot has a Deployment but not its ReplicaSet, it returns the Deployment, provided that all of its Pods have its
-// current template.
-func (o *Owners) ControllerOf(pod *corev1.Pod) (*manifest.Document, error) {
-	key, hasTemplate := ControllerKey(pod)
-	if !hasTemplate {
-		return nil, nil
-	}
-
+// findController returns the controller of a Pod, or ErrOwnerAbsent. key is the Pod's ControllerKey, and has one of
+// the templateKinds. If a snapshot has a Deployment but not its ReplicaSet, findController returns the Deployment,
+// provided that all of its Pods have its current template.
+func (o *Owners) findController(key Key, pod *corev1.Pod) (*manifest.Document, error) {
 	_, err := o.decode(key)
 	if err == nil {
 		return o.Objects[key], nil

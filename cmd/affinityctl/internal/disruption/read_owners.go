@@ -23,7 +23,7 @@ func documentKey(d *manifest.Document) Key {
 }
 
 // readOwners reads the controllers of the Pods from the snapshot or the cluster. A controller that
-// cannot be read is not an error here; Owners.ControllerOf reports it.
+// cannot be read is not an error here; Owners.findController reports it.
 func readOwners(ctx context.Context, src *source.Source, snapshot *source.SnapshotOwners, pods []*corev1.Pod) (*Owners, error) {
 	o := &Owners{Objects: map[Key]*manifest.Document{}, Failed: map[Key]error{}}
 	fromSnapshot := len(src.Files) > 0

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -159,8 +160,13 @@ func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
 // newPod returns the Pod that the controller of an evicted Pod sends to the API server. If that is not certain,
 // unread names what is missing. Missing and unreadable controllers are recorded in p, for Notes.
 func (p *Predictor) newPod(evicted *corev1.Pod) (pod *corev1.Pod, unread string) {
-	key, _ := ControllerKey(evicted)
-	controller, err := p.owners.ControllerOf(evicted)
+	var controller *manifest.Document // without one, the replacement is made from the evicted Pod
+	var err error
+	key, hasTemplate := ControllerKey(evicted)
+	if hasTemplate {
+		controller, err = p.owners.findController(key, evicted)
+	}
+
 	pod, certain := p.kinds.Replacement(evicted, controller, p.state)
 	if errors.Is(err, ErrOwnerAbsent) {
 		p.absent.Insert(key.String())
