@@ -43,9 +43,16 @@ func (s *previewState) isStored(ctx context.Context, d *manifest.Document) bool 
 	return len(stored) > 0
 }
 
-// scanStored returns the records of the existing workloads in the manifests, as they would be after applying those.
-// If the scan is skipped or fails, it adds a note to s.unlisted. A failure also marks the preview as incomplete.
-func (s *previewState) scanStored(ctx context.Context, src *source.Source, replicas *int, scheduler *placement.Scheduler) []*scan.WorkloadRecord {
+// appliedScan is the scan after applying manifests that change existing workloads.
+type appliedScan struct {
+	after    *scan.Scan
+	existing []*scan.WorkloadRecord // the workloads of the manifests that exist already
+}
+
+// scanStored scans the cluster as it would be after applying the manifests. It returns false if they have no existing
+// workload. It also does so if the scan is skipped or fails, and then adds a note to s.unlisted. A failure marks the
+// preview as incomplete.
+func (s *previewState) scanStored(ctx context.Context, src *source.Source, replicas *int, scheduler *placement.Scheduler) (appliedScan, bool) {
 	var documents []manifest.Document
 	var namespaces []string
 	existing := map[inventory.Object]bool{}
@@ -57,12 +64,12 @@ func (s *previewState) scanStored(ctx context.Context, src *source.Source, repli
 		}
 	}
 	if len(existing) == 0 {
-		return nil
+		return appliedScan{}, false
 	}
 	// Without Namespaces the scan would conclude nothing.
 	if s.isSnapshot() && s.Count(state.Namespace) == 0 {
 		s.unlisted = append(s.unlisted, "the snapshot has no Namespaces: the rollouts of existing workloads are not checked as in affinityctl impact")
-		return nil
+		return appliedScan{}, false
 	}
 
 	slices.Sort(namespaces)
@@ -70,10 +77,10 @@ func (s *previewState) scanStored(ctx context.Context, src *source.Source, repli
 	if err != nil {
 		s.unlisted = append(s.unlisted, "the rollouts of the existing workloads were not evaluated: "+err.Error())
 		s.partial = true
-		return nil
+		return appliedScan{}, false
 	}
-	s.afterChange = after
-	return slices.DeleteFunc(slices.Clone(after.Workloads), func(r *scan.WorkloadRecord) bool { return !existing[r.Object] })
+	records := slices.DeleteFunc(slices.Clone(after.Workloads), func(r *scan.WorkloadRecord) bool { return !existing[r.Object] })
+	return appliedScan{after: after, existing: records}, true
 }
 
 // scanChange scans the namespaces as they would be after applying the documents.

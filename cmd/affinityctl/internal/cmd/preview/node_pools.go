@@ -14,45 +14,71 @@ import (
 )
 
 // This file asks a scan which NodePools may add a node. The scan also knows the volumes of a Pod, and whether Karpenter
-// has refused it. It reads the cluster again, so it runs only if there are NodePools and a Pod fits nowhere.
+// has refused it. A new scan reads the cluster again, so it runs only if there are NodePools and a Pod fits
+// nowhere.
 
-// addNodePools sets the NodePools of the items. Call it after scanStored.
-func (s *previewState) addNodePools(ctx context.Context, src *source.Source, items []Item, fromManifests bool) (err error) {
-	// A manifest may cure a refusal. So the present scan describes only that of an existing Pod.
+// addNodePoolsAfter sets the NodePools of the items from the scan after applying the manifests.
+func (s *previewState) addNodePoolsAfter(after *scan.Scan, items []Item) {
+	for _, item := range s.findPoolCandidates(items) {
+		item.NodePools = after.NodePoolsFor(item.needsNode, item.scannedObject())
+	}
+}
+
+// addPresentNodePools sets the NodePools of the items from a new scan of the cluster as it is now.
+func (s *previewState) addPresentNodePools(ctx context.Context, src *source.Source, items []Item, fromManifests bool) error {
+	candidates := s.findPoolCandidates(items)
+	if len(candidates) == 0 {
+		return nil
+	}
+
+	// A manifest may remove the reason why Karpenter has refused a workload. So among the manifests, the present scan
+	// describes only those of existing Pods.
 	existingPods := sets.New[inventory.Object]()
 	for _, d := range s.documents {
 		if d.Object.UID != "" && s.existing.podUIDs.Has(d.Object.UID) {
 			existingPods.Insert(inventory.ObjectOf(d))
 		}
 	}
+	isScanned := func(item *Item) bool { return !fromManifests || existingPods.Has(item.workload) }
 
-	workloads := map[*Item]inventory.Object{}
 	namespaces := sets.New[string]()
-	for i := range items {
-		item := &items[i]
-		switch {
-		case item.needsNode == nil:
-		case !fromManifests, existingPods.Has(item.workload), s.afterChange != nil:
-			workloads[item] = cmp.Or(item.workload, inventory.Object(item.Object))
+	for _, item := range candidates {
+		if isScanned(item) {
 			namespaces.Insert(item.Object.Namespace)
-		default:
-			workloads[item] = inventory.Object{}
 		}
 	}
-	if len(workloads) == 0 || s.Count(state.NodePool) == 0 {
-		return nil
+	present, err := s.scanPresent(ctx, src, sets.List(namespaces))
+	if err != nil {
+		return err
 	}
 
-	scanned := s.afterChange
-	if scanned == nil {
-		if scanned, err = s.scanPresent(ctx, src, sets.List(namespaces)); err != nil {
-			return err
+	var newObject inventory.Object // stands for nothing in the scan
+	for _, item := range candidates {
+		if isScanned(item) {
+			item.NodePools = present.NodePoolsFor(item.needsNode, item.scannedObject())
+		} else {
+			item.NodePools = present.NodePoolsFor(item.needsNode, newObject)
 		}
-	}
-	for item, object := range workloads {
-		item.NodePools = scanned.NodePoolsFor(item.needsNode, object)
 	}
 	return nil
+}
+
+// findPoolCandidates returns the items that a new node of a NodePool could help.
+func (s *previewState) findPoolCandidates(items []Item) (candidates []*Item) {
+	if s.Count(state.NodePool) == 0 {
+		return nil
+	}
+	for i := range items {
+		if items[i].needsNode != nil {
+			candidates = append(candidates, &items[i])
+		}
+	}
+	return candidates
+}
+
+// scannedObject returns the object under which a scan knows the item: its workload, or else the Pod itself.
+func (i *Item) scannedObject() inventory.Object {
+	return cmp.Or(i.workload, inventory.Object(i.Object))
 }
 
 // scanPresent scans the namespaces as they are now, with their Events.

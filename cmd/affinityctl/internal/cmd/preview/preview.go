@@ -87,13 +87,19 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		loaded.completeItem(&report.Items[i], requests[preview.Index], preview, o.Explain)
 	}
 
-	// 5. If the manifests change existing workloads, add what an audit scan concludes about them.
-	if len(o.Manifests) > 0 {
-		report.addConclusions(loaded.scanStored(ctx, src, o.Replicas, scheduler), &o)
+	// 5. If the manifests change existing workloads, add what a scan concludes about them.
+	fromManifests := len(o.Manifests) > 0
+	var applied appliedScan
+	var isApplied bool
+	if fromManifests {
+		applied, isApplied = loaded.scanStored(ctx, src, o.Replicas, scheduler)
+		report.addConclusions(applied.existing, &o)
 	}
 
 	// 6. Name the NodePools that may add a node for the Pods that fit nowhere.
-	if err := loaded.addNodePools(ctx, src, report.Items, len(o.Manifests) > 0); err != nil {
+	if isApplied {
+		loaded.addNodePoolsAfter(applied.after, report.Items)
+	} else if err := loaded.addPresentNodePools(ctx, src, report.Items, fromManifests); err != nil {
 		loaded.unlisted = append(loaded.unlisted, "Karpenter's NodePools were not evaluated: "+err.Error())
 	}
 
