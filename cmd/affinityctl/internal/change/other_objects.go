@@ -130,7 +130,7 @@ func (c *Change) mayAffectPlacement(ctx context.Context, in *source.Inventory, d
 		return !c.options.Delete && c.mayRejectPods(ctx, in, d)
 	case kind == source.VerticalAutoscaler:
 		return !c.options.Delete && resizesPods(d)
-	case kind == state.Pod: // splitChange accepts only Helm hooks, and a test hook does not run on an upgrade
+	case kind == state.Pod: // New accepts only Helm hooks, and a test hook does not run on an upgrade
 		return !strings.HasPrefix(object.Annotations["helm.sh/hook"], "test")
 	case isConfiguration(kind):
 		inChange := slices.ContainsFunc(c.applications, func(release manifest.Document) bool {
