@@ -46,6 +46,7 @@ func TestCheckPolicy(t *testing.T) {
 		allows   = "affinity.cozystack.io/allowed-classes: "
 		gpuSpec  = "nodeSelector: {pool: gpu}, tolerations: [{key: gpu, operator: Exists}], exclusive: {taints: [{key: gpu, effect: NoSchedule}], namespaces: [ml]}"
 		gpuNode  = "{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {pool: gpu}}, spec: {%s}}"
+		lacksML  = "gpu: warning NamespaceNotFound, Correct"
 	)
 	tainted := fmt.Sprintf(gpuNode, "taints: [{key: gpu, effect: NoSchedule}]")
 	empty := clitest.Class("dc3", "nodeSelector: {zone: dc3}")
@@ -61,12 +62,12 @@ func TestCheckPolicy(t *testing.T) {
 		"a missing allowed class":     {clitest.Denying, allows + "'dc1,dc9'", nil, []string{"shop: warning ClassNotFound, Correct"}},
 		"an unlisted default":         {clitest.Denying, defaults + "dc2, " + allows + "dc1", nil, []string{"shop: problem DefaultNotAllowed, Correct, AllowClass"}},
 		"a reserved default": {clitest.Denying, defaults + "gpu", []string{clitest.Class("gpu", gpuSpec), tainted},
-			[]string{"shop: problem ClassReserved, Correct, GrantClass"}},
+			[]string{"shop: problem ClassReserved, Correct, GrantClass", lacksML}},
 
 		"an unused empty class": {clitest.Denying, "", []string{empty}, []string{"dc3: warning NoNodes, Correct"}},
 		"an empty default":      {clitest.Denying, defaults + "dc3", []string{empty}, []string{"dc3: problem NoNodes, Correct"}},
 		"an untainted reservation": {clitest.Denying, "", []string{clitest.Class("gpu", gpuSpec), fmt.Sprintf(gpuNode, "")},
-			[]string{"gpu: problem NodesUntainted, TaintNodes"}},
+			[]string{"gpu: problem NodesUntainted, TaintNodes", lacksML}},
 		"a class without its toleration": {clitest.Denying, "", []string{clitest.Class("gpu", "nodeSelector: {pool: gpu}"), tainted},
 			[]string{"gpu: warning NodesNotTolerated, Correct"}},
 	} {
