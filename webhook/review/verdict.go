@@ -112,14 +112,14 @@ const (
 //	Violations []affinityclass.Violation
 //	Facts      Facts
 //
-// Its method Admits reports whether the request is admitted, and Wrong whether it has a problem, even a
+// Its method Admits reports whether the request is admitted, and HasViolation whether it has a problem, even a
 // tolerated one:
 //
 //	v := reviewer.Pod(ctx, request)
 //	if !v.Admits() {
 //		return fmt.Errorf("%s: %s", v.Reason, v.Message)
 //	}
-//	if v.Wrong() {
+//	if v.HasViolation() {
 //		fmt.Println("admitted, although", v.Problem)
 //	}
 type Verdict = verdict.Verdict

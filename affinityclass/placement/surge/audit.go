@@ -116,7 +116,8 @@ type auditor struct {
 
 // Audit evaluates a drain. It places the evicted Pods by priority and then by name. Each Pod sees
 // those placed before it, and none sees the original Pods on the drained node. A Pod that finds no node
-// preempts Pods of a lower priority, or else is tried once more after the others. The error is ErrNoNode, a *NoLabelError, or describes an invalid Pod.
+// preempts Pods of a lower priority, or else is tried once more after the others. The error is ErrNoNode, a
+// *NoLabelError, or describes an invalid Pod.
 func Audit(q *Question) (*Report, error) {
 	a, err := newAuditor(q)
 	if err != nil {

@@ -36,7 +36,7 @@ type Scan struct {
 	// Results has an entry for each Pod template and then for each Pod. It leaves out a template
 	// that adds nothing to that of its controller.
 	Results []*ObjectResult
-	// Problems and Notes list the findings that verdicts do not show. Notes has those of SeverityNote, which
+	// Problems and Notes list the findings that verdicts do not show. Notes has those of diagnose.Note, which
 	// the policy does not cause, and Problems has the rest. Both are sorted by reason and message, except that
 	// the findings about Kueue come last.
 	Problems, Notes []Problem

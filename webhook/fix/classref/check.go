@@ -72,7 +72,8 @@ func MalformedName(r *Ref) *verdict.Denial {
 // MissingTenant is the problem of a namespace whose Tenant is gone.
 const MissingTenant = "the namespace's Tenant or one of its parents does not exist, so no class is allowed"
 
-// NotAllowed is the denial for a class that a list of allowed classes lacks. whoAllows is a phrase such as "its namespace allows".
+// NotAllowed is the denial for a class that a list of allowed classes lacks. whoAllows is a phrase such as "its
+// namespace allows".
 func NotAllowed(r *Ref, nsPolicy *policy.NamespacePolicy, whoAllows string, fixes []fix.Fix) *verdict.Denial {
 	d := &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassNotAllowed, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: r.Field,
 		Problem: fmt.Sprintf("%s is not allowed: %s %s", r, whoAllows, AllowedNames(nsPolicy)), Fixes: fixes}

@@ -503,8 +503,8 @@ type KeptOff struct {
 }
 
 // Outside returns a function that reports whether a node is outside the Pod's class or its tenant's
-// allowed nodes. During a class change, only the allowed nodes are checked. The function returns false if the answer is not known:
-// for a nil node, and for every node if the allowed nodes could not be determined.
+// allowed nodes. During a class change, only the allowed nodes are checked. The function returns false if the answer is
+// not known: for a nil node, and for every node if the allowed nodes could not be determined.
 func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*corev1.Node) bool {
 	// The allowed nodes depend only on the namespace and its Tenant. They can therefore be checked despite an Unknown verdict,
 	// if the failure concerns only the Pod's class and the Tenant is not missing.

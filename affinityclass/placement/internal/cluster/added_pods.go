@@ -12,7 +12,8 @@ type addedPods struct {
 	// terms holds their affinity terms by the namespace that they select Pods in, or else under anyNamespace.
 	terms map[string][]addedTerm
 
-	// These index the long lists among all, byNamespace and terms. They have the same keys, and anyNamespace stands for all.
+	// A list with at least minIndexed entries gets a label index on first use. podIndexes has the keys of byNamespace,
+	// and anyNamespace for the field all. termIndexes has the keys of terms.
 	podIndexes  map[string]*labelIndex[*Placed]
 	termIndexes map[string]*termIndex[addedTerm]
 }

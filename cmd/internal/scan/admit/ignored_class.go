@@ -7,10 +7,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// findIgnoredClass returns the first class that is named for a Pod or template of a workload, on an owner that the
-// server may not read or above it.
+// findIgnoredClass returns the first class of a workload that the server ignores, or nil. The server ignores a class
+// that is named on an owner which it may not read, or on any owner above that one.
 func findIgnoredClass(ctx context.Context, e *evaluate.Evaluator, w *Workload) *evaluate.IgnoredClass {
-	// A verdict can have another reason than the owner. An unreadable controller is then the workload itself.
+	// A verdict with another reason does not name the forbidden owner, so also test the kind of the workload itself.
 	isUnreadable := w.Kind.Group != "" && e.Options.Refusal != nil && e.Options.Refusal(w.Kind) != nil
 
 	var previous *review.Request // similar Pods share a request

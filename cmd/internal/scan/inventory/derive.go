@@ -140,7 +140,8 @@ func (in *Inventory) WithApplied(applied Controller, startsRollout bool, owns fu
 }
 
 // surplusPendingPods returns the Pods without a node that the controller of an applied workload deletes and does not replace,
-// after a scale-down or for a new template. A StatefulSet deletes its last Pods, and other controllers start with the Pending ones.
+// after a scale-down or for a new template. A StatefulSet deletes its last Pods, and other controllers start with the
+// Pending ones.
 func (in *Inventory) surplusPendingPods(t *Controller) sets.Set[*Subject] {
 	kind, wanted := t.Owner.GroupKind, t.Status.Wanted
 	scalesDown := wanted < t.AsStored().Status.Wanted && kind != CronJob // a suspended CronJob leaves its Jobs alone

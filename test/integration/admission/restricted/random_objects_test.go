@@ -112,8 +112,8 @@ func drawRecord(rng *rand.Rand) string {
 	return string(text)
 }
 
-// tolerantPod returns a Pod inside every tenant's allowed nodes, which only the reservation may keep off the reserved node. Few of
-// the other Pods get that far in a restricted namespace.
+// tolerantPod returns a Pod inside every tenant's allowed nodes, which only the reservation may keep off the reserved
+// node. Few of the other Pods get that far in a restricted namespace.
 func (p *program) tolerantPod() object {
 	pod := p.pod()
 	pod["metadata"] = object{"name": pod["metadata"].(object)["name"]}

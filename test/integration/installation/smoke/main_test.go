@@ -4,7 +4,8 @@
 // All tests run in parallel on one control plane, with the real webhook server, controllers
 // and scheduler. Stand-ins from test/cluster play Flux and a database operator. Each test
 // works in its own namespace and must not change anything that another test relies on. Edge
-// cases and faults belong in the integration packages, such as test/integration/admission/e2e and test/integration/availability/fault.
+// cases and faults belong in the integration packages, such as test/integration/admission/e2e and
+// test/integration/availability/fault.
 package smoke_test
 
 import (

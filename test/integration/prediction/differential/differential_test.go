@@ -1,10 +1,10 @@
 // Package differential_test compares what affinityctl predicts with what a real API server, its
 // controllers and the scheduler do. KWOK stands in for the kubelets.
 //
-// TestPredictions_MatchReality covers the policy. Random workloads first run in ungoverned namespaces. Each namespace is then adopted, and later gets
-// another random change. For both, the test asks for a prediction, makes the change, asks status,
-// deletes the Pods, and asks status again. No answer may miss a workload that the change breaks (a
-// false "safe"), or report one that runs (a false alarm).
+// TestPredictions_MatchReality covers the policy. Random workloads first run in ungoverned namespaces. Each namespace
+// is then adopted, and later gets another random change. For both, the test asks for a prediction, makes the change,
+// asks status, deletes the Pods, and asks status again. No answer may miss a workload that the change breaks (a false
+// "safe"), or report one that runs (a false alarm).
 //
 // Its nodes have room for everything. TestRestarts_MatchReality covers small nodes, neighbours, rollouts,
 // changes to workloads, Nodes and the whole cluster, and the commands that affinityctl prints.

@@ -114,8 +114,8 @@ func (req *Request) namedClasses() []string {
 	return names
 }
 
-// keepsClasses reports whether an update keeps the list of allowed classes and the default class. A nil list sets no restriction,
-// so it differs from an empty one.
+// keepsClasses reports whether an update keeps the list of allowed classes and the default class. A nil list sets no
+// restriction, so it differs from an empty one.
 func (req *Request) keepsClasses() bool {
 	if req.Old == nil {
 		return false

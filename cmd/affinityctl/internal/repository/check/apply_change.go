@@ -82,8 +82,9 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 // IsNew reports whether a State lacks the object of a document.
 func IsNew(s *state.State, d *manifest.Document) bool { return existingObject(s, d) == nil }
 
-// ignoredDefaults warns about each changed Namespace whose list of allowed classes lacks its default class. Such a default has no
-// effect, so the verdicts say only that the Pods name no class. It skips a Namespace that Rejections reports.
+// ignoredDefaults warns about each changed Namespace whose list of allowed classes lacks its default class. Such a
+// default has no effect, so the verdicts say only that the Pods name no class. It skips a Namespace that Rejections
+// reports.
 func ignoredDefaults(stored *state.State, applied *policy.Snapshot, changes []scan.Change) (warnings []string) {
 	for _, change := range changes {
 		if change.Kind != state.Namespace || len(validateNamespaceChange(stored, change)) > 0 {

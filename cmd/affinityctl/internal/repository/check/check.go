@@ -95,8 +95,8 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 		}
 	}
 
-	// Only a list of allowed classes grants an exclusive class, and --class ignores lists of allowed classes. The report must therefore say
-	// that access to the nodes of exclusive classes was not checked.
+	// Only a list of allowed classes grants an exclusive class, and --class ignores lists of allowed classes. The report
+	// must therefore say that access to the nodes of exclusive classes was not checked.
 	if in.Class != "" && slices.ContainsFunc(report.Results, func(r Result) bool { return r.isPod }) {
 		for _, class := range c.state.Policy().Exclusive() {
 			report.addGap(gapExclusive, "AffinityClass "+class.Name())

@@ -205,7 +205,8 @@ func (r *Report) HasGovernedObject() bool {
 // covered. If the check would pass without having proved anything, it adds a warning or, if strict is set, an
 // Unknown result.
 //
-// input is the first path that was checked, which that result names. wantsPods is true if the user asked about a class or a chart.
+// input is the first path that was checked, which that result names. wantsPods is true if the user asked about a class
+// or a chart.
 func (r *Report) Finish(input string, wantsPods, strict bool) {
 	r.countCoverage()
 	for i := range r.Results {

@@ -207,7 +207,7 @@ func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item
 		blank := c.podVerdict(ctx, report, item, blankPod)
 
 		// A weak sign counts only if the blank Pod has a problem: a denial, an unknown verdict, or a violation that
-		// the mode tolerates (Wrong).
+		// the mode tolerates.
 		signCounts := sign.certain || blank.HasViolation() || !blank.Admits()
 
 		// Injection gives the Pods their class whatever their template is.

@@ -128,7 +128,7 @@ func excludesOS(spec *corev1.PodSpec, name string) bool {
 	}
 
 	// The operating system is the cause if it makes every term impossible, and some term is possible without it.
-	// Nevers returns the terms that match no node when combined with a nodeSelector.
+	// UnsatisfiableTerms returns the terms that match no node when combined with a nodeSelector.
 	terms := len(required.NodeSelectorTerms)
 	possibleWithOS := len(nodeset.UnsatisfiableTerms(selector, required)) != terms
 	if possibleWithOS {
