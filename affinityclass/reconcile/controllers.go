@@ -32,11 +32,11 @@ type Config struct {
 	Log      logr.Logger
 	// Both record Events: Recorder on releases, and Conditions on classes.
 	Recorder, Conditions record.EventRecorder
-	// Checks, Placements, Views and Reports are optional. Each is disabled if nil.
-	Checks     *ReleaseChecks
-	Placements *Placements
-	Views      *Views
-	Reports    *Reports
+	// Checks, Placements, NamespaceAffinities and Reports are optional. Each is disabled if nil.
+	Checks              *ReleaseChecks
+	Placements          *Placements
+	NamespaceAffinities *NamespaceAffinities
+	Reports             *Reports
 }
 
 // Run runs the controllers until ctx ends. A replica that becomes the leader again may call it
@@ -55,8 +55,8 @@ func Run(ctx context.Context, config Config) error {
 	if config.Placements != nil {
 		runs = append(runs, func(ctx context.Context) error { return config.Placements.Run(ctx, config.Client, config.Log) })
 	}
-	if config.Views != nil {
-		runs = append(runs, func(ctx context.Context) error { return config.Views.Run(ctx, config.Client, config.Log) })
+	if config.NamespaceAffinities != nil {
+		runs = append(runs, func(ctx context.Context) error { return config.NamespaceAffinities.Run(ctx, config.Client, config.Log) })
 	}
 	if config.Reports != nil {
 		runs = append(runs, func(ctx context.Context) error { return config.Reports.Run(ctx, config.Client, config.Log) })

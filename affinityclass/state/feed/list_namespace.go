@@ -16,13 +16,13 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-// Path loads one namespace, its chain of Tenants and their Namespaces into a State with GET requests,
+// LoadNamespace loads one namespace, its chain of Tenants and their Namespaces into a State with GET requests,
 // for users who may not list them cluster-wide.
 //
 // A failed read is recorded in the State, which marks the kind as unread for that namespace. A failed read of an
-// ancestor's Namespace is recorded under the Tenant kind. Path itself returns an error only if the namespace does
-// not exist or ctx ends.
-func (c Cluster) Path(ctx context.Context, into *state.State, namespace string) error {
+// ancestor's Namespace is recorded under the Tenant kind. LoadNamespace itself returns an error only if the namespace
+// does not exist or ctx ends.
+func (c Cluster) LoadNamespace(ctx context.Context, into *state.State, namespace string) error {
 	err := c.get(ctx, into, state.Lookup(state.Namespace), client.ObjectKey{Name: namespace})
 	if apierrors.IsNotFound(err) {
 		return err
@@ -49,7 +49,7 @@ func (c Cluster) getTenants(ctx context.Context, into *state.State, namespace st
 		key.Name = source.Name(key.Name)
 		err := c.get(ctx, into, entry, key)
 		notServed := entry.Optional && meta.IsNoMatchError(err)
-		if notServed || Absent(err) {
+		if notServed || IsAbsent(err) {
 			continue
 		}
 		firstErr = cmp.Or(firstErr, err)
@@ -66,7 +66,7 @@ func (c Cluster) getAncestors(ctx context.Context, into *state.State, namespace 
 			continue
 		}
 		err := c.get(ctx, into, state.Lookup(state.Namespace), key)
-		if err != nil && !Absent(err) {
+		if err != nil && !IsAbsent(err) {
 			return err
 		}
 	}
@@ -106,8 +106,8 @@ func TenantsOf(namespace string) []client.ObjectKey {
 	return keys
 }
 
-// Absent reports whether err means that an object does not exist. It returns false for a 404 caused
+// IsAbsent reports whether err means that an object does not exist. It returns false for a 404 caused
 // by the kind not being served, which proves nothing about the object.
-func Absent(err error) bool {
+func IsAbsent(err error) bool {
 	return apierrors.IsNotFound(err) && !apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse)
 }

@@ -115,7 +115,7 @@ func (p *Policies) underivedReferrers(ctx context.Context, class string, limit i
 			live.SetGroupVersionKind(state.HelmRelease.WithVersion("v2"))
 			err := p.reader.Get(ctx, client.ObjectKey{Namespace: release.Namespace, Name: release.Name}, live)
 			switch {
-			case Absent(err):
+			case IsAbsent(err):
 				continue
 			case err != nil:
 				return nil, fmt.Errorf("read HelmRelease %s/%s: %w", release.Namespace, release.Name, err)

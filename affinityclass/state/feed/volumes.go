@@ -73,7 +73,7 @@ func getStorage[T client.Object](ctx context.Context, v *Volumes, namespace stri
 
 	var none T
 	switch {
-	case Absent(err):
+	case IsAbsent(err):
 		return none, nil
 	case err != nil:
 		return none, fmt.Errorf("read %s %s: %w", kind.Kind, key.Name, err)

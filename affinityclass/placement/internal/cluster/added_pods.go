@@ -20,7 +20,7 @@ type addedPods struct {
 
 type addedTerm struct {
 	*sharedTerm
-	of *Placed
+	pod *Placed
 }
 
 const anyNamespace = "*"
@@ -44,8 +44,8 @@ func (a *addedPods) resetIndexes() {
 	a.podIndexes, a.termIndexes = map[string]*labelIndex[*Placed]{}, map[string]*termIndex[addedTerm]{}
 }
 
-// reachedBy returns the Pods that a term may match.
-func (a *addedPods) reachedBy(t *podinfo.Term) []*Placed {
+// candidatesFor returns the Pods that a term may match.
+func (a *addedPods) candidatesFor(t *podinfo.Term) []*Placed {
 	namespace, pods := selectedNamespace(t), a.all
 	if namespace != anyNamespace {
 		pods = a.byNamespace[namespace]

@@ -37,8 +37,8 @@ type namespaceIndex struct {
 	termIndex  termIndex[*sharedTerm]
 }
 
-// use empties the cache, unless it describes the snapshot as it is now.
-func (c *Cache) use(s *Snapshot) {
+// resetIfStale empties the cache, unless it describes the snapshot as it is now.
+func (c *Cache) resetIfStale(s *Snapshot) {
 	if c != nil && (c.snapshot != s || c.generation != s.generation) {
 		*c = Cache{
 			snapshot: s, generation: s.generation,

@@ -75,7 +75,7 @@ func (o *Overlay) NewCycle(r *podinfo.PodInfo, termsNamespace string) *Cycle {
 		unmodelled:     map[string]bool{},
 		topologyCache:  map[string]*Topology{},
 	}
-	o.Cache.use(o.Snapshot)
+	o.Cache.resetIfStale(o.Snapshot)
 	if o.hasSnapshotLabels() {
 		c.matches = o.Cache.matchesOf(r)
 	}

@@ -37,7 +37,7 @@ func (s *server) startRetries(ctx context.Context, log logr.Logger) error {
 	}
 
 	denials := &outage.DenialRetrier{
-		State: s.state, Synced: s.auditor.Synced, Reviewer: s.newBackgroundReviewer(), Client: afterDenial.Client, Probe: afterDenial.Probe, Log: log,
+		State: s.state, Synced: s.scanner.Synced, Reviewer: s.newBackgroundReviewer(), Client: afterDenial.Client, Probe: afterDenial.Probe, Log: log,
 	}
 	retrier := &outage.Retrier{WatchEvents: watchEvents, Client: afterOutage.Client, Probe: afterOutage.Probe, Denials: denials, Log: log}
 	go retrier.Run(ctx)

@@ -37,7 +37,7 @@ func rejectUnreadableKinds(ctx context.Context, in *source.Inventory, c *Change,
 		},
 	}
 	if in.Cluster != nil {
-		predictor.Mapper, predictor.Refusal = in.Cluster.Mapper, in.Cluster.OwnerKindChecker(ctx)
+		predictor.Mapper, predictor.CheckOwnerKind = in.Cluster.Mapper, in.Cluster.OwnerKindChecker(ctx)
 	} else {
 		for _, d := range in.Snapshot.Objects[check.DefinitionKind] {
 			predictor.Input.Add(d)

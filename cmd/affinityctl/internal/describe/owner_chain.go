@@ -169,8 +169,8 @@ func NameOf(o *lineage.Object) ObjectName {
 	return ObjectName{o.Group, o.Kind, o.Namespace, o.Name}
 }
 
-// IsPlain reports whether the chain ends at a workload that refers to no release, which needs no comment.
-func (c *OwnerChain) IsPlain() bool { return c.top != "" }
+// EndsWithoutRelease reports whether the chain ends at an object that has no owner and refers to no release.
+func (c *OwnerChain) EndsWithoutRelease() bool { return c.top != "" }
 
-// Top returns the workload at the end of a plain chain.
+// Top returns the last object of a chain that ends without a release, or "" if the chain has another end.
 func (c *OwnerChain) Top() string { return c.top }

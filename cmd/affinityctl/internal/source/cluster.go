@@ -147,7 +147,7 @@ func (c *Cluster) TargetNamespace(ctx context.Context, allNamespaces bool) (stri
 func (c *Cluster) CheckNamespace(ctx context.Context) error {
 	err := c.Reader.Get(ctx, client.ObjectKey{Name: c.Namespace}, &corev1.Namespace{})
 	switch {
-	case feed.Absent(err): // a 404 for the object itself
+	case feed.IsAbsent(err): // a 404 for the object itself
 		return fmt.Errorf("namespace %s not found", c.Namespace)
 	case err == nil, apierrors.IsForbidden(err):
 		return nil

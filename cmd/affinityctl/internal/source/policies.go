@@ -109,7 +109,7 @@ func (c *Cluster) newEvaluator(ctx context.Context, st *state.State, listed owne
 
 	options.Now = time.Now()
 	options.Objects = c.Objects()
-	options.Refusal = c.OwnerKindChecker(ctx)
+	options.CheckOwnerKind = c.OwnerKindChecker(ctx)
 	options.Values = &ValuesFromResolver{Cluster: c}
 	options.Deployers = evaluate.ListDeployers(c.Cluster)
 

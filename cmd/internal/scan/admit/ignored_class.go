@@ -11,7 +11,7 @@ import (
 // that is named on an owner which it may not read, or on any owner above that one.
 func findIgnoredClass(ctx context.Context, e *evaluate.Evaluator, w *Workload) *evaluate.IgnoredClass {
 	// A verdict with another reason does not name the forbidden owner, so also test the kind of the workload itself.
-	isUnreadable := w.Kind.Group != "" && e.Options.Refusal != nil && e.Options.Refusal(w.Kind) != nil
+	isUnreadable := w.Kind.Group != "" && e.Options.CheckOwnerKind != nil && e.Options.CheckOwnerKind(w.Kind) != nil
 
 	var previous *review.Request // similar Pods share a request
 	for _, it := range w.Items {

@@ -81,10 +81,10 @@ type Options struct {
 	// Objects reads what the State does not keep: claims, volumes, workloads and the conditions of
 	// releases. If it is nil, they count as unread.
 	Objects inventory.Objects
-	// Refusal returns why the server may not read owners of a kind, or nil if it may. Such owners
-	// count as unreadable even if the caller can read them. A nil Refusal refuses nothing.
+	// CheckOwnerKind returns why the server may not read owners of a kind, or nil if it may. Such owners
+	// count as unreadable even if the caller can read them. If it is nil, the server may read every kind.
 	// The error is an owners.ForbiddenKindError if the cause is the RBAC permissions of the server.
-	Refusal func(schema.GroupKind) error
+	CheckOwnerKind func(schema.GroupKind) error
 	// InServer is true if the Evaluator runs inside the server, and so reads owners with the server's own RBAC permissions.
 	InServer bool
 }
@@ -124,7 +124,7 @@ func build(s *state.State, begin review.Begin, kinds inventory.Kinds, options Op
 			Options:       options,
 			Volumes:       cache,
 			policies:      policies,
-			begin:         owners.WithServerPermissions(begin, options.Refusal),
+			begin:         owners.WithServerPermissions(begin, options.CheckOwnerKind),
 			beginAsCaller: begin,
 		}
 		e.Reviewer, e.exemptAllReviewer = e.newReviewers()

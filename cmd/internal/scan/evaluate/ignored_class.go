@@ -24,7 +24,7 @@ type IgnoredClass struct {
 // FindIgnoredClass follows the owners of a Pod or template with the caller's own permissions, and returns the class
 // that the server's verdict lacks. It returns nil if there is none, or if the caller may not read those owners either.
 func (e *Evaluator) FindIgnoredClass(ctx context.Context, request *review.Request, v *review.Verdict) *IgnoredClass {
-	if e.Options.Refusal == nil {
+	if e.Options.CheckOwnerKind == nil {
 		return nil
 	}
 
@@ -78,7 +78,7 @@ func missedClass(outcome lineage.Outcome, request *review.Request, v *review.Ver
 // forbiddenResources returns the resources of the owners on a walk that the server may not read.
 func (e *Evaluator) forbiddenResources(hops []lineage.Hop) (resources []schema.GroupResource) {
 	for _, owner := range namedclass.OwnersOn(hops) {
-		forbidden, ok := errors.AsType[owners.ForbiddenKindError](e.Options.Refusal(owner.GroupKind))
+		forbidden, ok := errors.AsType[owners.ForbiddenKindError](e.Options.CheckOwnerKind(owner.GroupKind))
 		if ok && !slices.Contains(resources, forbidden.Resource) {
 			resources = append(resources, forbidden.Resource)
 		}

@@ -166,7 +166,7 @@ func (e *Evaluator) requestSeenByServer(request *review.Request) *review.Request
 		return request
 	}
 	owner := request.Template.Owner
-	serverMayReadOwner := e.Options.Refusal == nil || e.Options.Refusal(owner.GroupKind) == nil
+	serverMayReadOwner := e.Options.CheckOwnerKind == nil || e.Options.CheckOwnerKind(owner.GroupKind) == nil
 	if serverMayReadOwner {
 		return request
 	}

@@ -47,7 +47,7 @@ func (in *inputs) newOwnerPredictor(ctx context.Context, src *source.Source, liv
 	if err != nil {
 		return nil, err
 	}
-	predictor.Mapper, predictor.Refusal = cluster.Mapper, cluster.OwnerKindChecker(ctx)
+	predictor.Mapper, predictor.CheckOwnerKind = cluster.Mapper, cluster.OwnerKindChecker(ctx)
 	predictor.Stored = func(ctx context.Context, object *lineage.Object) (*lineage.Object, error) {
 		stored, err := cluster.Objects().Get(ctx, object.GroupKind, object.Namespace, object.Name)
 		if stored == nil {

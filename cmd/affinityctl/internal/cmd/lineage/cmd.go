@@ -61,7 +61,7 @@ func (o *command) run(cmd *cobra.Command, object source.ObjectRef) error {
 	}
 
 	endsAtRelease := report.Outcome == "Resolved"
-	endsAtWorkload := report.IsPlain() // one that belongs to no release
+	endsAtWorkload := report.EndsWithoutRelease()
 	switch {
 	case report.Outcome == "Unknown":
 		return exit.Unavailable(errors.New("could not determine the lineage: " + report.Why))

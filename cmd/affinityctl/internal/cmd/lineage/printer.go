@@ -16,7 +16,7 @@ func (r *Report) Text(width int) string {
 }
 
 func (r *Report) headline() string {
-	if r.IsPlain() { // the chain ends at an object that has no owner and refers to no release
+	if r.EndsWithoutRelease() {
 		return "Top-level object: " + r.Top()
 	}
 

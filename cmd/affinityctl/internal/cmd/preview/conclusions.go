@@ -50,7 +50,7 @@ type appliedScan struct {
 }
 
 // scanStored scans the cluster as it would be after applying the manifests. It returns false if they have no existing
-// workload. It also does so if the scan is skipped or fails, and then adds a note to s.unlisted. A failure marks the
+// workload. It also does so if the scan is skipped or fails, and then adds a note to s.gapNotes. A failure marks the
 // preview as incomplete.
 func (s *previewState) scanStored(ctx context.Context, src *source.Source, replicas *int, scheduler *placement.Scheduler) (appliedScan, bool) {
 	var documents []manifest.Document
@@ -68,14 +68,14 @@ func (s *previewState) scanStored(ctx context.Context, src *source.Source, repli
 	}
 	// Without Namespaces the scan would conclude nothing.
 	if s.isSnapshot() && s.Count(state.Namespace) == 0 {
-		s.unlisted = append(s.unlisted, "the snapshot has no Namespaces: the rollouts of existing workloads are not checked as in affinityctl impact")
+		s.gapNotes = append(s.gapNotes, "the snapshot has no Namespaces: the rollouts of existing workloads are not checked as in affinityctl impact")
 		return appliedScan{}, false
 	}
 
 	slices.Sort(namespaces)
 	after, err := scanChange(ctx, src, documents, slices.Compact(namespaces), scheduler)
 	if err != nil {
-		s.unlisted = append(s.unlisted, "the rollouts of the existing workloads were not evaluated: "+err.Error())
+		s.gapNotes = append(s.gapNotes, "the rollouts of the existing workloads were not evaluated: "+err.Error())
 		s.partial = true
 		return appliedScan{}, false
 	}

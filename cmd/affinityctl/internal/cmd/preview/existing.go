@@ -155,7 +155,7 @@ func (s *previewState) recreate(ctx context.Context, pod *corev1.Pod, stored *pl
 	if key, hasTemplate := disruption.ControllerKey(pod); hasTemplate {
 		found, err := s.findStoredVersion(ctx, &lineage.Object{GroupKind: key.GroupKind, Namespace: key.Namespace, Name: key.Name})
 		if err != nil {
-			s.unlisted = append(s.unlisted, fmt.Sprintf("the Pod is assumed to be recreated as it runs now: %v", err))
+			s.gapNotes = append(s.gapNotes, fmt.Sprintf("the Pod is assumed to be recreated as it runs now: %v", err))
 		}
 		controller = cmp.Or(found...)
 	}

@@ -26,7 +26,7 @@ func isBuiltInWorkload(kind schema.GroupKind) bool { return workload.Path(kind) 
 
 // findNamed returns the named workload. For another kind, such as a HelmRelease or an operator's
 // resource, it returns the workloads and Pods that belong to the object. If it may have missed some, it
-// sets s.partial, which makes the report incomplete, and adds the reason to s.unlisted.
+// sets s.partial, which makes the report incomplete, and adds the reason to s.gapNotes.
 func (s *previewState) findNamed(ctx context.Context, ref source.ObjectRef) ([]*manifest.Document, error) {
 	named, err := s.getObject(ctx, ref)
 	if err != nil {
@@ -54,7 +54,7 @@ func (s *previewState) findNamed(ctx context.Context, ref source.ObjectRef) ([]*
 		case describe.PassesThrough(chain, named.Object):
 			found = append(found, d)
 		case chain.Outcome == "Unknown":
-			s.unlisted = append(s.unlisted, fmt.Sprintf("%s may belong to it: %s", d.Object, chain.Why))
+			s.gapNotes = append(s.gapNotes, fmt.Sprintf("%s may belong to it: %s", d.Object, chain.Why))
 			s.partial = true
 		}
 	}
@@ -111,7 +111,7 @@ func (s *previewState) listRunning(ctx context.Context, ancestor *lineage.Object
 	}
 
 	for _, err := range unlisted {
-		s.unlisted = append(s.unlisted, err.Error())
+		s.gapNotes = append(s.gapNotes, err.Error())
 		s.partial = true
 	}
 	return all, func(namespace string) lineage.Getter { return reader.Begin(namespace) }, nil

@@ -49,7 +49,7 @@ func (s *previewState) checkAdmission(ctx context.Context, checker *change.Admis
 
 	result := checker.Check(ctx, cmp.Or(stored...), d, labels)
 	if result.Err != nil {
-		s.unlisted = append(s.unlisted, "cannot determine whether ServiceAccount "+result.UnreadAccount+" exists: "+result.Err.Error())
+		s.gapNotes = append(s.gapNotes, "cannot determine whether ServiceAccount "+result.UnreadAccount+" exists: "+result.Err.Error())
 	}
 	for _, request := range requests {
 		admission := &request.Admission

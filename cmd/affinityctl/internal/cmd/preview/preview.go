@@ -100,7 +100,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if isApplied {
 		loaded.addNodePoolsAfter(applied.after, report.Items)
 	} else if err := loaded.addPresentNodePools(ctx, src, report.Items, fromManifests); err != nil {
-		loaded.unlisted = append(loaded.unlisted, "Karpenter's NodePools were not evaluated: "+err.Error())
+		loaded.gapNotes = append(loaded.gapNotes, "Karpenter's NodePools were not evaluated: "+err.Error())
 	}
 
 	report.pending = o.Pending

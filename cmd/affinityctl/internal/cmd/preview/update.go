@@ -67,7 +67,7 @@ func (s *previewState) update(ctx context.Context, d *manifest.Document) (*place
 
 	controllers, err := s.findControllers(ctx, object)
 	if err != nil {
-		s.unlisted = append(s.unlisted, fmt.Sprintf("the template of %s is assumed to start a rollout: %v", object, err))
+		s.gapNotes = append(s.gapNotes, fmt.Sprintf("the template of %s is assumed to start a rollout: %v", object, err))
 	}
 
 	var ofControllers nextpod.Sample
@@ -129,7 +129,7 @@ func (s *previewState) storedReplicas(ctx context.Context, d *manifest.Document)
 
 	stored, err := s.findStoredVersion(ctx, d.Object)
 	if err != nil {
-		s.unlisted = append(s.unlisted, fmt.Sprintf("%s is assumed to have one replica: %v", d.Object, err))
+		s.gapNotes = append(s.gapNotes, fmt.Sprintf("%s is assumed to have one replica: %v", d.Object, err))
 	}
 	if len(stored) == 0 {
 		return nil

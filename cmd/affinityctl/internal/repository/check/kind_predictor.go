@@ -42,10 +42,10 @@ type KindPredictor struct {
 	// NamespaceLabels returns the labels that a namespace has when the object is written.
 	NamespaceLabels func(ctx context.Context, name string) (map[string]string, error)
 
-	// Mapper and Refusal are nil without a cluster. Refusal is as in evaluate.Options. It sees a new permission before
-	// the server publishes it.
-	Mapper  meta.RESTMapper
-	Refusal func(schema.GroupKind) error
+	// Mapper and CheckOwnerKind are nil without a cluster. CheckOwnerKind is as in evaluate.Options. It sees a new
+	// permission before the server publishes it.
+	Mapper         meta.RESTMapper
+	CheckOwnerKind func(schema.GroupKind) error
 }
 
 // Predict returns the policy's verdict on applying an object, which is Denied or Warned. It returns nil if the policy
@@ -121,9 +121,9 @@ func (p *KindPredictor) isUnreadable(kind schema.GroupKind, served servedResourc
 		}
 	}
 
-	if p.Refusal != nil {
-		if _, err := p.Mapper.RESTMapping(kind); err == nil { // Refusal passes a kind that is not served yet
-			return errors.Is(p.Refusal(kind), lineage.ErrForbidden)
+	if p.CheckOwnerKind != nil {
+		if _, err := p.Mapper.RESTMapping(kind); err == nil { // CheckOwnerKind passes a kind that is not served yet
+			return errors.Is(p.CheckOwnerKind(kind), lineage.ErrForbidden)
 		}
 	}
 	return p.Settings.ReadableKindsComplete
