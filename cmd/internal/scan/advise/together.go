@@ -27,8 +27,9 @@ func (a *adviser) recordEdit(w target, f *fix.Fix) {
 	at := slices.IndexFunc(a.edits, func(e Edit) bool { return e.Template.Workload == w.Workload })
 	if at < 0 {
 		patch, _ := splitPatch(f.Patch, w.editable().Template) // offerPatch has tried it
+		pod, _ := patch.applyTo(ownPod(w.Template()))
 		at = len(a.edits)
-		a.edits = append(a.edits, Edit{Template: w.Template(), Pod: patch.applyTo(ownPod(w.Template()))})
+		a.edits = append(a.edits, Edit{Template: w.Template(), Pod: pod})
 	}
 	a.edits[at].fixes = append(a.edits[at].fixes, f)
 }

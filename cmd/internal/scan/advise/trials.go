@@ -104,8 +104,8 @@ func (a *adviser) tryPatch(w target, patch workloadPatch) restart.Phase {
 		return restart.Unknown
 	}
 
-	pod := patch.applyTo(ownPod(source))
-	if pod == nil {
+	pod, applies := patch.applyTo(ownPod(source))
+	if !applies {
 		return restart.Unknown
 	}
 	return a.tryEdit(source, pod)

@@ -68,8 +68,8 @@ func splitPatch(patch, template string) (split workloadPatch, ok bool) {
 	return split, true
 }
 
-// applyTo returns a patched copy of the Pod. It returns nil if a trial would ignore a part of the patch.
-func (p workloadPatch) applyTo(pod *corev1.Pod) *corev1.Pod {
+// applyTo returns a patched copy of the Pod. It returns false if a trial would ignore a part of the patch.
+func (p workloadPatch) applyTo(pod *corev1.Pod) (*corev1.Pod, bool) {
 	patch := []byte("{}")
 	if p.editsPods() {
 		patch = p.pod
@@ -82,25 +82,25 @@ func (p workloadPatch) applyTo(pod *corev1.Pod) *corev1.Pod {
 		Spec map[string]jsontext.Value `json:"spec"`
 	}
 	if json.Unmarshal(patch, &changed, json.RejectUnknownMembers(true)) != nil {
-		return nil
+		return nil, false
 	}
 	for field := range changed.Spec {
 		if !slices.Contains(triedFields, field) {
-			return nil
+			return nil, false
 		}
 	}
 
 	text, err := stdjson.Marshal(pod)
 	if err != nil {
-		return nil
+		return nil, false
 	}
 	text, err = jsonpatch.MergePatch(text, patch)
 	if err != nil {
-		return nil
+		return nil, false
 	}
 	patched := &corev1.Pod{}
 	if stdjson.Unmarshal(text, patched) != nil {
-		return nil
+		return nil, false
 	}
 
 	// A trial changes only the Pod, so put the workload's new class annotation there, where it has the same effect.
@@ -108,5 +108,5 @@ func (p workloadPatch) applyTo(pod *corev1.Pod) *corev1.Pod {
 	if p.class != "" && patched.Annotations[policy.ClassAnnotation] == "" {
 		metav1.SetMetaDataAnnotation(&patched.ObjectMeta, policy.ClassAnnotation, p.class)
 	}
-	return patched
+	return patched, true
 }

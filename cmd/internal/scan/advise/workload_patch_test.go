@@ -33,7 +33,7 @@ func TestWorkloadPatch_AppliesWholePatchOrNothing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var got string
 			patch, understood := splitPatch(tt.patch, tt.template)
-			if pod := patch.applyTo(&corev1.Pod{}); understood && pod != nil {
+			if pod, applies := patch.applyTo(&corev1.Pod{}); understood && applies {
 				got = pod.Annotations[policy.ClassAnnotation] + "/" + pod.Spec.NodeSelector["zone"]
 			}
 			if got != tt.want {

@@ -3,6 +3,7 @@ package preview
 import (
 	"cmp"
 	"context"
+	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -36,8 +37,9 @@ func (s *previewState) newAdmissionChecker(src *source.Source) *change.Admission
 	return checker
 }
 
-// checkAdmission records in the requests of a document that the API server would reject them, or that this is not known.
-func (s *previewState) checkAdmission(ctx context.Context, checker *change.AdmissionChecker, d *manifest.Document, requests []*placement.Request) {
+// checkAdmission records in the requests of a document that the API server would reject them. If it cannot read
+// their ServiceAccount, it records that too, and returns an error.
+func (s *previewState) checkAdmission(ctx context.Context, checker *change.AdmissionChecker, d *manifest.Document, requests []*placement.Request) error {
 	var labels map[string]string
 	if namespace, exists := state.Object[*corev1.Namespace](s.State, state.Namespace, client.ObjectKey{Name: d.Object.Namespace}); exists {
 		labels = namespace.Labels
@@ -48,9 +50,6 @@ func (s *previewState) checkAdmission(ctx context.Context, checker *change.Admis
 	}
 
 	result := checker.Check(ctx, cmp.Or(stored...), d, labels)
-	if result.Err != nil {
-		s.gapNotes = append(s.gapNotes, "cannot determine whether ServiceAccount "+result.UnreadAccount+" exists: "+result.Err.Error())
-	}
 	for _, request := range requests {
 		admission := &request.Admission
 		admission.Rejected = cmp.Or(admission.Rejected, result.Rejection.Problem)
@@ -58,5 +57,8 @@ func (s *previewState) checkAdmission(ctx context.Context, checker *change.Admis
 			admission.Unread = append(admission.Unread, "ServiceAccount "+result.UnreadAccount)
 		}
 	}
-	s.partial = s.partial || result.Err != nil
+	if result.Err != nil {
+		return fmt.Errorf("cannot determine whether ServiceAccount %s exists: %w", result.UnreadAccount, result.Err)
+	}
+	return nil
 }

@@ -86,7 +86,9 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 		}
 
 		if !isExistingPod {
-			s.checkAdmission(ctx, checker, d, found)
+			if err := s.checkAdmission(ctx, checker, d, found); err != nil {
+				s.gapNotes, s.partial = append(s.gapNotes, err.Error()), true
+			}
 		}
 
 		anyPodSpec = true
