@@ -45,7 +45,7 @@ func pod(namespace, node, metadata string) string {
 	return fmt.Sprintf(`{"metadata":{"name":"p","namespace":%q%s},"spec":{"nodeName":%q}}`, namespace, metadata, node)
 }
 
-// newReplica returns a Replica backed by a stand-in API server. The stand-in lists objects verbatim
+// newReplica returns a ServerScanner backed by a stand-in API server. The stand-in lists objects verbatim
 // as the given resource in tenant-a, so they may be malformed. It also lists one tenant-b Pod that
 // runs outside its allowed nodes. Any request other than a list calls other and fails.
 func newReplica(t *testing.T, mode, resource, objects string, other func()) *scan.ServerScanner {

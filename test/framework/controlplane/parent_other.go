@@ -4,7 +4,7 @@ package controlplane
 
 import "syscall"
 
-// killWithParent does nothing, because only Linux can kill a child when its parent dies. An
+// diesWithParent does nothing, because only Linux can kill a child when its parent dies. An
 // orderly shutdown still stops the children.
 func diesWithParent(attributes *syscall.SysProcAttr) *syscall.SysProcAttr { return attributes }
 

@@ -21,8 +21,8 @@ type Cache struct {
 	nodeMatches map[string][]match // by PodInfo.NodeConstraintsKey, and then by node slot
 	namespaces  map[*namespace]*namespaceIndex
 
-	afterPreemption map[nodePriority]Load
-	attached        map[string]*attachedCount // by node name
+	afterPreemption map[nodePriority]Load     // the load of a node without the Pods that this priority can preempt
+	attached        map[string]*attachedCount // the attached volumes, by node name
 }
 
 type nodePriority struct {
