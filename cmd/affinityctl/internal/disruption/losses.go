@@ -12,6 +12,7 @@ import (
 	kjson "sigs.k8s.io/json"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
 // Replicas counts the active Pods of each controller: those that are neither finished nor terminating.
@@ -55,10 +56,10 @@ func (r *Replicas) counts() map[Key]int {
 // Deployment need not exist.
 func DeploymentOf(key Key) (Key, bool) {
 	at := strings.LastIndex(key.Name, "-")
-	if key.GroupKind != replicaSetKind || at < 0 {
+	if key.GroupKind != inventory.ReplicaSet || at < 0 {
 		return Key{}, false
 	}
-	key.GroupKind, key.Name = deploymentKind, key.Name[:at]
+	key.GroupKind, key.Name = inventory.Deployment, key.Name[:at]
 	return key, true
 }
 
@@ -125,7 +126,7 @@ func (o *Owners) terminatingOutcome(controller Key, pod *corev1.Pod, active map[
 	}
 
 	key, workload, err := o.findReplicaOwner(controller)
-	isStatefulSet := key.GroupKind == statefulSetKind
+	isStatefulSet := key.GroupKind == inventory.StatefulSet
 	if err != nil {
 		// The desired number of replicas is unknown. If the workload has an active Pod, assume that it is the
 		// replacement. A StatefulSet cannot have created one while the old Pod exists.

@@ -16,17 +16,11 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/controllerfields"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
-var (
-	deploymentKind  = schema.GroupKind{Group: "apps", Kind: "Deployment"}
-	replicaSetKind  = schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}
-	statefulSetKind = schema.GroupKind{Group: "apps", Kind: "StatefulSet"}
-	jobKind         = schema.GroupKind{Group: "batch", Kind: "Job"}
-
-	// templateKinds are the controllers that create a Pod from their spec.template.
-	templateKinds = []schema.GroupKind{replicaSetKind, statefulSetKind, jobKind, {Kind: "ReplicationController"}}
-)
+// templateKinds are the controllers that create a Pod from their spec.template.
+var templateKinds = []schema.GroupKind{inventory.ReplicaSet, inventory.StatefulSet, inventory.Job, {Kind: "ReplicationController"}}
 
 // ErrOwnerAbsent means that the snapshot or the cluster does not have a Pod's controller.
 var ErrOwnerAbsent = errors.New("the controller was not found")
@@ -70,14 +64,14 @@ func (o *Owners) findController(key Key, pod *corev1.Pod) (*manifest.Document, e
 	if err == nil {
 		return o.Objects[key], nil
 	}
-	isAbsentReplicaSet := errors.Is(err, ErrOwnerAbsent) && key.GroupKind == replicaSetKind
+	isAbsentReplicaSet := errors.Is(err, ErrOwnerAbsent) && key.GroupKind == inventory.ReplicaSet
 
 	// A Deployment names its ReplicaSets after itself and the template hash.
 	name, hasHash := strings.CutSuffix(key.Name, "-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey])
 	if !isAbsentReplicaSet || !hasHash {
 		return nil, err
 	}
-	key.GroupKind, key.Name = deploymentKind, name
+	key.GroupKind, key.Name = inventory.Deployment, name
 	deployment, err := o.decode(key)
 	if err != nil {
 		return nil, err
@@ -119,4 +113,4 @@ func (o *Owners) decode(key Key) (*Owner, error) {
 }
 
 // IsJob reports whether the controller is a Job.
-func (k Key) IsJob() bool { return k.GroupKind == jobKind }
+func (k Key) IsJob() bool { return k.GroupKind == inventory.Job }

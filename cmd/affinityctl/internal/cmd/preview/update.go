@@ -21,16 +21,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/internal/nextpod"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
 // This file compares a workload with the stored one, to find out whether a rollout would start.
-
-var (
-	deploymentKind = schema.GroupKind{Group: appsv1.GroupName, Kind: "Deployment"}
-	replicaSetKind = schema.GroupKind{Group: appsv1.GroupName, Kind: "ReplicaSet"}
-	daemonSetKind  = schema.GroupKind{Group: appsv1.GroupName, Kind: "DaemonSet"}
-)
 
 // controllerName identifies the direct controller of a Pod.
 type controllerName struct{ namespace, kind, name string }
@@ -78,13 +73,13 @@ func (s *previewState) update(ctx context.Context, d *manifest.Document) (*place
 		}
 		isUnchanged := podmodel.SameTemplate(applied.JSON, template.JSON)
 		if isUnchanged {
-			update.Unchanged = object.GroupKind == deploymentKind || object.GroupKind == daemonSetKind
+			update.Unchanged = object.GroupKind == inventory.Deployment || object.GroupKind == inventory.DaemonSet
 			update.Revision = revisionOf(template.JSON)
 		}
 
 		pod := s.samples[controllerName{object.Namespace, stored.Object.Kind, stored.Object.Name}]
 		if pod != nil && (isUnchanged || ofControllers.Pod == nil) {
-			ofControllers = newSample(pod, stored, template.JSON, object.GroupKind == deploymentKind)
+			ofControllers = newSample(pod, stored, template.JSON, object.GroupKind == inventory.Deployment)
 			ofControllers.SameTemplate = ofControllers.SameTemplate && isUnchanged
 		}
 	}
@@ -104,19 +99,19 @@ func newSample(pod *corev1.Pod, controller *manifest.Document, template []byte, 
 		own = &corev1.PodTemplateSpec{ObjectMeta: pod.ObjectMeta, Spec: pod.Spec}
 	}
 
-	isPinned := controller.Object.GroupKind == daemonSetKind // its controller rewrites the node affinity of each Pod
+	isPinned := controller.Object.GroupKind == inventory.DaemonSet // its controller rewrites the node affinity of each Pod
 	return nextpod.Sample{Pod: pod, SameTemplate: origin == nextpod.Current && !isPinned, Template: own}
 }
 
 // findControllers returns the stored ReplicaSets of a Deployment, or the stored version of another workload.
 func (s *previewState) findControllers(ctx context.Context, object *lineage.Object) ([]*manifest.Document, error) {
-	if object.GroupKind != deploymentKind {
+	if object.GroupKind != inventory.Deployment {
 		return s.findStoredVersion(ctx, object)
 	}
-	return s.findStored(ctx, workloadList{replicaSetKind, object.Namespace}, func(o *lineage.Object) bool {
+	return s.findStored(ctx, workloadList{inventory.ReplicaSet, object.Namespace}, func(o *lineage.Object) bool {
 		owner := controllerOf(o)
 		isOwned := owner != nil && owner.Kind == object.Kind && owner.Name == object.Name
-		return isOwned && o.GroupKind == replicaSetKind && o.Namespace == object.Namespace
+		return isOwned && o.GroupKind == inventory.ReplicaSet && o.Namespace == object.Namespace
 	})
 }
 
@@ -138,7 +133,7 @@ func (s *previewState) storedReplicas(ctx context.Context, d *manifest.Document)
 }
 
 func hasReplicas(kind schema.GroupKind) bool {
-	return kind.Group == appsv1.GroupName && kind != daemonSetKind && isBuiltInWorkload(kind)
+	return kind.Group == appsv1.GroupName && kind != inventory.DaemonSet && isBuiltInWorkload(kind)
 }
 
 func replicasOf(d *manifest.Document) *int {

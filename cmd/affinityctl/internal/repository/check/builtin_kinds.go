@@ -22,7 +22,7 @@ import (
 // This file identifies the kinds that belong to Kubernetes or to this project.
 
 // extraBuiltInKinds are the Kubernetes kinds that client-go has no types for, and this project's own.
-var extraBuiltInKinds = []schema.GroupKind{definitionKind, apiServiceKind, state.AffinityClass, state.AffinityExemption}
+var extraBuiltInKinds = []schema.GroupKind{DefinitionKind, apiServiceKind, state.AffinityClass, state.AffinityExemption}
 
 var apiServiceKind = schema.GroupKind{Group: "apiregistration.k8s.io", Kind: "APIService"}
 

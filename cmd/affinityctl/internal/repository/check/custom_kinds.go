@@ -45,7 +45,7 @@ func ReadPaths(text []byte) ([]workload.Entry, error) {
 // already has its kind or the kind creates no Pods.
 func (k *Kinds) Define(documents []manifest.Document) error {
 	for i := range documents {
-		if documents[i].Object.GroupKind != definitionKind {
+		if documents[i].Object.GroupKind != DefinitionKind {
 			continue
 		}
 		entry, err := workload.OfDefinition(documents[i].JSON)

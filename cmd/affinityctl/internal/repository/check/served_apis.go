@@ -14,10 +14,7 @@ import (
 
 // This file lists the APIs that a chart finds in .Capabilities.APIVersions.
 
-var (
-	definitionKind = schema.GroupKind{Group: "apiextensions.k8s.io", Kind: "CustomResourceDefinition"}
-	stableVersion  = regexp.MustCompile(`^v\d+$`)
-)
+var stableVersion = regexp.MustCompile(`^v\d+$`)
 
 // BuiltInAPIs returns the stable APIs of Kubernetes, as GROUP/VERSION and as GROUP/VERSION/KIND. Alpha and
 // beta versions are off by default, or have been removed. The caller must not change the list.
@@ -25,7 +22,7 @@ var BuiltInAPIs = sync.OnceValue(func() []string {
 	apis := sets.New[string]()
 
 	// The argument of builtInKinds affects only the order. client-go's scheme lacks the two other kinds.
-	kinds := append(builtInKinds(""), definitionKind.WithVersion("v1"), apiServiceKind.WithVersion("v1"))
+	kinds := append(builtInKinds(""), DefinitionKind.WithVersion("v1"), apiServiceKind.WithVersion("v1"))
 	for _, kind := range kinds {
 		if stableVersion.MatchString(kind.Version) {
 			apis.Insert(apiNames(kind)...)
@@ -50,7 +47,7 @@ type CustomAPIs struct {
 
 // Add records the served versions of a CustomResourceDefinition, and ignores any other object.
 func (a *CustomAPIs) Add(d *manifest.Document) {
-	if d.Object.GroupKind != definitionKind {
+	if d.Object.GroupKind != DefinitionKind {
 		return
 	}
 
