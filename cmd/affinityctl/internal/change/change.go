@@ -114,7 +114,6 @@ func isApplicationKind(kind schema.GroupKind) bool {
 	return kind == state.HelmRelease || check.IsApplication(kind) || isBuiltInWorkload || workload.Operators().Has(kind)
 }
 
-// namespaceNames returns the names of the Namespaces among the documents.
 func namespaceNames(documents []manifest.Document) (names []string) {
 	for i := range documents {
 		if object := documents[i].Object; object.GroupKind == state.Namespace {

@@ -60,7 +60,6 @@ func (t *treePrinter) printHop(branch []Hop, depth int, prefix string) {
 	t.b.WriteString(output.Wrap(text, t.width, utf8.RuneCountInString(prefix)+2))
 }
 
-// describeVia returns the text for a Hop's Via.
 func describeVia(via string) string {
 	switch via {
 	case "controller":

@@ -21,7 +21,6 @@ func invalidInput(format string, args ...any) error {
 	return &httpError{status: http.StatusBadRequest, why: fmt.Sprintf(format, args...)}
 }
 
-// statusOf returns the HTTP status for an error.
 func statusOf(err error) int {
 	if f, ok := errors.AsType[*httpError](err); ok {
 		return f.status

@@ -7,8 +7,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// This file runs "affinityctl audit", which evaluates running Pods as if they were created now.
-
 // Run evaluates the running Pods and their workloads as if they were created now.
 func Run(ctx context.Context, src *source.Source, o source.AuditOptions) (*Report, error) {
 	const keepPods = false

@@ -11,9 +11,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 )
 
-// This file defines the reports of "affinityctl binary", which finds and converts weighted affinity
-// tags.
-
 // ConvertReport is the result of a conversion: either one value or all objects of the manifests.
 type ConvertReport struct {
 	Value   *Conversion

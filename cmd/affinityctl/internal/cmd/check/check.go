@@ -13,8 +13,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// This file runs "affinityctl check", which evaluates manifests as the admission server would.
-//
 // Run reads the input once (inputs.go), and evaluates it for each --class. One evaluation is checkClass: it
 // covers the manifests, the charts of their HelmReleases, and the chart of --chart (chart.go).
 

@@ -17,8 +17,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
-// This file runs "affinityctl classes", which lists the AffinityClasses.
-
 // Options select how the classes are described.
 type Options struct {
 	// ForNamespace adds a NamespaceView for the source's namespace.

@@ -2,9 +2,6 @@ package deliver
 
 import "github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/chart"
 
-// This file runs "affinityctl deliver", which proposes how to pass an AffinityClass to a Helm
-// chart.
-
 // Run loads a chart and proposes a delivery for it.
 func Run(options chart.Options) (*Report, error) {
 	loaded, err := chart.Load(options)

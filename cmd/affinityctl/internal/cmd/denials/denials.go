@@ -16,8 +16,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// This file runs "affinityctl denials", which reads recent denials and warnings from Events.
-
 // Options select what is reported. The source selects the namespace.
 type Options struct {
 	// Evaluate evaluates the objects of the Events again, to separate current problems from resolved

@@ -15,9 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file determines whether the problem behind an Event still exists. It scans the cluster again, which gives
-// an ObjectResult for each Pod and Pod template, with the verdict that the object would get now. A denial is Current if
-// an ObjectResult has the same reason. It is Resolved only if the scan could have shown that reason, and does not.
+// This file determines whether the problem behind an Event still exists. It scans the cluster again. A denial is Current
+// if an ObjectResult has the same reason. It is Resolved only if the scan could have shown that reason, and does not.
 
 // hasViolation reports whether the verdict on a Pod or template objects to something, even if it admits the Pod.
 func hasViolation(s *scan.ObjectResult) bool { return s.Message != "" }

@@ -19,9 +19,6 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// This file runs "affinityctl depends", which finds the Pods whose required affinity depends on the
-// Pods of an object.
-
 // Options select the object.
 type Options struct {
 	Object          source.ObjectRef

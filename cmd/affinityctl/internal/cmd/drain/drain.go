@@ -17,9 +17,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// This file runs "affinityctl drain", which simulates a node drain and sizes a placeholder Pod that
-// reserves capacity for the evicted Pods.
-
 // Options select the node and describe the placeholder.
 type Options struct {
 	disruption.PlaceholderOptions

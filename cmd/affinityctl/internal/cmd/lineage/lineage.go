@@ -17,9 +17,6 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file runs "affinityctl lineage", which follows the owners of an object up to its
-// HelmRelease.
-
 // Options select the object.
 type Options struct {
 	Object source.ObjectRef

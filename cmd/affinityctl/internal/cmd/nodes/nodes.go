@@ -13,9 +13,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// This file runs "affinityctl nodes", which lists nodes with their AffinityClasses and requested
-// resources.
-
 // Options select the nodes to list.
 type Options struct {
 	Requests bool // also read all Pods, and report what they request of each node

@@ -21,9 +21,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 )
 
-// This file runs "affinityctl placements", which reads the server's records of where Pods were
-// scheduled.
-
 // Options select the records.
 type Options struct {
 	AllNamespaces   bool   // otherwise the namespace of the source

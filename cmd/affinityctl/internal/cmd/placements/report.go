@@ -2,8 +2,6 @@ package placements
 
 import "github.com/cozystack/affinityclass/affinityclass/placement"
 
-// This file defines the report of "affinityctl placements", which shows where Pods were scheduled.
-
 // Report lists placement records and counts their outcomes.
 type Report struct {
 	Records []placement.Record `json:"records"` // oldest first

@@ -19,8 +19,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/nodepool"
 )
 
-// This file runs "affinityctl preview", which reports the nodes that Pods can be scheduled on.
-
 // Options select what to place, in exactly one way: Manifests, Object or Pending.
 type Options struct {
 	Manifests []string          // files of the Pods, workloads and Machines to place; "-" is standard input

@@ -19,9 +19,6 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file runs "affinityctl replay", which evaluates recorded admission reviews against another
-// policy.
-
 // Options select the recordings and the policy to replay them against.
 type Options struct {
 	Recordings []string // files written by the server's --record-reviews

@@ -19,9 +19,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file builds the check "workloads" from a scan, which predicts what would happen if each workload's Pods
-// were created again now. A scan has an ObjectResult for each Pod and Pod template, with the webhook's verdict on it.
-// It also has a WorkloadRecord for each workload, with its findings and one conclusion.
+// This file builds the check "workloads" from a scan.
 
 // isTemplateResult reports whether s is the result for a Pod template, and not for a Pod.
 func isTemplateResult(s *scan.ObjectResult) bool { return s.Path != "" }

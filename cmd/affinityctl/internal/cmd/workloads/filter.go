@@ -14,7 +14,7 @@ import (
 
 // This file selects a part of a report: by the filter flags, or by the name of a release or workload.
 // The Parts of a release are its Pods and Pod templates. They are listed only on request, so the functions here
-// build them from the release's results, which are the scan's results for those objects.
+// build them from the release's results.
 
 // Filter selects releases and workloads. An empty field matches all.
 type Filter struct {

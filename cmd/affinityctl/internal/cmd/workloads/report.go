@@ -16,8 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file groups the results of a scan by HelmRelease. The scan has an ObjectResult for each Pod and Pod template,
-// with the verdict that the object would get if it were created now.
+// This file groups the results of a scan by HelmRelease.
 
 // Report lists HelmReleases and workloads with their class and the verdicts on their Pods and Pod templates.
 type Report struct {

@@ -17,8 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file summarizes each workload of a scan. The scan has a WorkloadRecord for each workload, and in it a
-// ObjectResult for each Pod and Pod template, with the verdict that the object would get if it were created now.
+// This file summarizes each workload of a scan.
 
 // Workload summarizes a top-level owner below its HelmRelease, if any, or a Pod that has no owner.
 type Workload struct {
