@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -123,7 +124,7 @@ func createsOwnPods(d *manifest.Document) bool {
 	if !isBuiltInWorkload(d.Object.GroupKind) && d.Object.GroupKind != state.Pod {
 		return false
 	}
-	if owner := controllerOf(d.Object); owner != nil && isBuiltInWorkload(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind()) {
+	if owner := owners.Controller(d.Object.Owners); owner != nil && isBuiltInWorkload(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind()) {
 		return false
 	}
 
@@ -141,8 +142,4 @@ func createsOwnPods(d *manifest.Document) bool {
 	isFinishedPod := object.Status.Phase == "Succeeded" || object.Status.Phase == "Failed"
 	isFinishedJob := slices.ContainsFunc(object.Status.Conditions, ended)
 	return !isFinishedPod && !isFinishedJob
-}
-
-func controllerOf(o *lineage.Object) *metav1.OwnerReference {
-	return metav1.GetControllerOfNoCopy(&metav1.ObjectMeta{OwnerReferences: o.Owners})
 }

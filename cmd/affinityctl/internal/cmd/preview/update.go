@@ -22,6 +22,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/internal/nextpod"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -109,7 +110,7 @@ func (s *previewState) findControllers(ctx context.Context, object *lineage.Obje
 		return s.findStoredVersion(ctx, object)
 	}
 	return s.findStored(ctx, workloadList{inventory.ReplicaSet, object.Namespace}, func(o *lineage.Object) bool {
-		owner := controllerOf(o)
+		owner := owners.Controller(o.Owners)
 		isOwned := owner != nil && owner.Kind == object.Kind && owner.Name == object.Name
 		return isOwned && o.GroupKind == inventory.ReplicaSet && o.Namespace == object.Namespace
 	})

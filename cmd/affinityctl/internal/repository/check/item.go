@@ -236,7 +236,7 @@ func (i *Item) adjustForController(document *manifest.Document) {
 	}
 
 	switch document.Object.GroupKind {
-	case schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}:
+	case inventory.ReplicaSet:
 		if json.Unmarshal(document.JSON, &workload) != nil {
 			return
 		}
