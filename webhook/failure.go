@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/internal/inflight"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // A failure describes a request that the server could not evaluate.
@@ -132,10 +133,10 @@ func (h *handler) respondToFailure(f *failure, body []byte) response {
 
 // admitUnevaluated admits a request with a warning, logs it and records an Event.
 func (h *handler) admitUnevaluated(f *failure, request *requestSummary) response {
-	subject := review.Subject{Kind: shortName(request.Object.Kind), Namespace: shortName(request.Namespace), Name: shortName(request.Object.Metadata.Name)}
+	subject := verdict.Subject{Kind: shortName(request.Object.Kind), Namespace: shortName(request.Namespace), Name: shortName(request.Object.Metadata.Name)}
 	// The object's name is left out so that the Events for a controller's Pods are aggregated.
 	warning := fmt.Sprintf("the affinity webhook did not evaluate the %s: %s", cmp.Or(subject.Kind, "object"), failureCauses[f.why])
-	verdict := &review.Verdict{
+	warned := &review.Verdict{
 		Kind: review.Warned, Reason: notEvaluated, Code: f.code, Message: warning, Warnings: []string{warning},
 		Facts: review.Facts{Subject: subject, Top: request.eventTarget()},
 	}
@@ -143,12 +144,12 @@ func (h *handler) admitUnevaluated(f *failure, request *requestSummary) response
 
 	// A dry run must have no side effects, such as an Event. The field dryRun comes after the objects in the JSON
 	// of a request, so a partly read request may be a dry run too.
-	if request.complete && !request.DryRun && verdict.Facts.Top != nil {
-		h.config.Recorder.Record(verdict)
+	if request.complete && !request.DryRun && warned.Facts.Top != nil {
+		h.config.Recorder.Record(warned)
 	}
 
 	// Only overload passes. After any other failure, a retry would fail too, so the Pod must not wait.
-	resp := verdictResponse(request.UID, verdict)
+	resp := verdictResponse(request.UID, warned)
 	if h.marksPods && f.why != failOverload {
 		marked := patchResponse(h.config, request.UID, markUnevaluated(request))
 		resp.Patch, resp.PatchType = marked.Patch, marked.PatchType

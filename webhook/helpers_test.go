@@ -22,6 +22,8 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/harness/fixed"
 	"github.com/cozystack/affinityclass/webhook"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // getter resolves every owner reference with one function.
@@ -33,7 +35,7 @@ type recorder struct {
 	sync.Mutex
 	messages []string
 	targets  []string // of the Events: kind, namespace/name and reason
-	weighted []*review.Weighted
+	weighted []*verdict.Weighted
 }
 
 func (r *recorder) Record(v *review.Verdict) {
@@ -64,7 +66,7 @@ func newServer(get getter) *server {
 	s := &server{recorder: &recorder{}, registry: prometheus.NewRegistry()}
 	s.config = webhook.Config{
 		Reviewer: review.New(review.Files(get), fixed.Policies{Policy: policy.New(class)}, review.Options{State: review.NotAsked{}}),
-		Labels:   append(review.ApplicationLabels(), review.ClassLabels()...),
+		Labels:   append(decoded.ApplicationLabels(), decoded.ClassLabels()...),
 		Recorder: s.recorder, Metrics: webhook.NewMetrics(s.registry),
 		Limits: webhook.DefaultLimits(), Log: logr.Discard(),
 		IsAuthenticated: func(*http.Request) bool { return true },

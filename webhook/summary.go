@@ -10,7 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // A requestSummary holds the few fields that identify a request and its object. It has no
@@ -61,7 +61,7 @@ func (s *requestSummary) binaryAffinity() (found, known bool) {
 // eventTarget returns the object on which to record an Event about the request, or nil if there
 // is none. For a Pod with an owner reference it is that owner, so that the Events of all replicas
 // are aggregated. The owner need not exist or be readable: the Event stays in the Pod's namespace.
-func (s *requestSummary) eventTarget() *review.Owner {
+func (s *requestSummary) eventTarget() *verdict.Owner {
 	meta := &s.Object.Metadata
 	ref := metav1.OwnerReference{APIVersion: s.Object.APIVersion, Kind: s.Object.Kind, Name: meta.Name, UID: meta.UID}
 	if s.Object.Kind == "Pod" && meta.Owner.Name != "" {
@@ -72,7 +72,7 @@ func (s *requestSummary) eventTarget() *review.Owner {
 	}
 
 	apiVersion := shortName(ref.APIVersion)
-	return &review.Owner{APIVersion: apiVersion, Object: &lineage.Object{
+	return &verdict.Owner{APIVersion: apiVersion, Object: &lineage.Object{
 		GroupKind: schema.FromAPIVersionAndKind(apiVersion, shortName(ref.Kind)).GroupKind(),
 		Namespace: shortName(s.Namespace), Name: shortName(ref.Name), UID: types.UID(shortName(string(ref.UID))),
 	}}

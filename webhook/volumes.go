@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // This file warns about bound volumes that a class cannot reach: when the class is injected into a
@@ -121,7 +122,7 @@ func warnAboutOwnerVolumes(ctx context.Context, config *Config, facts review.Fac
 
 // withEventOn returns facts for which an Event is recorded on owner, and not on its release.
 func withEventOn(facts review.Facts, of resource, owner *lineage.Object) review.Facts {
-	facts.Top = &review.Owner{APIVersion: of.Group + "/" + of.Version, Object: owner}
+	facts.Top = &verdict.Owner{APIVersion: of.Group + "/" + of.Version, Object: owner}
 	facts.Release = nil
 	return facts
 }

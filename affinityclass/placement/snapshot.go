@@ -50,9 +50,6 @@ func isExistingNode(n *cluster.NodeInfo) bool { return n != nil && n.Node != nil
 // treats the capacity of such a node as unknown, and not as zero.
 func hasUnknownCapacity(n *cluster.NodeInfo) bool { return n.MaxPods == 0 }
 
-// Resident is a scheduled Pod with its cpu request in millicores and memory request in bytes.
-type Resident = cluster.Resident
-
 // ObjectKind is the kind of an object that the snapshot stores whole.
 type ObjectKind = cluster.ObjectKind
 
@@ -85,8 +82,6 @@ type (
 	Scheduler = cluster.Scheduler
 	// SchedulerProfile holds the plugin settings of one profile.
 	SchedulerProfile = cluster.Profile
-	// ScoringStrategy is the scoring strategy of NodeResourcesFit.
-	ScoringStrategy = cluster.Strategy
 	// WeightedResource is a resource that a plugin scores, with its weight.
 	WeightedResource = cluster.WeightedResource
 	// ShapePoint is one point of the RequestedToCapacityRatio scoring function.

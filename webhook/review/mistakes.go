@@ -11,13 +11,13 @@ import (
 
 // The reasons of a Mistake.
 const (
-	KeyUnknown        = verdict.KeyUnknown        // a label or annotation under affinity.cozystack.io/ that nothing reads
-	KeyMisplaced      = verdict.KeyMisplaced      // a known key on the wrong kind, or a label in place of an annotation or the reverse
-	ExemptionUnscoped = verdict.ExemptionUnscoped // an exemption of a built-in controller in all namespaces
+	KeyUnknown        = verdict.KeyUnknown
+	KeyMisplaced      = verdict.KeyMisplaced
+	ExemptionUnscoped = verdict.ExemptionUnscoped
 )
 
 // Mistake is a setting that has no effect, or a wider one than intended. It causes a warning and
-// never a denial. Its fields include Reason, Field, Problem and Fix.
+// never a denial.
 type Mistake = verdict.Mistake
 
 // KeyMistakes returns the labels and annotations under affinity.cozystack.io/ that have no effect on

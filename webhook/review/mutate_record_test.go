@@ -161,7 +161,7 @@ const recordOfMovedClass = `{"classes":["dc2"],"sources":{"dc2":"annotation"},"n
 
 func TestMutate_TrustsRecordOnlyFromControllerOfQueuedJob(t *testing.T) {
 	kind := schema.GroupKind{Group: "batch", Kind: "Job"}
-	controller := review.Creators(kind)[0]
+	controller := policy.Creators(kind)[0]
 	for _, tt := range []struct{ creator, queue, zone string }{{controller, "q", "dc2"}, {controller, "", "old"}, {"tenant", "q", "old"}} {
 		c, job := newInjectionCase(t), object(kind, "train")
 		job.Labels = map[string]string{"kueue.x-k8s.io/queue-name": tt.queue}

@@ -12,9 +12,12 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
-func allLabels() review.LabelSet { return append(review.ApplicationLabels(), review.ClassLabels()...) }
+func allLabels() review.LabelSet {
+	return append(decoded.ApplicationLabels(), decoded.ClassLabels()...)
+}
 
 func TestLabels_FromReleaseAndClass(t *testing.T) {
 	derived := map[string]string{
@@ -41,7 +44,7 @@ func TestLabels_FromReleaseAndClass(t *testing.T) {
 		{"a wrong value on a Pod without a controller is replaced", func(_ *world, r *review.Request) {
 			r.Pod.Metadata.OwnerReferences[0].Controller = nil
 			r.Pod.Metadata.Labels = map[string]string{policy.ClassLabel: "dc2"}
-		}, review.ClassLabels(), []review.PatchOp{set("affinity-class", "dc1")}},
+		}, decoded.ClassLabels(), []review.PatchOp{set("affinity-class", "dc1")}},
 		{"and removed where nothing can be derived", func(_ *world, r *review.Request) {
 			r.Pod.Metadata.OwnerReferences = nil
 			r.Pod.Metadata.Labels = map[string]string{policy.ClassLabel: "dc2", lineage.LabelApplicationName: "forged"}
@@ -49,15 +52,15 @@ func TestLabels_FromReleaseAndClass(t *testing.T) {
 		{"an owner that cannot be read sets nothing", func(w *world, r *review.Request) { w.failing["ReplicaSet"] = context.DeadlineExceeded }, allLabels(), nil},
 		{"the labels of another lineage webhook are left alone", func(_ *world, r *review.Request) {
 			r.Pod.Metadata.Labels = map[string]string{lineage.LabelApplicationName: "theirs"}
-		}, review.ClassLabels(), []review.PatchOp{set("affinity-class", "dc1")}},
+		}, decoded.ClassLabels(), []review.PatchOp{set("affinity-class", "dc1")}},
 		{"a malformed class is no label of ours", func(w *world, r *review.Request) {
 			w.cached["HelmRelease/web"] = release("web", "Dc_1")
 			r.Pod.Metadata.Labels = map[string]string{"app": "web"}
-		}, review.ClassLabels(), nil},
+		}, decoded.ClassLabels(), nil},
 		{"a class that the namespace does not allow gives no label", func(w *world, r *review.Request) {
 			w.classes = w.classes.WithNamespace("shop", policy.Namespace{Mode: policy.Deny, Restricted: true, AllowedClasses: "dc1"})
 			r.Pod.Metadata.OwnerReferences, r.Pod.Metadata.Annotations = nil, classAnnotation("dc2")
-		}, review.ClassLabels(), nil},
+		}, decoded.ClassLabels(), nil},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -130,7 +133,7 @@ func TestLabels_LongValueIsShortenedStably(t *testing.T) {
 	label := func(name string) string {
 		w, req := shop()
 		w.cached["HelmRelease/web"].Labels[lineage.LabelApplicationName] = name
-		ops := review.New(w.begin, w, review.Options{}).Labels(context.Background(), req, review.ApplicationLabels())
+		ops := review.New(w.begin, w, review.Options{}).Labels(context.Background(), req, decoded.ApplicationLabels())
 		return ops[0].Value.(map[string]string)[lineage.LabelApplicationName]
 	}
 	long := strings.Repeat("a", 53) + "-" + strings.Repeat("b", 40)

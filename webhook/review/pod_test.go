@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // world is a fake cluster whose cached and live views may differ.
@@ -328,12 +329,12 @@ func TestPod_DenialHasCauses(t *testing.T) {
 	req.Pod.Spec.NodeSelector = nil
 	got := evaluatePod(w, req)
 	want := []metav1.StatusCause{
-		{Type: review.CauseViolation, Field: "spec.nodeSelector[disk]", Message: `AffinityClass "dc1": nodeSelector disk=ssd is required, found none`},
-		{Type: review.CauseViolation, Field: "spec.nodeSelector[zone]", Message: `AffinityClass "dc1": nodeSelector zone=dc1 is required, found none`},
+		{Type: verdict.CauseViolation, Field: "spec.nodeSelector[disk]", Message: `AffinityClass "dc1": nodeSelector disk=ssd is required, found none`},
+		{Type: verdict.CauseViolation, Field: "spec.nodeSelector[zone]", Message: `AffinityClass "dc1": nodeSelector zone=dc1 is required, found none`},
 		{Type: "AlternativeFix", Message: got.Fixes[1].String()},
-		{Type: review.CauseOfClass, Message: "dc1"},
-		{Type: review.CauseOfRelease, Message: "shop/web"},
-		{Type: review.CauseOfLineage, Message: "Pod shop/web-7c-* < ReplicaSet web-7c < HelmRelease shop/web"},
+		{Type: verdict.CauseOfClass, Message: "dc1"},
+		{Type: verdict.CauseOfRelease, Message: "shop/web"},
+		{Type: verdict.CauseOfLineage, Message: "Pod shop/web-7c-* < ReplicaSet web-7c < HelmRelease shop/web"},
 	}
 	if diff := cmp.Diff(want, got.Causes); diff != "" {
 		t.Error(diff)

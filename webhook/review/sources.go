@@ -35,16 +35,6 @@ type Deployers = sources.Deployers
 // State provides the nodes and the Pods that run on them, for binary affinity and previews.
 type State = sources.State
 
-// Aged is a State that may lag behind the cluster.
-type Aged = sources.Aged
-
-// Following is a State that can wait for its cache to catch up, which is faster than a list in a
-// large cluster.
-type Following = sources.Following
-
-// Shared is a State that queues readers fairly by tenant.
-type Shared = sources.Shared
-
 // ValuesSource reads the ConfigMaps and Secrets that spec.valuesFrom refers to. Reads are live and
 // never cached.
 type ValuesSource = helmrelease.ValuesSource

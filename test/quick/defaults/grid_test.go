@@ -31,6 +31,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -225,7 +226,7 @@ func (r *gridRow) admit(t *testing.T, p gridPod, node string) *corev1.PodSpec {
 	text, err := json.Marshal(sent)
 	objects.Must(t, err)
 	objects.Must(t, json.Unmarshal(text, &req.Pod))
-	req.Devices = func() []string { return review.Devices(text) }
+	req.Devices = func() []string { return fixbuilder.Devices(text) }
 
 	options := review.Options{State: review.NotAsked{}, Nodes: func() []*corev1.Node { return r.nodes }}
 	options.ReservedNodes = r.reservedNodes

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cozystack/affinityclass/webhook"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 func outcomeFromResponse(r *admissionv1.AdmissionResponse) outcome {
@@ -29,7 +30,7 @@ func outcomeFromResponse(r *admissionv1.AdmissionResponse) outcome {
 		switch cause.Type {
 		case metav1.CauseTypeFieldValueInvalid: // an invalid binary affinity value
 			a.Violations = append(a.Violations, cause.Field+" "+cause.Message)
-		case review.CauseViolation:
+		case verdict.CauseViolation:
 			message := cause.Message
 			if strings.HasPrefix(message, "AffinityClass ") { // a violation of the allowed classes has no such prefix
 				_, message, _ = strings.Cut(message, ": ")

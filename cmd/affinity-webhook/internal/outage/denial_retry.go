@@ -130,7 +130,7 @@ func (r *DenialRetrier) expectedDenial(ctx context.Context, w workload, object c
 		return "", fmt.Errorf("read its template: %w", err)
 	}
 	request.Mode, request.Now, request.BeforeMutation = namespace.Mode, time.Now(), true
-	request.TemplateController, request.Creator.Username = &kind, review.Creators(kind)[0] // an exemption may name the controller
+	request.TemplateController, request.Creator.Username = &kind, policy.Creators(kind)[0] // an exemption may name the controller
 
 	if verdict := r.Reviewer.Pod(ctx, request); verdict.Kind == review.Denied {
 		return verdict.Problem, nil // the message also has fixes, which change with unrelated classes

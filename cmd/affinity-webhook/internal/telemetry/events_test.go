@@ -15,6 +15,7 @@ import (
 
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // fakeRecorder collects the object and reason of each Event, and the last message.
@@ -38,12 +39,12 @@ func objectInShop(kind, name string) *lineage.Object {
 }
 
 func TestEvents_RecordWeightsTarget(t *testing.T) {
-	owner := &review.Owner{APIVersion: "v1", Object: objectInShop("Cluster", "db")}
-	foreignOwner := &review.Owner{APIVersion: "v1", Object: &lineage.Object{GroupKind: schema.GroupKind{Kind: "Cluster"}, Namespace: "other", Name: "db"}}
+	owner := &verdict.Owner{APIVersion: "v1", Object: objectInShop("Cluster", "db")}
+	foreignOwner := &verdict.Owner{APIVersion: "v1", Object: &lineage.Object{GroupKind: schema.GroupKind{Kind: "Cluster"}, Namespace: "other", Name: "db"}}
 	for _, tt := range []struct {
 		name    string
 		release *lineage.Object
-		top     *review.Owner
+		top     *verdict.Owner
 		once    []string // Weighted.Once of each call
 		want    []string
 	}{
@@ -63,8 +64,8 @@ func TestEvents_RecordWeightsTarget(t *testing.T) {
 			e := Events{General: fakeRecorder{&targets, new(string)}, reportedWeights: cache}
 			for _, once := range tt.once {
 				e.RecordWeights(&review.Verdict{Facts: review.Facts{
-					Subject: review.Subject{Kind: "Pod", Namespace: "shop", Name: "web-*"}, Release: tt.release, Top: tt.top,
-					Weighted: &review.Weighted{Message: "weights", Once: once, Self: review.Owner{APIVersion: "v1", Object: objectInShop("Pod", "web-1")}},
+					Subject: verdict.Subject{Kind: "Pod", Namespace: "shop", Name: "web-*"}, Release: tt.release, Top: tt.top,
+					Weighted: &verdict.Weighted{Message: "weights", Once: once, Self: verdict.Owner{APIVersion: "v1", Object: objectInShop("Pod", "web-1")}},
 				}})
 			}
 			if !slices.Equal(targets, tt.want) {
@@ -87,7 +88,7 @@ func TestEvents_TruncatesAtRuneBoundary(t *testing.T) {
 }
 
 func TestEvents_RecordsDeniedPodWithoutOwner(t *testing.T) {
-	node := &review.Owner{APIVersion: "v1", Object: &lineage.Object{GroupKind: schema.GroupKind{Kind: "Node"}, Name: "n1"}}
+	node := &verdict.Owner{APIVersion: "v1", Object: &lineage.Object{GroupKind: schema.GroupKind{Kind: "Node"}, Name: "n1"}}
 	for _, tt := range []struct {
 		name  string
 		kind  review.Kind
@@ -96,13 +97,13 @@ func TestEvents_RecordsDeniedPodWithoutOwner(t *testing.T) {
 	}{
 		{"no owner", review.Denied, review.Facts{}, "Pod helper ClassReserved"},
 		{"a cluster-scoped owner", review.Denied, review.Facts{Top: node}, "Pod helper ClassReserved"},
-		{"an owner", review.Denied, review.Facts{Top: &review.Owner{Object: objectInShop("Job", "a")}}, ""},
+		{"an owner", review.Denied, review.Facts{Top: &verdict.Owner{Object: objectInShop("Job", "a")}}, ""},
 		{"a release", review.Denied, review.Facts{Release: objectInShop("HelmRelease", "a")}, ""},
 		{"a failed read", review.Unknown, review.Facts{}, ""},
 	} {
 		var targets []string
 		e := Events{General: fakeRecorder{new([]string), new(string)}, ownerless: fakeRecorder{&targets, new(string)}}
-		tt.facts.Subject = review.Subject{Kind: "Pod", Namespace: "shop", Name: "helper"}
+		tt.facts.Subject = verdict.Subject{Kind: "Pod", Namespace: "shop", Name: "helper"}
 		e.Record(&review.Verdict{Kind: tt.kind, Reason: review.ClassReserved, Message: "denied", Facts: tt.facts})
 		if got := strings.Join(targets, ","); got != tt.want {
 			t.Errorf("%s: got the Events %q, want %q", tt.name, got, tt.want)
@@ -111,7 +112,7 @@ func TestEvents_RecordsDeniedPodWithoutOwner(t *testing.T) {
 }
 
 func TestEvents_MarksDenialsForAClass(t *testing.T) {
-	owner := &review.Owner{Object: objectInShop("Deployment", "web")}
+	owner := &verdict.Owner{Object: objectInShop("Deployment", "web")}
 	for _, tt := range []struct {
 		name   string
 		kind   review.Kind
@@ -125,7 +126,7 @@ func TestEvents_MarksDenialsForAClass(t *testing.T) {
 		{"only a release", review.Denied, review.Facts{Release: objectInShop("HelmRelease", "web"), Classes: []string{"a"}}, false},
 	} {
 		recorder := record.NewFakeRecorder(1)
-		tt.facts.Subject = review.Subject{Kind: "Pod", Namespace: "shop"}
+		tt.facts.Subject = verdict.Subject{Kind: "Pod", Namespace: "shop"}
 		Events{General: recorder}.Record(&review.Verdict{Kind: tt.kind, Reason: review.ClassReserved, Message: "denied", Facts: tt.facts})
 		if event := <-recorder.Events; strings.Contains(event, ClassDeniedAnnotation) != tt.marked {
 			t.Errorf("%s: got the Event %q, want the annotation: %t", tt.name, event, tt.marked)

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
@@ -22,6 +23,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // This file builds the fixes whose commands are safe to print without simulating them first. Such a command only
@@ -108,7 +110,7 @@ func exemptionFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
 
 	// Select by the template's labels, without those that change with a revision or that the webhook manages.
 	selector := maps.Clone(template.PodLabels())
-	for _, key := range slices.Concat(changingLabels, review.ClassLabels(), review.ApplicationLabels()) {
+	for _, key := range slices.Concat(changingLabels, decoded.ClassLabels(), decoded.ApplicationLabels()) {
 		delete(selector, key)
 	}
 	if len(selector) == 0 {
@@ -126,7 +128,7 @@ func exemptionFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
 		"kind":       state.AffinityExemption.Kind,
 		"metadata":   map[string]string{"name": strings.ToLower(workload.Namespace + "." + workload.Kind + "." + workload.Name)},
 		"spec": map[string]any{
-			"usernames":   review.Creators(*controller),
+			"usernames":   policy.Creators(*controller),
 			"namespaces":  []string{workload.Namespace},
 			"podSelector": map[string]any{"matchLabels": selector},
 			"ownerKind":   v1alpha1.OwnerKind{Group: controller.Group, Kind: controller.Kind},

@@ -150,7 +150,7 @@ func builtInCreators(request *review.Request) []string {
 	if controller == nil {
 		return nil
 	}
-	return review.Creators(*controller)
+	return policy.Creators(*controller)
 }
 
 // exemptsCreator reports whether an exemption would admit the Pod if account created it.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/test/framework/harness"
-	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 const antiAffinityValue = `{"require_without_tag":["a","b","c"],"prefer_without_tag":["d","e"]}`
@@ -104,7 +104,7 @@ func TestBinaryTerms_PodWithoutRequiredTermsIsDenied(t *testing.T) {
 	pod := podWithBinaryAffinity(ns, "web", antiAffinityValue)
 	harness.Eventually(t, func() error {
 		err := env.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll)
-		cause, _ := apierrors.StatusCause(err, review.CauseBinary)
+		cause, _ := apierrors.StatusCause(err, verdict.CauseBinary)
 		if !apierrors.IsServiceUnavailable(err) || cause.Field != "spec.affinity" {
 			return fmt.Errorf("creating the Pod returned %v", err)
 		}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
-	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 const enforce = "affinity.cozystack.io/enforce"
@@ -29,7 +29,7 @@ func governed(t testing.TB, name string) string {
 func governedWithClass(t testing.TB, name string) string {
 	t.Helper()
 	deploy(t, release{governed(t, name), "classed", "dc1"})
-	awaitDenial(t, podOf(name, "probe", owner("apps/v1", "ReplicaSet", "probe", "probe")), 409, review.CauseOwner)
+	awaitDenial(t, podOf(name, "probe", owner("apps/v1", "ReplicaSet", "probe", "probe")), 409, verdict.CauseOwner)
 	return name
 }
 

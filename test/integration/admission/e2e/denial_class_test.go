@@ -7,14 +7,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 func TestDenial_ClassWithSelector(t *testing.T) {
 	t.Parallel()
 	ns := governed(t, "codes-class")
 	east, west := deploy(t, release{ns, "east", "dc1"}), deploy(t, release{ns, "west", "dc2"})
-	expectDenied(t, deploy(t, release{ns, "shout", "DC1"}).pod(), denial{400, metav1.StatusReasonBadRequest, []metav1.CauseType{review.CauseClass},
+	expectDenied(t, deploy(t, release{ns, "shout", "DC1"}).pod(), denial{400, metav1.StatusReasonBadRequest, []metav1.CauseType{verdict.CauseClass},
 		`Pod codes-class/shout (Bucket shout): its class "DC1" is not a valid name; name another class in its release`})
 	expectViolations(t, east.pod(), 403, zoneField)
 	expectViolations(t, east.inZone("dc2").pod(), 403, zoneField)
@@ -35,7 +35,7 @@ func TestDenial_ClassNotFoundUntilCreated(t *testing.T) {
 	t.Parallel()
 	ns := governed(t, "codes-late")
 	pod := deploy(t, release{ns, "web", "dc9"}).inZone("dc9").pod()
-	expectDenied(t, pod, denial{409, metav1.StatusReasonConflict, []metav1.CauseType{review.CauseNotFound},
+	expectDenied(t, pod, denial{409, metav1.StatusReasonConflict, []metav1.CauseType{verdict.CauseNotFound},
 		`Pod codes-late/web (Bucket web): AffinityClass "dc9" not found; as an admin, create it`})
 
 	createClasses(t, zoneClass("dc9"))

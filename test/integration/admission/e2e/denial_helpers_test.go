@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
-	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // denial is the webhook's response to a rejected Pod creation.
@@ -52,7 +52,7 @@ func parseDenial(t *testing.T, status metav1.Status) denial {
 	if status.Details.RetryAfterSeconds != 0 {
 		t.Errorf("the response has a retry delay of %d s", status.Details.RetryAfterSeconds)
 	}
-	grounds := []metav1.CauseType{review.CauseOfClass, review.CauseOfRelease, review.CauseOfLineage, "AlternativeFix"}
+	grounds := []metav1.CauseType{verdict.CauseOfClass, verdict.CauseOfRelease, verdict.CauseOfLineage, "AlternativeFix"}
 	r := denial{Code: status.Code, Reason: status.Reason, Message: message}
 	for _, cause := range status.Details.Causes {
 		if cause.Message == "" {
@@ -90,7 +90,7 @@ func expectViolations(t *testing.T, pod *corev1.Pod, code int32, fields ...strin
 	}
 	var got []string
 	for _, cause := range denied.ErrStatus.Details.Causes {
-		if cause.Type == review.CauseViolation {
+		if cause.Type == verdict.CauseViolation {
 			got = append(got, cause.Field)
 		}
 	}

@@ -8,14 +8,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 func ownerDenial(code int32, what string) denial {
 	reasons := map[int32]metav1.StatusReason{
 		403: metav1.StatusReasonForbidden, 409: metav1.StatusReasonConflict, 503: metav1.StatusReasonServiceUnavailable,
 	}
-	return denial{code, reasons[code], []metav1.CauseType{review.CauseOwner}, what}
+	return denial{code, reasons[code], []metav1.CauseType{verdict.CauseOwner}, what}
 }
 
 // All of these get the same denial. A difference would reveal to a tenant which objects exist in

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
-	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // The current CRD rejects a class without a selector, but an older one may have stored it. Such a
@@ -25,7 +25,7 @@ func TestDenial_ClassWithoutSelector(t *testing.T) {
 	empty := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "empty"}}
 	harness.Eventually(t, func() error { return env.Client.Create(t.Context(), empty.DeepCopy(), client.DryRunAll) })
 	createClasses(t, empty)
-	expectDenied(t, deploy(t, release{ns, "web", "empty"}).pod(), denial{403, metav1.StatusReasonForbidden, []metav1.CauseType{review.CauseClass},
+	expectDenied(t, deploy(t, release{ns, "web", "empty"}).pod(), denial{403, metav1.StatusReasonForbidden, []metav1.CauseType{verdict.CauseClass},
 		`Pod codes-policy/web (Bucket web): AffinityClass "empty" is invalid: spec has neither nodeSelector nor nodeSelectorTerms; ` +
 			`as an admin, replace it`})
 	awaitFinalizer(t, empty, true)
@@ -64,13 +64,13 @@ func removeClassValidation(t *testing.T) {
 func TestDenial_ClassReadForbidden(t *testing.T) {
 	ns := governed(t, "codes-rights")
 	pod := deploy(t, release{ns, "web", "dc1"}).pod()
-	t.Cleanup(func() { awaitDenial(t, pod, 403, review.CauseViolation) }) // runs after the roles are restored
+	t.Cleanup(func() { awaitDenial(t, pod, 403, verdict.CauseViolation) }) // runs after the roles are restored
 	// The second role lets every authenticated user read classes, including the webhook.
 	for _, name := range []string{"affinity-webhook", "affinity-webhook-classes"} {
 		revokeClassReads(t, name)
 	}
-	awaitDenial(t, pod, 403, review.CauseClass)
-	expectDenied(t, pod, denial{403, metav1.StatusReasonForbidden, []metav1.CauseType{review.CauseClass},
+	awaitDenial(t, pod, 403, verdict.CauseClass)
+	expectDenied(t, pod, denial{403, metav1.StatusReasonForbidden, []metav1.CauseType{verdict.CauseClass},
 		"Pod codes-rights/web (Bucket web): its AffinityClass or Tenant may not be read by the affinity webhook; as an admin, restore the webhook's ClusterRole"})
 }
 

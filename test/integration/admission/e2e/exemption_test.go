@@ -18,7 +18,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness"
-	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // applyGuideExemption applies an exemption from the guide. It moves the expiry date, if there is
@@ -103,7 +103,7 @@ func TestExemption_GuideExamples(t *testing.T) {
 func isDeniedByClass(t *testing.T, c client.Client, pod *corev1.Pod) bool {
 	t.Helper()
 	err := c.Create(t.Context(), pod.DeepCopy(), client.DryRunAll)
-	if err != nil && !apierrors.HasStatusCause(err, review.CauseViolation) {
+	if err != nil && !apierrors.HasStatusCause(err, verdict.CauseViolation) {
 		t.Fatalf("create Pod %s: %v", pod.Name, err)
 	}
 	return err != nil

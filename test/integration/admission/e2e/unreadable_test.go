@@ -10,7 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
-	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // The test points the APIService of the AffinityClass group to a backend that does not exist.
@@ -36,9 +36,9 @@ func TestDenial_UnavailableClassIsRetryable(t *testing.T) {
 	serve(t.Context(), "null", `{"namespace":"default","name":"nowhere","port":443}`)
 	t.Cleanup(func() {
 		serve(context.WithoutCancel(t.Context()), `"true"`, "null")
-		awaitDenial(t, pod, 403, review.CauseViolation)
+		awaitDenial(t, pod, 403, verdict.CauseViolation)
 	})
-	awaitDenial(t, pod, 503, review.CauseClass)
-	expectDenied(t, pod, denial{503, metav1.StatusReasonServiceUnavailable, []metav1.CauseType{review.CauseClass},
+	awaitDenial(t, pod, 503, verdict.CauseClass)
+	expectDenied(t, pod, denial{503, metav1.StatusReasonServiceUnavailable, []metav1.CauseType{verdict.CauseClass},
 		"Pod codes-away/web (Bucket web): its AffinityClass or Tenant could not be read now; try again"})
 }

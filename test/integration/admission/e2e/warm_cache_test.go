@@ -24,6 +24,7 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/platform"
 	"github.com/cozystack/affinityclass/webhook"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // callCounter counts API requests by path, except for watches.
@@ -102,7 +103,7 @@ func newCountedHandler(t *testing.T, calls *callCounter) http.Handler {
 	}
 	begin := func(namespace string) review.Reads { return reader.Begin(namespace) }
 	return webhook.ValidatePod(webhook.Config{
-		Reviewer: review.New(begin, known.policies, review.Options{State: review.NotAsked{}}), Labels: review.ApplicationLabels(),
+		Reviewer: review.New(begin, known.policies, review.Options{State: review.NotAsked{}}), Labels: decoded.ApplicationLabels(),
 		Recorder: noopRecorder{}, Metrics: webhook.NewMetrics(prometheus.NewRegistry()), Limits: webhook.DefaultLimits(), Log: logr.Discard(),
 	}, policy.Deny)
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
-	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // violatingPod builds a Pod that violates the class "racks", which selects SSD nodes in dc1 and
@@ -96,7 +96,7 @@ var witnessPattern = regexp.MustCompile(`a node with (.+) would be accepted by t
 // witnessOf returns the labels of the witness node in the Pod's denial.
 func witnessOf(t *testing.T, pod *corev1.Pod) map[string]string {
 	t.Helper()
-	got, _ := apierrors.StatusCause(env.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll), review.CauseViolation)
+	got, _ := apierrors.StatusCause(env.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll), verdict.CauseViolation)
 	shown := witnessPattern.FindStringSubmatch(got.Message)
 	if shown == nil {
 		t.Fatalf("no witness in %+v", got)

@@ -12,7 +12,7 @@ import (
 
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
-	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // JSON decoders stop at 10,000 levels of nesting. An object at that limit can be stored, but a watch
@@ -32,7 +32,7 @@ func TestAllowedClasses_NarrowsDespiteDeeplyNestedTenant(t *testing.T) {
 	a.waitUntil("dc2 is withdrawn", func() error {
 		err := a.user.Create(a.ctx, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: "late"}, Spec: corev1.PodSpec{
 			NodeSelector: map[string]string{zone: "dc2"}, Containers: []corev1.Container{{Name: "c", Image: "none"}}}}, client.DryRunAll)
-		if apierrors.IsForbidden(err) && apierrors.HasStatusCause(err, review.CauseViolation) {
+		if apierrors.IsForbidden(err) && apierrors.HasStatusCause(err, verdict.CauseViolation) {
 			return nil
 		}
 		return errors.Join(errors.New("the Pod is not denied for leaving the allowed classes"), err)

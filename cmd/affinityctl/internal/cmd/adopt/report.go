@@ -194,7 +194,7 @@ func exemptionCandidates(report *scan.Report) (found []ExemptionCandidate) {
 			if at < 0 {
 				at = len(found)
 				found = append(found, ExemptionCandidate{Controller: f.Controller})
-				if accounts := review.Creators(schema.ParseGroupKind(f.Controller)); len(accounts) > 0 {
+				if accounts := policy.Creators(schema.ParseGroupKind(f.Controller)); len(accounts) > 0 {
 					found[at].Creator = accounts[0] // the controller's own ServiceAccount
 				}
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // This file reports on Argo CD's Applications and ApplicationSets. Package argocd renders their sources.
@@ -98,7 +99,7 @@ func (c *checker) addArgoItem(report *Report, item *Item) {
 
 	if invalid := validateNamespaceMetadata(argo.namespacePath, nil, argo.namespace); len(invalid) > 0 {
 		object := item.document.Object
-		subject := review.Subject{Kind: object.Kind, Namespace: object.Namespace, Name: object.Name}
+		subject := verdict.Subject{Kind: object.Kind, Namespace: object.Namespace, Name: object.Name}
 		verdict := denyNamespace(subject, argo.namespace, invalid)
 		report.Add(item.result(nil, &verdict))
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/config/crd"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // This file validates objects from files as the API server would validate them against their CRD.
@@ -45,6 +46,6 @@ func validateAgainstCRD(ctx context.Context, document *manifest.Document) (*revi
 	}
 
 	object := document.Object
-	verdict := review.Malformed(review.Subject{Kind: object.Kind, Namespace: object.Namespace, Name: object.Name}, reason, broken)
-	return &verdict, nil
+	denial := verdict.Malformed(verdict.Subject{Kind: object.Kind, Namespace: object.Namespace, Name: object.Name}, reason, broken)
+	return &denial, nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // KindUnreadable means that a custom resource names a new class, and the server may not read its kind. The
@@ -142,7 +143,7 @@ func unreadableKindVerdict(object *lineage.Object, served servedResource, mode p
 		Code:    http.StatusForbidden,
 		Problem: "its class would have no effect, because the affinity webhook may not read this kind",
 		Fixes:   []fix.Fix{permission, removal},
-		Facts:   review.Facts{Subject: review.Subject{Kind: object.Kind, Namespace: object.Namespace, Name: object.Name}},
+		Facts:   review.Facts{Subject: verdict.Subject{Kind: object.Kind, Namespace: object.Namespace, Name: object.Name}},
 	}
 	v.Message = fmt.Sprintf("%s: %s; %s; or, %s", output.Title(object.Kind, object.Namespace, object.Name), v.Problem, permission, removal)
 	if mode == policy.Warn || mode == policy.Audit {

@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
 // This file validates a Namespace as the admission policies of the server's chart do. It also adds to the State the
@@ -44,20 +45,20 @@ func validateNamespace(object *lineage.Object) *review.Verdict {
 	if len(broken) == 0 {
 		return nil
 	}
-	return new(denyNamespace(review.Subject{Kind: object.Kind, Name: object.Name}, object, broken))
+	return new(denyNamespace(verdict.Subject{Kind: object.Kind, Name: object.Name}, object, broken))
 }
 
 // denyNamespace returns the denial of an invalid Namespace, which subject defines. The API server first checks the
 // syntax of the name and the labels, with code 422. The admission policy rejects everything else with code 403.
-func denyNamespace(subject review.Subject, namespace *lineage.Object, broken field.ErrorList) review.Verdict {
-	verdict := review.Malformed(subject, NamespaceMalformed, broken)
+func denyNamespace(subject verdict.Subject, namespace *lineage.Object, broken field.ErrorList) review.Verdict {
+	denial := verdict.Malformed(subject, NamespaceMalformed, broken)
 
 	hasValidName := !slices.ContainsFunc(broken, func(err *field.Error) bool { return err.Field == "metadata.name" })
 	hasValidLabels := len(metavalidation.ValidateLabels(namespace.Labels, nil)) == 0
 	if hasValidName && hasValidLabels {
-		verdict.Code = http.StatusForbidden
+		denial.Code = http.StatusForbidden
 	}
-	return verdict
+	return denial
 }
 
 // validateNamespaceWrite returns the reasons for which the API server would reject a Namespace. stored is nil unless the
