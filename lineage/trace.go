@@ -122,7 +122,7 @@ func (w *walk) resolve(ctx context.Context, object *Object) Outcome {
 // is no controller or the controller is unmanaged. It returns nil if there are no references.
 func (w *walk) followOwners(ctx context.Context, object *Object) Outcome {
 	var outcome Outcome
-	controller := slices.IndexFunc(object.Owners, isController)
+	controller := slices.IndexFunc(object.Owners, IsController)
 	if controller >= 0 {
 		outcome = w.followOwner(ctx, object, controller, ViaController)
 	}
@@ -133,7 +133,8 @@ func (w *walk) followOwners(ctx context.Context, object *Object) Outcome {
 	return outcome
 }
 
-func isController(owner metav1.OwnerReference) bool {
+// IsController reports whether a reference names the controller.
+func IsController(owner metav1.OwnerReference) bool {
 	return owner.Controller != nil && *owner.Controller
 }
 

@@ -130,7 +130,7 @@ func TestAdoption_DryRunsDoNotDelayTouches(t *testing.T) {
 		for i := range many {
 			object := release(fmt.Sprintf("r%d/app", i))
 			object.Release.TakesFrom = []string{"ConfigMap"}
-			c.releases[nameOf(object)] = object
+			c.releases[object.NamespacedName()] = object
 		}
 		now := dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny})
 		for i := range many {

@@ -61,9 +61,9 @@ const (
 func (c *ReleaseChecks) Changed(before, after *lineage.Object) {
 	switch {
 	case hasClass(after):
-		c.enqueueAfter(debounceDelay, nameOf(after))
+		c.enqueueAfter(debounceDelay, after.NamespacedName())
 	case hasClass(before):
-		c.enqueueAfter(0, nameOf(before)) // so that Reconcile forgets the last result
+		c.enqueueAfter(0, before.NamespacedName()) // so that Reconcile forgets the last result
 	}
 }
 
@@ -87,7 +87,7 @@ func (c *ReleaseChecks) start(ctx context.Context, q queue) error {
 	for _, release := range c.Releases.All() {
 		if hasClass(release) {
 			delay += startupInterval
-			q.AddAfter(request(nameOf(release)), delay)
+			q.AddAfter(request(release.NamespacedName()), delay)
 		}
 	}
 	return nil
@@ -128,7 +128,7 @@ func (c *ReleaseChecks) inputsOf(release *lineage.Object) (checkInputs, bool) {
 	}
 
 	current := c.Policy()
-	target, targetIsGoverned := current.Namespace(targetNamespace(release))
+	target, targetIsGoverned := current.Namespace(release.TargetNamespace())
 	_, seenByAdmission := current.Namespace(release.Namespace)
 	selected, _ := c.Deliveries.Select(deliveryTarget(current, release)) // an invalid form delivers nothing either
 
@@ -202,7 +202,7 @@ func (r *checkReconciler) findProblem(ctx context.Context, release *lineage.Obje
 	if in.undelivered {
 		return ClassNotDelivered, fmt.Sprintf("AffinityClass %q applies to the Pods in namespace %s, but is not passed to the chart because namespace %s is not governed; "+
 			"annotate the release with %s: %s, or set the label %s on namespace %s",
-			in.class, targetNamespace(release), release.Namespace, delivery.FormAnnotation, delivery.Pod, policy.EnforceLabel, release.Namespace), nil
+			in.class, release.TargetNamespace(), release.Namespace, delivery.FormAnnotation, delivery.Pod, policy.EnforceLabel, release.Namespace), nil
 	}
 
 	violations, err := r.checks.Violations(ctx, release)

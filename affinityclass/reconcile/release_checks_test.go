@@ -40,7 +40,7 @@ func newCheckFixture(release *lineage.Object) *checkFixture {
 
 // reconcile returns the reason of the recorded Event, or "".
 func (f *checkFixture) reconcile(t *testing.T) (string, time.Duration, error) {
-	result, err := f.reconciler.Reconcile(t.Context(), request(nameOf(f.release)))
+	result, err := f.reconciler.Reconcile(t.Context(), request(f.release.NamespacedName()))
 	select {
 	case event := <-f.recorder.Events:
 		return strings.Fields(event)[1], result.RequeueAfter, err

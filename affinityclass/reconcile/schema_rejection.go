@@ -28,7 +28,7 @@ type Closed struct {
 // Changed handles a change of a release. before is nil on creation, and after on deletion.
 func (c *Closed) Changed(before, after *lineage.Object) {
 	if hasClosedSchema(after) && !hasClosedSchema(before) {
-		c.enqueueAfter(0, nameOf(after))
+		c.enqueueAfter(0, after.NamespacedName())
 	}
 }
 
@@ -44,7 +44,7 @@ func (c *Closed) start(ctx context.Context, q queue) error {
 	c.attach(ctx, q)
 	for _, release := range c.Releases.All() {
 		if hasClosedSchema(release) {
-			q.Add(request(nameOf(release)))
+			q.Add(request(release.NamespacedName()))
 		}
 	}
 	return nil

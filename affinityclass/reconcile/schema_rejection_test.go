@@ -38,7 +38,7 @@ func TestClosedSchemaReconciler_RecordsEvent(t *testing.T) {
 			}
 			recorder := record.NewFakeRecorder(1)
 			reconciler := &closedSchemaReconciler{singleRelease{release}, recorder}
-			if _, err := reconciler.Reconcile(t.Context(), request(nameOf(release))); err != nil {
+			if _, err := reconciler.Reconcile(t.Context(), request(release.NamespacedName())); err != nil {
 				t.Fatal(err)
 			}
 			select {

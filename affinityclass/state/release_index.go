@@ -90,7 +90,7 @@ func (r *Releases) set(release *lineage.Object) (before *lineage.Object) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	name := nameOf(release)
+	name := release.NamespacedName()
 	before = r.byName[name]
 	r.byName[name] = release
 	addToIndex(r.byNamespace, name.Namespace, name, release)
@@ -134,10 +134,10 @@ func deployNamespaces(release *lineage.Object) []string {
 // unindex removes a release, which may be nil, from the deploying and children indexes.
 func (r *Releases) unindex(release *lineage.Object) {
 	for _, namespace := range deployNamespaces(release) {
-		removeFromIndex(r.deploying, namespace, nameOf(release))
+		removeFromIndex(r.deploying, namespace, release.NamespacedName())
 	}
 	if parent, ok := lineage.FluxRelease(release); ok {
-		removeFromIndex(r.children, parent, nameOf(release))
+		removeFromIndex(r.children, parent, release.NamespacedName())
 	}
 }
 
@@ -155,10 +155,6 @@ func removeFromIndex[K comparable](index map[K]releaseSet, key K, name types.Nam
 	}
 }
 
-func nameOf(release *lineage.Object) types.NamespacedName {
-	return types.NamespacedName{Namespace: release.Namespace, Name: release.Name}
-}
-
 func compareNames(a, b types.NamespacedName) int {
 	if a.Namespace != b.Namespace {
 		return strings.Compare(a.Namespace, b.Namespace)
@@ -167,5 +163,5 @@ func compareNames(a, b types.NamespacedName) int {
 }
 
 func sortedReleases(releases releaseSet) []*lineage.Object {
-	return slices.SortedFunc(maps.Values(releases), func(a, b *lineage.Object) int { return compareNames(nameOf(a), nameOf(b)) })
+	return slices.SortedFunc(maps.Values(releases), func(a, b *lineage.Object) int { return compareNames(a.NamespacedName(), b.NamespacedName()) })
 }

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/lineage"
@@ -175,9 +174,7 @@ func (r *Reads) addRefreshTime(start time.Time) {
 }
 
 func hasController(object *lineage.Object) bool {
-	return slices.ContainsFunc(object.Owners, func(owner metav1.OwnerReference) bool {
-		return owner.Controller != nil && *owner.Controller
-	})
+	return slices.ContainsFunc(object.Owners, lineage.IsController)
 }
 
 // isReadFailure reports whether err leaves it unknown whether the object exists.

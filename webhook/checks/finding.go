@@ -1,8 +1,6 @@
 package checks
 
 import (
-	"fmt"
-
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 )
@@ -102,10 +100,3 @@ func (f Finding) Warning() string {
 }
 
 func correct(text string) fix.Fix { return fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: text} }
-
-func plural(count int, noun string) string {
-	if count == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", count, noun)
-}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
 )
 
 // This file checks that an exclusive class keeps its nodes for the namespaces that have a grant.
@@ -19,7 +20,7 @@ func checkNodesTainted(_ *Input, c *Class) []Finding {
 	if c.Nodes.Untainted == 0 {
 		return nil
 	}
-	problem := fmt.Sprintf("reserves its nodes, but any Pod can run on %s without its taints", plural(int(c.Nodes.Untainted), "node"))
+	problem := fmt.Sprintf("reserves its nodes, but any Pod can run on %s without its taints", message.Plural(int(c.Nodes.Untainted), "node"))
 	return []Finding{c.finding(Problem, ReasonNodesUntainted, problem)}
 }
 
@@ -47,7 +48,7 @@ func checkReservationEnforced(in *Input, c *Class) []Finding {
 	}
 
 	return []Finding{c.finding(Warning, "ReservationOpen",
-		fmt.Sprintf("reserves its nodes, but a Pod that tolerates its taint can use them from %s not in deny mode: %s", plural(len(open), "namespace"), in.joinNames(open)),
+		fmt.Sprintf("reserves its nodes, but a Pod that tolerates its taint can use them from %s not in deny mode: %s", message.Plural(len(open), "namespace"), in.joinNames(open)),
 		correct("set the chart value reservedNodes.mode to deny; affinityctl status --reserved-nodes=deny shows beforehand what that would deny"))}
 }
 

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
@@ -73,12 +74,7 @@ func DescribeSkipped(skipped []Skipped) []string {
 	var notes []string
 	for _, reason := range reasons {
 		all := paths[reason]
-		named := all[:min(maxNamedPaths, len(all))]
-		note := fmt.Sprintf("skipped %s: %s", reason, strings.Join(named, ", "))
-		if len(all) > len(named) {
-			note += fmt.Sprintf(" and %d more", len(all)-len(named))
-		}
-		notes = append(notes, note)
+		notes = append(notes, fmt.Sprintf("skipped %s: %s", reason, bounded.JoinTruncated(all, maxNamedPaths, len(all))))
 	}
 	return notes
 }

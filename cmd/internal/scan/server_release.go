@@ -1,7 +1,6 @@
 package scan
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,7 +45,7 @@ func (r *ServerScanner) ReleaseViolations(ctx context.Context, release *lineage.
 
 	// Evaluate on a copy of the State, which watch events do not change meanwhile.
 	evaluator := r.newEvaluator(r.State.Fork())
-	namespace := cmp.Or(release.Release.TargetNamespace, release.Namespace)
+	namespace := release.TargetNamespace()
 	var failures []error // errors.Join drops the nil ones
 	check := func(resource string, object *unstructured.Unstructured) {
 		found, err := templateViolations(ctx, evaluator, resource, object)

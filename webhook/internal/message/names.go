@@ -19,3 +19,11 @@ func NamesOrCount(names []string, total int, hideNames bool, command string) str
 func Count(total int, command string) string {
 	return fmt.Sprintf("%d (for names, run %s)", total, command)
 }
+
+// Plural returns a count with its noun, as in "1 node" or "2 nodes".
+func Plural(count int, noun string) string {
+	if count != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", count, noun)
+}

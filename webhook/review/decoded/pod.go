@@ -82,9 +82,6 @@ type Creator struct {
 	Extra map[string][]string `json:"extra,omitempty"`
 }
 
-// Controls reports whether a reference names the controller.
-func Controls(owner metav1.OwnerReference) bool { return owner.Controller != nil && *owner.Controller }
-
 // Core returns a core Pod with the labels, annotations, owners, Placement and RuntimeClass of p. The two share memory.
 func (p *Pod) Core() *corev1.Pod {
 	pod := &corev1.Pod{}

@@ -107,7 +107,7 @@ func (u releaseUsage) addOutside(pod *admit.Item) {
 func checkReleases(d *Diagnosis) {
 	others := maps.Clone(d.releases.changing)
 	for _, release := range d.Releases {
-		targetScanned := d.Cluster.Includes(inventory.TargetNamespace(release))
+		targetScanned := d.Cluster.Includes(release.TargetNamespace())
 		CheckRelease(d, release, targetScanned)
 		delete(others, inventory.ReleaseName(release))
 	}
@@ -115,7 +115,7 @@ func checkReleases(d *Diagnosis) {
 	for _, name := range slices.Sorted(maps.Keys(others)) {
 		release := others[name].Facts().Release
 		namespace := others[name].Object.Namespace
-		targetScanned := namespace == inventory.TargetNamespace(release)
+		targetScanned := namespace == release.TargetNamespace()
 		addClassChange(d, release, namespace, targetScanned)
 	}
 }
@@ -142,7 +142,7 @@ func CheckRelease(d *Diagnosis, release *lineage.Object, targetScanned bool) {
 		return
 	}
 
-	target := inventory.TargetNamespace(release)
+	target := release.TargetNamespace()
 	switch {
 	case !c.IsGoverned(release.Namespace) && !c.IsGoverned(target):
 		// If the Namespaces were not read, either of the two may be governed after all.
@@ -196,7 +196,7 @@ func addClassChange(d *Diagnosis, release *lineage.Object, namespace string, tar
 // isUnreached reports whether no Pod leads to a release although one should. Many charts have no Pods, so a release
 // that merely took a default class counts only if its namespace has Pods that might be its own.
 func isUnreached(d *Diagnosis, release *lineage.Object) bool {
-	strays := d.releases.straysOf(inventory.TargetNamespace(release))
+	strays := d.releases.straysOf(release.TargetNamespace())
 	derived := policy.OfRelease(release)
 
 	mayBeReached := d.releases.reached[inventory.ReleaseName(release)] || mayLackPods(d) || strays.unknown

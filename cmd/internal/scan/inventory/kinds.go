@@ -15,7 +15,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/podrequest"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
-	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // Kinds extracts Pod templates from built-in workloads and from the custom resources of a table. It is safe for
@@ -157,7 +156,7 @@ func (k Kinds) ProducesPods(kind schema.GroupKind) bool {
 // hasWorkloadController reports whether the object has a parent: a controlling owner that is known to produce Pods.
 func (k Kinds) hasWorkloadController(object *lineage.Object) bool {
 	return slices.ContainsFunc(object.Owners, func(owner metav1.OwnerReference) bool {
-		return decoded.Controls(owner) && k.ProducesPods(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
+		return lineage.IsController(owner) && k.ProducesPods(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
 	})
 }
 

@@ -27,11 +27,6 @@ func ReleaseObject(release *lineage.Object) Object {
 	return Object{state.Lookup(state.HelmRelease).GroupVersion().String(), state.HelmRelease.Kind, release.Namespace, release.Name}
 }
 
-// TargetNamespace returns the namespace that a release deploys into.
-func TargetNamespace(release *lineage.Object) string {
-	return cmp.Or(release.Release.TargetNamespace, release.Namespace)
-}
-
 // IsChangingClass reports whether a release has had another class since it was last ready.
 func IsChangingClass(release *lineage.Object) bool {
 	if release.Release.Settled() {

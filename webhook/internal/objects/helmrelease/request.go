@@ -128,7 +128,7 @@ func sameParents(before, after *decoded.Metadata) bool {
 	}
 
 	return slices.EqualFunc(before.OwnerReferences, after.OwnerReferences, func(a, b metav1.OwnerReference) bool {
-		return a.UID == b.UID && a.Name == b.Name && a.Kind == b.Kind && a.APIVersion == b.APIVersion && decoded.Controls(a) == decoded.Controls(b)
+		return a.UID == b.UID && a.Name == b.Name && a.Kind == b.Kind && a.APIVersion == b.APIVersion && lineage.IsController(a) == lineage.IsController(b)
 	})
 }
 

@@ -3,6 +3,7 @@ package inject
 import (
 	"slices"
 
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/patch"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 	"github.com/cozystack/affinityclass/webhook/review/decoded"
@@ -22,7 +23,7 @@ type WrongLabel struct {
 // see its Pods creates more without end.
 func Labels(d *gather.Description, current map[string]string, keep decoded.LabelSet) (ops []patch.Op, wrong []WrongLabel) {
 	derived := d.DerivedLabels()
-	if !slices.ContainsFunc(d.Pod.Metadata.OwnerReferences, decoded.Controls) {
+	if !slices.ContainsFunc(d.Pod.Metadata.OwnerReferences, lineage.IsController) {
 		return patch.Map("labels", current, derived, keep), nil
 	}
 

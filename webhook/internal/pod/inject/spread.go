@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
@@ -84,7 +85,7 @@ func recordedPeers(pod *decoded.Pod, record *affinityclass.Injection) map[string
 	if record == nil || record.Workload == "" || len(record.TopologySpread) == 0 {
 		return nil
 	}
-	if slices.ContainsFunc(pod.Metadata.OwnerReferences, decoded.Controls) {
+	if slices.ContainsFunc(pod.Metadata.OwnerReferences, lineage.IsController) {
 		return nil
 	}
 

@@ -1,8 +1,6 @@
 package check
 
 import (
-	"cmp"
-
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -46,7 +44,7 @@ func (c *checker) concernsOnlyExcluded(item *Item, result *Result) bool {
 		// NotChecked means that the chart was not rendered. Any other reason is about the HelmRelease itself, which
 		// the server does review, unless the release's own namespace is excluded too.
 		isAboutChart := result.Reason == NotChecked || c.isExcluded(object.Namespace)
-		return isAboutChart && c.isExcluded(cmp.Or(object.Release.TargetNamespace, object.Namespace))
+		return isAboutChart && c.isExcluded(object.TargetNamespace())
 	}
 	return false
 }
