@@ -57,7 +57,6 @@ func (r *request[T]) isCreateOrUpdate() bool {
 	return false
 }
 
-// hasAnyObject reports whether the request has a new or an old object.
 func (r *request[T]) hasAnyObject() bool { return r.Object != nil || r.OldObject != nil }
 
 // objects returns the new and the old object. Each is nil if the operation has none.

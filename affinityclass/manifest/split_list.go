@@ -105,7 +105,6 @@ func firstContent(text []byte) []byte {
 	return nil
 }
 
-// startsItem reports whether the line starts an item.
 func (l *streamedList) startsItem(row []byte) bool {
 	if len(row) <= l.dash+1 || row[l.dash] != '-' {
 		return false

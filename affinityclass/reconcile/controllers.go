@@ -65,7 +65,6 @@ func Run(ctx context.Context, config Config) error {
 	return runAll(ctx, runs...)
 }
 
-// controllerSpec describes one controller.
 type controllerSpec struct {
 	name        string
 	reconciler  ctrlreconcile.Reconciler

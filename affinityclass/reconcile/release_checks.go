@@ -213,7 +213,6 @@ func (r *checkReconciler) findProblem(ctx context.Context, release *lineage.Obje
 		in.class, len(violations), violations[0]), err
 }
 
-// warnOnRelease records a Warning Event on a release.
 func warnOnRelease(recorder record.EventRecorder, release *lineage.Object, reason, message string) {
 	const maxMessageBytes = 1024 // the limit of events.k8s.io/v1
 	recorder.Event(&corev1.ObjectReference{

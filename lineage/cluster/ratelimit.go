@@ -24,7 +24,6 @@ type Shares struct {
 	limiters *lru.Cache[string, *namespaceLimiter]
 }
 
-// namespaceLimiter holds the limiters of one namespace.
 type namespaceLimiter struct {
 	reads       *rate.Limiter
 	slots       chan struct{} // a semaphore for the reads in flight

@@ -175,7 +175,6 @@ func (a *Access) nodesOf(name string) []string {
 	return names
 }
 
-// selectNodes returns the nodes of the cluster that match.
 func (a *Access) selectNodes(matches func(*corev1.Node) bool) []*corev1.Node {
 	return slices.DeleteFunc(slices.Clone(a.nodes), func(node *corev1.Node) bool { return !matches(node) })
 }

@@ -29,7 +29,6 @@ func (c classNodes) includes(other classNodes) bool {
 	return c.state != noSingleClass && other.state != noSingleClass && c.names.IsSuperset(*other.names)
 }
 
-// classNodesOf returns the classNodes of an object with the given limit.
 func (s *Side) classNodesOf(c *inventory.Cluster, l nodelimit.Limit) classNodes {
 	if l.ByNamespace || len(l.Classes) != 1 {
 		return classNodes{state: noSingleClass}

@@ -49,7 +49,6 @@ type step struct {
 	keepsNodes bool
 }
 
-// createsPod reports whether the step has a new Pod.
 func (r step) createsPod() bool { return !r.deleteOnly }
 
 // hasOldPod reports whether the step deletes an existing Pod.

@@ -39,7 +39,6 @@ func (p planner) mayLackAffinityTarget(w *admit.Workload) bool {
 	return true
 }
 
-// requiredPodAffinity returns the terms of a Pod's required Pod affinity.
 func requiredPodAffinity(pod *review.Pod) []corev1.PodAffinityTerm {
 	if affinity := pod.Spec.Affinity; affinity == nil || affinity.PodAffinity == nil {
 		return nil
@@ -67,7 +66,6 @@ func (p planner) restartsLast(candidate *plan) bool {
 	return p.Cluster.IsAfterChange() && p.mayLackAffinityTarget(candidate.workload)
 }
 
-// hasPodAffinity reports whether the workload of a plan has a Pod affinity.
 func hasPodAffinity(p *plan) bool {
 	affinity := p.workload.PodOrTemplate().PlacementSpec().Affinity
 	return affinity != nil && affinity.PodAffinity != nil

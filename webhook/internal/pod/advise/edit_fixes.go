@@ -51,7 +51,6 @@ func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 	return []fix.Fix{a.editFix(e, selector)}
 }
 
-// editFix returns the fix that makes an edit.
 func (a *adviser) editFix(e *podEdit, selector string) fix.Fix {
 	// fields has the new values of the Pod fields that the edit changes. They become the patch.
 	fields := e.fields()

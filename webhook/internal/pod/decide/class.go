@@ -9,7 +9,6 @@ import (
 
 // The class rule: every node that a Pod's constraints allow must be in each of its classes.
 
-// classResult is the result of the class rule.
 type classResult struct {
 	violations []Violation            // one class may have several
 	violated   []*affinityclass.Class // the classes that have at least one violation
@@ -53,7 +52,6 @@ func satisfiesFormer(d *gather.Description, constraints *affinityclass.Checker, 
 	return false
 }
 
-// strictestAction returns the strictest action of the classes.
 func strictestAction(classes []*affinityclass.Class) v1alpha1.EnforcementAction {
 	action := v1alpha1.Audit
 	for _, class := range classes {
