@@ -60,8 +60,8 @@ func (c *Cluster) LoadNamespacePolicy(ctx context.Context, into *state.State, na
 // were read do not. The command then runs with other settings than the server, and its verdicts would be too
 // lenient.
 func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespace string) error {
-	// LoadNamespace reads the Namespace and its chain of Tenants. It records a forbidden read in the State.
-	if err := c.LoadNamespace(ctx, into, namespace); err != nil {
+	// Read the Namespace and its chain of Tenants. A forbidden read is recorded in the State.
+	if err := c.Cluster.LoadNamespace(ctx, into, namespace); err != nil {
 		return err
 	}
 
