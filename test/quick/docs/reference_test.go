@@ -8,14 +8,14 @@ import (
 )
 
 func TestOperatorReference_ListsEveryKindWithPods(t *testing.T) {
-	page := read(t, "docs/reference/operators.md")
+	page := read(t, "docs/guides/integrations.md")
 	kinds := workload.Operators().Kinds()
 	if len(kinds) == 0 {
 		t.Fatal("the operator table is empty")
 	}
 	for _, kind := range kinds {
 		if !strings.Contains(page, "`"+kind.Kind+"`") {
-			t.Errorf("docs/reference/operators.md does not list %s", kind)
+			t.Errorf("docs/guides/integrations.md does not list %s", kind)
 		}
 	}
 }

@@ -114,7 +114,7 @@ func TestChartAuthor_SuggestedIncludeKeepsOwnValues(t *testing.T) {
 // The steps of the guide to cozy-lib make a new chart apply the class, and keep its own scheduling values.
 func TestChartAuthor_GuideKeepsOwnValues(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/guides/charts.md")
+	page, err := os.ReadFile("../../charts/cozy-lib/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
