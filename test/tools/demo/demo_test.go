@@ -112,7 +112,7 @@ func TestDemo_ShortTour(t *testing.T) {
 }
 
 func TestShortTour_StartsWithDatabaseGuide(t *testing.T) {
-	guide, err := os.ReadFile("../../../docs/guides/database.md")
+	guide, err := os.ReadFile("../../../docs/guides/classes.md")
 	if err != nil {
 		t.Fatal(err)
 	}

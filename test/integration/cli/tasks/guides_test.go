@@ -13,6 +13,7 @@ import (
 )
 
 const (
+	classesGuide    = "docs/guides/classes.md"
 	developersGuide = "docs/guides/developers.md"
 	tenantsGuide    = "docs/guides/tenants.md"
 
@@ -34,7 +35,7 @@ func TestGuides_WorkOnControlPlane(t *testing.T) {
 	addNodes(t, cp, guideNodes(t))
 
 	t.Run("developers", func(t *testing.T) { followDevelopersGuide(admin.in(t)) })
-	for _, name := range []string{"auditors", "migrate", "policy-in-git", "replace-class"} {
+	for _, name := range []string{"auditors", "migrate", "replace-class"} {
 		t.Run(name, func(t *testing.T) {
 			page := "docs/guides/" + name + ".md"
 			requireRecommendedInstallation(t, page)
@@ -42,10 +43,16 @@ func TestGuides_WorkOnControlPlane(t *testing.T) {
 			admin.in(t).keepingPodSecurity(func() { admin.in(t).follow(textFrom(t, page, "## ")) })
 		})
 	}
+	t.Run("policy-in-git", func(t *testing.T) {
+		requireRecommendedInstallation(t, ciGuide)
+		setUpExample(admin.in(t), "policy-in-git")
+		admin.in(t).keepingPodSecurity(func() { admin.in(t).follow(section(t, ciGuide, "## Keep the policy in Git")) })
+	})
+	admin.follow(readPage(t, walkthroughs+"results.md"))
 	// No Pod may be denied while its class is edited or replaced.
 	admin.expect("kubectl get events -n reports --field-selector reason=FailedCreate -o name", "")
 
-	admin.follow(section(t, "docs/guides/charts.md", "## Render with a class without Flux"))
+	admin.follow(section(t, "charts/cozy-lib/README.md", "## Render with a class without Flux"))
 }
 
 // followDevelopersGuide follows the sections that need only the edit role as a user who has that role.
@@ -63,27 +70,27 @@ func followDevelopersGuide(admin clusterShell) {
 	}
 	developer.follow(readPage(t, walkthroughs+"denied.md"))
 
-	withNodeAccess, withEditRole := splitAt(t, section(t, developersGuide, "## Why a Pod is Pending"), "### With only the edit role")
+	withNodeAccess, withEditRole := splitAt(t, readPage(t, walkthroughs+"pending.md"), "## With only the edit role")
 	admin.follow(withNodeAccess)
 	developer.follow(withEditRole)
 }
 
-// Each part starts without classes. The guide to the whole cluster comes last, because it changes
-// the chart values.
+// Each part starts without classes. The sections that change the chart values come last.
 func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 	t.Parallel()
 	cp := controlplane.ForTest(t, controlplane.Options{})
 	admin := newShell(t, "").adminOf(installFromPage(t, cp, "README.md"))
 
-	// This guide asks for a node and CloudNativePG, for which pgop stands in.
-	const databaseGuide = "docs/guides/database.md"
-	requireRecommendedInstallation(t, databaseGuide)
+	// This recipe asks for a node and CloudNativePG, for which pgop stands in.
 	addNodes(t, cp, []controlplane.NodeSpec{{Name: "node-1"}, {Name: "node-2"}})
 	if err := charts.RunOperator(t.Context(), cp); err != nil {
 		t.Fatal(err)
 	}
 	admin.await("affinityctl status")
-	admin.follow(readPage(t, databaseGuide))
+	admin.follow(section(t, classesGuide, "## Give a database its own nodes"))
+	const guest = `{"spec":{"nodeSelector":{"pool":"fast"},"tolerations":[{"key":"dedicated","value":"fast"}]}}`
+	admin.expect("kubectl run guest -n default --image=nginx --overrides='"+guest+"' 2>&1 | grep -o 'denied.*reserved'",
+		`denied the request: Pod default/guest: it selects the pool of class "fast", whose nodes are reserved`+"\n")
 	admin.await("affinityctl status")
 	// The namespace goes first, because a Pod on a deleted node takes a minute to disappear.
 	admin.succeed("kubectl delete --ignore-not-found namespace/orders")
@@ -130,26 +137,70 @@ func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 	admin.succeed("kubectl delete deployments,replicasets,pods -A --all --wait=false")
 	admin.succeed("kubectl delete affinityclasses,affinityexemptions --all")
 
-	const guide = "docs/guides/whole-cluster.md"
-	requireRecommendedInstallation(t, guide)
+	const checks = walkthroughs + "pool-in-use.md"
 	setUpExample(admin, "whole-cluster")
-	setUp, turnOff := splitAt(t, textFrom(t, guide, "## 1. "), "## Turn the cluster-wide")
-	turnOff, _ = splitAt(t, turnOff, "## Switch an existing installation") // the installation tests take those steps
 	admin.keepingPodSecurity(func() {
-		admin.follow(setUp)
+		admin.follow(section(t, checks, "## Before the warnings"))
+		admin.follow(section(t, classesGuide, "## If another team uses the pool"))
+		admin.follow(section(t, checks, "## After the warnings"))
 		admin.follow(readPage(t, walkthroughs+"helpers.md"))
-		admin.follow(turnOff)
+		admin.follow(section(t, classesGuide, "## Turn the cluster-wide settings off"))
+		admin.follow(section(t, checks, "## With the settings off"))
 	})
+}
+
+// The Pods run no database, so this test covers only the placement of the replicas and their volumes.
+func TestGuides_MoveDatabase(t *testing.T) {
+	t.Parallel()
+	cp := controlplane.ForTest(t, controlplane.Options{})
+	admin := newShell(t, "").adminOf(installFromPage(t, cp, quickstartPage))
+	addNodes(t, cp, guideNodes(t))
+	setUpExample(admin, "move-database")
+	admin.follow(section(t, classesGuide, "## Write your own class"))
+	admin.succeed("kubectl apply -f dc12.yaml")
+
+	const podZones = "kubectl get pods -n bank -o custom-columns=NODE:.spec.nodeName --no-headers | cut -d- -f1 | xargs"
+	const volumeZones = "kubectl get pvc -n bank -o custom-columns=VOLUME:.spec.volumeName --no-headers | cut -d- -f1 | xargs"
+	expectZones := func(zones string) {
+		t.Helper()
+		admin.expect(podZones, zones+"\n")
+		admin.expect(volumeZones, zones+"\n")
+	}
+	restart := func() {
+		t.Helper()
+		admin.succeed("kubectl rollout restart statefulset ledger -n bank; kubectl rollout status statefulset ledger -n bank")
+	}
+
+	reachable, unreachable := splitAt(t, section(t, classesGuide, "## Move a database"), "### If it does not")
+	admin.follow(reachable)
+	expectZones("dc1 dc1 dc1")
+
+	moveReplica, finish := splitAt(t, unreachable, "Wait until the database")
+	admin.follow(moveReplica)
+	expectZones("dc1 dc1 dc2")
+
+	// Halfway through the move, the last step must stop, and every replica must be able to restart.
+	if output, _ := admin.run(fencedBlock.FindStringSubmatch(finish)[2]); !strings.Contains(output, "VolumeOutsideClass") {
+		t.Fatalf("the last step must stop while a volume is in dc1, but printed:\n%s", output)
+	}
+	restart()
+
+	for _, pod := range []string{"ledger-1", "ledger-0"} {
+		admin.follow(strings.Replace(moveReplica, "pod=ledger-2", "pod="+pod, 1))
+	}
+	admin.follow(finish)
+	restart()
+	expectZones("dc2 dc2 dc2")
+	admin.succeed("affinityctl audit -n bank --fail-on +outside,+warned")
 }
 
 // followClassesGuide first checks that the guide does not taint a node that another team's workload needs.
 func followClassesGuide(admin clusterShell) {
-	const page = "docs/guides/classes.md"
 	const taints = "kubectl get nodes dc3-batch-1 dc3-batch-2 -o 'jsonpath={.items[*].spec.taints[*].key}'"
 	t := admin.t
-	requireRecommendedInstallation(t, page)
+	requireRecommendedInstallation(t, classesGuide)
 
-	preparePool := fencedBlock.FindStringSubmatch(section(t, page, "## Label and taint a pool"))[2]
+	preparePool := fencedBlock.FindStringSubmatch(section(t, classesGuide, "## Label and taint a pool"))[2]
 	output, err := admin.run(preparePool)
 	if err == nil || !strings.Contains(output, "other-team/pinned") {
 		t.Fatalf("the commands that taint the pool must stop for other-team/pinned, but got error %v and:\n%s", err, output)
@@ -162,7 +213,8 @@ func followClassesGuide(admin clusterShell) {
 	admin.expect(taints, "batch batch")
 
 	admin.follow(readPage(t, walkthroughs+"agent-on-pool.md"))
-	admin.follow(readPage(t, page))
+	recipes, _ := splitAt(t, readPage(t, classesGuide), "## Give a database") // the later sections need other clusters
+	admin.follow(recipes)
 	admin.succeed("kubectl apply -f dc12.yaml")
 }
 
@@ -171,9 +223,10 @@ func followClassesGuide(admin clusterShell) {
 func followTenantsGuide(admin clusterShell) {
 	t := admin.t
 	requireRecommendedInstallation(t, tenantsGuide)
-	for _, heading := range []string{"## A new namespace", "## A namespace with workloads", "## An EU-only tenant", "## Change the allowed classes", "## Exempt a controller"} {
+	for _, heading := range []string{"## A new namespace", "## A namespace with workloads", "## Change the allowed classes", "## Exempt a controller"} {
 		admin.follow(section(t, tenantsGuide, heading))
 	}
+	admin.follow(readPage(t, walkthroughs+"eu-gpus.md"))
 
 	// The exemption must admit the labelled Pod, only while it exists, and no other Pod.
 	const pinned = `kubectl run other -n clinic --image=nginx --dry-run=server --overrides='{"spec":{"nodeName":"dc3-a"}}'`
