@@ -109,8 +109,9 @@ func preferredTerms(tags []string) (terms []v1.WeightedPodAffinityTerm) {
 // that the API allows. All terms share it because binary affinity has no weights.
 const PreferredWeight = 100
 
-// TranslatedAnnotation records the binary affinity rules that the server has translated into Kubernetes
-// affinity terms.
+// TranslatedAnnotation records the translated binary affinity rules.
+//
+// The server translates them into Kubernetes affinity terms.
 //
 // Type: annotation. On: Pod. Set by: server.
 //

@@ -98,8 +98,9 @@ func (v Value) normalize() Value {
 	return v
 }
 
-// TagPrefix gives the Pod a tag, which follows this prefix in the key of a label. The label's value is
-// ignored.
+// TagPrefix gives the Pod a tag for binary affinity. The label's value is ignored.
+//
+// The tag follows this prefix in the key of a label.
 //
 // Type: label. On: Pod. Set by: user.
 //

@@ -21,16 +21,17 @@ const (
 	//reference:table release-keys
 	FormAnnotation = "affinity.cozystack.io/delivery"
 
-	// ValuesAnnotation configures the delivery form `values`. It is a YAML map from paths in the chart's
-	// values to the part of the class's constraints that the server writes at each.
+	// ValuesAnnotation configures the delivery form `values`. It is a YAML map from paths in the chart's values to
+	// parts of the class's constraints.
 	//
 	// Type: annotation. On: HelmRelease. Set by: user.
 	//
 	//reference:table release-keys
 	ValuesAnnotation = "affinity.cozystack.io/values"
 
-	// RecordAnnotation records the delivered class and the values that it replaced, so that the user's own
-	// values can be restored.
+	// RecordAnnotation records the delivered class and the values that it replaced.
+	//
+	// The user's own values can thus be restored.
 	//
 	// Type: annotation. On: HelmRelease. Set by: server.
 	//

@@ -4,9 +4,11 @@ import "k8s.io/apimachinery/pkg/util/validation"
 
 // This file reads the name of the AffinityClass that a HelmRelease specifies.
 
-// ClassLabel holds the class that applies. Outside tenant namespaces, another tool may set this label on a
-// release that names no class. The server then enforces that class, but does not deliver it to the chart.
-// On a Pod, the label is informational and is never used as evidence.
+// ClassLabel holds the class that applies.
+//
+// Outside tenant namespaces, another tool may set this label on a release that names no class. The server then
+// enforces that class, but does not deliver it to the chart. On a Pod, the label is informational and is never used as
+// evidence.
 //
 // Type: label. On: HelmRelease, Pod. Set by: server.
 //

@@ -13,8 +13,10 @@ import (
 // The Namespace keys that select classes and turn on injection. An admission policy restricts who
 // may change them.
 const (
-	// DefaultClassAnnotation names the class of Pods and new HelmReleases that name none. An empty value opts
-	// out of the cluster's default. Anyone who creates the Namespace may set it in that request.
+	// DefaultClassAnnotation names the class of Pods and new HelmReleases that name none. An empty value opts out of
+	// the cluster's default.
+	//
+	// Anyone who creates the Namespace may set it in that request.
 	//
 	// Type: annotation. On: Namespace. Set by: admin.
 	//
@@ -29,8 +31,10 @@ const (
 	//reference:table policy-keys
 	AllowedClassesAnnotation = "affinity.cozystack.io/allowed-classes"
 
-	// InjectLabel turns on injection if the value is `"true"`. The value `"false"` turns it off, and overrides
-	// the chart value `platformNamespaces.inject`. Other values are rejected. See docs/reference/injection.md.
+	// InjectLabel turns on injection if the value is `"true"`. The value `"false"` turns it off, and overrides the
+	// chart value `platformNamespaces.inject`. See docs/reference/injection.md.
+	//
+	// Other values are rejected.
 	//
 	// Type: label. On: Namespace. Set by: admin.
 	//

@@ -16,9 +16,11 @@ import (
 
 // The annotations that record and control the class of a HelmRelease.
 const (
-	// ClassAnnotation names the class. On a HelmRelease, `spec.values.affinityClass` takes precedence, and the
-	// annotation serves charts whose values schema rejects unknown keys. An empty value opts a workload out of
-	// the cluster's default, but gives a HelmRelease its default. See docs/guides/developers.md#choose-a-class.
+	// ClassAnnotation names the class. An empty value opts a workload out of the cluster's default, but gives a
+	// HelmRelease its default. See docs/guides/developers.md#choose-a-class.
+	//
+	// On a HelmRelease, `spec.values.affinityClass` takes precedence, and the annotation serves charts whose values
+	// schema rejects unknown keys.
 	//
 	// Type: annotation. On: HelmRelease, owner of a Pod, Pod. Set by: user.
 	//
@@ -32,16 +34,19 @@ const (
 	//reference:table release-keys
 	SourceAnnotation = "affinity.cozystack.io/class-source"
 
-	// PreviousAnnotation lists the release's classes before a class change, oldest first and separated by
-	// commas. Its Pods may still use them until Flux has completed the upgrade.
+	// PreviousAnnotation lists the classes that Pods may still use until Flux completes a class change.
+	//
+	// They are separated by commas, oldest first.
 	//
 	// Type: annotation. On: HelmRelease. Set by: server.
 	//
 	//reference:table release-keys
 	PreviousAnnotation = "affinity.cozystack.io/previous-class"
 
-	// ResolveAnnotation makes the server derive and deliver the class again whenever it gets a new value. The
-	// leader sets it to the current time. See docs/guides/charts.md#edit-a-delivered-class.
+	// ResolveAnnotation makes the server derive and deliver the class again whenever it gets a new value. See
+	// docs/guides/charts.md#edit-a-delivered-class.
+	//
+	// The leader sets it to the current time.
 	//
 	// Type: annotation. On: HelmRelease. Set by: leader or user.
 	//

@@ -10,9 +10,10 @@ import (
 // This file stores Tenants, which restrict the AffinityClasses that a namespace may use, in the
 // policy snapshot.
 
-// TenantLabel marks a tenant namespace if the value is `"true"`, even if its Tenant is missing. If the
-// Tenant is deleted, the namespace then allows no class instead of becoming unrestricted. See
-// docs/guides/tenant-objects.md.
+// TenantLabel marks a tenant namespace if the value is `"true"`. If its Tenant is missing, the namespace then allows
+// no class instead of becoming unrestricted.
+//
+// See docs/guides/tenant-objects.md.
 //
 // Type: label. On: Namespace. Set by: admin.
 //

@@ -50,8 +50,9 @@ func (c *Closed) start(ctx context.Context, q queue) error {
 	return nil
 }
 
-// SchemaClosed means that the chart's values schema rejects the class. It is also the reason of an Event
-// on the release.
+// SchemaClosed means that the chart's values schema rejects the class.
+//
+// It is also the reason of an Event on the release.
 //
 // Code: 0. Fix: Choose another delivery form. See docs/guides/charts.md#charts-that-you-do-not-maintain.
 //

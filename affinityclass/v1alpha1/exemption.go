@@ -2,10 +2,8 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// AffinityExemption exempts Pods that a platform controller creates and that cannot
-// have the node selector of their class, such as disk importers, ACME solvers and
-// hot-plug Pods. It matches on the authenticated user that creates the Pod, which
-// cannot be forged.
+// AffinityExemption exempts Pods that a platform controller creates and that cannot have the constraints of their
+// class, such as disk importers and ACME solvers. It matches the user that creates the Pod, which cannot be forged.
 // ---
 // The Expires column has type string because kubectl prints a date column as an age.
 //
@@ -22,7 +20,7 @@ type AffinityExemption struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// Spec defines which Pods are exempt, and why.
+	// Spec selects the exempt Pods. A Pod must match every field that is set.
 	// +required
 	Spec AffinityExemptionSpec `json:"spec"`
 
@@ -34,10 +32,8 @@ type AffinityExemption struct {
 // AffinityExemptionSpec defines which Pods are exempt. A Pod must match every field
 // that is set. A Pod with scheduling gates is never exempt.
 type AffinityExemptionSpec struct {
-	// Usernames lists the users whose Pods are exempt. An entry is an exact user name, or
-	// "system:serviceaccount:NAMESPACE:*" for every ServiceAccount in a namespace.
-	// ServiceAccounts from a namespace that a label governs are ignored, because any Pod in that
-	// namespace can run as them.
+	// Usernames lists the users whose Pods are exempt, by name or as "system:serviceaccount:NAMESPACE:*".
+	// ServiceAccounts of a namespace that a label governs are ignored, because any Pod there can run as them.
 	// +required
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
@@ -47,8 +43,7 @@ type AffinityExemptionSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(u, !u.contains('*') || u.matches('^system:serviceaccount:[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?:[*]$'))",message="'*' is allowed only in system:serviceaccount:NAMESPACE:*"
 	Usernames []string `json:"usernames"`
 
-	// Namespaces limits the exemption to Pods in these namespaces. If omitted, it applies
-	// in all namespaces.
+	// Namespaces limits the exemption to these namespaces. If omitted, it applies in all.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
@@ -57,24 +52,21 @@ type AffinityExemptionSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(n, !format.dns1123Label().validate(n).hasValue())",message="every namespace must be a DNS label: patterns are not supported"
 	Namespaces []string `json:"namespaces,omitempty"`
 
-	// OwnerKind limits the exemption to Pods whose controller has this kind. If omitted, a
-	// Pod may have any controller or none.
+	// OwnerKind limits the exemption to Pods whose controller has this kind.
 	// +optional
 	OwnerKind *OwnerKind `json:"ownerKind,omitempty"`
 
-	// PodSelector limits the exemption to Pods with matching labels. If omitted, labels
-	// are not checked.
+	// PodSelector limits the exemption to Pods with matching labels.
 	// +optional
 	PodSelector *PodSelector `json:"podSelector,omitempty"`
 
-	// Reason explains why the exemption exists. It is recorded for each exempted Pod.
+	// Reason explains why the exemption exists.
 	// +required
 	// +kubebuilder:validation:MaxLength=256
 	// +kubebuilder:validation:XValidation:rule="self.matches('[^[:space:]]')",message="a reason must be given: it is recorded for each exempted Pod",reason="FieldValueRequired"
 	Reason string `json:"reason"`
 
-	// Expires is the time at which the exemption stops applying. If omitted, it never
-	// expires.
+	// Expires is the time at which the exemption ends. If omitted, it never ends.
 	// +optional
 	Expires *metav1.Time `json:"expires,omitempty"`
 }

@@ -41,14 +41,12 @@ type NodeSelectorRequirement struct {
 	// +kubebuilder:validation:XValidation:rule="!format.qualifiedName().validate(self).hasValue()",message="every key must be a label key: a name of at most 63 characters, optionally after a DNS subdomain and a slash"
 	Key string `json:"key"`
 
-	// Operator is In, NotIn, Exists, DoesNotExist, Gt or Lt. NotIn also matches a node
-	// that does not have the label. Gt and Lt compare integers.
+	// Operator compares the label with the values. NotIn also matches a node without the label.
 	// +required
 	// +kubebuilder:validation:Enum=In;NotIn;Exists;DoesNotExist;Gt;Lt
 	Operator corev1.NodeSelectorOperator `json:"operator"`
 
-	// Values must have at least one entry for In and NotIn, and exactly one integer for Gt
-	// and Lt. Omit it for Exists and DoesNotExist.
+	// Values must have at least one entry for In and NotIn, one integer for Gt and Lt, and otherwise none.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1

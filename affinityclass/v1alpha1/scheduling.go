@@ -5,22 +5,22 @@ import corev1 "k8s.io/api/core/v1"
 // Exclusive reserves the nodes of a class for the namespaces that it lists, and for
 // restricted namespaces that have the class among their allowed classes.
 type Exclusive struct {
-	// Taints are the taints that keep other Pods off the nodes. An admin sets them on the
-	// nodes; the server does not taint them. A Pod that tolerates any of them must be in
-	// a namespace that may use the nodes, or have constraints that exclude all nodes of the
-	// class. Injection adds such constraints where it can.
+	// Taints are the taints that keep other Pods off the nodes. An admin must set them on the nodes, because the
+	// server does not.
+	// ---
+	// A Pod that tolerates any of them must be in a namespace that may use the nodes, or have constraints that exclude
+	// all nodes of the class. Injection adds such constraints where it can.
 	// +required
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=8
 	Taints []ExclusiveTaint `json:"taints"`
 
-	// Namespaces lists the namespaces that may use the nodes, whether or not they are
-	// governed. An entry is a name, or a prefix that ends in "-*", such as "preview-*". Anyone
-	// who can create namespaces can choose a name with that prefix. The list never adds to the
-	// allowed classes of a restricted namespace. The namespaces of child Tenants do not inherit
-	// an entry, so list their names or their prefix.
-	// Everyone who can read the class can read these names.
+	// Namespaces lists the namespaces that may use the nodes, by name or by a prefix such as "preview-*". Anyone who
+	// can create namespaces can choose a name with that prefix. Child Tenants inherit no entry, and a restricted
+	// namespace must also allow the class. Every reader of the class sees these names.
+	// ---
+	// The namespaces need not be governed.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=256
@@ -42,7 +42,9 @@ type ExclusiveTaint struct {
 	// +kubebuilder:validation:XValidation:rule="!format.labelValue().validate(self).hasValue()",message="every value must be a label value: empty, or at most 63 characters of letters, digits, '-', '_' and '.', beginning and ending with a letter or digit"
 	Value LabelValue `json:"value,omitempty"`
 
-	// Effect is NoSchedule or NoExecute. PreferNoSchedule does not keep Pods off a node.
+	// Effect is the taint effect.
+	// ---
+	// PreferNoSchedule does not keep Pods off a node.
 	// +required
 	// +kubebuilder:validation:Enum=NoSchedule;NoExecute
 	Effect corev1.TaintEffect `json:"effect"`
@@ -89,20 +91,20 @@ type TopologySpread struct {
 	// +kubebuilder:validation:Minimum=1
 	MaxSkew int32 `json:"maxSkew,omitempty"`
 
-	// WhenUnsatisfiable is DoNotSchedule, which leaves a Pod pending rather than exceed
-	// maxSkew, or ScheduleAnyway, which only prefers an even spread. The server injects
-	// DoNotSchedule as ScheduleAnyway if something else may tie the Pod to a domain, such as a
-	// volume or required Pod affinity. A new StatefulSet keeps DoNotSchedule if its StorageClass
-	// has WaitForFirstConsumer and no allowedTopologies.
+	// WhenUnsatisfiable says whether a Pod stays Pending rather than exceed maxSkew. The server injects ScheduleAnyway
+	// if a volume or required Pod affinity may tie the Pod to a domain.
+	// ---
+	// A new StatefulSet keeps DoNotSchedule if its StorageClass has WaitForFirstConsumer and no allowedTopologies.
 	// +optional
 	// +default="DoNotSchedule"
 	// +kubebuilder:validation:Enum=DoNotSchedule;ScheduleAnyway
 	WhenUnsatisfiable corev1.UnsatisfiableConstraintAction `json:"whenUnsatisfiable,omitempty"`
 
-	// MinDomains is the number of domains that the class is expected to have. While it has
-	// nodes in fewer, each domain takes at most maxSkew Pods of a workload, and the rest stay
-	// pending until an autoscaler adds a node in another domain. The server omits the field
-	// if a Pod is more restricted than the class, because the Pod may have fewer domains.
+	// MinDomains is the expected number of domains. While there are fewer, each takes at most maxSkew Pods of a
+	// workload, and the rest stay Pending.
+	// ---
+	// An autoscaler then adds a node in another domain. The server omits the field if a Pod is more restricted than
+	// the class, because the Pod may have fewer domains.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	MinDomains int32 `json:"minDomains,omitempty"`

@@ -15,9 +15,8 @@ const (
 
 // AffinityClassStatus is the observed state of an AffinityClass.
 type AffinityClassStatus struct {
-	// Conditions holds the Ready condition, which is true when at least one node belongs
-	// to the class. A class that reserves its nodes also has the Tainted condition, which is
-	// false when one of its nodes lacks a taint in spec.exclusive.
+	// Conditions holds Ready, which is true if the class has a node, and Tainted, which is false if a reserved node
+	// lacks one of its taints.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
@@ -25,8 +24,7 @@ type AffinityClassStatus struct {
 	// +patchStrategy=merge
 	Conditions []metav1.Condition `json:"conditions,omitempty" patchStrategy:"merge" patchMergeKey:"type"`
 
-	// Selector shows nodeSelector and nodeSelectorTerms on one line, in the style of a
-	// kubectl label selector.
+	// Selector shows nodeSelector and nodeSelectorTerms on one line.
 	// +optional
 	Selector string `json:"selector,omitempty"`
 
@@ -39,9 +37,8 @@ type AffinityClassStatus struct {
 	// +kubebuilder:validation:Minimum=0
 	Releases int32 `json:"releases"`
 
-	// DeliveredReleases is the number of HelmReleases that hold a copy of the selector in
-	// their values or post renderers. The selector can be edited only while it is zero. If
-	// the field is absent, every release that uses the class counts.
+	// DeliveredReleases is the number of HelmReleases that hold a copy of the selector. If it is absent, every release
+	// of the class counts.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	DeliveredReleases *int32 `json:"deliveredReleases,omitempty"`
@@ -51,8 +48,7 @@ type AffinityClassStatus struct {
 	// +kubebuilder:validation:Minimum=0
 	Tenants int32 `json:"tenants"`
 
-	// Namespaces is the number of Namespaces whose default-class or allowed-classes
-	// annotation names the class.
+	// Namespaces is the number of Namespaces whose annotations name the class.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Namespaces int32 `json:"namespaces,omitempty"`
@@ -62,7 +58,7 @@ type AffinityClassStatus struct {
 // ---
 // Zero counts are not omitted, because an empty class is what administrators look for.
 type NodeCounts struct {
-	// Matching is the number of nodes that belong to the class.
+	// Matching is the number of nodes in the class.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Matching int32 `json:"matching"`
@@ -72,8 +68,7 @@ type NodeCounts struct {
 	// +kubebuilder:validation:Minimum=0
 	Ready int32 `json:"ready"`
 
-	// Untainted is the number of matching nodes that lack one of the taints in
-	// spec.exclusive. Any Pod can be scheduled to a node that has none of them.
+	// Untainted is the number of matching nodes that lack a taint in spec.exclusive.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Untainted int32 `json:"untainted,omitempty"`

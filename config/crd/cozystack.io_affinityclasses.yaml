@@ -58,9 +58,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          AffinityClass names a set of nodes, as a StorageClass names a kind of storage. An
-          admin defines the class, and a user names it on a workload. The node selector or node
-          affinity of every Pod of that workload must then keep the Pod on those nodes.
+          AffinityClass names a set of nodes, as a StorageClass names a kind of storage. An admin defines the class, and a
+          user names it on a workload to keep its Pods on those nodes.
         properties:
           apiVersion:
             description: |-
@@ -80,9 +79,7 @@ spec:
           metadata:
             type: object
           spec:
-            description: |-
-              Spec defines the nodes in the class, and what happens to a Pod that could be
-              scheduled on other nodes.
+            description: Spec defines the class.
             properties:
               description:
                 description: Description helps users choose among classes.
@@ -91,9 +88,8 @@ spec:
               enforcementAction:
                 default: Deny
                 description: |-
-                  EnforcementAction determines what happens to a Pod that violates the class. The milder of this
-                  action and the namespace's mode applies. Deny, the default, rejects the Pod. Warn admits it with a
-                  warning. Audit admits it and records the violation. The action does not relax any other check.
+                  EnforcementAction determines what happens to a Pod that violates the class. The milder of this action and the
+                  namespace's mode applies. It relaxes no other check.
                 enum:
                 - Deny
                 - Warn
@@ -101,20 +97,14 @@ spec:
                 type: string
               exclusive:
                 description: |-
-                  Exclusive reserves the nodes in the class for the namespaces that it lists, and for
-                  restricted namespaces that have the class among their allowed classes. The chart
-                  value reservedNodes.mode decides whether the reservation is enforced outside the
-                  namespaces in deny mode. For the Pods that can still run there, such as node agents,
-                  see docs/reference/injection.md#reserved-nodes.
+                  Exclusive reserves the nodes for the namespaces that it lists, and for restricted namespaces that allow the
+                  class. See docs/reference/injection.md#reserved-nodes.
                 properties:
                   namespaces:
                     description: |-
-                      Namespaces lists the namespaces that may use the nodes, whether or not they are
-                      governed. An entry is a name, or a prefix that ends in "-*", such as "preview-*". Anyone
-                      who can create namespaces can choose a name with that prefix. The list never adds to the
-                      allowed classes of a restricted namespace. The namespaces of child Tenants do not inherit
-                      an entry, so list their names or their prefix.
-                      Everyone who can read the class can read these names.
+                      Namespaces lists the namespaces that may use the nodes, by name or by a prefix such as "preview-*". Anyone who
+                      can create namespaces can choose a name with that prefix. Child Tenants inherit no entry, and a restricted
+                      namespace must also allow the class. Every reader of the class sees these names.
                     items:
                       maxLength: 63
                       type: string
@@ -127,17 +117,14 @@ spec:
                       rule: self.all(n, n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?(-[*])?$'))
                   taints:
                     description: |-
-                      Taints are the taints that keep other Pods off the nodes. An admin sets them on the
-                      nodes; the server does not taint them. A Pod that tolerates any of them must be in
-                      a namespace that may use the nodes, or have constraints that exclude all nodes of the
-                      class. Injection adds such constraints where it can.
+                      Taints are the taints that keep other Pods off the nodes. An admin must set them on the nodes, because the
+                      server does not.
                     items:
                       description: ExclusiveTaint identifies a taint that reserves
                         the nodes of a class.
                       properties:
                         effect:
-                          description: Effect is NoSchedule or NoExecute. PreferNoSchedule
-                            does not keep Pods off a node.
+                          description: Effect is the taint effect.
                           enum:
                           - NoSchedule
                           - NoExecute
@@ -178,9 +165,8 @@ spec:
                   maxLength: 63
                   type: string
                 description: |-
-                  NodeSelector lists the labels that every node in the class has. A Pod satisfies the
-                  class only if it cannot be scheduled on a node without them. An edit applies to new
-                  Pods. It is rejected while status.deliveredReleases is above zero.
+                  NodeSelector lists the labels that every node in the class has. An edit applies to new Pods, and is rejected
+                  while status.deliveredReleases is above zero.
                 maxProperties: 16
                 minProperties: 1
                 type: object
@@ -194,9 +180,8 @@ spec:
                   rule: self.all(k, !format.labelValue().validate(self[k]).hasValue())
               nodeSelectorTerms:
                 description: |-
-                  NodeSelectorTerms lists alternatives, in the same form as a Pod's required node
-                  affinity. A node is in the class if it matches at least one term and also has the
-                  labels in nodeSelector. It can be edited whenever nodeSelector can.
+                  NodeSelectorTerms lists alternatives, as in a Pod's required node affinity. A node must match one term, and also
+                  nodeSelector.
                 items:
                   description: |-
                     NodeSelectorTerm matches the nodes that meet all of its requirements. It has the
@@ -219,9 +204,8 @@ spec:
                                 and a slash'
                               rule: '!format.qualifiedName().validate(self).hasValue()'
                           operator:
-                            description: |-
-                              Operator is In, NotIn, Exists, DoesNotExist, Gt or Lt. NotIn also matches a node
-                              that does not have the label. Gt and Lt compare integers.
+                            description: Operator compares the label with the values.
+                              NotIn also matches a node without the label.
                             enum:
                             - In
                             - NotIn
@@ -231,9 +215,9 @@ spec:
                             - Lt
                             type: string
                           values:
-                            description: |-
-                              Values must have at least one entry for In and NotIn, and exactly one integer for Gt
-                              and Lt. Omit it for Exists and DoesNotExist.
+                            description: Values must have at least one entry for In
+                              and NotIn, one integer for Gt and Lt, and otherwise
+                              none.
                             items:
                               description: LabelValue is the value of a label.
                               maxLength: 63
@@ -324,9 +308,8 @@ spec:
                 x-kubernetes-list-type: atomic
               preferredNodeSelectorTerms:
                 description: |-
-                  PreferredNodeSelectorTerms ranks the nodes in the class, in the same form as a Pod's
-                  preferred node affinity. The terms reach Pods as tolerations do, and Pods are not
-                  required to have them.
+                  PreferredNodeSelectorTerms ranks the nodes in the class, as in a Pod's preferred node affinity. Pods are not
+                  required to have the terms.
                 items:
                   description: |-
                     PreferredNodeSelectorTerm has the same form as a term of a Pod's preferred node
@@ -352,9 +335,8 @@ spec:
                                     subdomain and a slash'
                                   rule: '!format.qualifiedName().validate(self).hasValue()'
                               operator:
-                                description: |-
-                                  Operator is In, NotIn, Exists, DoesNotExist, Gt or Lt. NotIn also matches a node
-                                  that does not have the label. Gt and Lt compare integers.
+                                description: Operator compares the label with the
+                                  values. NotIn also matches a node without the label.
                                 enum:
                                 - In
                                 - NotIn
@@ -364,9 +346,9 @@ spec:
                                 - Lt
                                 type: string
                               values:
-                                description: |-
-                                  Values must have at least one entry for In and NotIn, and exactly one integer for Gt
-                                  and Lt. Omit it for Exists and DoesNotExist.
+                                description: Values must have at least one entry for
+                                  In and NotIn, one integer for Gt and Lt, and otherwise
+                                  none.
                                 items:
                                   description: LabelValue is the value of a label.
                                   maxLength: 63
@@ -468,33 +450,22 @@ spec:
                 x-kubernetes-list-type: atomic
               scalesFromZero:
                 description: |-
-                  ScalesFromZero declares that cluster-autoscaler, or a similar autoscaler, adds nodes to
-                  the class when Pods need them. It suits any pool that grows, whatever its minimum size.
-                  Reports then expect any node that the selector allows, and do not treat an empty or full
-                  class as a problem unless the autoscaler refuses a Pod. The field does not overrule a
-                  Karpenter NodePool that the class selects, and does not affect admission.
+                  ScalesFromZero declares that an autoscaler adds nodes to the class, whatever its minimum size. Reports then
+                  accept an empty or full class, unless the autoscaler refuses a Pod. It does not affect admission.
                 type: boolean
               surge:
-                description: |-
-                  Surge configures how "affinityctl drain" reserves capacity before a node in the
-                  class is drained. It does not affect admission.
+                description: Surge configures "affinityctl drain". It does not affect
+                  admission.
                 properties:
                   wholeNodeReservation:
                     description: |-
-                      WholeNodeReservation reserves a whole node's capacity before a drain. A placeholder
-                      Pod reserves capacity on another node, and by default requests the sum of the evicted
-                      Pods' requests. It can then fit on a partly used node that later rejects one of the
-                      evicted Pods. With this field, the placeholder requests the drained node's whole
-                      capacity, minus its DaemonSets, which rules out nodes with less free CPU or memory.
-                      The chosen node can still be partly used: it may be larger, run fewer DaemonSets, or
-                      run Pods that request no CPU or memory. If the drained node is in several classes, all
-                      of them must set this field.
+                      WholeNodeReservation makes a drain's placeholder Pod request the node's whole capacity, minus its DaemonSets,
+                      instead of the sum of the evicted Pods' requests. Every class of the node must set it.
                     type: boolean
                 type: object
               tolerations:
-                description: |-
-                  Tolerations are injected into Pods, or passed to a chart, together with the selector.
-                  Set them if the nodes in the class are tainted. Pods are not required to have them.
+                description: Tolerations are added to Pods together with the selector.
+                  Pods are not required to have them.
                 items:
                   description: Toleration has the same form as a toleration in a Pod
                     spec.
@@ -561,11 +532,8 @@ spec:
                 x-kubernetes-list-type: atomic
               topologySpread:
                 description: |-
-                  TopologySpread spreads the Pods of each workload inside the class. It reaches Pods as
-                  tolerations do. A Pod's own constraint on the same topologyKey wins, and a Pod that
-                  lacks the constraint is not denied. Each revision of a Deployment is spread separately.
-                  Pods that are not replicas, such as those without an owner, are spread only if they
-                  have the label affinity.cozystack.io/workload. Pods that name their node are never spread.
+                  TopologySpread spreads the Pods of each workload inside the class. A Pod's own constraint on the same
+                  topologyKey wins, and a Pod without the constraint is not denied. See docs/reference/injection.md#spread.
                 items:
                   description: TopologySpread spreads the Pods of each workload over
                     the values of a node label.
@@ -580,10 +548,8 @@ spec:
                       type: integer
                     minDomains:
                       description: |-
-                        MinDomains is the number of domains that the class is expected to have. While it has
-                        nodes in fewer, each domain takes at most maxSkew Pods of a workload, and the rest stay
-                        pending until an autoscaler adds a node in another domain. The server omits the field
-                        if a Pod is more restricted than the class, because the Pod may have fewer domains.
+                        MinDomains is the expected number of domains. While there are fewer, each takes at most maxSkew Pods of a
+                        workload, and the rest stay Pending.
                       format: int32
                       minimum: 1
                       type: integer
@@ -598,11 +564,8 @@ spec:
                     whenUnsatisfiable:
                       default: DoNotSchedule
                       description: |-
-                        WhenUnsatisfiable is DoNotSchedule, which leaves a Pod pending rather than exceed
-                        maxSkew, or ScheduleAnyway, which only prefers an even spread. The server injects
-                        DoNotSchedule as ScheduleAnyway if something else may tie the Pod to a domain, such as a
-                        volume or required Pod affinity. A new StatefulSet keeps DoNotSchedule if its StorageClass
-                        has WaitForFirstConsumer and no allowedTopologies.
+                        WhenUnsatisfiable says whether a Pod stays Pending rather than exceed maxSkew. The server injects ScheduleAnyway
+                        if a volume or required Pod affinity may tie the Pod to a domain.
                       enum:
                       - DoNotSchedule
                       - ScheduleAnyway
@@ -630,9 +593,8 @@ spec:
             properties:
               conditions:
                 description: |-
-                  Conditions holds the Ready condition, which is true when at least one node belongs
-                  to the class. A class that reserves its nodes also has the Tainted condition, which is
-                  false when one of its nodes lacks a taint in spec.exclusive.
+                  Conditions holds Ready, which is true if the class has a node, and Tainted, which is false if a reserved node
+                  lacks one of its taints.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -693,16 +655,14 @@ spec:
                 x-kubernetes-list-type: map
               deliveredReleases:
                 description: |-
-                  DeliveredReleases is the number of HelmReleases that hold a copy of the selector in
-                  their values or post renderers. The selector can be edited only while it is zero. If
-                  the field is absent, every release that uses the class counts.
+                  DeliveredReleases is the number of HelmReleases that hold a copy of the selector. If it is absent, every release
+                  of the class counts.
                 format: int32
                 minimum: 0
                 type: integer
               namespaces:
-                description: |-
-                  Namespaces is the number of Namespaces whose default-class or allowed-classes
-                  annotation names the class.
+                description: Namespaces is the number of Namespaces whose annotations
+                  name the class.
                 format: int32
                 minimum: 0
                 type: integer
@@ -710,8 +670,7 @@ spec:
                 description: Nodes counts the nodes in the class.
                 properties:
                   matching:
-                    description: Matching is the number of nodes that belong to the
-                      class.
+                    description: Matching is the number of nodes in the class.
                     format: int32
                     minimum: 0
                     type: integer
@@ -722,9 +681,8 @@ spec:
                     minimum: 0
                     type: integer
                   untainted:
-                    description: |-
-                      Untainted is the number of matching nodes that lack one of the taints in
-                      spec.exclusive. Any Pod can be scheduled to a node that has none of them.
+                    description: Untainted is the number of matching nodes that lack
+                      a taint in spec.exclusive.
                     format: int32
                     minimum: 0
                     type: integer
@@ -735,9 +693,8 @@ spec:
                 minimum: 0
                 type: integer
               selector:
-                description: |-
-                  Selector shows nodeSelector and nodeSelectorTerms on one line, in the style of a
-                  kubectl label selector.
+                description: Selector shows nodeSelector and nodeSelectorTerms on
+                  one line.
                 type: string
               tenants:
                 description: Tenants is the number of Tenants that refer to the class.

@@ -37,10 +37,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          AffinityExemption exempts Pods that a platform controller creates and that cannot
-          have the node selector of their class, such as disk importers, ACME solvers and
-          hot-plug Pods. It matches on the authenticated user that creates the Pod, which
-          cannot be forged.
+          AffinityExemption exempts Pods that a platform controller creates and that cannot have the constraints of their
+          class, such as disk importers and ACME solvers. It matches the user that creates the Pod, which cannot be forged.
         properties:
           apiVersion:
             description: |-
@@ -60,18 +58,17 @@ spec:
           metadata:
             type: object
           spec:
-            description: Spec defines which Pods are exempt, and why.
+            description: Spec selects the exempt Pods. A Pod must match every field
+              that is set.
             properties:
               expires:
-                description: |-
-                  Expires is the time at which the exemption stops applying. If omitted, it never
-                  expires.
+                description: Expires is the time at which the exemption ends. If omitted,
+                  it never ends.
                 format: date-time
                 type: string
               namespaces:
-                description: |-
-                  Namespaces limits the exemption to Pods in these namespaces. If omitted, it applies
-                  in all namespaces.
+                description: Namespaces limits the exemption to these namespaces.
+                  If omitted, it applies in all.
                 items:
                   maxLength: 63
                   type: string
@@ -84,9 +81,8 @@ spec:
                     supported'
                   rule: self.all(n, !format.dns1123Label().validate(n).hasValue())
               ownerKind:
-                description: |-
-                  OwnerKind limits the exemption to Pods whose controller has this kind. If omitted, a
-                  Pod may have any controller or none.
+                description: OwnerKind limits the exemption to Pods whose controller
+                  has this kind.
                 properties:
                   group:
                     description: Group is the API group, such as batch. Omit it for
@@ -108,9 +104,8 @@ spec:
                 - kind
                 type: object
               podSelector:
-                description: |-
-                  PodSelector limits the exemption to Pods with matching labels. If omitted, labels
-                  are not checked.
+                description: PodSelector limits the exemption to Pods with matching
+                  labels.
                 properties:
                   matchExpressions:
                     description: MatchExpressions lists requirements that the Pod's
@@ -197,8 +192,7 @@ spec:
                   reason: FieldValueRequired
                   rule: has(self.matchLabels) || has(self.matchExpressions)
               reason:
-                description: Reason explains why the exemption exists. It is recorded
-                  for each exempted Pod.
+                description: Reason explains why the exemption exists.
                 maxLength: 256
                 type: string
                 x-kubernetes-validations:
@@ -208,10 +202,8 @@ spec:
                   rule: self.matches('[^[:space:]]')
               usernames:
                 description: |-
-                  Usernames lists the users whose Pods are exempt. An entry is an exact user name, or
-                  "system:serviceaccount:NAMESPACE:*" for every ServiceAccount in a namespace.
-                  ServiceAccounts from a namespace that a label governs are ignored, because any Pod in that
-                  namespace can run as them.
+                  Usernames lists the users whose Pods are exempt, by name or as "system:serviceaccount:NAMESPACE:*".
+                  ServiceAccounts of a namespace that a label governs are ignored, because any Pod there can run as them.
                 items:
                   maxLength: 512
                   minLength: 1

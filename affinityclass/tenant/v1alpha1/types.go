@@ -16,8 +16,7 @@ type Tenant struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// Spec defines which classes the tenant may use. Additional fields set by the platform
-	// are preserved.
+	// Spec defines which classes the tenant may use. Other fields are preserved.
 	// +optional
 	Spec TenantSpec `json:"spec,omitzero"`
 }
@@ -30,11 +29,12 @@ const MaxAllowedClasses = 256
 //
 // +kubebuilder:pruning:PreserveUnknownFields
 type TenantSpec struct {
-	// AllowedAffinityClasses lists the classes that the tenant may use. A class must also
-	// be allowed by every ancestor. If the field is omitted, this Tenant adds no
-	// restriction. An empty list allows no class. The list of the root Tenant or of a
-	// top-level Tenant also grants the reserved nodes of its classes, to that tenant and its
-	// descendants. The list of a child Tenant does not, because its parent can write it.
+	// AllowedAffinityClasses lists the classes that the tenant may use, if every ancestor allows them too. If omitted,
+	// it adds no restriction. An empty list allows no class. Only the list of the root Tenant or a top-level Tenant
+	// also grants reserved nodes.
+	// ---
+	// The grant covers that tenant and its descendants. The list of a child Tenant grants none, because its parent can
+	// write it.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=256
@@ -42,9 +42,8 @@ type TenantSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(c, !format.dns1123Label().validate(c).hasValue())",message="every class must be the name of an AffinityClass: a DNS label of at most 63 characters"
 	AllowedAffinityClasses []string `json:"allowedAffinityClasses,omitzero"`
 
-	// DefaultAffinityClass is assigned to an application that is created without a class.
-	// A Tenant without a default takes that of the nearest ancestor that has one. A default
-	// that the tenant may not use is skipped.
+	// DefaultAffinityClass is assigned to an application that is created without a class. If omitted, it comes from
+	// the nearest ancestor. A default that the tenant may not use is skipped.
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:XValidation:rule="size(self) == 0 || !format.dns1123Label().validate(self).hasValue()",message="the default must be the name of an AffinityClass: a DNS label of at most 63 characters"

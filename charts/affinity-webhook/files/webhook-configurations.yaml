@@ -1,7 +1,7 @@
 # The webhook entries that a value can turn on or off, by the suffix of their configuration's name. An
 # entry that is not listed is always on, in the main configuration. Helm applies the configurations in
 # this order, and the main one last, so that an entry is turned on before the one that it replaces is
-# turned off. docs/reference/webhooks.md describes each entry.
+# turned off.
 #
 # The entries under -added are on by default, and a new installation has them in the main configuration.
 # They get their own only if the installed main configuration lacks them.

@@ -113,13 +113,11 @@ func lastName(expression ast.Expr) string {
 // columns returns the text of each column that the constant's comment fills.
 func (c constant) columns() (map[string]string, error) {
 	paragraphs := strings.Split(strings.TrimSpace(c.comment), "\n\n")
-	meaning, ok := strings.CutPrefix(oneLine(paragraphs[0]), c.name+" ")
-	if !ok {
+	meaning := oneLine(paragraphs[0])
+	if !strings.HasPrefix(meaning, c.name+" ") {
 		return nil, fmt.Errorf("%s: %s has no description: add a comment that starts with its name", c.position, c.name)
 	}
-	meaning = strings.TrimPrefix(meaning, "means that ")
-	meaning = strings.TrimPrefix(meaning, "is ")
-	columns := map[string]string{"Meaning": capitalize(meaning)}
+	columns := map[string]string{"Meaning": withoutName(meaning, c.name)}
 
 	last := oneLine(paragraphs[len(paragraphs)-1])
 	values := columnLabel.Split(last, -1)

@@ -1,12 +1,10 @@
-// Command reference converts CRDs, chart values, RBAC roles and webhook entries to the Markdown
-// tables in docs/reference. test/tools/generate.sh runs it and adds each page's introduction.
+// Command reference converts CRDs and chart values to the Markdown tables in docs/reference.
+// test/tools/generate.sh runs it and adds each page's introduction.
 // The pages of reasons, findings, keys and metrics come from the templates in pages/ and from the
 // comments in the source. Run "pages" in the root of the repository.
 //
 //	reference api CRD...
 //	reference values values.schema.json values.yaml
-//	reference rbac MANIFEST
-//	reference webhooks HELM CHART
 //	reference pages OUTPUT-DIRECTORY
 package main
 
@@ -36,14 +34,10 @@ func main() {
 		root := readDocuments[schema](args[1])[0]
 		fmt.Print("\n| Value | Type | Default | Description |\n|---|---|---|---|\n")
 		printValues("", root, root.Definitions, readDocuments[any](args[2])[0])
-	case len(args) == 2 && args[0] == "rbac":
-		printRoles(readRBAC(args[1]))
-	case len(args) == 3 && args[0] == "webhooks":
-		printWebhooks(args[1], args[2])
 	case len(args) == 2 && args[0] == "pages":
 		writePages(args[1])
 	default:
-		log.Fatal("usage: reference api CRD... | values SCHEMA VALUES | rbac MANIFEST | webhooks HELM CHART | pages DIRECTORY")
+		log.Fatal("usage: reference api CRD... | values SCHEMA VALUES | pages DIRECTORY")
 	}
 }
 
@@ -67,19 +61,13 @@ func readDocuments[T any](files ...string) []T {
 		if err != nil {
 			log.Fatal(err)
 		}
-		documents = append(documents, decodeDocuments[T](file, text)...)
-	}
-	return documents
-}
-
-func decodeDocuments[T any](source string, text []byte) []T {
-	var documents []T
-	for part := range strings.SplitSeq(string(text), "\n---\n") {
-		var document T
-		if err := yaml.Unmarshal([]byte(part), &document); err != nil {
-			log.Fatalf("%s: %v", source, err)
+		for part := range strings.SplitSeq(string(text), "\n---\n") {
+			var document T
+			if err := yaml.Unmarshal([]byte(part), &document); err != nil {
+				log.Fatalf("%s: %v", file, err)
+			}
+			documents = append(documents, document)
 		}
-		documents = append(documents, document)
 	}
 	return documents
 }
@@ -138,41 +126,70 @@ func printCRD(c crd) {
 	}
 }
 
-// labelSyntax matches the explanation of Kubernetes' label syntax, which the messages of many rules repeat.
-var labelSyntax = regexp.MustCompile(`(must be a label (?:key|value)): .*`)
+// repeatedFields describes the children of the fields whose type an earlier row has shown.
+var repeatedFields = map[string]string{
+	"spec.preferredNodeSelectorTerms[].preference": "It has the fields of `spec.nodeSelectorTerms[]`.",
+	"spec.podSelector.matchExpressions":            "They have the fields of a class's `matchExpressions`, without `Gt` and `Lt`.",
+	"status.outage.reservedTaints":                 "The entries have the fields of a class's `spec.exclusive.taints[]`.",
+}
 
 func printFields(prefix string, parent schema) {
 	for _, name := range slices.Sorted(maps.Keys(parent.Properties)) {
-		field := parent.Properties[name]
-		var rules []string
+		field, path := parent.Properties[name], prefix+name
+		rules := field.rules()
 		if slices.Contains(parent.Required, name) {
-			rules = append(rules, "required")
+			rules = slices.Insert(rules, 0, "required")
 		}
-		if field.Default != nil {
-			rules = append(rules, "default "+jsonCode(field.Default))
-		}
-		if field.MaxLength > 0 {
-			rules = append(rules, fmt.Sprintf("at most %d characters", field.MaxLength))
-		}
-		if entries := max(field.MaxItems, field.MaxProperties); entries == 1 {
-			rules = append(rules, "at most 1 entry")
-		} else if entries > 1 {
-			rules = append(rules, fmt.Sprintf("at most %d entries", entries))
-		}
-		for _, rule := range field.Validations {
-			rules = append(rules, prose(labelSyntax.ReplaceAllString(rule.Message, "$1")))
-		}
-		printRow(code(prefix+name), field.typeName(), prose(field.Description), strings.Join(rules, "; "))
+		description := withoutName(oneLine(field.Description), capitalize(name))
+		children, isRepeated := repeatedFields[path]
+		printRow(code(path), field.typeName(), prose(description+" "+children), strings.Join(rules, "; "))
+
 		switch {
+		case isRepeated:
 		case name == "conditions": // the standard metav1.Condition
-		case name == "preference":
-			printRow(code(prefix+name+".*"), "", "The same fields as in `spec.nodeSelectorTerms[]`.", "")
 		case field.Items != nil:
-			printFields(prefix+name+"[].", *field.Items)
+			printFields(path+"[].", *field.Items)
 		default:
-			printFields(prefix+name+".", field)
+			printFields(path+".", field)
 		}
 	}
+}
+
+// withoutName removes the name with which a Go comment starts, because the row already shows it.
+func withoutName(comment, name string) string {
+	for _, start := range []string{name + " means that ", name + " is ", name + " are ", name + " "} {
+		if rest, ok := strings.CutPrefix(comment, start); ok {
+			return capitalize(rest)
+		}
+	}
+	return comment
+}
+
+// labelSyntax matches the rules for label keys and values, which the page's introduction states once.
+var labelSyntax = regexp.MustCompile(`must be a label (key|value)`)
+
+// rules returns the default and the limits of a field.
+func (s schema) rules() []string {
+	var rules, messages []string
+	for _, rule := range s.Validations {
+		if !labelSyntax.MatchString(rule.Message) {
+			messages = append(messages, prose(rule.Message))
+		}
+	}
+	isLabel := len(messages) < len(s.Validations)
+
+	if s.Default != nil {
+		rules = append(rules, "default "+jsonCode(s.Default))
+	}
+	if s.MaxLength > 0 && !isLabel {
+		rules = append(rules, fmt.Sprintf("at most %d characters", s.MaxLength))
+	}
+	if entries := max(s.MaxItems, s.MaxProperties); entries == 1 {
+		rules = append(rules, "at most 1 entry")
+	} else if entries > 1 {
+		rules = append(rules, fmt.Sprintf("at most %d entries", entries))
+	}
+	return append(rules, messages...)
 }
 
 // maxDefaultLength keeps long defaults, such as ownerKinds, out of the table.
@@ -185,14 +202,18 @@ func printValues(prefix string, parent schema, definitions map[string]schema, de
 		description := field.Description
 		if field.Ref != "" {
 			field = definitions[strings.TrimPrefix(field.Ref, "#/definitions/")]
+			description = cmp.Or(description, field.Description)
 		}
 		shown := ""
-		if value, ok := values[name]; ok && len(field.Properties) == 0 {
+		if value, ok := values[name]; ok {
 			if shown = jsonCode(value); len(shown) > maxDefaultLength {
 				shown = "see values.yaml"
 			}
 		}
-		printRow(code(prefix+name), field.typeName(), shown, prose(cmp.Or(description, field.Description)))
+		isParent := len(field.Properties) > 0
+		if description != "" && !isParent && !strings.HasPrefix(description, "Ignored.") {
+			printRow(code(prefix+name), field.typeName(), shown, prose(description))
+		}
 		if field.Items != nil {
 			printValues(prefix+name+"[].", *field.Items, definitions, nil)
 		}

@@ -34,7 +34,7 @@ func renderPages(repository fs.FS) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	functions := template.FuncMap{"table": s.constantTable, "metrics": s.metricTable, "alerts": alertTable}
+	functions := template.FuncMap{"table": s.constantTable, "names": s.constantNames, "metrics": s.metricTable, "alerts": alertTable}
 	templates, err := template.New("").Funcs(functions).ParseFS(repository, templatePattern)
 	if err != nil {
 		return nil, err
@@ -104,6 +104,21 @@ func (s *source) constantTable(name string, headings ...string) (string, error) 
 		return "", fmt.Errorf("no constant has the directive %s%s", tableDirective, name)
 	}
 	return formatTable(rows), nil
+}
+
+// constantNames lists only the values of a table's constants, for those on which a reader does not act.
+func (s *source) constantNames(table string) (string, error) {
+	s.shown[table] = true
+	var values []string
+	for _, c := range s.constants {
+		if c.table == table {
+			values = append(values, code(c.value))
+		}
+	}
+	if len(values) == 0 {
+		return "", fmt.Errorf("no constant has the directive %s%s", tableDirective, table)
+	}
+	return strings.Join(values, ", "), nil
 }
 
 // checkComplete reports the constants that are on no page. Several packages may declare the same value,

@@ -22,7 +22,7 @@ const Broken Reason = "Broken"
 
 func renderSource(declarations string) (string, error) {
 	repository := fstest.MapFS{
-		"test/tools/reference/pages/page.md.tmpl": {Data: []byte(`{{table "reasons" "Reason" "Code" "Meaning"}}` + "\n\n{{metrics}}")},
+		"test/tools/reference/pages/page.md.tmpl": {Data: []byte(`{{table "reasons" "Reason" "Code" "Meaning"}}` + "\n\n{{names `reasons`}}\n\n{{metrics}}")},
 		"docs/concepts.md":                        {Data: []byte("# Concepts\n\n## Which class applies\n")},
 		"webhook/source.go":                       {Data: []byte("package webhook\n" + describedReason + declarations)},
 	}
@@ -52,6 +52,8 @@ var age = prometheus.NewDesc("age_seconds", "Age.", nil, nil)
 	want := strings.ReplaceAll(`| Reason | Code | Meaning |
 |---|---|---|
 | 'Broken' | <a id="409-broken"></a><a id="403-broken"></a>409, 403 | The Pod violates its class. See [Which class applies](../concepts.md#which-class-applies). |
+
+'Broken'
 
 | Metric | Meaning |
 |---|---|

@@ -50,17 +50,14 @@ spec:
           metadata:
             type: object
           spec:
-            description: |-
-              Spec defines which classes the tenant may use. Additional fields set by the platform
+            description: Spec defines which classes the tenant may use. Other fields
               are preserved.
             properties:
               allowedAffinityClasses:
                 description: |-
-                  AllowedAffinityClasses lists the classes that the tenant may use. A class must also
-                  be allowed by every ancestor. If the field is omitted, this Tenant adds no
-                  restriction. An empty list allows no class. The list of the root Tenant or of a
-                  top-level Tenant also grants the reserved nodes of its classes, to that tenant and its
-                  descendants. The list of a child Tenant does not, because its parent can write it.
+                  AllowedAffinityClasses lists the classes that the tenant may use, if every ancestor allows them too. If omitted,
+                  it adds no restriction. An empty list allows no class. Only the list of the root Tenant or a top-level Tenant
+                  also grants reserved nodes.
                 items:
                   maxLength: 63
                   type: string
@@ -73,9 +70,8 @@ spec:
                   rule: self.all(c, !format.dns1123Label().validate(c).hasValue())
               defaultAffinityClass:
                 description: |-
-                  DefaultAffinityClass is assigned to an application that is created without a class.
-                  A Tenant without a default takes that of the nearest ancestor that has one. A default
-                  that the tenant may not use is skipped.
+                  DefaultAffinityClass is assigned to an application that is created without a class. If omitted, it comes from
+                  the nearest ancestor. A default that the tenant may not use is skipped.
                 maxLength: 63
                 type: string
                 x-kubernetes-validations:

@@ -8,16 +8,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
-const longHelp = `affinity-webhook is the server of affinityclass. The API server calls it for each
-new Pod. It finds the Pod's AffinityClass, which the Pod, one of its owners or
-a default names, and adds that class's node constraints to the Pod. It then checks
-that the Pod can run only inside its class and the allowed classes of its
-namespace, and not on nodes that are reserved for others. The namespace's mode
-decides whether a violation is denied, warned about or only recorded.
-
-The server also passes classes to the charts of Flux HelmReleases, translates
-binary affinity annotations, and previews placement for dry runs. The Helm chart
-runs the server and sets most of these flags.
+const longHelp = `affinity-webhook is the server of affinityclass. It adds the node constraints
+of each new Pod's AffinityClass, and checks that the Pod can run only on nodes
+that it may use. The Helm chart sets most of these flags.
 
 Environment variables:
   KUBECONFIG    kubeconfig file. If unset, the server uses its in-cluster

@@ -16,6 +16,7 @@ type Sources struct {
 	// InventoryAge returns the age of the stalest watch among nodes, Pods and namespaces.
 	InventoryAge func() time.Duration
 	// WatchAges returns the time since each policy watch last received an event from the API server.
+	// A list or a bookmark counts as an event, and reconnecting alone does not.
 	WatchAges func() map[string]time.Duration
 	// UnknownModes returns the namespaces whose enforce label has an unrecognized value.
 	UnknownModes func() []string
@@ -95,16 +96,16 @@ func newInventoryAge(age func() time.Duration) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "affinity_inventory_age_seconds",
 		// The value is normally under ten minutes.
-		Help: "Seconds since the stalest of the node, Pod and namespace watches last received an event from the API server; 0 until all have synced.",
+		Help: "Seconds since the stalest of the node, Pod and namespace watches received an event; 0 until all have synced.",
 	}, func() float64 { return age().Seconds() })
 }
 
 // newWatchAgeCollector exports the time since each policy watch last received an event from the API server.
+// A list or a bookmark counts as an event, and reconnecting alone does not.
 func newWatchAgeCollector(ages func() map[string]time.Duration) prometheus.Collector {
 	desc := prometheus.NewDesc("affinity_watch_age_seconds",
-		// There is one series for each of these kinds, and a list or a bookmark counts as an event. The value is
-		// normally under ten minutes, and reconnecting alone does not reset it.
-		"Seconds since the watch of classes, exemptions, Tenants, namespaces or releases last received an event from the API server; absent until that watch has synced.", []string{"resource"}, nil)
+		// The value is normally under ten minutes.
+		"Seconds since the watch of classes, exemptions, Tenants, namespaces or releases received an event; absent until it has synced.", []string{"resource"}, nil)
 	return gaugeCollector{desc, func(emit emitFunc) {
 		for resource, age := range ages() {
 			emit(age.Seconds(), resource)

@@ -18,8 +18,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
-// KindUnreadable means that a custom resource names a new class, and the server may not read its kind. The
-// admission policy `readable-owner` rejects it. See docs/reference/operators.md#other-operators.
+// KindUnreadable means that a custom resource names a new class, and the server may not read its kind. See
+// docs/reference/operators.md#other-operators.
+//
+// The admission policy `readable-owner` rejects it.
 //
 // Code: 403. Fix: Add the entry in the message to the chart value `extraOwnerKinds`.
 //

@@ -15,6 +15,7 @@ import (
 // This file describes why a part of the input was not evaluated.
 
 // NotChecked means that `check` could not evaluate an object, chart or kustomization that may create Pods.
+//
 // It occurs only for files, because the server sees the Pods themselves.
 //
 // Fix: Supply the missing input. See docs/guides/ci.md#what-is-not-checked.

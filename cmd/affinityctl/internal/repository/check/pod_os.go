@@ -20,8 +20,9 @@ import (
 
 // This file finds Pods whose class has no node with the operating system in their spec.os.name.
 
-// OSMismatch means that `check` found that the Pod's class excludes the operating system in
-// `spec.os.name`. The server admits the Pod, and the kubelet rejects it.
+// OSMismatch means that `check` found that the Pod's class excludes the operating system in `spec.os.name`.
+//
+// The server admits the Pod, and the kubelet rejects it.
 //
 // Code: 409. Fix: Name a class with such nodes.
 //
