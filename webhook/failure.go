@@ -53,12 +53,12 @@ func unlessDeny(mode review.Mode, p failurePolicy) failurePolicy {
 	return nil
 }
 
-// notEvaluated means that the server was overloaded or could not decode the request, and this kind of
-// request fails open. The reason appears in an Event and in the audit annotation.
+// notEvaluated means that the server was overloaded or could not decode the request, and this kind of request fails
+// open.
 //
-// Verdict: none.
+// The reason appears in an Event and in the audit annotation.
 //
-//reference:table admitted
+//reference:table admitted-with-problem
 const notEvaluated review.Reason = "NotEvaluated"
 
 // failureCauses explains each kind of failure to the sender of a request that failed open.

@@ -13,7 +13,22 @@ import (
 // named class is. The fix that ends a problem fastest is often the wrong one. A grant does let a web shop run that has
 // copied the selector of the payments pool, but it then runs beside the card data.
 //
-// The code that finds fixes lists them with the most specific first, and passes them to Order. The code that prints
+// The code that finds fixes follows the same principle:
+//
+//   - If a Pod asks for nodes that it may not use, either its author or the admin may be wrong. A message then shows both
+//     ways, and prints no command.
+//   - If a workload has a class that its namespace may not use, no fix names a replacement. The admin may have forgotten the
+//     grant, and another class may lack the devices or the architecture that the program needs.
+//   - If a class that the namespace may use can take a Pending Pod, the grant of a reserved pool is offered only if the
+//     workload runs there, or has lost that pool's toleration.
+//   - If reserved pools share a taint, a denial names the pool that the Pod selects, or else one whose nodes suit it.
+//   - No patch removes a constraint that names an architecture, operating system or device.
+//   - A node in the zone of a volume is advised only if the class and the Pod allow that zone. A local volume does not count.
+//   - A first fix does not taint all the nodes that another class can use.
+//   - For a node agent or a pinned helper without a class, the first fix is to check whether it needs those nodes, and the
+//     second is an exemption.
+//
+// That code lists the fixes with the most specific first, and passes them to Order. The code that prints
 // one fix gets it from Recommend.
 
 // The ranks of Order.

@@ -11,8 +11,9 @@ import (
 // policy knows that the server has seen the Pod.
 const MarkAnnotation = decoded.MarkAnnotation
 
-// markLabel repeats the annotation `affinity.cozystack.io/asked` as a label, in `deny` mode and on a Pod
-// that has no room for the annotation. Do not select on it.
+// markLabel repeats the annotation `affinity.cozystack.io/asked` as a label.
+//
+// It is set in `deny` mode, and on a Pod that has no room for the annotation. Do not select on it.
 //
 // Type: label. On: Pod. Set by: server.
 //

@@ -19,8 +19,10 @@ import (
 // This file finds bound volumes that a class cannot reach, or whose nodes a workload no longer tolerates. They cause a
 // warning and never a denial, because the Pod does not violate its class.
 
-// VolumeOutsideClass means that no node of the class can reach a bound volume, or a workload has lost the
-// toleration for the volume's nodes. The Pod will stay Pending. It is the reason of an Event, and never of a denial.
+// VolumeOutsideClass means that no node of the class can reach a bound volume, or a workload has lost the toleration
+// for the volume's nodes.
+//
+// The Pod will stay Pending. It is the reason of an Event, and never of a denial.
 //
 // Fix: If the class has no nodes, check its selector. Otherwise keep the previous class or toleration, or choose a class
 // that includes the volume.

@@ -28,17 +28,19 @@ var BinaryField = sync.OnceValue(func() *field.Path { return binaryaffinity.Path
 // KueueQueueLabel marks a workload that Kueue manages.
 const KueueQueueLabel = "kueue.x-k8s.io/queue-name"
 
-// MarkAnnotation marks a Pod that passed through the mutating webhook. It is set in `deny` mode, and in every
-// mode with `waitForServer`, whose admission policy checks the Pods that lack the mark. In `deny`
-// mode, forging it gains nothing, because a Pod that has it must pass the validating webhook.
+// MarkAnnotation marks a Pod that passed through the mutating webhook.
+//
+// It is set in `deny` mode, and in every mode with `waitForServer`, whose admission policy checks the Pods that lack
+// the mark. In `deny` mode, forging it gains nothing, because a Pod that has it must pass the validating webhook.
 //
 // Type: annotation. On: Pod. Set by: server.
 //
 //reference:table pod-keys
 const MarkAnnotation = "affinity.cozystack.io/asked"
 
-// ReplayedLabel marks a Pod that release 0.15.0 or earlier admitted during an outage. It has no effect, and
-// the server removes it from new Pods in `deny` mode.
+// ReplayedLabel has no effect. The server removes it from new Pods in `deny` mode.
+//
+// Release 0.15.0 and earlier set it on a Pod that was admitted during an outage.
 //
 // Type: label. On: Pod. Set by: admission policy.
 //

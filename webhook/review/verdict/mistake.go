@@ -11,9 +11,11 @@ import (
 //
 //reference:table mistakes
 const (
-	// KeyUnknown means that a label or annotation under `affinity.cozystack.io/` is not a known key, such as
-	// `allowed-class`. It also covers a near miss of that prefix, such as `cozystack.io/class`.
-	// See docs/reference/labels-and-annotations.md.
+	// KeyUnknown means that a label or annotation is a misspelling of one of our keys. See
+	// docs/reference/labels-and-annotations.md.
+	//
+	// That is an unknown key under `affinity.cozystack.io/`, such as `allowed-class`, or a near miss of that prefix,
+	// such as `cozystack.io/class`.
 	KeyUnknown Reason = "KeyUnknown"
 
 	// KeyMisplaced means that a known key is on the wrong kind, or is a label in place of an annotation or the

@@ -34,18 +34,21 @@ const (
 	// Allowed means that the object is admitted. In `audit` mode, this includes violations.
 	Allowed Kind = "Allowed"
 
-	// Warned means that the object is admitted with a warning. It violates a rule that is not enforced, or it
-	// could not be evaluated and that is no reason to deny it.
+	// Warned means that the object is admitted with a warning.
+	//
+	// It violates a rule that is not enforced, or it could not be evaluated and that is no reason to deny it.
 	Warned Kind = "Warned"
 
-	// Denied means that the object is rejected. Before it denies an object, the server confirms the verdict
-	// with data from the API server instead of its cache.
+	// Denied means that the object is rejected.
+	//
+	// Before it denies an object, the server confirms the verdict with data from the API server instead of its cache.
 	Denied Kind = "Denied"
 
 	// Unknown means that the verdict could not be determined, so the object is rejected.
 	Unknown Kind = "Unknown"
 
-	// NotGoverned means that no class applies, and the namespace is not restricted.
+	// NotGoverned means that no class applies, and the namespace is not restricted. Text reports show it as
+	// `no class`.
 	NotGoverned Kind = "NotGoverned"
 )
 
@@ -71,10 +74,11 @@ const (
 	// Verdict: Denied. Code: 403.
 	FenceBroken Reason = "FenceBroken"
 
-	// ClassReserved means that the Pod could run on reserved nodes that its namespace may not use. It is also the
-	// reason of the Event about an admitted Pod that is kept off those nodes, and that no other node suits. A
-	// HelmRelease or an application gets it if it newly names a class that is reserved for other namespaces. See
+	// ClassReserved means that the Pod could run on reserved nodes that its namespace may not use. See
 	// docs/guides/classes.md#who-may-use-reserved-nodes.
+	//
+	// It is also the reason of the Event about an admitted Pod that is kept off those nodes, and that no other node
+	// suits. A HelmRelease or an application gets it if it newly names a class that is reserved for other namespaces.
 	//
 	// Verdict: Denied. Code: 403.
 	ClassReserved Reason = "ClassReserved"
@@ -108,7 +112,10 @@ const (
 	ClassAwaited Reason = "ClassAwaited"
 
 	// PolicyChanged means that the Pod was mutated before an edit of its class or its namespace, and would be admitted
-	// if it were sent again. client-go does that by itself. A restored Pod that has missed its gate gets this reason too. See docs/reference/policy.md#pods-that-are-created-during-an-edit.
+	// if it were sent again. client-go does that by itself.
+	//
+	// A restored Pod that has missed its gate gets this reason too. See
+	// docs/reference/policy.md#pods-that-are-created-during-an-edit.
 	//
 	// Verdict: Denied. Code: 429.
 	PolicyChanged Reason = "PolicyChanged"
@@ -119,15 +126,16 @@ const (
 //
 //reference:table failed-reads
 const (
-	// OwnerBroken means that an owner is missing or has another UID, or the chain of owners is cyclic or too
-	// long. A new Pod gets code 409. Usually the owner is being deleted. See
-	// docs/reference/limits.md#admission.
+	// OwnerBroken means that an owner is missing or has another UID, or the chain of owners is cyclic or too long.
+	// Usually the owner is being deleted.
+	//
+	// A new Pod gets code 409. See docs/reference/limits.md#admission.
 	//
 	// Verdict: Denied. Code: 409, 403.
 	OwnerBroken Reason = "OwnerBroken"
 
-	// OwnerForbidden means that the server may not read an owner's kind (see the chart value
-	// `extraOwnerKinds`), or the kind is not installed. A retry does not help.
+	// OwnerForbidden means that the server may not read an owner's kind (see the chart value `extraOwnerKinds`), or
+	// the kind is not installed. A retry does not help.
 	//
 	// Verdict: Unknown. Code: 403.
 	OwnerForbidden Reason = "OwnerForbidden"
@@ -138,8 +146,7 @@ const (
 	// Verdict: Unknown. Code: 503.
 	OwnerUnreadable Reason = "OwnerUnreadable"
 
-	// ClassForbidden means that the server's roles do not let it read a class, Tenant, release or node. See
-	// docs/reference/rbac.md.
+	// ClassForbidden means that the server's roles do not let it read a class, Tenant, release or node.
 	//
 	// Verdict: Unknown. Code: 403.
 	ClassForbidden Reason = "ClassForbidden"
@@ -256,11 +263,13 @@ const (
 	// Verdict: Allowed.
 	Gated Reason = "Gated"
 
-	// RestoreWaits means that a restored Pod cannot start in its class yet, and waits behind a scheduling gate in every
-	// mode. The message says what it waits for. It is also the reason of the leader's Event on the Pod, and of the problem
-	// that `status` and `why` report. See docs/operations/backup.md#if-a-restored-pod-waits.
+	// RestoreWaits means that a restored Pod cannot start in its class yet, and waits behind a scheduling gate in
+	// every mode. See docs/operations/backup.md#if-a-restored-pod-waits.
 	//
-	// Verdict: Warned.
+	// The message says what it waits for. It is also the reason of the leader's Event on the Pod, and of the problem
+	// that `status` and `why` report.
+	//
+	//reference:table admitted-with-problem
 	RestoreWaits Reason = "RestoreWaits"
 
 	// Exempt means that an AffinityExemption covers the Pod.

@@ -20,8 +20,9 @@ import (
 // each of which is a template with the running Pods that were built from it. By now, assumeAdditions (plugins.go) has
 // guessed from those Pods which node constraints other plugins add. A dry run confirms or corrects that guess.
 
-// dryRunGate marks the Pods that `adopt` and `why` send as dry runs. They are never stored. See
-// docs/reference/injection.md#other-admission-plugins.
+// dryRunGate marks the Pods that `adopt` and `why` send as dry runs.
+//
+// They are never stored. See docs/reference/injection.md#other-admission-plugins.
 //
 // The gate makes the server postpone its verdict, so that the API server returns even a Pod that violates
 // its class. The scan then evaluates that Pod in its own Scenario.

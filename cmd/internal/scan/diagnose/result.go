@@ -24,28 +24,33 @@ const (
 	// ResultPreempts means that new Pods would evict others, which would not run again.
 	ResultPreempts Result = "Preempts"
 
-	// ResultMismatched means that after the change, running Pods no longer match the labels of their nodes,
-	// or a DaemonSet loses a node, at once or at its next rollout. Only `impact` and `adopt --undo` report this.
+	// ResultMismatched means that running Pods would no longer match the labels of their nodes, or a DaemonSet would
+	// lose a node.
+	//
+	// The DaemonSet loses it at once or at its next rollout. Only `impact` and `adopt --undo` report this.
 	ResultMismatched Result = "Mismatched"
 
-	// ResultStale means that Pods which are already Pending keep their old constraints, and can be scheduled outside
-	// the allowed classes of their namespace, or on nodes that are reserved for others.
+	// ResultStale means that Pending Pods keep old constraints that allow forbidden nodes.
+	//
+	// Those are the nodes outside the allowed classes of their namespace, and those that are reserved for others.
 	ResultStale Result = "Stale"
 
-	// ResultMayStayPending means that new Pods find no node now, but that may change. For example, their class
-	// is full.
+	// ResultMayStayPending means that new Pods find no node now, but that may change. For example, their class is
+	// full.
 	ResultMayStayPending Result = "MayStayPending"
 
-	// ResultUnknown means that nothing shows that new Pods would run. This includes a Job whose `managedBy`
-	// names another controller. If this finding has the severity `note` and the workload also has one with the
-	// severity `warning`, the warning decides the result.
+	// ResultUnknown means that nothing shows that new Pods would run.
+	//
+	// This includes a Job whose `managedBy` names another controller. If this finding has the severity `note` and the
+	// workload also has one with the severity `warning`, the warning decides the result.
 	ResultUnknown Result = "Unknown"
 
 	// ResultTolerated means that Pods are admitted despite a violation.
 	ResultTolerated Result = "Tolerated"
 
-	// ResultCapacity means that new Pods may lack room: the order of events decides, they preempt Pods that may run
-	// again, or they wait for an autoscaler. It is never a problem.
+	// ResultCapacity means that new Pods may lack room. It is never a problem.
+	//
+	// The order of events decides, they preempt Pods that may run again, or they wait for an autoscaler.
 	ResultCapacity Result = "Capacity"
 
 	// ResultForeign means that Pods run on reserved nodes that they may not use.

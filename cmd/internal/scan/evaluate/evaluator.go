@@ -20,18 +20,19 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// CreatorUnknown means that the Pod would be denied unless an exemption covers it, which depends on its
-// creator. Neither files nor a cluster record who creates a Pod, and an exemption that could not be read
-// might name any user.
+// CreatorUnknown means that the Pod would be denied unless an exemption covers it, which depends on its creator.
+//
+// Neither files nor a cluster record who creates a Pod, and an exemption that could not be read might name any user.
 //
 // Code: 403, 409. Fix: Pass `--creator`.
 //
 //reference:table affinityctl
 const CreatorUnknown review.Reason = "CreatorUnknown"
 
-// InvalidLabel means that a `nodeSelector` or node affinity has a key or value that is not a valid label,
-// such as `${ZONE}`. The API server would reject the Pod. If any class reserves its nodes, this also
-// covers tolerations.
+// InvalidLabel means that a `nodeSelector` or node affinity has a key or value that is not a valid label, such as
+// `${ZONE}`.
+//
+// The API server would reject the Pod. If any class reserves its nodes, this also covers tolerations.
 //
 // Fix: Substitute the variables first.
 //

@@ -31,8 +31,9 @@ type Subject struct {
 	firstReplica *review.Request // see Group
 }
 
-// ReasonUnread means that an object could not be read or decoded. It is also the rule of such a result in a
-// PolicyReport.
+// ReasonUnread means that an object could not be read or decoded.
+//
+// It is also the rule of such a result in a PolicyReport.
 //
 // Fix: See the message for the object and cause.
 //
