@@ -160,8 +160,10 @@ func (c comments) read(dir string, file *ast.File) {
 	})
 }
 
-// withoutMarkers removes the lines that are markers for code generators.
+// withoutMarkers removes the lines that are markers for code generators. Like controller-gen, it also removes
+// everything after a line "---".
 func withoutMarkers(text string) string {
+	text, _, _ = strings.Cut(text, "\n---\n")
 	var kept []string
 	for line := range strings.Lines(text) {
 		if !strings.HasPrefix(strings.TrimSpace(line), "+") {
