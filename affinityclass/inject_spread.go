@@ -18,7 +18,7 @@ import (
 // zone. A constraint also needs a selector for the Pod's peers, which are the Pods that it spreads with.
 // peerLabels builds that selector from the Pod's controller.
 
-// WorkloadLabel groups the Pods that a class spreads together. See docs/reference/injection.md#spread.
+// WorkloadLabel groups the Pods that a class spreads together. See docs/reference/rules.md#spread.
 //
 // Injection derives it from the Pod's controller, unless the Pod already has it.
 //

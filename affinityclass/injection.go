@@ -15,7 +15,7 @@ import (
 // InjectedAnnotation records what injection added, and where each class came from, as JSON.
 //
 // The server also reads it to find the class of a copied Pod. Users can forge it, so the Pod is always validated. See
-// docs/reference/injection.md#apply-copy-and-restore.
+// docs/reference/rules.md#apply-copy-and-restore.
 //
 // The value is an encoded Injection. The server uses it only as a request for a class, and to undo or
 // restore what it added.

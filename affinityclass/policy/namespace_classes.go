@@ -32,7 +32,7 @@ const (
 	AllowedClassesAnnotation = "affinity.cozystack.io/allowed-classes"
 
 	// InjectLabel turns on injection if the value is `"true"`. The value `"false"` turns it off, and overrides the
-	// chart value `platformNamespaces.inject`. See docs/reference/injection.md.
+	// chart value `platformNamespaces.inject`. See docs/reference/rules.md.
 	//
 	// Other values are rejected.
 	//

@@ -107,7 +107,7 @@ func templateEntries(group string, kinds ...string) []Entry {
 	return entries
 }
 
-// operators returns the entries documented in docs/reference/operators.md.
+// operators returns the entries documented in docs/guides/integrations.md#without-injection.
 // Source: the API types and CRDs of each operator.
 func operators() []Entry {
 	entries := []Entry{

@@ -98,7 +98,7 @@ spec:
               exclusive:
                 description: |-
                   Exclusive reserves the nodes for the namespaces that it lists, and for restricted namespaces that allow the
-                  class. See docs/reference/injection.md#reserved-nodes.
+                  class. See docs/reference/rules.md#reserved-nodes.
                 properties:
                   namespaces:
                     description: |-
@@ -533,7 +533,7 @@ spec:
               topologySpread:
                 description: |-
                   TopologySpread spreads the Pods of each workload inside the class. A Pod's own constraint on the same
-                  topologyKey wins, and a Pod without the constraint is not denied. See docs/reference/injection.md#spread.
+                  topologyKey wins, and a Pod without the constraint is not denied. See docs/reference/rules.md#spread.
                 items:
                   description: TopologySpread spreads the Pods of each workload over
                     the values of a node label.

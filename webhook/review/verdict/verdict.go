@@ -115,7 +115,7 @@ const (
 	// if it were sent again. client-go does that by itself.
 	//
 	// A restored Pod that has missed its gate gets this reason too. See
-	// docs/reference/policy.md#pods-that-are-created-during-an-edit.
+	// docs/reference/rules.md#pods-that-are-created-during-an-edit.
 	//
 	// Verdict: Denied. Code: 429.
 	PolicyChanged Reason = "PolicyChanged"
@@ -293,7 +293,7 @@ const (
 	NoClass Reason = "NoClass"
 
 	// NodeAgent means that the Pod belongs to a node agent. In this namespace, the API server does not send such
-	// Pods to the server. See docs/reference/glossary.md.
+	// Pods to the server. See docs/concepts.md#glossary.
 	//
 	// Verdict: NotGoverned.
 	NodeAgent Reason = "NodeAgent"

@@ -22,7 +22,7 @@ import (
 
 // dryRunGate marks the Pods that `adopt` and `why` send as dry runs.
 //
-// They are never stored. See docs/reference/injection.md#other-admission-plugins.
+// They are never stored. See docs/reference/rules.md#other-admission-plugins.
 //
 // The gate makes the server postpone its verdict, so that the API server returns even a Pod that violates
 // its class. The scan then evaluates that Pod in its own Scenario.

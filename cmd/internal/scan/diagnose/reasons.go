@@ -81,7 +81,7 @@ const (
 	// them.
 	//
 	// If they have a strict spread and are still in one domain, their volumes or the class keep them there. See
-	// docs/reference/injection.md#spread.
+	// docs/reference/rules.md#spread.
 	//
 	// Fails on: never.
 	ReasonNotSpread review.Reason = "NotSpread"
@@ -89,7 +89,7 @@ const (
 	// ReasonConstraintNotInTemplate means that the result depends on a constraint that another admission plugin added
 	// to the Pods, and that their template lacks. Run `affinityctl why` to find out whether it is still added.
 	//
-	// See docs/reference/injection.md#other-admission-plugins.
+	// See docs/reference/rules.md#other-admission-plugins.
 	//
 	// Fails on: `unknown`, if it leaves the result unknown.
 	ReasonConstraintNotInTemplate review.Reason = "ConstraintNotInTemplate"
@@ -120,7 +120,7 @@ const (
 	// Restart it to follow the policy.
 	//
 	// The finding says how many nodes it would gain and lose. It is also reported if the DaemonSet's Pods would be
-	// denied on reserved nodes that are yet to join. See docs/reference/injection.md#daemonsets-and-new-reservations.
+	// denied on reserved nodes that are yet to join. See docs/reference/rules.md#daemonsets-and-new-reservations.
 	//
 	// Fails on: never.
 	ReasonTemplateOutdated review.Reason = "TemplateOutdated"

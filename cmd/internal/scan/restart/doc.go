@@ -9,5 +9,5 @@
 //   - A neighbour is a workload that can use the same nodes as a newcomer.
 //   - A probe is a plan that only tests whether its Pods would fit. It takes no capacity.
 //
-// docs/reference/predictions.md#the-simulation has the rules of the simulation.
+// docs/reference/predictions.md#restarts has the rules of the simulation.
 package restart

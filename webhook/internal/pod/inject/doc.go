@@ -29,5 +29,5 @@
 // changed template. It does not overwrite a Pod's own constraints. A Pod that contradicts its class
 // is a mistake that should be reported, and adding the class to it would only leave it Pending.
 //
-// docs/reference/injection.md covers other mutating webhooks, and templates that change their class.
+// docs/reference/rules.md covers other mutating webhooks, and templates that change their class.
 package inject

@@ -19,7 +19,7 @@ import (
 )
 
 // KindUnreadable means that a custom resource names a new class, and the server may not read its kind. See
-// docs/reference/operators.md#other-operators.
+// docs/guides/integrations.md#other-operators.
 //
 // The admission policy `readable-owner` rejects it.
 //
