@@ -31,30 +31,16 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "adopt NAMESPACE... | -l SELECTOR",
 		Short: "Turn on enforcement in a namespace step by step, or undo it",
-		Long: `Report what deny mode would reject in a namespace, whether its workloads could still
-restart, and which mode comes next. The order is audit, warn, deny. Without --apply,
-nothing is written.
+		Long: `Report what deny mode would reject in a namespace, and whether its workloads could still
+restart. With --apply, move the namespace towards deny mode as far as is safe.
+"affinityctl help adoption" describes the steps, and which of them restart Pods.
 
-With --apply, the command sets each mode in turn, and evaluates the namespace again after
-each step. It stops if a Pod would be denied, would stay Pending or may lack room, or if
-that could not be determined. Fix the cause, and run it again.
-
-"affinityctl help adoption" describes the steps, --force and --undo.
-
-Exit codes: 0 if the next mode rejects nothing, deny is reached, or --undo succeeded; 1 if
-something must be fixed first, or with --fail-on only for the listed findings; 2 if the
-usage is invalid; 4 if the cluster could not be read or written.`,
-		Example: `  # Show what deny mode would reject in the namespace
+The exit status is 1 if something must be fixed first, and 4 if a write fails.`,
+		Example: `  # Show the plan
   affinityctl adopt shop
 
-  # Advance the mode as far as is safe
-  affinityctl adopt shop --apply
-
-  # Do the same, and keep injection on whatever the chart values are
+  # Carry it out, with injection
   affinityctl adopt shop --inject --apply
-
-  # Check that the namespaces without the label are ready for deny mode
-  affinityctl adopt -l '!affinity.cozystack.io/enforce' --inject
 
   # List the workloads that could not restart without the server
   affinityctl adopt shop --undo`,
@@ -82,10 +68,10 @@ usage is invalid; 4 if the cluster could not be read or written.`,
 	f.StringVarP(&o.selection.selector, "selector", "l", "", "adopt the namespaces that match this label selector")
 	f.BoolVar(&o.Apply, "apply", false, "make the changes instead of only reporting them")
 	f.BoolVar(&o.undo, "undo", false, "stop governing the namespace and remove what the server derived on its HelmReleases")
-	f.BoolVar(&o.Inject, "inject", false, "also turn on injection, which adds the class to new Pods; with --undo, turn off only injection")
+	f.BoolVar(&o.Inject, "inject", false, "also turn on injection; with --undo, turn off only injection")
 	f.BoolVar(&o.AllowEmptyClass, "allow-empty-class", false, "go on although a class has no nodes, for node pools that scale from zero")
 	f.BoolVar(&o.Force, "force", false, "go on although a restart may lack room, would preempt Pods, or could not be predicted, and put node agents or cert-manager in deny mode")
-	f.Var(&o.failOn, "fail-on", "comma-separated findings that cause exit status 1, as in audit, or none; by default, whatever stops the next step")
+	f.Var(&o.failOn, "fail-on", "findings that cause exit status 1, as in audit (default: whatever stops the next step)")
 	f.DurationVar(&o.Timeout, "timeout", o.Timeout, "how long to wait while no release makes progress")
 	o.Rules.AddRules(f)
 	o.AddFlags(cmd, "namespace to adopt, if there is no argument")

@@ -35,25 +35,10 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "audit",
 		Short: "List running Pods that would be denied, or are outside their class",
-		Long: `Evaluate every unfinished Pod as if it were created now. Pods are evaluated in deny mode,
-whatever the labels of their namespace, unless you set --mode. Where injection is on, they
-are evaluated as they would be after injection. Run this command before you switch a class
-to deny, and after a rollout. It changes nothing. To see what the enforce label would change
-in a namespace, including for its node agents, use "affinityctl adopt".
-
-The first line is the answer. Each cause follows once, with the workloads whose Pods
-would be denied, are Pending because of their class, or run outside it.
-"affinityctl help fail-on" lists the findings, and the Pods that are skipped.
-
-The command reads with your credentials, and lists Pods and releases in pages. For
---snapshot, see "affinityctl help snapshots".
-
-Exit codes: 0 if nothing in --fail-on was found; 1 if something was; 2 if the usage is
-invalid; 4 if the cluster could not be read.`,
-		Example: `  # Audit the namespace of the current context
-  affinityctl audit
-
-  # Check a rollout, and also fail on Pods outside their class
+		Long: `Evaluate every unfinished Pod as if it were created now, after any injection. Run this
+command before you switch a class to deny, and after a rollout. The mode of the namespace
+is ignored in favour of --mode.`,
+		Example: `  # Also fail on Pods outside their class
   affinityctl audit -A --fail-on +outside
 
   # Publish the findings as PolicyReports
@@ -64,7 +49,7 @@ invalid; 4 if the cluster could not be read.`,
 	f := cmd.Flags()
 	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "audit all namespaces")
 	f.BoolVar(&o.misplaced, "placed", false, "instead, list Pods and Machines that no longer fit their node because of changed labels, a taint or their class")
-	f.Var(&o.failOn, "fail-on", "comma-separated findings that cause exit code 1: denied, missing (Pods), outside (their class), underived (class not received), unknown, warned, pending, stuck, ineffective, foreign; or none. +NAME and -NAME edit the default")
+	f.Var(&o.failOn, "fail-on", `findings that cause exit status 1; see "help fail-on"`)
 	f.Var(&o.Mode, "mode", "evaluate as if the namespace had this mode: deny, warn or audit")
 	o.AddSnapshotFlags(cmd)
 	o.Rules.AddRules(f)

@@ -13,9 +13,7 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "binary",
 		Short: "Find and convert binary affinity values that use weights",
-		Long: `Find binary affinity values that use weights, and convert them to the keyword form.
-A Pod sets its binary affinity in the annotation affinity.cozystack.io/binary. Weights
-are deprecated but still accepted, unless the server runs with --refuse-weights.`,
+		Long:  `Find and convert the deprecated weights in the annotation affinity.cozystack.io/binary.`,
 	}
 	cmd.AddCommand(newConvert(), newFind())
 	return cmd
@@ -32,17 +30,11 @@ func newConvert() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "convert [VALUE | -f FILE]",
 		Short: "Convert weighted values to the keyword form",
-		Long: `Convert a weighted binary affinity value to the keyword form. Tags with a positive
-weight go into prefer_with_tag, and tags with a negative weight into prefer_without_tag.
-The size of a weight is dropped. A value without weights is printed in canonical form.
+		Long: `Convert a weighted binary affinity value to the keyword form. A positive weight becomes
+prefer_with_tag, and a negative one prefer_without_tag. Its size is dropped.
 
-A file that contains the word apiVersion is read as manifests. All its objects are
-printed in order, ready for "kubectl apply -f -": as YAML or, with -o json, as one
-object or a List. Only the values on Pods and Pod templates change, but comments are
-lost. Each change is reported on standard error.
-
-Exit codes: 0 on success; 2 if the usage or input is invalid, including a malformed
-value.`,
+A file that contains the word apiVersion is read as manifests, and all its objects are
+printed. Only the values on Pods and Pod templates change, but comments are lost.`,
 		Example: `  # Convert one value
   affinityctl binary convert '{"cache": 100, "noisy": -50}'
 
@@ -79,14 +71,12 @@ func newFind() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "find [-f FILE...]",
 		Short: "List the binary affinity values that use weights",
-		Long: `List the binary affinity values that use weights, in a cluster or, with -f, in files.
-The command searches Pods and workloads, and also HelmReleases and operator resources,
-which pass the annotation on to their Pods. Finished Pods are ignored. Malformed values
-and kinds that you may not list are reported and skipped. Nothing is changed.
+		Long: `List the unfinished Pods, workloads, HelmReleases and operator resources whose binary
+affinity uses weights.
 
-Exit codes: 0 if no value uses weights; 1 if some do, or if something was skipped; 2 if
-the usage or input is invalid; 4 if the cluster could not be read.`,
-		Example: `  # Search all namespaces, for example before you enable --refuse-weights
+The exit status is 1 if there are any, or if a malformed value or an unreadable kind was
+skipped.`,
+		Example: `  # Search all namespaces
   affinityctl binary find -A
 
   # Search rendered manifests

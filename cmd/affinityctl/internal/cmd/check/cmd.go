@@ -38,18 +38,13 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check (-f FILE | -k DIR | --chart DIR)...",
 		Short: "Check manifests, a kustomization or a chart against classes",
-		Long: `Evaluate every Pod and Pod template in manifests, a kustomization, a Helm chart, or a Flux
-or Argo CD repository, as the server would. No cluster is needed, and nothing is fetched.
-A namespace is in deny mode unless the input sets another mode. Injection is off unless the
-input or --inject turns it on. What cannot be evaluated is Unknown: see "affinityctl help unknown".
+		Long: `Evaluate the Pods and Pod templates in manifests, a kustomization, a Helm chart, or a Flux
+or Argo CD repository, as the server would. No cluster is needed. See "affinityctl help
+input" and "affinityctl help unknown".
 
-Exit codes: 0 if everything is admitted; 1 if something is denied or Unknown; 2 if the
-usage is invalid, a file that you name cannot be read, the input has no objects, or no
-file defines the class of --class.`,
-		Example: `  # Check a Deployment against class dc1, for a namespace with injection
-  affinityctl check -f deployment.yaml --classes classes/ --class dc1 --inject
-
-  # Gate any chart in CI, for namespaces with injection
+The exit status is 1 if something is denied or Unknown. An input without objects, or
+without the class of --class, is invalid.`,
+		Example: `  # Gate any chart in CI, for namespaces with injection
   kubectl get affinityclasses -o yaml > classes.yaml
   affinityctl check --chart . --classes classes.yaml --class dc1 \
     --inject --lookup /dev/null --strict

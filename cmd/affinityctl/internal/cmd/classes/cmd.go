@@ -21,35 +21,19 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "classes [NAME]",
 		Short: "Show AffinityClasses with their nodes and workloads",
-		Long: `Show each AffinityClass with its nodes, the workloads and Pods of governed namespaces
-that have it, and the namespaces, HelmReleases and Tenants that refer to it. A line below
-a class shows whether it reserves its nodes, prefers some of them or spreads Pods.
+		Long: `Show each AffinityClass with its nodes and what uses it. With NAME, also show the Pods and
+requests on its nodes, by namespace.
 
-With NAME, also show the Pods and requests on the nodes of the class, by namespace. That
-includes Pods without the class, and needs permission to list nodes and all Pods. Each
-list names up to three objects; -o wide names all.
+With -n, show which classes that namespace may use, and its default. This needs only the
+permissions of a user of that namespace.
 
-The command reads the cluster or, with --snapshot, a file that was saved as
-"affinityctl help snapshots" describes.
-If the Pods cannot be read, the workloads are unknown; that does not affect the exit code.
-
-With -n, show the classes as that namespace sees them: which it may use, which is its
-default, the selector of each, and whether they are enforced there. This needs only
-the permissions of a user of that namespace. Free capacity is shown if you may list
-nodes and Pods. If you may list neither in the whole cluster, the namespace of the current
-context is the default. A class is not allowed if all its nodes are reserved for others.
-
-Exit codes: 0 on success; 1 if some data could not be read, which with -n means only the
-allowed classes; 2 if the usage or input is invalid or the class does not exist; 4 if
-the cluster could not be read.`,
+The exit status is 1 if data other than Pods could not be read, or with -n only if the
+allowed classes could not. It is 2 if the class does not exist.`,
 		Example: `  # List all classes
   affinityctl classes
 
   # Show which classes a namespace may use
-  affinityctl classes -n shop
-
-  # Describe one class, using a file
-  affinityctl classes dc1 --snapshot cluster.yaml`,
+  affinityctl classes -n shop`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: o.CompleteNames(state.AffinityClass),
 		RunE:              o.run,

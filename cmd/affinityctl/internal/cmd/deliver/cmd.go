@@ -17,25 +17,14 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "deliver --chart DIR",
 		Short: "Suggest the HelmRelease annotations that pass a class to a chart",
-		Long: `Suggest how to pass an AffinityClass to a chart, and print the suggestion as annotations
-for the chart's HelmRelease.
-
-A chart that uses cozy-lib needs no annotations. For any other chart, the command lists
-the values named nodeSelector, affinity, nodeAffinity or tolerations, including those of
-subcharts. If there are none, it suggests a post renderer.
-
-These forms put the class in the Pod templates. The annotation
-affinity.cozystack.io/delivery: pod adds it to each new Pod instead. Use that
-where a suggestion does not reach every Pod.
-
-To verify a suggestion, run "affinityctl check --chart DIR --delivery FILE".
-
-Exit codes: 0 on success; 2 if the chart cannot be read.`,
-		Example: `  # Print the annotations
-  affinityctl deliver --chart .
-
-  # Verify that they keep every Pod of the chart in its class
+		Long: `Suggest the HelmRelease annotations that put an AffinityClass in a chart's Pod templates.
+The command looks for values named nodeSelector, affinity, nodeAffinity or tolerations,
+and otherwise suggests a post renderer. If the suggestion misses a Pod, use
+affinity.cozystack.io/delivery: pod instead.`,
+		Example: `  # Save the annotations
   affinityctl deliver --chart . > delivery.yaml
+
+  # Verify them
   affinityctl check --chart . --delivery delivery.yaml \
     --classes classes/ --class dc1 --lookup /dev/null`,
 		Args: cmdutil.RejectArgs("specify the chart with --chart ARG"),

@@ -20,29 +20,16 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "denials",
 		Short: "List recent denials and warnings from the server",
-		Long: `List recent denials and warnings, from the Events that the server recorded.
-Each row has the objects, a count and the time since the last Event. A cause that several
-rows share is printed below the first. By default the API server keeps Events for one hour.
+		Long: `List recent denials and warnings from the server's Events, which last one hour by default.
+Each is evaluated again, and is Current, Resolved or Unknown. Anyone who can create Events
+can forge an entry, so confirm it with "affinityctl why".
 
-The verdict is Denied if a request was rejected, and Warned otherwise. The command
-evaluates the objects again to find the state, and lists current problems first:
-
-  Current   a Pod of one of the objects would get the same reason now, or they still
-            lack Pods or have gated ones
-  Resolved  the workloads have no problem now, or were deleted
-  Unknown   the objects could not be evaluated again, as for a Helm hook
-
-Anyone who can create Events in a namespace can forge these entries. Use "affinityctl
-why" to confirm one.
-
-The command reads all namespaces with your credentials, or one namespace with -n. If you
-may not read all namespaces, it reads the namespace of the current context. It changes
-nothing.
-
-Exit codes: 0 on success; 1 if the files contain no Events; 2 if the usage or input is
-invalid; 4 if the cluster could not be read.`,
+The exit status is 1 only if a snapshot has no Events.`,
 		Example: `  # List the denials in a namespace
-  affinityctl denials -n shop`,
+  affinityctl denials -n shop
+
+  # List those of all namespaces
+  affinityctl denials -A`,
 		Args: cmdutil.RejectArgs(cmdutil.UseNamespaceFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}

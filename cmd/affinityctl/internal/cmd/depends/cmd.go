@@ -22,23 +22,14 @@ func New() *cobra.Command {
 		Use:   "depends KIND/NAME | KIND NAME",
 		Short: "Show the Pods that must run next to an object's Pods",
 		Long: `Show the Pods that must run next to the Pods of an object, because of require_with_tag or
-required Pod affinity. The object can be a Pod, a node, or anything that owns Pods, such
-as a workload or a HelmRelease.
+required Pod affinity. The object can be a Pod, a node, or any owner of Pods.
 
-For each dependent Pod, the report shows whether it could be scheduled again if the
-object's Pods (and the node, if the object is one) were gone. To see what happens to the
-Pods on a node itself, use "affinityctl drain".
-
-The command reads nodes and the Pods of all namespaces with your credentials or, with
---snapshot, from files that also have the Pods' owners. Nothing is changed.
-
-Exit codes: 0 if there are no dependent Pods or all could be scheduled again; 1 if one
-could not, if that could not be determined, or if the object does not exist; 2 if the
-usage or input is invalid; 4 if the cluster could not be read.`,
-		Example: `  # Show the Pods that depend on a Deployment
+The exit status is 1 if a dependent Pod might not be scheduled again without the object,
+or if the object does not exist.`,
+		Example: `  # Check a Deployment
   affinityctl depends deployment/cache -n shop
 
-  # Show the Pods that depend on the Pods of a node
+  # Check the Pods of a node
   affinityctl depends node/node-a`,
 		ValidArgsFunction: o.CompleteObjects(),
 		RunE:              cmdutil.RunWithObject(o.run),

@@ -14,8 +14,7 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export",
 		Short: "Export policies that enforce AffinityClasses without the server",
-		Long: `Export the subset of the server's rules that a simpler policy engine can
-enforce. Use it where the server is not installed, or while it is unavailable.`,
+		Long:  `Export the rules that a simpler policy engine can enforce without the server.`,
 	}
 	cmd.AddCommand(newVAP())
 	return cmd
@@ -32,36 +31,26 @@ func newVAP() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "vap",
 		Short: "Print a ValidatingAdmissionPolicy that enforces the classes in use",
-		Long: `Print a ValidatingAdmissionPolicy, with its parameter ConfigMap and bindings, that
-enforces AffinityClasses without a webhook.
+		Long: `Print a ValidatingAdmissionPolicy, with its ConfigMap and bindings, that enforces
+AffinityClasses without a webhook. You need permission to list HelmReleases in all
+namespaces.
 
-The policy cannot determine which application a Pod belongs to. It therefore admits a
-Pod only if its nodeSelector satisfies the classes of all releases that deploy into the
-namespace, and the namespace's default and allowed classes. The Pod must not name a class
-by annotation, nor tolerate the taints of reserved nodes that the namespace may not use.
-The server would admit such a Pod too, provided that it can read the Pod's
-owners and they name no class. Any other Pod is denied, warned about or audited according
-to the namespace's mode, even if the server would admit it. In standard mode, the policy
-only warns, because it would also deny node agents and every Pod that names a class.
+The policy is stricter than the server. A Pod's nodeSelector must satisfy the namespace's
+default and allowed classes, and the classes of all its releases. The Pod must not name a
+class, nor tolerate the taints of nodes that are reserved for others. In standard mode,
+the policy only warns.
 
-If no single nodeSelector satisfies all applications in a namespace, for example because
-they run in two datacenters, or if classes are injected there, the namespace is listed in
-a comment. It is then bound only to its default class, its allowed classes and the
-classes that reserve nodes, if there are any. If no nodeSelector can satisfy those, every Pod is
-denied.
+The classes of releases are left out if they conflict, or if the namespace has injection.
+A comment lists those namespaces. If no nodeSelector can satisfy the remaining classes,
+every Pod is denied.
 
-The output reflects the current releases and policy. Export it again when they
-change. Applying it replaces the previous export, also for namespaces that it does not
-name. The policy reads a ConfigMap, which makes an extension API server unready unless
-that server may list and watch ConfigMaps in all namespaces.
+Export again when the releases or the policy change. Applying an export replaces the
+previous one, also for namespaces that it does not name. The ConfigMap makes an extension
+API server unready unless that server may list and watch ConfigMaps in all namespaces.
 
-The command reads with your credentials, and needs permission to list HelmReleases in
-all namespaces. It changes nothing.
-
-Exit codes: 0 on success; 1 if the policy was printed but may be too weak, because a
-release's values could not be read or the server has stricter settings; 2 if the usage
-is invalid; 4 if the cluster could not be read.`,
-		Example: `  # Export the policy for the namespace of the current context
+The exit status is 1 if the policy may be too weak, because a release's values could not
+be read or the server has stricter settings.`,
+		Example: `  # Print the policy for the current namespace
   affinityctl export vap
 
   # Apply the policy to every governed namespace

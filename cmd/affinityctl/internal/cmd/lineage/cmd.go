@@ -24,22 +24,15 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "lineage KIND/NAME | KIND NAME",
 		Short: "Show the chain of owners of an object",
-		Long: `Show the chain of owners from an object to its top-level owner, or to the HelmRelease
-that deployed it. Each step shows how the owner was found, and the last line how the chain
-ends. The Pod and the highest owner that name a class in an annotation are marked; use
-"affinityctl why" to see which classes apply, including the namespace's default.
+		Long: `Show the chain of owners from an object to its top-level owner or HelmRelease, and where a
+class is named.
 
-The command reads the cluster and changes nothing. With --snapshot it reads files
-instead: see "affinityctl help snapshots".
-
-Exit codes: 0 if the chain leads to one release, or to a top-level object such as a
-Deployment; 1 if it is broken or leads to several releases, or the object does not
-exist; 2 if the usage or input is invalid; 4 if an owner or the
-cluster could not be read.`,
+The exit status is 1 if the chain is broken or leads to several releases, or if the object
+does not exist.`,
 		Example: `  # Show the owners of a Pod
   affinityctl lineage pod/web-0 -n shop
 
-  # Show the owners of a Pod in a snapshot
+  # Use a snapshot
   affinityctl lineage pod/web-0 -n shop --snapshot dump.yaml`,
 		ValidArgsFunction: o.CompleteObjects(),
 		RunE:              cmdutil.RunWithObject(o.run),

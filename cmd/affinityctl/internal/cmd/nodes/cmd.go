@@ -35,22 +35,15 @@ func NewWithInterval(interval time.Duration) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "nodes [NAME]",
 		Short: "Show nodes with readiness, taints, addresses and AffinityClasses",
-		Long: `Show nodes with their readiness, taints, addresses and AffinityClasses. The command reads
-the cluster or, with --snapshot, files: see "affinityctl help snapshots".
+		Long: `Show nodes with their readiness, taints, addresses and AffinityClasses.
 
-With --requests, it also reads the Pods of all namespaces and shows the requested and
-allocatable resources of each node. Nothing is changed.
-
-Exit codes: 0 on success; 1 if the snapshot lacks a kind that is needed; 2 if the usage
-or input is invalid or the node does not exist; 4 if the cluster could not be read.`,
+The exit status is 1 if the snapshot lacks a kind that is needed, and 2 if the node does
+not exist.`,
 		Example: `  # Watch all nodes
   affinityctl nodes --watch
 
   # List the nodes of a class, highest CPU requests first
-  affinityctl nodes --class dc1 --requests --sort-by cpu
-
-  # Describe one node, using a snapshot
-  affinityctl nodes node-a --snapshot dump.yaml`,
+  affinityctl nodes --class dc1 --requests --sort-by cpu`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: o.CompleteNames(state.Node),
 		RunE:              o.run,

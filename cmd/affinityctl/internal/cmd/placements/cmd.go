@@ -21,27 +21,22 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "placements [POD]",
 		Short: "Show where Pods were scheduled, and whether their binary affinity was honoured",
-		Long: `Show the placement records of one Pod or of a namespace, including Pods that no longer
-exist. A record shows how many candidate nodes the Pod had when it was bound, and the
-outcome of its binary affinity:
+		Long: `Show how many candidate nodes each Pod had when it was bound, even if the Pod no longer
+exists, and the outcome of its binary affinity:
 
-  Honoured    binary affinity influenced the choice of node
-  NoEffect    there was one candidate, or all had the same binary affinity score
+  Honoured    it influenced the choice of node
+  NoEffect    all candidates had the same score
   CouldNot    a node with a better score was not a candidate
-  Outweighed  a candidate with a better score lost on other scores
-  Untold      the Pod's node was not among the candidates known to the server
+  Outweighed  a better candidate lost on other scores
+  Untold      the Pod's node was not a known candidate
   NotAsked    the Pod has no binary affinity
 
-The server writes records if the chart value placementRecords.enabled is set. It stores
-them in ConfigMaps in its own namespace, for the time set by placementRecords.keep.
-Because the records name nodes, you need permission to read those ConfigMaps. Without
-it, you see only the node and outcome of the latest Pods in your namespace. With
---snapshot, the command reads those ConfigMaps from files, and shows all namespaces
-unless -n is set. Nothing is changed.
+The records need the chart value placementRecords.enabled. If you may not read the
+server's ConfigMaps, you see only the node and outcome of your namespace's latest Pods.
+With --snapshot, the default is all namespaces.
 
-Exit codes: 0 if there are records; 1 if there are none; 2 if the usage or input is
-invalid; 4 if the records could not be read.`,
-		Example: `  # Show the records of a namespace, with the percentage of each outcome
+The exit status is 1 if there are no records.`,
+		Example: `  # Show the records of a namespace
   affinityctl placements -n shop
 
   # Show the records of one release

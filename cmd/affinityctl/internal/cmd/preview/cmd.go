@@ -28,32 +28,16 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "preview (-f FILE... | KIND/NAME | --pending)",
 		Short: "Show which nodes Pods can be scheduled on, and why not on the others",
-		Long: `Show which nodes the Pods of manifests or of an existing workload can be scheduled on,
-which node the scheduler would choose, and why the other nodes are ruled out. Each Pod is
-previewed as it would be created, with its injected class. Pods with the same result are
-grouped, unless you add --explain. Nothing is changed.
+		Long: `Show which nodes can run the Pods of manifests or of an existing workload, which node the
+scheduler would choose, and why the others are ruled out. See "affinityctl help previews".
 
-See "affinityctl help previews" for the Pods that are placed, and "affinityctl help
-snapshots" for --snapshot.
-
-Exit codes: 0 if every Pod fits; 1 if one is unsatisfiable or its fit could not be
-determined; 2 if the usage or input is invalid; 3 if one lacks only free resources; 4 if
-the cluster could not be read. A snapshot without Pods adds a note; with --strict it also
-turns 0 into 1.`,
+The exit status is 1 if a Pod is unsatisfiable or its fit is unknown, and 3 if it lacks
+only free resources.`,
 		Example: `  # Preview the Pods of a Deployment
   affinityctl preview -f web.yaml
 
-  # Use a snapshot, and show every reason for every node
-  affinityctl preview -f web.yaml --snapshot dump.yaml.gz --explain
-
-  # Find out how many copies of a Pod fit
-  affinityctl preview -f pod.yaml --replicas 20
-
-  # Find out whether an existing Deployment can be scaled to ten Pods
-  affinityctl preview deployment/web --replicas 10
-
-  # Show which other nodes a running Pod could move to
-  affinityctl preview pod/web-0 --elsewhere`,
+  # Try scaling an existing Deployment
+  affinityctl preview deployment/web --replicas 10`,
 		Args:              cobra.MaximumNArgs(2),
 		ValidArgsFunction: o.CompleteObjects("cronjob/", "daemonset/", "deployment/", "helmrelease/", "job/", "machine/", "pod/", "statefulset/"),
 		RunE:              o.run,

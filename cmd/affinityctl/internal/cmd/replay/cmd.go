@@ -19,27 +19,22 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "replay FILE...",
 		Short: "Evaluate recorded admission reviews again, optionally with another policy",
-		Long: `Evaluate the Pod reviews that the server recorded with --record-reviews again, and list
-those whose outcome differs. Outcomes are compared by verdict, reason, code and class.
-The wording of messages is ignored.
+		Long: `Evaluate the server's recorded Pod reviews again, and list those whose verdict, reason,
+code or class differs. The exit status is 1 if there are any. The files may be
+gzip-compressed, and no cluster is needed.
 
-With the recorded policy, outcomes differ only between versions of the program. Use
---with to test another policy on past requests: the AffinityClasses, AffinityExemptions
-and Tenants in those files replace the recorded ones of the same name. Each Pod is
-evaluated as it was recorded, although a chart that receives the changed class might
-have rendered a different Pod.
+Each Pod is evaluated as it was recorded, although a chart might render another Pod for a
+changed class.`,
+		Example: `  # Compare this version with the server's
+  affinityctl replay reviews.jsonl
 
-Recordings may be compressed with gzip. The command does not contact a cluster.
-
-Exit codes: 0 if all outcomes are the same; 1 if some differ; 2 if the usage or input is
-invalid.`,
-		Example: `  # Show which recorded Pods a changed class would have denied
+  # Try a changed class
   affinityctl replay reviews.jsonl --with class-v2.yaml`,
 		Args: cmdutil.RequireArgs("files of recorded reviews", cobra.ArbitraryArgs),
 		RunE: o.run,
 	}
 	f := cmd.Flags()
-	f.StringArrayVar(&o.With, "with", nil, "file or directory of objects that replace those of the recorded policy, - for standard input; may be repeated")
+	f.StringArrayVar(&o.With, "with", nil, "file or directory of classes, exemptions and Tenants that replace the recorded ones of the same name, - for standard input; may be repeated")
 	o.AddDirectoryFlags(cmd)
 	f.VarP(&o.Format, "output", "o", o.Format.Usage())
 	return cmd

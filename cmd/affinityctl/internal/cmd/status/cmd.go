@@ -20,37 +20,18 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show whether it is working, and what needs attention",
-		Long: `Show whether the server is working, and what needs attention. The first line is
-the answer. Each cause follows once, with the workloads that it hits and its fix, and
-then the result of each check:
+		Long: `Show whether the server is working, and each problem with its fix. If the server is not
+installed, check the prerequisites of its chart. A check that your permissions or the
+snapshot do not allow is NotChecked, and passes. The server logs the command's dry run as
+a denial of the Pod affinityctl-status.
 
-  server       its replicas are available
-  certificate  it is valid for at least three more days
-  webhook      the API server can call it, as shown by a dry run
-  namespaces   their allowed classes, default class and injection have an effect
-  classes      each has ready nodes, and reserved nodes have their taints
-  owners       the server may read every kind that owns Pods
-  workloads    none is blocked by a denial, or stuck inside its class
-  outage       what would happen to new Pods if the server were down
-
-If the server is not installed, the command checks the prerequisites of its chart.
-
-The command reads all namespaces or, if you may not, the namespace of the current
-context. A check that your permissions or the snapshot do not allow is NotChecked. One
-that was tried and failed is Unknown. The dry run stores nothing, but the server logs it
-as a denial of a Pod named affinityctl-status.
-
-Exit codes: 0 if no problem was found, even with warnings or checks that are NotChecked;
-1 if there is a problem, a check is Unknown or the server is not installed; 2 if the
-usage or input is invalid; 4 if the cluster could not be reached.`,
+The exit status is 1 if there is a problem, a check is Unknown, or the server is not
+installed.`,
 		Example: `  # Check the installation and all namespaces
   affinityctl status
 
-  # Find the blocked workloads of one namespace, and their fixes
-  affinityctl status -n shop
-
-  # Get the complete report, for a script
-  affinityctl status -o json`,
+  # Check one namespace
+  affinityctl status -n shop`,
 		Args: cmdutil.RejectArgs(cmdutil.UseNamespaceFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)

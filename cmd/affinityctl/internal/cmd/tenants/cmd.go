@@ -22,22 +22,15 @@ func New() *cobra.Command {
 		Use:     "tenants",
 		Aliases: []string{"namespaces"},
 		Short:   "Show Tenants and namespaces with their allowed and default AffinityClasses",
-		Long: `Show the namespace of each Tenant with its enforcement mode, the AffinityClasses that it
-may use, its default class and whether classes are injected. A class is allowed only if
-the Tenant, all its ancestors and the Namespace's annotation allow it. The report names
-where each setting comes from, and the namespaces where it is not enforced.
+		Long: `Show the mode, allowed classes, default class and injection of each tenant namespace, and
+where each setting comes from. Other namespaces are listed if they have such classes or
+injection.
 
-Other namespaces are listed if they have the annotation
-affinity.cozystack.io/allowed-classes or affinity.cozystack.io/default-class, or
-injection. If you may not list Tenants, only your own namespace is shown. Nothing is
-changed.
-
-Exit codes: 0 on success; 1 if the files lack a kind that is needed; 2 if the usage or
-input is invalid; 4 if the cluster could not be read.`,
-		Example: `  # Show the Tenant tree of the cluster
+The exit status is 1 if the snapshot lacks a kind that is needed.`,
+		Example: `  # Show the Tenant tree
   affinityctl tenants
 
-  # Show the Tenant tree of a snapshot
+  # Use a snapshot
   affinityctl tenants --snapshot dump.yaml`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },

@@ -19,25 +19,14 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ui",
 		Short: "Serve a web UI for the status, applications, classes and nodes",
-		Long: `Serve a read-only web UI. It opens on an overview of what needs attention, and also
-shows applications and their lineage, namespaces, AffinityClasses, nodes, Tenants,
-denials, placement previews, drains and the impact of a change. "affinityctl help ui-api"
-lists the paths of these views, and shows how to get one as JSON.
+		Long: `Serve the reports as a read-only web UI, and print its URL with an access token. See
+"affinityctl help ui-api".
 
-The UI reads the cluster with your credentials. With --snapshot it reads files instead,
-as "affinityctl help snapshots" describes. It listens on a loopback address and
-prints a URL with an access token, which is different on every start.
-
-With --behind-proxy the UI serves many users behind an authenticating proxy. Each
-request must carry its user's bearer token for the API server, and is served with that
-user's RBAC permissions. No other credentials are used.
-
-Exit codes: 0 if it was interrupted; 2 if the usage is invalid, a file cannot be read or
-the port is in use; 4 if no cluster is configured.`,
-		Example: `  # Show the cluster of the current kubeconfig context
+The exit status is 2 if the port is in use.`,
+		Example: `  # Show the current cluster
   affinityctl ui
 
-  # Show a snapshot of a cluster
+  # Show a snapshot
   affinityctl ui --snapshot dump.yaml`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

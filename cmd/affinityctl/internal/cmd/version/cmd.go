@@ -22,10 +22,9 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "version",
 		Short: "Print the client and server versions",
-		Long: `Print the version of this program, with the commit and the Go version it was built from.
-If there is a kubeconfig, also print the version of the cluster's server. If
-the two versions differ, the server's verdicts may differ from those shown here.`,
-		Example: `  # Print the client and server versions
+		Long: `Print the versions of this program and of the cluster's server. If they differ, their
+verdicts may differ too.`,
+		Example: `  # Print both versions
   affinityctl version
 
   # Print the client version only

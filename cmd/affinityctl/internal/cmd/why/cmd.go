@@ -24,41 +24,17 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "why KIND/NAME | KIND NAME | -f FILE...",
 		Short: "Explain why a Pod is denied or Pending, and how to fix it",
-		Long: `Explain the state of a Pod or workload, and the server's verdict on its next Pod.
-The first line is the conclusion about the workload, as in status and audit. The cause and
-the fix follow, and then the present state, the class, where it is named, and what
-injection adds. For a Pending Pod, the output quotes the scheduler's reason
-from the Pod's status. If you may read the nodes, it also shows where the Pod can be scheduled.
+		Long: `Explain the state of a Pod or workload, the verdict on its next Pod, and how to fix a
+problem. For another owner, such as a HelmRelease, explain everything that it owns.
 
-If another admission plugin seems to change the Pods of the namespace, the command sends the
-next Pod to the API server as a dry run. If you may not read the nodes, it does the same with a
-copy of a Pending Pod, and quotes the server's warning. Both need permission to create Pods.
+The command may send a Pod as a dry run, which needs permission to create Pods. If an
+exemption might cover a Pod that no built-in controller creates, the verdict is Unknown
+unless you set --creator.
 
-It also lists the problems that "affinityctl audit" reports for the object, such as a
-volume outside the class, a stuck class change or an annotation that has no effect. Only
-a denial changes the exit code.
-
-For any other owner, such as an operator's resource, a HelmRelease or an application, the
-command explains every workload and Pod that belongs to it. With -f it evaluates the
-Pods and workloads in files as if the files were applied now, with the same scan as
-"affinityctl impact".
-
-The command reads the cluster with your credentials, or the files from --snapshot, and
-changes nothing. If you may not read something that the verdict depends on, the verdict
-is Unknown. AffinityExemptions depend on the user who creates a Pod. For a
-built-in workload, that user is its controller. Otherwise, if an exemption
-might cover a violating Pod, the verdict is Unknown unless you set --creator.
-
-Exit codes: 0 if the Pod is admitted; 1 if it is denied or the object does not exist; 2
-if the usage or input is invalid; 4 if the verdict could not be determined.`,
+The exit status is 1 only if the Pod is denied or the object does not exist. It is 4 if
+the verdict is Unknown.`,
 		Example: `  # Explain a running or pending Pod
   affinityctl why pod/web-0 -n shop
-
-  # Explain the Pod template of a Deployment
-  affinityctl why deployment web -n shop
-
-  # Explain every workload of a HelmRelease
-  affinityctl why hr/web -n shop
 
   # Explain a Pod before creating it
   affinityctl why -f pod.yaml -n shop`,

@@ -29,32 +29,17 @@ func New() *cobra.Command {
 		Aliases: []string{formerName},
 		Short:   "Show workloads and HelmReleases with their class, state and verdict",
 		Long: `Show each workload with its AffinityClass, the state of its Pods, and the worst verdict
-that they and its Pod templates would get if they were created now. The workloads of a
-Flux HelmRelease share one row. Other workloads show the Helm release or Argo CD
-application that their metadata names. A cause that several workloads share is printed
-once above the table, and any other below its row, each with its fix. With the KIND/NAME
-of a workload, the name of a HelmRelease, or "-" for the workloads without one, also list
-each Pod and template. Under the alias "releases", -o name prints only HelmReleases.
-Nothing is changed.
+that they would get if they were created now. The workloads of a HelmRelease share one
+row. Name a workload, a release, or "-" for the workloads without one, to list each Pod
+and template. Under the alias "releases", -o name prints only HelmReleases.
 
-The command reads all namespaces with your credentials, or only the one from -n. If you
-may not read all namespaces, it reads the namespace of the current context. For --snapshot,
-see "affinityctl help snapshots".
-
-Exit codes: 0 on success, even if you may not read nodes or other kinds than Pods; 1 if
-other data could not be read or a verdict could not be determined; 2 if the usage or input
-is invalid or the named object does not exist; 4 if the cluster could not be read.`,
-		Example: `  # List all workloads and releases
-  affinityctl workloads
-
-  # List those with a Pod or template that would be denied
+The exit status is 1 if a verdict is unknown or needed data could not be read, and 2 if
+the named object does not exist.`,
+		Example: `  # List those with a Pod or template that would be denied
   affinityctl workloads --verdict Denied
 
   # Describe one workload
-  affinityctl workloads deployment/web -n shop
-
-  # Describe one HelmRelease
-  affinityctl workloads web -n shop`,
+  affinityctl workloads deployment/web -n shop`,
 		Args: cobra.MaximumNArgs(2),
 		RunE: o.run,
 	}
