@@ -34,15 +34,17 @@ func TestViews_RecommendedInstallation(t *testing.T) {
 		shows         []string
 	}{
 		{"overview", "/", chromedp.CaptureScreenshot(), []string{"4 Allowed", "1 Denied", "shop/reports", "gpu reserved", "server OK", "outage OK"}},
-		{"application", "/applications/shop/-?workload=Deployment/reports", wholePage, []string{"new Pods would be denied", "spec.exclusive.namespaces", "gpu-1"}},
-		{"maintenance", "/drain?node=standard-1,gpu-1&placeholder-namespace=ml", wholePage, []string{"The maintenance of 2 nodes is blocked", "Pod shop/reports-", "Cordon"}},
+		{"", "/applications/shop/-?workload=Deployment/reports", nil, []string{"new Pods would be denied", "spec.exclusive.namespaces", "gpu-1"}},
+		{"", "/drain?node=standard-1,gpu-1&placeholder-namespace=ml", nil, []string{"The maintenance of 2 nodes is blocked", "Pod shop/reports-", "Cordon"}},
 		{"preview", "/preview?manifest=" + url.QueryEscape(string(search)), wholePage, []string{"Deployment shop/search can run", "The scheduler would choose"}},
 	} {
 		do(t, tab, chromedp.Navigate(base+view.path))
 		awaitText(t, tab, view.shows...)
 		assertOmits(t, tab, view.path, "HelmRelease", "delivery", "PlaceholderDenied")
 		assertAccessible(t, tab, window, view.path)
-		savePicture(t, tab, view.picture, view.capture)
+		if view.picture != "" {
+			savePicture(t, tab, view.picture, view.capture)
+		}
 	}
 }
 
