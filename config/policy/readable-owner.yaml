@@ -6,7 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.15.0"
+    app.kubernetes.io/version: "0.16.0"
 spec:
   # The policy matches the resources of every operator, and an error in it must not block them.
   failurePolicy: Ignore
@@ -153,7 +153,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.15.0"
+    app.kubernetes.io/version: "0.16.0"
 spec:
   policyName: affinity-webhook-readable-owner
   validationActions:
@@ -196,7 +196,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.15.0"
+    app.kubernetes.io/version: "0.16.0"
 spec:
   policyName: affinity-webhook-readable-owner
   validationActions:
@@ -236,7 +236,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.15.0"
+    app.kubernetes.io/version: "0.16.0"
 spec:
   policyName: affinity-webhook-readable-owner
   validationActions:
@@ -276,7 +276,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.15.0"
+    app.kubernetes.io/version: "0.16.0"
 spec:
   policyName: affinity-webhook-readable-owner
   validationActions:

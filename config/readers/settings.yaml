@@ -7,7 +7,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.15.0"
+    app.kubernetes.io/version: "0.16.0"
   annotations:
     webhook.affinity.cozystack.io/unchecked-kinds: '{"":["*"],"acid.zalan.do":["*"],"acme.cert-manager.io":["*"],"actions.github.com":["*"],"actions.summerwind.dev":["*"],"admissionregistration.k8s.io":["*"],"agent.k8s.elastic.co":["*"],"apiextensions.k8s.io":["*"],"apiregistration.k8s.io":["*"],"apm.k8s.elastic.co":["*"],"apps":["*"],"apps.cozystack.io":["*"],"apps.foundationdb.org":["*"],"apps.kruise.io":["*"],"argoproj.io":["analysistemplates","applications","applicationsets","appprojects","clusteranalysistemplates","clusterworkflowtemplates","workfloweventbindings","workflowtemplates","analysisruns","cronworkflows","experiments","rollouts","workflowartifactgctasks","workflows"],"authentication.k8s.io":["*"],"authorization.k8s.io":["*"],"autoscaling":["*"],"autoscaling.k8s.io":["*"],"backup.kubevirt.io":["*"],"backups.cozystack.io":["*"],"batch":["*"],"batch.volcano.sh":["*"],"beat.k8s.elastic.co":["*"],"cdi.kubevirt.io":["*"],"ceph.rook.io":["*"],"cert-manager.io":["*"],"certificates.k8s.io":["*"],"clickhouse-keeper.altinity.com":["*"],"clickhouse.altinity.com":["*"],"cluster.x-k8s.io":["*"],"controlplane.cluster.x-k8s.io":["*"],"coordination.k8s.io":["*"],"core.strimzi.io":["*"],"cozystack.io":["*"],"databases.spotahome.com":["*"],"disaggregatedset.x-k8s.io":["*"],"discovery.k8s.io":["*"],"elasticsearch.k8s.elastic.co":["*"],"enterprisesearch.k8s.elastic.co":["*"],"etcd-operator.cozystack.io":["*"],"etcd.aenix.io":["*"],"events.k8s.io":["*"],"export.kubevirt.io":["*"],"flink.apache.org":["*"],"flow.volcano.sh":["*"],"flowcontrol.apiserver.k8s.io":["*"],"gateway.cozystack.io":["*"],"gateway.networking.k8s.io":["*"],"grafana.integreatly.org":["*"],"helm.toolkit.fluxcd.io":["*"],"infrastructure.cluster.x-k8s.io":["*"],"internal.apiserver.k8s.io":["*"],"jobset.x-k8s.io":["*"],"k8s.keycloak.org":["*"],"k8s.mariadb.com":["*"],"kafka.strimzi.io":["*"],"kamaji.clastix.io":["*"],"keda.sh":["*"],"kibana.k8s.elastic.co":["*"],"kubeflow.org":["poddefaults","profiles","jaxjobs","mpijobs","notebooks","paddlejobs","pytorchjobs","tfjobs","xgboostjobs"],"kubevirt.io":["*"],"leaderworkerset.x-k8s.io":["*"],"logstash.k8s.elastic.co":["*"],"maps.k8s.elastic.co":["*"],"minio.min.io":["*"],"monitoring.coreos.com":["*"],"nats.io":["*"],"networking.k8s.io":["*"],"node.k8s.io":["*"],"opensearch.opster.io":["*"],"opensearch.org":["*"],"opentelemetry.io":["*"],"operator.victoriametrics.com":["*"],"policy":["*"],"pool.kubevirt.io":["*"],"postgres-operator.crunchydata.com":["*"],"postgresql.cnpg.io":["*"],"psmdb.percona.com":["*"],"pxc.percona.com":["*"],"rabbitmq.com":["*"],"ray.io":["*"],"rbac.authorization.k8s.io":["*"],"redis.redis.opstreelabs.in":["*"],"resource.k8s.io":["*"],"scheduling.k8s.io":["*"],"seaweed.seaweedfs.com":["*"],"serving.knative.dev":["*"],"serving.kserve.io":["*"],"snapshot.storage.k8s.io":["*"],"sources.knative.dev":["*"],"sparkoperator.k8s.io":["*"],"storage.k8s.io":["*"],"storagemigration.k8s.io":["*"],"tekton.dev":["*"],"trainer.kubeflow.org":["*"],"triggers.tekton.dev":["*"],"velero.io":["*"]}'
 
@@ -20,7 +20,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.15.0"
+    app.kubernetes.io/version: "0.16.0"
 rules:
   # affinityctl reads the server's published settings.
   - apiGroups:
@@ -41,7 +41,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.15.0"
+    app.kubernetes.io/version: "0.16.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
