@@ -21,8 +21,11 @@ func New() *cobra.Command {
 		Use:   "denials",
 		Short: "List recent denials and warnings from the server",
 		Long: `List recent denials and warnings from the server's Events, which last one hour by default.
-Each is evaluated again, and is Current, Resolved or Unknown. Anyone who can create Events
-can forge an entry, so confirm it with "affinityctl why".
+Anyone who can create Events can forge an entry, so confirm it with "affinityctl why".
+
+An entry is Current if a Pod would get the same reason now, and Resolved if its workloads
+have no problem now or were deleted. Otherwise it is Unknown, as for a Helm hook or a
+workload whose Pods are still missing or gated.
 
 The exit status is 1 only if a snapshot has no Events.`,
 		Example: `  # List the denials in a namespace
