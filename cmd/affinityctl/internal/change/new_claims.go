@@ -20,6 +20,13 @@ import (
 )
 
 // This file finds the new claims that may not be created or bound, for reasons that the scheduler model does not check.
+//
+// The result for a new claim is unknown in these cases, so the user has to create the claim first:
+//
+//   - Its StorageClass binds immediately, so the volume may be created outside the Pod's class.
+//   - It has a dataSource, or names a volume that is not known to be free and suitable.
+//   - It may exceed a storage quota or a LimitRange.
+//   - The snapshot has no claims at all, so the claim may exist already.
 
 // noteDoubtfulClaims adds a note for each new claim that may not be created or bound. A note makes the report incomplete.
 func noteDoubtfulClaims(ctx context.Context, in *source.Inventory, created []scan.Change) {

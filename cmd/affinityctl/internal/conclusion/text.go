@@ -125,8 +125,8 @@ func CountPods(total int, v scan.Verdicts) string {
 // UnreadHeadline replaces "No problems found" in a report that fails only because it lacks some input.
 const UnreadHeadline = "Some input could not be read; no problems were found in the rest"
 
-// Headline summarizes the conclusions in one sentence, without a full stop. It says "No problems found" only if
-// every workload is shown to run.
+// Headline summarizes the conclusions in one sentence, without a full stop. "No problems found" does not mean
+// that every workload is shown to run: a DaemonSet without any node also gives that headline.
 func Headline(all []scan.Conclusion) string { return HeadlineWith(all, 0) }
 
 // HeadlineWith is like Headline for a report that also has findings about other objects. It counts those only if some

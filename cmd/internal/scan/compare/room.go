@@ -9,6 +9,14 @@ import (
 
 // This file compares the free capacity for a workload before and after a change. reach.go compares the nodes that the
 // workload could use if they were all empty.
+//
+// A workload fails in a fixed pool if it no longer fits on empty nodes, if it or a competing workload finds no room
+// in every order of events, or if in every order a Pod that it preempts finds no other node. In a pool that grows,
+// those cases only may lack room, unless nothing recreates the victims.
+//
+// A workload that gets a new template or more replicas can fail even if it is Pending or denied already, unless it is
+// idle or its Pods only queue. Any other change fails for a Pending workload only if it makes things worse, for
+// example by cutting it off from a bound volume.
 
 // roomWarning explains why a new Pod may lack room.
 type roomWarning struct {

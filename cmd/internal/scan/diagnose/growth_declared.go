@@ -17,6 +17,10 @@ import (
 
 // This file defines what the class field scalesFromZero promises: that an autoscaler adds any node that the selector of
 // the class allows, with the taints that the present nodes have. A limit is the set of nodes that the policy allows a Pod.
+//
+// The field does not excuse a taint on the present nodes, a local volume or a missing target of a Pod affinity. Nor
+// does it excuse an edit that takes the last node from the class, or the nodes that a workload needs, because that
+// edit could be a typo.
 
 // classWouldPromise reports whether a class of the limit would promise the needed node if it had scalesFromZero.
 func classWouldPromise(d *Diagnosis, class *affinityclass.Class, limit nodelimit.Limit, need *neededNode) bool {

@@ -13,6 +13,9 @@ import (
 
 // This file says what an autoscaler's Event about one Pod means for its workload and its class. A promise is an
 // autoscaler's decision to add a node, and a refusal is its decision to add none.
+//
+// If both autoscalers run, a promise by either is enough, and only a refusal by the Pod's own autoscaler counts.
+// Karpenter does not report every nomination, so "status" can keep failing until the node arrives.
 
 // findPromises fills d.promises and d.scalingUp.
 func findPromises(d *Diagnosis) {

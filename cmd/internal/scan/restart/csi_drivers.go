@@ -16,6 +16,10 @@ import (
 // This file finds new Pods that would get a node without the CSI driver of one of their volumes, and never start.
 // kube-scheduler allows that, so the placement engine does too, and its results are corrected here.
 // A plan lists the Pods that the restart of one workload replaces, with one step for each Pod.
+//
+// An inline volume always needs its driver. The driver of a claim counts if any node has it, because a provisioner
+// need not be a CSI driver. A node is not checked if it has no CSINode, or if the change removes a taint from it,
+// because the driver may then start there.
 
 // stageCSIDriver is the Stage of a Reason whose Term is a missing driver. The scheduler has no such filter.
 const stageCSIDriver = "csi_driver"

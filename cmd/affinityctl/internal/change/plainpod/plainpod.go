@@ -6,6 +6,10 @@
 // after a grant is revoked.
 //
 // The nodes count as empty, because the present load says nothing about the time at which the Pod is created.
+//
+// Where injection is off, a plain Pod has the constraints of its class. Requests, devices and exemptions are not
+// tried, so a further taint on a pool that plain Pods already cannot use is not reported. "adopt" and the server's dry
+// runs try no plain Pods.
 package plainpod
 
 import (

@@ -13,6 +13,18 @@ import (
 // the offer, as a revoked grant does. If no node shows whether the edit does harm, the result is unknown.
 //
 // class_losses.go finds the losses that hold in every namespace, and namespace_losses.go finds the others.
+//
+// These results are less obvious:
+//
+//   - A class fails even if each of its workloads has the missing toleration itself, or if the taint is only for
+//     maintenance.
+//   - A class that loses its last node is a warning, unless it is the default or the only allowed class of a
+//     namespace. To cordon its last node is a warning too.
+//   - A class with fewer domains than its minDomains is a warning. With scalesFromZero, an empty domain counts, but
+//     the result is unknown if the change empties it.
+//   - A misspelled grant looks like a revoked one, and only warns.
+//
+// With -n, only that namespace and the classes that it may use are compared.
 
 const (
 	reasonWithdrawn   = "ClassWithdrawn"

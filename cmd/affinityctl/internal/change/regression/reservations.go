@@ -25,6 +25,9 @@ import (
 
 // This file finds the reserved nodes that a change leaves without their taints. The server checks only the Pods
 // that tolerate those taints, and relies on the taints to repel all others.
+//
+// The taints of NodePools are not compared. A grant, a node that leaves the class and a removed reservation all open
+// nodes on purpose, so they pass, and the report names the nodes.
 
 // pool describes a class with its nodes. It is zero for a class that is missing or invalid.
 type pool struct {

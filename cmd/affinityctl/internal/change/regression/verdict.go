@@ -139,6 +139,9 @@ func Decide(items []Item, failOn []string) Verdict {
 
 // ValuesToAccept returns the values that --fail-on must lose to accept the failures that a user may intend, the worst
 // first. It returns none if the change also fails for a mistake.
+//
+// No value is suggested for input that was not evaluated, for a change that the API server would reject, or for one
+// that leaves reserved nodes unprotected.
 func ValuesToAccept(items []Item, failOn []string) (values []string) {
 	if slices.ContainsFunc(items, func(it Item) bool { return it.intent == isMistake && it.isSelectedBy(failOn...) }) {
 		return nil

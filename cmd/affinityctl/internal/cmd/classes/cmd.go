@@ -1,5 +1,10 @@
 // Package classes implements "affinityctl classes", which lists AffinityClasses with their nodes
 // and their users.
+//
+// The Pods and requests on the nodes of a class include Pods without the class, so showing them needs permission to
+// list nodes and all Pods. The view of one namespace shows free capacity only with that permission. A user who may
+// list neither gets the view of the current context's namespace by default. In that view, a class is not allowed if
+// all its nodes are reserved for others.
 package classes
 
 import (

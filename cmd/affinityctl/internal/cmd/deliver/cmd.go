@@ -1,5 +1,7 @@
 // Package deliver implements "affinityctl deliver", which proposes how a class reaches a Helm
 // chart.
+//
+// A chart that uses cozy-lib needs no annotations. For any other chart, the search includes the values of subcharts.
 package deliver
 
 import (

@@ -1,5 +1,11 @@
 // Package export implements "affinityctl export", which prints a ValidatingAdmissionPolicy that
 // enforces classes without the server.
+//
+// The exported policy cannot determine which application a Pod belongs to, so it requires the classes of all
+// releases in the namespace. The server would admit every Pod that the policy admits, provided that it can read the
+// Pod's owners and they name no class. Any other Pod is denied, warned about or audited according to the namespace's
+// mode. In standard mode the policy only warns, because it would also deny node agents and every Pod that names a
+// class.
 package export
 
 import (

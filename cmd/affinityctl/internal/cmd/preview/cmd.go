@@ -1,5 +1,8 @@
 // Package preview implements "affinityctl preview", which reports the nodes that Pods can be
 // scheduled on, and why the other nodes are ruled out.
+//
+// A ReadWriteOnce disk is checked only for an existing workload in -f. If a manifest lacks the labels that Flux
+// would add, the class of its release is not applied.
 package preview
 
 import (

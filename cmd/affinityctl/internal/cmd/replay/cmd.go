@@ -1,4 +1,8 @@
 // Package replay implements "affinityctl replay", which evaluates recorded admission reviews again.
+//
+// With the recorded policy, outcomes differ only between versions of the program, because a recording has all that
+// the review read. That includes the result for binary affinity, which is reused. A review in which a read failed
+// is not recorded.
 package replay
 
 import (

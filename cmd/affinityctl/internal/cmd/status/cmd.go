@@ -1,5 +1,20 @@
 // Package status implements "affinityctl status", which reports whether the server works
 // and what needs attention.
+//
+// The checks are:
+//
+//   - server: its replicas are available.
+//   - certificate: it is valid for at least three more days.
+//   - webhook: the API server can call it, as shown by a dry run.
+//   - namespaces: their allowed classes, default class and injection have an effect.
+//   - classes: each has ready nodes, and reserved nodes have their taints.
+//   - owners: the server may read every kind that owns Pods.
+//   - workloads: none is blocked by a denial, or stuck inside its class.
+//   - outage: what would happen to new Pods if the server were down.
+//
+// A check that was tried and failed is Unknown.
+//
+// The certificate check uses the expiry date that the leader last published.
 package status
 
 import (

@@ -1,4 +1,7 @@
 // Package ui implements "affinityctl ui", which serves the web UI.
+//
+// The access token is different on every start. With --behind-proxy, each request is served with the bearer token
+// that it carries, and no other credentials are used.
 package ui
 
 import (

@@ -1,5 +1,9 @@
 // Package why implements "affinityctl why", which explains the server's verdict on a Pod or
 // workload.
+//
+// The command sends a dry run in two cases. If another admission plugin seems to change the Pods of the namespace, it
+// sends the next Pod. If the user may not read the nodes, it sends a copy of a Pending Pod, and quotes the server's
+// warning. With -f, it evaluates the files with the same scan as the command impact.
 package why
 
 import (

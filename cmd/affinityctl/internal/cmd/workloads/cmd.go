@@ -1,5 +1,9 @@
 // Package workloads implements "affinityctl workloads", which lists workloads and HelmReleases with their
 // class and verdicts.
+//
+// A workload without a HelmRelease shows the Helm release or Argo CD application that its metadata names. The command
+// succeeds even if the user may not read nodes or other kinds than Pods. A user who may not read all namespaces gets
+// the namespace of the current context.
 package workloads
 
 import (

@@ -1,6 +1,9 @@
 // Package argocd renders the sources of an Argo CD Application, from local files only.
 //
 // An Application's path is looked up in the checked directories, whatever revision it names.
+//
+// A chart's test and rollback hooks and its values schema are skipped. A chart from a chart repository, or a
+// dependency, needs a copy in --charts or a file:// path, because nothing is downloaded.
 package argocd
 
 import (

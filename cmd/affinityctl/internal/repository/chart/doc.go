@@ -4,6 +4,11 @@
 // It uses Helm's own engine and includes hooks and subcharts. Template lookups are served by a
 // [Lookup]. Package check evaluates the rendered objects.
 //
+// A duplicate key fails, because Flux rejects it. The charts of HelmReleases are rendered if they are in --charts
+// or next to the parent chart. Only a release is also rendered as an upgrade (upgrade.go); the chart of an
+// Application, and one that nothing deploys, is rendered only as an installation. All clusters of a repository
+// share one list of API versions.
+//
 // # Why Helm is linked in
 //
 // With Helm's loader, values and template engine as a library, a chart author needs only one

@@ -3,6 +3,10 @@
 //
 // The verdicts come from cmd/internal/scan. Each document is first reduced to an [Item], so that the
 // full text of a large input is never in memory.
+//
+// A RuntimeClass in the input adds its selector and tolerations to the Pods that name it, as the API server does
+// before it calls the server. Misspelled built-in kinds, and unlisted kinds of known operators, are Unknown,
+// because they may create Pods.
 package check
 
 import (

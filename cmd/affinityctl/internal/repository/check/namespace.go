@@ -152,6 +152,9 @@ func assumeNamespaces(into *state.State, documents []manifest.Document) (map[str
 // grantExclusiveClass makes it possible to check a chart in an exclusive class, whose nodes are reserved for the
 // namespaces that list it in their list of allowed classes. It governs each namespace of the documents that is not governed yet,
 // allows only that class there, and returns their names. For any other class it does nothing.
+//
+// A class that selects a part of another class's reserved pool gets no such grant. To check it, the user needs -n
+// with a namespace that may use that pool.
 func grantExclusiveClass(into *state.State, class string, documents []manifest.Document) (map[string]bool, error) {
 	granted := map[string]bool{}
 	if compiled, err := into.Policy().Class(class); err != nil || len(compiled.ExclusiveTaints()) == 0 {

@@ -4,6 +4,10 @@
 //
 // Nothing is downloaded. For input that is not local, it returns a check.Omission with the command
 // that saves the input in a directory for --charts.
+//
+// The working tree normally stands for whatever revision a source names. A clone of that revision is needed only if
+// a GitRepository names another revision than the source flux-system does, or if the working tree lacks the path
+// and the revision is not HEAD, main or master.
 package checkout
 
 import (

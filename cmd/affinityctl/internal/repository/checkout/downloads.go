@@ -18,6 +18,16 @@ import (
 )
 
 // This file names and finds the downloads in the directories of --charts.
+//
+// The name says what a download may be used for:
+//
+//   - CHART@DIGEST/ is for one chart, repository URL and version range.
+//   - OWNER+REPOSITORY@REVISION/ is for one revision of a Git repository or OCI artifact.
+//   - kustomize+PATH@DIGEST.yaml is for a kustomization, while its local files are unchanged. The digest leaves out
+//     the charts that kustomize unpacks from a repository.
+//   - appset+NAME@DIGEST.yaml is for an ApplicationSet, while it is unchanged.
+//
+// A chart directly in --charts is found by its name and version.
 
 // defaultDownloads is hidden, so that a directory walk skips it.
 const defaultDownloads = ".charts"

@@ -1,6 +1,16 @@
 // Package flux builds a Flux Kustomization as kustomize-controller does, from local files only.
 //
 // It uses Flux's generator to compute the kustomization, which it passes to kustomize in memory.
+//
+// What cannot be determined from local files is Unknown:
+//
+//   - An ExternalArtifact whose ArtifactGenerator is not in the input.
+//   - Everything that uses a source with include or recurseSubmodules, because those add files that the checkout may
+//     lack.
+//   - An object with a variable that has no value or is encrypted with SOPS, if the variable is in a scheduling
+//     field, or if a chart compares its value or does not print it. Variables come from --classes, or else from the
+//     same cluster.
+//   - A release with an encrypted source of values. An optional source that is absent gets only a note.
 package flux
 
 import (

@@ -4,6 +4,10 @@
 // kustomization, or a chart. Applications, ApplicationSets and Flux Kustomizations are called deployers. Rendering
 // an entry and the deployers in it gives a tree of objects. An entry that another tree uses is dropped, so that each
 // file is evaluated only as it is deployed. The trees are then merged into clusters. Start at Expand.
+//
+// A file that the kustomization of its directory does not list is skipped, unless it has a deployer or a Flux
+// source. The other files that nothing deploys apply to every cluster of the repository. --exclude does not apply
+// inside a source, except to the file of an Application, a Flux Kustomization or a HelmRelease.
 package gitops
 
 import (
