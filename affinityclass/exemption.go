@@ -62,6 +62,7 @@ func (e *Exemption) Usernames() []string { return e.spec.Usernames }
 // Covers reports whether the exemption applies to the request at time now. The username must always
 // match, because a tenant can choose a Pod's owner kind and labels but cannot act as another user.
 func (e *Exemption) Covers(c Creation, now time.Time) bool {
+	// Each replica compares the time with its own clock, so replicas can briefly disagree.
 	expired := e.spec.Expires != nil && !now.Before(e.spec.Expires.Time)
 	if expired {
 		return false

@@ -14,7 +14,8 @@ import (
 // taints, injection changes the tolerationSeconds of the default toleration instead.
 
 // defaultTolerationSeconds is the API server's default for --default-not-ready-toleration-seconds and
-// --default-unreachable-toleration-seconds.
+// --default-unreachable-toleration-seconds. A default toleration is recognized by this value, so nothing is replaced
+// if the API server has another default.
 const defaultTolerationSeconds = 300
 
 // tolerate adds the class's tolerations that the Pod's own do not cover.

@@ -17,6 +17,7 @@
 //
 // Anyone who can write an object can write its Flux labels. A tenant who creates Pods
 // directly can therefore claim another release in the same namespace, or none, and a
-// ReplicaSet adopts any bare Pod that matches its selector. Lineage is not a security
-// boundary. Tenants are confined by their allowed classes, which depend only on the namespace.
+// ReplicaSet adopts any bare Pod that matches its selector. The tenant can also remove the
+// owners of a gated Pod before it removes the gates. Lineage is not a security boundary.
+// Tenants are confined by their allowed classes, which depend only on the namespace.
 package lineage

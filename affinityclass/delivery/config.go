@@ -98,6 +98,9 @@ func (c Config) lookupChart(chart string) (Delivery, bool) {
 //
 // The result must be recorded (see Release.Chart). The installed name comes from the release's history, which
 // Flux clears whenever it installs the chart again.
+//
+// That name is known only after Helm has stored a revision. The first install may therefore time out, and a chart
+// whose schema rejects _scheduling never gets a revision.
 func (c Config) MatchedChart(t Target) string {
 	_, matchedBySpec := c.lookupChart(t.Chart)
 	if matchedBySpec || len(c.Deliveries) == 0 {

@@ -18,6 +18,10 @@ import (
 // It picks one key, here pool. For each value of that key, it solves the smaller problem that remains for the other
 // keys. It then merges the values that led to the same term. So the number of terms grows with the zones, and not with
 // the pools.
+//
+// Pools that are selected by one label need one term in total. A second label adds a term for each of its values,
+// so a selection by pool, one of 3 zones and one of 4 models needs 17 terms. Each term of the Pod or of its class
+// multiplies that number, which the warning about a class that crosses the limit cannot foresee.
 
 // maxComplementSteps limits the work of Complement, which can be exponential. A step is one comparison of a term
 // with a value, or one byte of a key of complementer.solved.
@@ -29,6 +33,10 @@ const maxComplementSteps = 16_000_000
 //
 // No node matches two of the terms. The most general term is last, because Karpenter drops all other required terms
 // before it drops a preference.
+//
+// That last term may not cover every open pool. Karpenter also gives a new node a random value for a custom label
+// that a NotIn requirement names and its NodePool lacks. docs/guides/autoscalers.md therefore advises selecting a
+// reserved pool by karpenter.sh/nodepool alone. cluster-autoscaler understands every exclusion.
 func Complement(maxTerms int, sets ...Set) (*corev1.NodeSelector, bool) {
 	var inside []term
 	for _, s := range sets {

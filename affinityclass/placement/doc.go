@@ -37,6 +37,17 @@
 // The cost is that this package must follow each Kubernetes version.
 // test/integration/prediction/conformance compares it with the real plugins on random clusters.
 //
+// # Known differences from Kubernetes
+//
+// No result reports these:
+//
+//   - In Kubernetes 1.38, a spread constraint with an empty labelSelector counts every Pod of the namespace. The
+//     model counts none, so it can report Fits for a Pod that stays Pending.
+//   - In Kubernetes 1.38, the matchAttribute of a resource claim can compare list attributes. The model cannot, so it
+//     can report Unsatisfiable for a Pod that gets a node.
+//   - A request of more than 1e17 bytes or millicores counts as that amount, and fits on no node. kube-scheduler's own
+//     arithmetic can overflow, so it may still place such a Pod.
+//
 // # Kairon Machines
 //
 // A Machine (kairon.zyvor.dev/v1alpha1) is a virtual machine of Kairon, a separate project with its

@@ -158,6 +158,8 @@ func isOnlyCordoned(reasons []*Reason) bool {
 // diagnoseNoCandidates chooses between Unsatisfiable and NoCapacity. It runs the filters again as
 // if all resources were free. The verdict is NoCapacity only if some node then passes, so a
 // shortage cannot hide a conflict.
+//
+// Host ports, taints and neighbours stay, so a Pod whose host port is taken on every node is Unsatisfiable.
 func (m *previewBuilder) diagnoseNoCandidates() {
 	m.Verdict = Unsatisfiable
 

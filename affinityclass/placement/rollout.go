@@ -8,6 +8,9 @@ import (
 
 // This file follows a workload's controller while Rank places the workload's Pods. Each request is one Pod that
 // the workload should have. A running Pod is current if it has the new template, and old otherwise.
+//
+// All Pods with a node count as available. If the ReplicaSets or the DaemonSet were not read, the template is assumed
+// to have changed. The real controller creates surge Pods while old Pods still terminate, so it may choose other nodes.
 
 // Update says how a workload relates to the one of the same name in the cluster. See Copies.Update.
 type Update = podinfo.Update

@@ -107,8 +107,27 @@ func templateEntries(group string, kinds ...string) []Entry {
 	return entries
 }
 
-// operators returns the entries documented in docs/guides/integrations.md#without-injection.
-// Source: the API types and CRDs of each operator.
+// operators returns the entries of the default table. docs/guides/integrations.md lists their kinds, and a test
+// compares the two. Source: the API types and CRDs of each operator.
+//
+// The paths do not show these properties of the operators:
+//
+//   - Argo Rollouts: the post renderer patches a Rollout's own template. With workloadRef, it patches only the
+//     referenced workload.
+//   - ClickHouse: a Pod template has an effect only where the resource refers to it. "check" does not track which
+//     Pods use which template.
+//   - CloudNativePG: the spec.template.spec of a Pooler requires containers, which can be an empty list. The post
+//     renderer adds that if it is missing.
+//   - etcd of etcd-operator.cozystack.io takes only an affinity, so it cannot use tainted nodes.
+//   - Keycloak and RabbitMQ take a nodeSelector only in their override of the Pod template.
+//   - Knative accepts the fields only if config-features enables kubernetes.podspec-nodeselector, -affinity and
+//     -tolerations.
+//   - KubeVirt: importer and hot-plug Pods do not get the selector. They need injection or an exemption.
+//   - MariaDB: the Jobs that recover a replica or a Galera cluster need injection. So does spec.maxScale, unless a
+//     separate MaxScale resource replaces it.
+//   - Percona and Spotahome drop their default anti-affinity if the resource sets any affinity.
+//   - Strimzi: a KafkaNodePool with its own spec.template.pod inherits nothing from the Pod template of its Kafka.
+//     The post renderer patches only such pools.
 func operators() []Entry {
 	entries := []Entry{
 		{Group: "postgresql.cnpg.io", Kind: "Cluster", Roles: []Role{

@@ -11,6 +11,10 @@ import (
 )
 
 // reviewReservedNodes evaluates a request that is ReservedNodesOnly. old is nil unless it is an update.
+//
+// An update that adds a toleration for reserved nodes must itself rule out those nodes, even if the Pod is exempt,
+// because only a new Pod gets an exclusion. These reviews are not in the review log, so "affinityctl replay" does
+// not repeat them.
 func reviewReservedNodes(ctx context.Context, g *gather.Gatherer, req *Request, old *Pod) Verdict {
 	kind := req.kindForValidation()
 	// A restored Pod that waits is checked when it loses its gate. A failed read must not cost it its data now.

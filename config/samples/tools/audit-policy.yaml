@@ -1,4 +1,5 @@
 # An audit policy for the API server that records where the Pods of the namespace payments run.
+# If you already have a policy, put these rules first, because the first matching rule applies.
 apiVersion: audit.k8s.io/v1
 kind: Policy
 omitStages: [RequestReceived]

@@ -4,6 +4,9 @@
 // A request reserves memory as its body arrives, and then for the Go values that will be decoded
 // from the body. Once its namespace is known, it takes a concurrency slot and counts against the
 // quota of its tenant.
+//
+// The tenant of a request is not known before its body is read, and there is no CPU quota for each tenant.
+// docs/security.md therefore advises a FlowSchema.
 package inflight
 
 import (

@@ -17,7 +17,9 @@ The users and groups in the value namespaceLabels are exempt. For everyone else:
    key: an excluded name would opt out of both, and a Tenant's name would gain its classes.
 5. The names in providerNamespaces always need that permission, because most of them are free in any one
    cluster. OpenShift creates a user's project with its own privileged account, so the policy also
-   rejects such a name if the namespace has the annotation that records the requesting user.
+   rejects such a name if the namespace has the annotation that records the requesting user. That works
+   only if the project template keeps openshift.io/requester, and namespaceLabels does not cover the
+   account of OpenShift's API server.
 */}}
 {{- $name := printf "%s-namespace-labels" (include "affinity-webhook.fullname" .) -}}
 {{- $keys := list "affinity.cozystack.io/enforce" "affinity.cozystack.io/inject" "affinity.cozystack.io/tenant" "cozystack.io/system" -}}

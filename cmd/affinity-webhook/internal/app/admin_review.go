@@ -17,6 +17,9 @@ import (
 
 // adminChecker implements review.Options.IsAdmin with SubjectAccessReviews. It caches only the users who are admins,
 // because the other answer can get a Pod denied, and a denial never rests on a cache.
+//
+// The cache has an entry for each token, and all users share the client's rate limit. A tenant with very many
+// tokens could therefore delay the review of a backup tool, whose restored Pod then keeps its old constraints.
 type adminChecker struct {
 	reviews accessReviewClient
 	// acquire applies the limits on the live reads of a namespace.

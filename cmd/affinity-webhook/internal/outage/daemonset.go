@@ -25,6 +25,9 @@ import (
 // The leader sends a patch that changes nothing, and the mutating webhook injects the template, as it does for an
 // unchanged apply. The server's account can therefore not choose what is written; see the chart's
 // templates/webhook/release-touch.yaml and templates/policy/daemonset-repair.yaml.
+//
+// The patch fails if another mutating webhook changes other fields in the same request. The user must then restart
+// the DaemonSet. A restart is also needed to extend a running DaemonSet to an allowed class that arrives later.
 
 const listPageSize = 200
 

@@ -22,6 +22,10 @@ const backupPage = "docs/operations/backup.md"
 
 // The backup of one cluster is restored into another, whose nodes have other labels. testdata/guides/backup.sh has
 // the workloads.
+//
+// The page's restore leaves out three namespaces. The API server rejects copies of the server's Pods, Velero would
+// wait for its own old Pods, and Flux would start too early. The four hours that Velero waits are its
+// --fs-backup-timeout.
 func TestBackup_RestoredPodsRunOnOtherNodes(t *testing.T) {
 	t.Parallel()
 	requireRecommendedInstallation(t, backupPage)

@@ -59,7 +59,7 @@ func TestHooks_ViolationFailsInstall(t *testing.T) {
 	}
 }
 
-// This is a documented limit (docs/security.md). helm-controller labels hooks only in 1.5.0 to 1.5.3
+// docs/guides/charts.md#hooks has this limit. helm-controller labels hooks only in 1.5.0 to 1.5.3
 // and from 1.6, and not if postRenderStrategy is nohooks. A Job without owners or labels cannot be
 // traced to a release.
 func TestHooks_UnlabelledAreNotGoverned(t *testing.T) {

@@ -20,6 +20,9 @@ import (
 )
 
 // This file warns about an admitted Pod that cannot be scheduled on any node of its class.
+//
+// It reads the allocatable resources of nodes, so it sees neither an extended resource that a DRA driver provides
+// nor resource claims.
 
 // mismatch is the first requirement of a Pod that a node does not meet. The values are in the order of the
 // checks, so a node with a greater value is a closer match.
