@@ -293,7 +293,7 @@ const (
 	NoClass Reason = "NoClass"
 
 	// NodeAgent means that the Pod belongs to a node agent. In this namespace, the API server does not send such
-	// Pods to the server. See docs/concepts.md#glossary.
+	// Pods to the server. See docs/concepts.md#node-agents.
 	//
 	// Verdict: NotGoverned.
 	NodeAgent Reason = "NodeAgent"
