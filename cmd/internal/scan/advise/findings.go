@@ -132,7 +132,7 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 	case diagnose.ReleaseUngoverned:
 		source := "annotation " + policy.ClassAnnotation + " of HelmRelease " + object.Name
 		const suggestInjection = false
-		return notGovernedAdvice(source, f.Release.Object.TargetNamespace(), suggestInjection)
+		return notGovernedAdvice(source, f.Release.TargetNamespace(), suggestInjection)
 	case diagnose.ClassChanging, diagnose.ClassChangeStuck:
 		return describeClassChange(f.Release, f.Group.Class)
 	case diagnose.SchemaClosed:

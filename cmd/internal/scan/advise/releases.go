@@ -28,7 +28,7 @@ func describeClassChange(release *diagnose.ReleaseFact, class string) Advice {
 	switch {
 	case release.TargetUnscanned:
 		// Flux accepts any text as the target namespace.
-		list := fixbuilder.WithAffinityctl(fix.Fix{}, "audit -n %s", release.Object.TargetNamespace())
+		list := fixbuilder.WithAffinityctl(fix.Fix{}, "audit -n %s", release.TargetNamespace())
 		pods = fmt.Sprintf("To list the Pods outside %s, run %s", class, cmp.Or(list.Command, "affinityctl audit -A"))
 	case release.PodsUnknown:
 		pods = fmt.Sprintf("Pods outside %s: could not be determined", class)

@@ -77,8 +77,8 @@ func (r *Differences) AddDoubts(alternative *Differences, why string) {
 		}
 
 		doubt := why
-		if c.Advice.Problem != "" {
-			doubt += "; in the worse case, " + c.Advice.Problem
+		if c.Problem != "" {
+			doubt += "; in the worse case, " + c.Problem
 		}
 		marked.setDoubt(doubt)
 	}

@@ -254,7 +254,7 @@ func (c *Change) explain(editEffect string) {
 	}
 
 	c.Advice = advise.Advice{Problem: advice.Problem, Fixes: slices.Clone(advice.Fixes)}
-	for i := range c.Advice.Fixes {
+	for i := range c.Fixes {
 		c.Advice.Fixes[i].Command = "" // it would be safe only in a cluster that already has the change
 	}
 }

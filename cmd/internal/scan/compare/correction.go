@@ -85,7 +85,7 @@ func (r *Differences) addCorrections(in *Sides) {
 
 		for _, c := range h.changes {
 			c.Correction = *found
-			c.Advice.Fixes = found.Order(c.Advice.Fixes)
+			c.Fixes = found.Order(c.Fixes)
 			if c.Causes(diagnose.ResultPending) {
 				c.After.Pending = advise.Sentence(c.Advice)
 			}

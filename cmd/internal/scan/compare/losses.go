@@ -203,12 +203,12 @@ func (d *corrector) undoReservation(class string) {
 // that kind already, it moves that fix to the front instead.
 func (d *corrector) offerFirst(f fix.Fix) {
 	for _, c := range d.changes {
-		best, others := f, c.Advice.Fixes
+		best, others := f, c.Fixes
 		if at := slices.IndexFunc(others, func(own fix.Fix) bool { return own.Kind == f.Kind }); at >= 0 {
 			best = others[at]
 			others = slices.Delete(others, at, at+1)
 		}
-		c.Advice.Fixes = slices.Insert(others, 0, best)
+		c.Fixes = slices.Insert(others, 0, best)
 	}
 }
 

@@ -128,9 +128,9 @@ func (d *corrector) offerToleration() {
 	}
 
 	for _, c := range d.changes {
-		if len(added) > 0 && len(c.Advice.Fixes) == 0 {
+		if len(added) > 0 && len(c.Fixes) == 0 {
 			text := "if it must stay there, first give it a toleration for " + strings.Join(sets.List(added), " and ")
-			c.Advice.Fixes = []fix.Fix{{Kind: fix.AddToleration, Actor: fix.User, Text: text}}
+			c.Fixes = []fix.Fix{{Kind: fix.AddToleration, Actor: fix.User, Text: text}}
 		}
 	}
 }

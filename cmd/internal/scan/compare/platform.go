@@ -55,7 +55,7 @@ func (r *Differences) comparePlatforms(in *Sides) {
 		case platform == "":
 		case losesClass:
 			c.setDoubt(fmt.Sprintf("without class %q, its Pods can be scheduled on nodes with %s, where its images may not run", was.class, platform))
-			c.Advice.Fixes = []fix.Fix{selectPlatform(c.Workload)}
+			c.Fixes = []fix.Fix{selectPlatform(c.Workload)}
 			c.LeavesPlatform = true
 		default:
 			c.Effect = cmp.Or(c.Effect, "check that the images run on nodes with "+platform)

@@ -47,9 +47,10 @@ func checkHealth(ctx context.Context, in *source.Inventory, scanned *scan.Scan) 
 	for _, found := range slices.Concat(checked.OfNamespaces, checked.OfClasses) {
 		f := fromCheck(found)
 		f.Severity = diagnose.Warning
-		if found.Severity == checks.Problem {
+		switch found.Severity {
+		case checks.Problem:
 			h.problems = append(h.problems, f)
-		} else if found.Severity == checks.Warning {
+		case checks.Warning:
 			h.warnings = append(h.warnings, f)
 		}
 	}

@@ -14,7 +14,7 @@ func findBlockers(simulated *surge.Report, unreplaced []disruption.Unreplaced) [
 	found := []disruption.Blocker{}
 	for _, pod := range unreplaced {
 		if pod.Fails {
-			found = append(found, disruption.Blocker{pod.Pod, disruption.ReasonNotReplaced, pod.Why})
+			found = append(found, disruption.Blocker{Pod: pod.Pod, Reason: disruption.ReasonNotReplaced, Message: pod.Why})
 		}
 	}
 
