@@ -55,3 +55,16 @@ func TestValidateNamespace_WarnsAndAdmits(t *testing.T) {
 		}
 	}
 }
+
+func TestValidateNamespace_CountsOmittedWarnings(t *testing.T) {
+	s := newServer(releaseInDC1)
+	s.config.Reviewer = review.New(review.Files(getter(releaseInDC1)), fixed.Policies{Policy: policy.New()}, review.Options{})
+	labels := fmt.Sprintf("%q:%q", policy.EnforceLabel, "deny")
+	annotations := fmt.Sprintf("%q:%q", policy.AllowedClassesAnnotation, "a,b,c,d,e,f,g,h,i,j,k,l")
+
+	handler := webhook.ValidateNamespace(s.config, policy.Scope{})
+	got := decodeResponse(t, post(t, handler, fmt.Sprintf(namespaceReview, "shop", labels, annotations))).Warnings
+	if len(got) != 8 || !strings.Contains(got[7], "5 more warnings") {
+		t.Errorf("want seven missing classes and a count of the other five, got %q", got)
+	}
+}

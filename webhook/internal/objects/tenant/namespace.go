@@ -2,6 +2,7 @@ package tenant
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -53,7 +54,12 @@ func (r *Reviewer) NamespaceWarnings(ctx context.Context, scope policy.Scope, na
 	for _, f := range checks.OfNamespace(in, n) {
 		warnings = append(warnings, f.Warning())
 	}
-	return warnings[:min(len(warnings), message.MaxWarnings)]
+
+	if shown := message.MaxWarnings - 1; len(warnings) > message.MaxWarnings {
+		rest := fmt.Sprintf("Namespace %s: it has %d more warnings; run affinityctl status", meta.Name, len(warnings)-shown)
+		warnings = append(warnings[:shown], rest)
+	}
+	return warnings
 }
 
 // writtenNamespace describes a Namespace by its own labels and annotations.
