@@ -46,7 +46,7 @@ no such choice, because Helm keeps it. For example, the values-cozystack.yaml of
 {{- $text := "the chart's defaults have changed, so this upgrade would change the server's rules. Nothing was upgraded.\n" }}
 {{- with $added }}
 {{- $text = print $text "\nSome running workloads may then be unable to restart. List them with the new affinityctl:\n\n    affinityctl status " (join " " .)
-  "\n\nFix each workload that would be denied, or label its namespace affinity.cozystack.io/enforce=warn.\n" }}
+  "\n\nFix each workload that would be denied. Unless its reason is ClassReserved, you can instead label its namespace affinity.cozystack.io/enforce=warn.\n" }}
 {{- end }}
 
 {{- /* A server that is in warn mode already cannot take the first of two steps, because that mode is no choice. */}}
