@@ -91,7 +91,7 @@ type TopologySpread struct {
 	// +kubebuilder:validation:Minimum=1
 	MaxSkew int32 `json:"maxSkew,omitempty"`
 
-	// WhenUnsatisfiable says whether a Pod stays Pending rather than exceed maxSkew. The server injects ScheduleAnyway
+	// WhenUnsatisfiable decides whether a Pod stays Pending rather than exceed maxSkew. The server injects ScheduleAnyway
 	// if a volume or required Pod affinity may tie the Pod to a domain.
 	// ---
 	// A new StatefulSet keeps DoNotSchedule if its StorageClass has WaitForFirstConsumer and no allowedTopologies.

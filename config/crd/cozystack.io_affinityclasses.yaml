@@ -564,7 +564,7 @@ spec:
                     whenUnsatisfiable:
                       default: DoNotSchedule
                       description: |-
-                        WhenUnsatisfiable says whether a Pod stays Pending rather than exceed maxSkew. The server injects ScheduleAnyway
+                        WhenUnsatisfiable decides whether a Pod stays Pending rather than exceed maxSkew. The server injects ScheduleAnyway
                         if a volume or required Pod affinity may tie the Pod to a domain.
                       enum:
                       - DoNotSchedule

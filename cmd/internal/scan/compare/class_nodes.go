@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
-// classState says whether an object has exactly one class, and whether that class has nodes.
+// classState records whether an object has exactly one class, and whether that class has nodes.
 type classState int
 
 const (
