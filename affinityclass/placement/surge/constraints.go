@@ -17,9 +17,9 @@ import (
 // constrainPlaceholder restricts the placeholder to nodes where the evicted Pods can run. For
 // example, capacity in another zone than their volumes is useless to them.
 //
-// It skips labels that identify the candidate itself, and constraints that neither another node nor
-// a new one satisfies. Those would leave the placeholder pending and reserve nothing for the other
-// Pods. The report lists the affected Pods as refused.
+// It skips labels that identify the candidate itself, and constraints that no node satisfies whose
+// taints the placeholder may tolerate. Those would leave the placeholder pending and reserve nothing
+// for the other Pods. The report lists the affected Pods as refused.
 //
 // It stores the constraints in a.placeholder, and records in Report.Bound which Pod needs each label.
 // The Pods are taken in order, so if two of them need different nodes, the first one wins.
@@ -39,7 +39,8 @@ func (a *auditor) constrainPlaceholder() {
 
 	a.report.Bound = map[string]types.NamespacedName{}
 	// The placeholder may run on another node, or on a new node of the candidate's type.
-	nodes := append(a.otherNodes(), a.newNodeLike(a.candidate.Node))
+	nodes := slices.DeleteFunc(a.otherNodes(), func(node *v1.Node) bool { return !a.mayTolerate(node) })
+	nodes = append(nodes, a.newNodeLike(a.candidate.Node))
 	otherNodesMayShare := func(key string) bool { return key != v1.LabelHostname && !identifiesNode(a.candidate.Node, key) }
 
 	for i, pod := range a.leaving {
@@ -68,7 +69,7 @@ func (a *auditor) constrainPlaceholder() {
 // tolerateDestinations handles the case in which the derived constraints exclude the candidate, as
 // they do after a class change. The placeholder normally tolerates only the candidate's taints, so it
 // might be unable to use the nodes that it now requires. This function adds to derivedTaints the
-// permanent taints of each such node, provided that every replacement tolerates them too.
+// permanent taints of each such node, provided that the placeholder may tolerate them.
 func (a *auditor) tolerateDestinations() {
 	p := &a.placeholder
 	isConstrained := len(p.derivedTerms) > 0
@@ -81,20 +82,31 @@ func (a *auditor) tolerateDestinations() {
 	nodes := a.otherNodes()
 	slices.SortFunc(nodes, func(x, y *v1.Node) int { return cmp.Compare(x.Name, y.Name) })
 	for _, node := range nodes {
-		permanentTaints := p.Lasting(node.Spec.Taints)
-		lacksToleration := func(r *placement.Request) bool { return !r.Admits(permanentTaints) }
-		if !isAllowed(node) || slices.ContainsFunc(a.requests, lacksToleration) {
+		if !isAllowed(node) || !a.mayTolerate(node) {
 			continue
 		}
 
 		// Add the taints that the placeholder does not tolerate yet.
-		for _, taint := range permanentTaints {
-			same := func(t v1.Taint) bool { return t.MatchTaint(&taint) && t.Value == taint.Value }
-			if !slices.ContainsFunc(p.derivedTaints, same) && !slices.ContainsFunc(a.candidate.Node.Spec.Taints, same) {
+		for _, taint := range p.Lasting(node.Spec.Taints) {
+			if !containsTaint(p.derivedTaints, taint) && !containsTaint(a.candidate.Node.Spec.Taints, taint) {
 				p.derivedTaints = append(p.derivedTaints, taint)
 			}
 		}
 	}
+}
+
+// mayTolerate reports whether the placeholder may tolerate all permanent taints of a node. It keeps those of the
+// candidate that some replacement tolerates. Every replacement must tolerate any other taint, or the placeholder
+// would reserve room that a Pod cannot use.
+func (a *auditor) mayTolerate(node *v1.Node) bool {
+	for _, taint := range a.placeholder.Lasting(node.Spec.Taints) {
+		isKept := containsTaint(a.candidate.Node.Spec.Taints, taint) && !containsTaint(a.placeholder.closedTaints, taint)
+		lacksToleration := func(r *placement.Request) bool { return !r.Admits([]v1.Taint{taint}) }
+		if !isKept && slices.ContainsFunc(a.requests, lacksToleration) {
+			return false
+		}
+	}
+	return true
 }
 
 // maxPlaceholderTerms limits the placeholder's node selector terms, which multiply when several

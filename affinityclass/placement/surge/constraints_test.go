@@ -125,6 +125,35 @@ func TestPlaceholder_StaysInClass(t *testing.T) {
 	}
 }
 
+// The Pod "job" moves to a tainted pool. A placeholder that selected this pool without its toleration could never run.
+func TestPlaceholder_FollowsPodToTaintedPoolOnlyWithToleration(t *testing.T) {
+	toleratesBatch := func(p *v1.Pod) { p.Spec.Tolerations = []v1.Toleration{{Key: "batch", Operator: v1.TolerationOpExists}} }
+	job := pod("job", on("n1"), selects("pool", "batch"), toleratesBatch)
+	for _, tt := range []struct {
+		name    string
+		other   *v1.Pod
+		refused map[string]string // for each node that fits the placeholder, the Pod that cannot use it
+	}{
+		{"the other Pod tolerates the pool", pod("web", on("n1"), toleratesBatch), map[string]string{"n3": ""}},
+		{"the other Pod does not tolerate the pool", pod("web", on("n1")), map[string]string{"n2": "job"}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			r := runAudit(t, question(node("n1"), node("n2"), node("n3", label("pool", "batch"), taint("batch", "")), job, tt.other))
+
+			got := map[string]string{}
+			for _, host := range r.Hosts {
+				got[host.Node] = ""
+				for _, refused := range host.Refused {
+					got[host.Node] += refused.Pod.Name
+				}
+			}
+			if diff := cmp.Diff(tt.refused, got); diff != "" {
+				t.Errorf("nodes that fit the placeholder (-want +got):\n%s", diff)
+			}
+		})
+	}
+}
+
 func TestPlaceholder_DoesNotTolerateMaintenance(t *testing.T) {
 	anything := func(p *v1.Pod) { p.Spec.Tolerations = []v1.Toleration{{Operator: v1.TolerationOpExists}} }
 	byName := func(p *v1.Pod) { p.Spec.Tolerations = []v1.Toleration{{Key: "pool", Operator: v1.TolerationOpExists}} }

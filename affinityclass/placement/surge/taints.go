@@ -41,6 +41,11 @@ func hasTaint(node *v1.Node, key string) bool {
 	return slices.ContainsFunc(node.Spec.Taints, func(t v1.Taint) bool { return t.Key == key })
 }
 
+// containsTaint reports whether a list has a taint with the same key, value and effect.
+func containsTaint(list []v1.Taint, taint v1.Taint) bool {
+	return slices.ContainsFunc(list, func(t v1.Taint) bool { return t.MatchTaint(&taint) && t.Value == taint.Value })
+}
+
 // tolerationsFor returns tolerations for the NoSchedule and NoExecute taints in the list.
 func tolerationsFor(list []v1.Taint) []v1.Toleration {
 	var all []v1.Toleration
