@@ -83,3 +83,19 @@ func TestChecks_PlainObjectsNeedNoRead(t *testing.T) {
 		t.Errorf("got %+v", found)
 	}
 }
+
+func TestHasReadyNode_PrintsCommandOnlyForPlainName(t *testing.T) {
+	for name, want := range map[string]string{
+		"dc1":         "repair or uncordon one; list them with affinityctl nodes --class dc1",
+		"dc1$(touch)": "repair or uncordon one",
+		"--dc1":       "repair or uncordon one",
+	} {
+		class, _ := newDefault(t)
+		class.Object.Name, class.IsCounted, class.Nodes.Matching = name, true, 1
+
+		found := checkHasReadyNode(&Input{Caller: Status}, class)
+		if len(found) != 1 || found[0].Fixes[0].Text != want {
+			t.Errorf("%s: got %+v, want the fix %q", name, found, want)
+		}
+	}
+}
