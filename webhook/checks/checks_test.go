@@ -84,18 +84,18 @@ func TestChecks_PlainObjectsNeedNoRead(t *testing.T) {
 	}
 }
 
-func TestHasReadyNode_PrintsCommandOnlyForPlainName(t *testing.T) {
+func TestHasReadyNode_CommandHasOnlyPlainName(t *testing.T) {
 	for name, want := range map[string]string{
-		"dc1":         "repair or uncordon one; list them with affinityctl nodes --class dc1",
-		"dc1$(touch)": "repair or uncordon one",
-		"--dc1":       "repair or uncordon one",
+		"dc1":         "nodes --class dc1",
+		"dc1$(touch)": "nodes --class CLASS",
+		"--dc1":       "nodes --class CLASS",
 	} {
 		class, _ := newDefault(t)
 		class.Object.Name, class.IsCounted, class.Nodes.Matching = name, true, 1
 
 		found := checkHasReadyNode(&Input{Caller: Status}, class)
-		if len(found) != 1 || found[0].Fixes[0].Text != want {
-			t.Errorf("%s: got %+v, want the fix %q", name, found, want)
+		if len(found) != 1 || !strings.HasSuffix(found[0].Fixes[0].Text, want) {
+			t.Errorf("%s: got %+v, want a fix that ends with %q", name, found, want)
 		}
 	}
 }

@@ -1,9 +1,8 @@
 package checks
 
 import (
-	"k8s.io/apimachinery/pkg/util/validation"
-
 	"github.com/cozystack/affinityclass/affinityclass/taints"
+	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // This file checks that the Pods of a class can run.
@@ -27,13 +26,8 @@ func checkHasReadyNode(in *Input, c *Class) []Finding {
 	if !c.isStranded(in) || c.Nodes.Matching == 0 {
 		return nil
 	}
-
-	// The command may be pasted into a shell. A class from a file can have any name, unlike one in a cluster.
-	advice := "repair or uncordon one"
-	if len(validation.IsDNS1123Subdomain(c.Object.Name)) == 0 {
-		advice += "; list them with affinityctl nodes --class " + c.Object.Name
-	}
-	return []Finding{c.finding(c.severityWithoutNodes(), ReasonNoReadyNodes, "has no node that is ready and not cordoned", correct(advice))}
+	return []Finding{c.finding(c.severityWithoutNodes(), ReasonNoReadyNodes, "has no node that is ready and not cordoned",
+		correct("repair or uncordon one; list them with affinityctl nodes --class "+fix.Argument(c.Object.Name, "CLASS")))}
 }
 
 // isStranded reports whether a class has no ready node, and expects none. For impact it must also be in use, because

@@ -12,6 +12,15 @@ import (
 // shellWord matches text that a shell and kubectl take literally.
 var shellWord = regexp.MustCompile(`^[A-Za-z0-9][-A-Za-z0-9_.,=/:]*$`)
 
+// Argument returns a name for use in a printed command, or the placeholder if the name would need quoting. The API
+// server rejects such names, but an object from a file can have one.
+func Argument(name, placeholder string) string {
+	if !shellWord.MatchString(name) {
+		return placeholder
+	}
+	return name
+}
+
 // Kubectl returns the command "kubectl <verb> <object> <args>". The verb may include flags. It returns
 // "" if the object or an argument would need quoting, because a tenant chooses those and an admin may
 // paste the command.

@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
 	"github.com/cozystack/affinityclass/webhook/review/decoded"
@@ -198,7 +199,7 @@ func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error, hideName
 // describeConflicts returns a warning for each of the first conflicts, or with hideNames one that counts them.
 func describeConflicts(conflicts []volume.Conflict, facts Facts, hideNames bool) (warnings []string) {
 	if hideNames {
-		command := "affinityctl audit -n " + facts.Subject.Namespace
+		command := "affinityctl audit -n " + fix.Argument(facts.Subject.Namespace, "NAMESPACE")
 		if facts.DryRun { // the change is not stored, so an audit would find nothing
 			command = "affinityctl impact -f FILE"
 		}

@@ -165,7 +165,7 @@ func (w Workload) ChooseClass(naming fix.Fix, classes []*affinityclass.Class) fi
 		names = append(names, class.Name())
 		selectors = append(selectors, fmt.Sprintf("%s (%s)", class.Name(), message.Quoted(class.String())))
 	}
-	seeAll := "see affinityctl classes -n " + w.Namespace
+	seeAll := "see affinityctl classes -n " + fix.Argument(w.Namespace, "NAMESPACE")
 
 	selectorField := w.Path(affinityclass.NodeSelectorField)
 	hasUnknownTemplate := naming.Field == "" && naming.Object == w.Object && naming.Kind == fix.ChooseClass // see Edit

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 )
 
@@ -97,7 +98,7 @@ func (r *Reviewer) orphanedReleaseWarnings(req *Request, namespace string) []str
 		return nil
 	}
 	return []string{message.Clip(fmt.Sprintf("%s: it is in use: without it no AffinityClass is allowed in namespace %s; releases whose new Pods will be denied: %s",
-		req.subject().Title(), namespace, message.NamesOrCount(names, len(names), req.HideNames, "affinityctl workloads -n "+namespace)))}
+		req.subject().Title(), namespace, message.NamesOrCount(names, len(names), req.HideNames, "affinityctl workloads -n "+fix.Argument(namespace, "NAMESPACE"))))}
 }
 
 func (r *Reviewer) releasesIn(namespace string) []*lineage.Object {
