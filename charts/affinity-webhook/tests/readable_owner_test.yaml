@@ -15,7 +15,7 @@ tests:
 
   - it: only warns if platformNamespaces.mode is warn
     template: policy/readable-owner.yaml
-    documentSelector: {path: metadata.name, value: affinity-webhook-readable-owner-all}
+    documentSelector: {path: metadata.name, value: affinity-webhook-readable-owner-all-warn}
     set:
       platformNamespaces.mode: warn
     asserts:
@@ -26,7 +26,7 @@ tests:
     values: [../values-cozystack.yaml]
     asserts:
       - hasDocuments: {count: 5}
-      - {documentIndex: 4, equal: {path: metadata.name, value: affinity-webhook-readable-owner-platform}}
+      - {documentIndex: 4, equal: {path: metadata.name, value: affinity-webhook-readable-owner-platform-warn}}
       - {documentIndex: 4, equal: {path: spec.validationActions, value: [Warn]}}
       - {documentIndex: 4, equal: {path: "spec.matchResources.resourceRules[0].scope", value: Namespaced}}
 
