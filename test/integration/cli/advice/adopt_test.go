@@ -33,7 +33,8 @@ func checkAdoptionOfSharedPool(t *testing.T) {
 		n.awaitPods(1)
 	}
 	first.checkStops("affinityctl adopt -l wave=pool --inject --apply", "2 of 2 namespaces cannot go on", "")
-	// One of them can move, but its later rollouts have no node for a second Pod.
+
+	// The first Deployment can move alone, but its next rollout would need the host port for a second Pod.
 	first.checkStops("affinityctl adopt $NS --inject --apply", "its next rollout needs room for one more Pod", "")
 	first.run(admin, "affinityctl adopt $NS --inject --apply --force", "")
 	second.checkStops("affinityctl adopt $NS --inject --apply", "Deployment pool-first/app", "")
