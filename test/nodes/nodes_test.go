@@ -92,8 +92,7 @@ func TestInstallation_ChangesUnderLoad(t *testing.T) {
 	step(t, "rollback of the certificate", c.lossless(func(t *testing.T) { c.helm(t, "rollback") }))
 	step(t, "uninstall", c.uninstall)
 
-	step(t, "upgrade without values", func(t *testing.T) { c.upgradeWithoutValues(t, previousImage, image) })
-	step(t, "upgrade with values-cluster.yaml", func(t *testing.T) { c.upgradeWithClusterValues(t, previousImage, image) })
+	step(t, "upgrade", func(t *testing.T) { c.upgradeAndRollBack(t, previousImage, image) })
 	step(t, "second installation", func(t *testing.T) { c.installAgain(t, image) })
 }
 

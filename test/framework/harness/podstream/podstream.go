@@ -66,8 +66,6 @@ type Probe struct {
 	name  string
 	valid bool
 	pod   *corev1.Pod
-	// mayMissClass is set if the Pod may be admitted without its class.
-	mayMissClass bool
 }
 
 func newProbe(name string, valid bool, namespace, os string) Probe {
@@ -92,13 +90,6 @@ func Naming(namespace string) Probe {
 	probe := newProbe("naming", true, namespace, "")
 	probe.pod.Annotations = map[string]string{"affinity.cozystack.io/class": "stream"}
 	return probe
-}
-
-// MayMissClass returns the probe for a change that starts or ends injection. Its Pod must be admitted, with or without
-// its class.
-func (p Probe) MayMissClass() Probe {
-	p.mayMissClass = true
-	return p
 }
 
 // Tolerating returns a Pod that tolerates every taint, and selects the nodes of an operating system. It
@@ -150,7 +141,7 @@ func (p Probe) send(c client.Client) Result {
 	pod, result := p.pod.DeepCopy(), Result{Probe: p.name, Valid: p.valid, Sent: time.Now()}
 	result.Err = c.Create(ctx, pod, client.DryRunAll)
 	result.Answered = time.Now()
-	result.Escaped = result.Err == nil && !p.mayMissClass && pod.Spec.NodeSelector[corev1.LabelOSStable] != "linux"
+	result.Escaped = result.Err == nil && pod.Spec.NodeSelector[corev1.LabelOSStable] != "linux"
 	return result
 }
 

@@ -46,9 +46,7 @@ func TestRollout_UpgradeAndRollback(t *testing.T) {
 		t.Skip("AFFINITYCLASS_RELEASE_BEFORE and AFFINITYCLASS_RELEASE are not set; run make test-upgrade")
 	}
 
-	// The recommended installation of 0.15.0 needed these values.
-	const recommended = "platformNamespaces.all=true,platformNamespaces.inject=true,reservedNodes.mode=deny,waitForServer=true"
-	testRollout(t, loadRelease(t, older, recommended), loadRelease(t, newer))
+	testRollout(t, loadRelease(t, older), loadRelease(t, newer))
 }
 
 // testRollout rolls two replicas from older to newer and back. Like the chart's Deployment, it
@@ -207,14 +205,14 @@ func currentVersion(t *testing.T) *version {
 	return v
 }
 
-// loadRelease returns the version in a directory that `make release` wrote, with these chart values.
-func loadRelease(t *testing.T, folder string, values ...string) *version {
+// loadRelease returns the version in a directory that `make release` wrote.
+func loadRelease(t *testing.T, folder string) *version {
 	t.Helper()
 	charts, _ := filepath.Glob(filepath.Join(folder, platform.Server+"-*.tgz"))
 	if len(charts) != 1 {
 		t.Fatalf("release directory %q has %d server charts, want 1", folder, len(charts))
 	}
-	rendered, err := platform.RenderedChart(t.Context(), charts[0], values)
+	rendered, err := platform.RenderedChart(t.Context(), charts[0], nil)
 	objects.Must(t, err)
 
 	v := &version{root: t.TempDir(), objects: rendered}

@@ -224,7 +224,7 @@ func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
 // failStaticWebhooks returns the validating webhooks of 0.15.0 with failStatic, whose condition skips unmarked Pods.
 func (s *syncer) failStaticWebhooks(t *testing.T, values ...string) []*unstructured.Unstructured {
 	t.Helper()
-	rendered, err := platform.RenderedChart(t.Context(), failStaticChart, append(values, s.certificate, "failStatic=true"), "webhook/validating.yaml")
+	rendered, err := platform.RenderedChart(t.Context(), oldDefaultsChart, append(values, s.certificate, "failStatic=true"), "webhook/validating.yaml")
 	objects.Must(t, err)
 	return rendered
 }

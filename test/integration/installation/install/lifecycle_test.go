@@ -3,7 +3,6 @@ package install
 import (
 	"bytes"
 	"fmt"
-	"slices"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -18,11 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
-const (
-	// previousChart is release 0.15.0, and previousProfile has the values that it recommends.
-	previousChart   = "testdata/affinity-webhook-24ea85f0.tgz"
-	previousProfile = "--set=platformNamespaces.all=true,platformNamespaces.inject=true,reservedNodes.mode=deny,waitForServer=true"
-)
+// previousChart is release 0.16.0.
+const previousChart = "testdata/affinity-webhook-8886135e.tgz"
 
 // Only the recommended values govern this namespace.
 const unlabelledNamespace = `
@@ -36,15 +32,16 @@ metadata:
 // The server is the current program throughout. make test-upgrade runs the released one.
 func TestLifecycle_RecommendedInstallation(t *testing.T) {
 	u := newInstaller(t)
-	u.install(previousChart, helmProvider, previousProfile)
+	u.install(previousChart, helmProvider)
 	finishRollout(t)
 	startServer(t)
 	u.createEventually(podstream.Manifests + "---" + unlabelledNamespace)
 	createReservedClass(t, u)
-	waitForMode(t, "warn")
+	waitForMode(t, "standard")
 
+	probes := append(podstream.All(), podstream.Selecting("unlabelled"), podstream.Injected("unlabelled"), podstream.Intruding(corev1.NamespaceDefault))
 	// Each change first meets the old replica, which a new one then replaces.
-	step := func(name, wantMode string, probes []podstream.Probe, change func(*installer)) {
+	step := func(name, wantMode string, change func(*installer)) {
 		t.Helper()
 		checkUnderLoad(t, name, probes, change)
 		objects.Must(t, cp.Terminate(platform.Server))
@@ -52,15 +49,11 @@ func TestLifecycle_RecommendedInstallation(t *testing.T) {
 		finishRollout(t)
 		waitForMode(t, wantMode)
 	}
-	// Without waitForServer, a slow server admits the last two of these Pods unchecked.
-	always := append(podstream.All(), podstream.Selecting("unlabelled"))
-	whileWaiting := append(slices.Clone(always), podstream.Injected("unlabelled"), podstream.Intruding(corev1.NamespaceDefault))
-
-	step("upgrade", "standard", whileWaiting, func(u *installer) { u.upgrade(helmProvider, "--set=platformNamespaces.mode=standard") })
+	step("upgrade", "standard", func(u *installer) { u.upgrade(helmProvider) })
 	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
-	step("deny mode", "deny", whileWaiting, upgradeWith("--set=platformNamespaces.mode=deny"))
-	step("new certificate", "deny", whileWaiting, renewCertificate)
-	step("rollback to the previous release", "warn", always, func(u *installer) { u.shell("helm rollback " + platform.Server + " 1") })
+	step("deny mode", "deny", upgradeWith("--set=platformNamespaces.mode=deny"))
+	step("new certificate", "deny", renewCertificate)
+	step("rollback to the previous release", "standard", func(u *installer) { u.shell("helm rollback " + platform.Server + " 1") })
 
 	checkClassesSurviveUninstall(t, u)
 }
@@ -73,11 +66,11 @@ func waitForMode(t *testing.T, mode string) {
 
 	violating := podInZone("unlabelled", "dc1", nil)
 	violating.Spec.NodeSelector[corev1.LabelOSStable] = "other"
-	// Of the modes that deny the violating Pod, only deny mode also denies it if its owner is missing.
+	// Only deny mode also denies the violating Pod if its owner is missing.
 	orphan := violating.DeepCopy()
 	orphan.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "gone", UID: "gone"}}
 
-	for pod, isDenied := range map[*corev1.Pod]bool{violating: mode != "warn", orphan: mode == "deny"} {
+	for pod, isDenied := range map[*corev1.Pod]bool{violating: true, orphan: mode == "deny"} {
 		harness.Eventually(t, func() error {
 			err := cluster.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll)
 			if isDenied && !apierrors.IsForbidden(err) && !apierrors.IsConflict(err) {

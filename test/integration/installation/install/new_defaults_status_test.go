@@ -31,33 +31,24 @@ spec:
 
 // The server is the current program, with the flags of 0.15.0.
 func TestNewDefaults_StatusListsDeniedWorkloads(t *testing.T) {
-	for _, installation := range []string{"no values", "values-cluster.yaml"} {
-		t.Run(installation, func(t *testing.T) {
-			u := newInstaller(t)
-			flags := []string{helmProvider}
-			if installation != "no values" {
-				flags = append(flags, u.previousValues(installation))
-			}
-			u.install(previousChart, flags...)
-			finishRollout(t)
-			startServer(t)
-			plantWorkloads(u)
-			// The command has only the flags that change, and takes the others from the published settings.
-			harness.Holds(t, "the server has published its settings", func() bool {
-				return u.shell("kubectl get configmap affinity-webhook-settings -n kube-public --ignore-not-found -o jsonpath={.data}") != ""
-			})
+	u := newInstaller(t)
+	u.installWithOldDefaults(helmProvider)
+	startServer(t)
+	plantWorkloads(u)
+	// The command has only the flags that change, and takes the others from the published settings.
+	harness.Holds(t, "the server has published its settings", func() bool {
+		return u.shell("kubectl get configmap affinity-webhook-settings -n kube-public --ignore-not-found -o jsonpath={.data}") != ""
+	})
 
-			command := statusCommand.FindString(u.checkStopped(resetThenReuse))
-			if command == "" {
-				t.Fatal("the stop names no status command")
-			}
-			out := u.shell(command + " || true")
-			for name, want := range map[string]bool{"misspelled": true, "contradicting": true, "injectable": false} {
-				if got := strings.Contains(out, plantedNamespace+"/"+name+": new Pods would be denied"); got != want {
-					t.Errorf("%s says that %s would be denied: %t, want %t:\n%s", command, name, got, want, out)
-				}
-			}
-		})
+	command := statusCommand.FindString(u.checkStopped(resetThenReuse))
+	if command == "" {
+		t.Fatal("the stop names no status command")
+	}
+	out := u.shell(command + " || true")
+	for name, want := range map[string]bool{"misspelled": true, "contradicting": true, "injectable": false} {
+		if got := strings.Contains(out, plantedNamespace+"/"+name+": new Pods would be denied"); got != want {
+			t.Errorf("%s says that %s would be denied: %t, want %t:\n%s", command, name, got, want, out)
+		}
 	}
 }
 

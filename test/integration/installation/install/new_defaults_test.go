@@ -14,10 +14,13 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
-// These tests upgrade release 0.15.0, whose defaults were different, and follow the advice that the chart prints.
-// test/nodes does so under a stream of Pods.
+// These tests upgrade an installation of 0.16.0 that still has the defaults of 0.15.0, and follow the advice that the
+// chart prints.
 
 const (
+	// oldDefaultsChart is release 0.15.0.
+	oldDefaultsChart = "testdata/affinity-webhook-24ea85f0.tgz"
+
 	reuse          = "--reuse-values"
 	resetThenReuse = "--reset-then-reuse-values"
 	// noCRDs leaves out the CRDs, which take most of Helm's time.
@@ -34,8 +37,7 @@ var (
 
 func TestNewDefaults_WithoutValues(t *testing.T) {
 	u := newInstaller(t)
-	u.install(previousChart, helmProvider, noCRDs)
-	finishRollout(t)
+	u.installWithOldDefaults(helmProvider, noCRDs)
 
 	u.checkStopped(helmProvider, noCRDs)
 	advice := u.checkStopped(resetThenReuse)
@@ -46,7 +48,7 @@ func TestNewDefaults_WithoutValues(t *testing.T) {
 		newInstaller(t).followAdvice(keep)
 		checkRules(t, nil)
 	})
-	u.returnToFirstRevision()
+	u.returnToPreviousRelease()
 
 	t.Run("go on", func(t *testing.T) {
 		u := newInstaller(t)
@@ -57,7 +59,7 @@ func TestNewDefaults_WithoutValues(t *testing.T) {
 		u.followAdvice(toStandard)
 		checkRules(t, defaultRules)
 	})
-	u.returnToFirstRevision()
+	u.returnToPreviousRelease()
 
 	t.Run("the notes after --reuse-values", func(t *testing.T) {
 		u := newInstaller(t)
@@ -76,36 +78,15 @@ func TestNewDefaults_WithoutValues(t *testing.T) {
 	})
 }
 
-func TestNewDefaults_WithClusterValues(t *testing.T) {
-	u := newInstaller(t)
-	u.install(previousChart, helmProvider, noCRDs, u.previousValues("values-cluster.yaml"))
-	finishRollout(t)
-	oldRules := installedRules(t)
-
-	u.checkStopped(reuse)
-	commands := findCommands(t, u.checkStopped(resetThenReuse), 2)
-	goOn, keep := commands[0], commands[1]
-
-	u.followAdvice(goOn)
-	checkRules(t, defaultRules)
-	u.returnToFirstRevision()
-
-	notes := u.followAdvice(keep)
-	checkRules(t, oldRules)
-	u.followAdvice(findCommands(t, notes, 1)[0])
-	checkRules(t, defaultRules)
-}
-
 func TestNewDefaults_WithCozystackValues(t *testing.T) {
 	u := newInstaller(t)
-	u.install(previousChart, helmProvider, noCRDs, u.previousValues("values-cozystack.yaml"))
-	finishRollout(t)
+	u.installWithOldDefaults(helmProvider, noCRDs, u.oldValues("values-cozystack.yaml"))
 	oldRules := installedRules(t)
 
 	keep := findCommands(t, u.checkStopped(resetThenReuse), 1)[0]
 	u.followAdvice(keep)
 	checkRules(t, oldRules)
-	u.returnToFirstRevision()
+	u.returnToPreviousRelease()
 
 	// --reuse-values only postpones the new defaults.
 	u.upgrade(reuse)
@@ -116,11 +97,19 @@ func TestNewDefaults_WithCozystackValues(t *testing.T) {
 	checkRules(t, oldRules)
 }
 
-// previousValues returns the Helm flag for a values file of release 0.15.0.
-func (u *installer) previousValues(name string) string {
+// installWithOldDefaults installs release 0.15.0, and upgrades it to 0.16.0 with --reuse-values, which keeps its defaults.
+func (u *installer) installWithOldDefaults(flags ...string) {
+	u.t.Helper()
+	u.install(oldDefaultsChart, flags...)
+	u.shell("helm upgrade " + platform.Server + " " + previousChart + " " + reuse)
+	finishRollout(u.t)
+}
+
+// oldValues returns the Helm flag for a values file of release 0.15.0.
+func (u *installer) oldValues(name string) string {
 	u.t.Helper()
 	dir := u.t.TempDir()
-	u.shell("tar -xzf " + previousChart + " -C " + dir)
+	u.shell("tar -xzf " + oldDefaultsChart + " -C " + dir)
 	return "--values=" + filepath.Join(dir, platform.Server, name)
 }
 
@@ -152,9 +141,10 @@ func (u *installer) followAdvice(command string) string {
 	return u.shell(standIn + "\n" + command)
 }
 
-func (u *installer) returnToFirstRevision() {
+// returnToPreviousRelease rolls back to the revision that installWithOldDefaults left.
+func (u *installer) returnToPreviousRelease() {
 	u.t.Helper()
-	u.shell("helm rollback " + platform.Server + " 1")
+	u.shell("helm rollback " + platform.Server + " 2")
 	finishRollout(u.t)
 }
 
