@@ -92,6 +92,13 @@ func Naming(namespace string) Probe {
 	return probe
 }
 
+// Contradicting returns a violating Pod that names the class in Manifests, and selects other nodes.
+func Contradicting(namespace string) Probe {
+	probe := newProbe("contradicting", false, namespace, "other")
+	probe.pod.Annotations = map[string]string{"affinity.cozystack.io/class": "stream"}
+	return probe
+}
+
 // Tolerating returns a Pod that tolerates every taint, and selects the nodes of an operating system. It
 // is valid for linux, and violating for one whose nodes are reserved.
 func Tolerating(namespace, os string) Probe {
