@@ -160,12 +160,11 @@ const (
 type outcome string
 
 const (
-	admitted             outcome = "admitted"
-	admittedWithoutClass outcome = "admitted without their class"
-	waitsForServer       outcome = "rejected (waitForServer)"
-	webhookUnreachable   outcome = "rejected (webhook unreachable)" // The API server could not call the webhook.
-	apiServerError       outcome = "rejected (API server error)"    // The API server failed or did not respond.
-	noResponse           outcome = "unanswered"                     // A direct call to a replica got no response.
+	admitted           outcome = "admitted"
+	waitsForServer     outcome = "rejected (waitForServer)"
+	webhookUnreachable outcome = "rejected (webhook unreachable)" // The API server could not call the webhook.
+	apiServerError     outcome = "rejected (API server error)"    // The API server failed or did not respond.
+	noResponse         outcome = "unanswered"                     // A direct call to a replica got no response.
 )
 
 func denied(code int32) outcome { return outcome(fmt.Sprintf("denied %d", code)) }

@@ -1,0 +1,105 @@
+package soak_test
+
+import (
+	"bytes"
+	"io"
+	"math"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+)
+
+// usage is what an idle replica uses at one time.
+type usage struct {
+	isLeader   bool
+	heapMiB    float64 // live after the last garbage collection
+	goroutines float64
+}
+
+// measureIdle pauses the stream and returns the usage of a replica. It closes the idle connections and takes the least
+// of several readings, because each connection has a goroutine, and the controllers keep sending requests.
+func (s *soak) measureIdle(r *replica) usage {
+	s.stream.pause.Lock()
+	defer s.stream.pause.Unlock()
+
+	least := usage{isLeader: s.isLeader(r), heapMiB: math.Inf(1), goroutines: math.Inf(1)}
+	ticker := time.NewTicker(100 * time.Millisecond)
+	defer ticker.Stop()
+	for range 10 {
+		s.service.transport.CloseIdleConnections()
+		<-ticker.C
+		metrics := r.scrape(s.t)
+		least.heapMiB = min(least.heapMiB, gauge(s.t, metrics, "go_gc_heap_live_bytes")/(1<<20))
+		least.goroutines = min(least.goroutines, gauge(s.t, metrics, "go_goroutines"))
+	}
+	return least
+}
+
+func (s *soak) isLeader(r *replica) bool {
+	log, err := os.ReadFile(filepath.Join(s.ControlPlane.Dir(), r.name+".log"))
+	objects.Must(s.t, err)
+	return bytes.LastIndex(log, []byte(`"elected"`)) > bytes.LastIndex(log, []byte(`"not elected"`))
+}
+
+func (r *replica) scrape(t *testing.T) []byte {
+	t.Helper()
+	response, err := http.Get(r.metrics)
+	objects.Must(t, err)
+	defer response.Body.Close()
+	metrics, err := io.ReadAll(response.Body)
+	objects.Must(t, err)
+	return metrics
+}
+
+func gauge(t *testing.T, metrics []byte, name string) float64 {
+	t.Helper()
+	match := regexp.MustCompile(`(?m)^` + name + ` (.*)$`).FindSubmatch(metrics)
+	if match == nil {
+		t.Fatalf("the replica has no metric %s", name)
+	}
+	value, err := strconv.ParseFloat(string(match[1]), 64)
+	objects.Must(t, err)
+	return value
+}
+
+// checkNoLeak compares the least usage in the first third of the samples with that in the last third. A leader uses
+// more, so it takes only the samples of the role that the replica had most often.
+func checkNoLeak(t *testing.T, samples []usage) {
+	t.Helper()
+	const (
+		// An idle replica has a few transient goroutines, for example during a lease renewal.
+		maxGoroutineGrowth = 2
+		maxHeapGrowthMiB   = 1
+	)
+	asLeader := slices.DeleteFunc(slices.Clone(samples), func(u usage) bool { return !u.isLeader })
+	compared := slices.DeleteFunc(slices.Clone(samples), func(u usage) bool { return u.isLeader })
+	if len(asLeader) > len(compared) {
+		compared = asLeader
+	}
+
+	third := len(compared) / 3
+	first, last := leastUsage(compared[:third]), leastUsage(compared[len(compared)-third:])
+	t.Logf("samples of the replica that kept running (leader, heap in MiB, goroutines): %.3v", samples)
+	t.Logf("its heap went from %.1f to %.1f MiB, and its goroutines from %.0f to %.0f", first.heapMiB, last.heapMiB, first.goroutines, last.goroutines)
+	if last.heapMiB > first.heapMiB+maxHeapGrowthMiB {
+		t.Errorf("the heap grew by more than %d MiB", maxHeapGrowthMiB)
+	}
+	if last.goroutines > first.goroutines+maxGoroutineGrowth {
+		t.Errorf("the number of goroutines grew by more than %d", maxGoroutineGrowth)
+	}
+}
+
+func leastUsage(samples []usage) usage {
+	least := samples[0]
+	for _, u := range samples {
+		least.heapMiB, least.goroutines = min(least.heapMiB, u.heapMiB), min(least.goroutines, u.goroutines)
+	}
+	return least
+}
