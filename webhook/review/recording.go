@@ -147,7 +147,6 @@ type Basis struct {
 	OwnerKindsRole string        `json:"ownerKindsRole"`
 	policy.Binary
 	ExternalApplicationLabels bool             `json:"externalApplicationLabels,omitempty"`
-	NoPodDelivery             bool             `json:"noPodDelivery,omitempty"`
 	Deliveries                *delivery.Config `json:"delivery,omitempty"` // a pointer keeps Basis comparable
 }
 
@@ -157,7 +156,6 @@ func (o *Options) Basis() Basis {
 		OwnerKindsRole:            o.OwnerKindsRole,
 		Binary:                    o.Binary,
 		ExternalApplicationLabels: o.ExternalApplicationLabels,
-		NoPodDelivery:             o.NoPodDelivery,
 		Deliveries:                new(o.Deliveries),
 	}
 }
@@ -168,7 +166,6 @@ func (b *Basis) Options() Options {
 		OwnerKindsRole:            b.OwnerKindsRole,
 		Binary:                    b.Binary,
 		ExternalApplicationLabels: b.ExternalApplicationLabels,
-		NoPodDelivery:             b.NoPodDelivery,
 	}
 	if b.Deliveries != nil {
 		options.Deliveries = *b.Deliveries

@@ -27,6 +27,8 @@ type Retrier struct {
 	Probe func(context.Context) error
 	// Denials gets the workloads that the server has denied.
 	Denials *DenialRetrier
+	// Recheck, if set, gets the namespace of each workload whose Pod was rejected as in an outage.
+	Recheck func(namespace string)
 	Log     logr.Logger
 
 	blocked      blockedWorkloads

@@ -3,10 +3,10 @@ package app
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/go-logr/logr"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -15,12 +15,14 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/reconcile"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/outage"
 )
 
-// startRetries starts the leader's tasks that act on rejected Pods. They run until ctx ends.
-func (s *server) startRetries(ctx context.Context, log logr.Logger) error {
+// startOutageTasks starts the leader's tasks that prepare for an outage, and that act on rejected Pods. They run until
+// ctx ends. With waitForServer, it also sets the owner and the start of affinities.
+func (s *server) startOutageTasks(ctx context.Context, affinities *reconcile.NamespaceAffinities, log logr.Logger) error {
 	core, err := corev1client.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())
 	if err != nil {
 		return fmt.Errorf("create the client for Events: %w", err)
@@ -35,16 +37,30 @@ func (s *server) startRetries(ctx context.Context, log logr.Logger) error {
 	if err != nil {
 		return err
 	}
+	beforeOutage, err := s.newProber()
+	if err != nil {
+		return err
+	}
 
 	denials := &outage.DenialRetrier{
 		State: s.state, Synced: s.scanner.Synced, Reviewer: s.newBackgroundReviewer(), Client: afterDenial.Client, Probe: afterDenial.Probe, Log: log,
 	}
 	retrier := &outage.Retrier{WatchEvents: watchEvents, Client: afterOutage.Client, Probe: afterOutage.Probe, Denials: denials, Log: log}
-	go retrier.Run(ctx)
+	planner := &outage.Planner{
+		State: s.state, Client: beforeOutage.Client, Probe: beforeOutage.Probe, Log: log,
+		ServerName: s.options.name, ServerNamespace: s.configuredSettings().Namespace,
+	}
 
 	if s.options.waitForServer {
-		go s.outages.WatchDenials(ctx, watchEvents, log)
+		// The policy of release 0.16.0 holds until status.outage is removed, so the parameter must be written first.
+		planned := make(chan struct{})
+		affinities.Owner, affinities.Start = planner.Owner, planned
+		retrier.Recheck = planner.Recheck
+		go planner.Run(ctx, planned)
+	} else if err := planner.Withdraw(ctx); err != nil {
+		log.Info("could not delete the parameter of waitForServer", "error", err.Error())
 	}
+	go retrier.Run(ctx)
 	return nil
 }
 
@@ -55,7 +71,8 @@ func (s *server) newProber() (*outage.Prober, error) {
 	config.WarningHandlerWithContext = prober
 
 	kinds := runtime.NewScheme()
-	if err := errors.Join(appsv1.AddToScheme(kinds), batchv1.AddToScheme(kinds), corev1.AddToScheme(kinds), v1alpha1.AddToScheme(kinds)); err != nil {
+	builder := runtime.NewSchemeBuilder(admissionv1.AddToScheme, appsv1.AddToScheme, batchv1.AddToScheme, corev1.AddToScheme, v1alpha1.AddToScheme)
+	if err := builder.AddToScheme(kinds); err != nil {
 		return nil, err
 	}
 	live, err := client.New(config, client.Options{HTTPClient: s.manager.GetHTTPClient(), Mapper: s.manager.GetRESTMapper(), Scheme: kinds})
