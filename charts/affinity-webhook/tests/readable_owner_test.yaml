@@ -7,11 +7,10 @@ tests:
   - it: rejects in deny and standard mode, and warns in the others
     template: policy/readable-owner.yaml
     asserts:
-      - hasDocuments: {count: 5}
+      - hasDocuments: {count: 4}
       - {documentIndex: 1, equal: {path: spec.validationActions, value: [Deny]}}
       - {documentIndex: 2, equal: {path: spec.validationActions, value: [Warn]}}
-      - {documentIndex: 3, equal: {path: spec.validationActions, value: [Warn]}}
-      - {documentIndex: 4, equal: {path: spec.validationActions, value: [Deny]}}
+      - {documentIndex: 3, equal: {path: spec.validationActions, value: [Deny]}}
 
   - it: only warns if platformNamespaces.mode is warn
     template: policy/readable-owner.yaml
@@ -25,10 +24,10 @@ tests:
     template: policy/readable-owner.yaml
     values: [../values-cozystack.yaml]
     asserts:
-      - hasDocuments: {count: 5}
-      - {documentIndex: 4, equal: {path: metadata.name, value: affinity-webhook-readable-owner-platform-warn}}
-      - {documentIndex: 4, equal: {path: spec.validationActions, value: [Warn]}}
-      - {documentIndex: 4, equal: {path: "spec.matchResources.resourceRules[0].scope", value: Namespaced}}
+      - hasDocuments: {count: 4}
+      - {documentIndex: 3, equal: {path: metadata.name, value: affinity-webhook-readable-owner-platform-warn}}
+      - {documentIndex: 3, equal: {path: spec.validationActions, value: [Warn]}}
+      - {documentIndex: 3, equal: {path: "spec.matchResources.resourceRules[0].scope", value: Namespaced}}
 
   - it: skips an entry of extraOwnerKinds, but not the rest of its group
     template: policy/readable-owner.yaml
