@@ -11,7 +11,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 )
@@ -258,10 +257,6 @@ func (c *cluster) uninstall(t *testing.T) {
 func (c *cluster) removeRelease(t *testing.T, chart string) {
 	t.Helper()
 	c.helm(t, "upgrade", chart, "--reuse-values", "--set=waitForServer=false")
-	harness.Holds(t, "the leader has withdrawn status.outage", func() bool {
-		return c.kubectl(t, "get", "namespaceaffinities", "--all-namespaces", "--output=jsonpath={..status.outage}") == ""
-	})
-
 	c.run(t, "bin/helm", "uninstall", release)
 	c.waitForNoReplica(t)
 }

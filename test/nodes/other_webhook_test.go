@@ -97,8 +97,13 @@ func (c *cluster) coldStartBesideWebhook(t *testing.T) {
 	c.kubectl(t, "wait", "--for=condition=Available", "deployments", "--all", "--namespace", meshNamespace, "--timeout="+waitTimeout.String())
 	c.apply(t, fmt.Sprintf(meshWebhook, base64.StdEncoding.EncodeToString(ca)))
 	defer c.kubectl(t, "delete", "mutatingwebhookconfiguration", "mesh")
-	c.kubectl(t, "wait", "namespaceaffinity/namespace", "--namespace", meshNamespace,
-		"--for=jsonpath={.status.outage.neededByServer[0].name}=hook", "--timeout="+waitTimeout.String())
+	waitUntil(t, "the leader has found the other webhook", func() error {
+		needed := c.kubectl(t, "get", "validatingadmissionpolicy/"+release+"-outage", `--output=jsonpath={.metadata.annotations.webhook\.affinity\.cozystack\.io/needed-pods}`)
+		if !slices.Contains(strings.Fields(needed), meshNamespace+",app,hook") {
+			return fmt.Errorf("it needs the Pods %q", needed)
+		}
+		return nil
+	})
 
 	// The server goes down first, and then the other webhook. The last command deletes their Pending replacements. If the
 	// server's Pods were still terminating then, each change of their status would double the backoff of their

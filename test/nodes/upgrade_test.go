@@ -15,6 +15,7 @@ func previousChart() string { return filepath.Join(*previous, "charts", release)
 // published. The probes that tolerate every taint would wait if an old replica left them unmarked.
 func (c *cluster) upgradeAndRollBack(t *testing.T, previousImage, image string) {
 	_, _, probes := clusterWideProbes()
+	probes = append(probes, podstream.Contradicting(unlabelled))
 
 	c.helm(t, "install", previousChart(), helmProvider, previousImage)
 	c.withClusterWideClasses(t, func() {

@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -21,6 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/entries"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
@@ -195,7 +195,7 @@ func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
 
 	s := newSyncer(t)
 	s.user.createEventually(restrictedNamespaces)
-	s.apply(t, clientSide, s.failStaticWebhooks(t, defaults))
+	s.sync(t, clientSide, defaults)
 
 	step := func(way string, platformIsOff bool, values ...string) {
 		passed := t.Run(way+" "+strings.Join(values, ","), func(t *testing.T) {
@@ -221,18 +221,11 @@ func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
 	}
 }
 
-// failStaticWebhooks returns the validating webhooks of 0.15.0 with failStatic, whose condition skips unmarked Pods.
-func (s *syncer) failStaticWebhooks(t *testing.T, values ...string) []*unstructured.Unstructured {
-	t.Helper()
-	rendered, err := platform.RenderedChart(t.Context(), oldDefaultsChart, append(values, s.certificate, "failStatic=true"), "webhook/validating.yaml")
-	objects.Must(t, err)
-	return rendered
-}
-
-// checkMatchConditions checks that each rendered webhook is stored with exactly its conditions, apart from those that
-// are always true. An unused one must be stored with its selector instead, which matches no namespace.
+// checkMatchConditions checks that each rendered webhook is stored with exactly its conditions. One that is off must be
+// stored with its selector instead, which matches no namespace.
 func checkMatchConditions(t *testing.T, rendered []*unstructured.Unstructured) {
 	t.Helper()
+	_, on := entries.Of(rendered)
 	conditions := func(configuration *unstructured.Unstructured) map[string]map[string]any {
 		all := map[string]map[string]any{}
 		webhooks, _ := configuration.Object["webhooks"].([]any)
@@ -240,12 +233,9 @@ func checkMatchConditions(t *testing.T, rendered []*unstructured.Unstructured) {
 			byName := map[string]any{}
 			list, _ := webhook.(map[string]any)["matchConditions"].([]any)
 			for _, condition := range list {
-				if fields := condition.(map[string]any); fields["expression"] != "true" {
-					byName[fields["name"].(string)] = condition
-				}
+				byName[condition.(map[string]any)["name"].(string)] = condition
 			}
-			path, _, _ := unstructured.NestedString(webhook.(map[string]any), "clientConfig", "service", "path")
-			if path == "/" {
+			if name := webhook.(map[string]any)["name"].(string); !slices.Contains(on, name) {
 				byName = map[string]any{"namespaceSelector": webhook.(map[string]any)["namespaceSelector"]}
 			}
 			all[webhook.(map[string]any)["name"].(string)] = byName
@@ -288,43 +278,4 @@ func checkAllowedClasses(t *testing.T, namespace string) {
 			return nil
 		})
 	}
-}
-
-var leftoverNames = regexp.MustCompile(`webhook (\S+) has the match condition (\S+) .* ValidatingWebhookConfiguration (\S+), `)
-
-// An earlier chart could leave the condition behind. The test follows the advice of status.
-func TestStatus_NamesLeftoverCondition(t *testing.T) {
-	s := newSyncer(t)
-	s.user.createEventually(restrictedNamespaces)
-	s.sync(t, serverSide, "podLabels=false") // so that the Pods are not marked
-	startServer(t)
-	checkAllowedClasses(t, "by-label")
-
-	objects.Must(t, cluster.Apply(t.Context(), s.failStaticWebhooks(t)...))
-	harness.Eventually(t, func() error {
-		return cluster.Client.Create(t.Context(), podInZone("by-label", "dc2", nil), client.DryRunAll)
-	})
-
-	out, _ := s.user.try("", "affinityctl", "status", "--namespace=by-label", "--output=json")
-	var report struct {
-		Checks []struct {
-			Findings []struct{ Reason, Message, Fix string }
-		}
-	}
-	objects.Must(t, json.NewDecoder(strings.NewReader(out)).Decode(&report))
-	for _, check := range report.Checks {
-		for _, finding := range check.Findings {
-			if finding.Reason == "LeftoverCondition" {
-				named := leftoverNames.FindStringSubmatch(finding.Message + "; " + finding.Fix)
-				if named == nil {
-					t.Fatalf("the finding does not name the webhook, the condition and the configuration: %+v", finding)
-				}
-				patch := fmt.Sprintf(`{"webhooks":[{"name":"%s.affinity.cozystack.io","matchConditions":[{"name":%q,"expression":"true"}]}]}`, named[1], named[2])
-				s.user.kubectl("patch", "validatingwebhookconfiguration", named[3], "-p", patch)
-				checkAllowedClasses(t, "by-label")
-				return
-			}
-		}
-	}
-	t.Errorf("status does not name the condition:\n%s", out)
 }

@@ -44,56 +44,64 @@ func TestArgo_SampleClassesPrecedeWorkloads(t *testing.T) {
 	}
 }
 
-func TestArgo_PodsAreInjectedWhilePodLabelsChanges(t *testing.T) {
-	render := func(podLabels bool) map[string]*unstructured.Unstructured {
-		rendered, err := platform.Rendered(t.Context(), []string{recommendedValues, "server.podLabels=" + strconv.FormatBool(podLabels)}, "webhook/mutating.yaml")
+// Each of these changes replaces the webhook configurations with others of another name.
+func TestArgo_PodsAreReviewedWhileConfigurationsAreReplaced(t *testing.T) {
+	render := func(chart string, values ...string) map[string]*unstructured.Unstructured {
+		rendered, err := platform.RenderedChart(t.Context(), chart, values, "webhook/mutating.yaml", "webhook/validating.yaml")
 		objects.Must(t, err)
 		byName := map[string]*unstructured.Unstructured{}
 		for _, object := range rendered {
-			byName[object.GetName()] = object
+			byName[describe(object)] = object
 		}
 		return byName
 	}
+	previous, current, withLabelKey := render(previousChart), render(currentChart), render(currentChart, "platformNamespaces.labelKey="+tenantLabel)
 
-	for _, podLabels := range []bool{true, false} {
-		live, target := render(!podLabels), render(podLabels)
-		waves := map[string]int{}
-		for name, object := range live {
-			waves[name] = math.MinInt
-			if strings.Contains(object.GetAnnotations()["argocd.argoproj.io/sync-options"], "PruneLast=true") {
-				waves[name] = math.MaxInt
-			}
-		}
-		for name, object := range target {
-			waves[name] = syncWave(t, object)
-		}
-		order := slices.SortedFunc(maps.Keys(waves), func(a, b string) int { return cmp.Or(cmp.Compare(waves[a], waves[b]), cmp.Compare(a, b)) })
-
-		for _, name := range order {
+	for change, states := range map[string][2]map[string]*unstructured.Unstructured{
+		"upgrade": {previous, current}, "rollback": {current, previous},
+		"add labelKey": {current, withLabelKey}, "remove labelKey": {withLabelKey, current},
+	} {
+		live, target := maps.Clone(states[0]), states[1]
+		for _, name := range syncOrder(t, live, target) {
 			delete(live, name)
 			if object, kept := target[name]; kept {
 				live[name] = object
 			}
 			_, on := entries.Of(slices.Collect(maps.Values(live)))
-			for _, entry := range []string{"mutate-pod", "mutate-pod-all"} {
-				if !slices.Contains(on, entry+".affinity.cozystack.io") && !slices.Contains(on, entry+"-inject.affinity.cozystack.io") {
-					t.Errorf("podLabels=%t: after the step for %s, nothing replaces %s", podLabels, name, entry)
+			for _, entry := range []string{"mutate-pod", "mutate-pod-all", "validate-pod", "validate-pod-all"} {
+				if !slices.Contains(on, entry+".affinity.cozystack.io") {
+					t.Errorf("%s: after the step for %s, nothing replaces %s", change, name, entry)
 				}
 			}
 		}
 	}
 }
 
+// syncOrder returns the names of the objects in the order in which they are applied or pruned. Within a wave,
+// pruning comes first.
+func syncOrder(t *testing.T, live, target map[string]*unstructured.Unstructured) []string {
+	t.Helper()
+	steps := map[string]int{}
+	for name, object := range live {
+		steps[name] = 2*syncWave(t, object) - 1
+		if strings.Contains(object.GetAnnotations()["argocd.argoproj.io/sync-options"], "PruneLast=true") {
+			steps[name] = math.MaxInt
+		}
+	}
+	for name, object := range target {
+		steps[name] = 2 * syncWave(t, object)
+	}
+	return slices.SortedFunc(maps.Keys(steps), func(a, b string) int { return cmp.Or(cmp.Compare(steps[a], steps[b]), cmp.Compare(a, b)) })
+}
+
 // The role switches the old policy of waitForServer off before a namespace's Pods stop being marked.
 func TestArgo_RolePrecedesWebhooks(t *testing.T) {
-	for _, podLabels := range []string{"server.podLabels=true", "server.podLabels=false"} {
-		rendered, err := platform.Rendered(t.Context(), []string{recommendedValues, podLabels}, "rbac/server.yaml", "webhook/mutating.yaml")
-		objects.Must(t, err)
-		role := rendered[slices.IndexFunc(rendered, func(o *unstructured.Unstructured) bool { return describe(o) == "ClusterRole /"+platform.Server })]
-		for _, object := range rendered {
-			if syncWave(t, object) < syncWave(t, role) {
-				t.Errorf("%s: %s would change before the role", podLabels, describe(object))
-			}
+	rendered, err := platform.RenderedChart(t.Context(), currentChart, nil, "rbac/server.yaml", "webhook/mutating.yaml")
+	objects.Must(t, err)
+	role := rendered[slices.IndexFunc(rendered, func(o *unstructured.Unstructured) bool { return describe(o) == "ClusterRole /"+platform.Server })]
+	for _, object := range rendered {
+		if syncWave(t, object) < syncWave(t, role) {
+			t.Errorf("%s would change before the role", describe(object))
 		}
 	}
 }
@@ -102,7 +110,7 @@ func TestArgo_RolePrecedesWebhooks(t *testing.T) {
 func TestArgo_EarlyWaveAllowsAFirstInstallation(t *testing.T) {
 	s := newSyncer(t)
 	s.user.createEventually(podstream.Manifests)
-	rendered, err := platform.Rendered(t.Context(), []string{recommendedValues, "platformNamespaces.mode=deny,server.podLabels=false,crds.install=false", s.certificate})
+	rendered, err := platform.Rendered(t.Context(), []string{recommendedValues, "platformNamespaces.mode=deny,crds.install=false", s.certificate})
 	objects.Must(t, err)
 
 	early := slices.DeleteFunc(slices.Clone(rendered), func(o *unstructured.Unstructured) bool { return syncWave(t, o) >= 0 })

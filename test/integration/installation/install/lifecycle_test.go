@@ -29,6 +29,13 @@ metadata:
   annotations: {affinity.cozystack.io/default-class: stream}
 `
 
+// defaultProbes returns the probes for an installation without values. They need podstream.Manifests,
+// unlabelledNamespace and the reserved class.
+func defaultProbes() []podstream.Probe {
+	return append(podstream.All(), podstream.Selecting("unlabelled"), podstream.Injected("unlabelled"),
+		podstream.Contradicting("unlabelled"), podstream.Intruding(corev1.NamespaceDefault))
+}
+
 // The server is the current program throughout. make test-upgrade runs the released one.
 func TestLifecycle_RecommendedInstallation(t *testing.T) {
 	u := newInstaller(t)
@@ -39,11 +46,10 @@ func TestLifecycle_RecommendedInstallation(t *testing.T) {
 	createReservedClass(t, u)
 	waitForMode(t, "standard")
 
-	probes := append(podstream.All(), podstream.Selecting("unlabelled"), podstream.Injected("unlabelled"), podstream.Intruding(corev1.NamespaceDefault))
 	// Each change first meets the old replica, which a new one then replaces.
 	step := func(name, wantMode string, change func(*installer)) {
 		t.Helper()
-		checkUnderLoad(t, name, probes, change)
+		checkUnderLoad(t, name, defaultProbes(), change)
 		objects.Must(t, cp.Terminate(platform.Server))
 		startServer(t)
 		finishRollout(t)

@@ -24,7 +24,7 @@ func TestAKS_AnnotationEndsUpgradeConflicts(t *testing.T) {
 		annotate = `--set-json=webhookAnnotations={"` + disabled + `":"true"}`
 	)
 	runEnforcer := func() {
-		configuration := get(t, platform.Server, &admissionv1.ValidatingWebhookConfiguration{})
+		configuration := get(t, configurationName, &admissionv1.ValidatingWebhookConfiguration{})
 		if configuration.Annotations[disabled] == "true" {
 			return
 		}
@@ -43,7 +43,7 @@ func TestAKS_AnnotationEndsUpgradeConflicts(t *testing.T) {
 	u.upgrade(provider, annotate, "--force-conflicts")
 	runEnforcer()
 	u.upgrade(provider, annotate)
-	for _, name := range []string{platform.Server, "0-" + platform.Server + "-release-touch"} {
+	for _, name := range []string{configurationName, "0-" + platform.Server + "-release-touch"} {
 		if get(t, name, &admissionv1.MutatingWebhookConfiguration{}).Annotations[disabled] != "true" {
 			t.Errorf("MutatingWebhookConfiguration %s lacks the annotation", name)
 		}

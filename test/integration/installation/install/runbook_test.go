@@ -2,6 +2,7 @@ package install
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,6 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
+
+// enforcementSelector selects the objects that the runbook deletes.
+const enforcementSelector = "webhook.affinity.cozystack.io/role=enforcement"
 
 const runbookPolicy = `
 apiVersion: cozystack.io/v1alpha1
@@ -55,15 +59,24 @@ spec:
 func TestOutageRunbook_EachStepDoesWhatItSays(t *testing.T) {
 	const (
 		admitted      = "created"
-		waits         = "an admin can run: kubectl label namespace "
+		waits         = "an admin can follow docs/operations/outages.md"
 		failsClosed   = `failed calling webhook "mutate-pod.`
 		guarded       = `failed calling webhook "mutate-injected-daemonset`
 		injected      = "<own edge>"
 		lostInjection = "<own>"
+
+		listAdmissionObjects = "kubectl get --output=name " +
+			"mutatingwebhookconfigurations,validatingwebhookconfigurations,validatingadmissionpolicies,validatingadmissionpolicybindings"
 	)
 	steps := harness.OutageCommands(t, "## Disable enforcement")
 	lastResort := harness.OutageCommands(t, "## Last resort")
 	restore := harness.OutageCommands(t, "## Restore enforcement")
+
+	for _, command := range slices.Concat(steps, lastResort) {
+		if deletions := strings.Count(command, "kubectl delete"); deletions != strings.Count(command, enforcementSelector) {
+			t.Errorf("this command does not select by label: %s", command)
+		}
+	}
 
 	u := newInstaller(t)
 	// expect waits for the responses to a new Pod and to a sync of the DaemonSet.
@@ -83,7 +96,7 @@ func TestOutageRunbook_EachStepDoesWhatItSays(t *testing.T) {
 		podstream.WaitUntilPodsWouldWait(t, cluster.Client, "ci")
 		podstream.WaitUntilPodsWouldWait(t, cluster.Client, "plain")
 		objects.Must(t, cp.Terminate(platform.Server))
-		expect("ci", "an admin can run: "+steps[0], guarded)
+		expect("ci", waits, guarded)
 		expect("plain", waits, guarded)
 		expect("shop", failsClosed, guarded)
 	}
@@ -98,6 +111,7 @@ func TestOutageRunbook_EachStepDoesWhatItSays(t *testing.T) {
 		t.Cleanup(func() { u.kubectl("delete", "daemonset/gate", "-n", namespace) })
 	}
 	startOutage()
+	guards := u.shell(listAdmissionObjects + " --selector=" + strings.Replace(enforcementSelector, "=", "!=", 1))
 	u.kubectl("create", "deployment", "web", "-n", "shop", "--image=app")
 	t.Cleanup(func() { u.kubectl("delete", "deployment/web", "-n", "shop") })
 	u.kubectl("wait", "--for=condition=ReplicaFailure", "deployment/web", "-n", "shop", "--timeout=2m")
@@ -125,6 +139,9 @@ func TestOutageRunbook_EachStepDoesWhatItSays(t *testing.T) {
 	expect("plain", admitted, guarded)
 	u.shell(lastResort[2])
 	expect("plain", admitted, lostInjection)
+	if left := u.shell(listAdmissionObjects); left != guards {
+		t.Errorf("after the last resort, these objects remain:\n%s\nwant:\n%s", left, guards)
+	}
 
 	startServer(t)
 	u.shell(restore[0])

@@ -87,6 +87,20 @@ func (p *serviceProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // the Service until the test ends.
 func startServer(t *testing.T) {
 	t.Helper()
+	runProgram(t, currentServer(t))
+	connectService(t)
+}
+
+func currentServer(t *testing.T) string {
+	t.Helper()
+	program, err := controlplane.Binary(platform.Server)
+	objects.Must(t, err)
+	return program
+}
+
+// runProgram runs a build of the server as the Deployment's container, until the test ends.
+func runProgram(t *testing.T, program string) {
+	t.Helper()
 	pod := get(t, platform.Server, &appsv1.Deployment{}).Spec.Template.Spec
 	args := slices.Clone(pod.Containers[0].Args)
 	for _, mount := range pod.Containers[0].VolumeMounts {
@@ -100,10 +114,14 @@ func startServer(t *testing.T) {
 	objects.Must(t, err)
 	// The last of two equal flags wins: keep the loopback addresses, but not the certificate directory.
 	loopback := slices.DeleteFunc(process.Args, func(arg string) bool { return strings.HasPrefix(arg, "--cert-dir=") })
-	process.Args = slices.Concat(args, loopback)
+	process.Path, process.Args = program, slices.Concat(args, loopback)
 	objects.Must(t, cp.Run(t.Context(), process))
 	t.Cleanup(func() { objects.Must(t, cp.Kill(platform.Server)) })
+}
 
+// connectService lets the API server reach the process that runProgram started last.
+func connectService(t *testing.T) {
+	t.Helper()
 	service := get(t, platform.Server, &corev1.Service{})
 	address := fmt.Sprintf("%s:%d", service.Spec.ClusterIP, service.Spec.Ports[0].Port)
 	network.backends.Store(address, strings.TrimPrefix(cluster.URL, "https://"))

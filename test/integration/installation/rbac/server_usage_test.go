@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"testing"
 
@@ -60,6 +61,7 @@ func TestServer_UsesEveryPermissionAndNoOther(t *testing.T) {
 	changeNamespacePolicy(t, world)
 	checkPolicyTypes(t, world)
 	checkPublishedSettings(t, world)
+	withdrawParameter(t, world)
 	startStreamingReplica(t, world)
 	var ownerPermissions []permission
 	for _, rule := range chartRoles(t)[knownOwnersRole] {
@@ -460,7 +462,14 @@ func permissionFor(call auditv1.Event) permission {
 func checkAllUsed(calls []auditv1.Event, ownerPermissions []permission) error {
 	var idle []permission
 	for _, requirement := range requirements {
-		used := func(call auditv1.Event) bool { return requirement.covers(permissionFor(call), ownerPermissions) }
+		used := func(call auditv1.Event) bool {
+			needed := permissionFor(call)
+			// An apply that creates its object also needs the verb create.
+			if needed.verb == "patch" && call.ResponseStatus.Code == http.StatusCreated && requirement.verb == "create" {
+				needed.verb = "create"
+			}
+			return requirement.covers(needed, ownerPermissions)
+		}
 		if !slices.ContainsFunc(calls, used) {
 			idle = append(idle, requirement.permission)
 		}

@@ -37,10 +37,11 @@ import (
 )
 
 const (
-	serviceNetwork = "127.77.0.0/16"
-	namespace      = "affinity-system"
-	name           = "affinity-webhook" // the release name, which also names the chart's objects
-	certManager    = "github.com/cert-manager/cert-manager"
+	serviceNetwork    = "127.77.0.0/16"
+	namespace         = "affinity-system"
+	name              = "affinity-webhook" // the release name, which also names the chart's objects
+	configurationName = name + "-admission"
+	certManager       = "github.com/cert-manager/cert-manager"
 )
 
 // world is a control plane with cert-manager running.

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/go-logr/logr"
-	"github.com/google/go-cmp/cmp"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -27,18 +26,18 @@ import (
 
 const (
 	currentChart = "../../../../charts/affinity-webhook"
-	// singleConfigurationChart is release 0.6.0, which has all its entries in the main configuration.
-	singleConfigurationChart = "../../../integration/installation/install/testdata/affinity-webhook-f5771330.tgz"
+	// previousChart is release 0.16.0, whose configurations have other names.
+	previousChart = "../../../integration/installation/install/testdata/affinity-webhook-8886135e.tgz"
 
 	helm3Variable = "AFFINITYCLASS_TEST_HELM3"
 )
 
-// releasedValues are the installations of release 0.6.0. Together they turn each of its entries on and off.
+// releasedValues are the installations of release 0.16.0 that the tests upgrade.
 var releasedValues = []string{
 	"",
-	"reservedNodes.mode=deny,platformNamespaces.all=true,platformNamespaces.inject=true,platformNamespaces.labelKey=example.org/tenant,platformNamespaces.mode=audit",
-	"reservedNodes.mode=deny,platformNamespaces.all=true,platformNamespaces.mode=deny,previews.enabled=false,gkeAutopilot=true",
-	"reservedNodes.mode=warn,platformNamespaces.all=true,platformNamespaces.inject=true,platformNamespaces.labelKey=example.org/tenant,server.podLabels=false",
+	entries.LabelledOnly,
+	"platformNamespaces.mode=deny,previews.enabled=false,gkeAutopilot=true",
+	"reservedNodes.mode=warn,platformNamespaces.labelKey=example.org/tenant,server.podLabels=false",
 }
 
 func TestEntries_Helm4(t *testing.T) {
@@ -74,42 +73,14 @@ func switchEntries(t *testing.T, program string) {
 	}
 
 	for _, values := range releasedValues {
-		t.Run("from 0.6.0 with "+values, func(t *testing.T) {
-			r := w.installRelease(t, program, singleConfigurationChart, values)
-			same, other := withoutNewDefaults(values), entries.LabelledOnly
-			if values == "" {
-				other = "" // the defaults
-			}
-			r.upgrade(same)
-			r.switchAndRollBack(same, other)
-
-			r.upgrade(other)
-			r.helm("rollback", name, "1")
-			r.check(singleConfigurationChart, values)
+		t.Run("from 0.16.0 with "+values, func(t *testing.T) {
+			r := w.installRelease(t, program, previousChart, values)
+			r.upgrade(values)
+			r.helm("rollback", name)
+			r.check(previousChart, values)
+			r.upgrade(values)
 		})
 	}
-
-	t.Run("the documented rollback between two revisions of 0.6.0", func(t *testing.T) {
-		r := w.installRelease(t, program, singleConfigurationChart, "")
-		r.helm("upgrade", name, singleConfigurationChart, "--reuse-values", "--set=reservedNodes.mode=warn")
-		r.check(singleConfigurationChart, "reservedNodes.mode=warn")
-		r.upgrade(withoutNewDefaults("reservedNodes.mode=warn"))
-
-		err := r.try("rollback", name, "1")
-		if err != nil {
-			t.Logf("without the flag: %v", err)
-			r.helm("rollback", name, "3")
-			r.check(currentChart, withoutNewDefaults("reservedNodes.mode=warn"))
-			r.helm("rollback", name, "1", "--server-side=false")
-		}
-		r.check(singleConfigurationChart, "")
-	})
-}
-
-// withoutNewDefaults returns the values that give the current chart the entries of 0.6.0 with the released values. They
-// name a mode, because the chart otherwise stops the upgrade.
-func withoutNewDefaults(released string) string {
-	return strings.TrimSuffix(entries.LabelledOnly+",platformNamespaces.mode=standard,"+released, ",")
 }
 
 func joinValues(base, value string) string { return strings.TrimPrefix(base+","+value, ",") }
@@ -137,19 +108,12 @@ func (w *world) installRelease(t *testing.T, program, chart, values string) *rel
 	return r
 }
 
-func (r *release) try(args ...string) error {
+func (r *release) helm(args ...string) {
+	r.t.Helper()
 	command := exec.Command(r.program, args...) // no context: it also runs during cleanup
 	command.Env = r.env
 	if out, err := command.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w\n%s", command, err, out)
-	}
-	return nil
-}
-
-func (r *release) helm(args ...string) {
-	r.t.Helper()
-	if err := r.try(args...); err != nil {
-		r.t.Fatal(err)
+		r.t.Fatalf("%s: %v\n%s", command, err, out)
 	}
 }
 
@@ -170,25 +134,18 @@ func (r *release) switchAndRollBack(installed, other string) {
 	}
 }
 
-// check waits until the injector co-owns every entry, and checks that the same entries are on as in a new
-// installation.
+// check waits until the injector co-owns every entry, and checks that they are those of a new installation.
 func (r *release) check(chart, values string) {
 	r.t.Helper()
-	var configurations []*unstructured.Unstructured
 	harness.Eventually(r.t, func() error {
-		configurations = entries.Installed(r.t, r.world.Client)
-		for _, configuration := range configurations {
+		for _, configuration := range entries.Installed(r.t, r.world.Client) {
 			if err := checkInjected(configuration); err != nil {
 				return fmt.Errorf("%s %s: %w", configuration.GetKind(), configuration.GetName(), err)
 			}
 		}
 		return nil
 	})
-
-	_, on := entries.Of(configurations)
-	if diff := cmp.Diff(entries.OnWith(r.t, chart, values), on); diff != "" {
-		r.t.Fatalf("the entries that are on with %q (-want +got):\n%s", values, diff)
-	}
+	entries.CheckInstalled(r.t, r.world.Client, chart, values)
 }
 
 func checkInjected(configuration *unstructured.Unstructured) error {

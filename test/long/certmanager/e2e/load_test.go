@@ -96,7 +96,7 @@ func (l *load) bad(ctx context.Context) error {
 // connect sends an admission request on a new connection.
 func (l *load) connect(ctx context.Context) error {
 	var configured admissionregistrationv1.ValidatingWebhookConfiguration
-	if err := l.world.Client.Get(ctx, client.ObjectKey{Name: name}, &configured); err != nil {
+	if err := l.world.Client.Get(ctx, client.ObjectKey{Name: configurationName}, &configured); err != nil {
 		return err
 	}
 	asked := configured.Webhooks[0].ClientConfig

@@ -117,7 +117,7 @@ func (w *world) bundles(t *testing.T) [][]byte {
 	var mutating admissionregistrationv1.MutatingWebhookConfiguration
 	var validating admissionregistrationv1.ValidatingWebhookConfiguration
 	for _, object := range []client.Object{&mutating, &validating} {
-		if err := w.Client.Get(t.Context(), client.ObjectKey{Name: name}, object); err != nil {
+		if err := w.Client.Get(t.Context(), client.ObjectKey{Name: configurationName}, object); err != nil {
 			t.Fatal(err)
 		}
 	}
