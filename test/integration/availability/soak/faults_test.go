@@ -1,6 +1,7 @@
 package soak_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -104,12 +105,18 @@ func (s *soak) startReplicas() {
 }
 
 // restartAPIServer kills the API server, and starts it once each request has failed and minDowntime has passed.
+//
+// The controller manager restarts too, as it does in a cluster when it loses its lease. Otherwise its watches could miss
+// a Pod that the test deletes, and a ReplicaSet would wait five minutes for that Pod, whatever the server does.
 func (s *soak) restartAPIServer(minDowntime time.Duration) {
 	objects.Must(s.t, s.ControlPlane.Kill(controlplane.APIServer))
 	elapsed := time.After(minDowntime)
 	s.stream.waitForEach(s.t, func(request) outcome { return failed })
 	<-elapsed
+
+	objects.Must(s.t, s.ControlPlane.Kill(controlplane.ControllerManager))
 	objects.Must(s.t, s.ControlPlane.Restart(s.t.Context(), controlplane.APIServer))
+	objects.Must(s.t, s.ControlPlane.Restart(s.t.Context(), controlplane.ControllerManager))
 }
 
 // holdFault returns once the drawn duration has passed, and one of these calls has failed for each request of the
@@ -122,7 +129,7 @@ func (s *soak) holdFault(calls callSet) {
 			return err
 		}
 		if !slices.ContainsFunc(workloadSpecs, func(w workloadSpec) bool { return s.service.hasFailed(w.name, calls) }) {
-			return fmt.Errorf("the fault has not affected the Pod of a controller")
+			return errors.New("the fault has not affected the Pod of a controller")
 		}
 		return nil
 	})
