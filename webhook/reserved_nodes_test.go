@@ -22,13 +22,24 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook"
 	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
-// The cache has an exclusive class and no governed namespace. A fake client stands in for the API server.
-func TestValidateReservedNodes_ReadsLiveOnlyBeforeDenial(t *testing.T) {
+func reservedClass() *v1alpha1.AffinityClass {
 	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "gpu"}}
 	class.Spec.NodeSelector = map[string]string{"pool": "gpu"}
 	class.Spec.Exclusive = &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: "gpu", Effect: corev1.TaintEffectNoSchedule}}}
+	return class
+}
+
+// forReservedNodes returns the spec of a Pod that selects and tolerates the nodes of reservedClass.
+func forReservedNodes() corev1.PodSpec {
+	return corev1.PodSpec{NodeSelector: reservedClass().Spec.NodeSelector, Tolerations: []corev1.Toleration{{Key: "gpu", Operator: corev1.TolerationOpExists}}}
+}
+
+// The cache has an exclusive class and no governed namespace. A fake client stands in for the API server.
+func TestValidateReservedNodes_ReadsLiveOnlyBeforeDenial(t *testing.T) {
+	class := reservedClass()
 	cached := state.New(state.Options{})
 	if err := cached.Set(state.AffinityClass, class); err != nil {
 		t.Fatal(err)
@@ -78,9 +89,7 @@ func TestValidateReservedNodes_ReadsLiveOnlyBeforeDenial(t *testing.T) {
 
 // The rule for reserved nodes denies a Pod even if its owners cannot be read in time.
 func TestValidateReservedNodes_RecordsEventOnUnreadOwner(t *testing.T) {
-	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "gpu"}}
-	class.Spec.NodeSelector = map[string]string{"pool": "gpu"}
-	class.Spec.Exclusive = &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: "gpu", Effect: corev1.TaintEffectNoSchedule}}}
+	class := reservedClass()
 	timesOut := func(lineage.Ref) (*lineage.Object, error) { return nil, context.DeadlineExceeded }
 	pod := fmt.Sprintf(podReview, "", `,"tolerations":[{"key":"gpu","operator":"Exists"}]`)
 
@@ -96,6 +105,64 @@ func TestValidateReservedNodes_RecordsEventOnUnreadOwner(t *testing.T) {
 		response := decodeResponse(t, post(t, webhook.ValidateReservedNodes(config, policy.Deny), body))
 		if got := strings.Join(events.targets, ","); response.Allowed || got != want {
 			t.Errorf("%s: allowed=%t with an Event on %q, want a denial and %q", user, response.Allowed, got, want)
+		}
+	}
+}
+
+func TestValidatePod_AppliesReservationsInEveryMode(t *testing.T) {
+	intruder := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "p"}, Spec: forReservedNodes()}
+	before := intruder.DeepCopy()
+	before.Spec.Tolerations = nil
+	agent := intruder.DeepCopy()
+	agent.Spec.HostNetwork = true
+	agent.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "DaemonSet", Name: "agent", UID: "d"}}
+	byController := func(body string) string { return strings.Replace(body, "jane", policy.ControllerManagerUser, 1) }
+	daemonSet := func(ref lineage.Ref) (*lineage.Object, error) {
+		return &lineage.Object{GroupKind: decoded.DaemonSetKind, Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID}, nil
+	}
+
+	for name, tt := range map[string]struct {
+		reservedNodes policy.Mode
+		body, want    string
+	}{
+		"a new Pod":                {policy.Deny, podRequest(t, intruder, nil), "403"},
+		"an added toleration":      {policy.Deny, podRequest(t, intruder, before), "403"},
+		"a forged node agent":      {policy.Deny, podRequest(t, agent, nil), "403"},
+		"a node agent":             {policy.Deny, byController(podRequest(t, agent, nil)), isAdmitted},
+		"no toleration":            {policy.Deny, podRequest(t, before, nil), isAdmitted},
+		"reservedNodes only warns": {policy.Warn, podRequest(t, intruder, nil), isAdmitted},
+		"reservedNodes is off":     {"", podRequest(t, intruder, nil), isAdmitted},
+	} {
+		for _, mode := range []policy.Mode{policy.Standard, policy.Warn, policy.Audit} {
+			t.Run(name+"/"+string(mode), func(t *testing.T) {
+				config := configWith(shopIn(mode), daemonSet, review.Options{})
+				config.ReservedNodes = tt.reservedNodes
+				if got := outcomeOf(t, post(t, webhook.ValidatePod(config, mode), tt.body)); got != tt.want {
+					t.Errorf("got %s, want %s", got, tt.want)
+				}
+			})
+		}
+	}
+}
+
+// The API server sends a Pod to ValidatePod, and to one of the handlers for reserved nodes.
+func TestReservedNodes_ViolationIsReportedOnce(t *testing.T) {
+	body := podRequest(t, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "p"}, Spec: forReservedNodes()}, nil)
+	for name, tt := range map[string]struct {
+		reservedNodes policy.Mode
+		second        func(webhook.Config) http.Handler
+	}{
+		"open entry":   {policy.Deny, inMode(webhook.ValidateReservedNodes, policy.Deny)},
+		"closed entry": {policy.Deny, webhook.ValidateReservedNodesClosed},
+		"warn mode":    {policy.Warn, inMode(webhook.ValidateReservedNodes, policy.Warn)},
+	} {
+		s := newServer(releaseInDC1)
+		s.config.Reviewer = configWith(shopIn(policy.Standard), releaseInDC1, review.Options{}).Reviewer
+		s.config.ReservedNodes = tt.reservedNodes
+		post(t, webhook.ValidatePod(s.config, policy.Warn), body)
+		post(t, tt.second(s.config), body)
+		if counted := s.counter(t, "affinity_review_total"); counted != 1 || len(s.recorder.messages) != 1 {
+			t.Errorf("%s: counted %v reviews, with the Events %q", name, counted, s.recorder.messages)
 		}
 	}
 }

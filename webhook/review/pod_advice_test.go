@@ -108,7 +108,7 @@ func TestAdvice_FirstFix(t *testing.T) {
 		kueue = "labels: {kueue.x-k8s.io/podset: main}"
 	)
 	for name, tt := range map[string]struct {
-		injects, noPodDelivery, daemonSet bool
+		injects, daemonSet                bool
 		allowed, class, defaultClass      string
 		labels, annotations, podMeta, pod string
 
@@ -124,7 +124,6 @@ func TestAdvice_FirstFix(t *testing.T) {
 	}{
 		"no injection":                    {class: "dc1", reason: review.ContractBroken, kind: fix.EnableInjection, command: inject},
 		"Flux":                            {labels: flux, reason: review.ContractBroken, kind: fix.DeliverToPods},
-		"Flux without Pod labels":         {labels: flux, noPodDelivery: true, reason: review.ContractBroken, kind: fix.EnableInjection, command: inject},
 		"own selector":                    {injects: true, allowed: "dc1,gpu", class: "dc1", pod: "nodeSelector: {zone: dc2, disk: ssd}", reason: review.FenceBroken, kind: fix.RemoveConstraint, spec: `{"nodeSelector":{"disk":null,"zone":null}}`},
 		"own selector, by hand":           {class: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.RemoveConstraint, spec: `{"nodeSelector":{"zone":"dc1"}}`},
 		"selector against terms":          {class: "europe", pod: "nodeSelector: {zone: us}", reason: review.ContractBroken, kind: fix.RemoveConstraint},
@@ -180,7 +179,7 @@ func TestAdvice_FirstFix(t *testing.T) {
 		"default, and the fence agrees":  {injects: true, defaultClass: "dc1", allowed: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.RemoveConstraint},
 	} {
 		t.Run(name, func(t *testing.T) {
-			reviewer := adviceReviewer(t, policy.Namespace{Inject: tt.injects, AllowedClasses: tt.allowed, DefaultClass: tt.defaultClass}, review.Options{NoPodDelivery: tt.noPodDelivery})
+			reviewer := adviceReviewer(t, policy.Namespace{Inject: tt.injects, AllowedClasses: tt.allowed, DefaultClass: tt.defaultClass}, review.Options{})
 			evaluate := func(object []byte, err error) review.Verdict {
 				req, decodeErr := review.NewTemplate("shop", "apps", object)
 				if err = cmp.Or(err, decodeErr); err != nil {
