@@ -18,7 +18,7 @@ const (
 	// requestTimeout is longer than the timeouts of all webhook calls for a Pod together.
 	requestTimeout = 30 * time.Second
 	// maxInFlight keeps the stream from overloading a starved machine, and still covers a replica that hangs.
-	maxInFlight = 80
+	maxInFlight = 50
 )
 
 // stream sends its requests in turn until the test ends. It does not wait for a response before the next request.
@@ -63,9 +63,11 @@ func (s *stream) send(ctx context.Context, r request) {
 		return
 	}
 
-	// The replicas cache bound Pods, so only those can show a leak in that cache. A fault may reject the binding.
+	// The replicas cache bound Pods, so only those can show a leak in that cache. If a fault makes these requests
+	// fail, deletePods removes the Pod.
 	binding := &corev1.Binding{Target: corev1.ObjectReference{Kind: "Node", Name: r.pools[0]}}
 	_ = s.Client.SubResource("binding").Create(ctx, pod, binding)
+	_ = s.Client.Delete(ctx, pod)
 }
 
 // waitForEach waits until each request has had the wanted outcome once more.
@@ -96,7 +98,7 @@ func (s *stream) waitUntilHealthy(t *testing.T) {
 	})
 }
 
-// deletePods deletes the Pods that the stream has created. It checks them first, because a request whose response was
+// deletePods deletes the Pods that the stream has left. It checks them first, because a request whose response was
 // lost may have stored its Pod.
 func (s *stream) deletePods(t *testing.T) {
 	t.Helper()
