@@ -41,7 +41,7 @@ func outageDuration() time.Duration {
 // The releases are created and the namespace is labelled while the webhook configurations are
 // deleted and the server is down.
 func TestAdopt_AdoptedAfterOutage(t *testing.T) {
-	if _, output, err := kubectl(t, "", "delete", "validatingwebhookconfiguration,mutatingwebhookconfiguration", "affinity-webhook"); err != nil {
+	if _, output, err := kubectl(t, "", "delete", "validatingwebhookconfiguration,mutatingwebhookconfiguration", "affinity-webhook-admission"); err != nil {
 		t.Fatal(err, output)
 	}
 	objects.Must(t, cp.Kill(platform.Server))

@@ -100,7 +100,7 @@ func disableDeletionCheck(t *testing.T, class string) {
 	t.Helper()
 	setOperation := func(ctx context.Context, of admissionregistrationv1.OperationType) {
 		config := &admissionregistrationv1.ValidatingWebhookConfiguration{}
-		if err := env.Client.Get(ctx, client.ObjectKey{Name: "affinity-webhook"}, config); err != nil {
+		if err := env.Client.Get(ctx, client.ObjectKey{Name: "affinity-webhook-admission"}, config); err != nil {
 			t.Fatal(err)
 		}
 		for i := range config.Webhooks {

@@ -75,9 +75,9 @@ func TestDefaultManifests_AreAccepted(t *testing.T) {
 	}
 	want := map[string]int{
 		"ClusterRole": 6, "ClusterRoleBinding": 3, "ConfigMap": 2, "CustomResourceDefinition": 4, "Deployment": 1,
-		"MutatingWebhookConfiguration": 3, "Namespace": 1, "PodDisruptionBudget": 1, "ResourceQuota": 1, "Role": 3, "RoleBinding": 3,
-		"Service": 1, "ServiceAccount": 1, "ValidatingAdmissionPolicy": 11, "ValidatingAdmissionPolicyBinding": 14,
-		"ValidatingWebhookConfiguration": 3,
+		"MutatingWebhookConfiguration": 2, "Namespace": 1, "PodDisruptionBudget": 1, "ResourceQuota": 1, "Role": 3, "RoleBinding": 3,
+		"Service": 1, "ServiceAccount": 1, "ValidatingAdmissionPolicy": 12, "ValidatingAdmissionPolicyBinding": 14,
+		"ValidatingWebhookConfiguration": 1,
 	}
 	if diff := cmp.Diff(want, kinds); diff != "" {
 		t.Errorf("kinds of the installation (-want +got):\n%s", diff)

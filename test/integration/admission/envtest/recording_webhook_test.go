@@ -110,14 +110,13 @@ func redirectWebhook(config *registration.WebhookClientConfig, host string, bund
 	*config = registration.WebhookClientConfig{URL: &url, CABundle: bundle}
 }
 
-// waitForWebhooks waits until the API server calls both webhooks. The probe has binary affinity, so
-// that it is mutated whatever the chart values are.
+// waitForWebhooks waits until the API server calls both webhooks.
 func waitForWebhooks(t *testing.T, c client.Client, s *recordingWebhook) {
 	t.Helper()
 	ensureNamespace(t, c, "scope-probe", map[string]string{enforce: "deny"})
 	harness.Holds(t, "the webhooks are called", func() bool {
 		s.take()
-		if err := c.Create(t.Context(), withBinaryAffinity(newPod("scope-probe", false)), client.DryRunAll); err != nil {
+		if err := c.Create(t.Context(), newPod("scope-probe", false), client.DryRunAll); err != nil {
 			t.Fatal(err)
 		}
 		return slices.Equal(s.take(), []string{mutate, validate})

@@ -36,9 +36,9 @@ func TestWebhookScope_SelectsPods(t *testing.T) {
 	}{
 		{name: "opted-in", labels: map[string]string{enforce: "deny"}, want: both},
 		{name: "warn", labels: map[string]string{enforce: "warn"}, want: []string{mutate + "/warn", validate + "/warn"}},
-		{name: "audit", labels: map[string]string{enforce: "audit"}, want: []string{mutate + "/audit", validate + "/audit"}},
-		{name: "audit-with-binary-affinity", labels: map[string]string{enforce: "audit"}, binary: true, want: []string{mutate + "/audit", validate + "/audit"}},
-		{name: "platform-and-audit", labels: map[string]string{platform: "a", enforce: "audit"}, want: []string{mutate + "/audit", validate + "/audit"}},
+		{name: "audit", labels: map[string]string{enforce: "audit"}, want: []string{mutate + "/warn", validate + "/warn"}},
+		{name: "audit-with-binary-affinity", labels: map[string]string{enforce: "audit"}, binary: true, want: []string{mutate + "/warn", validate + "/warn"}},
+		{name: "platform-and-audit", labels: map[string]string{platform: "a", enforce: "audit"}, want: []string{mutate + "/warn", validate + "/warn"}},
 		{name: "unlabelled"},
 		{name: "unknown-mode", labels: map[string]string{enforce: "off"}, want: both},
 		{name: "platform", labels: map[string]string{platform: "a"}, want: both},

@@ -45,7 +45,7 @@ func TestTasks(t *testing.T) {
 			t.Fatal(err)
 		}
 		admin.waitForStatus(t, 1, "webhook Problem WebhookUnreachable")
-		admin.mustRun(t, "kubectl delete validatingwebhookconfiguration affinity-webhook")
+		admin.mustRun(t, "kubectl delete validatingwebhookconfiguration affinity-webhook-admission")
 		admin.waitForStatus(t, 1, "webhook Problem WebhookNotConfigured")
 	})
 }
