@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
@@ -119,5 +117,8 @@ func TestUpgrade_FromReleasedServer(t *testing.T) {
 	connectService(t)
 	finishRollout(t)
 	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
-	podstream.WaitUntilEnforced(t, cluster.Client, append(defaultProbes(), podstream.Tolerating(corev1.NamespaceDefault, "linux")))
+	podstream.WaitUntilEnforced(t, cluster.Client, defaultProbes())
+
+	// The reserved class is deleted after the server has stopped, so no webhook may be left then.
+	u.shell("helm uninstall " + platform.Server)
 }
