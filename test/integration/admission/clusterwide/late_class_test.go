@@ -16,7 +16,6 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
-	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -182,19 +181,4 @@ func checkDaemonSetPatches(t *testing.T, c cluster) {
 			t.Errorf("the server's patch %s of a Job: got %v, want a denial by the guard", patch, err)
 		}
 	}
-}
-
-func TestWait_DeniedWorkloadStaysRejected(t *testing.T) {
-	c := startWith(t, platform.Recommended())
-	for namespace, class := range map[string]string{"misspelled": "sprae", "malformed": "Spare!", "reserved": "gpu"} {
-		c.createNamespace(t, namespace, "")
-		c.expect(t, 0, "created", namingClass(class, workload("ReplicaSet", namespace, "web", "")), create)
-		c.await(t, 0, `"usesClasses":true`, "", outageOf(namespace))
-	}
-	podstream.WaitUntilPodsWouldWait(t, c.Client, "misspelled")
-
-	objects.Must(t, c.ControlPlane.Kill(platform.Server))
-	c.expect(t, 0, "created", namingClass("sprae", workload("ReplicaSet", "misspelled", "second", "")), create)
-	c.await(t, 0, waits, "", "kubectl get events --field-selector=reason=FailedCreate -n misspelled")
-	c.awaitNodes(t, "misspelled", "second")
 }

@@ -49,7 +49,7 @@ func checkDaemonSetGuard(t *testing.T, c cluster) {
 	c.createNamespace(t, "edge", "labels: {team: edge}")
 	c.expect(t, 0, "created", `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: edge},
 spec: {nodeSelector: {pool: edge}, tolerations: [{key: edge, operator: Exists}]}}`, create)
-	c.await(t, 0, "leave a DaemonSet without its class would be rejected", "", "affinityctl status -o json")
+	c.await(t, 0, "drop the injection of a DaemonSet or a Kueue Job would be rejected", "", "affinityctl status -o json")
 	for _, set := range []string{gate, plain, selects, network, storage, critical, everywhere, withAffinity} {
 		c.expect(t, 0, "affinity.cozystack.io/injected", set, serverSideApply+" -o jsonpath={.spec.template.metadata.annotations}")
 	}
@@ -63,6 +63,7 @@ spec: {nodeSelector: {pool: edge}, tolerations: [{key: edge, operator: Exists}]}
 	for _, harmful := range []string{
 		gate, newImage(gate), selects, network, storage, newImage(storage), critical, withAffinity, // the apply drops the injection
 		inClass("new", own), inClass("new", hostPath), inClass("free", own), strings.Replace(plain, "class: edge", "class: spare", 1), // a new class
+		newImage(network), newImage(critical), inClass("new", "hostNetwork: true"), // a node agent is no exception
 		strings.Replace(classless("new", hostPath), "template: {metadata: {", "template: {metadata: {annotations: {affinity.cozystack.io/class: edge}, ", 1),
 	} {
 		c.expect(t, 1, guardRejects, harmful, tryApply)
@@ -71,7 +72,6 @@ spec: {nodeSelector: {pool: edge}, tolerations: [{key: edge, operator: Exists}]}
 
 	for _, admitted := range []string{
 		newImage(plain), newImage(everywhere), // the apply keeps the injection
-		newImage(network), newImage(critical), inClass("new", "hostNetwork: true"), // the server may need the repair
 		classless("free", ""), classless("new", hostPath),
 	} {
 		c.expect(t, 0, "applied", admitted, tryApply)

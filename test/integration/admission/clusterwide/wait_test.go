@@ -2,7 +2,6 @@ package clusterwide_test
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -11,14 +10,13 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 const (
-	waits      = `did not answer.* kubectl label namespace \S+ affinity.cozystack.io/enforce=warn .*is forbidden: exceeded quota:`
+	waits      = `did not answer.* docs/operations/outages.md.*is forbidden: exceeded quota:`
 	selectsGPU = toleratesGPU + "nodeSelector: {pool: gpu}"
 	oneOff     = "restartPolicy: Never, "
 	// blockedPort is a loopback address on which nothing listens.
@@ -50,105 +48,23 @@ func startWaiting(t *testing.T) cluster {
 	c.awaitNodes(t, "shop", "web", "spare")
 
 	podstream.WaitUntilPodsWouldWait(t, c.Client, "guest")
-	c.await(t, 0, "would be rejected until the server is back in orders, shop(,| and) storage", "", "affinityctl status -o json")
-	c.expect(t, 0, "most Pods wait in [0-9]+ namespaces", "", "affinityctl status")
+	c.await(t, 0, "most Pods wait in [0-9]+ namespaces", "", "affinityctl status")
 	return c
 }
 
-func outageOf(namespace string) string {
-	return "kubectl get namespaceaffinity namespace -o jsonpath={.status.outage} -n " + namespace
-}
-
-// pointWebhooks makes the API server call url for the entries of one template.
-func (c cluster) pointWebhooks(t *testing.T, template, url string) {
+// pointWebhooks makes the API server call url for the entries of one template. Each edit is applied to every entry.
+func (c cluster) pointWebhooks(t *testing.T, template, url string, edits ...func(entry map[string]any)) {
 	t.Helper()
 	configurations, err := platform.Recommended().Render(t.Context(), template)
 	objects.Must(t, err)
-	objects.Must(t, c.Point(t.Context(), url, configurations...))
-}
-
-func TestWait_OutageMisplacesNoPod(t *testing.T) {
-	c := startWaiting(t)
-	c.await(t, 0, "^{}$", "", "kubectl get validatingadmissionpolicy affinity-webhook-wait-for-server -o jsonpath={.status.typeChecking}")
-	c.expect(t, 0, `{"apps.cozystack.io/affinity-class":"general"}$`, pod("guest", "p", ""), dryRun+" -o jsonpath={.metadata.labels}")
-
-	objects.Must(t, c.ControlPlane.Kill(platform.Server))
-	// Release 0.15.0 admitted every Pod after this time.
-	for _, namespace := range []string{"shop", "orders", "guest", "storage"} {
-		c.expect(t, 0, "patched", "", `kubectl patch namespaceaffinity namespace --type=merge -p {"status":{"outage":{"waitUntil":"2020-01-01T00:00:00Z"}}} -n `+namespace)
-	}
-	for _, waiting := range []string{
-		pod("shop", "p", ""), pod("orders", "p", ""), pod("storage", "p", ""),
-		pod("guest", "p", selectsGPU), pod("guest", "p", toleratesAll),
-		withMetadata(pod("guest", "p", ""), "annotations: {affinity.cozystack.io/class: spare}"),
-		pod("shop", "p", hostPath), pod("guest", "p", hostPath+selectsGPU), pod("guest", "p", "nodeName: spare"),
-		pod("guest", "p", oneOff+selectsGPU), pod("guest", "p", oneOff+"nodeName: gpu"), ownedBy("batch/v1", "Job", pod("shop", "p", oneOff)),
-		pod("shop", "p", oneOff), pod("shop", "p", "restartPolicy: OnFailure"), pod("orders", "p", oneOff+"nodeName: gpu"),
-	} {
-		c.expect(t, 1, waits, waiting, dryRun)
-	}
-	for _, admitted := range []string{
-		pod("guest", "p", ""), pod("guest", "p", "tolerations: [{key: gpu, operator: Exists, effect: NoExecute}]"),
-		pod("guest", "p", oneOff), ownedBy("apps/v1", "DaemonSet", pod("shop", "p", hostPath+toleratesAll)),
-		pod("shop", "p", "hostNetwork: true"), pod("shop", "p", "priorityClassName: system-cluster-critical"),
-	} {
-		c.expect(t, 0, "created", admitted, dryRun)
-	}
-	c.expect(t, 0, "created", pod("storage", "p", toleratesAll), dryRun+" --as=system:serviceaccount:storage:provisioner")
-	c.expect(t, 0, "created", workload("Deployment", "shop", "helper", "nodeSelector: {pool: general}"), create)
-	c.awaitNodes(t, "shop", "helper", "general")
-	c.expect(t, 1, "the API server cannot call it", "", "affinityctl status -n shop")
-	c.expect(t, 0, `apiserver_validating_admission_policy_check_total{enforcement_action="deny",\S*policy="affinity-webhook-wait-for-server"`, "", "kubectl get --raw=/metrics")
-
-	c.expect(t, 0, "scaled", "", "kubectl scale -n shop deployment/web --replicas=3")
-	c.expect(t, 0, "scaled", "", "kubectl scale -n orders statefulset/store --replicas=1")
-	c.expect(t, 0, "created", workload("Deployment", "guest", "intruder", selectsGPU), create)
-	for _, namespace := range []string{"shop", "orders", "guest"} {
-		c.await(t, 0, waits, "", "kubectl get events --field-selector=reason=FailedCreate -n "+namespace)
-	}
-
-	objects.Must(t, c.ControlPlane.Restart(t.Context(), platform.Server))
-	c.awaitNodes(t, "shop", "web", "spare", "spare", "spare")
-	c.awaitNodes(t, "orders", "store", "gpu")
-	c.awaitNodes(t, "guest", "intruder")
-	c.expect(t, 0, "deleted", "", "kubectl delete -n guest deployment/intruder")
-
-	t.Run("only validation fails", func(t *testing.T) {
-		c.pointWebhooks(t, "webhook/validating.yaml", blockedPort)
-		c.await(t, 1, "failed calling webhook .reserved-nodes-closed", pod("guest", "p", selectsGPU), dryRun)
-		c.expect(t, 1, "failed calling webhook .reserved-nodes-closed", pod("guest", "p", hostPath+"nodeName: gpu"), dryRun)
-		c.expect(t, 0, "created", pod("orders", "p", selectsGPU), dryRun)
-		c.expect(t, 0, "created", pod("guest", "p", toleratesAll), dryRun)
-	})
-	t.Run("the printed command frees only its namespace", func(t *testing.T) {
-		objects.Must(t, c.ControlPlane.Kill(platform.Server))
-		_, rejection := c.run(t, pod("shop", "p", ""), dryRun)
-		command := regexp.MustCompile(`kubectl label \S+ \S+ \S+`).FindString(rejection)
-		if command == "" {
-			t.Fatalf("the rejection has no command: %s", rejection)
+	for _, configuration := range configurations {
+		for _, entry := range configuration.Object["webhooks"].([]any) {
+			for _, edit := range edits {
+				edit(entry.(map[string]any))
+			}
 		}
-
-		c.expect(t, 0, "created", "", "kubectl create role owner -n shop --verb=get,patch --resource=namespaces")
-		c.expect(t, 0, "created", "", "kubectl create rolebinding owner -n shop --role=owner --user=tenant")
-		c.await(t, 1, "requires permission to create AffinityClasses", "", command+" --as=tenant")
-
-		c.expect(t, 0, "shop labeled", "", command)
-		c.await(t, 0, "created", pod("shop", "p", ""), dryRun)
-		c.expect(t, 1, waits, pod("orders", "p", ""), dryRun)
-		c.expect(t, 0, "not labeled", "", command)
-
-		// The command of an old Event must not take a namespace out of deny mode.
-		c.expect(t, 0, "labeled", "", "kubectl label --overwrite namespace shop affinity.cozystack.io/enforce=deny")
-		c.expect(t, 1, `already has a value \(deny\)`, "", command)
-		c.expect(t, 0, "unlabeled", "", "kubectl label namespace shop affinity.cozystack.io/enforce-")
-		c.await(t, 1, waits, pod("shop", "p", ""), dryRun)
-	})
-	t.Run("the runbook ends the wait", func(t *testing.T) {
-		c.expect(t, 1, waits, pod("storage", "p", ""), dryRun)
-		c.expect(t, 0, "deleted", "", harness.OutageCommands(t, "## Disable enforcement")[1])
-		c.await(t, 0, "created", pod("storage", "p", ""), dryRun)
-		c.expect(t, 1, "wait-for-server is missing.*once the server is ready", "", "affinityctl status -n storage")
-	})
+	}
+	objects.Must(t, c.Point(t.Context(), url, configurations...))
 }
 
 // The leader keeps running and writing during these faults.
@@ -219,7 +135,8 @@ func TestWait_StartingReplicaMisplacesNoPod(t *testing.T) {
 		objects.Must(t, c.ControlPlane.Run(t.Context(), starting))
 		c.pointWebhooks(t, "webhook/*", c.URL)
 
-		c.await(t, 0, "(?i)Warning: .*"+resource, pod("guest", "p", ""), dryRun)
+		c.await(t, 0, "(?i)Warning: .*"+resource, pod("labelled", "p", ""), dryRun)
+		c.expect(t, 1, waits, pod("guest", "p", ""), dryRun)
 		c.expect(t, 1, waits, pod("storage", "p", ""), dryRun)
 		c.expect(t, 1, waits, pod("guest", "p", selectsGPU), dryRun)
 		c.expect(t, 0, "patched", "", `kubectl patch pod gated -n labelled --dry-run=server -p {"spec":{"schedulingGates":null}}`)

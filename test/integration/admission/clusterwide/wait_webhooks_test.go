@@ -22,6 +22,14 @@ namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operat
 rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]}]}`, home, rejected)
 }
 
+// certManager stands in for the webhook of cert-manager, which rejects no Pod. Its Service has the labels of that chart.
+const certManager = `{apiVersion: v1, kind: Service, metadata: {namespace: certs, name: webhook, labels: {app.kubernetes.io/instance: cert-manager}},
+spec: {selector: {app.kubernetes.io/name: webhook, app.kubernetes.io/instance: cert-manager}, clusterIP: None}}
+---
+{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: cert-manager-webhook},
+webhooks: [{name: webhook.cert-manager.io, sideEffects: None, admissionReviewVersions: [v1], clientConfig: {service: {namespace: certs, name: webhook}},
+rules: [{apiGroups: [cert-manager.io], apiVersions: [v1], operations: [CREATE, UPDATE], resources: ["*/*"]}]}]}`
+
 func TestWait_EndsADeadlockWithAnotherWebhook(t *testing.T) {
 	const (
 		ownDefault = "annotations: {affinity.cozystack.io/default-class: spare"
@@ -32,7 +40,7 @@ func TestWait_EndsADeadlockWithAnotherWebhook(t *testing.T) {
 	}
 
 	c := startWaiting(t)
-	for _, namespace := range []string{"mesh", "behind", "unrelated"} {
+	for _, namespace := range []string{"mesh", "behind", "unrelated", "certs"} {
 		c.createNamespace(t, namespace, ownDefault+"}")
 	}
 	c.createNamespace(t, "limited", ownDefault+", affinity.cozystack.io/allowed-classes: spare}")
@@ -43,10 +51,12 @@ func TestWait_EndsADeadlockWithAnotherWebhook(t *testing.T) {
 	for home, rejected := range map[string]string{"mesh": platform.Namespace, "limited": platform.Namespace, "behind": "limited", "unrelated": "guest"} {
 		c.expect(t, 0, "created", otherWebhook(home, rejected), create)
 	}
-	c.await(t, 0, "the webhooks that it needs in behind, limited(,| and) mesh get no class", "", "affinityctl status")
-	c.expect(t, 0, "the webhook of Service limited/hook would wait for each other", "", "affinityctl status")
+	c.expect(t, 0, "created", certManager, create)
+	c.await(t, 0, `"neededNamespaces": \[ "behind", "certs", "limited", "mesh" \]`, "", "affinityctl status -o json")
+	c.expect(t, 0, "the webhooks that it needs in behind, .* get no class", "", "affinityctl status")
 
-	objects.Must(t, c.ControlPlane.Kill(platform.Server))
+	objects.Must(t, c.ControlPlane.Terminate(platform.Server))
+	c.expect(t, 0, "created", workload("Deployment", "mesh", "bystander", ""), create)
 	c.expect(t, 1, "example.org", pod(platform.Namespace, "p", ""), dryRun)
 	c.expect(t, 0, "created", workload("Deployment", "mesh", "hook", onGeneral), create)
 	c.expect(t, 0, "created", workload("StatefulSet", "behind", "hook", onGeneral), create)
@@ -55,14 +65,29 @@ func TestWait_EndsADeadlockWithAnotherWebhook(t *testing.T) {
 	c.awaitNodes(t, "behind", "hook", "general")
 	c.awaitNodes(t, "mesh", "helper", "general")
 
-	// No other Pod is admitted, not even one whose account may watch webhook configurations.
+	// The server may need a new certificate, which takes all parts of cert-manager.
+	for _, name := range []string{"webhook", "controller", "cainjector"} {
+		labels := "labels: {app.kubernetes.io/instance: cert-manager, app.kubernetes.io/name: " + name + ", "
+		c.expect(t, 0, "created", strings.Replace(workload("Deployment", "certs", name, onGeneral), "labels: {", labels, 1), create)
+		c.awaitNodes(t, "certs", name, "general")
+	}
+
+	// Neither a restriction nor a reservation holds back a Pod that the server needs.
 	c.expect(t, 0, "deleted", "", "kubectl delete mutatingwebhookconfiguration behind")
+	for _, needed := range []string{ofHook("ReplicaSet", "limited", ""), ofHook("DaemonSet", "mesh", toleratesAll), ofHook("StatefulSet", "mesh", "nodeName: gpu")} {
+		c.await(t, 0, "created", needed, dryRun)
+	}
+
+	// No other Pod is admitted, not even one whose account may watch webhook configurations.
 	c.expect(t, 0, "created", "", "kubectl create clusterrolebinding watcher --clusterrole=cluster-admin --serviceaccount=storage:default")
 	for _, waiting := range []string{
 		ownedBy("apps/v1", "ReplicaSet", pod("mesh", "p", "")), withMetadata(pod("mesh", "p", ""), "labels: {app: hook}"), ofHook("Job", "mesh", ""),
-		ofHook("ReplicaSet", "mesh", selectsGPU), ofHook("DaemonSet", "mesh", toleratesAll), ofHook("StatefulSet", "mesh", "nodeName: gpu"),
-		ofHook("ReplicaSet", "limited", ""), ofHook("ReplicaSet", "unrelated", ""), ofHook("ReplicaSet", "storage", ""),
+		ofHook("ReplicaSet", "unrelated", ""), ofHook("ReplicaSet", "storage", ""), ownedBy("apps/v1", "ReplicaSet", pod("certs", "p", "")),
 	} {
-		c.await(t, 1, waits, waiting, dryRun)
+		c.expect(t, 1, waits, waiting, dryRun)
 	}
+
+	c.awaitNodes(t, "mesh", "bystander")
+	objects.Must(t, c.ControlPlane.Restart(t.Context(), platform.Server))
+	c.awaitNodes(t, "mesh", "bystander", "spare")
 }

@@ -1,16 +1,3 @@
-apiVersion: cozystack.io/v1alpha1
-kind: AffinityExemption
-metadata: {name: helpers}
-spec:
-  reason: covers only some Pods of its users
-  usernames: ["system:serviceaccount:kube-system:*"]
-  ownerKind: {group: apps, kind: ReplicaSet}
-  podSelector:
-    matchLabels: {app: helper}
-    matchExpressions:
-      - {key: pod-template-hash, operator: Exists}
-      - {key: app, operator: NotIn, values: [web]}
----
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata: {name: local}
