@@ -158,3 +158,24 @@ func TestValidatePod_PathOfWarnModeServesAuditMode(t *testing.T) {
 		}
 	}
 }
+
+func TestRestorePod_DeniesAPodThatIsTooLarge(t *testing.T) {
+	huge := podOfRelease(nil)
+	huge.Spec.Tolerations = make([]corev1.Toleration, 20_000)
+	if got := outcomeOf(t, post(t, webhook.RestorePod(newServer(releaseInDC1).config), podRequest(t, huge, huge))); got != "413" {
+		t.Errorf("got %s", got)
+	}
+}
+
+// The chart changes the path at once, and the replicas later.
+func TestValidatePod_ReplicaInDenyModeServesStandardMode(t *testing.T) {
+	pod := &corev1.Pod{}
+	pod.Name, pod.Annotations = "typo", map[string]string{policy.ClassAnnotation: "missing"}
+	for isUnlabelled, want := range map[bool]string{true: "409", false: isAdmitted} {
+		stale := policy.New().WithNamespace("shop", policy.Namespace{Mode: policy.Deny, Unlabelled: isUnlabelled})
+		handler := webhook.ValidatePod(configWith(stale, releaseInDC1, review.Options{}), policy.Warn)
+		if got := outcomeOf(t, post(t, handler, podRequest(t, pod, nil))); got != want {
+			t.Errorf("Unlabelled is %t: got %s, want %s", isUnlabelled, got, want)
+		}
+	}
+}
