@@ -2,7 +2,7 @@
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: affinity-webhook-wait-for-server-previous
+  name: affinity-webhook-wait-for-server
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
@@ -97,14 +97,14 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: affinity-webhook-wait-for-server-previous
+  name: affinity-webhook-wait-for-server
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.16.0"
     webhook.affinity.cozystack.io/role: enforcement
 spec:
-  policyName: affinity-webhook-wait-for-server-previous
+  policyName: affinity-webhook-wait-for-server
   paramRef:
     name: namespace
     parameterNotFoundAction: Allow

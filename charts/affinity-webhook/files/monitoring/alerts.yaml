@@ -27,7 +27,7 @@ groups:
             The API server cannot call the server, so Pods that need it cannot be created. Run affinityctl
             status, and check the certificate, the Service and the network policy.
       - alert: AffinityPodsWaiting
-        expr: sum(rate(apiserver_validating_admission_policy_check_total{policy=~".*-wait-for-server.*",enforcement_action="deny"}[5m])) > 0
+        expr: sum(rate(apiserver_validating_admission_policy_check_total{policy=~".*-wait-for-server",enforcement_action="deny"}[5m])) > 0
         for: 6m
         labels:
           severity: critical

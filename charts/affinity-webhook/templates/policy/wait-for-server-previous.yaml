@@ -1,14 +1,15 @@
 {{- /*
 The policy of release 0.16.0. It protects the cluster during an upgrade, for as long as a leader of that release maintains
 status.outage of the NamespaceAffinities. A newer leader writes the parameter of wait-for-server.yaml and then removes
-that field, which turns this policy off. Delete this file and the field in the release after 0.17.0.
+that field, which turns this policy off. It keeps its name, because an upgrade that replaced it in place would leave no policy for
+a second. Delete this file and the field in the release after 0.17.0.
 */}}
 {{- with $namespaces := include "affinity-webhook.waitingNamespaces" . }}
 {{- $server := include "affinity-webhook.fullname" $ }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: {{ $server }}-wait-for-server-previous
+  name: {{ $server }}-wait-for-server
   labels:
     {{- include "affinity-webhook.labels" $ | nindent 4 }}
 spec:
@@ -79,12 +80,12 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: {{ $server }}-wait-for-server-previous
+  name: {{ $server }}-wait-for-server
   labels:
     {{- include "affinity-webhook.labels" $ | nindent 4 }}
     {{- include "affinity-webhook.enforcementLabel" $ | nindent 4 }}
 spec:
-  policyName: {{ $server }}-wait-for-server-previous
+  policyName: {{ $server }}-wait-for-server
   paramRef:
     name: namespace
     parameterNotFoundAction: Allow
