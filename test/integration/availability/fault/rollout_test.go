@@ -131,14 +131,16 @@ func createTenantApp(t *testing.T) (app, []client.Object) {
 	return cached, []client.Object{newClass("dc1"), tenant, exemption, cached.release()}
 }
 
-// createNamingProbes returns a Pod that names its class in a namespace without labels, once the server injects it.
+// createNamingProbes returns a valid and a violating Pod that name their class in a namespace without labels, once the
+// server injects it.
 func createNamingProbes(t *testing.T) []podstream.Probe {
 	t.Helper()
 	class := objects.Class("stream", map[string]string{corev1.LabelOSStable: "linux"})
 	mustCreate(t, class)
 	t.Cleanup(func() { objects.Must(t, installed.Client.Delete(context.WithoutCancel(t.Context()), class)) })
 
-	probes := []podstream.Probe{podstream.Naming(createNamespace(t, "upgraded-unlabelled", nil))}
+	namespace := createNamespace(t, "upgraded-unlabelled", nil)
+	probes := []podstream.Probe{podstream.Naming(namespace), podstream.Contradicting(namespace)}
 	podstream.WaitUntilEnforced(t, installed.Client, probes)
 	return probes
 }

@@ -68,7 +68,7 @@ func TestWait_ServerMarksPodsWithoutLabelsOrInjection(t *testing.T) {
 	probes := []podstream.Probe{podstream.Selecting("unlabelled"), podstream.Selecting(corev1.NamespaceDefault)}
 	checkUnderLoad(t, "with the server", probes, func(*installer) {})
 	stopServer(u)
-	u.expectPod(corev1.NamespaceDefault, "wait-for-server")
+	u.expectPod(corev1.NamespaceDefault, "pods-wait-for-server")
 }
 
 // expectPod waits until the response to a new Pod contains the text.
@@ -151,7 +151,7 @@ func TestWait_NewInstallationBlocksNothingBeforeItHasRun(t *testing.T) {
 	backup := u.shell("kubectl patch " + parameter + ` --dry-run=client --output=json --type=merge ` +
 		`--patch='{"metadata":{"ownerReferences":null,"resourceVersion":null,"uid":null}}'`)
 	stopServer(u)
-	u.expectPod(corev1.NamespaceDefault, "wait-for-server")
+	u.expectPod(corev1.NamespaceDefault, "pods-wait-for-server")
 
 	u.shell("helm uninstall " + platform.Server)
 	checkBlocksNothing(t, "after a plain uninstall", install)
@@ -163,7 +163,7 @@ func TestWait_NewInstallationBlocksNothingBeforeItHasRun(t *testing.T) {
 	startServer(t)
 	podstream.WaitUntilPodsWouldWait(t, cluster.Client, corev1.NamespaceDefault)
 	stopServer(u)
-	u.expectPod(corev1.NamespaceDefault, "wait-for-server")
+	u.expectPod(corev1.NamespaceDefault, "pods-wait-for-server")
 }
 
 func TestWait_DocumentedUninstallBlocksNothing(t *testing.T) {

@@ -97,7 +97,7 @@ func renderWiring(t *testing.T, values []string) (w wiring) {
 	objects.Must(t, err)
 	for _, object := range rendered {
 		switch kind, name := object.GetKind(), object.GetName(); {
-		case kind == "ValidatingAdmissionPolicy" && strings.HasPrefix(name, platform.Server+"-wait-for-server"):
+		case kind == "ValidatingAdmissionPolicy" && strings.HasSuffix(name, "-wait-for-server"):
 			w.policies = append(w.policies, convert[admissionv1.ValidatingAdmissionPolicy](t, object))
 		case kind == "MutatingWebhookConfiguration":
 			w.mutating = append(w.mutating, convert[admissionv1.MutatingWebhookConfiguration](t, object).Webhooks...)

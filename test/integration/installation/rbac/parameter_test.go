@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
@@ -30,6 +31,16 @@ func withdrawParameter(t *testing.T, world *platform.Platform) {
 	harness.Holds(t, "the leader has withdrawn the parameter", func() bool { return apierrors.IsNotFound(get()) })
 }
 
+const minimalParameter = `
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: ` + parameter + `}
+spec:
+  matchConstraints:
+    resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]
+  validations: [{expression: "true"}]
+`
+
 // With another policy or a binding, the server could lift the guards of its own account, or reject any request.
 func TestRoles_ServerWritesNoPolicyButItsParameter(t *testing.T) {
 	t.Parallel()
@@ -46,7 +57,7 @@ func TestRoles_ServerWritesNoPolicyButItsParameter(t *testing.T) {
 	objects.Must(t, err)
 	server := client.NewDryRunClient(live)
 
-	// renamed returns the object without the fields that the API server has set.
+	// renamed returns the spec of the object under a name.
 	renamed := func(object *unstructured.Unstructured, name string) *unstructured.Unstructured {
 		made := &unstructured.Unstructured{Object: map[string]any{"spec": object.DeepCopy().Object["spec"]}}
 		made.SetGroupVersionKind(object.GroupVersionKind())
@@ -56,6 +67,11 @@ func TestRoles_ServerWritesNoPolicyButItsParameter(t *testing.T) {
 	apply := func(object *unstructured.Unstructured) error {
 		return server.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(object), client.FieldOwner("server"), client.ForceOwnership)
 	}
+
+	// This also shows that the denials below are not those of a role that is still missing.
+	own := &unstructured.Unstructured{}
+	objects.Must(t, yaml.Unmarshal([]byte(minimalParameter), own))
+	harness.Eventually(t, func() error { return apply(own.DeepCopy()) })
 
 	checked := 0
 	for _, object := range rendered {
@@ -70,10 +86,7 @@ func TestRoles_ServerWritesNoPolicyButItsParameter(t *testing.T) {
 			"create a copy": server.Create(t.Context(), renamed(object, "copy")),
 			"apply a copy":  apply(renamed(object, "copy")),
 		}
-		if object.GetKind() == "ValidatingAdmissionPolicy" {
-			// This also shows that the denials are not those of a role that is still missing.
-			harness.Eventually(t, func() error { return apply(renamed(object, parameter)) })
-		} else {
+		if object.GetKind() == "ValidatingAdmissionPolicyBinding" {
 			results["apply it with the parameter's name"] = apply(renamed(object, parameter))
 			if bound, _, _ := unstructured.NestedString(object.Object, "spec", "policyName"); bound == parameter {
 				t.Errorf("%s binds the parameter, so the server could reject any request", object.GetName())

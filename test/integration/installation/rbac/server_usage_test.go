@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/go-logr/logr"
@@ -72,7 +73,9 @@ func TestServer_UsesEveryPermissionAndNoOther(t *testing.T) {
 	all := serverRequests(t, cp)
 	t.Logf("the server made %d requests", len(all))
 	for _, call := range all {
-		if code := call.ResponseStatus.Code; code == 401 || code == 403 {
+		// The leader expects this denial, which shows that the mutating webhook applies in a namespace.
+		isProbe := strings.HasPrefix(call.ResponseStatus.Message, `admission webhook "probe-namespace.affinity.cozystack.io" denied`)
+		if code := call.ResponseStatus.Code; code == 401 || code == 403 && !isProbe {
 			t.Errorf("%s %s was answered with %d: %s", call.Verb, call.RequestURI, code, call.ResponseStatus.Message)
 		}
 		used := permissionFor(call)
