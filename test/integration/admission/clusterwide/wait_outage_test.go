@@ -31,7 +31,7 @@ func marked(manifest string) string { return withMetadata(manifest, "annotations
 // The subtests share one outage, because each control plane and each change of the leader takes seconds.
 func TestWait_OutageMisplacesNoPod(t *testing.T) {
 	c := startWaiting(t)
-	c.await(t, 0, "^{}$", "", "kubectl get validatingadmissionpolicy affinity-webhook-wait-for-server -o jsonpath={.status.typeChecking}")
+	c.await(t, 0, "^{}$", "", "kubectl get validatingadmissionpolicy affinity-webhook-pods-wait-for-server -o jsonpath={.status.typeChecking}")
 	c.expect(t, 0, `{"apps.cozystack.io/affinity-class":"general"}$`, pod("guest", "p", ""), dryRun+" -o jsonpath={.metadata.labels}")
 	c.expect(t, 0, `"waitingNamespaces": \[[^]]* "guest",[^]]* "orders", "shop", "storage" \]`, "", "affinityctl status -o json")
 
@@ -120,7 +120,7 @@ func (c cluster) checkNewPodsWait(t *testing.T) {
 		c.expect(t, 0, "created", admitted, dryRun)
 	}
 	c.expect(t, 1, "the API server cannot call it", "", "affinityctl status -n shop")
-	c.expect(t, 0, `apiserver_validating_admission_policy_check_total{enforcement_action="deny",\S*policy="affinity-webhook-wait-for-server"`, "", "kubectl get --raw=/metrics")
+	c.expect(t, 0, `apiserver_validating_admission_policy_check_total{enforcement_action="deny",\S*policy="affinity-webhook-pods-wait-for-server"`, "", "kubectl get --raw=/metrics")
 }
 
 // copyOfTrain returns the stored Pod orders/train with another name and other labels. It keeps the mark and the injection.
