@@ -111,7 +111,7 @@ func (s *soak) startReplicas() {
 func (s *soak) restartAPIServer(minDowntime time.Duration) {
 	objects.Must(s.t, s.ControlPlane.Kill(controlplane.APIServer))
 	elapsed := time.After(minDowntime)
-	s.stream.waitForEach(s.t, func(request) outcome { return failed })
+	s.stream.waitForEach(s.t, func(request) []outcome { return []outcome{failed} })
 	<-elapsed
 
 	objects.Must(s.t, s.ControlPlane.Kill(controlplane.ControllerManager))

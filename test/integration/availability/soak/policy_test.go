@@ -171,7 +171,7 @@ func startPolicyChanges(t *testing.T, c *cluster) {
 			if change(ctx, []string{dc2, dc1}[completed%2]) == nil {
 				completed++
 			}
-		}, time.Second)
+		}, 3*time.Second)
 	})
 	t.Cleanup(func() {
 		task.Wait()

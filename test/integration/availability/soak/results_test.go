@@ -127,10 +127,14 @@ func (r *results) addProblem(pc podCase, what string, err error) {
 	r.problems[summary].phases[r.phase]++
 }
 
-func (r *results) count(name string, o outcome) int {
+func (r *results) count(pc podCase, outcomes ...outcome) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.responses[response{name, true, o}] + r.responses[response{name, false, o}]
+	sum := 0
+	for _, o := range outcomes {
+		sum += r.responses[response{pc.name, pc.isValid(), o}]
+	}
+	return sum
 }
 
 func (r *results) lastError(name string) error {

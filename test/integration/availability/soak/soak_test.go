@@ -78,6 +78,7 @@ func TestSoak(t *testing.T) {
 		objects.Must(t, s.Issue(time.Time{}))
 	}
 
+	s.stream.checkDenials(t)
 	if s.survivor == nil {
 		t.Logf("no leak check, because it starts after %d rounds; make soak runs it", roundsBeforeLeakCheck)
 		return

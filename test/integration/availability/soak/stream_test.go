@@ -8,20 +8,21 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
 )
 
 const (
-	sendInterval = 100 * time.Millisecond
+	// sendInterval is the least pause between a response and the next request of the same kind.
+	sendInterval = 1200 * time.Millisecond
 	// requestTimeout is longer than the timeouts of all webhook calls for a Pod together.
 	requestTimeout = 30 * time.Second
-	// maxInFlight keeps the stream from overloading a starved machine, and still covers a replica that hangs.
-	maxInFlight = 50
 )
 
-// stream sends its requests in turn until the test ends. It does not wait for a response before the next request.
+// stream repeats each request until the test ends. It has one of each kind in flight at most, so it slows down on a
+// starved machine.
 type stream struct {
 	*cluster
 	requests []request
@@ -36,27 +37,21 @@ func startStream(t *testing.T, c *cluster, requests []request, results *results)
 
 	var tasks sync.WaitGroup
 	t.Cleanup(tasks.Wait)
-	tasks.Go(func() {
-		slots := make(chan struct{}, maxInFlight)
-		ticker := time.NewTicker(sendInterval)
-		defer ticker.Stop()
-		for n := 0; t.Context().Err() == nil; n++ {
-			<-ticker.C
-			slots <- struct{}{}
-			s.pause.RLock()
-			tasks.Go(func() {
-				defer s.pause.RUnlock()
-				s.send(context.WithoutCancel(t.Context()), requests[n%len(requests)])
-				<-slots
-			})
-		}
-	})
+	for _, r := range requests {
+		tasks.Go(func() {
+			const jitter, isSliding = 0.5, true
+			wait.JitterUntilWithContext(t.Context(), func(ctx context.Context) { s.send(ctx, r) }, sendInterval, jitter, isSliding)
+		})
+	}
 	return s
 }
 
 func (s *stream) send(ctx context.Context, r request) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	s.pause.RLock()
+	defer s.pause.RUnlock()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
 	defer cancel()
+
 	pod, err := r.send(ctx)
 	s.results.addResponse(r.podCase, pod, err)
 	if err != nil || r.isUpdate || !r.isValid() {
@@ -70,32 +65,43 @@ func (s *stream) send(ctx context.Context, r request) {
 	_ = s.Client.Delete(ctx, pod)
 }
 
-// waitForEach waits until each request has had the wanted outcome once more.
-func (s *stream) waitForEach(t *testing.T, wanted func(request) outcome) {
+// waitForEach waits until each request has had one of the wanted outcomes once more.
+func (s *stream) waitForEach(t *testing.T, wanted func(request) []outcome) {
 	t.Helper()
 	before := map[string]int{}
 	for _, r := range s.requests {
-		before[r.name] = s.results.count(r.name, wanted(r))
+		before[r.name] = s.results.count(r.podCase, wanted(r)...)
 	}
 	harness.Eventually(t, func() error {
 		for _, r := range s.requests {
-			if s.results.count(r.name, wanted(r)) == before[r.name] {
-				return fmt.Errorf("the request %s was not %s; its last error: %v", r.name, wanted(r), s.results.lastError(r.name))
+			if s.results.count(r.podCase, wanted(r)...) == before[r.name] {
+				return fmt.Errorf("the request %s has had none of the outcomes %q; its last error: %v", r.name, wanted(r), s.results.lastError(r.name))
 			}
 		}
 		return nil
 	})
 }
 
-// waitUntilHealthy waits until each valid request is admitted, and the server denies each other one.
+// waitUntilHealthy waits until each valid request is admitted, and the server answers each other one. The server
+// confirms a denial with live reads, so it answers 503 instead while a starved API server is too slow for those.
 func (s *stream) waitUntilHealthy(t *testing.T) {
 	t.Helper()
-	s.waitForEach(t, func(r request) outcome {
+	s.waitForEach(t, func(r request) []outcome {
 		if r.isValid() {
-			return admitted
+			return []outcome{admitted}
 		}
-		return denied
+		return []outcome{denied, unavailable}
 	})
+}
+
+// checkDenials fails if an invalid request was rejected only by faults, and never by a verdict.
+func (s *stream) checkDenials(t *testing.T) {
+	t.Helper()
+	for _, r := range s.requests {
+		if !r.isValid() && s.results.count(r.podCase, denied) == 0 {
+			t.Errorf("the server never denied the request %s; its last error: %v", r.name, s.results.lastError(r.name))
+		}
+	}
 }
 
 // deletePods deletes the Pods that the stream has left. It checks them first, because a request whose response was

@@ -3,6 +3,7 @@ package soak_test
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 
@@ -92,20 +93,25 @@ func (w *workloads) addGeneration(t *testing.T) {
 	w.generations = append(w.generations, generation)
 }
 
-// listPods returns the Pods of all generations, and checks them. Only the test deletes a Pod, and it lists them first,
-// so no admitted Pod goes unchecked.
+// listPods returns the Pods of the existing generations, and checks them. Only the test deletes a Pod, and it lists them
+// first, so no admitted Pod goes unchecked.
+//
+// It leaves out the deleted generations. A ReplicaSet can create a Pod after its Deployment is gone, and standard mode
+// admits a Pod with a missing owner.
 func (w *workloads) listPods(t *testing.T) []corev1.Pod {
 	t.Helper()
 	var pods corev1.PodList
 	harness.Eventually(t, func() error { return w.Client.List(t.Context(), &pods, client.HasLabels{generationLabel}) })
-	for _, pod := range pods.Items {
+	existing := slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool { return !slices.Contains(w.generations, pod.Labels[generationLabel]) })
+
+	for _, pod := range existing {
 		for _, spec := range workloadSpecs {
 			if spec.name == pod.Labels[caseLabel] {
 				w.results.checkStored(spec.podCase, &pod)
 			}
 		}
 	}
-	return pods.Items
+	return existing
 }
 
 // waitUntilComplete waits until each valid workload has all its Pods.
