@@ -119,7 +119,7 @@ func (c cluster) checkNewPodsWait(t *testing.T) {
 	} {
 		c.expect(t, 0, "created", admitted, dryRun)
 	}
-	c.expect(t, 1, "the API server cannot call it", "", "affinityctl status -n shop")
+	c.expect(t, 1, "the API server cannot call it: [^;]*connection refused", "", "affinityctl status -n shop")
 	c.expect(t, 0, `apiserver_validating_admission_policy_check_total{enforcement_action="deny",\S*policy="affinity-webhook-pods-wait-for-server"`, "", "kubectl get --raw=/metrics")
 }
 
