@@ -82,7 +82,8 @@ func TestCertManager_RenderNeverDiffersFromInjectedBundle(t *testing.T) {
 				t.Fatal("the released chart has rendered no caBundle")
 			}
 			u.upgrade("--set=platformNamespaces.mode=warn")
-			if kept := strings.Contains(storedBundles(t)["validate-pod.affinity.cozystack.io"], string(ca)); way == serverSide && !kept {
+			// Only the configuration of this entry has kept its name. The injector fills the others.
+			if kept := strings.Contains(storedBundles(t)["release-touch.affinity.cozystack.io"], string(ca)); way == serverSide && !kept {
 				t.Error("the upgrade from the released chart has removed the injected CA")
 			}
 			injectCA(t, ca)
