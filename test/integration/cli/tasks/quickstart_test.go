@@ -49,6 +49,7 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 		t.Fatal(err)
 	}
 	shell.succeed("kubectl delete validatingwebhookconfiguration,mutatingwebhookconfiguration --all")
+	shell.succeed("kubectl delete validatingadmissionpolicybinding -l webhook.affinity.cozystack.io/role=enforcement")
 	shell.succeed("kubectl delete configmap affinity-webhook-settings -n kube-public")
 	undo, cleanUp := splitAt(t, section(t, uninstallPage, "### 3. "), "### 4. ")
 	if output := shell.succeed(fencedBlock.FindStringSubmatch(undo)[2]); strings.Contains(strings.ToLower(output), "warning") {
