@@ -43,6 +43,7 @@ spec:
     - name: not-seen-by-the-server
       expression: >-
         !object.metadata.?annotations[?'affinity.cozystack.io/asked'].hasValue() && params.?status.?outage.hasValue()
+        && !params.status.outage.?forRollback.orValue(false)
   variables:
     - name: now
       expression: timestamp(object.metadata.creationTimestamp)

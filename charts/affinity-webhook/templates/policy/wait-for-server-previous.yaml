@@ -1,8 +1,8 @@
 {{- /*
 The policy of release 0.16.0. It protects the cluster during an upgrade, for as long as a leader of that release maintains
-status.outage of the NamespaceAffinities. A newer leader writes the parameter of wait-for-server.yaml and then removes
-that field, which turns this policy off. It keeps its name, because an upgrade that replaced it in place would leave no policy for
-a second. Delete this file and the field in the release after 0.17.0.
+status.outage of the NamespaceAffinities. A newer leader writes the parameter of wait-for-server.yaml and then sets
+status.outage.forRollback, which turns this policy off. It keeps its name, because an upgrade that replaced it in place
+would leave no policy for a second. Delete this file and that field in the release after 0.17.0.
 */}}
 {{- with $namespaces := include "affinity-webhook.waitingNamespaces" . }}
 {{- $server := include "affinity-webhook.fullname" $ }}
@@ -31,6 +31,7 @@ spec:
     - name: not-seen-by-the-server
       expression: >-
         !object.metadata.?annotations[?'affinity.cozystack.io/asked'].hasValue() && params.?status.?outage.hasValue()
+        && !params.status.outage.?forRollback.orValue(false)
   variables:
     - name: now
       expression: timestamp(object.metadata.creationTimestamp)

@@ -21,7 +21,7 @@ import (
 )
 
 // startOutageTasks starts the leader's tasks that prepare for an outage, and that act on rejected Pods. They run until
-// ctx ends. With waitForServer, it also sets Owner and KeepsOutage of affinities.
+// ctx ends. With waitForServer, it also sets Owner and Outage of affinities.
 func (s *server) startOutageTasks(ctx context.Context, affinities *reconcile.NamespaceAffinities, log logr.Logger) error {
 	core, err := corev1client.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())
 	if err != nil {
@@ -52,8 +52,7 @@ func (s *server) startOutageTasks(ctx context.Context, affinities *reconcile.Nam
 	}
 
 	if s.options.waitForServer {
-		// The policy of release 0.16.0 holds until status.outage is removed, so the parameter must be written first.
-		affinities.Owner, affinities.KeepsOutage = planner.Owner, planner.IsStarting
+		affinities.Owner, affinities.Outage = planner.Owner, planner.PreviousOutage
 		retrier.Recheck = planner.Recheck
 		go planner.Run(ctx)
 	} else if err := planner.Withdraw(ctx); err != nil {

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"
@@ -78,11 +77,11 @@ func TestUpgrade_PodsWaitUntilTheNewLeaderTakesOver(t *testing.T) {
 	checkOutage(t, "the new leader takes over and stops", func(u *installer) {
 		connectService(u.t)
 		podstream.WaitUntilPodsWouldWait(u.t, cluster.Client, "unlabelled")
-		harness.Holds(u.t, "the leader has removed the old parameter", func() bool {
-			return u.shell("kubectl get namespaceaffinities --all-namespaces --output=jsonpath={..status.outage}") == ""
-		})
+		u.kubectl("wait", "--for=jsonpath={.status.outage.forRollback}=true", "namespaceaffinity/namespace", "--namespace=unlabelled", "--timeout=2m")
 		stopServer(u)
 	})
+	// The same happens with a running server while cert-manager has not injected the CA into the restored configurations.
+	checkOutage(t, "rollback after the new leader has taken over", rollBack)
 }
 
 // Only one replica runs at a time, so each handover is also an outage. TestRollout_UpgradeAndRollback, in
