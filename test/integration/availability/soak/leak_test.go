@@ -69,13 +69,15 @@ func gauge(t *testing.T, metrics []byte, name string) float64 {
 	return value
 }
 
-// checkNoLeak compares the least usage in the first third of the samples with that in the last third. A leader uses
-// more, so it takes only the samples of the role that the replica had most often.
+// checkNoLeak compares the median usage in the first third of the samples with that in the last third. A leader uses
+// more, so it takes only the samples of the role that the replica had most often. The median ignores a sample that
+// was taken while a new leader was starting its tasks.
 func checkNoLeak(t *testing.T, samples []usage) {
 	t.Helper()
 	const (
-		// An idle replica has a few transient goroutines, for example during a lease renewal.
-		maxGoroutineGrowth = 2
+		// The number varies with the leader's work and with watches that reconnect. A leak of one goroutine in each
+		// fault adds at least six.
+		maxGoroutineGrowth = 5
 		maxHeapGrowthMiB   = 1
 	)
 	asLeader := slices.DeleteFunc(slices.Clone(samples), func(u usage) bool { return !u.isLeader })
@@ -85,7 +87,7 @@ func checkNoLeak(t *testing.T, samples []usage) {
 	}
 
 	third := len(compared) / 3
-	first, last := leastUsage(compared[:third]), leastUsage(compared[len(compared)-third:])
+	first, last := medianUsage(compared[:third]), medianUsage(compared[len(compared)-third:])
 	t.Logf("samples of the replica that kept running (leader, heap in MiB, goroutines): %.3v", samples)
 	t.Logf("its heap went from %.1f to %.1f MiB, and its goroutines from %.0f to %.0f", first.heapMiB, last.heapMiB, first.goroutines, last.goroutines)
 	if last.heapMiB > first.heapMiB+maxHeapGrowthMiB {
@@ -96,10 +98,12 @@ func checkNoLeak(t *testing.T, samples []usage) {
 	}
 }
 
-func leastUsage(samples []usage) usage {
-	least := samples[0]
+func medianUsage(samples []usage) usage {
+	var heaps, goroutines []float64
 	for _, u := range samples {
-		least.heapMiB, least.goroutines = min(least.heapMiB, u.heapMiB), min(least.goroutines, u.goroutines)
+		heaps, goroutines = append(heaps, u.heapMiB), append(goroutines, u.goroutines)
 	}
-	return least
+	slices.Sort(heaps)
+	slices.Sort(goroutines)
+	return usage{heapMiB: heaps[len(samples)/2], goroutines: goroutines[len(samples)/2]}
 }

@@ -80,7 +80,7 @@ func TestSoak(t *testing.T) {
 
 	s.stream.checkDenials(t)
 	if s.survivor == nil {
-		t.Logf("no leak check, because it starts after %d rounds; make soak runs it", roundsBeforeLeakCheck)
+		t.Logf("no leak check, because the run ended within %d rounds; a longer AFFINITYCLASS_SOAK includes it", roundsBeforeLeakCheck)
 		return
 	}
 	checkNoLeak(t, samples)
