@@ -43,7 +43,7 @@ spec:
     - name: not-seen-by-the-server
       expression: >-
         !object.metadata.?annotations[?'affinity.cozystack.io/asked'].hasValue() && params.?status.?outage.hasValue()
-        && !params.status.outage.?forRollback.orValue(false)
+        && !has(params.status.outage.waitUntil)
   variables:
     - name: now
       expression: timestamp(object.metadata.creationTimestamp)
@@ -85,8 +85,9 @@ spec:
     - name: switchedOn
       expression: >-
         has(params.metadata.ownerReferences)
-        && authorizer.serviceAccount("affinity-system", "affinity-webhook")
-        .group('cozystack.io').resource('namespaceaffinities').name('wait-for-server-d8ea735e7e').check('use').allowed()
+        && (!authorizer.serviceAccount('kube-system', 'replicaset-controller').group('').resource('pods').check('create').allowed()
+        || authorizer.serviceAccount("affinity-system", "affinity-webhook")
+        .group('cozystack.io').resource('namespaceaffinities').name('wait-for-server-d8ea735e7e').check('use').allowed())
   validations:
     - expression: >-
         !((variables.mayNeedClass || variables.mayReachReservedNodes)

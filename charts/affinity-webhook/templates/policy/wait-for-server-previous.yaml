@@ -1,7 +1,7 @@
 {{- /*
 The policy of release 0.16.0. It protects the cluster during an upgrade, for as long as a leader of that release maintains
 status.outage of the NamespaceAffinities. A newer leader writes the parameter of wait-for-server.yaml and then sets
-status.outage.forRollback, which turns this policy off. It keeps its name, because an upgrade that replaced it in place
+status.outage.waitUntil, which turns this policy off. It keeps its name, because an upgrade that replaced it in place
 would leave no policy for a second. Delete this file and that field in the release after 0.17.0.
 */}}
 {{- with $namespaces := include "affinity-webhook.waitingNamespaces" . }}
@@ -31,7 +31,7 @@ spec:
     - name: not-seen-by-the-server
       expression: >-
         !object.metadata.?annotations[?'affinity.cozystack.io/asked'].hasValue() && params.?status.?outage.hasValue()
-        && !params.status.outage.?forRollback.orValue(false)
+        && !has(params.status.outage.waitUntil)
   variables:
     - name: now
       expression: timestamp(object.metadata.creationTimestamp)

@@ -2,8 +2,10 @@ package outage
 
 import (
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
@@ -16,6 +18,10 @@ import (
 // A rollback restores that policy at once, but its leader only later. In between, cert-manager may not have filled the
 // caBundle of the restored webhooks yet. Without a parameter, every Pod would then be admitted unchecked.
 
+// expired turns off the copy of that policy in our chart, but not the original. A field that 0.16.0 does not know would not
+// do: its leader would leave that field in place, so the next upgrade would start without any policy.
+var expired = metav1.NewTime(time.Unix(0, 0))
+
 // PreviousOutage implements reconcile.NamespaceAffinities.Outage, and is safe for concurrent use. Until Run has published
 // the new parameter, it keeps what a leader of 0.16.0 has stored.
 func (p *Planner) PreviousOutage(namespace string, stored *v1alpha1.NamespaceOutage) *v1alpha1.NamespaceOutage {
@@ -24,7 +30,7 @@ func (p *Planner) PreviousOutage(namespace string, stored *v1alpha1.NamespaceOut
 	case waiting == nil:
 		return stored
 	case waiting.Has(namespace):
-		return &v1alpha1.NamespaceOutage{ForRollback: true, UsesClasses: true}
+		return &v1alpha1.NamespaceOutage{UsesClasses: true, WaitUntil: expired}
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"
@@ -77,7 +78,7 @@ func TestUpgrade_PodsWaitUntilTheNewLeaderTakesOver(t *testing.T) {
 	checkOutage(t, "the new leader takes over and stops", func(u *installer) {
 		connectService(u.t)
 		podstream.WaitUntilPodsWouldWait(u.t, cluster.Client, "unlabelled")
-		u.kubectl("wait", "--for=jsonpath={.status.outage.forRollback}=true", "namespaceaffinity/namespace", "--namespace=unlabelled", "--timeout=2m")
+		u.kubectl("wait", "--for=jsonpath={.status.outage.waitUntil}", "namespaceaffinity/namespace", "--namespace=unlabelled", "--timeout=2m")
 		stopServer(u)
 	})
 	// The same happens with a running server while cert-manager has not injected the CA into the restored configurations.
@@ -110,6 +111,7 @@ func TestUpgrade_FromReleasedServer(t *testing.T) {
 	finishRollout(t)
 	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
 
+	u.kubectl("wait", "--for=jsonpath={.status.outage.waitUntil}", "namespaceaffinity/namespace", "--namespace=unlabelled", "--timeout=2m")
 	checkUnderLoad(t, "the old chart with the new server", defaultProbes(), rollBack)
 	stopServer(u)
 	runProgram(t, previousServer)
@@ -117,6 +119,9 @@ func TestUpgrade_FromReleasedServer(t *testing.T) {
 	finishRollout(t)
 	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
 	podstream.WaitUntilEnforced(t, cluster.Client, defaultProbes())
+	harness.Holds(t, "the old leader has removed waitUntil, which would turn its policy off in the next upgrade", func() bool {
+		return u.shell("kubectl get namespaceaffinities --all-namespaces --output=jsonpath={..waitUntil}") == ""
+	})
 
 	// The reserved class is deleted after the server has stopped, so no webhook may be left then.
 	u.shell("helm uninstall " + platform.Server)
