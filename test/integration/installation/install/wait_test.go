@@ -84,7 +84,9 @@ func (u *installer) expectPod(namespace, want string) {
 
 // classlessObjects name no class. Each is of a kind, or has a field, for which some webhook entry fails closed.
 const classlessObjects = `
-{apiVersion: v1, kind: Namespace, metadata: {name: classless}}
+apiVersion: v1
+kind: Namespace
+metadata: {name: classless}
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: pinned}, spec: {nodeName: node, containers: [{name: app, image: app}]}}
 ---
