@@ -72,6 +72,9 @@ func gauge(t *testing.T, metrics []byte, name string) float64 {
 // checkNoLeak compares the median usage in the first third of the samples with that in the last third. A leader uses
 // more, so it takes only the samples of the role that the replica had most often. The median ignores a sample that
 // was taken while a new leader was starting its tasks.
+//
+// For the heap, the middle third is the baseline. The test keeps creating workloads, whose owners stay cached for ten
+// minutes, so the heap of a new replica grows at first.
 func checkNoLeak(t *testing.T, samples []usage) {
 	t.Helper()
 	const (
@@ -87,10 +90,10 @@ func checkNoLeak(t *testing.T, samples []usage) {
 	}
 
 	third := len(compared) / 3
-	first, last := medianUsage(compared[:third]), medianUsage(compared[len(compared)-third:])
+	first, middle, last := medianUsage(compared[:third]), medianUsage(compared[third:2*third]), medianUsage(compared[len(compared)-third:])
 	t.Logf("samples of the replica that kept running (leader, heap in MiB, goroutines): %.3v", samples)
-	t.Logf("its heap went from %.1f to %.1f MiB, and its goroutines from %.0f to %.0f", first.heapMiB, last.heapMiB, first.goroutines, last.goroutines)
-	if last.heapMiB > first.heapMiB+maxHeapGrowthMiB {
+	t.Logf("its heap was %.1f, %.1f and %.1f MiB, and its goroutines went from %.0f to %.0f", first.heapMiB, middle.heapMiB, last.heapMiB, first.goroutines, last.goroutines)
+	if last.heapMiB > middle.heapMiB+maxHeapGrowthMiB {
 		t.Errorf("the heap grew by more than %d MiB", maxHeapGrowthMiB)
 	}
 	if last.goroutines > first.goroutines+maxGoroutineGrowth {
