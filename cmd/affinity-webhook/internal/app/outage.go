@@ -53,7 +53,7 @@ func (s *server) startOutageTasks(ctx context.Context, affinities *reconcile.Nam
 
 	if s.options.waitForServer {
 		affinities.Owner, affinities.Outage = planner.Owner, planner.PreviousOutage
-		retrier.Recheck = planner.Recheck
+		retrier.Recheck, planner.Admitted = planner.Recheck, retrier.RetrySoon
 		go planner.Run(ctx)
 	} else if err := planner.Withdraw(ctx); err != nil {
 		log.Info("could not delete the parameter of waitForServer", "error", err.Error())

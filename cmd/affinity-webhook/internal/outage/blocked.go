@@ -70,6 +70,16 @@ func (b *blockedWorkloads) noteOutage() {
 	}
 }
 
+// checkSoon makes the checks of a namespace's workloads due, if they have any left.
+func (b *blockedWorkloads) checkSoon(namespace string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	for _, c := range b.byNamespace[namespace] {
+		c.lastCheck = time.Time{}
+	}
+}
+
 // due drops the workloads whose tracking has ended, and returns those to check now. The denied ones come last, because
 // the end of an outage is unlikely to help them. It also returns how often to probe for an outage, which is zero if no
 // workload is tracked.

@@ -47,6 +47,9 @@ func (r *Retrier) Run(ctx context.Context) {
 	wait.UntilWithContext(ctx, r.retryDue, roundInterval)
 }
 
+// RetrySoon retries the blocked workloads of a namespace in the next round. It is safe for concurrent use.
+func (r *Retrier) RetrySoon(namespace string) { r.blocked.checkSoon(namespace) }
+
 func (r *Retrier) retryDue(ctx context.Context) {
 	due, probeInterval := r.blocked.due(r.Denials.denied.isDenied)
 	if probeInterval == 0 || time.Since(r.lastProbe) < probeInterval {
