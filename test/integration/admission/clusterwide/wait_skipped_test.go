@@ -79,6 +79,8 @@ func TestWait_SkippedNamespaceGetsItsPods(t *testing.T) {
 		}
 	})
 	t.Run("status fails for a Pod that only the injection would keep off reserved nodes", func(t *testing.T) {
+		// Just after a change of the policy, the server asks for a retry instead, and status does not fail for that.
+		c.await(t, 1, "denied the request.*reserve", pod("all-entries", "p", toleratesAll), dryRun)
 		c.expect(t, 0, "created", workload("ReplicaSet", "all-entries", "addon", toleratesAll), create)
 		c.awaitDenial(t, "all-entries", "addon")
 		c.expect(t, 1, "all-entries/addon", "", "affinityctl status")
