@@ -3,6 +3,7 @@ package state
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -45,8 +46,8 @@ func (t *TenantSource) Type() string { return "source" }
 const (
 	// tenantKind is the value of the application kind label on a Tenant's release.
 	tenantKind = "Tenant"
-	// releasePrefix starts the name of a Tenant's release. Requiring the name as well as the labels
-	// ensures that each Tenant has only one release.
+	// releasePrefix starts the name of a Tenant's release. Taking the Tenant's name from it, and not from a
+	// label, ensures that each Tenant has only one release.
 	releasePrefix = "tenant-"
 )
 
@@ -101,8 +102,8 @@ func sanitizeTenant(t policy.Tenant) (policy.Tenant, bool) {
 	return t, governs
 }
 
-// tenantName returns the name of the Tenant that a release represents, based on its labels and
-// name.
+// tenantName returns the name of the Tenant that a release represents, based on its kind label and
+// its name.
 //
 // The release of the root Tenant is recognized by its name alone, because Cozystack labels it differently from the
 // others. Overlooking it would lift its restrictions, because a missing root Tenant restricts nothing.
@@ -111,9 +112,8 @@ func tenantName(labels map[string]string, namespace, release string) (string, bo
 		return tenantv1.RootName, true
 	}
 
-	name := labels[lineage.LabelApplicationName]
-	labelledAsTenant := labels[lineage.LabelApplicationKind] == tenantKind && name != ""
-	return name, labelledAsTenant && release == releasePrefix+name
+	name, hasPrefix := strings.CutPrefix(release, releasePrefix)
+	return name, hasPrefix && labels[lineage.LabelApplicationKind] == tenantKind
 }
 
 // The keys that are read from the values of a Tenant's release.

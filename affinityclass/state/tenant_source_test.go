@@ -19,6 +19,9 @@ func TestTenantSource_ReadsTenantFromRelease(t *testing.T) {
 		u.Object["spec"] = map[string]any{"values": values}
 		return u
 	}
+	unnamed := release("tenant-acme", "Tenant", map[string]any{"allowedAffinityClasses": []any{"dc1"}})
+	unnamed.SetLabels(map[string]string{"apps.cozystack.io/application.kind": "Tenant"})
+
 	for _, tt := range []struct {
 		name    string
 		release *unstructured.Unstructured
@@ -39,6 +42,8 @@ func TestTenantSource_ReadsTenantFromRelease(t *testing.T) {
 			&policy.Tenant{Namespace: "tenant-root", Name: "root", Allowed: []string{"dc1"}}},
 		{"a root that cannot be understood allows nothing", release("tenant-root", "", map[string]any{"allowedAffinityClasses": "dc1"}),
 			&policy.Tenant{Namespace: "tenant-root", Name: "root", Allowed: []string{}}},
+		{"the name label is not needed", unnamed, &policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{"dc1"}}},
+		{"the name label cannot claim another Tenant", release("tenant-other", "Tenant", nil), &policy.Tenant{Namespace: "tenant-root", Name: "other"}},
 		{"another application is no Tenant", release("tenant-acme", "Bucket", nil), nil},
 		{"a release with another name is no Tenant", release("mine", "Tenant", nil), nil},
 	} {

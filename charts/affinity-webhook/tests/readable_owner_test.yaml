@@ -37,6 +37,26 @@ tests:
     asserts:
       - contains: {path: spec.matchConstraints.excludeResourceRules, content: {apiGroups: [example.com], resources: [widgets]}, any: true}
 
+  - it: skips the kinds of ownerKinds, but not the rest of their groups
+    template: policy/readable-owner.yaml
+    documentIndex: 0
+    asserts:
+      - contains: {path: spec.matchConstraints.excludeResourceRules, content: {apiGroups: [kubernetes.dask.org], resources: [daskclusters, daskjobs, daskworkergroups]}, any: true}
+      - contains: {path: spec.matchConstraints.excludeResourceRules, content: {apiGroups: [postgresql.cnpg.io], resources: [clusters, poolers]}, any: true}
+      - contains: {path: "spec.matchConstraints.excludeResourceRules[-1:].apiGroups", content: apps}
+      - notContains: {path: "spec.matchConstraints.excludeResourceRules[-1:].apiGroups", content: operator.victoriametrics.com}
+
+  - it: skips the copies that the VictoriaMetrics operator makes without an owner, whatever ownerKinds lists
+    template: policy/readable-owner.yaml
+    documentIndex: 0
+    set:
+      ownerKinds: []
+    asserts:
+      - contains:
+          path: spec.matchConstraints.excludeResourceRules
+          content: {apiGroups: [operator.victoriametrics.com], resources: [vmalertmanagerconfigs, vmpodscrapes, vmprobes, vmrules, vmscrapeconfigs, vmservicescrapes]}
+          any: true
+
   - it: has no policy on GKE Autopilot
     template: policy/readable-owner.yaml
     set:

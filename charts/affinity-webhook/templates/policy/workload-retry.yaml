@@ -1,7 +1,6 @@
 {{- /*
-After an outage or a denial, the leader clears status.observedGeneration of a workload, or status.terminating of a Job,
-so that its controller retries. No kind has both fields. A patch of the status can also change labels and owners, and
-RBAC cannot limit it to one field, so this policy does.
+After an outage or a denial, the leader clears status.observedGeneration of a workload, so that its controller retries.
+A patch of the status can also change labels and owners, and RBAC cannot limit it to one field, so this policy does.
 */}}
 {{- $name := printf "%s-workload-retry" (include "affinity-webhook.fullname" .) -}}
 apiVersion: admissionregistration.k8s.io/v1
@@ -22,10 +21,10 @@ spec:
         operations: [UPDATE]
         resources: [daemonsets/status, replicasets/status, statefulsets/status]
         scope: Namespaced
-      - apiGroups: [batch]
+      - apiGroups: [""]
         apiVersions: [v1]
         operations: [UPDATE]
-        resources: [jobs/status]
+        resources: [replicationcontrollers/status]
         scope: Namespaced
   matchConditions:
     - name: by-the-server
@@ -38,11 +37,11 @@ spec:
     - name: changed
       expression: >-
         {{- include "affinity-webhook.changedKeys" (list "variables.before.metadata" "variables.after.metadata" "metadata." (list "managedFields" "resourceVersion")) | nindent 8 }} +
-        {{- include "affinity-webhook.changedKeys" (list "variables.before.status" "variables.after.status" "status." (list "observedGeneration" "terminating")) | nindent 8 }}
+        {{- include "affinity-webhook.changedKeys" (list "variables.before.status" "variables.after.status" "status." (list "observedGeneration")) | nindent 8 }}
   validations:
-    - expression: variables.changed.size() == 0 && !['observedGeneration', 'terminating'].exists(k, k in variables.after.status)
+    - expression: variables.changed.size() == 0 && !('observedGeneration' in variables.after.status)
       reason: Forbidden
-      message: the affinity webhook may only clear status.observedGeneration of a workload, or status.terminating of a Job
+      message: the affinity webhook may only clear status.observedGeneration of a workload
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

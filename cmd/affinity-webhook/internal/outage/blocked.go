@@ -24,6 +24,9 @@ type checks struct {
 	left      int // zero unless an outage may have blocked the workload
 	lastCheck time.Time
 	lastEvent time.Time
+	// lastOutage and lastDenial are the times of the latest failures with those causes. A new watch sends the existing
+	// Events in any order.
+	lastOutage, lastDenial time.Time
 }
 
 // blockedWorkloads tracks the workloads that have recently failed to create a Pod. It is safe for concurrent use.
@@ -32,8 +35,9 @@ type blockedWorkloads struct {
 	byNamespace map[string]map[workload]*checks
 }
 
-// add records an Event about a workload. Only one that an outage has caused starts the checks.
-func (b *blockedWorkloads) add(w workload, byOutage bool) {
+// add records an Event about a workload. Only one that an outage has caused starts the checks. A later denial ends them,
+// because it shows that the controller has reached the server since. The DenialRetrier then takes over.
+func (b *blockedWorkloads) add(w workload, cause failureCause, failedAt time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -52,9 +56,16 @@ func (b *blockedWorkloads) add(w workload, byOutage bool) {
 		workloads[w] = &checks{}
 	}
 
-	workloads[w].lastEvent = time.Now()
-	if byOutage {
-		workloads[w].left = checksPerOutage
+	c := workloads[w]
+	c.lastEvent = time.Now()
+	switch {
+	case cause == byOutage && !failedAt.Before(c.lastOutage):
+		c.left, c.lastOutage = checksPerOutage, failedAt
+	case cause == byDenial && failedAt.After(c.lastDenial):
+		c.lastDenial = failedAt
+	}
+	if c.lastDenial.After(c.lastOutage) {
+		c.left = 0
 	}
 }
 
@@ -65,7 +76,7 @@ func (b *blockedWorkloads) noteOutage() {
 
 	for _, workloads := range b.byNamespace {
 		for _, c := range workloads {
-			c.left = checksPerOutage
+			c.left, c.lastOutage = checksPerOutage, time.Now()
 		}
 	}
 }
@@ -131,7 +142,7 @@ func (b *blockedWorkloads) countCheck(w workload) bool {
 	defer b.mu.Unlock()
 
 	c := b.byNamespace[w.Namespace][w]
-	c.left--
+	c.left = max(0, c.left-1) // a denial may have ended the checks since they were due
 	c.lastCheck = time.Now()
 	return c.left == checksPerOutage-1
 }

@@ -106,7 +106,7 @@ func (r *DenialRetrier) check(ctx context.Context, w workload, last checkResult)
 		return last, true, nil
 	}
 
-	if err := endBackoff(ctx, r.Client, w.kind, object); err != nil {
+	if err := endBackoff(ctx, r.Client, object); err != nil {
 		return last, false, err
 	}
 	r.Log.Info("patched the status of a denied workload, so that its controller retries under the current policy", w.logValues()...)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -40,9 +39,9 @@ func (c *retryCluster) addClass(t *testing.T, name string) {
 
 func TestDenialRetrier_RetriesWhenTheClassArrivesHoursLater(t *testing.T) {
 	for kind, object := range map[string]client.Object{
-		"ReplicaSet":  &appsv1.ReplicaSet{ObjectMeta: namingClass("app")},
-		"StatefulSet": &appsv1.StatefulSet{ObjectMeta: namingClass("app")},
-		"Job":         &batchv1.Job{ObjectMeta: namingClass("app")},
+		"ReplicaSet":            &appsv1.ReplicaSet{ObjectMeta: namingClass("app")},
+		"StatefulSet":           &appsv1.StatefulSet{ObjectMeta: namingClass("app")},
+		"ReplicationController": &corev1.ReplicationController{ObjectMeta: namingClass("app"), Spec: corev1.ReplicationControllerSpec{Template: &corev1.PodTemplateSpec{}}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := startRetrier(t, object)
@@ -66,34 +65,33 @@ func TestDenialRetrier_RetriesWhenTheClassArrivesHoursLater(t *testing.T) {
 
 func TestDenialRetrier_SkipsWorkloadsThatNeedNoPod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		finished := batchv1.JobStatus{Conditions: []batchv1.JobCondition{{Type: batchv1.JobFailed, Status: corev1.ConditionTrue}}}
-		resumed := batchv1.JobStatus{Conditions: []batchv1.JobCondition{{Type: batchv1.JobSuspended, Status: corev1.ConditionFalse}}}
 		c := startRetrier(t,
-			&batchv1.Job{ObjectMeta: namingClass("active"), Status: batchv1.JobStatus{Active: 1}},
-			&batchv1.Job{ObjectMeta: namingClass("finished"), Status: finished},
-			&batchv1.Job{ObjectMeta: namingClass("resumed"), Status: resumed},
-			&batchv1.Job{ObjectMeta: namingClass("over-quota")},
+			&appsv1.ReplicaSet{ObjectMeta: namingClass("complete"), Status: appsv1.ReplicaSetStatus{Replicas: 1}},
+			&corev1.ReplicationController{ObjectMeta: namingClass("complete"), Status: corev1.ReplicationControllerStatus{Replicas: 1}},
+			&appsv1.ReplicaSet{ObjectMeta: namingClass("short")},
+			&appsv1.ReplicaSet{ObjectMeta: namingClass("over-quota")},
 		)
 		c.acceptsPatches.Store(true)
-		for _, name := range []string{"active", "finished", "resumed", "deleted"} {
-			c.fail("Job", name, deniedByServer, 0)
+		for _, name := range []string{"complete", "short", "deleted"} {
+			c.fail("ReplicaSet", name, deniedByServer, 0)
 		}
-		c.fail("Job", "over-quota", "exceeded quota", 0)
-		c.expectPatches(t, time.Minute, "resumed")
+		c.fail("ReplicationController", "complete", deniedByServer, 0)
+		c.fail("ReplicaSet", "over-quota", "exceeded quota", 0)
+		c.expectPatches(t, time.Minute, "short")
 
 		// A workload that had recovered is checked again when it is denied again.
-		if err := c.Create(t.Context(), &batchv1.Job{ObjectMeta: namingClass("deleted")}); err != nil {
+		if err := c.Create(t.Context(), &appsv1.ReplicaSet{ObjectMeta: namingClass("deleted")}); err != nil {
 			t.Fatal(err)
 		}
-		c.fail("Job", "deleted", deniedByServer, 0)
+		c.fail("ReplicaSet", "deleted", deniedByServer, 0)
 		c.expectPatches(t, time.Minute, "deleted")
 	})
 }
 
 func TestDenialRetrier_KeepsAChangeUntilTheServerIsReachable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := startRetrier(t, &batchv1.Job{ObjectMeta: namingClass("app")})
-		c.fail("Job", "app", deniedByServer, 0)
+		c := startRetrier(t, &appsv1.ReplicaSet{ObjectMeta: namingClass("app")})
+		c.fail("ReplicaSet", "app", deniedByServer, 0)
 		c.expectPatches(t, time.Minute, slices.Repeat([]string{"app"}, checksPerChange)...) // each of them fails
 
 		c.unreachable.Store(true)
@@ -101,7 +99,7 @@ func TestDenialRetrier_KeepsAChangeUntilTheServerIsReachable(t *testing.T) {
 		c.expectPatches(t, time.Hour)
 
 		c.unreachable.Store(false)
-		c.expectPatches(t, roundInterval, "app")
+		c.expectPatches(t, roundInterval, "app", "app") // for the change, and for the outage
 	})
 }
 

@@ -95,7 +95,7 @@ func (r *Retrier) retry(ctx context.Context, w workload) error {
 		return nil
 	}
 
-	if err := endBackoff(ctx, r.Client, w.kind, object); err != nil {
+	if err := endBackoff(ctx, r.Client, object); err != nil {
 		return err
 	}
 	r.Log.Info("cleared status.observedGeneration of a workload, so that its controller retries after an outage", w.logValues()...)

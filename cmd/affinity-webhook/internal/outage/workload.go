@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -28,17 +27,14 @@ func (w workload) logValues() []any {
 type workloadKind struct {
 	version   schema.GroupVersion
 	newObject func() client.Object
-	// clearedField is a field of the status. Clearing it makes the controller sync the object at once, which also
-	// restores the field. An annotation would make some operators replace the object. The chart's
-	// templates/policy/workload-retry.yaml lets the server change nothing else.
-	clearedField string
 }
 
+// workloadKinds lacks Job, because its controller backs off for at most a minute.
 var workloadKinds = map[string]workloadKind{
-	"DaemonSet":   {appsv1.SchemeGroupVersion, func() client.Object { return &appsv1.DaemonSet{} }, "observedGeneration"},
-	"ReplicaSet":  {appsv1.SchemeGroupVersion, func() client.Object { return &appsv1.ReplicaSet{} }, "observedGeneration"},
-	"StatefulSet": {appsv1.SchemeGroupVersion, func() client.Object { return &appsv1.StatefulSet{} }, "observedGeneration"},
-	"Job":         {batchv1.SchemeGroupVersion, func() client.Object { return &batchv1.Job{} }, "terminating"},
+	"DaemonSet":             {appsv1.SchemeGroupVersion, func() client.Object { return &appsv1.DaemonSet{} }},
+	"ReplicaSet":            {appsv1.SchemeGroupVersion, func() client.Object { return &appsv1.ReplicaSet{} }},
+	"ReplicationController": {corev1.SchemeGroupVersion, func() client.Object { return &corev1.ReplicationController{} }},
+	"StatefulSet":           {appsv1.SchemeGroupVersion, func() client.Object { return &appsv1.StatefulSet{} }},
 }
 
 func readWorkload(ctx context.Context, c client.Reader, w workload) (client.Object, error) {
@@ -49,9 +45,11 @@ func readWorkload(ctx context.Context, c client.Reader, w workload) (client.Obje
 	return object, nil
 }
 
-// endBackoff makes the controller of a workload sync it now.
-func endBackoff(ctx context.Context, c client.Client, kind string, object client.Object) error {
-	patch := fmt.Appendf(nil, `{"status":{%q:null}}`, workloadKinds[kind].clearedField)
+// endBackoff makes the controller of a workload sync it now, which also restores the cleared field. An annotation would
+// make some operators replace the object. The chart's templates/policy/workload-retry.yaml lets the server change
+// nothing else.
+func endBackoff(ctx context.Context, c client.Client, object client.Object) error {
+	patch := []byte(`{"status":{"observedGeneration":null}}`)
 	if err := c.Status().Patch(ctx, object, client.RawPatch(types.MergePatchType, patch)); err != nil {
 		return fmt.Errorf("patch its status: %w", err)
 	}
@@ -63,6 +61,8 @@ func mayLackPods(object client.Object) bool {
 	switch w := object.(type) {
 	case *appsv1.ReplicaSet:
 		return w.Status.Replicas < ptr.Deref(w.Spec.Replicas, 1)
+	case *corev1.ReplicationController:
+		return w.Status.Replicas < ptr.Deref(w.Spec.Replicas, 1)
 	case *appsv1.StatefulSet:
 		// Its status can count a Pod that the controller has failed to create, but never as ready.
 		return w.Status.ReadyReplicas < ptr.Deref(w.Spec.Replicas, 1)
@@ -72,14 +72,6 @@ func mayLackPods(object client.Object) bool {
 			scheduled = w.Status.CurrentNumberScheduled
 		}
 		return scheduled < w.Status.DesiredNumberScheduled
-	case *batchv1.Job:
-		// Every condition of a Job says that it is suspended, finishing or finished.
-		for _, condition := range w.Status.Conditions {
-			if condition.Status == corev1.ConditionTrue {
-				return false
-			}
-		}
-		return w.Status.Active < ptr.Deref(w.Spec.Parallelism, 1)
 	}
 	return false
 }

@@ -136,8 +136,12 @@ func pod(namespace, name, spec string) string {
 }
 
 func workload(kind, namespace, name, spec string) string {
-	return fmt.Sprintf(`{apiVersion: apps/v1, kind: %s, metadata: {namespace: %s, name: %s}, spec: {selector: {matchLabels: {app: %[3]s}},
-template: {metadata: {labels: {app: %[3]s}}, spec: {containers: [{name: c, image: i}], %s}}}}`, kind, namespace, name, spec)
+	version, selector := "apps/v1", "{matchLabels: {app: "+name+"}}"
+	if kind == "ReplicationController" {
+		version, selector = "v1", "{app: "+name+"}"
+	}
+	return fmt.Sprintf(`{apiVersion: %s, kind: %s, metadata: {namespace: %s, name: %s}, spec: {selector: %s,
+template: {metadata: {labels: {app: %[4]s}}, spec: {containers: [{name: c, image: i}], %[6]s}}}}`, version, kind, namespace, name, selector, spec)
 }
 
 // awaitNodes waits until the Pods of a workload are on exactly these nodes, which are sorted.

@@ -41,6 +41,9 @@ func (c cluster) prolongBackoff(t *testing.T, kind, namespace, name string) *met
 	t.Helper()
 	object := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
 	object.APIVersion, object.Kind = "apps/v1", kind
+	if kind == "ReplicationController" {
+		object.APIVersion = "v1"
+	}
 	for change := range 50 {
 		patch := fmt.Appendf(nil, `{"metadata":{"labels":{"change":"%d"}}}`, change)
 		objects.Must(t, c.Client.Patch(t.Context(), object.DeepCopy(), client.RawPatch(types.MergePatchType, patch)))
@@ -58,15 +61,12 @@ func TestLateClass_StartsTheWaitingWorkloads(t *testing.T) {
 	namespaces := map[string]string{"plain": "", "strict": "labels: {affinity.cozystack.io/enforce: deny}"}
 	for namespace, metadata := range namespaces {
 		c.createNamespace(t, namespace, metadata)
-		for _, kind := range []string{"ReplicaSet", "StatefulSet"} {
+		for _, kind := range []string{"ReplicaSet", "ReplicationController", "StatefulSet"} {
 			name := strings.ToLower(kind)
 			c.expect(t, 0, "created", namingClass("late", workload(kind, namespace, name, onSpare)), create)
 			c.awaitDenial(t, namespace, name)
 			c.prolongBackoff(t, kind, namespace, name)
 		}
-		c.expect(t, 0, "created", namingClass("late", `{apiVersion: batch/v1, kind: Job, metadata: {namespace: `+namespace+`, name: job}, spec: {backoffLimit: 0,
-template: {metadata: {labels: {app: job}}, spec: {restartPolicy: Never, containers: [{name: c, image: i}], `+onSpare+`}}}}`), create)
-		c.awaitDenial(t, namespace, "job")
 	}
 
 	// Without its class, the DaemonSet unseen selects no node, so it has no Event. The DaemonSet moved runs in another class.
@@ -89,10 +89,9 @@ template: {metadata: {labels: {app: job}}, spec: {restartPolicy: Never, containe
 
 	c.expect(t, 0, "created", lateClass, create)
 	for namespace := range namespaces {
-		for _, name := range []string{"replicaset", "statefulset", "job"} {
+		for _, name := range []string{"replicaset", "replicationcontroller", "statefulset"} {
 			c.awaitNodes(t, namespace, name, "spare")
 		}
-		c.await(t, 0, "^0/$", "", "kubectl get job job -o jsonpath={.status.terminating}/{.status.failed} -n "+namespace)
 	}
 	for _, set := range daemonSets {
 		generation := "kubectl get daemonset -o jsonpath={.metadata.generation} -n " + set.namespace + " " + set.name
@@ -173,12 +172,12 @@ func checkDaemonSetPatches(t *testing.T, c cluster) {
 	c.expect(t, 0, "created", workload("DaemonSet", "kube-system", "agent", ""), create)
 	objects.Must(t, try("kube-system", ofPlacement, "excluded namespace"))
 
-	job := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: "plain", Name: "job"}}
-	job.APIVersion, job.Kind = "batch/v1", "Job"
-	for _, patch := range []string{`{"status":{"terminating":0}}`, `{"status":{"terminating":null},"metadata":{"labels":{"a":"b"}}}`} {
-		err := server.Status().Patch(t.Context(), job, client.RawPatch(types.MergePatchType, []byte(patch)))
+	controller := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: "plain", Name: "replicationcontroller"}}
+	controller.APIVersion, controller.Kind = "v1", "ReplicationController"
+	for _, patch := range []string{`{"status":{"observedGeneration":9}}`, `{"status":{"observedGeneration":null},"metadata":{"labels":{"a":"b"}}}`} {
+		err := server.Status().Patch(t.Context(), controller, client.RawPatch(types.MergePatchType, []byte(patch)))
 		if !strings.Contains(fmt.Sprint(err), "may only clear") {
-			t.Errorf("the server's patch %s of a Job: got %v, want a denial by the guard", patch, err)
+			t.Errorf("the server's patch %s of a ReplicationController: got %v, want a denial by the guard", patch, err)
 		}
 	}
 }

@@ -18,7 +18,7 @@ const (
 )
 
 // unreadableClass matches the message of the policy and of its prediction, and captures the entry for extraOwnerKinds.
-var unreadableClass = regexp.MustCompile(`its class would have no effect, because the affinity webhook may not read this kind\W+(?:fix: )?as an admin, add (\{.*?\}) to the chart value extraOwnerKinds`)
+var unreadableClass = regexp.MustCompile(`its class may have no effect, because the affinity webhook may not read this kind\W+(?:fix: )?as an admin, add (\{.*?\}) to the chart value extraOwnerKinds`)
 
 func TestUnreadableKinds(t *testing.T) {
 	c := startWith(t, platform.Recommended())
@@ -30,7 +30,9 @@ func TestUnreadableKinds(t *testing.T) {
 	c.defineKind(t, "example.org", "Cache", "caches", "Namespaced")
 	c.defineKind(t, "example.org", "Fleet", "fleets", "Cluster")
 	c.defineKind(t, "argoproj.io", "EventBus", "eventbus", "Namespaced")
-	c.defineKind(t, "argoproj.io", "AppProject", "appprojects", "Namespaced")
+	c.defineKind(t, "kubernetes.dask.org", "DaskWorkerGroup", "daskworkergroups", "Namespaced")
+	c.defineKind(t, "operator.victoriametrics.com", "VMServiceScrape", "vmservicescrapes", "Namespaced")
+	c.defineKind(t, "operator.victoriametrics.com", "VMDistributed", "vmdistributed", "Namespaced")
 	c.defineKind(t, "argoproj.io", "Workflow", "workflows", "Namespaced")
 	c.defineKind(t, "monitoring.coreos.com", "ServiceMonitor", "servicemonitors", "Namespaced")
 
@@ -85,12 +87,15 @@ func (c cluster) checkUnreadableWrites(t *testing.T) {
 		"a new cluster-scoped object":    {custom("example.org/v1", "Fleet", "name: new, "+namesSpare), rejected},
 		"a stored cluster-scoped object": {custom("example.org/v1", "Fleet", "name: stored, labels: {tier: web}, "+namesSpare), admitted},
 
-		"a core kind":                   {"{apiVersion: v1, kind: Secret, metadata: {" + inShop + "}}", admitted},
-		"a built-in kind":               {"{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {" + inShop + "}}", admitted},
-		"a listed kind":                 {custom("argoproj.io/v1", "Workflow", inShop), admitted},
-		"a listed operator's kind":      {custom("monitoring.coreos.com/v1", "ServiceMonitor", inShop), admitted},
-		"a shared group's kind":         {custom("argoproj.io/v1", "EventBus", inShop), rejected},
-		"a shared group's podless kind": {custom("argoproj.io/v1", "AppProject", inShop), admitted},
+		"a core kind":                 {"{apiVersion: v1, kind: Secret, metadata: {" + inShop + "}}", admitted},
+		"a built-in kind":             {"{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {" + inShop + "}}", admitted},
+		"a listed kind":               {custom("argoproj.io/v1", "Workflow", inShop), admitted},
+		"an irregular plural":         {custom("operator.victoriametrics.com/v1", "VMDistributed", inShop), admitted},
+		"a Dask operator's copy":      {custom("kubernetes.dask.org/v1", "DaskWorkerGroup", inShop), admitted},
+		"a converted monitor":         {custom("operator.victoriametrics.com/v1", "VMServiceScrape", inShop), admitted},
+		"an operator's monitor":       {custom("monitoring.coreos.com/v1", "ServiceMonitor", inShop+c.ownedByCache(t, "plain")), admitted},
+		"a listed group's other kind": {custom("monitoring.coreos.com/v1", "ServiceMonitor", inShop), rejected},
+		"a shared group's kind":       {custom("argoproj.io/v1", "EventBus", inShop), rejected},
 	} {
 		var entry string // that the API server prints
 		for _, command := range []struct{ line, rejection string }{

@@ -11,7 +11,6 @@ import (
 
 	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -275,7 +274,7 @@ func reportOutage(t *testing.T, world *platform.Platform) {
 	}
 }
 
-// createClassLate creates a Job, a DaemonSet and a restored Pod before their class.
+// createClassLate creates a ReplicationController, a DaemonSet and a restored Pod before their class.
 func createClassLate(t *testing.T, world *platform.Platform) {
 	t.Helper()
 	const namespace = "late"
@@ -285,15 +284,14 @@ func createClassLate(t *testing.T, world *platform.Platform) {
 
 	meta := metav1.ObjectMeta{Namespace: namespace, Name: "app", Annotations: map[string]string{policy.ClassAnnotation: "late"}}
 	spec := replicaSet("app", nil).Spec
-	job := &batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{Template: *spec.Template.DeepCopy()}}
-	job.Spec.Template.Annotations = map[string]string{policy.ClassAnnotation: "never"}
-	job.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever
+	controller := &corev1.ReplicationController{ObjectMeta: meta, Spec: corev1.ReplicationControllerSpec{Template: spec.Template.DeepCopy()}}
+	controller.Spec.Template.Annotations = map[string]string{policy.ClassAnnotation: "never"}
 	restored := &corev1.Pod{ObjectMeta: *meta.DeepCopy(), Spec: spec.Template.Spec}
 	restored.Labels = map[string]string{affinityclass.RestoreLabel: "nightly"}
 	late := class("late")
 	late.Spec.ScalesFromZero = true // otherwise the restored Pod would wait for a node
 	set := &appsv1.DaemonSet{ObjectMeta: *meta.DeepCopy(), Spec: appsv1.DaemonSetSpec{Selector: spec.Selector, Template: spec.Template}}
-	for _, object := range []client.Object{job, set, restored, late} {
+	for _, object := range []client.Object{controller, set, restored, late} {
 		if err := world.Client.Create(t.Context(), object); err != nil {
 			t.Fatal(err)
 		}
