@@ -19,10 +19,10 @@ spec:
         operations: [UPDATE]
         resources: [daemonsets/status, replicasets/status, statefulsets/status]
         scope: Namespaced
-      - apiGroups: [batch]
+      - apiGroups: [""]
         apiVersions: [v1]
         operations: [UPDATE]
-        resources: [jobs/status]
+        resources: [replicationcontrollers/status]
         scope: Namespaced
   matchConditions:
     - name: by-the-server
@@ -38,12 +38,12 @@ spec:
         .filter(k, !(k in ["managedFields","resourceVersion"]) && !(k in variables.before.metadata && k in variables.after.metadata && variables.before.metadata[k] == variables.after.metadata[k]))
         .map(k, 'metadata.' + k) +
         (variables.before.status.map(k, k) + variables.after.status.filter(k, !(k in variables.before.status)))
-        .filter(k, !(k in ["observedGeneration","terminating"]) && !(k in variables.before.status && k in variables.after.status && variables.before.status[k] == variables.after.status[k]))
+        .filter(k, !(k in ["observedGeneration"]) && !(k in variables.before.status && k in variables.after.status && variables.before.status[k] == variables.after.status[k]))
         .map(k, 'status.' + k)
   validations:
-    - expression: variables.changed.size() == 0 && !['observedGeneration', 'terminating'].exists(k, k in variables.after.status)
+    - expression: variables.changed.size() == 0 && !('observedGeneration' in variables.after.status)
       reason: Forbidden
-      message: the affinity webhook may only clear status.observedGeneration of a workload, or status.terminating of a Job
+      message: the affinity webhook may only clear status.observedGeneration of a workload
 
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -356,6 +356,14 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "kubernetes.dask.org"
+    resources:
+      - daskclusters
+      - daskjobs
+      - daskworkergroups
+    verbs:
+      - get
+  - apiGroups:
       - "kubevirt.io"
     resources:
       - virtualmachineinstancemigrations
@@ -434,14 +442,19 @@ rules:
     resources:
       - vlagents
       - vlclusters
+      - vldistributed
       - vlogs
       - vlsingles
       - vmagents
       - vmalertmanagers
       - vmalerts
+      - vmanomalies
       - vmauths
       - vmclusters
+      - vmdistributed
+      - vmestimators
       - vmsingles
+      - vtagents
       - vtclusters
       - vtsingles
     verbs:
@@ -470,6 +483,7 @@ rules:
   - apiGroups:
       - "psmdb.percona.com"
     resources:
+      - perconaservermongodbclustersyncs
       - perconaservermongodbs
     verbs:
       - get
@@ -540,6 +554,7 @@ rules:
     resources:
       - apiserversources
       - containersources
+      - rabbitmqsources
     verbs:
       - get
   - apiGroups:

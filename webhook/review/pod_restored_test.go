@@ -335,3 +335,32 @@ func TestRestore_StartsAlthoughItsNewOwnerIsUnreadable(t *testing.T) {
 		t.Errorf("the Pod selects the pool %q: %s", pool, v.Problem)
 	}
 }
+
+func TestRestore_WarnsOfTheGateWithoutTheLabel(t *testing.T) {
+	const gate = "schedulingGates: [{name: " + affinityclass.RestoreGate + "}]"
+	c := newDefaultCase(t)
+	c.setSpec(t, gate)
+	c.req.BeforeMutation = true
+	labelled := templateOf(t, "Deployment", gate)
+	labelled.Pod.Metadata.Labels = map[string]string{affinityclass.RestoreLabel: "nightly"}
+
+	for name, tt := range map[string]struct {
+		verdict review.Verdict
+		field   string // that the warning names
+	}{
+		"a Pod":                     {c.reviewer().Pod(t.Context(), c.req), "spec.schedulingGates"},
+		"a template":                {c.reviewer().Template(t.Context(), templateOf(t, "Deployment", gate)), "spec.template.spec.schedulingGates"},
+		"a template with the label": {c.reviewer().Template(t.Context(), labelled), ""},
+		"another gate":              {c.reviewer().Template(t.Context(), templateOf(t, "Deployment", "schedulingGates: [{name: queue}]")), ""},
+	} {
+		var field string
+		for _, warning := range tt.verdict.Warnings {
+			if _, named, found := strings.Cut(warning, "; remove the gate from "); found {
+				field = named
+			}
+		}
+		if field != tt.field || !tt.verdict.Admits() {
+			t.Errorf("%s: got %s with the warnings %q, want one about %q", name, tt.verdict.Kind, tt.verdict.Warnings, tt.field)
+		}
+	}
+}

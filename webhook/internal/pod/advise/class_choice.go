@@ -8,6 +8,9 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/fix/classref"
 	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
@@ -143,28 +146,103 @@ func (a *adviser) isDefault(class string) bool {
 	return origin == gather.FromDefault
 }
 
-// leaveDefault returns the fixes that keep the Pod's own constraints, and replace the default class that they
-// conflict with. It returns nil if the list of allowed classes rules out those constraints too.
-func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
-	ofRelease := a.Classes.Origins[defaultClass] == gather.FromRelease
+// inheritsFrom returns the owner whose annotation names one of the Pod's classes, unless that owner has the Pod's
+// template. An inherited class also applies to other Pods, and the Pod's author may not know of it.
+func (a *adviser) inheritsFrom(class string) *lineage.Object {
+	owner := classOwner(a.Description)
+	if owner == nil || a.Owners.Named().Class != class {
+		return nil
+	}
+
+	for _, chain := range a.Owners.Workloads {
+		direct := chain.Owners[0]
+		controlsDirect := len(chain.Owners) > 1 && chain.Owners[1] == owner && templateOwners[direct.Kind] == owner.Kind
+		if workload.Path(owner.GroupKind) != "" && (direct == owner || controlsDirect) {
+			return nil
+		}
+	}
+	return owner
+}
+
+// templateOwners maps a built-in kind to the kind from which it copies its Pod template.
+var templateOwners = map[string]string{"ReplicaSet": "Deployment", "Job": "CronJob"}
+
+// lacksDevices reports whether the Pod requests devices, and would get no node in a class whatever its constraints are.
+func (a *adviser) lacksDevices(class *affinityclass.Class) bool {
+	relaxed := a.unpinned
+	relaxed.Spec.Constraints = affinityclass.Constraints{}
+	return len(a.devices()) > 0 && len(a.workingClasses(relaxed, []*affinityclass.Class{class})) == 0
+}
+
+// leaveClass returns the fixes that keep the Pod's own constraints, and replace the class that they conflict with.
+func (a *adviser) leaveClass(class string) []fix.Fix {
+	if a.isDefault(class) {
+		return a.leaveDefault(class)
+	}
+
+	// The class of a release applies whatever an annotation names.
+	onlyAnnotationApplies := len(a.Compiled) == 1 && a.Classes.Origins[class] == gather.FromAnnotation && !a.Classes.Awaited
+	if !onlyAnnotationApplies {
+		return nil
+	}
+
+	satisfied, _ := a.otherClasses()
+	switch {
+	case len(satisfied) == 0:
+		return nil
+	case a.inheritsFrom(class) != nil:
+		return []fix.Fix{a.overrideInherited(satisfied)}
+	case len(satisfied) == 1:
+		return []fix.Fix{a.nameClass(satisfied[0], class)}
+	}
+	return []fix.Fix{a.chooseFix(satisfied, class)}
+}
+
+// overrideInherited returns the fix that names one of the classes on the Pod itself. Another class on the owner would
+// move the owner's other Pods too. The fix has no patch, because an operator or a program writes such a Pod.
+func (a *adviser) overrideInherited(classes []*affinityclass.Class) fix.Fix {
+	place := " in the Pod template that has the constraint"
+	if standsAlone(a.Description) {
+		place = " on this Pod"
+	}
+
+	var names []string
+	for _, class := range classes {
+		names = append(names, class.Name())
+	}
+	value := "=" + names[0]
+	if len(names) > 1 {
+		value = " to a class of your choice (" + fixbuilder.ListClasses(names) + ")"
+	}
+	return fix.Fix{Kind: fix.NameClass, Actor: fix.User, Text: "set the annotation " + policy.ClassAnnotation + value + place}
+}
+
+// otherClasses returns the usable classes that the Pod could have with its own constraints. A class is compatible if
+// one of its nodes suits the Pod, and satisfied if the Pod's constraints allow no others. A pinned Pod gets none.
+func (a *adviser) otherClasses() (satisfied, compatible []*affinityclass.Class) {
+	if a.isPinned() {
+		return nil, nil
+	}
+
 	asked := affinityclass.NewChecker(a.written.Spec.Constraints)
 	usable := a.usableClasses()
-
-	// A class is compatible if one of its nodes suits the Pod, and satisfied if the Pod's constraints allow no others.
-	// A pinned Pod is offered no class. The fixes are, from best to worst:
-	//  1. Name a satisfied class, which takes no node away from any replica.
-	//  2. Opt out of the default, unless the namespace has a list of allowed classes.
-	//  3. Name a compatible class.
-	var satisfied, compatible []*affinityclass.Class
-	for _, class := range a.workingClasses(a.written, usable[:min(len(usable), maxComparedClasses)]) {
-		if a.isPinned() {
-			continue
-		}
-		compatible = append(compatible, class)
+	compatible = a.workingClasses(a.written, usable[:min(len(usable), maxComparedClasses)])
+	for _, class := range compatible {
 		if len(asked.Violations(class)) == 0 {
 			satisfied = append(satisfied, class)
 		}
 	}
+	return satisfied, compatible
+}
+
+// leaveDefault is leaveClass for a default. It returns nil if the list of allowed classes rules out the Pod's
+// constraints too. The fixes are, from best to worst:
+//  1. Name a satisfied class, which takes no node away from any replica.
+//  2. Opt out of the default, unless the namespace has a list of allowed classes.
+//  3. Name a compatible class.
+func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
+	ofRelease := a.Classes.Origins[defaultClass] == gather.FromRelease
+	satisfied, compatible := a.otherClasses()
 
 	switch {
 	case len(satisfied) == 1 && (ofRelease || a.isOfApplication()):
