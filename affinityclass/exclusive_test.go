@@ -2,13 +2,17 @@ package affinityclass_test
 
 import (
 	"encoding/json"
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
@@ -61,5 +65,37 @@ func TestReachesReserved_Tolerations(t *testing.T) {
 				t.Errorf("%+v on class %s: got %t, want %t", toleration, class.Name(), got, want[i])
 			}
 		}
+	}
+}
+
+func TestCompile_ToleratesReservedTaints(t *testing.T) {
+	const anyValue, oneValue = "{key: gpu, effect: NoSchedule}", "{key: gpu, value: a100, effect: NoExecute}"
+	for _, tt := range []struct{ name, taints, written, want string }{
+		{"a taint without a value", anyValue, "", "{key: gpu, operator: Exists, effect: NoSchedule}"},
+		{"a taint with a value", oneValue, "", oneValue},
+		{"the written tolerations come first", oneValue, "{key: spot, operator: Exists}", "{key: spot, operator: Exists}, " + oneValue},
+		{"a toleration of another value", oneValue, "{key: gpu, value: t4}", "{key: gpu, value: t4}, " + oneValue},
+		{"one of two taints is written", anyValue + ", " + oneValue, anyValue, anyValue + ", " + oneValue},
+		{"a written toleration limits the value", anyValue, "{key: gpu, value: t4}", "{key: gpu, value: t4}"},
+		{"a written toleration limits the time", oneValue, "{key: gpu, operator: Exists, effect: NoExecute, tolerationSeconds: 60}",
+			"{key: gpu, operator: Exists, effect: NoExecute, tolerationSeconds: 60}"},
+		{"a toleration of everything", anyValue + ", " + oneValue, "{operator: Exists}", "{operator: Exists}"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			var object v1alpha1.AffinityClass
+			var want []v1alpha1.Toleration
+			spec := "{spec: {nodeSelector: {pool: gpu}, tolerations: [" + tt.written + "], exclusive: {taints: [" + tt.taints + "]}}}"
+			if err := errors.Join(yaml.UnmarshalStrict([]byte(spec), &object), yaml.UnmarshalStrict([]byte("["+tt.want+"]"), &want)); err != nil {
+				t.Fatal(err)
+			}
+
+			class, err := affinityclass.Compile(&object)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if diff := cmp.Diff(want, class.Scheduling().Tolerations); diff != "" {
+				t.Errorf("tolerations (-want +got):\n%s", diff)
+			}
+		})
 	}
 }

@@ -33,10 +33,7 @@ func (c *Class) compileScheduling(spec *v1alpha1.AffinityClassSpec) Scheduling {
 		AffinityClass: c.name,
 		NodeSelector:  c.labels(),
 		NodeAffinity:  NodeAffinity{Required: c.combinedSelector(), Preferred: spec.PreferredCore()},
-		Tolerations:   slices.Clone(spec.Tolerations),
-	}
-	if s.Tolerations == nil {
-		s.Tolerations = []v1alpha1.Toleration{} // encoded as [], not null
+		Tolerations:   compileTolerations(spec),
 	}
 
 	// A class from a file lacks the API server's defaults.
@@ -46,6 +43,31 @@ func (c *Class) compileScheduling(spec *v1alpha1.AffinityClassSpec) Scheduling {
 		s.TopologySpread = append(s.TopologySpread, spread)
 	}
 	return s
+}
+
+// compileTolerations returns the tolerations in a spec, followed by one for each reserved taint that none of them matches.
+// A toleration that is written wins, because it may limit the taint's value or set a time limit.
+func compileTolerations(spec *v1alpha1.AffinityClassSpec) []v1alpha1.Toleration {
+	tolerations := append([]v1alpha1.Toleration{}, spec.Tolerations...) // encoded as [], not null
+	if spec.Exclusive == nil {
+		return tolerations
+	}
+
+	for _, taint := range spec.Exclusive.Taints {
+		matches := func(t v1alpha1.Toleration) bool {
+			return mayTolerate(corev1.Toleration{Key: t.Key, Operator: t.Operator, Value: string(t.Value), Effect: t.Effect}, taint)
+		}
+		if slices.ContainsFunc(spec.Tolerations, matches) {
+			continue
+		}
+
+		implied := v1alpha1.Toleration{Key: taint.Key, Value: taint.Value, Effect: taint.Effect}
+		if taint.Value == "" { // it stands for every value
+			implied.Operator = corev1.TolerationOpExists
+		}
+		tolerations = append(tolerations, implied)
+	}
+	return tolerations
 }
 
 // combinedSelector returns the class as a single node selector, with the nodeSelector labels added

@@ -95,8 +95,9 @@ func (r Release) undo() Release {
 // 16 elements in each list or map.
 func exceedsClassLimits(class *affinityclass.Scheduling) bool {
 	const maxItems = 16
+	const maxTolerations = maxItems + 8 // with those of the reserved taints
 	terms := class.NodeAffinity.Required.NodeSelectorTerms
-	if max(len(class.NodeSelector), len(class.Tolerations), len(terms), len(class.NodeAffinity.Preferred)) > maxItems {
+	if max(len(class.NodeSelector), len(terms), len(class.NodeAffinity.Preferred)) > maxItems || len(class.Tolerations) > maxTolerations {
 		return true
 	}
 	return slices.ContainsFunc(terms, func(term corev1.NodeSelectorTerm) bool {

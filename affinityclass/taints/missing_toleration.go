@@ -1,7 +1,6 @@
 package taints
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -21,28 +20,12 @@ type MissingToleration struct {
 
 // FindMissingToleration returns the first of these mistakes in a class, or nil:
 //
-//   - It does not tolerate one of its own exclusive taints.
 //   - It tolerates none of its nodes.
 //   - It tolerates none of the nodes that one of its preferred terms selects.
 func FindMissingToleration(class *affinityclass.Class, nodes []*corev1.Node) *MissingToleration {
-	const staysPending = "so a Pod without its own toleration will stay Pending"
-
-	for _, taint := range class.ExclusiveTaints() {
-		tolerates := func(t corev1.Toleration) bool {
-			value := cmp.Or(taint.Value, t.Value) // an exclusive taint without a value stands for any
-			return IsTolerated(&corev1.Taint{Key: taint.Key, Value: value, Effect: taint.Effect}, t)
-		}
-		if !slices.ContainsFunc(tolerationsOf(class), tolerates) {
-			return &MissingToleration{
-				Problem: fmt.Sprintf("does not tolerate the taint %s of its reserved nodes, %s", taint, staysPending),
-				Fix:     "add one to spec.tolerations",
-			}
-		}
-	}
-
 	members := filter(nodes, class.Has)
 	if blockers := blockersOfAll(class, members); blockers != nil {
-		return &MissingToleration{Problem: "tolerates none of its nodes, " + staysPending, Fix: tolerateFix(class, blockers, len(members))}
+		return &MissingToleration{Problem: "tolerates none of its nodes, so a Pod without its own toleration will stay Pending", Fix: tolerateFix(class, blockers, len(members))}
 	}
 
 	for _, term := range class.Scheduling().NodeAffinity.Preferred {

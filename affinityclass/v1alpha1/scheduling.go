@@ -6,7 +6,7 @@ import corev1 "k8s.io/api/core/v1"
 // restricted namespaces that have the class among their allowed classes.
 type Exclusive struct {
 	// Taints are the taints that keep other Pods off the nodes. An admin must set them on the nodes, because the
-	// server does not.
+	// server does not. The class tolerates them.
 	// ---
 	// A Pod that tolerates any of them must be in a namespace that may use the nodes, or have constraints that exclude
 	// all nodes of the class. Injection adds such constraints where it can.

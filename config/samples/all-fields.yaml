@@ -19,16 +19,16 @@ spec:
         - {key: topology.kubernetes.io/zone, operator: In, values: [dc1, dc2]}
 
   # Reserve the nodes for these namespaces, and for those that have it among their allowed classes.
-  # You have to put these taints on the nodes yourself. A real reserved pool is best selected by one label.
+  # The class tolerates these taints, and you put them on the nodes yourself. A real reserved pool is best selected by one label.
   exclusive:
     taints:
       - {key: dedicated, value: databases, effect: NoSchedule}
     namespaces: [orders]
 
   # The next three fields are added to Pods, but a Pod is not denied for lacking them.
-  # Let the Pods run on the tainted nodes.
+  # Let the Pods run on nodes with other taints.
   tolerations:
-    - {key: dedicated, value: databases, effect: NoSchedule}
+    - {key: example.com/disk, value: nvme, effect: NoSchedule}
   # Prefer some nodes of the class. A weight is between 1 and 100.
   preferredNodeSelectorTerms:
     - weight: 50

@@ -7,9 +7,7 @@ spec:
   description: The pool of the reports team
   nodeSelector:
     pool: batch
-  tolerations:
-    - {key: batch, operator: Exists, effect: NoSchedule}
-  # Leave this out to share the pool with other namespaces.
+  # To share the pool with all namespaces, replace this with a toleration for the taint.
   exclusive:
     # Select the pool by one label, and give it a taint that no other pool has.
     taints:

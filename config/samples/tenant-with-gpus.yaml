@@ -31,8 +31,6 @@ spec:
   description: Nodes with GPUs
   nodeSelector:
     node.kubernetes.io/gpu: "true"
-  tolerations:
-    - {key: gpu, operator: Exists, effect: NoSchedule}
   exclusive:
     # You must put these taints on the nodes yourself. Use one that no other pool has, and not nvidia.com/gpu.
     taints:

@@ -120,6 +120,7 @@ func newClass(s *state.State, class *v1alpha1.AffinityClass, nodes []*corev1.Nod
 	}
 
 	c.Action = compiled.Action()
+	c.Tolerations = compiled.Scheduling().Tolerations // with those of the reserved taints
 	// Several classes can be marked as the default, but only the first, which is the newest, has an effect.
 	c.Default = slices.Index(s.Policy().DefaultClasses(), class.Name) == 0
 

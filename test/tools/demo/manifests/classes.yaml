@@ -13,7 +13,6 @@ metadata:
   name: fast
 spec:
   nodeSelector: {pool: fast}
-  tolerations: [{key: dedicated, value: fast, effect: NoSchedule}]
   exclusive:
     taints: [{key: dedicated, value: fast, effect: NoSchedule}]
     namespaces: [orders]

@@ -96,10 +96,7 @@ func (p *placer) evaluate(class *affinityclass.Class, pod *corev1.Pod) *Result {
 		r.stop(NoReadyNode, checks.ReasonNoReadyNodes, "NodePool "+refusal.Pool+" is at its limit or not ready")
 	case len(members) > 0:
 		r.stopAtClosestNode(preview)
-	case scalesFromZero:
-		if taints.FindMissingToleration(class, nil) != nil {
-			r.stop(KeptOff, checks.ReasonNodesNotTolerated, "they do not tolerate the taints in spec.exclusive of class "+r.Class)
-		}
+	case scalesFromZero: // an autoscaler adds a node
 	case refusal != nil && refusal.Taint != "":
 		r.stop(KeptOff, checks.ReasonNodesNotTolerated, "they do not tolerate the taint "+refusal.Taint+" of NodePool "+refusal.Pool)
 	case class == noClass:

@@ -11,7 +11,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -128,8 +127,8 @@ func compareReservation(was, is pool) (found []Finding) {
 	return found
 }
 
-// compareEmptyReservation checks a reservation that has no node to confirm an edit. To replace all its taints with one
-// that the class does not tolerate is a problem, because the next node is then either unprotected or unusable.
+// compareEmptyReservation checks a reservation that has no node to confirm an edit. To replace all its taints, and keep
+// the tolerations of the old ones, is a problem: the next node probably has an old taint, and is then not protected.
 func compareEmptyReservation(was, is pool) []Finding {
 	old := sets.New(was.taints...)
 	if old.Equal(sets.New(is.taints...)) {
@@ -137,10 +136,10 @@ func compareEmptyReservation(was, is pool) []Finding {
 	}
 
 	problem := fmt.Sprintf("would rely on the taint %s instead of %s, and has no node to confirm that", is.describeTaints(), was.describeTaints())
-	f := is.finding(checks.Warning, checks.ReasonNodesUntainted, problem, fix.TaintNodes, "give new nodes of the pool that taint, and have the class tolerate it")
+	f := is.finding(checks.Warning, checks.ReasonNodesUntainted, problem, fix.TaintNodes, "give new nodes of the pool that taint")
 	f.isDoubt = true
-	losesToleration := taints.FindMissingToleration(is.class, nil) != nil && taints.FindMissingToleration(was.class, nil) == nil
-	if losesToleration && !old.HasAny(is.taints...) {
+	onlyGainsTolerations := len(lostTolerations(was.class, is.class)) == 0 && len(lostTolerations(is.class, was.class)) > 0
+	if onlyGainsTolerations && !old.HasAny(is.taints...) {
 		f.Severity = diagnose.Problem
 	}
 	f.Correction.Add(correction.KeepClassSpec, f.Class)

@@ -13,11 +13,9 @@ metadata:
     kubectl.kubernetes.io/last-applied-configuration: |
       {"apiVersion": "cozystack.io/v1alpha1", "kind": "AffinityClass", "metadata": {"name": "gpu"},
        "spec": {"nodeSelector": {"node.kubernetes.io/gpu": "true"},
-                "tolerations": [{"key": "gpu", "operator": "Exists", "effect": "NoSchedule"}],
                 "exclusive": {"taints": [{"key": "gpu", "effect": "NoSchedule"}], "namespaces": ["ml"]}}}
 spec:
   nodeSelector: {node.kubernetes.io/gpu: "true"}
-  tolerations: [{key: gpu, operator: Exists, effect: NoSchedule}]
   exclusive:
     taints: [{key: gpu, effect: NoSchedule}]
     namespaces: [ml]

@@ -1,4 +1,4 @@
-# The class of the README, without its toleration.
+# The class of the README, with another namespace.
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
 metadata: {name: gpu}
@@ -6,4 +6,4 @@ spec:
   nodeSelector: {node.kubernetes.io/gpu: "true"}
   exclusive:
     taints: [{key: gpu, effect: NoSchedule}]
-    namespaces: [ml]
+    namespaces: [default]
