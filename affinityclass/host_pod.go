@@ -7,9 +7,21 @@ import (
 )
 
 // IsHostPod reports whether a Pod has hostNetwork or a hostPath volume. The baseline Pod Security
-// Standard forbids both. A host Pod that the DaemonSet controller creates is a node agent.
+// Standard forbids both. A host Pod that the DaemonSet controller creates is a node agent, unless it has the
+// NodeAgentAnnotation.
 func IsHostPod(spec *corev1.PodSpec) bool {
 	return spec.HostNetwork || slices.ContainsFunc(spec.Volumes, func(volume corev1.Volume) bool {
 		return volume.HostPath != nil
 	})
 }
+
+// NodeAgentAnnotation has the value "false" on the Pod template of a DaemonSet that is no node agent, although it has
+// hostNetwork or a hostPath volume.
+//
+// The server adds it if the writer of the template has no cluster-wide permission. Only a user with that permission can
+// remove it. See docs/concepts.md#node-agents.
+//
+// Type: annotation. On: the template of a DaemonSet, and its Pods. Set by: server.
+//
+//reference:table pod-keys
+const NodeAgentAnnotation = "affinity.cozystack.io/node-agent"

@@ -69,7 +69,7 @@ spec:
       expression: >-
         object.spec.?hostNetwork.orValue(false) ||
         object.spec.?priorityClassName.orValue('') in ['system-cluster-critical', 'system-node-critical']
-        || object.metadata.?ownerReferences.orValue([]).exists(o, o.kind == 'DaemonSet') && (object.spec.?hostNetwork.orValue(false) || object.spec.?volumes.orValue([]).exists(v, has(v.hostPath)))
+        || object.metadata.?ownerReferences.orValue([]).exists(o, o.kind == 'DaemonSet') && ((object.spec.?hostNetwork.orValue(false) || object.spec.?volumes.orValue([]).exists(v, has(v.hostPath))) && object.?metadata.?annotations[?'affinity.cozystack.io/node-agent'].orValue('') != 'false')
         || 'system:nodes' in request.userInfo.?groups.orValue([])
     - name: exempt
       expression: >-

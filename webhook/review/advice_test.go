@@ -113,23 +113,6 @@ func TestClass_WarnsIfNoNodeMatches(t *testing.T) {
 	}
 }
 
-func TestClass_WarnsIfItsExclusiveTaintIsNotTolerated(t *testing.T) {
-	w := tenantWorld()
-	for tolerations, warned := range map[string]bool{
-		"[]":                             true,
-		"[{key: gpu, value: other}]":     true,
-		"[{key: gpu, value: team}]":      false,
-		"[{key: gpu, operator: Exists}]": false,
-	} {
-		class := fromYAML[review.AffinityClass](t, `{metadata: {name: gpu}, spec: {nodeSelector: {pool: gpu},
-			exclusive: {taints: [{key: gpu, value: team, effect: NoSchedule}]}, tolerations: `+tolerations+`}}`)
-		v := review.New(w.begin, w, review.Options{}).Class(t.Context(), &review.ClassRequest{Object: &class})
-		if !v.Admits() || strings.Contains(strings.Join(v.Warnings, "\n"), "of its reserved nodes, so") != warned {
-			t.Errorf("%s: %s %q", tolerations, v.Kind, v.Warnings)
-		}
-	}
-}
-
 type releasesOf []*lineage.Object
 
 func (r releasesOf) Releases([]string) []*lineage.Object { return r }

@@ -112,6 +112,7 @@ var ownKeys = []ownKey{
 	{name: delivery.RecordAnnotation, typ: annotationKey, on: onAnyKind, hidden: true},
 	{name: binaryaffinity.TranslatedAnnotation, typ: annotationKey, on: onAnyKind, hidden: true},
 	{name: affinityclass.InjectedAnnotation, typ: annotationKey, on: onAnyKind &^ onNamespace, hidden: true},
+	{name: affinityclass.NodeAgentAnnotation, typ: annotationKey, on: onPod, hidden: true},
 	{name: decoded.MarkAnnotation, typ: annotationKey, on: onAnyKind, hidden: true},
 	{name: decoded.ReplayedLabel, typ: labelKey, on: onPod, hidden: true},
 	{name: keyPrefix + "class-denied", typ: annotationKey, on: onOther, hidden: true},

@@ -3,6 +3,7 @@ package decoded
 import (
 	"slices"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
@@ -20,4 +21,10 @@ func IsHostPod(pod []byte) bool {
 		return false
 	}
 	return object.Spec.HostNetwork || slices.ContainsFunc(object.Spec.Volumes, func(v volumeSource) bool { return v.HostPath != nil })
+}
+
+// MayBeNodeAgent reports whether the Pod or template is that of a node agent, provided that it belongs to a DaemonSet. The
+// chart's template mayBeNodeAgent agrees with this.
+func (p *Pod) MayBeNodeAgent() bool {
+	return p.Spec.Host && p.Metadata.Annotations[affinityclass.NodeAgentAnnotation] != "false"
 }

@@ -134,7 +134,7 @@ func newHops(chain []lineage.Hop, pod *review.Pod, complete bool) []Hop {
 
 	// Leave out the Pod's own class, so that the report also shows the owner's class that it overrides.
 	record := map[string]string{affinityclass.InjectedAnnotation: pod.Metadata.Annotations[affinityclass.InjectedAnnotation]}
-	named := namedclass.Find(record, namedclass.Chain{Owners: owners, Incomplete: !complete, Host: pod.Spec.Host})
+	named := namedclass.Find(record, namedclass.Chain{Owners: owners, Incomplete: !complete, Host: pod.MayBeNodeAgent()})
 
 	found := make([]Hop, 0, len(chain)+1)
 	for i, hop := range chain {

@@ -53,7 +53,7 @@ type childChoice struct {
 
 func ownChoice(child *inventory.Controller, parent *lineage.Object) childChoice {
 	choice := childChoice{annotation: namedclass.Find(child.Owner.Annotations, namedclass.Chain{})}
-	if child.Daemon != nil && child.Daemon.Pod.Spec.Host {
+	if child.Daemon != nil && child.Daemon.Pod.MayBeNodeAgent() {
 		chain := namedclass.ChainOf(child.Owner, parent)
 		chain.Host = true
 		choice.ignoresParent = namedclass.Find(child.Daemon.Pod.Metadata.Annotations, chain).Owner != parent

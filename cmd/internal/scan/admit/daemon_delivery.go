@@ -43,7 +43,7 @@ func examineDelivery(ctx context.Context, e *evaluate.Evaluator, t *inventory.Co
 	hasDeliveredClass := delivered != nil && len(delivered.Check(template.Spec.Constraints)) == 0
 
 	if form := deliveryForm(e.Lineage(ctx, t.Owner)); form != "" {
-		result := Delivery{Form: form, FollowsClass: hasDeliveredClass && template.Spec.Host}
+		result := Delivery{Form: form, FollowsClass: hasDeliveredClass && template.MayBeNodeAgent()}
 		for _, node := range constraints.DaemonNodes(ctx, restartedTemplate(ctx, e, t, template), e.Nodes()) {
 			if !class.Has(node) {
 				result.NarrowsTo = class.Name()

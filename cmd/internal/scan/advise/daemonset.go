@@ -30,7 +30,7 @@ func OfReservations(d *diagnose.Diagnosis, trials Trials, it *admit.Item) Advice
 
 	exclude := correct("before the nodes join, exclude them in its node affinity")
 	permit := fix.Fix{Kind: fix.GrantClass, Actor: fix.Admin, Text: "grant its namespace the class"}
-	if it.PlacementSpec().Host { // a node agent, which the new nodes may need
+	if it.Request.Pod.MayBeNodeAgent() { // the new nodes may need it
 		exclude.Text = "if it need not run there, exclude those nodes in its node affinity before they join"
 		permit = fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: "create an AffinityExemption for this node agent"}
 	}

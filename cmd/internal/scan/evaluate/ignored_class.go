@@ -66,7 +66,7 @@ func missedClass(outcome lineage.Outcome, request *review.Request, v *review.Ver
 	}
 
 	_, isIncomplete := outcome.(lineage.Unknown)
-	chain := namedclass.Chain{Owners: namedclass.OwnersOn(hops), Incomplete: isIncomplete, Host: request.Pod.Spec.Host}
+	chain := namedclass.Chain{Owners: namedclass.OwnersOn(hops), Incomplete: isIncomplete, Host: request.Pod.MayBeNodeAgent()}
 	named := namedclass.Find(request.Pod.Metadata.Annotations, chain)
 	arrives := slices.Contains(v.Facts.Classes, named.Class) && !v.Facts.DefaultClass
 	if arrives || named.Owner == nil {

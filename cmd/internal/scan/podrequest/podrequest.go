@@ -116,8 +116,7 @@ func IsDaemonPod(request *review.Request) bool {
 	return controller != nil && *controller == schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
 }
 
-// IsNodeAgent reports whether a request is for a Pod or template of a DaemonSet that has hostNetwork or a hostPath
-// volume.
+// IsNodeAgent reports whether a request is for a Pod or template of a node agent.
 func IsNodeAgent(request *review.Request) bool {
-	return request.Pod.Spec.Host && IsDaemonPod(request)
+	return request.Pod.MayBeNodeAgent() && IsDaemonPod(request)
 }

@@ -26,7 +26,7 @@ func (a *adviser) withExemption(fixes []fix.Fix) []fix.Fix {
 
 	exemption := fix.Fix{Kind: fix.Exempt, Actor: fix.Admin}
 	switch {
-	case a.isPerNode() && a.Pod.Spec.Host:
+	case a.isPerNode() && a.Pod.MayBeNodeAgent():
 		exemption.Text = "if it must run on these nodes, create an AffinityExemption for its controller" + orExclude
 		return askFirst("check whether it must run on these nodes", exemption, fixes)
 	case a.isPerNode():

@@ -58,7 +58,7 @@ func checkTolerations(d *gather.Description, constraints *affinityclass.Checker,
 // isSkippedAgentTemplate reports whether d is the template of a node agent whose Pods the API server does not send to
 // the server. No reservation applies to those Pods, so a warning about one would be a false alarm.
 func isSkippedAgentTemplate(d *gather.Description) bool {
-	if !d.IsDaemonSetTemplate() || !d.Pod.Spec.Host {
+	if !d.IsDaemonSetTemplate() || !d.Pod.MayBeNodeAgent() {
 		return false
 	}
 	namespace, _ := d.Policy.Namespace(d.Namespace)

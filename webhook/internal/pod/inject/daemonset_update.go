@@ -33,11 +33,10 @@ func KeepStoredTemplate(d *gather.Description, stored *decoded.Pod, object, old 
 	if d.Manifest != nil && !d.Manifest.MayBeInjected {
 		removable = keepManifestFields(removable, &d.Pod, d.Manifest)
 	}
-	submittedByAuthor := comparablePod(withoutInjection(d.Pod, removable))
-	storedByAuthor := comparablePod(withoutInjection(*stored, record))
-	isUnchanged := equality.Semantic.DeepEqual(submittedByAuthor, storedByAuthor) &&
-		maps.EqualFunc(otherSpecFields(object), otherSpecFields(old), patch.SameJSON)
-	if !isUnchanged {
+	submittedByAuthor, storedByAuthor := withoutInjection(d.Pod, removable), withoutInjection(*stored, record)
+	// The metadata includes the annotations, which are all that kubectl rollout restart changes.
+	sameMetadata := equality.Semantic.DeepEqual(submittedByAuthor.Core().ObjectMeta, storedByAuthor.Core().ObjectMeta)
+	if !sameMetadata || !samePodSpec(submittedByAuthor, storedByAuthor, object, old) {
 		return nil, false
 	}
 	return schedulingPatch(&d.Pod, stored), true
@@ -77,13 +76,20 @@ func IsIntact(template *decoded.Pod, record *affinityclass.Injection) bool {
 	return hasSelector && hasTerms && hasTolerations
 }
 
-// comparablePod returns the metadata and the scheduling fields of a template. Charts often render "affinity: {}", which
-// Revert does not restore, so a missing affinity becomes an empty one.
-func comparablePod(template decoded.Pod) *corev1.Pod {
-	pod := template.Core() // includes the annotations, which are all that kubectl rollout restart changes
-	pod.Spec.Affinity = cmp.Or(pod.Spec.Affinity, &corev1.Affinity{})
-	pod.Spec.Affinity.NodeAffinity = cmp.Or(pod.Spec.Affinity.NodeAffinity, &corev1.NodeAffinity{})
-	return pod
+// samePodSpec reports whether two templates without injection have the same Pod spec. object and old are the JSON of their
+// DaemonSets, which has the fields that are not decoded.
+func samePodSpec(submitted, stored decoded.Pod, object, old []byte) bool {
+	return equality.Semantic.DeepEqual(comparableSpec(submitted), comparableSpec(stored)) &&
+		maps.EqualFunc(otherSpecFields(object), otherSpecFields(old), patch.SameJSON)
+}
+
+// comparableSpec returns the scheduling fields of a template. Charts often render "affinity: {}", which Revert does not
+// restore, so a missing affinity becomes an empty one.
+func comparableSpec(template decoded.Pod) *corev1.PodSpec {
+	spec := &template.Core().Spec
+	spec.Affinity = cmp.Or(spec.Affinity, &corev1.Affinity{})
+	spec.Affinity.NodeAffinity = cmp.Or(spec.Affinity.NodeAffinity, &corev1.NodeAffinity{})
+	return spec
 }
 
 // otherSpecFields returns the fields of a DaemonSet's Pod spec that injection never changes.

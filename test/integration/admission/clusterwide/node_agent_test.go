@@ -1,0 +1,90 @@
+package clusterwide_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/test/framework/platform"
+)
+
+func TestNodeAgent_NeedsClusterWidePermissions(t *testing.T) {
+	c := startWith(t, platform.Recommended())
+	c.createNamespace(t, "guest", "")
+	c.createNamespace(t, "confined", "annotations: {affinity.cozystack.io/allowed-classes: spare}")
+	for _, line := range []string{
+		"kubectl create clusterrole writer --verb=* --resource=daemonsets",
+		"kubectl create clusterrole labeller --verb=patch --resource=nodes",
+		"kubectl create rolebinding dev -n guest --clusterrole=writer --user=dev --user=device-operator",
+		"kubectl create rolebinding dev -n confined --clusterrole=writer --user=dev",
+		"kubectl create clusterrolebinding writer --clusterrole=writer --user=network-operator",
+		"kubectl create clusterrolebinding labeller --clusterrole=labeller --user=device-operator",
+	} {
+		c.expect(t, 0, "created", "", line)
+	}
+	c.await(t, 0, "yes", "", "kubectl auth can-i patch nodes --as=device-operator")
+	c.await(t, 1, "reserved", pod("guest", "p", selectsGPU), dryRun)
+
+	const asDev = " --as=dev"
+	agent := func(name string) string { return workload("DaemonSet", "guest", name, toleratesAll+hostPath) }
+	forged := strings.Replace(workload("DaemonSet", "guest", "forged", "nodeSelector: {pool: spare}"), "template: {metadata: {",
+		`template: {metadata: {annotations: {affinity.cozystack.io/injected: '{"classes":["general"],"nodeSelector":{"pool":"spare"}}'}, `, 1)
+
+	t.Run("the agents of an admin and of operators run on every node", func(t *testing.T) {
+		for name, user := range map[string]string{"logs": "", "network": " --as=network-operator", "device": " --as=device-operator"} {
+			c.expect(t, 0, "^daemonset.apps/"+name+" created", agent(name), create+user)
+			c.awaitNodes(t, "guest", name, "general", "gpu", "spare")
+		}
+		c.expect(t, 0, "^daemonset.apps/logs restarted", "", "kubectl rollout restart -n guest daemonset/logs"+asDev)
+		c.expect(t, 0, "it is a node agent", "", "affinityctl why -n guest daemonset/logs")
+	})
+
+	t.Run("a team's DaemonSet is an ordinary one", func(t *testing.T) {
+		c.expect(t, 0, "it is no node agent", agent("own"), serverSideApply+asDev)
+		c.awaitNodes(t, "guest", "own", "general", "spare")
+		for _, write := range []string{serverSideApply + asDev, "kubectl replace -f -" + asDev, serverSideApply} {
+			c.expect(t, 0, "^generation=1$", agent("own"), write+" -o jsonpath=generation={.metadata.generation}")
+		}
+
+		c.await(t, 0, "it is no node agent", workload("DaemonSet", "confined", "own", toleratesAll+"hostNetwork: true"), dryRun+asDev)
+		c.expect(t, 0, "created", workload("DaemonSet", "confined", "own", toleratesAll+"hostNetwork: true"), create+asDev)
+		c.awaitNodes(t, "confined", "own", "spare")
+
+		c.expect(t, 0, "it is no node agent", workload("DaemonSet", "guest", "render", hostPath+selectsGPU), create+asDev)
+		c.await(t, 0, "denied the request.*reserved", "", "kubectl events -n guest --for daemonset/render")
+		c.awaitNodes(t, "guest", "render")
+		c.expect(t, 1, "ClassReserved", "", "affinityctl why -n guest daemonset/render")
+		c.expect(t, 1, "DaemonSet guest/render", "", "affinityctl status")
+	})
+
+	t.Run("an admin makes it a node agent", func(t *testing.T) {
+		const patch = `kubectl patch -n guest daemonset/render -p {"spec":{"template":{"metadata":{"annotations":{"affinity.cozystack.io/node-agent":null}}}}}`
+		c.expect(t, 0, "no change", "", patch+asDev)
+		c.expect(t, 0, "patched", "", patch)
+		c.awaitNodes(t, "guest", "render", "gpu")
+	})
+
+	t.Run("a team that edits an admin's agent takes it off the reserved nodes", func(t *testing.T) {
+		c.expect(t, 0, "it is no node agent.* off 1 of its 3 nodes", "", "kubectl set image -n guest daemonset/logs c=other"+asDev)
+		c.awaitNodes(t, "guest", "logs", "general", "spare")
+	})
+
+	t.Run("a forged record removes no selector", func(t *testing.T) {
+		c.expect(t, 0, "so they are kept", forged, create+asDev)
+		c.awaitNodes(t, "guest", "forged", "spare")
+	})
+
+	t.Run("an outage admits only an admin's agent", func(t *testing.T) {
+		objects.Must(t, c.ControlPlane.Kill(platform.Server))
+		for _, manifest := range []string{agent("new"), strings.ReplaceAll(forged, "forged", "new")} {
+			c.expect(t, 1, guardRejects, manifest, dryRun+asDev)
+		}
+		c.expect(t, 1, guardRejects, "", "kubectl set image -n guest daemonset/network c=other"+asDev)
+		c.expect(t, 1, guardRejects, agent("own"), "kubectl replace -f -"+asDev)
+
+		c.expect(t, 0, "created", workload("DaemonSet", "guest", "plain", ""), dryRun+asDev)
+		c.expect(t, 0, "labeled", "", "kubectl label -n guest daemonset/network edited=true"+asDev)
+		c.expect(t, 0, "created", agent("new"), create)
+		c.awaitNodes(t, "guest", "new", "general", "gpu", "spare")
+	})
+}
