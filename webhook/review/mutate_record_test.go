@@ -200,7 +200,7 @@ func TestMutateTemplate_ChecksNewRecord(t *testing.T) {
 		"an owned DaemonSet":                     {kind: "DaemonSet", owned: true, submitted: outdated, zone: "old", dropsRecord: true},
 		"the rollback of an owned DaemonSet":     {kind: "DaemonSet", owned: true, stored: version{"dc2", current}, submitted: outdated, zone: "dc2"},
 		"an update that claims its selector":     {kind: "DaemonSet", owned: true, stored: version{"old", `{"sources":{}}`}, submitted: outdated, zone: "old", dropsRecord: true},
-		"a restored DaemonSet":                   {kind: "DaemonSet", submitted: outdated, zone: "dc2"},
+		"a DaemonSet without an owner":           {kind: "DaemonSet", submitted: outdated, zone: "old", dropsRecord: true},
 		"a Job has no rollback":                  {kind: "Job", stored: version{zone: "dc2"}, submitted: outdated, zone: "old", dropsRecord: true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -234,6 +234,51 @@ func TestMutateTemplate_ChecksNewRecord(t *testing.T) {
 			wasWarned := tt.kind == "Job" && tt.stored != version{} // when it was created
 			if got.Spec.NodeSelector["zone"] != tt.zone || listsSelector == tt.dropsRecord || warns != (tt.dropsRecord && !wasWarned) {
 				t.Errorf("got the template %s and the warnings %q", toJSON(t, got), m.Warnings)
+			}
+		})
+	}
+}
+
+func TestMutateTemplate_BelievesOnlyAnAdminsRestoreOfADaemonSet(t *testing.T) {
+	const record = `{"classes":["a"],"nodeSelector":{"pool":"sandbox"}}`
+	for name, tt := range map[string]struct {
+		user, traits, class string
+		hasLabel, isUpdate  bool
+		believed            bool
+	}{
+		"a team":                           {user: "dev"},
+		"a team, with a class":             {user: "dev", class: "b"},
+		"a team, with Velero's label":      {user: "dev", hasLabel: true},
+		"a team, in an update":             {user: "dev", isUpdate: true},
+		"a team, for a host Pod":           {user: "dev", traits: "agent team"},
+		"an admin, without a class":        {user: "admin"},
+		"an admin, with a class":           {user: "admin", class: "b", believed: true},
+		"an admin, before its class":       {user: "admin", class: "missing", believed: true},
+		"an admin, with Velero's label":    {user: "admin", hasLabel: true, believed: true},
+		"an admin, with the label, update": {user: "admin", hasLabel: true, isUpdate: true},
+		"an admin, with an owner":          {user: "admin", traits: "deployment", hasLabel: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newDaemonSetCase(t).with("standard " + tt.traits)
+			c.writer = tt.user
+			template := &c.manifest.Spec.Template
+			template.Spec.NodeSelector = map[string]string{"pool": "sandbox"}
+			if tt.class != "" {
+				c.manifest.Annotations = classAnnotation(tt.class)
+			}
+			if tt.hasLabel {
+				c.manifest.Labels = map[string]string{affinityclass.RestoreLabel: "nightly"}
+			}
+			if tt.isUpdate {
+				c.sync()
+			}
+
+			template.Annotations = map[string]string{affinityclass.InjectedAnnotation: record}
+			c.sync()
+			stored := c.stored.Spec.Template
+			mayLoseSelector := stored.Spec.NodeSelector["pool"] != "sandbox" || strings.Contains(stored.Annotations[affinityclass.InjectedAnnotation], "sandbox")
+			if mayLoseSelector != tt.believed {
+				t.Errorf("got the template %s, want its record believed: %t", toJSON(t, stored), tt.believed)
 			}
 		})
 	}
